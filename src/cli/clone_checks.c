@@ -223,6 +223,19 @@ static int clone_checks_upstream(struct clone_call *call, struct err *err)
     return failed;
 }
 
+/* The operator has named the source, so a nearer one is only suggested. */
+static void clone_checks_distance(const struct clone_call *call)
+{
+    const struct settings *settings = &call->cli->settings;
+    char names[TEXT_SIZE];
+
+    if (call->facts.in_recovery || clone_is_restore(&call->options.how) || call->cli->options.conf_only ||
+        !clone_name_near_standbys(&call->options, settings->location, settings->node_id, names))
+        return;
+    say(SAY_NOTICE, "the source node is at another location");
+    say(SAY_HINT, "to copy within \"%s\", give -h the host of a standby there: %s", settings->location, names);
+}
+
 int clone_call_check_source(struct clone_call *call, struct err *err)
 {
     char pretty[32];
@@ -242,6 +255,8 @@ int clone_call_check_source(struct clone_call *call, struct err *err)
     failed = clone_checks_major(call, err);
     if (!failed)
         failed = clone_checks_cluster(call, err);
+    if (!failed)
+        clone_checks_distance(call);
     if (!failed)
         failed = clone_checks_upstream(call, err);
     if (!failed)

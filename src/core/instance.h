@@ -152,7 +152,8 @@ struct pg_action {
     bool stopped;             /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
     struct timeline timeline; /* PROMOTE: the reserved number */
     struct token token;       /* names the directory for a diverged tail: diverged/<token>/ */
-    char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary */
+    char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */
+    bool from_standby;                   /* CLONE: or a standby that follows it */
     struct lsn fork; /* REWIND: WAL from here on is not the primary's; 0: not known. It is only cut off if the server
                         has not applied it */
     uint32_t slot_count;

@@ -150,19 +150,16 @@ static const struct report *current_report(const struct manager *manager, const 
                           &(struct peer_report){ .report = &peer->report, .age_us = now_us - peer->at_us });
 }
 
-static void report_link_cascades(struct manager *manager, int64_t now_us)
+static void report_link_members(struct manager *manager, int64_t now_us)
 {
     const struct cluster *cluster = &manager->cluster;
-    const struct member *self = cluster_member_by_raft(cluster, manager->node.raft_id);
 
-    manager->node.upstream =
-        self ? current_report(manager, cluster_member(cluster, self->replication.upstream), now_us) : NULL;
     for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
         const struct member *member = i < cluster->member_count ? &cluster->members[i] : NULL;
         const struct report *report = current_report(manager, member, now_us);
         bool cascaded =
             report && report->following && report->receiver_streaming && report->upstream != cluster->primary.node_id;
-        manager->node.reporting[i] = report != NULL;
+        manager->node.reports[i] = report;
         manager->node.cascaded[i] = cascaded ? report->end : (struct lsn){ 0 };
     }
 }
@@ -175,7 +172,7 @@ void manager_link_reports(struct manager *manager, int64_t now_us)
     manager->node.primary = current_report(manager, cluster_member(cluster, cluster->primary.node_id), now_us);
     node_observe_leader(&manager->node, cluster,
                         manager->lead.raft.leader ? &manager->report : current_report(manager, leader, now_us));
-    report_link_cascades(manager, now_us);
+    report_link_members(manager, now_us);
 }
 
 static void report_link_peers(struct manager *manager, int64_t now_us)

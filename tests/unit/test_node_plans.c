@@ -189,7 +189,7 @@ static void a_lost_slot_is_made_again_when_its_node_reports(void)
     view.slots_for = 0;
     node_decide(&cluster, &view, NOW, &plan);
     CU_ASSERT(plan.action.kind == ACT_SLOTS && plan.action.slot_count >= 2 && plan.action.reporting_count == 0);
-    view.reporting[cluster_member(&cluster, C) - cluster.members] = true;
+    view.reports[cluster_member(&cluster, C) - cluster.members] = &(struct report){ .node_id = C };
     node_decide(&cluster, &view, NOW, &plan);
     CU_ASSERT_EQUAL(plan.action.reporting_count, 1);
     CU_ASSERT_STRING_EQUAL(plan.action.reporting[0], "repmgr_slot_3");

@@ -37,7 +37,7 @@ static void begin(struct bench *bench)
         .receiver_streaming = true,
     };
     bench->view = standby_view(&bench->cluster, C, NULL);
-    bench->view.upstream = &bench->b;
+    bench->view.reports[b - bench->cluster.members] = &bench->b;
     bench->view.pg = (struct pg_status){ .state = PG_STANDBY,
                                          .at_us = NOW,
                                          .timeline = bench->cluster.primary.timeline,
@@ -75,7 +75,7 @@ static void it_returns_to_the_primary(void)
         begin(&bench);
         bench.view.pg.conf = (struct pg_conf){ .upstream = B, .cascaded = true, .token = bench.cluster.primary.token };
         if (reason == 0)
-            bench.view.upstream = NULL; /* B is silent */
+            memset(bench.view.reports, 0, sizeof bench.view.reports); /* B is silent */
         else if (reason == 1)
             bench.b.receiver_streaming = false;
         else if (reason == 2)
@@ -145,11 +145,50 @@ static void a_silent_upstream_is_left_for_a_while(void)
     CU_ASSERT(bench.view.direct_until_us > NOW + 6000000);
 }
 
+/* C has no data, and B is at its location. Each case but the first is a reason for which C copies the primary. */
+static void a_clone_copies_a_standby_of_its_location(void)
+{
+    static struct bench bench;
+    static struct report a;
+
+    for (int reason = 0; reason < 8; reason++) {
+        begin(&bench);
+        const struct primary *primary = &bench.cluster.primary;
+        a = (struct report){ .node_id = A, .token = primary->token, .pg_state = PG_PRIMARY };
+        a.timeline = bench.b.timeline = primary->timeline;
+        bench.view.primary = &a;
+        bench.view.rejoin = REJOIN_CLONE;
+        bench.view.pg = (struct pg_status){ .state = PG_ABSENT, .at_us = NOW };
+        bench.view.failed_kind = ACT_CLONE;
+        (void)text_copy(member_of(&bench, B)->conninfo, CONNINFO_SIZE, "host=near");
+        if (reason != 1)
+            (void)text_copy(member_of(&bench, A)->location, NAME_SIZE, "far");
+        if (reason == 2)
+            (void)text_copy(member_of(&bench, B)->location, NAME_SIZE, "elsewhere");
+        else if (reason == 3)
+            bench.b.following = false;
+        else if (reason == 4)
+            a.end.at = 1u << 30;
+        else if (reason == 5)
+            member_of(&bench, B)->replication.apply_delay_ms = 1000;
+        else if (reason == 6)
+            bench.view.failed_count = 1;
+        else if (reason == 7)
+            bench.b.timeline.no--;
+        node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
+        CU_ASSERT_EQUAL(bench.plan.action.kind, ACT_CLONE);
+        CU_ASSERT_EQUAL(bench.plan.action.from_standby, reason == 0);
+        CU_ASSERT_STRING_EQUAL(bench.plan.action.source_conninfo, member_of(&bench, reason == 0 ? B : A)->conninfo);
+        CU_ASSERT_EQUAL(bench.plan.action.conf.upstream, A);
+    }
+}
+
 static const struct unit_test tests[] = {
     { "it streams from a standby that follows", it_streams_from_a_standby_that_follows },
     { "it returns to the primary", it_returns_to_the_primary },
     { "it attaches to confirm commits for another location", it_attaches_to_confirm_for_another_location },
     { "a copy during a failover is no cascade", a_copy_during_a_failover_is_no_cascade },
     { "a silent upstream is left for a while", a_silent_upstream_is_left_for_a_while },
+    { "a clone copies a standby of its location", a_clone_copies_a_standby_of_its_location },
 };
 const struct unit_suite suite_node_upstream = UNIT_SUITE("node_upstream", tests);

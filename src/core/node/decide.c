@@ -203,7 +203,7 @@ bool node_keep_slots(struct node_turn *turn, enum why why)
         const struct member *member = &turn->cluster->members[i];
         if (member->kind != NODE_DATA || member->node_id == view->node_id)
             continue;
-        if (view->reporting[i])
+        if (view->reports[i])
             member_slot(member, action->reporting[action->reporting_count++]);
         action->released[action->slot_count] = node_released(view, member->node_id, i);
         member_slot(member, action->slots[action->slot_count++]);

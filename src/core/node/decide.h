@@ -113,11 +113,10 @@ struct node_view {
     int64_t preparing_since_us;
     bool want_primary_data; /* the leader asks the replaced primary for its end of WAL */
     int32_t fetch_from;     /* the leader asks this fenced standby to copy WAL from that fenced node; 0: it does not */
-    const struct report *primary;     /* newest report of the present primary; NULL: no current one */
-    const struct report *upstream;    /* of the standby that this node should stream from, likewise */
-    int64_t silent_since_us;          /* since when a cascaded server receives nothing; 0: it does */
-    int64_t direct_until_us;          /* until then it streams from the primary */
-    bool reporting[MEMBERS_MAX];      /* members with a current report, by index in cluster->members */
+    const struct report *primary;              /* newest report of the present primary; NULL: no current one */
+    int64_t silent_since_us;                   /* since when a cascaded server receives nothing; 0: it does */
+    int64_t direct_until_us;                   /* until then it streams from the primary */
+    const struct report *reports[MEMBERS_MAX]; /* of the others, by index in cluster->members; NULL: no current one */
     struct lsn cascaded[MEMBERS_MAX]; /* what the members that stream from a standby have, by their own reports and by
                                          index in cluster->members; 0: others */
 };

@@ -43,6 +43,11 @@ void node_conf_from(const struct node_turn *turn, const struct member *from, str
 void node_conf_follow(const struct node_turn *turn, struct pg_conf *conf);
 /* The same for a standby that follows the primary already: it may stream from another standby (upstream.c). */
 void node_conf_stream(const struct node_turn *turn, struct pg_conf *conf);
+/*
+ * A standby at this node's location that a clone can copy, so that the data does not travel between sites. NULL: the
+ * clone copies the primary. It does so after a failed clone too, since the standby may have been the cause.
+ */
+const struct member *node_find_near_source(const struct node_turn *turn, const struct member *primary);
 bool node_pg_runs(const struct pg_status *pg);
 bool node_lease_valid(const struct node_turn *turn);
 bool node_guard_armed(const struct node_turn *turn);

@@ -104,7 +104,7 @@ static bool hidden(const struct node_view *view)
     return directory_is_unpermitted(view->directory) && !view->foreign_shown;
 }
 
-/* Rewind or clone from the active primary; both give the directory a new identity. */
+/* Rewind or clone, while the primary is active; both give the directory a new identity. */
 static void rework(struct node_turn *turn, enum act_kind kind, enum why why)
 {
     const struct member *primary = cluster_member(turn->cluster, turn->cluster->primary.node_id);
@@ -132,7 +132,9 @@ static void rework(struct node_turn *turn, enum act_kind kind, enum why why)
     }
     node_conf_follow(turn, &conf);
     struct pg_action *action = node_want(turn, kind, REPLAY_TIMEOUT_US, &conf);
-    (void)text_copy(action->source_conninfo, sizeof action->source_conninfo, primary->conninfo);
+    const struct member *near = kind == ACT_CLONE ? node_find_near_source(turn, primary) : NULL;
+    action->from_standby = near != NULL;
+    (void)text_copy(action->source_conninfo, sizeof action->source_conninfo, (near ? near : primary)->conninfo);
     turn->plan->forget_directory = turn->view->acting == ACT_NONE;
     node_because(turn, why, NULL);
 }

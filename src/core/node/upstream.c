@@ -4,10 +4,13 @@
  * A standby always attaches to the primary first, by the rules of standby.c. So its WAL lies on the primary's history.
  * The same holds for every other standby that follows the primary under the same token. Therefore the standby may go
  * over to one of these without another comparison. It returns to the primary when that standby is lost, receives
- * nothing, or does not follow the primary itself (docs/safety.md, G3.12).
+ * nothing, or does not follow the primary itself (docs/safety.md, G3.12). For the same reason a node may be cloned from
+ * such a standby.
  */
 #include "core/assess/sync_set.h"
 #include "core/node/node.h"
+
+#define CLONE_SOURCE_LAG_BYTES (16u << 20)
 
 bool node_follows(const struct cluster *cluster, const struct pg_status *pg)
 {
@@ -18,7 +21,7 @@ bool node_follows(const struct cluster *cluster, const struct pg_status *pg)
 /* Two cascaded standbys could wait for each other, so the upstream of a cascaded standby is never cascaded itself. */
 static bool upstream_may_feed(const struct node_turn *turn, const struct member *wanted)
 {
-    const struct report *report = turn->view->upstream;
+    const struct report *report = turn->view->reports[wanted - turn->cluster->members];
 
     return wanted->kind == NODE_DATA && wanted->registered && !wanted->being_removed && !wanted->written_off &&
            wanted->replication.upstream == 0 && report && token_is(report->token, turn->cluster->token) &&
@@ -75,4 +78,31 @@ void node_conf_stream(const struct node_turn *turn, struct pg_conf *conf)
         return;
     node_conf_from(turn, standby, conf);
     conf->cascaded = true;
+}
+
+/* A copy holds what its source has replayed. If that is far behind, the primary may have removed the WAL that follows.
+ */
+static bool upstream_is_level(const struct report *standby, const struct report *primary)
+{
+    return standby->timeline.no == primary->timeline.no &&
+           standby->replayed.at + CLONE_SOURCE_LAG_BYTES >= primary->end.at;
+}
+
+const struct member *node_find_near_source(const struct node_turn *turn, const struct member *primary)
+{
+    const struct cluster *cluster = turn->cluster;
+    const struct node_view *view = turn->view;
+    bool has_failed = view->failed_kind == ACT_CLONE && view->failed_count > 0;
+
+    assert(view->primary);
+    if (has_failed || strcmp(primary->location, turn->self->location) == 0)
+        return NULL;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        if (member != turn->self && strcmp(member->location, turn->self->location) == 0 &&
+            member->replication.apply_delay_ms == 0 && upstream_may_feed(turn, member) &&
+            upstream_is_level(view->reports[i], view->primary))
+            return member;
+    }
+    return NULL;
 }

@@ -1,5 +1,5 @@
 /*
- * clone.c - ACT_CLONE: copies the primary into the data directory, without blocking the loop.
+ * clone.c - ACT_CLONE: copies another node into the data directory, without blocking the loop.
  *
  * An existing data directory is renamed, never deleted, and only when the source has answered and there is room for the
  * copy. Before that, the action writes a mark into the state directory.
@@ -42,7 +42,8 @@ static int clone_prepare(struct action *action, struct err *err)
     (void)text_copy(options->source_conninfo, sizeof options->source_conninfo, action->what.source_conninfo);
     clone_options_take(options, config);
     (void)text_copy(options->bindir, sizeof options->bindir, action->probe->bindir);
-    (void)text_copy(options->slot, sizeof options->slot, action->what.conf.slot);
+    if (!action->what.from_standby) /* the slot on a standby is moved by its raftmgrd, which needs it to be unused */
+        (void)text_copy(options->slot, sizeof options->slot, action->what.conf.slot);
     options->fast_checkpoint = true;
     clone_places_init(&clone->places, config->data_directory, config->clone.waldir);
     buf_init(&clone->source, SETTINGS_CONNINFO_MAX);

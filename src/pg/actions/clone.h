@@ -68,6 +68,10 @@ int clone_read_primary(const struct clone_options *options, struct clone_facts *
 int clone_find_upstream(const struct clone_options *options, int32_t wanted_id, const char *conninfo, int32_t *ret_id,
                         struct err *err);
 
+/* Names the active standbys at this location, for people. False if there are none, or if the primary is there. */
+bool clone_name_near_standbys(const struct clone_options *options, const char *location, int32_t own_id,
+                              char ret_names[TEXT_SIZE]);
+
 /* *ret: the source has an active node of this name other than node_id. False also without a repmgr.nodes table. */
 int clone_name_is_taken(const struct clone_options *options, const char *node_name, int32_t node_id, bool *ret,
                         struct err *err);

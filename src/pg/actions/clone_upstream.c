@@ -1,5 +1,4 @@
-/* clone_upstream.c - finds the node from which a new standby is to stream, in the source's repmgr.nodes. See clone.h.
- */
+/* clone_upstream.c - finds nodes that can feed a new standby, in the source's repmgr.nodes. See clone.h. */
 #include <stdlib.h>
 
 #include "pg/actions/clone_connection.h"
@@ -50,4 +49,23 @@ int clone_find_upstream(const struct clone_options *options, int32_t wanted_id, 
         return err_set(err, ERR_REFUSED,
                        "node %d streams from a standby itself: choose one that streams from the primary", (int)*ret_id);
     return 0;
+}
+
+bool clone_name_near_standbys(const struct clone_options *options, const char *location, int32_t own_id,
+                              char ret_names[TEXT_SIZE])
+{
+    char id[16];
+    const char *values[] = { location, id };
+    struct err ignored;
+    AUTO_CONNECTION connection = clone_connect(options, CLONE_LOGIN_USER, &ignored);
+
+    if (!connection)
+        return false;
+    (void)snprintf(id, sizeof id, "%" PRId32, own_id);
+    AUTO_ROWS rows = clone_query(connection,
+                                 "SELECT string_agg(node_name, ', ' ORDER BY node_id) FROM repmgr.nodes"
+                                 " WHERE active AND location = $1 AND node_id <> $2::int AND type <> 'witness'"
+                                 " HAVING bool_and(type = 'standby')",
+                                 2, values, &ignored);
+    return rows && PQntuples(rows) > 0 && text_copy(ret_names, TEXT_SIZE, PQgetvalue(rows, 0, 0));
 }

@@ -1,5 +1,7 @@
 """Sites: where commits are confirmed, where a failover goes, and how an operator moves the primary."""
 
+import os
+
 from scenarios.ranks import flushed_by
 from shell import Failure, now_us, wait_for
 from trial import scenario
@@ -78,6 +80,36 @@ def other_site_away(trial):
     again = near.rmctl("propose-switchover", "--to-location", "south", check=False, timeout_s=SWITCHOVER_S)
     if winner not in far or trial.cluster.primary() is not winner or again.returncode == 0:
         raise Failure(f"after two switchovers to the other site {trial.cluster.primary().name} is primary: {again}")
+
+
+def cloned_from(trial, node):
+    """Boots a node whose data directory is gone. Returns what PostgreSQL says of the source of its new data."""
+    node.boot()
+    trial.cluster.wait_settled()
+    with open(os.path.join(node.data, "backup_label.old"), encoding="utf-8") as label:
+        return next(line.split()[-1] for line in label if line.startswith("BACKUP FROM"))
+
+
+@scenario(data=4, fresh=True, root=True)
+def clone_within_site(trial):
+    """a node that has lost its data copies the standby of its site; the primary, if that standby refuses"""
+    _near, (node, neighbour) = make_sites(trial)
+    node.configure(rejoin="clone", location="south")
+    trial.fault(node.host.kill())
+    os.rename(node.data, node.data + ".lost")
+    said = trial.cluster.clone(node, trial.primary, "--dry-run").stderr
+    if f"a standby there: {neighbour.name}\n" not in said:
+        raise Failure(f"rmctl standby clone does not name {neighbour.name}: {said}")
+    if cloned_from(trial, node) != "standby":
+        raise Failure(f"{node.name} has copied the primary at the other site")
+    unreadable = os.path.join(neighbour.data, "unreadable")
+    os.mknod(unreadable, 0o600)  # of root: pg_basebackup fails at it
+    node.host.kill()
+    os.rename(node.data, node.data + ".lost-again")
+    if cloned_from(trial, node) == "standby":
+        raise Failure(f"{node.name} was to copy the primary")
+    os.remove(unreadable)
+    trial.no_failover()
 
 
 @scenario(root=True)
