@@ -25,6 +25,7 @@ static void own_values_come_last(void)
     const char *text = (const char *)first.bytes;
     CU_ASSERT_PTR_NOT_NULL(strstr(text, "port = 1 # of db1\nwork_mem = 5MB\n# "));
     CU_ASSERT_PTR_NOT_NULL(strstr(text, "\nport = '2'\n# "));
+    CU_ASSERT(host_settings_in_block(text, "port") && !host_settings_in_block(text, "work_mem"));
     write_to(&second, text, "3"); /* a copy of the copy */
     text = (const char *)second.bytes;
     CU_ASSERT_PTR_NULL(strstr(text, "port = '2'"));

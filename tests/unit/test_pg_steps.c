@@ -107,6 +107,7 @@ static const struct {
     { ACT_CLONE, "preparing the copy\n"
                  "removing an unfinished copy\n"
                  "asking the source for its size\n"
+                 "asking the source for its addresses\n"
                  "making room for the copy\n"
                  "removing the copy that was cut short last\n"
                  "copying\n"

@@ -9,11 +9,13 @@
 #include "pg/actions/clone.h"
 
 #include "base/file.h"
+#include "pg/actions/clone_files.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/rewind.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/preserve_files.h"
+#include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/unfinished.h"
 
@@ -21,6 +23,7 @@ struct clone {
     struct clone_options options;
     struct clone_command command;
     struct clone_places places;
+    struct clone_files files;
     struct buf source; /* conninfo of the source, for ordinary connections */
     char password[CONNINFO_ENV_SIZE];
     char remains[CLONE_REMAINS_MAX][PATH_SIZE]; /* an unfinished copy is moved here before it is removed */
@@ -67,8 +70,8 @@ static int clone_have_sizes(struct action *action, const struct child_end *end, 
     return failed ? failed : clone_places_check(&clone->places, action->config, err);
 }
 
-/* A clone that cannot begin leaves the old data where it is. */
-static int clone_ask_source(struct action *action, struct err *err)
+static int clone_ask_source(struct action *action, const char *sql,
+                            int (*then)(struct action *action, const struct child_end *end, struct err *err))
 {
     const struct clone *clone = action->state;
     char program[PROGRAM_PATH_SIZE];
@@ -77,13 +80,41 @@ static int clone_ask_source(struct action *action, struct err *err)
                                  "--no-password",
                                  "--tuples-only",
                                  "--no-align",
-                                 "--command=" CLONE_SIZES_SQL,
+                                 "--command",
+                                 sql,
                                  "--dbname",
                                  (const char *)clone->source.bytes,
                                  NULL };
 
+    return action_run(action, argv, clone->password[0] ? clone->password : NULL, then);
+}
+
+/* A clone that cannot begin leaves the old data where it is. */
+static int clone_ask_sizes(struct action *action, struct err *err)
+{
     (void)err;
-    return action_run(action, argv, clone->password[0] ? clone->password : NULL, clone_have_sizes);
+    return clone_ask_source(action, CLONE_SIZES_SQL, clone_have_sizes);
+}
+
+static int clone_have_addresses(struct action *action, const struct child_end *end, struct err *err)
+{
+    struct clone *clone = action->state;
+    struct clone_files *files = &clone->files;
+    const char *bar = end->problem[0] ? NULL : strchr(end->output, '|');
+
+    if (!bar)
+        return err_set(err, ERR_DB_CONN, "the source does not name its addresses: %s", end->problem);
+    (void)snprintf(files->port, sizeof files->port, "%.*s", (int)(bar - end->output), end->output);
+    (void)snprintf(files->listen, sizeof files->listen, "%.*s", (int)strcspn(bar + 1, "\n"), bar + 1);
+    return 0;
+}
+
+static int clone_ask_addresses(struct action *action, struct err *err)
+{
+    (void)err;
+    return clone_ask_source(action,
+                            "SELECT pg_catalog.current_setting('port'), pg_catalog.current_setting('listen_addresses')",
+                            clone_have_addresses);
 }
 
 static int clone_removed(struct action *action, const struct child_end *end, struct err *err)
@@ -185,14 +216,29 @@ static int clone_copy(struct action *action, struct err *err)
                       clone_copied);
 }
 
+/* A node that has lost its postgresql.conf with its data keeps the source's. It cannot listen where the source does. */
+static int clone_adapt_config(struct clone *clone, const struct pg_config *config, struct err *err)
+{
+    struct host_settings own;
+
+    if (settings_file_config_is_apart(config) || preserve_files_has_main_conf(config, clone->saved_confs))
+        return 0;
+    (void)text_copy(clone->files.target, sizeof clone->files.target, config->data_directory);
+    clone->files.no_lookups = true;
+    clone_files_host_settings(&clone->files, config, false, &own);
+    return clone_files_own(&clone->files, config, &own, err);
+}
+
 static int clone_make_standby(struct action *action, struct err *err)
 {
-    const struct clone *clone = action->state;
+    struct clone *clone = action->state;
     const struct pg_config *config = action->config;
 
     int failed = clone_places_install(&clone->places, config, err);
     if (!failed)
         failed = preserve_files_restore_confs(config, clone->saved_confs, err);
+    if (!failed)
+        failed = clone_adapt_config(clone, config, err);
     if (!failed)
         failed = clone_finish(config, &action->what.conf, err);
     if (!failed)
@@ -204,7 +250,8 @@ static int clone_make_standby(struct action *action, struct err *err)
 static const struct step clone_steps[] = {
     { "preparing the copy", clone_prepare, ALWAYS },
     { "removing an unfinished copy", clone_remove_remains, ALWAYS },
-    { "asking the source for its size", clone_ask_source, ALWAYS },
+    { "asking the source for its size", clone_ask_sizes, ALWAYS },
+    { "asking the source for its addresses", clone_ask_addresses, ALWAYS },
     { "making room for the copy", clone_make_room, ALWAYS },
     { "removing the copy that was cut short last", clone_remove_remains, ALWAYS },
     { "copying", clone_copy, ALWAYS },

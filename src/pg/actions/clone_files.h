@@ -25,6 +25,7 @@ struct clone_files {
     bool outside;           /* the source's is outside its data directory */
     char port[16];          /* of the source */
     char listen[SETTING_TEXT_SIZE];
+    bool no_lookups;                          /* the caller may not wait for a name server */
     struct clone_file files[CLONE_FILES_MAX]; /* [0] is postgresql.conf */
     unsigned count;
     char elsewhere[TEXT_SIZE]; /* files that are included from other directories, for people; empty: none */

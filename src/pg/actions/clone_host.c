@@ -10,17 +10,19 @@
 
 #define PORT_DEFAULT "5432"
 
-/* True when a program on this host can listen on the address: it is one of this host's. */
-static bool clone_host_has_address(const char *address)
+/* True when a program on this host can listen on the address: it is one of this host's. Without lookups, the only names
+ * of this host are localhost and that in its conninfo (`own`). */
+static bool clone_host_has_address(const struct clone_files *files, const char *address, const char *own)
 {
-    const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE };
+    const struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
+                                    .ai_flags = AI_PASSIVE | (files->no_lookups ? AI_NUMERICHOST : 0) };
     struct addrinfo *found = NULL;
     bool here = false;
 
     if (strcmp(address, "*") == 0)
         return true;
     if (getaddrinfo(address, "0", &hints, &found) != 0)
-        return false;
+        return files->no_lookups && (strcmp(address, own) == 0 || strcmp(address, "localhost") == 0);
     for (const struct addrinfo *at = found; at && !here; at = at->ai_next) {
         int fd = socket(at->ai_family, at->ai_socktype | SOCK_CLOEXEC, 0);
         here = fd >= 0 && bind(fd, at->ai_addr, at->ai_addrlen) == 0;
@@ -33,17 +35,17 @@ static bool clone_host_has_address(const char *address)
 
 /* The source's listen_addresses without those of its own host, which are replaced by the host of this node's conninfo.
  * False: all of them are right here. */
-static bool clone_host_find_addresses(const char *listen, const char *own, char *ret, size_t size)
+static bool clone_host_find_addresses(const struct clone_files *files, const char *own, char *ret, size_t size)
 {
     char address[ADDRESS_SIZE];
     bool foreign = false;
 
     ret[0] = '\0';
-    for (const char *at = listen + strspn(listen, " ,"); *at; at += strspn(at, " ,")) {
+    for (const char *at = files->listen + strspn(files->listen, " ,"); *at; at += strspn(at, " ,")) {
         size_t length = strcspn(at, " ,");
         (void)snprintf(address, sizeof address, "%.*s", (int)length, at);
         at += length;
-        if (!clone_host_has_address(address)) {
+        if (!clone_host_has_address(files, address, own)) {
             foreign = true;
             continue;
         }
@@ -52,7 +54,8 @@ static bool clone_host_find_addresses(const char *listen, const char *own, char 
     }
     if (!foreign)
         return false;
-    if (!own[0] || !clone_host_has_address(own)) { /* clients reach this host by an address that it does not have */
+    if (!own[0] ||
+        !clone_host_has_address(files, own, own)) { /* clients reach this host by an address that it does not have */
         (void)text_copy(ret, size, "*");
         return true;
     }
@@ -66,19 +69,26 @@ void clone_files_host_settings(const struct clone_files *files, const struct pg_
 {
     struct conninfo_facts own = { 0 };
     char value[2 * PATH_SIZE];
+    AUTO(buf) present = { 0 };
 
+    (void)snprintf(value, sizeof value, "%s/postgresql.conf", files->target);
+    if (!copied)
+        (void)file_read_text(value, SETTINGS_BYTES_MAX, &present, NULL);
+    const struct buf *main_file = copied ? &files->files[0].text : &present;
+    const char *text = main_file->length > 0 ? (const char *)main_file->bytes : "";
     *ret = (struct host_settings){ 0 };
     (void)conninfo_read(config->conninfo, &own, NULL);
-    if (copied) {
+    if (copied || host_settings_in_block(text, "data_directory")) {
         host_settings_add(ret, "data_directory", config->data_directory);
         (void)snprintf(value, sizeof value, "%s/pg_hba.conf", files->target);
         host_settings_add(ret, "hba_file", value);
         (void)snprintf(value, sizeof value, "%s/pg_ident.conf", files->target);
         host_settings_add(ret, "ident_file", value);
     }
-    if (strcmp(own.port[0] ? own.port : PORT_DEFAULT, files->port) != 0)
+    if (strcmp(own.port[0] ? own.port : PORT_DEFAULT, files->port) != 0 || host_settings_in_block(text, "port"))
         host_settings_add(ret, "port", own.port[0] ? own.port : PORT_DEFAULT);
-    if (clone_host_find_addresses(files->listen, own.host, value, sizeof value))
+    if (clone_host_find_addresses(files, own.host, value, sizeof value) ||
+        host_settings_in_block(text, "listen_addresses"))
         host_settings_add(ret, "listen_addresses", value);
 }
 

@@ -22,6 +22,16 @@ static void host_settings_put(struct buf *ret, const char *text)
     buf_put(ret, text, strlen(text));
 }
 
+bool host_settings_in_block(const char *text, const char *name)
+{
+    char line[NAME_SIZE];
+    const char *block = strstr(text, BEGIN);
+    const char *end = block ? strstr(block, END) : NULL;
+
+    (void)snprintf(line, sizeof line, "\n%s = ", name);
+    return end && memmem(block, (size_t)(end - block), line, strlen(line));
+}
+
 void host_settings_write(const struct host_settings *settings, const char *text, struct buf *ret)
 {
     const char *old = strstr(text, BEGIN);

@@ -22,6 +22,10 @@ struct host_settings {
 
 void host_settings_add(struct host_settings *settings, const char *name, const char *value);
 
+/* The text has a block of another host that sets this name. Without that block, the value of a third host would count.
+ */
+bool host_settings_in_block(const char *text, const char *name);
+
 /* Appends text with these settings at its end, and without a block of another host. */
 void host_settings_write(const struct host_settings *settings, const char *text, struct buf *ret);
 

@@ -75,6 +75,14 @@ int preserve_files_begin(const struct pg_config *config, const char *what, struc
     return unfinished_mark(config, what, token, err);
 }
 
+bool preserve_files_has_main_conf(const struct pg_config *config, struct token token)
+{
+    char path[FILE_PATH_SIZE];
+
+    preserve_files_directory(config, token, path);
+    return text_append(path, sizeof path, "/postgresql.conf") && file_exists(path);
+}
+
 int preserve_files_restore_confs(const struct pg_config *config, struct token token, struct err *err)
 {
     char path[FILE_PATH_SIZE];

@@ -27,6 +27,9 @@ int preserve_files_copy_confs(const char *from, const char *to, struct err *err)
 int preserve_files_begin(const struct pg_config *config, const char *what, struct token token, bool save_confs,
                          struct token *ret_token, struct err *err);
 
+/* This node's postgresql.conf was saved under this token. */
+bool preserve_files_has_main_conf(const struct pg_config *config, struct token token);
+
 /* Puts the *.conf files of this token back, if there are any. */
 int preserve_files_restore_confs(const struct pg_config *config, struct token token, struct err *err);
 

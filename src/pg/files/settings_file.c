@@ -32,7 +32,7 @@ int settings_file_write_latch(const struct pg_config *config, struct err *err)
     return file_replace(path, LATCH_TEXT, strlen(LATCH_TEXT), 0600, err);
 }
 
-static bool settings_file_config_is_apart(const struct pg_config *config)
+bool settings_file_config_is_apart(const struct pg_config *config)
 {
     return config->config_directory[0] && strcmp(config->config_directory, config->data_directory) != 0;
 }
