@@ -226,6 +226,49 @@ static void the_winner_fetches_before_it_is_elected(void)
     CU_ASSERT(bench.plan.commands[0].elect.node_id == C && bench.plan.commands[0].elect.position.at == HELD);
 }
 
+/* Besides C, the former witness could copy from B. It has less WAL than C, and no requirement needs C's report. */
+static void two_may_fetch(struct bench *bench)
+{
+    furthest_may_not(bench);
+    struct member *other = &bench->cluster.members[index_of(bench, W)];
+    other->kind = NODE_DATA;
+    other->priority = 100;
+    other->directory.no = 99;
+    has_data(report(bench, W), &bench->cluster, MISSED - 1);
+    bench->cluster.requirements[0].k = 2;
+}
+
+static int32_t next_fetcher(struct bench *bench, int64_t now_us)
+{
+    leader_decide(&bench->cluster, &bench->view, now_us, &bench->plan);
+    leader_observe_plan(&bench->view, &bench->cluster, &bench->plan, now_us);
+    return bench->plan.fetch.node_id;
+}
+
+static void one_copy_is_enough(void)
+{
+    static struct bench bench;
+
+    two_may_fetch(&bench);
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW), C);
+    report(&bench, C)->end.at = HELD;
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + SECOND), 0);
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + 10 * SECOND), W); /* C never reports */
+}
+
+static void a_hindered_standby_copies_last(void)
+{
+    static struct bench bench;
+
+    two_may_fetch(&bench);
+    problems_add(&bench.reports[index_of(&bench, C)].problems, PROBLEM_REPLAY_PAUSED, "replay is paused");
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW), W);
+    two_may_fetch(&bench);
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW), C);
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + 60 * SECOND), C);
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + 61 * SECOND), W);
+}
+
 /* A fetch of an earlier fence does not count. A fetch that never ends is given up. */
 static void a_fetch_ends(void)
 {
@@ -553,6 +596,8 @@ static const struct unit_test tests[] = {
     { "a standby of the old primary's location may report first", a_standby_of_the_location_may_report_first },
     { "a standby of the old primary's location copies what it lacks", a_standby_of_the_location_copies_what_it_lacks },
     { "the winner fetches before it is elected", the_winner_fetches_before_it_is_elected },
+    { "one copy is enough", one_copy_is_enough },
+    { "a hindered standby copies last", a_hindered_standby_copies_last },
     { "a fetch ends", a_fetch_ends },
     { "a failed winner is tried again after a pause", a_failed_winner_is_tried_after_a_pause },
     { "another standby fetches the WAL of a failed winner", the_wal_of_a_failed_winner_is_fetched },

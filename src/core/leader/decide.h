@@ -97,6 +97,8 @@ struct leader_view {
     int64_t unfit_since_us[MEMBERS_MAX];    /* since when this member is not fit for a failover; 0: it is */
     struct alone alone;                     /* whether a node that holds the only vote may use it */
     struct fetch fetch;                     /* the copy of WAL under way; node 0: none */
+    int32_t last_fetcher;                   /* the node that has copied WAL last, */
+    int64_t last_fetch_us;                  /* until this moment */
     struct failures failures;
 };
 

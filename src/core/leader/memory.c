@@ -261,6 +261,10 @@ void leader_observe_plan(struct leader_view *view, const struct cluster *cluster
         view->proposed_kind = plan->commands[i].kind;
     }
     view->fetch = plan->fetch;
+    if (plan->fetch.node_id != 0) {
+        view->last_fetcher = plan->fetch.node_id;
+        view->last_fetch_us = now_us;
+    }
     if (plan->writer_over && view->writer_over_since_us == 0)
         view->writer_over_since_us = now_us;
     if (plan->raft_change != 0) {

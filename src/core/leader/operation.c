@@ -10,6 +10,7 @@
 #include "core/history.h"
 
 #define FETCH_PATIENCE_US 60000000
+#define FETCH_REPORT_US 5000000 /* for a standby that has copied WAL, until it reports again */
 #define PROMOTE_PATIENCE_US 60000000
 #define RESTART_FIRST_US 1000000
 #define RESTART_MAX_US 60000000
@@ -191,6 +192,34 @@ static bool fetch_goes_on(struct leader_turn *turn)
     return true;
 }
 
+/* A standby has copied the WAL, and will report in a moment. A second copy would only take another report away. */
+static bool fetch_is_done(const struct leader_turn *turn, const struct ranking *ranking)
+{
+    const struct report *report = leader_report(turn, turn->view->last_fetcher);
+
+    return report && !report->fence.data && turn->now_us - turn->view->last_fetch_us < FETCH_REPORT_US &&
+           report->timeline.no == ranking->timeline.no && lsn_cmp(report->end, ranking->position) >= 0;
+}
+
+/* Counts the signs that this standby would copy nothing. With paused replay, for example, it starts no WAL receiver. */
+static unsigned fetch_count_doubts(const struct leader_turn *turn, const struct report *report, int32_t from)
+{
+    bool timed_out =
+        turn->view->last_fetcher == report->node_id && turn->now_us - turn->view->last_fetch_us < FETCH_REPORT_US;
+
+    return (unsigned)timed_out + (problems_obstacle(&report->problems) != NULL) +
+           (problems_upstream(&report->problems, from) != NULL);
+}
+
+static bool fetch_prefers(const struct leader_turn *turn, const struct report *left, const struct report *right,
+                          int32_t from)
+{
+    unsigned left_doubts = fetch_count_doubts(turn, left, from);
+    unsigned right_doubts = fetch_count_doubts(turn, right, from);
+
+    return left_doubts != right_doubts ? left_doubts < right_doubts : lsn_cmp(left->fence.end, right->fence.end) > 0;
+}
+
 /*
  * The most advanced standby may not become primary, its promotion fails, or it is at another location. The best other
  * standby copies the missing WAL from it. The WAL of the other standby has to be a beginning of this WAL (R28).
@@ -202,14 +231,14 @@ static void begin_fetch(struct leader_turn *turn, const struct ranking *ranking,
     const struct report *furthest = leader_report(turn, ranking->furthest);
     const struct report *best = NULL;
 
-    if (!furthest)
+    if (!furthest || fetch_is_done(turn, ranking))
         return;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = turn->plan->members.members[i].report;
         /* A server that was stopped to read its end of WAL receives nothing (node/closed.c). */
         if (among >> i & 1 && ranking->verdicts[i] == VERDICT_BEHIND && report && report->pg_state == PG_STANDBY &&
             history_contains(&furthest->history, ranking->timeline, report->fence.timeline, report->fence.end) &&
-            (!best || lsn_cmp(report->fence.end, best->fence.end) > 0))
+            (!best || fetch_prefers(turn, report, best, ranking->furthest)))
             best = report;
     }
     if (!best)
