@@ -14,7 +14,7 @@ void buf_release(struct buf *buf)
     buf_init(buf, buf->max);
 }
 
-static bool reserve(struct buf *buf, size_t more)
+static bool buf_make_room(struct buf *buf, size_t more)
 {
     if (buf->failed || more > buf->max - buf->length) {
         buf->failed = true;
@@ -40,7 +40,7 @@ static bool reserve(struct buf *buf, size_t more)
 
 void buf_put(struct buf *buf, const void *bytes, size_t length)
 {
-    if (length == 0 || !reserve(buf, length))
+    if (length == 0 || !buf_make_room(buf, length))
         return;
     memcpy(buf->bytes + buf->length, bytes, length);
     buf->length += length;

@@ -38,7 +38,7 @@ static void cluster_view_add_issue(struct cluster_view *view, const char *format
 static struct node node_of(const json_t *member)
 {
     const char *pg = result_text(member, "pg");
-    bool heard = result_true(member, "reachable");
+    bool has_reported = result_true(member, "reachable");
     bool up = !strcmp(pg, "primary") || !strcmp(pg, "standby");
     bool starting = !strcmp(pg, "starting");
     struct node node = {
@@ -50,8 +50,8 @@ static struct node node_of(const json_t *member)
         .active = !json_is_false(json_object_get(member, "active")),
     };
 
-    node.connected = node.witness ? heard : heard && up && result_true(member, "answering");
-    node.refusing = !node.witness && heard && !node.connected && up && !starting;
+    node.connected = node.witness ? has_reported : has_reported && up && result_true(member, "answering");
+    node.refusing = !node.witness && has_reported && !node.connected && up && !starting;
     node.recovery = node.witness ? 0 : !node.connected ? -1 : !strcmp(pg, "standby");
     return node;
 }

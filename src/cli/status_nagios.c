@@ -24,7 +24,7 @@ static void first_problem(const json_t *status, char *text, size_t size)
     }
 }
 
-static enum check_status judge(const json_t *status, char *text, size_t size)
+static enum check_status nagios_judge_status(const json_t *status, char *text, size_t size)
 {
     const json_t *survivable = json_object_get(status, "survivable");
     const char *primary = result_text(json_object_get(status, "primary"), "node_name");
@@ -64,7 +64,7 @@ enum check_status status_nagios(const json_t *status, const struct err *err, FIL
     size_t reachable = 0;
 
     if (status) {
-        result = judge(status, text, sizeof text);
+        result = nagios_judge_status(status, text, sizeof text);
     } else {
         result = check_daemon_is_down(err) ? CHECK_CRITICAL : CHECK_UNKNOWN;
         (void)text_copy(text, sizeof text, err->text);

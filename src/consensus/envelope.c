@@ -84,7 +84,8 @@ int snapshot_encode(struct buf *ret_snapshot, const uint8_t *state, size_t lengt
 }
 
 /* Decompresses one whole frame of exactly length bytes into state. */
-static int decompress(uint8_t *state, size_t length, const uint8_t *frame, size_t frame_length, struct err *err)
+static int envelope_decompress(uint8_t *state, size_t length, const uint8_t *frame, size_t frame_length,
+                               struct err *err)
 {
     LZ4F_dctx *context = NULL;
     size_t hint = LZ4F_createDecompressionContext(&context, LZ4F_VERSION);
@@ -122,7 +123,7 @@ int snapshot_decode(struct buf *ret_state, const uint8_t *snapshot, size_t lengt
     uint8_t *state = malloc(state_length + 1);
     if (!state)
         return err_set(err, ERR_MEMORY, "out of memory for a snapshot of %zu bytes", state_length);
-    failed = decompress(state, state_length, snapshot + cursor.at, length - cursor.at, err);
+    failed = envelope_decompress(state, state_length, snapshot + cursor.at, length - cursor.at, err);
     if (!failed)
         buf_put(ret_state, state, state_length);
     free(state);

@@ -136,7 +136,8 @@ enum act_kind {
     ACT_PROMOTE = 8,       /* placeholders for unknown timelines below `timeline`, reload, promote, check the number */
     ACT_REWIND = 9, /* save the diverged tail, pg_rewind from `source_conninfo`, leave it stopped with standby.signal */
     ACT_CLONE = 10, /* pg_basebackup from `source_conninfo` into an empty or set-aside directory, leave it stopped */
-    ACT_SLOTS = 11, /* create `slots`, drop those of nodes that joined again or were removed, terminate `stray` */
+    ACT_SLOTS =
+        11, /* create `slots`, drop those of nodes that joined again or were removed, terminate `foreign_walsender` */
     ACT_CHECKPOINT = 12, /* CHECKPOINT */
     ACT_RECEIVE = 13, /* receive WAL by the upstream and slot of `conf`, in place of the server; ends after a while */
 };
@@ -162,8 +163,8 @@ struct pg_action {
     uint32_t reporting_count;
     char reporting[MEMBERS_MAX][NAME_SIZE]; /* SLOTS: of nodes whose raftmgrd reports. A lost one is made again */
     uint32_t dropped_count;
-    char dropped[MEMBERS_MAX][NAME_SIZE]; /* SLOTS: of removed nodes */
-    struct connection_id stray;           /* SLOTS: a foreign connection to terminate; pid 0: none */
+    char dropped[MEMBERS_MAX][NAME_SIZE];   /* SLOTS: of removed nodes */
+    struct connection_id foreign_walsender; /* SLOTS: a foreign connection to terminate; pid 0: none */
     bool strange; /* CLONE: the old data belongs to another PostgreSQL system: its settings files are not kept */
     bool cut_wal; /* START_STANDBY: if pg_status.needs_wal, the WAL from `end` on is removed before the start */
     bool once; /* CLONE: refused (ERR_REJOIN) while data set aside by an earlier clone under this token still exists */

@@ -28,8 +28,8 @@ void join_refuse(struct join *join, const char *text)
  */
 static void join_note_answer(struct join *join, const char *text, bool refused)
 {
-    if (!join->heard[0] || (refused && !join->refused)) {
-        (void)text_copy(join->heard, sizeof join->heard, text);
+    if (!join->worst_problem[0] || (refused && !join->refused)) {
+        (void)text_copy(join->worst_problem, sizeof join->worst_problem, text);
         join->refused = refused;
     }
     if (!join->problem[0])
@@ -38,9 +38,9 @@ static void join_note_answer(struct join *join, const char *text, bool refused)
 
 static void join_finish_pass(struct join *join)
 {
-    if (join->heard[0])
-        join_refuse(join, join->heard);
-    join->heard[0] = '\0';
+    if (join->worst_problem[0])
+        join_refuse(join, join->worst_problem);
+    join->worst_problem[0] = '\0';
     join->refused = false;
     join->next = join->identity->settings->join;
 }

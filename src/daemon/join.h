@@ -29,12 +29,12 @@ struct join {
     bool started, stopped;
     bool asking;
     bool force;
-    uint64_t asker;            /* a random number of this daemon */
-    const char *next;          /* in settings->join */
-    char leader[ADDRESS_SIZE]; /* the next address to ask, if a member named it */
-    char asked[ADDRESS_SIZE];  /* the address that was asked last */
-    char heard[TEXT_SIZE * 2]; /* the most important problem in this pass through `join` */
-    bool refused;              /* `heard` is a member's refusal, not a failed connection */
+    uint64_t asker;                    /* a random number of this daemon */
+    const char *next;                  /* in settings->join */
+    char leader[ADDRESS_SIZE];         /* the next address to ask, if a member named it */
+    char asked[ADDRESS_SIZE];          /* the address that was asked last */
+    char worst_problem[TEXT_SIZE * 2]; /* the most important problem in this pass through `join` */
+    bool refused;                      /* `worst_problem` is a member's refusal, not a failed connection */
 };
 
 /* force: `standby register --force`. May be called again, with or without force. */

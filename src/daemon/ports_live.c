@@ -125,7 +125,7 @@ static void port_try_upstream(void *ctx, const char *conninfo)
     pg_try_upstream(daemon->pg, conninfo);
 }
 
-static void port_look(void *ctx)
+static void port_query_status(void *ctx)
 {
     struct daemon *daemon = ctx;
 
@@ -181,7 +181,7 @@ struct ports live_ports(struct daemon *daemon)
         .act = port_act,
         .act_cancel = port_act_cancel,
         .try_upstream = port_try_upstream,
-        .look = port_look,
+        .query_status = port_query_status,
         .guard = port_guard,
         .save_directory = port_save_directory,
         .identity = port_identity,

@@ -16,7 +16,7 @@
 #include <stdarg.h>
 
 #define HELLO_EVERY_US 300000
-#define LOOK_EVERY_US 10000
+#define QUERY_EVERY_US 10000
 #define RESTART_ORDER_US INT64_C(60000000) /* as long as `rmctl restart` waits */
 
 void manager_event(struct manager *manager, enum event event, const char *format, ...)
@@ -217,10 +217,10 @@ static void perform_node(struct manager *manager, int64_t now_us)
     start_action(manager, now_us);
     for (uint32_t i = 0; i < plan->command_count; i++)
         (void)manager_submit(manager, &plan->commands[i], now_us, NULL);
-    if (plan->look) {
-        if (now_us - manager->node.pg.at_us >= LOOK_EVERY_US)
-            manager->ports.look(manager->ports.ctx);
-        plan->wake_at_us = now_us + LOOK_EVERY_US;
+    if (plan->query_status) {
+        if (now_us - manager->node.pg.at_us >= QUERY_EVERY_US)
+            manager->ports.query_status(manager->ports.ctx);
+        plan->wake_at_us = now_us + QUERY_EVERY_US;
     }
 }
 
@@ -425,7 +425,7 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
         note_foreign_walsender(manager);
     /* This status query began before the newest action ended. Another one has to show the effect of the action. */
     if (manager->node.acted_at_us != 0)
-        manager->ports.look(manager->ports.ctx);
+        manager->ports.query_status(manager->ports.ctx);
 }
 
 void manager_acted(struct manager *manager, const struct pg_result *result, int64_t now_us)
@@ -446,7 +446,7 @@ void manager_acted(struct manager *manager, const struct pg_result *result, int6
                       log_quoted(text, sizeof text, result->text));
         (void)snprintf(manager->problem, sizeof manager->problem, "%s: %.200s", act_name(result->kind), result->text);
     }
-    manager->ports.look(manager->ports.ctx);
+    manager->ports.query_status(manager->ports.ctx);
 }
 
 void manager_removed(struct manager *manager)

@@ -137,6 +137,9 @@ const struct cluster *manager_known_cluster(const struct manager *manager);
  */
 const struct report *manager_report_of(const struct manager *manager, const struct member *member, int64_t now_us,
                                        int64_t *ret_age_us);
+/* The same, if it is recent. Without a majority, no HELLO of a restarted daemon is committed: its report is recent, and
+ * never current. */
+const struct report *manager_recent_report(const struct manager *manager, const struct member *member, int64_t now_us);
 
 /* This node is the active primary, its server takes writes, and its lease is valid, or the cluster is paused. */
 bool manager_serves_writes(const struct manager *manager, int64_t now_us);

@@ -51,7 +51,7 @@ static void problems_of_membership(const struct manager *manager, struct problem
         problems_add(problems, PROBLEM_OTHER,
                      "another program (process %" PRId32
                      ") uses a standby's application_name: its connection is terminated",
-                     node->stray.pid);
+                     node->foreign_walsender.pid);
     if (self && strcmp(self->name, manager->config.self.name) != 0)
         problems_add(problems, PROBLEM_OTHER,
                      "node_name '%s' in its file is ignored: a node keeps the name with which it has joined",

@@ -5,15 +5,6 @@
 
 _Static_assert(MEMBERS_MAX <= 32, "a row has a bit for each member");
 
-static const struct report *reach_current_report(const struct manager *manager, const struct member *member,
-                                                 int64_t now_us)
-{
-    int64_t age_us = 0;
-    const struct report *report = manager_report_of(manager, member, now_us, &age_us);
-
-    return report && age_us <= assess_current_us(&manager->cluster) ? report : NULL;
-}
-
 /* What a member has said of itself, with the bits in the order of this member's rows. */
 static void reach_take_row(const struct reach *from, const struct reach *rows, struct reach_row *ret_row)
 {
@@ -39,7 +30,7 @@ void manager_list_reached(const struct manager *manager, int64_t now_us, struct 
         ret_reach->rows[i] = (struct reach_row){ .node_id = cluster->members[i].node_id };
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
-        const struct report *report = reach_current_report(manager, member, now_us);
+        const struct report *report = manager_recent_report(manager, member, now_us);
         bool up = report && (report->pg_state == PG_STANDBY || report->pg_state == PG_PRIMARY) && report->pg_answering;
         reached |= (uint32_t)(report && (up || member->kind == NODE_WITNESS)) << i;
         if (report && member->raft_id != manager->node.raft_id)

@@ -49,7 +49,7 @@ static void report_note_stream(struct manager *manager, const struct received_re
     bool known = before->at_us != 0 && before->raft_id == report->raft_id && report_shows_stream(&before->report);
 
     if (manager->node.pg.state == PG_PRIMARY && report_shows_stream(report) && !known)
-        manager->ports.look(manager->ports.ctx);
+        manager->ports.query_status(manager->ports.ctx);
 }
 
 static void take_report(struct manager *manager, uint64_t from_raft_id, const struct report *report, int64_t now_us)
@@ -137,6 +137,14 @@ const struct report *manager_report_of(const struct manager *manager, const stru
         return NULL;
     *ret_age_us = now_us - peer->at_us;
     return &peer->report;
+}
+
+const struct report *manager_recent_report(const struct manager *manager, const struct member *member, int64_t now_us)
+{
+    int64_t age_us;
+    const struct report *report = manager_report_of(manager, member, now_us, &age_us);
+
+    return assess_is_recent(&manager->cluster, age_us) ? report : NULL;
 }
 
 /* The newest report of this member, if it is current. */

@@ -15,11 +15,9 @@
 /* A member with a current report says that it leads, so this node receives the log from it. */
 static bool hears_leader(const struct manager *manager, int64_t now_us)
 {
-    int64_t fresh_us = assess_current_us(&manager->cluster);
-
     for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
         const struct received_report *peer = &manager->peers[i];
-        if (peer->at_us != 0 && peer->report.leads && now_us - peer->at_us <= fresh_us &&
+        if (peer->at_us != 0 && peer->report.leads && assess_is_recent(&manager->cluster, now_us - peer->at_us) &&
             cluster_member_by_raft(&manager->cluster, peer->raft_id))
             return true;
     }

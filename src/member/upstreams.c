@@ -16,12 +16,10 @@
 static bool upstream_can_be_tried(const struct manager *manager, const struct member *member, int64_t now_us)
 {
     const struct node_view *node = &manager->node;
-    int64_t age_us = 0;
-    const struct report *report = manager_report_of(manager, member, now_us, &age_us);
+    const struct report *report = manager_recent_report(manager, member, now_us);
 
     return member->kind == NODE_DATA && member->registered && member->node_id != node->node_id && report &&
-           age_us <= assess_current_us(&manager->cluster) && report->pg_answering &&
-           (report->pg_state == PG_STANDBY || report->pg_state == PG_PRIMARY) &&
+           report->pg_answering && (report->pg_state == PG_STANDBY || report->pg_state == PG_PRIMARY) &&
            !(node->pg.receiver_streaming && node->pg.conf.upstream == member->node_id);
 }
 

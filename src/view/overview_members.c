@@ -120,7 +120,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
     char age[48];
 
     if (!report) {
-        notes_add(list, "no sign of its daemon since this one started");
+        notes_add(list, "no sign of its daemon since the local daemon started");
         return;
     }
     if (!status_fresh(facts, member)) {

@@ -5,19 +5,10 @@
 #include "core/epoch.h"
 #include "pg/connections/conninfo.h"
 
-/* NULL: the member has not reported for a failure_timeout. */
-static const struct report *current_report(const struct manager *manager, const struct member *member, int64_t now_us)
-{
-    int64_t age_us = 0;
-    const struct report *report = manager_report_of(manager, member, now_us, &age_us);
-
-    return age_us <= assess_current_us(&manager->cluster) ? report : NULL;
-}
-
 bool repmgr_rows_active(const struct manager *manager, const struct member *member, int64_t now_us)
 {
     const struct cluster *cluster = &manager->cluster;
-    const struct report *report = current_report(manager, member, now_us);
+    const struct report *report = manager_recent_report(manager, member, now_us);
 
     if (member->node_id == cluster->primary.node_id)
         return true;
@@ -114,7 +105,7 @@ static void make_row(const struct manager *manager, const struct member *member,
     const struct cluster *cluster = &manager->cluster;
     bool primary = member->node_id == cluster->primary.node_id;
     bool witness = member->kind == NODE_WITNESS;
-    const struct report *report = current_report(manager, member, now_us);
+    const struct report *report = manager_recent_report(manager, member, now_us);
     struct conninfo_facts facts = { 0 };
 
     row->node_id = member->node_id;
@@ -223,7 +214,7 @@ void repmgr_rows_add_progress(const struct manager *manager, int64_t now_us, str
         const struct member *member = &cluster->members[i];
         struct pg_schema_progress *row = &schema->progress[schema->progress_count];
         const struct walsender_status *walsender = find_walsender(pg, member);
-        const struct report *report = current_report(manager, member, now_us);
+        const struct report *report = manager_recent_report(manager, member, now_us);
         if (!member->registered || member->kind == NODE_WITNESS || member->node_id == cluster->primary.node_id)
             continue;
         if (walsender)

@@ -34,10 +34,7 @@ const struct report *status_report(const struct status_facts *facts, const struc
 
 const struct report *status_fresh(const struct status_facts *facts, const struct member *member)
 {
-    int64_t age_us = 0;
-    const struct report *report = member ? status_report(facts, member, &age_us) : NULL;
-
-    return report && age_us <= assess_current_us(status_cluster(facts)) ? report : NULL;
+    return member ? manager_recent_report(facts->manager, member, facts->now_us) : NULL;
 }
 
 bool status_leased(const struct status_facts *facts, int64_t *ret_left_us)

@@ -386,8 +386,8 @@ static void end_former(struct host *host)
 
     for (uint32_t i = 0; i < SENDERS_MAX; i++) {
         struct sender *sender = &server->senders[i];
-        if (former_slot(action, sender->slot) ||
-            (sender->pid == action->stray.pid && sender->started_us == action->stray.started_us))
+        if (former_slot(action, sender->slot) || (sender->pid == action->foreign_walsender.pid &&
+                                                  sender->started_us == action->foreign_walsender.started_us))
             stream_end_sender(host, sender);
     }
     for (uint32_t i = 0; i < server->slot_count; i++)

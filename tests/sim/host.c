@@ -61,7 +61,7 @@ static void port_act_cancel(void *ctx)
     act_cancel(ctx);
 }
 
-static void port_look(void *ctx)
+static void port_query_status(void *ctx)
 {
     host_look(ctx);
 }
@@ -119,7 +119,7 @@ static struct ports ports_of(struct host *host)
         .raft_change = port_raft_change,
         .act = port_act,
         .act_cancel = port_act_cancel,
-        .look = port_look,
+        .query_status = port_query_status,
         .guard = port_guard,
         .save_directory = port_save_directory,
         .identity = port_identity,

@@ -171,7 +171,7 @@ static void refused_proposals_are_not_hurried(void)
         refusals = (struct refusals){ .manager = manager, .now_us = WORLD_NOW_US };
         manager->ports = (struct ports){ .ctx = &refusals,
                                          .flush = ignore_call,
-                                         .look = ignore_call,
+                                         .query_status = ignore_call,
                                          .raft_change = ignore_change,
                                          .send = refuse_forwarded,
                                          .propose = refuse_proposal,
@@ -299,7 +299,7 @@ static void a_rewind_that_changed_nothing_proves_nothing(void)
     world_make(&world);
     manager->ports = (struct ports){ .ctx = &saved,
                                      .event = ignore_event,
-                                     .look = ignore_call,
+                                     .query_status = ignore_call,
                                      .save_directory = save_identity,
                                      .identity = draw_identity };
     for (int changed = 0; changed <= 1; changed++) {
@@ -323,7 +323,7 @@ static void a_failed_checkpoint_does_not_count(void)
     struct manager *manager = &world.manager;
 
     world_make(&world);
-    manager->ports = (struct ports){ .event = ignore_event, .look = ignore_call };
+    manager->ports = (struct ports){ .event = ignore_event, .query_status = ignore_call };
     end_action(manager, ACT_CHECKPOINT, -(int)ERR_DB_CONN);
     manager_build_report(manager, WORLD_NOW_US);
     CU_ASSERT_FALSE(manager->report.checkpointed);
@@ -354,7 +354,7 @@ static void a_start_that_is_killed_unseen_used_its_permission(void)
     manager->ports = (struct ports){ .ctx = &newest,
                                      .send = ignore_message,
                                      .act = note_action,
-                                     .look = ignore_call,
+                                     .query_status = ignore_call,
                                      .event = ignore_event,
                                      .wall_us = no_time };
     node->node_id = A;
@@ -401,7 +401,7 @@ static void begin_rewind(struct world *world, struct reworks *reworks)
     manager->ports = (struct ports){ .ctx = reworks,
                                      .send = ignore_message,
                                      .act = note_rework,
-                                     .look = ignore_call,
+                                     .query_status = ignore_call,
                                      .event = ignore_event,
                                      .wall_us = no_time,
                                      .save_directory = save_directory };
@@ -471,7 +471,7 @@ static void a_new_stream_causes_a_status_query(void)
     uint32_t looks = 0;
 
     world_make(&world);
-    manager->ports = (struct ports){ .ctx = &looks, .look = count_query };
+    manager->ports = (struct ports){ .ctx = &looks, .query_status = count_query };
     manager->node.pg.state = PG_PRIMARY;
     for (int round = 1; round <= 2; round++) {
         message.report = world_report(&manager->cluster, B);

@@ -127,14 +127,14 @@ static void a_foreign_connection_is_terminated(void)
     view.pg.conf_present = view.pg.conf_loaded = true;
     view.sync.settled = cluster.requirement_version;
     node_decide(&cluster, &view, NOW, &plan);
-    CU_ASSERT(plan.action.kind == ACT_NONE && plan.why == WHY_PRIMARY && !plan.look);
-    view.stray = (struct connection_id){ .pid = 7, .started_us = 8 };
+    CU_ASSERT(plan.action.kind == ACT_NONE && plan.why == WHY_PRIMARY && !plan.query_status);
+    view.foreign_walsender = (struct connection_id){ .pid = 7, .started_us = 8 };
     node_decide(&cluster, &view, NOW, &plan);
-    CU_ASSERT(plan.action.kind == ACT_NONE && plan.look);
+    CU_ASSERT(plan.action.kind == ACT_NONE && plan.query_status);
     view.foreign_walsender_again = true;
     node_decide(&cluster, &view, NOW, &plan);
     CU_ASSERT(plan.action.kind == ACT_SLOTS && plan.action.slot_count > 0);
-    CU_ASSERT(plan.action.stray.pid == 7 && plan.action.stray.started_us == 8);
+    CU_ASSERT(plan.action.foreign_walsender.pid == 7 && plan.action.foreign_walsender.started_us == 8);
 }
 
 /* B streams from A, and all is as it should be. */
@@ -404,7 +404,7 @@ static void a_winner_of_unknown_timeline_is_not_stopped(void)
     view.guard_mode = WISH_PRIMARY;
     view.guard_kill_at_us = NOW + SECOND;
     node_decide(&cluster, &view, NOW, &plan);
-    CU_ASSERT(plan.action.kind == ACT_NONE && plan.trouble == TROUBLE_NONE && plan.lease && plan.look);
+    CU_ASSERT(plan.action.kind == ACT_NONE && plan.trouble == TROUBLE_NONE && plan.lease && plan.query_status);
     CU_ASSERT_EQUAL(plan.command_count, 0);
     node_decide(&cluster, &view, NOW + SECOND, &plan); /* the guard's page no longer permits it to run */
     CU_ASSERT(plan.action.kind == ACT_KILL);

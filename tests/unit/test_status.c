@@ -197,7 +197,7 @@ static void lists_problems_with_their_member(void)
                            "does not stream from the primary: its WAL diverged");
     CU_ASSERT(json_is_null(at(of_node(members, C), "age_ms")));
     CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(of_node(members, C), "problems"), 0)),
-                           "no sign of its daemon since this one started");
+                           "no sign of its daemon since the local daemon started");
     CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(of_node(members, A), "problems"), 0)),
                            "needs a restart");
     CU_ASSERT_EQUAL(number(of_node(at(status, "candidates"), B), "rank"), 0);

@@ -97,7 +97,8 @@ static void promote_tell_missing(struct request *request, const struct status_fa
 
     request_tell(request, "WARNING", "missing: node \"%s\" (ID: %d)%s: no sign of its daemon %s%s", member->name,
                  member->node_id, member->node_id == cluster->primary.node_id ? ", the last known primary" : "",
-                 report ? "for " : "since this one started", report ? status_duration(age_us, ago, sizeof ago) : "");
+                 report ? "for " : "since the local daemon started",
+                 report ? status_duration(age_us, ago, sizeof ago) : "");
 }
 
 static void promote_tell(struct request *request, const struct status_facts *facts, const struct survivor *survivor)

@@ -14,10 +14,15 @@ int64_t assess_current_us(const struct cluster *cluster)
     return (int64_t)(timeout_ms ? timeout_ms : 1) * 1000;
 }
 
+bool assess_is_recent(const struct cluster *cluster, int64_t age_us)
+{
+    return age_us <= assess_current_us(cluster);
+}
+
 const struct report *assess_current(const struct cluster *cluster, const struct member *member,
                                     const struct peer_report *peer)
 {
-    bool current = peer->report && assess_is_of(peer->report, member) && peer->age_us <= assess_current_us(cluster);
+    bool current = peer->report && assess_is_of(peer->report, member) && assess_is_recent(cluster, peer->age_us);
 
     return current ? peer->report : NULL;
 }

@@ -70,6 +70,8 @@ const struct report *assess_current(const struct cluster *cluster, const struct 
  * settings that detach its server. `current`: its current report, or NULL.
  */
 bool assess_is_fit(const struct report *current);
+/* A report of this age shows that its daemon runs. That is enough for people, but not for decisions. */
+bool assess_is_recent(const struct cluster *cluster, int64_t age_us);
 /* How long a report is current. Never 0, because callers divide by it. */
 int64_t assess_current_us(const struct cluster *cluster);
 

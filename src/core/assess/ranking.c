@@ -260,8 +260,8 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
              */
             ranking.want_primary_data = true;
             standbys.want_primary_data = true;
-            bool told = ranking_check_coverage(cluster, standbys.verdicts, VERDICT_REPLACED);
-            ranking_choose_winner(cluster, assessment, &order, told ? (struct lsn){ 0 } : async_lsn, &standbys);
+            bool has_reported = ranking_check_coverage(cluster, standbys.verdicts, VERDICT_REPLACED);
+            ranking_choose_winner(cluster, assessment, &order, has_reported ? (struct lsn){ 0 } : async_lsn, &standbys);
             ranking_apply_overrides(cluster, &standbys);
             ranking = standbys.winner != 0 ? standbys : ranking;
         }

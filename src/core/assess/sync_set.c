@@ -39,7 +39,8 @@ static bool sync_set_still_follows(const struct cluster *cluster, const struct a
 }
 
 /* Does this member belong into S now? */
-static bool belongs(const struct cluster *cluster, const struct assessed *row, const struct report *primary)
+static bool sync_set_wants_member(const struct cluster *cluster, const struct assessed *row,
+                                  const struct report *primary)
 {
     const struct requirement *newest = cluster_requirement(cluster);
     const struct member *member = row->member;
@@ -135,7 +136,7 @@ static uint32_t sync_set_add(const struct cluster *cluster, const struct assessm
             continue;
         /* Strict always names all standbys of a rank. Commits wait for them anyway, and the new identity of a directory
          * must be named before the standby can confirm anything. */
-        bool confirms = belongs(cluster, &assessment->members[i], report);
+        bool confirms = sync_set_wants_member(cluster, &assessment->members[i], report);
         if (cluster->policy.durability == DURABILITY_STRICT || confirms)
             requirement->directories[requirement->count++] = member->directory;
         confirming += confirms;

@@ -71,7 +71,7 @@ static int64_t sign_age_us(const struct leader_turn *turn)
 /*
  * Could a standby be elected if a FENCE came now? The reachable standbys together must hold all acknowledged commits.
  */
-static bool replaceable(const struct leader_turn *turn)
+static bool primary_is_replaceable(const struct leader_turn *turn)
 {
     const struct assessment *members = &turn->plan->members;
     struct directory_id reachable[MEMBERS_MAX];
@@ -177,7 +177,7 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
         return true;
     }
     bool full = report->trouble == TROUBLE_NO_SPACE;
-    if (replaceable(turn) && (!full || standby_has_room(turn))) {
+    if (primary_is_replaceable(turn) && (!full || standby_has_room(turn))) {
         leader_fence(turn, WHY_SUSPECT_REPORT, trouble_text(report->trouble));
         return true;
     }
@@ -237,7 +237,8 @@ static bool watch_primary(struct leader_turn *turn)
         return true;
     int64_t sign_us = sign_age_us(turn);
     if (sign_us >= leader_failure_us(turn)) {
-        if (report && report->hello && report->trouble == TROUBLE_NONE && report->lease_valid && !replaceable(turn)) {
+        if (report && report->hello && report->trouble == TROUBLE_NONE && report->lease_valid &&
+            !primary_is_replaceable(turn)) {
             leader_because(turn, WHY_NO_STANDBY_READY, "no sign of the primary");
             return true;
         }
@@ -265,7 +266,7 @@ static bool watch_primary(struct leader_turn *turn)
         leader_because(turn, WHY_PRIMARY_UNREACHED, NULL);
         return true;
     }
-    if (other == 0 && silent_us >= leader_failure_us(turn) && replaceable(turn)) {
+    if (other == 0 && silent_us >= leader_failure_us(turn) && primary_is_replaceable(turn)) {
         leader_fence(turn, WHY_SUSPECT_SILENT, "the primary cannot be reached");
         return true;
     }

@@ -341,7 +341,7 @@ static void elect_or_pause(struct leader_turn *turn)
         begin_fetch(turn, ranking, UINT32_MAX);
 }
 
-static void fenced(struct leader_turn *turn)
+static void operation_elect_or_wait(struct leader_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
     struct leader_plan *plan = turn->plan;
@@ -413,7 +413,7 @@ void leader_failover(struct leader_turn *turn)
 {
     assert(turn->cluster->operation.kind == OPERATION_FAILOVER);
     if (cluster_fenced(turn->cluster))
-        fenced(turn);
+        operation_elect_or_wait(turn);
     else
         operation_watch_winner(turn);
 }

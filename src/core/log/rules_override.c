@@ -169,23 +169,23 @@ void fields_host_off(struct walk *walk, struct command *command)
 
 enum apply_result rules_host_off(struct cluster *cluster, const struct command *command, char *reason)
 {
-    const struct command_host_off *said = &command->host_off;
-    enum apply_result refused = override_check_open(cluster, said->token, reason);
-    const struct member *member = cluster_member(cluster, said->node_id);
+    const struct command_host_off *host_off = &command->host_off;
+    enum apply_result refused = override_check_open(cluster, host_off->token, reason);
+    const struct member *member = cluster_member(cluster, host_off->node_id);
 
     if (refused != APPLY_OK)
         return refused;
-    if (!member || said->node_id != cluster->primary.node_id)
-        return rules_refuse(reason, "node %d is not the old primary", said->node_id);
-    if (said->start_no != member->start_no)
+    if (!member || host_off->node_id != cluster->primary.node_id)
+        return rules_refuse(reason, "node %d is not the old primary", host_off->node_id);
+    if (host_off->start_no != member->start_no)
         return rules_refuse(reason, "the host is not off: its daemon has started");
     if (cluster->operation.overrides.host_off)
         return APPLY_NOTHING;
     cluster->operation.overrides.host_off = true;
-    rules_record(cluster, command, said->node_id, "raftmgr_host_off",
+    rules_record(cluster, command, host_off->node_id, "raftmgr_host_off",
                  "an operator confirmed that the host of node \"%s\" (ID: %d) is off: the failover with token %" PRIu64
                  " does not wait for its lease",
-                 member->name, member->node_id, said->token.no);
+                 member->name, member->node_id, host_off->token.no);
     return APPLY_OK;
 }
 

@@ -198,7 +198,7 @@ bool node_keep_slots(struct node_turn *turn, enum why why)
         return false;
     struct pg_action *action = node_want(turn, ACT_SLOTS, START_TIMEOUT_US, NULL);
     if (view->foreign_walsender_again)
-        action->stray = view->stray;
+        action->foreign_walsender = view->foreign_walsender;
     for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
         const struct member *member = &turn->cluster->members[i];
         if (member->kind != NODE_DATA || member->node_id == view->node_id)

@@ -87,8 +87,8 @@ struct node_view {
     struct token promote_failed; /* the promotion under this token failed: do not try again */
     struct token closed_under;   /* no session has confirmed the server's settings in time under this token */
     struct sync_progress sync;
-    struct connection_id stray;   /* sync_set_foreign() of the newest status query; pid 0: none */
-    bool foreign_walsender_again; /* the status query before showed it too */
+    struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */
+    bool foreign_walsender_again;           /* the status query before showed it too */
     struct walsender_reply replies[MEMBERS_MAX];
     int64_t slots_at_us;             /* last time slots were brought in line; 0: never */
     uint64_t slots_for;              /* node_slots() they were made for */
@@ -143,7 +143,7 @@ struct node_plan {
     struct lsn diverged_at;      /* with this */
     bool foreign_shown;          /* likewise */
     bool new_identity;           /* the data directory has none and needs one */
-    bool look;                   /* query the status again soon: the plan waits for a change of it */
+    bool query_status;           /* query the status again soon: the plan waits for a change of it */
     uint32_t command_count;
     int64_t wake_at_us;
     struct command commands[PLAN_COMMANDS]; /* proposals of this member itself; not cleared beyond command_count */

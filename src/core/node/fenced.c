@@ -90,13 +90,13 @@ static void reveal_end(struct node_turn *turn)
         (void)node_want(turn, ACT_KILL, STOP_TIMEOUT_US, NULL);
         node_because(turn, WHY_FENCED_DETACH, "stops the remaining processes of the old server");
     } else if (pg->state == PG_STARTING && names_no_upstream(turn)) {
-        turn->plan->look = true;
+        turn->plan->query_status = true;
         node_because(turn, WHY_FENCED_END, "it does not accept connections yet");
     } else if (!node_detached(turn)) {
         (void)node_want(turn, ACT_DETACH, CONFIRM_TIMEOUT_US, &conf);
         node_because(turn, WHY_FENCED_DETACH, NULL);
     } else {
-        turn->plan->look = true;
+        turn->plan->query_status = true;
         node_because(turn, WHY_FENCED_END, NULL);
     }
 }
@@ -127,7 +127,7 @@ void node_fenced_primary(struct node_turn *turn)
 }
 
 /* Copies the missing WAL from the most advanced standby. That standby is fenced too, so this confirms no commits. */
-static void fetch(struct node_turn *turn, const struct member *from)
+static void fenced_copy_wal(struct node_turn *turn, const struct member *from)
 {
     const struct pg_status *pg = &turn->view->pg;
     char detail[TEXT_SIZE];
@@ -137,7 +137,7 @@ static void fetch(struct node_turn *turn, const struct member *from)
     node_conf_from(turn, from, &conf);
     if (pg->conf.source != conf.source || pg->conf.upstream != conf.upstream || !token_is(pg->conf.token, conf.token))
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
-    turn->plan->look = true;
+    turn->plan->query_status = true;
     (void)text_print(detail, sizeof detail, "copies missing WAL from %s", from->name);
     node_because(turn, WHY_FENCED_COPY_WAL, detail);
 }
@@ -182,7 +182,7 @@ void node_fenced_standby(struct node_turn *turn)
     }
     turn->plan->guard = WISH_STANDBY;
     if (from && turn->view->pg.state == PG_STANDBY && turn->view->pg.conf_present)
-        fetch(turn, from);
+        fenced_copy_wal(turn, from);
     else if (receives_last_wal(turn))
         receive_on(turn);
     else

@@ -102,7 +102,7 @@ static void elected_standby(struct node_turn *turn)
         (void)node_want(turn, detached ? ACT_CONFIGURE : ACT_DETACH, CONFIRM_TIMEOUT_US, &conf);
         node_because(turn, WHY_ELECTED_CONFIGURE, NULL);
     } else if (!on_position(turn)) {
-        turn->plan->look = true;
+        turn->plan->query_status = true;
         node_because(turn, WHY_ELECTED_POSITION, NULL);
     } else {
         elected_promote(turn, &conf, false);
@@ -137,7 +137,7 @@ static void elected_promoted(struct node_turn *turn)
          * The history says where the new timeline begins, and standbys are compared with it. A restarted daemon does
          * not know the history before PostgreSQL has answered.
          */
-        turn->plan->look = true;
+        turn->plan->query_status = true;
         return;
     }
     node_propose(turn, COMMAND_PROMOTED)->promoted = (struct command_promoted){
@@ -272,7 +272,7 @@ static void keep_primary(struct node_turn *turn)
         (void)node_want(turn, ACT_CHECKPOINT, CHECKPOINT_TIMEOUT_US, &conf);
         node_because(turn, WHY_PRIMARY_CHECKPOINT, NULL);
     } else {
-        turn->plan->look = view->sync.settled != conf.requirement_version || view->stray.pid != 0;
+        turn->plan->query_status = view->sync.settled != conf.requirement_version || view->foreign_walsender.pid != 0;
         node_because(turn, WHY_PRIMARY, NULL);
     }
 }

@@ -25,7 +25,7 @@ static bool written_off(const struct node_turn *turn)
     return turn->self->written_off && directory_is(turn->view->directory, turn->self->directory);
 }
 
-static bool attached(const struct node_turn *turn)
+static bool standby_is_attached(const struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
     /* A server that was promoted by hand has WAL of its own, even if its settings name the primary. */
@@ -60,7 +60,7 @@ static const struct report *primary_report(const struct node_turn *turn)
     return report;
 }
 
-static enum comparison compare(const struct node_turn *turn)
+static enum comparison standby_compare_wal(const struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
     const struct report *primary = primary_report(turn);
@@ -99,19 +99,19 @@ static bool other_major(const struct node_turn *turn, const struct report *prima
  * pg_rewind would miss the difference, or a part of it. As a primary without permission, the server wrote WAL under
  * timeline numbers and positions that the cluster uses too.
  */
-static bool hidden(const struct node_view *view)
+static bool standby_fork_is_hidden(const struct node_view *view)
 {
     return directory_is_unpermitted(view->directory) && !view->foreign_shown;
 }
 
 /* Rewind or clone, while the primary is active; both give the directory a new identity. */
-static void rework(struct node_turn *turn, enum act_kind kind, enum why why)
+static void standby_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why why)
 {
     const struct member *primary = cluster_member(turn->cluster, turn->cluster->primary.node_id);
     const struct report *report = primary_report(turn);
     struct pg_conf conf;
 
-    if (kind == ACT_REWIND && hidden(turn->view)) {
+    if (kind == ACT_REWIND && standby_fork_is_hidden(turn->view)) {
         if (turn->view->rejoin != REJOIN_CLONE) {
             node_because(turn, WHY_STANDBY_DIVERGED, "pg_rewind cannot remove what it wrote as a primary: clone it");
             return;
@@ -141,7 +141,7 @@ static void rework(struct node_turn *turn, enum act_kind kind, enum why why)
 
 static void clone_absent(struct node_turn *turn)
 {
-    rework(turn, ACT_CLONE, WHY_STANDBY_CLONE);
+    standby_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_CLONE);
     turn->plan->action.strange = turn->other_system;
     if (turn->plan->why == WHY_STANDBY_CLONE)
         node_because(turn, WHY_STANDBY_CLONE,
@@ -157,7 +157,7 @@ static void standby_rejoin_absent(struct node_turn *turn)
     bool rewind_fails = view->failed_kind == ACT_REWIND && view->failed_count >= 2;
 
     if (view->pg.can_rewind_again && view->rejoin != REJOIN_FOLLOW && !(view->rejoin == REJOIN_CLONE && rewind_fails))
-        rework(turn, ACT_REWIND, WHY_STANDBY_REWIND);
+        standby_rewind_or_clone(turn, ACT_REWIND, WHY_STANDBY_REWIND);
     else if (view->rejoin == REJOIN_CLONE)
         clone_absent(turn);
     else
@@ -217,9 +217,9 @@ static void standby_rejoin_diverged(struct node_turn *turn)
     }
     if (view->rejoin == REJOIN_CLONE &&
         (rewind_fails || in_vain || view->failed_kind == ACT_CLONE || !view->pg.can_rewind))
-        rework(turn, ACT_CLONE, WHY_STANDBY_CLONE);
+        standby_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_CLONE);
     else
-        rework(turn, ACT_REWIND, WHY_STANDBY_REWIND);
+        standby_rewind_or_clone(turn, ACT_REWIND, WHY_STANDBY_REWIND);
     turn->plan->action.fork = turn->plan->diverged_at;
 }
 
@@ -254,7 +254,7 @@ static bool standby_repair_recovery(struct node_turn *turn)
 
     if (!repair_due(&view->repair) || kind == ACT_NONE)
         return false;
-    rework(turn, kind, WHY_STANDBY_REPAIR);
+    standby_rewind_or_clone(turn, kind, WHY_STANDBY_REPAIR);
     turn->plan->action.once = true;
     return true;
 }
@@ -264,7 +264,7 @@ static bool standby_repair_recovery(struct node_turn *turn)
  * the standby attached now, the primary would count its confirmations for the old directory, which no longer exists
  * (R37).
  */
-static bool unannounced(struct node_turn *turn)
+static bool standby_awaits_identity(struct node_turn *turn)
 {
     const struct report *primary = primary_report(turn);
     uint64_t known_at = turn->view->directory_at;
@@ -283,13 +283,13 @@ static void standby_start_server(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
     struct pg_conf conf;
-    enum comparison comparison = attached(turn) ? COMPARE_FOLLOW : compare(turn);
+    enum comparison comparison = standby_is_attached(turn) ? COMPARE_FOLLOW : standby_compare_wal(turn);
 
     if (comparison == COMPARE_DIVERGED) {
         standby_rejoin_diverged(turn);
         return;
     }
-    if (standby_repair_recovery(turn) || unannounced(turn))
+    if (standby_repair_recovery(turn) || standby_awaits_identity(turn))
         return;
     bool follow = comparison == COMPARE_FOLLOW || token_is(view->rewound_under, turn->cluster->primary.token);
     if (!follow && view->pg.needs_wal) {
@@ -299,7 +299,7 @@ static void standby_start_server(struct node_turn *turn)
     if (follow) {
         node_conf_follow(turn, &conf);
         struct pg_action *start = node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf);
-        start->cut_wal = view->pg.needs_wal && !attached(turn);
+        start->cut_wal = view->pg.needs_wal && !standby_is_attached(turn);
         /* A server that takes no login may need WAL that is gone. So the action ends, and a clone can follow. */
         start->confirm_us = RELOAD_TIMEOUT_US;
     } else if (node_closed(turn)) {
@@ -321,7 +321,8 @@ static void standby_await_start(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
 
-    if (view->pg.state != PG_STARTING || !view->pg.needs_wal || attached(turn) || compare(turn) == COMPARE_UNKNOWN) {
+    if (view->pg.state != PG_STARTING || !view->pg.needs_wal || standby_is_attached(turn) ||
+        standby_compare_wal(turn) == COMPARE_UNKNOWN) {
         standby_explain_start(turn);
         return;
     }
@@ -334,9 +335,9 @@ static void follow_or_rework(struct node_turn *turn)
     const struct pg_status *pg = &turn->view->pg;
     struct pg_conf conf;
 
-    switch (compare(turn)) {
+    switch (standby_compare_wal(turn)) {
     case COMPARE_FOLLOW:
-        if (unannounced(turn))
+        if (standby_awaits_identity(turn))
             break;
         node_conf_follow(turn, &conf);
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
@@ -355,7 +356,7 @@ static void follow_or_rework(struct node_turn *turn)
         }
         if (!detached)
             (void)node_want(turn, ACT_DETACH, CONFIRM_TIMEOUT_US, &conf);
-        turn->plan->look = true;
+        turn->plan->query_status = true;
         node_because(turn, WHY_STANDBY_COMPARE, NULL);
         break;
     }
@@ -422,7 +423,7 @@ static void keep_standby(struct node_turn *turn)
         node_because(turn, WHY_STANDBY_RECEIVE, NULL);
     } else {
         /* The switchover waits until its target, this node, has received the shutdown checkpoint. */
-        turn->plan->look =
+        turn->plan->query_status =
             turn->cluster->operation.kind == OPERATION_SWITCHOVER && turn->cluster->operation.to == view->node_id;
         node_because(turn, standby_waits_for_delay(turn) ? WHY_STANDBY_DELAYED : WHY_STANDBY, NULL);
     }
@@ -455,7 +456,7 @@ static bool standby_replace_data(struct node_turn *turn)
         node_because(turn, WHY_STANDBY_WAL_GONE, "its server is being stopped, and a clone follows");
         return true;
     }
-    rework(turn, ACT_CLONE, WHY_STANDBY_WAL_GONE);
+    standby_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_WAL_GONE);
     turn->plan->action.once = true;
     return true;
 }
@@ -516,7 +517,7 @@ void node_standby(struct node_turn *turn)
     case PG_STANDBY:
         if (node_restart_for_parameters(turn))
             break;
-        if (attached(turn))
+        if (standby_is_attached(turn))
             keep_standby(turn);
         else
             follow_or_rework(turn);

@@ -29,12 +29,13 @@ static void observe_foreign(struct node_view *view, const struct cluster *cluste
     const struct walsender_status *foreign = sync_set_foreign(cluster, seen);
 
     if (!foreign) {
-        view->stray = (struct connection_id){ 0 };
+        view->foreign_walsender = (struct connection_id){ 0 };
         view->foreign_walsender_again = false;
         return;
     }
-    view->foreign_walsender_again = foreign->pid == view->stray.pid && foreign->started_us == view->stray.started_us;
-    view->stray = (struct connection_id){ foreign->pid, foreign->started_us };
+    view->foreign_walsender_again =
+        foreign->pid == view->foreign_walsender.pid && foreign->started_us == view->foreign_walsender.started_us;
+    view->foreign_walsender = (struct connection_id){ foreign->pid, foreign->started_us };
 }
 
 void node_observe_walsenders(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,

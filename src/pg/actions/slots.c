@@ -242,12 +242,12 @@ static int slots_drop_former_logical(struct action *action, struct err *err)
 
 static bool slots_has_foreign_walsender(const struct action *action)
 {
-    return action->what.stray.pid != 0;
+    return action->what.foreign_walsender.pid != 0;
 }
 
 static int slots_end_foreign_walsender(struct action *action, struct err *err)
 {
-    const struct connection_id *foreign = &action->what.stray;
+    const struct connection_id *foreign = &action->what.foreign_walsender;
     char sql[256];
 
     (void)err;
