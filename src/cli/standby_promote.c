@@ -26,13 +26,14 @@ static bool promote_is_done(const json_t *status, void *ctx)
     return result_true(status, "writable") && result_number(json_object_get(status, "primary"), "node_id", -1) == self;
 }
 
-static int promote_wait(struct cli *cli, struct err *err)
+static int promote_wait(struct cli *cli, bool alone, struct err *err)
 {
     if (await_status(cli, cli->options.timeout_s, promote_is_done, NULL)) {
         say(SAY_NOTICE, "this node is the primary and accepts writes");
-        say(SAY_HINT,
-            "on each host that comes back, run \"rmctl standby register --force\" (a witness: \"rmctl witness "
-            "register --force\")");
+        if (alone)
+            say(SAY_HINT,
+                "on each host that comes back, run \"rmctl standby register --force\" (a witness: \"rmctl witness "
+                "register --force\")");
         return 0;
     }
     (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" says what it waits for; it goes on by itself");
@@ -64,8 +65,13 @@ int run_standby_promote(struct cli *cli, struct err *err)
         err->code = ERR_PROMOTE; /* repmgr's exit status, for example if there is a primary */
     if (failed)
         return -(int)err->code;
-    failed = result_true(result, "begun") ? promote_wait(cli, err)
-                                          : promote_tell_code(cli, result_text(result, "confirm"), err);
+    bool alone = !result_true(result, "by_election");
+    if (result_true(result, "begun"))
+        failed = promote_wait(cli, alone, err);
+    else if (alone)
+        failed = promote_tell_code(cli, result_text(result, "confirm"), err);
+    else
+        say(SAY_INFO, "this node would become a candidate in the failover that waits");
     json_decref(result);
     return failed;
 }

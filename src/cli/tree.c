@@ -78,12 +78,11 @@ static const struct command standby_commands[] = {
     { .name = "promote",
       .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .unneeded = TAKES(FORCE) | TAKES(SIBLINGS),
-      .brief = "make this node the primary after most members were lost for good",
-      .more =
-          "While a majority of the members answers, the cluster fails over by itself, and this command says what to "
-          "do instead.\n"
-          "Without a majority it prints what may be lost and a confirmation code, and fails with exit status 8.\n"
-          "With --confirm=CODE this node goes on alone, and all other nodes have to be registered again.",
+      .brief = "make this node the primary where no failover does so by itself",
+      .more = "While a majority of the members answers, the cluster fails over by itself. A standby with\n"
+              "failover = manual or priority 0 takes part in a failover only by this command.\n"
+              "Without a majority it prints what may be lost and a confirmation code, and fails with exit status 8.\n"
+              "With --confirm=CODE this node goes on alone, and all other nodes have to be registered again.",
       .run = run_standby_promote },
     { .name = "follow",
       .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(WAIT) | TAKES(TIMEOUT) | TAKES(UPSTREAM_ID),
@@ -211,9 +210,10 @@ static const struct command member_commands[] = {
       .args_max = 3,
       .takes = TAKES_CONFIG,
       .brief = "change a setting of a node for the whole cluster",
-      .more = "The settings are priority, failover, location, nosync, recovery_min_apply_delay\n"
-              "and upstream_node_id.\n"
-              "The change is in effect at once, and stays after a restart of raftmgrd. The node may be down.",
+      .more = "The settings are priority, failover, location, nosync, recovery_min_apply_delay,\n"
+              "upstream_node_id, vote (automatic, voter, learner) and address (peer_advertise).\n"
+              "The change is in effect at once. The node may be down. The address lasts until\n"
+              "raftmgrd restarts there, and the other settings stay.",
       .run = run_member_set },
     END,
 };

@@ -63,6 +63,12 @@ struct pg_conf {
     uint32_t apply_delay_ms;      /* recovery_min_apply_delay */
 };
 
+/* How many replication slots and walsenders other programs leave for the cluster's standbys. */
+struct standby_room {
+    bool known;
+    int32_t slots, walsenders;
+};
+
 struct pg_status {
     enum pg_state state;
     int64_t at_us;           /* CLOCK_BOOTTIME when this status query began: it does not show later changes */
@@ -109,6 +115,7 @@ struct pg_status {
 
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
+    struct standby_room room; /* STANDBY */
 
     bool conf_present;                  /* raftmgr's own settings file is there and readable */
     struct pg_conf conf;                /* what it says; upstream_conninfo and name are not read back */

@@ -11,6 +11,8 @@ static const struct {
     { "nosync", MEMBER_SET_NOSYNC },
     { "recovery_min_apply_delay", MEMBER_SET_APPLY_DELAY },
     { "upstream_node_id", MEMBER_SET_UPSTREAM },
+    { "vote", MEMBER_SET_VOTE },
+    { "peer_advertise", MEMBER_SET_ADDRESS },
 };
 
 static uint32_t member_settings_find(const char *name)
@@ -38,8 +40,9 @@ int member_settings_read(const char *name, const char *value, struct command_mem
         return failed;
     ret->priority = settings.priority;
     ret->manual = settings.failover == FAILOVER_MANUAL;
-    ret->replication =
-        (struct replication){ settings.nosync, settings.recovery_min_apply_delay, settings.upstream_node_id };
+    ret->replication = (struct replication){ settings.nosync, settings.recovery_min_apply_delay,
+                                             settings.upstream_node_id, settings.vote };
+    (void)text_copy(ret->address, sizeof ret->address, settings.peer_advertise);
     (void)text_copy(ret->location, sizeof ret->location, settings.location);
     return 0;
 }
@@ -50,8 +53,10 @@ void member_settings_get(const struct member *member, const char *name, char *re
                                  .failover = member->manual ? FAILOVER_MANUAL : FAILOVER_AUTOMATIC,
                                  .nosync = member->replication.nosync,
                                  .recovery_min_apply_delay = member->replication.apply_delay_ms,
-                                 .upstream_node_id = member->replication.upstream };
+                                 .upstream_node_id = member->replication.upstream,
+                                 .vote = member->replication.vote };
 
+    (void)text_copy(settings.peer_advertise, sizeof settings.peer_advertise, member->address);
     (void)text_copy(settings.location, sizeof settings.location, member->location);
     ret_text[0] = '\0';
     if (member_settings_find(name) != 0)

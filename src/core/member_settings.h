@@ -1,6 +1,6 @@
 /*
  * member_settings.h - the settings of a member that are in its file and that operators can also change for the whole
- * cluster: priority, failover, location, nosync, recovery_min_apply_delay and upstream_node_id.
+ * cluster: priority, failover, location, nosync, recovery_min_apply_delay, upstream_node_id, vote and peer_advertise.
  */
 #ifndef RAFTMGR_CORE_MEMBER_SETTINGS_H
 #define RAFTMGR_CORE_MEMBER_SETTINGS_H

@@ -34,6 +34,7 @@ const struct problem *problems_obstacle(const struct problems *problems)
         case PROBLEM_UPSTREAM:
         case PROBLEM_POOLER:
         case PROBLEM_ARCHIVE:
+        case PROBLEM_ROOM:
             break;
         }
     }

@@ -25,6 +25,7 @@ enum problem_kind {
     PROBLEM_POOLER = 9,        /* it cannot pause the clients of a PgBouncer, or lead them to the primary */
     PROBLEM_FILES = 10,        /* PostgreSQL cannot read a file that each new connection needs */
     PROBLEM_ARCHIVE = 11, /* primary: archive_command does not return, so PostgreSQL could not stop in good order */
+    PROBLEM_ROOM = 12,    /* standby: as the primary it would have too few slots or walsenders for the others */
 };
 
 struct problem {

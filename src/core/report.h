@@ -128,6 +128,8 @@ struct report {
     struct problems problems;
     int32_t daemon_pid;
     struct reach reach;
+    uint64_t trials_wanted; /* the newest round of trial connections that a switchover has asked for, */
+    uint64_t trials_done;   /* and the newest one that `problems` shows (member/upstreams.c) */
 };
 
 /* The standby gets new WAL: by its server, or by raftmgrd in place of a delayed one. */

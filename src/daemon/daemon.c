@@ -253,6 +253,7 @@ static int open_consensus(struct daemon *daemon, struct err *err)
 int daemon_become_member(struct daemon *daemon, struct err *err)
 {
     struct manager_config config = { .rejoin = daemon->settings.rejoin,
+                                     .disconnect_after_s = daemon->settings.child_nodes_check_interval,
                                      .daemon_pid = getpid(),
                                      .removed = daemon->identity.removed,
                                      .epoch = daemon->identity.epoch,

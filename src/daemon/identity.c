@@ -316,8 +316,10 @@ void identity_describe(const struct identity *identity, struct member *ret_membe
     ret_member->priority = ret_member->kind == NODE_WITNESS ? 0 : settings->priority;
     ret_member->manual = settings->failover == FAILOVER_MANUAL;
     if (ret_member->kind == NODE_DATA)
-        ret_member->replication =
-            (struct replication){ settings->nosync, settings->recovery_min_apply_delay, settings->upstream_node_id };
+        ret_member->replication = (struct replication){ .nosync = settings->nosync,
+                                                        .apply_delay_ms = settings->recovery_min_apply_delay,
+                                                        .upstream = settings->upstream_node_id };
+    ret_member->replication.vote = settings->vote;
     (void)text_copy(ret_member->name, sizeof ret_member->name, settings->node_name);
     (void)text_copy(ret_member->address, sizeof ret_member->address, settings->peer_advertise);
     (void)text_copy(ret_member->conninfo, sizeof ret_member->conninfo, settings->conninfo);

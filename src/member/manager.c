@@ -42,6 +42,7 @@ void manager_init(struct manager *manager, const struct manager_config *config, 
     manager->node.kind = config->self.kind;
     manager->node.rejoin = config->rejoin;
     manager->node.removed = config->removed;
+    manager->lead.disconnect_after_us = config->disconnect_after_s * INT64_C(1000000);
     manager->node.directory = config->directory;
     manager->node.guard_mode = WISH_LEAVE;
     manager->lead.node_id = config->self.node_id;

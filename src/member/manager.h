@@ -15,6 +15,7 @@
 struct manager_config {
     struct member self; /* from the node's file; raft_id from the cluster; start_no of this start */
     enum rejoin rejoin;
+    int32_t disconnect_after_s;    /* child_nodes_check_interval */
     struct directory_id directory; /* found in the data directory; 0: none */
     int32_t daemon_pid;            /* for people */
     uint32_t epoch;                /* of the cluster, as this daemon knows it from its own files (R18) */
@@ -33,6 +34,8 @@ struct received_report {
 struct upstream_trials {
     uint32_t index; /* of the member that was tried last, or is being tried */
     bool trying;
+    uint64_t wanted, begun, done; /* numbers of rounds in which all others are tried at once */
+    uint32_t due;                 /* members that the round has yet to try, as bits by index */
     int64_t next_at_us;
     struct upstream_failure {
         int32_t node_id; /* members move up when another one is removed: the row counts for this node only */
@@ -100,6 +103,8 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
 void manager_acted(struct manager *manager, const struct pg_result *result, int64_t now_us);
 /* The result of ports.try_upstream(): why the connection failed; "": it could stream, or that is not known. */
 void manager_tried_upstream(struct manager *manager, const char *reason, int64_t now_us);
+/* Asks all data nodes to try the others now. Their reports show the result once trials_done has the returned number. */
+uint64_t manager_ask_for_trials(struct manager *manager);
 /* The guard: whether it runs, and what its page says (a restarted daemon finds it armed). */
 void manager_guard(struct manager *manager, bool alive, enum guard_wish mode, int64_t kill_at_us, int64_t now_us);
 

@@ -42,6 +42,25 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
                      pg->pending_parameters);
 }
 
+static void problems_of_room(const struct manager *manager, struct problems *problems)
+{
+    const struct standby_room *room = &manager->node.pg.room;
+    int32_t least = room->slots < room->walsenders ? room->slots : room->walsenders;
+    int32_t others = 0;
+
+    if (manager->node.pg.state != PG_STANDBY || !room->known)
+        return;
+    for (uint32_t i = 0; i < manager->cluster.member_count; i++) {
+        const struct member *member = &manager->cluster.members[i];
+        others += member->kind == NODE_DATA && !member->being_removed && member->node_id != manager->node.node_id;
+    }
+    if (least < others)
+        problems_add(problems, PROBLEM_ROOM,
+                     "would have no room for all standbys, if it became the primary: raise %s by %" PRId32
+                     ", and run \"rmctl restart\" on that node",
+                     least == room->slots ? "max_replication_slots" : "max_wal_senders", others - least);
+}
+
 static void problems_of_membership(const struct manager *manager, struct problems *problems)
 {
     const struct node_view *node = &manager->node;
@@ -101,6 +120,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
                      pg->system_identifier, manager->cluster.system_identifier);
     else
         problems_of_server(pg, problems);
+    problems_of_room(manager, problems);
     problems_of_membership(manager, problems);
     manager_list_refusals(manager, problems);
 }

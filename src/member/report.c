@@ -64,6 +64,8 @@ static void take_report(struct manager *manager, uint64_t from_raft_id, const st
     peer->raft_id = from_raft_id;
     peer->report = *report;
     peer->at_us = now_us;
+    if (report->trials_wanted > manager->upstreams.wanted)
+        manager->upstreams.wanted = report->trials_wanted;
     leader_observe_report(&manager->lead, &manager->cluster, report, now_us);
 }
 
@@ -144,7 +146,7 @@ const struct report *manager_recent_report(const struct manager *manager, const 
     int64_t age_us;
     const struct report *report = manager_report_of(manager, member, now_us, &age_us);
 
-    return assess_is_recent(&manager->cluster, age_us) ? report : NULL;
+    return assess_is_recent(manager_known_cluster(manager), age_us) ? report : NULL;
 }
 
 /* The newest report of this member, if it is current. */
@@ -322,6 +324,8 @@ void manager_build_report(struct manager *manager, int64_t now_us)
                     manager->node_plan.waiting[0] ? manager->node_plan.waiting : why_text(manager->node_plan.why));
     manager_list_problems(manager, &report->problems);
     report->daemon_pid = manager->config.daemon_pid;
+    report->trials_wanted = manager->upstreams.wanted;
+    report->trials_done = manager->upstreams.done;
     manager_list_reached(manager, now_us, &report->reach);
 }
 

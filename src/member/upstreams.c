@@ -3,6 +3,9 @@
  *
  * Standbys connect to the present primary only. A line that is missing in another node's pg_hba.conf, a wrong password
  * or a closed port would show only after a switchover or a failover.
+ *
+ * One node is tried every few seconds. A switchover needs newer results, so it raises a number that the reports spread.
+ * Each node then tries all others without a pause.
  */
 #include "member/parts.h"
 
@@ -34,10 +37,15 @@ static uint32_t upstream_find_next(struct manager *manager, int64_t now_us)
         uint32_t index = (trials->index + i) % count;
         if (!upstream_can_be_tried(manager, &manager->cluster.members[index], now_us))
             trials->failures[index].count = 0;
-        else if (next == MEMBERS_MAX)
+        else if (next == MEMBERS_MAX && (trials->done == trials->begun || trials->due >> index & 1))
             next = index;
     }
     return next;
+}
+
+uint64_t manager_ask_for_trials(struct manager *manager)
+{
+    return manager->ports.try_upstream ? ++manager->upstreams.wanted : 0;
 }
 
 void manager_try_upstreams(struct manager *manager, int64_t now_us)
@@ -45,12 +53,19 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
     struct upstream_trials *trials = &manager->upstreams;
 
     if (!manager->ports.try_upstream || manager->node.kind != NODE_DATA || !manager->node.hello ||
-        manager->cluster.operation.kind != OPERATION_NONE || trials->trying || now_us < trials->next_at_us)
+        manager->cluster.operation.kind != OPERATION_NONE || trials->trying ||
+        (now_us < trials->next_at_us && trials->done == trials->wanted))
         return;
+    if (trials->begun != trials->wanted) {
+        trials->begun = trials->wanted;
+        trials->due = UINT32_MAX;
+    }
     trials->next_at_us = now_us + TRY_EVERY_US;
     uint32_t next = upstream_find_next(manager, now_us);
-    if (next == MEMBERS_MAX)
+    if (next == MEMBERS_MAX) {
+        trials->done = trials->begun;
         return;
+    }
     const struct member *member = &manager->cluster.members[next];
     if (trials->failures[next].node_id != member->node_id)
         trials->failures[next].count = 0;
@@ -71,6 +86,8 @@ void manager_tried_upstream(struct manager *manager, const char *reason, int64_t
     if (failure->count > 0 && failure->count < FAILURES_TOLD) {
         trials->index = (trials->index + manager->cluster.member_count - 1) % manager->cluster.member_count;
         trials->next_at_us = now_us + TRY_AGAIN_US;
+    } else {
+        trials->due &= ~(1u << trials->index);
     }
 }
 

@@ -85,6 +85,8 @@ static void say_barred_standby(struct notes *list, const struct status_facts *fa
         return;
     notes_add(list, "no other node can copy the WAL of %s; to let it become primary, run: rmctl member set %s %s",
               furthest->name, furthest->name, permit);
+    if (furthest->replication.apply_delay_ms == 0)
+        notes_add(list, "or, for this failover only, run on the standby of your choice: rmctl standby promote");
 }
 
 /* A missing node may never come back. Suggests the commands by which an operator can confirm this (G6). */

@@ -221,6 +221,7 @@ class NamespaceHost(Host):
         run(["ip", "-n", self.namespace, "addr", "del", f"{self.address}/24", "dev", "eth0"])
         run(["ip", "-n", self.namespace, "addr", "add", f"{self.address}/24", "dev", far])
         run(["ip", "-n", self.namespace, "link", "set", far, "up"])
+        self.forget_neighbours()
 
     def move_back(self):
         """Ends what move_away() has done."""
@@ -230,6 +231,12 @@ class NamespaceHost(Host):
         self.cable.wait()
         self.cable = None
         run(["ip", "-n", self.namespace, "addr", "add", f"{self.address}/24", "dev", "eth0"])
+        self.forget_neighbours()
+
+    def forget_neighbours(self):
+        """This host has another MAC address now. The others would use the old one for up to a minute."""
+        for host in self.place.hosts:
+            run(["ip", "-n", host.namespace, "neigh", "flush", "to", self.address], check=False)
 
     def cut(self, hosts, inbound=True, outbound=True):
         """Drops all packets from and to these hosts until heal()."""

@@ -154,6 +154,19 @@ static bool anew_is_asked(const struct host *host)
            (host->epoch == world->check.epoch && cluster_member_by_raft(&world->check.reference, host->raft.raft_id));
 }
 
+/* The command names a node that was removed and does not know it. The operator does not go on there, but switches it
+ * off. */
+static void anew_switch_removed_off(struct world *world, const struct member *named)
+{
+    struct host *host = world_host(world, named->node_id);
+
+    if (!world->healed || misuse_is_under_way(world) || host->held ||
+        cluster_member_by_raft(&world->check.reference, named->raft_id))
+        return;
+    world_trace(host, "operator: is switched off, since it was removed");
+    anew_hold_host(host);
+}
+
 /* `rmctl standby promote` on this host prints a confirmation code. The facts then say which members answer. */
 static bool anew_may_go_on(struct host *host, struct status_facts *ret_facts)
 {
@@ -168,6 +181,8 @@ static bool anew_may_go_on(struct host *host, struct status_facts *ret_facts)
     enum survivor_obstacle obstacle = survivor_find(ret_facts, &host->seen, &survivor);
     if (obstacle != SURVIVOR_MAY_GO_ON)
         world_trace(host, "operator: standby promote is refused, obstacle %d", obstacle);
+    if (obstacle == SURVIVOR_MORE_DATA)
+        anew_switch_removed_off(host->world, survivor.other);
     return obstacle == SURVIVOR_MAY_GO_ON;
 }
 

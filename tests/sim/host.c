@@ -2,6 +2,8 @@
 #include "core/node/memory.h"
 #include "world.h"
 
+#define FIRST_CONNECTION_SEED 122000000u /* older seeds make no events of lost standbys, and so keep their runs */
+
 #define LOOK_PERIOD_US SEC /* at most; see daemon_pace() */
 
 void host_init(struct host *host, struct world *world, uint32_t index)
@@ -255,6 +257,7 @@ static void host_describe_member(const struct host *host, struct member *ret_sel
 void host_daemon_start(struct host *host)
 {
     struct manager_config config = { .rejoin = host->world->profile.rejoin,
+                                     .disconnect_after_s = host->world->seed >= FIRST_CONNECTION_SEED ? 2 : 0,
                                      .directory = host->directory,
                                      .epoch = host->epoch,
                                      .logged = &host->logged };

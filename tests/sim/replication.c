@@ -13,6 +13,7 @@
 #define LAST_LONG_SEED 69999999u
 #define LONG_MS 60000
 #define BARRED_SEED 91000000u  /* from here on, some members may not become primary */
+#define VOTE_SEED 122000000u   /* from here on, an operator sets `vote`, and nominates standbys */
 #define GIVES_UP_US (12 * SEC) /* an operator waits so long before a delayed standby may become primary */
 
 static uint32_t replication_below(struct world *world, uint32_t limit)
@@ -81,6 +82,9 @@ static void replication_permit_all(struct world *world)
                                                        .set_version = member->set_version,
                                                        .which = MEMBER_SET_PRIORITY | MEMBER_SET_FAILOVER,
                                                        .priority = 100 } };
+            if (world->seed >= VOTE_SEED && world->seed % 2 == 0)
+                command =
+                    (struct command){ .kind = COMMAND_NOMINATE, .nominate = { member->node_id, reference->token } };
             (void)operator_submit(through, &command);
         }
     }
@@ -120,6 +124,9 @@ void replication_moment(struct world *world)
     static const uint32_t settings[] = { MEMBER_SET_NOSYNC, MEMBER_SET_APPLY_DELAY, MEMBER_SET_UPSTREAM };
     if (member->replication.upstream == 0)
         wanted.upstream = 1 + (int32_t)replication_below(world, world->profile.data);
-    if (member->kind == NODE_DATA)
+    if (world->seed >= VOTE_SEED && replication_below(world, 3) == 0)
+        (void)replication_set(world, member, MEMBER_SET_VOTE,
+                              (struct replication){ .vote = replication_below(world, VOTE_LEARNER + 1) });
+    else if (member->kind == NODE_DATA)
         (void)replication_set(world, member, settings[replication_below(world, ARRAY_LEN(settings))], wanted);
 }

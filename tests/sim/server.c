@@ -2,6 +2,7 @@
  */
 #include "world.h"
 
+#define FIRST_STANDBY_ORPHANS_SEED 122000000u
 #define CHECKPOINT_BYTES 114
 #define CLIENT_PATIENCE_US (2 * SEC)
 
@@ -239,11 +240,13 @@ static void server_processes_ended(struct host *host, bool orphans)
 {
     struct server *server = &host->server;
     bool standby = server->state == SERVER_STANDBY || (server->state == SERVER_STARTING && !server->starting_primary) ||
-                   (server->state == SERVER_STOPPING && server->stopping_from == SERVER_STANDBY);
+                   (server->state == SERVER_STOPPING && server->stopping_from == SERVER_STANDBY) ||
+                   (server->orphans && !server->orphans_write);
 
     server->run++;
     server->state = SERVER_DOWN;
     server->orphans = orphans;
+    server->orphans_write = !standby;
     server->promoting = false;
     stream_end_all(host);
     if (!orphans)
@@ -261,7 +264,9 @@ void server_kill(struct host *host, bool leave_orphans)
 
     if (!server_runs(server) && !server->orphans)
         return;
-    bool orphans = leave_orphans && server->state == SERVER_PRIMARY && !server->by_hand;
+    bool orphans =
+        (leave_orphans && server->state == SERVER_PRIMARY && !server->by_hand) ||
+        (leave_orphans && server->state == SERVER_STANDBY && host->world->seed >= FIRST_STANDBY_ORPHANS_SEED);
     world_trace(host, "pg: killed%s", orphans ? ", orphans go on" : "");
     if (server->state == SERVER_STANDBY && server->replayed > server->checkpoint + 4000)
         server->checkpoint = server->replayed - 4000;
@@ -371,7 +376,7 @@ bool server_writable(const struct host *host)
 {
     const struct server *server = &host->server;
 
-    return (server->state == SERVER_PRIMARY && !server->by_hand) || server->orphans;
+    return (server->state == SERVER_PRIMARY && !server->by_hand) || (server->orphans && server->orphans_write);
 }
 
 static void begin_commit(struct host *host, struct client *client)

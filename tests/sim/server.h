@@ -98,7 +98,7 @@ struct server {
     bool starting_primary, promoting, by_hand;
     uint64_t run; /* counts starts and ends */
     int64_t started_us;
-    bool orphans;
+    bool orphans, orphans_write; /* only those of a primary write. Those of a standby prevent a start */
     uint64_t loaded_no;
     int32_t upstream;
     char slot[NAME_SIZE];

@@ -37,6 +37,14 @@ static inline struct command agreed_cleanup(const struct cluster *cluster, int32
     return command;
 }
 
+static inline struct command agreed_connection(const struct cluster *cluster, int32_t node_id, bool disconnected)
+{
+    struct command command = agreed_by(cluster, A, COMMAND_CONNECTION);
+
+    command.connection = (struct command_connection){ node_id, disconnected, cluster->record_count };
+    return command;
+}
+
 /* An operator at A restarts the server of a member. */
 static inline struct command agreed_restart_order(const struct cluster *cluster, int32_t node_id)
 {

@@ -95,6 +95,10 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return agreed_member_set(cluster, on, 100 + coin);
     case COMMAND_CALL_OFF:
         return agreed_call_off(cluster);
+    case COMMAND_CONNECTION:
+        return agreed_connection(cluster, on, coin);
+    case COMMAND_NOMINATE:
+        return (struct command){ .kind = kind, .nominate = { on, cluster->token } };
     case COMMAND_CLEANUP:
         return agreed_cleanup(cluster, on);
     case COMMAND_RESTART_ORDER:

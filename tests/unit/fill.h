@@ -53,6 +53,7 @@ static inline void fill_policy(struct policy *policy)
 static inline void fill_replication(struct replication *replication)
 {
     replication->nosync = number_to(1);
+    replication->vote = (enum vote_wish)number_to(VOTE_LEARNER);
     replication->upstream = (int32_t)number_to(9);
     replication->apply_delay_ms = number_to(1) ? 1 + number_to(APPLY_DELAY_MAX_MS - 1) : 0;
 }
@@ -82,6 +83,8 @@ static inline void fill_member(struct member *member)
     fill_replication(&member->replication);
     member->written_off = number_to(1);
     member->being_removed = number_to(1);
+    member->nominated = number_to(1);
+    member->disconnected = number_to(1);
     member->set_by_operator = number_to(MEMBER_SET_ALL);
     fill_text(member->name, sizeof member->name);
     fill_text(member->address, sizeof member->address);

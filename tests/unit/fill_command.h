@@ -75,6 +75,8 @@ static inline void fill_change(struct command *command)
         fill_replication(&command->member_set.replication);
         fill_text(command->member_set.location, sizeof command->member_set.location);
         fill_text(command->member_set.change, sizeof command->member_set.change);
+        if (command->member_set.which & MEMBER_SET_ADDRESS)
+            fill_text(command->member_set.address, sizeof command->member_set.address);
         break;
     case COMMAND_CLEANUP:
         FILL2(&command->cleanup, standby_id, keep_days);
@@ -143,6 +145,13 @@ static inline void fill_command(struct command *command, enum command_kind kind)
     case COMMAND_WRITE_OFF:
     case COMMAND_ACCEPT_LOSS:
         fill_override(&command->override);
+        break;
+    case COMMAND_CONNECTION:
+        FILL2(&command->connection, node_id, record_count);
+        command->connection.disconnected = number_to(1);
+        break;
+    case COMMAND_NOMINATE:
+        FILL2(&command->nominate, node_id, token);
         break;
     case COMMAND_CALL_OFF:
         FILL(&command->call_off, switchover_at);

@@ -80,11 +80,12 @@ static void fill_report(struct report *report)
     fill_text(report->waiting, sizeof report->waiting);
     report->problems.count = number_to(PROBLEMS_MAX);
     for (uint32_t i = 0; i < report->problems.count; i++) {
-        report->problems.list[i].kind = (enum problem_kind)number_to(PROBLEM_ARCHIVE);
+        report->problems.list[i].kind = (enum problem_kind)number_to(PROBLEM_ROOM);
         report->problems.list[i].node_id = (int32_t)number_to(MEMBERS_MAX);
         fill_text(report->problems.list[i].text, sizeof report->problems.list[i].text);
     }
     report->daemon_pid = (int32_t)number_to(1000000);
+    FILL2(report, trials_wanted, trials_done);
     report->reach.count = number_to(MEMBERS_MAX);
     for (uint32_t i = 0; i < report->reach.count; i++) {
         FILL2(&report->reach.rows[i], node_id, reached);
@@ -443,14 +444,14 @@ static void no_field_is_new(void)
 {
     CU_ASSERT_EQUAL(sizeof(struct policy), 64);
     CU_ASSERT_EQUAL(sizeof(struct member), 2456);
-    CU_ASSERT_EQUAL(offsetof(struct member, name), 44); /* behind the flags: one more may hide in the padding */
+    CU_ASSERT_EQUAL(offsetof(struct member, name), 48); /* behind the flags: one more may hide in the padding */
     CU_ASSERT_EQUAL(sizeof(struct requirement), 280);
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 336);
     CU_ASSERT_EQUAL(sizeof(struct cluster), 56304);
-    CU_ASSERT_EQUAL(sizeof(struct node_profile), 2324);
-    CU_ASSERT_EQUAL(sizeof(struct command_found), 2488);
+    CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
+    CU_ASSERT_EQUAL(sizeof(struct command_found), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2424);
     CU_ASSERT_EQUAL(sizeof(struct command_register), 4);
     CU_ASSERT_EQUAL(sizeof(struct command_voter), 16);
@@ -465,14 +466,16 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_override), 304);
     CU_ASSERT_EQUAL(sizeof(struct command_host_off), 24);
     CU_ASSERT_EQUAL(sizeof(struct command_remove), 24);
-    CU_ASSERT_EQUAL(sizeof(struct command_member_set), 368);
+    CU_ASSERT_EQUAL(sizeof(struct command_member_set), 504);
     CU_ASSERT_EQUAL(sizeof(struct command_cleanup), 16);
     CU_ASSERT_EQUAL(sizeof(struct command_parameter), 592);
     CU_ASSERT_EQUAL(sizeof(struct command_restart_order), 32);
     CU_ASSERT_EQUAL(sizeof(struct command_call_off), 264);
-    CU_ASSERT_EQUAL(sizeof(struct command), 2520);
+    CU_ASSERT_EQUAL(sizeof(struct command_connection), 16);
+    CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
+    CU_ASSERT_EQUAL(sizeof(struct command), 2528);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 3192); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 3208); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

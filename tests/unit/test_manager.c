@@ -545,7 +545,6 @@ static void members_that_started_alone_find_each_other(void)
     static struct cluster logged;
     struct manager *manager = &world.manager;
     uint32_t sent = 0;
-    int64_t age_us;
 
     world_make(&world);
     logged = manager->cluster;
@@ -561,7 +560,7 @@ static void members_that_started_alone_find_each_other(void)
     (void)manager_turn(manager, WORLD_NOW_US);
     CU_ASSERT_EQUAL(sent, logged.member_count - 1);
     manager_message(manager, b->raft_id, &message, WORLD_NOW_US);
-    CU_ASSERT_PTR_NOT_NULL(manager_report_of(manager, b, WORLD_NOW_US, &age_us));
+    CU_ASSERT_PTR_NOT_NULL(manager_recent_report(manager, b, WORLD_NOW_US + 100000));
 }
 
 static const struct unit_test tests[] = {

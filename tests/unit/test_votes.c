@@ -248,6 +248,27 @@ static void a_member_that_is_briefly_away_changes_nothing(void)
     CU_ASSERT_EQUAL(votes_now(&one), 1);
 }
 
+/* All values of `vote` on five members, of which any one may be gone. */
+static void the_setting_vote_counts_after_the_majority(void)
+{
+    static struct votes_case one;
+
+    for (uint32_t wishes = 0; wishes < 3 * 3 * 3 * 3 * 3 * (SMALL + 1); wishes++) {
+        uint32_t with[3] = { 0 }, rest = wishes;
+        votes_begin(&one, SMALL, wishes % 2 ? 0x1f : 0x07, false);
+        for (uint32_t i = 0; i < SMALL; i++, rest /= 3) {
+            one.cluster.members[i].replication.vote = (enum vote_wish)(rest % 3);
+            with[rest % 3] |= 1u << i;
+        }
+        votes_lose(&one, 1u << rest & one.here);
+        votes_settle(&one);
+        uint32_t voters = votes_now(&one), willing = one.here & ~with[VOTE_LEARNER];
+        CU_ASSERT_FATAL(count(voters) == (count(willing) == 5 ? 5 : 3) && !(voters & one.gone));
+        CU_ASSERT_FATAL(!(voters & with[VOTE_LEARNER]) || !(willing & ~voters));
+        CU_ASSERT_FATAL(!(voters & ~with[VOTE_VOTER]) || !(with[VOTE_VOTER] & one.here & ~voters));
+    }
+}
+
 static const struct unit_test tests[] = {
     { "over all small clusters, each change is sound and the changes end", all_small_clusters },
     { "each member can be removed", each_member_can_be_removed },
@@ -256,6 +277,7 @@ static const struct unit_test tests[] = {
     { "the last two of three keep three votes", the_last_two_of_three_keep_three_votes },
     { "a witness gets its vote back", a_witness_gets_its_vote_back },
     { "votes are spread over locations", votes_are_spread_over_locations },
+    { "the setting vote counts after the majority", the_setting_vote_counts_after_the_majority },
     { "of two data nodes the primary alone votes", of_two_the_primary_votes },
     { "a member that is briefly away changes nothing", a_member_that_is_briefly_away_changes_nothing },
 };

@@ -135,7 +135,7 @@ static bool member_register_voters_complete(struct request *request, const struc
     uint32_t here = 0;
 
     for (uint32_t i = 0; i < cluster->member_count; i++)
-        here += cluster->members[i].registered && request_report(request, cluster->members[i].node_id);
+        here |= (uint32_t)(cluster->members[i].registered && request_report(request, cluster->members[i].node_id)) << i;
     return self->voter || cluster_voters(cluster) >= cluster_voters_wanted(cluster, here);
 }
 

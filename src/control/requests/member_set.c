@@ -20,6 +20,42 @@ static const struct argument member_set_arguments[] = {
     { .name = NULL },
 };
 
+/* Messages of other members arrive at this member, so its address works. */
+static bool member_set_is_reached(const struct report *report)
+{
+    for (uint32_t i = 0; i < report->reach.count; i++)
+        if (report->reach.rows[i].node_id == report->node_id)
+            return (report->reach.rows[i].reached & ~(1u << i)) != 0;
+    return false;
+}
+
+/*
+ * An address that works is not replaced: a mistake would cut the node off. Nor is the address that a restarted daemon
+ * has just named (daemon/addresses.h). False: the request has been refused.
+ */
+static bool member_set_check_address(struct request *request, const struct member *member, const char *address)
+{
+    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct report *report = request_report(request, member->node_id);
+
+    if (!address[0])
+        request_refuse(request, ERR_CONFIG, NULL, "the address is empty: give HOST:PORT");
+    else if (report && (member_set_is_reached(report) || !report->hello) && strcmp(address, member->address) != 0)
+        request_refuse(request, ERR_REFUSED, "change peer_advertise in its raftmgr.conf, and restart its raftmgrd",
+                       report->hello ? "node \"%s\" is reached at its present address"
+                                     : "node \"%s\" has restarted with the address of its file",
+                       member->name);
+    for (uint32_t i = 0; i < cluster->member_count && request->open; i++)
+        if (&cluster->members[i] != member && strcmp(cluster->members[i].address, address) == 0)
+            request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" has this address", cluster->members[i].name);
+    if (request->open)
+        request_tell(request, "WARNING",
+                     "write this address into the raftmgr.conf of node \"%s\" too: the file counts at the next start "
+                     "of its raftmgrd",
+                     member->name);
+    return request->open;
+}
+
 /* False: the request has been refused. */
 static bool member_set_begin(struct request *request)
 {
@@ -33,6 +69,8 @@ static bool member_set_begin(struct request *request)
                        set->node_name);
         return false;
     }
+    if (strcmp(set->name, "address") == 0)
+        (void)text_copy(set->name, sizeof set->name, "peer_advertise");
     if (member_settings_read(set->name, set->value, change, &err) < 0) {
         request_fail(request, &err,
                      err.code == ERR_CONFIG ? NULL
@@ -41,10 +79,15 @@ static bool member_set_begin(struct request *request)
     }
     if (change->which == MEMBER_SET_UPSTREAM && !request_check_upstream(request, member, &change->replication.upstream))
         return false;
+    if (change->which == MEMBER_SET_ADDRESS && !member_set_check_address(request, member, change->address))
+        return false;
+    if (change->which == MEMBER_SET_VOTE && change->replication.vote == VOTE_LEARNER)
+        request_tell(request, "INFO", "the node still votes while fewer than three other members can");
     struct member wanted = { .priority = change->priority,
                              .manual = change->manual,
                              .replication = change->replication };
     (void)text_copy(wanted.location, sizeof wanted.location, change->location);
+    (void)text_copy(wanted.address, sizeof wanted.address, change->address);
     member_settings_get(member, set->name, set->old, sizeof set->old);
     member_settings_get(&wanted, set->name, set->wanted, sizeof set->wanted);
     change->node_id = member->node_id;

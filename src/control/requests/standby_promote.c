@@ -1,9 +1,10 @@
 /*
  * standby_promote.c - makes this node the primary: `rmctl standby promote`.
  *
- * While a majority answers, the cluster decides who is primary, and this request names the command for the case. After
- * the majority was lost for good, this node goes on alone (R18). Then only the operator can know that the missing
- * servers do not write any more. So the request lists them and the possible loss, and needs a confirmation code.
+ * While a majority answers, the cluster decides who is primary, and this request names the command for the case. If a
+ * failover waits, a standby with failover = manual becomes a candidate. After the majority was lost for good, this node
+ * goes on alone (R18). Then only the operator can know that the missing servers do not write any more. So the request
+ * lists them and the possible loss, and needs a confirmation code.
  */
 #include "control/confirm.h"
 #include "control/request.h"
@@ -24,6 +25,32 @@ static const struct argument standby_promote_arguments[] = {
 
 /* -- a majority answers ------------------------------------------------------------------------------------------- */
 
+/* The election still asks for every acknowledged commit, so this needs no confirmation. */
+static void promote_in_failover(struct request *request)
+{
+    const struct standby_promote *task = request->task;
+    const struct manager *manager = request->control->manager;
+    const struct member *self = cluster_member_by_raft(&manager->cluster, manager->node.raft_id);
+    struct member nominated = *self;
+
+    nominated.nominated = true;
+    enum verdict verdict = member_may_be_elected(&nominated);
+    if (verdict != VERDICT_READY) {
+        request_refuse(request, ERR_REFUSED, "\"rmctl failover status\" says what the failover waits for",
+                       "this node cannot become primary: %s", verdict_text(verdict));
+    } else if (!self->nominated &&
+               (member_may_be_elected(self) == VERDICT_READY || !cluster_fenced(&manager->cluster))) {
+        request_refuse(request, ERR_REFUSED, "\"rmctl failover status\" says what it waits for",
+                       "a failover is in progress, and promotes the best standby by itself");
+    } else if (self->nominated || task->dry_run) {
+        request_answer(request, json_pack("{s:b, s:b}", "begun", !task->dry_run, "by_election", 1));
+    } else {
+        struct command command = { .kind = COMMAND_NOMINATE, .nominate = { self->node_id, manager->cluster.token } };
+        request_wait(request, "the members to accept this node as a candidate");
+        (void)request_propose(request, &command);
+    }
+}
+
 static void promote_by_majority(struct request *request, const struct status_facts *facts)
 {
     const struct cluster *cluster = &request->control->manager->cluster;
@@ -33,8 +60,7 @@ static void promote_by_majority(struct request *request, const struct status_fac
     if (!request_knows_cluster(request))
         return;
     if (cluster->operation.kind == OPERATION_FAILOVER) {
-        request_refuse(request, ERR_REFUSED, "\"rmctl failover status\" says what it waits for",
-                       "a failover is in progress, and promotes the best standby by itself");
+        promote_in_failover(request);
     } else if (cluster->operation.kind != OPERATION_NONE) {
         request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "a switchover is in progress");
     } else if (primary && primary->raft_id == request->control->manager->node.raft_id) {

@@ -10,9 +10,10 @@
 
 #define LAG_BYTES_MAX (16u << 20) /* one WAL segment, which a standby receives in a moment */
 #define REPLAY_BYTES_MAX (64u << 20)
-#define RETURN_MS 10000 /* part of the timeout that is reserved for returning to the old primary */
+#define TRIALS_US 5000000 /* two connections that time out. After this, older results count */
+#define RETURN_MS 10000   /* part of the timeout that is reserved for returning to the old primary */
 
-enum switchover_step { SWITCHOVER_CHECK, SWITCHOVER_PROPOSE, SWITCHOVER_RUN, SWITCHOVER_FOLLOW };
+enum switchover_step { SWITCHOVER_TRY, SWITCHOVER_CHECK, SWITCHOVER_PROPOSE, SWITCHOVER_RUN, SWITCHOVER_FOLLOW };
 enum switchover_shown { SHOWN_NOTHING, SHOWN_OPEN, SHOWN_STOPPED, SHOWN_ELECTED };
 
 struct switchover {
@@ -21,6 +22,8 @@ struct switchover {
     bool dry_run;
     bool ends_pause; /* dry run: the client would end a pause first */
     enum switchover_step step;
+    uint64_t trials; /* the round of trial connections that it has asked for */
+    int64_t trials_until_us;
     int32_t from_id, to_id;
     struct token token;    /* the cluster's token before the switchover */
     uint64_t record_count; /* the records of that time: later ones tell what became of the switchover */
@@ -162,6 +165,9 @@ static void checks_data(struct checks *checks)
     const struct problem *obstacle = problems_obstacle(&report->problems);
     if (obstacle)
         checks_tell(checks, false, "", obstacle->text);
+    const struct problem *room = problems_find(&report->problems, PROBLEM_ROOM);
+    if (room)
+        checks_tell(checks, false, "", room->text);
     checks_tell(checks, directory_is(report->directory, checks->to->directory) && checks->to->directory.no != 0,
                 "its data directory is the one that the cluster knows", verdict_text(VERDICT_DIRECTORY));
 }
@@ -325,6 +331,31 @@ static void checks_run(struct checks *checks)
 }
 
 /* -- steps -------------------------------------------------------------------------------------------------------- */
+
+/* pg_hba.conf may have changed a moment ago. So the nodes try their replication connections before the checks. */
+static void switchover_try(struct request *request)
+{
+    struct switchover *switchover = request->task;
+    const struct cluster *cluster = &request->control->manager->cluster;
+    bool done = true;
+
+    if (switchover->trials_until_us == 0) {
+        int64_t share_us = (int64_t)request->timeout_ms * 1000 / 8;
+        switchover->trials_until_us = request->now_us + (share_us < TRIALS_US ? share_us : TRIALS_US);
+        switchover->trials = manager_ask_for_trials(request->control->manager);
+        request->control->wake(request->control->ctx);
+    }
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = request_report(request, cluster->members[i].node_id);
+        if (cluster->members[i].kind == NODE_DATA && report && report->hello &&
+            report->trials_done < switchover->trials)
+            done = false;
+    }
+    if (done || cluster->operation.kind != OPERATION_NONE || request->now_us >= switchover->trials_until_us)
+        switchover->step = SWITCHOVER_CHECK;
+    else
+        request_wait(request, "the nodes to try their replication connections");
+}
 
 static void switchover_check(struct request *request)
 {
@@ -498,6 +529,8 @@ static void switchover_step(struct request *request)
 
     if (!request_knows_cluster(request))
         return;
+    if (switchover->step == SWITCHOVER_TRY)
+        switchover_try(request);
     if (switchover->step == SWITCHOVER_CHECK)
         switchover_check(request);
     if (request->open && switchover->step == SWITCHOVER_PROPOSE)

@@ -38,11 +38,11 @@ enum verdict member_may_be_elected(const struct member *member)
         return VERDICT_WITNESS;
     if (!member->registered)
         return VERDICT_UNREGISTERED;
-    if (member->priority == 0)
+    if (member->priority == 0 && !member->nominated)
         return VERDICT_PRIORITY;
     if (member->replication.apply_delay_ms != 0)
         return VERDICT_DELAYED;
-    return member->manual ? VERDICT_MANUAL : VERDICT_READY;
+    return member->manual && !member->nominated ? VERDICT_MANUAL : VERDICT_READY;
 }
 
 /*

@@ -82,7 +82,7 @@ const struct report *assessment_report(const struct assessment *assessment, int3
 
 /*
  * Do the member's settings permit its election? It must be registered and not delayed, with priority above 0 and
- * failover=automatic.
+ * failover=automatic. An operator can lift the last two conditions for one failover.
  * Returns VERDICT_READY, or the reason why not.
  */
 enum verdict member_may_be_elected(const struct member *member);

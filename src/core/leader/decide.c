@@ -369,6 +369,22 @@ static bool paused_restart(struct leader_turn *turn)
     return true;
 }
 
+/* Makes an event of a standby that is lost or back. All decisions come first. A short restart makes none. */
+static void leader_record_connections(struct leader_turn *turn)
+{
+    const struct leader_view *view = turn->view;
+
+    for (uint32_t i = 0; i < turn->cluster->member_count && turn->plan->command_count == 0; i++) {
+        const struct member *member = &turn->cluster->members[i];
+        if (view->disconnect_after_us == 0 || view->changed_since_us[i] == 0 || member->kind != NODE_DATA ||
+            !member->registered || member->being_removed)
+            continue;
+        if (member->disconnected || turn->now_us - view->changed_since_us[i] >= view->disconnect_after_us)
+            leader_propose(turn, COMMAND_CONNECTION)->connection =
+                (struct command_connection){ member->node_id, !member->disconnected, turn->cluster->record_count };
+    }
+}
+
 static void leader_idle(struct leader_turn *turn)
 {
     assert(turn->cluster->operation.kind == OPERATION_NONE && !cluster_fenced(turn->cluster));
@@ -466,6 +482,8 @@ void leader_decide(const struct cluster *cluster, const struct leader_view *view
     /* A member that has left the Raft group never reports again, and a node with the only vote may wait for it. */
     if (cluster->operation.kind != OPERATION_NONE && plan->command_count == 0)
         (void)leader_finish_removals(&turn);
+    if (cluster->operation.kind == OPERATION_NONE)
+        leader_record_connections(&turn);
     if (proposal_open(&turn)) {
         plan->command_count = 0;
         plan->wake_at_us = view->proposed_at_us + PROPOSAL_PATIENCE_US;

@@ -91,10 +91,12 @@ struct leader_view {
     struct token trouble_token;
     int64_t serves_since_us;      /* since when the primary runs, answers and has no trouble; 0: it does not */
     int64_t shorter_since_us;     /* since when the primary renews by the shorter lease; 0: it does not */
-    uint64_t places[MEMBERS_MAX]; /* raft ids of the members in the next three arrays: a removal moves members */
+    uint64_t places[MEMBERS_MAX]; /* raft ids of the members in the next four arrays: a removal moves members */
     int64_t detached_since_us[MEMBERS_MAX]; /* since when the primary does not see this member stream; 0: it does */
     int64_t absent_since_us[MEMBERS_MAX];   /* since when this member's daemon does not report; 0: it does */
     int64_t unfit_since_us[MEMBERS_MAX];    /* since when this member is not fit for a failover; 0: it is */
+    int64_t changed_since_us[MEMBERS_MAX];  /* since when `disconnected` of this member is untrue; 0: it is true */
+    int64_t disconnect_after_us;            /* child_nodes_check_interval; 0: no events about connections */
     struct alone alone;                     /* whether a node that holds the only vote may use it */
     struct fetch fetch;                     /* the copy of WAL under way; node 0: none */
     int32_t last_fetcher;                   /* the node that has copied WAL last, */

@@ -134,6 +134,19 @@ static bool observed_streaming(const struct leader_view *view, const struct clus
     return false;
 }
 
+/* The primary does not see a cascaded standby, and a delayed one may have no connection while it waits. */
+static bool observed_connection(const struct leader_view *view, const struct cluster *cluster, uint32_t index)
+{
+    const struct member *member = &cluster->members[index];
+    const struct report *own = assess_current(cluster, member, &view->peers[index]);
+
+    if (view->detached_since_us[index] == 0 || member->node_id == cluster->primary.node_id)
+        return true;
+    return own && own->pg_state == PG_STANDBY && own->following &&
+           (member->replication.apply_delay_ms != 0 ||
+            (own->receiver_streaming && own->upstream != cluster->primary.node_id));
+}
+
 static void observe_walsenders(struct leader_view *view, const struct cluster *cluster, const struct report *primary,
                                int64_t now_us)
 {
@@ -145,6 +158,10 @@ static void observe_walsenders(struct leader_view *view, const struct cluster *c
         else if (view->detached_since_us[i] == 0)
             view->detached_since_us[i] = now_us;
         view->peers[i].detached_us = view->detached_since_us[i] ? now_us - view->detached_since_us[i] : 0;
+        if (!known || observed_connection(view, cluster, i) != cluster->members[i].disconnected)
+            view->changed_since_us[i] = 0;
+        else if (view->changed_since_us[i] == 0)
+            view->changed_since_us[i] = now_us;
     }
 }
 
@@ -188,7 +205,7 @@ static void observe_places(struct leader_view *view, const struct cluster *clust
         if (view->places[i] == cluster->members[i].raft_id)
             continue;
         view->places[i] = cluster->members[i].raft_id;
-        view->detached_since_us[i] = view->absent_since_us[i] = view->unfit_since_us[i] = 0;
+        view->detached_since_us[i] = view->absent_since_us[i] = view->unfit_since_us[i] = view->changed_since_us[i] = 0;
     }
 }
 

@@ -3,8 +3,6 @@
 
 _Static_assert(MEMBERS_MAX <= 32, "a set of members has a bit for each member");
 
-#define VOTES_MIN 3 /* the number of voters does not fall below this by itself */
-
 static uint32_t votes_count(uint32_t set)
 {
     uint32_t count = 0;
@@ -15,23 +13,27 @@ static uint32_t votes_count(uint32_t set)
 }
 
 /*
- * How bad these voters are: the lower, the better. First, a voter that is gone is useless. Then, one location should
- * not have many votes. Last, a witness is a better voter than a data node, since its host never becomes the primary's.
+ * How bad these voters are: the lower, the better. First, a voter that is gone is useless. Second, the setting `vote`
+ * counts. Then, one location should not have many votes. Last, a witness is a better voter than a data node, since its
+ * host never becomes the primary's.
  */
 static uint32_t votes_cost(const struct cluster *cluster, uint32_t voters, uint32_t gone)
 {
-    uint32_t together = 0, data = 0;
+    static const uint32_t reluctance[] = { [VOTE_VOTER] = 0, [VOTE_AUTOMATIC] = 1, [VOTE_LEARNER] = 2 };
+    uint32_t unwanted = 0, together = 0, data = 0;
 
     if (votes_count(voters) == 1)
         return cluster->members[__builtin_ctz(voters)].node_id != cluster->primary.node_id;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (!(voters >> i & 1))
             continue;
+        unwanted += reluctance[cluster->members[i].replication.vote];
         data += cluster->members[i].kind == NODE_DATA;
         for (uint32_t j = 0; j < i; j++)
             together += (voters >> j & 1) && strcmp(cluster->members[i].location, cluster->members[j].location) == 0;
     }
-    return (votes_count(voters & gone) * MEMBERS_MAX * MEMBERS_MAX + together) * MEMBERS_MAX + data;
+    unwanted += votes_count(voters & gone) * 2 * MEMBERS_MAX;
+    return (unwanted * MEMBERS_MAX * MEMBERS_MAX + together) * MEMBERS_MAX + data;
 }
 
 static bool votes_have_majority(uint32_t voters, uint32_t here)
@@ -97,9 +99,9 @@ struct votes_change votes_find_change(const struct cluster *cluster, uint32_t he
     uint32_t learners = registered & here & ~voters;
     uint32_t count = votes_count(voters);
     /* A member that is briefly away neither gets a vote, nor costs another member its vote. */
-    uint32_t least = cluster_voters_wanted(cluster, votes_count(learners | (voters & ~gone)));
-    uint32_t most = cluster_voters_wanted(cluster, votes_count(registered & ~gone));
-    uint32_t kept = votes_count(voters & ~leaving) >= VOTES_MIN ? VOTES_MIN : 1;
+    uint32_t least = cluster_voters_wanted(cluster, learners | (voters & ~gone));
+    uint32_t most = cluster_voters_wanted(cluster, registered & ~gone);
+    uint32_t kept = votes_count(voters & ~leaving) >= VOTERS_MIN ? VOTERS_MIN : 1;
     most = most < kept ? kept : most;
     if (count < least)
         return votes_choose(cluster, voters, learners, here, gone);

@@ -15,14 +15,18 @@
 #include "core/types.h"
 
 #define REQUIREMENTS_MAX 2           /* the current one and one older (R1) */
+#define VOTERS_MIN 3                 /* the number of voters does not fall below this by itself */
 #define REMOVED_MAX 16               /* removed members whose slots the servers still drop */
 #define APPLY_DELAY_MAX_MS INT32_MAX /* PostgreSQL's limit */
 
-/* What a data node receives and confirms while it is a standby. */
+enum vote_wish { VOTE_AUTOMATIC = 0, VOTE_VOTER = 1, VOTE_LEARNER = 2 }; /* the setting `vote` */
+
+/* What a member receives and confirms: of the WAL while it is a standby, and of the Raft log. */
 struct replication {
     bool nosync;             /* it never confirms commits */
     uint32_t apply_delay_ms; /* it replays commits so much later (recovery_min_apply_delay); 0: at once */
     int32_t upstream;        /* the standby that it streams from when that is possible; 0: always the primary */
+    enum vote_wish vote;
 };
 
 /* Settings from a member's configuration file that the cluster must know. Its daemon reports them at each start. */
@@ -45,7 +49,9 @@ enum member_setting {
     MEMBER_SET_NOSYNC = 8,
     MEMBER_SET_APPLY_DELAY = 16,
     MEMBER_SET_UPSTREAM = 32,
-    MEMBER_SET_ALL = 63,
+    MEMBER_SET_VOTE = 64,
+    MEMBER_SET_ADDRESS = 128,
+    MEMBER_SET_ALL = 255,
 };
 
 struct member {
@@ -56,8 +62,10 @@ struct member {
     bool voter;         /* counts for leases and fences */
     bool registered;    /* may be elected, has a row in repmgr.nodes */
     bool manual;        /* becomes primary only by a switchover (failover=manual) */
+    bool nominated;     /* may be elected until this failover ends, despite `manual` and `priority` (NOMINATE) */
     bool written_off;   /* its data does not count any more, until it has another data directory (WRITE_OFF) */
     bool being_removed; /* it loses its duties one by one, and then its place in the cluster (REMOVE) */
+    bool disconnected;  /* the last event about its replication connection says so (CONNECTION); no decision uses it */
     struct replication replication;
     char name[NAME_SIZE];
     char address[ADDRESS_SIZE]; /* host:port of its daemon */
@@ -179,7 +187,7 @@ bool cluster_is_primary(const struct cluster *cluster, int32_t node_id);
 /* The members that count for leases and fences, and how many of them make a majority. */
 uint32_t cluster_voters(const struct cluster *cluster);
 uint32_t cluster_majority(const struct cluster *cluster);
-/* How many of so many members should vote: an odd number, and at most voters_max. */
+/* How many of these members (bits by index) should vote: an odd number, and at most voters_max. */
 uint32_t cluster_voters_wanted(const struct cluster *cluster, uint32_t members);
 /* The newest requirement; NULL before founding. */
 const struct requirement *cluster_requirement(const struct cluster *cluster);

@@ -74,7 +74,7 @@ static void walk_problems(struct walk *walk, struct problems *problems)
 {
     walk_small(walk, &problems->count, PROBLEMS_MAX);
     for (uint32_t i = 0; i < problems->count; i++) {
-        WALK_ENUM(walk, &problems->list[i].kind, PROBLEM_ARCHIVE);
+        WALK_ENUM(walk, &problems->list[i].kind, PROBLEM_ROOM);
         walk_i32(walk, &problems->list[i].node_id);
         walk_text(walk, problems->list[i].text, sizeof problems->list[i].text);
     }
@@ -118,6 +118,8 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_problems(walk, &report->problems);
     walk_i32(walk, &report->daemon_pid);
     walk_reach(walk, &report->reach);
+    walk_u64(walk, &report->trials_wanted);
+    walk_u64(walk, &report->trials_done);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

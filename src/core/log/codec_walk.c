@@ -180,9 +180,10 @@ void walk_policy(struct walk *walk, struct policy *policy)
  */
 void walk_replication(struct walk *walk, bool *manual, struct replication *replication)
 {
-    enum { MANUAL = 1, NOSYNC = 2, DELAYED = 4, CASCADED = 8, ALL = 15 };
+    enum { MANUAL = 1, NOSYNC = 2, DELAYED = 4, CASCADED = 8, VOTE = 16, ALL = 31 };
     uint32_t bits = (*manual ? MANUAL : 0) | (replication->nosync ? NOSYNC : 0) |
-                    (replication->apply_delay_ms != 0 ? DELAYED : 0) | (replication->upstream != 0 ? CASCADED : 0);
+                    (replication->apply_delay_ms != 0 ? DELAYED : 0) | (replication->upstream != 0 ? CASCADED : 0) |
+                    (replication->vote != VOTE_AUTOMATIC ? VOTE : 0);
 
     walk_small(walk, &bits, ALL);
     *manual = bits & MANUAL;
@@ -191,6 +192,10 @@ void walk_replication(struct walk *walk, bool *manual, struct replication *repli
         walk_u32(walk, &replication->apply_delay_ms);
     if (bits & CASCADED)
         walk_i32(walk, &replication->upstream);
+    if (bits & VOTE)
+        WALK_ENUM(walk, &replication->vote, VOTE_LEARNER);
+    if ((bits & VOTE) && replication->vote == VOTE_AUTOMATIC)
+        walk_fail(walk, "a kind of vote is 0");
     if (((bits & DELAYED) && replication->apply_delay_ms == 0) || replication->apply_delay_ms > APPLY_DELAY_MAX_MS)
         walk_fail(walk, "a delay is out of range");
     if ((bits & CASCADED) && replication->upstream == 0)
@@ -208,6 +213,19 @@ void walk_profile(struct walk *walk, struct node_profile *profile)
     walk_text(walk, profile->config_file, sizeof profile->config_file);
 }
 
+/* The first logs had `being_removed` alone in this byte. */
+static void walk_member_flags(struct walk *walk, struct member *member)
+{
+    enum { BEING_REMOVED = 1, DISCONNECTED = 2, NOMINATED = 4, ALL = 7 };
+    uint32_t bits = (member->being_removed ? BEING_REMOVED : 0) | (member->disconnected ? DISCONNECTED : 0) |
+                    (member->nominated ? NOMINATED : 0);
+
+    walk_small(walk, &bits, ALL);
+    member->being_removed = bits & BEING_REMOVED;
+    member->disconnected = bits & DISCONNECTED;
+    member->nominated = bits & NOMINATED;
+}
+
 void walk_member(struct walk *walk, struct member *member)
 {
     walk_i32(walk, &member->node_id);
@@ -218,7 +236,7 @@ void walk_member(struct walk *walk, struct member *member)
     walk_bool(walk, &member->registered);
     walk_replication(walk, &member->manual, &member->replication);
     walk_bool(walk, &member->written_off);
-    walk_bool(walk, &member->being_removed);
+    walk_member_flags(walk, member);
     walk_text(walk, member->name, sizeof member->name);
     walk_text(walk, member->address, sizeof member->address);
     walk_text(walk, member->conninfo, sizeof member->conninfo);

@@ -170,6 +170,8 @@ struct command {
         struct command_parameter parameter;
         struct command_restart_order restart_order;
         struct command_call_off call_off;
+        struct command_connection connection;
+        struct command_nominate nominate;
     };
 };
 

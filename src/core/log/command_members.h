@@ -67,7 +67,21 @@ struct command_member_set {
     bool manual;
     struct replication replication;
     char location[NAME_SIZE];
+    char address[ADDRESS_SIZE];
     char change[TEXT_SIZE]; /* for people */
+};
+
+/* A standby has lost its replication connection, or has it again. */
+struct command_connection {
+    int32_t node_id;
+    bool disconnected;
+    uint64_t record_count; /* of the state that the proposer knew */
+};
+
+/* An operator lets a standby be elected in this failover, despite failover = manual or priority 0. */
+struct command_nominate {
+    int32_t node_id;
+    struct token token; /* of the FENCE */
 };
 
 /* An operator restarts the PostgreSQL of a member. Its daemon does it when it applies this command. */

@@ -115,7 +115,15 @@ uint32_t cluster_majority(const struct cluster *cluster)
 
 uint32_t cluster_voters_wanted(const struct cluster *cluster, uint32_t members)
 {
-    uint32_t most = members < cluster->policy.voters_max ? members : cluster->policy.voters_max;
+    uint32_t all = 0, most = 0;
 
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        all += members >> i & 1;
+        most += (members >> i & 1) && cluster->members[i].replication.vote != VOTE_LEARNER;
+    }
+    if (most < VOTERS_MIN) /* fewer voters could not replace a lost primary */
+        most = all < VOTERS_MIN ? all : VOTERS_MIN;
+    if (most > cluster->policy.voters_max)
+        most = cluster->policy.voters_max;
     return most % 2 == 0 && most > 0 ? most - 1 : most;
 }

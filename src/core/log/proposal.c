@@ -62,7 +62,8 @@ static int check_bounds(const struct command *command, struct err *err)
         failed = check_name(command->join.node_id, command->join.name, err);
         return failed ? failed : check_profile(&command->join.profile, command->raft_id, err);
     case COMMAND_MEMBER_SET:
-        if (command->member_set.priority < 0 || !text_is_line(command->member_set.location))
+        if (command->member_set.priority < 0 || !text_is_line(command->member_set.location) ||
+            !text_is_line(command->member_set.address))
             return err_set(err, ERR_REFUSED, "a setting of node %d is not valid", command->member_set.node_id);
         return 0;
     case COMMAND_CLEANUP:

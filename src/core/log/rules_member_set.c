@@ -3,6 +3,9 @@
  *
  * The member's file still has the old value, and each HELLO reports the file. So the log remembers which settings an
  * operator has set, and HELLO leaves them alone. Once the file has the same value, the file counts again.
+ *
+ * The address is an exception: the next HELLO sets it. A wrong one may cost the majority that is needed to correct it,
+ * so a restart of the daemon has to be a way out.
  */
 #include "core/log/rules.h"
 
@@ -18,6 +21,8 @@ void fields_member_set(struct walk *walk, struct command *command)
     walk_replication(walk, &set->manual, &set->replication);
     walk_text(walk, set->location, sizeof set->location);
     walk_text(walk, set->change, sizeof set->change);
+    if (set->which & MEMBER_SET_ADDRESS)
+        walk_text(walk, set->address, sizeof set->address);
 }
 
 static void member_set_copy(struct member *member, const struct command_member_set *set)
@@ -34,6 +39,10 @@ static void member_set_copy(struct member *member, const struct command_member_s
         member->replication.apply_delay_ms = set->replication.apply_delay_ms;
     if (set->which & MEMBER_SET_UPSTREAM)
         member->replication.upstream = set->replication.upstream;
+    if (set->which & MEMBER_SET_VOTE)
+        member->replication.vote = set->replication.vote;
+    if (set->which & MEMBER_SET_ADDRESS)
+        (void)text_copy(member->address, sizeof member->address, set->address);
 }
 
 void rules_take_file(struct member *member, const struct node_profile *file)
@@ -56,6 +65,8 @@ void rules_take_file(struct member *member, const struct node_profile *file)
         differ |= MEMBER_SET_APPLY_DELAY;
     if (file->replication.upstream != kept.replication.upstream)
         differ |= MEMBER_SET_UPSTREAM;
+    if (file->replication.vote != kept.replication.vote)
+        differ |= MEMBER_SET_VOTE;
     member->set_by_operator &= differ;
     kept.which = member->set_by_operator;
     member_take_profile(member, file);
@@ -72,7 +83,8 @@ enum apply_result rules_member_set(struct cluster *cluster, const struct command
     if (member->set_version != set->set_version)
         return rules_refuse(reason, "another operator has changed node %d at the same time: check it, and try again",
                             set->node_id);
-    if (member->kind == NODE_WITNESS && set->which != MEMBER_SET_LOCATION)
+    if (member->kind == NODE_WITNESS &&
+        (set->which & ~(uint32_t)(MEMBER_SET_LOCATION | MEMBER_SET_VOTE | MEMBER_SET_ADDRESS)))
         return rules_refuse(reason, "node %d is a witness, which never becomes primary", set->node_id);
     member_set_copy(member, set);
     member->set_by_operator |= set->which;

@@ -168,6 +168,8 @@ enum apply_result rules_promoted(struct cluster *cluster, const struct command *
     primary->position = promoted->begin;
     primary->since_us = command->wall_us;
     cluster->operation = (struct operation){ .kind = OPERATION_NONE, .overrides = overrides_kept(cluster) };
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        cluster->members[i].nominated = false;
     return APPLY_OK;
 }
 

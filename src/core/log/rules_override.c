@@ -2,7 +2,8 @@
  * rules_override.c - the overrides of operators while a failover is open: WRITE_OFF, ACCEPT_LOSS, HOST_OFF (R17, R25,
  * R30; decision 0012).
  *
- * Each override belongs to one FENCE: it names the token of the FENCE, and the next FENCE clears it.
+ * Each override belongs to one FENCE: it names the token of the FENCE, and the next FENCE clears it. NOMINATE risks no
+ * data, so it lasts until a node is promoted.
  *
  * An override about data also names the requirement version, and applying it makes a new version. So an override is
  * refused if it comes late or twice, or if the requirements have changed since. An ELECT that was decided before the
@@ -186,6 +187,30 @@ enum apply_result rules_host_off(struct cluster *cluster, const struct command *
                  "an operator confirmed that the host of node \"%s\" (ID: %d) is off: the failover with token %" PRIu64
                  " does not wait for its lease",
                  member->name, member->node_id, host_off->token.no);
+    return APPLY_OK;
+}
+
+void fields_nominate(struct walk *walk, struct command *command)
+{
+    walk_i32(walk, &command->nominate.node_id);
+    walk_token(walk, &command->nominate.token);
+}
+
+enum apply_result rules_nominate(struct cluster *cluster, const struct command *command, char *reason)
+{
+    enum apply_result refused = override_check_open(cluster, command->nominate.token, reason);
+    struct member *member = rules_member(cluster, command->nominate.node_id);
+
+    if (refused != APPLY_OK)
+        return refused;
+    if (!member || member->kind != NODE_DATA)
+        return rules_refuse(reason, "node %d is not a data node", command->nominate.node_id);
+    if (member->nominated)
+        return APPLY_NOTHING;
+    member->nominated = true;
+    rules_record(cluster, command, member->node_id, "raftmgr_nominate",
+                 "an operator lets node \"%s\" (ID: %d) become primary in this failover", member->name,
+                 member->node_id);
     return APPLY_OK;
 }
 

@@ -415,6 +415,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->receiver = answer->receiver;
     status->receiver_streaming = answer->receiver_streaming;
     status->can_rewind = answer->can_rewind;
+    status->room = answer->room;
     pg_status_find_system(probe);
     /* It has come to the end of its WAL, and needs no other receiver. */
     if (!answer->in_recovery || answer->receiver_streaming)

@@ -47,6 +47,13 @@
     " ORDER BY coalesce(sync_priority, 0) = 0, coalesce(slot_name, '') !~ '" SLOT_PATTERN "', application_name, pid)"  \
     " FROM pg_stat_get_activity(NULL) JOIN pg_stat_get_wal_senders() w USING (pid)"                                    \
     " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE w.state IS NOT NULL)"
+/* "slots walsenders" of struct standby_room. Copies and trial connections end by themselves, so they do not count. */
+#define STATUS_ROOM                                                                                                    \
+    "CASE WHEN r THEN concat(current_setting('max_replication_slots')::int - (SELECT count(*)"                         \
+    " FROM pg_get_replication_slots() WHERE NOT temporary AND slot_name !~ '" SLOT_PATTERN "'), ' '"                   \
+    ", current_setting('max_wal_senders')::int - (SELECT count(*) FROM pg_stat_get_wal_senders()"                      \
+    " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE state = 'streaming'"                              \
+    " AND temporary IS NOT TRUE AND coalesce(slot_name, '') !~ '" SLOT_PATTERN "')) END"
 /* hba_file and the parameters may be on raftmgrd's command line. Then they differ from the files, which is no reason
  * for a restart (hba.h, parameters.h). */
 #define STATUS_PENDING                                                                                                 \
@@ -79,16 +86,17 @@ enum {
     COLUMN_CONNINFO,
     COLUMN_SLOT,
     COLUMN_WALSENDERS,
+    COLUMN_ROOM,
     COLUMN_PENDING,
     COLUMN_LOGICAL,
 };
 
 void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE])
 {
-    int length = snprintf(ret_sql, STATUS_QUERY_SIZE, "SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s",
-                          getpid(), name->node_id, name->upstream, name->paused ? " paused" : "", STATUS_SQL,
-                          full ? ", (" STATUS_PENDING "), (" STATUS_LOGICAL ")" : ", NULL, NULL",
-                          " FROM pg_is_in_recovery() AS r");
+    int length = snprintf(
+        ret_sql, STATUS_QUERY_SIZE, "SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s", getpid(), name->node_id,
+        name->upstream, name->paused ? " paused" : "", STATUS_SQL ", " STATUS_ROOM,
+        full ? ", (" STATUS_PENDING "), (" STATUS_LOGICAL ")" : ", NULL, NULL", " FROM pg_is_in_recovery() AS r");
 
     assert(length < STATUS_QUERY_SIZE);
 }
@@ -217,6 +225,8 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     }
     answer.segment_bytes = status_query_number(rows, COLUMN_SEGMENT);
     answer.can_rewind = status_query_truth(rows, COLUMN_REWIND);
+    answer.room.known = sscanf(status_query_text(rows, COLUMN_ROOM), "%" SCNd32 " %" SCNd32, &answer.room.slots,
+                               &answer.room.walsenders) == 2;
     answer.conf_written = status_query_number(rows, COLUMN_WRITTEN);
     (void)text_copy(answer.sync_names, sizeof answer.sync_names, status_query_text(rows, COLUMN_SYNC));
     answer.upstream_known = !PQgetisnull(rows, 0, COLUMN_CONNINFO);

@@ -115,3 +115,17 @@ def priority_set(trial):
     winner = trial.failover()
     if winner is not other:
         raise Failure(f"{winner.name} became primary, and not {other.name}")
+
+
+@scenario(data=3, fresh=True)
+def vote_given_away(trial):
+    """rmctl member set NODE vote learner: the fourth member gets the vote; with vote voter it comes back"""
+    def voters():
+        return {trial.cluster.node(number).name for number in trial.cluster.status()["raft"]["voters"]}
+    witness = trial.cluster.witnesses[0]
+    trial.fault(now_us())
+    trial.primary.rmctl("member", "set", witness.name, "vote", "learner")
+    wait_for("the data nodes to vote", lambda: voters() == {node.name for node in trial.cluster.data_nodes}, 30, 0.2)
+    trial.primary.rmctl("member", "set", witness.name, "vote", "voter")
+    wait_for("the witness to vote", lambda: witness.name in voters() and len(voters()) == 3, 30, 0.2)
+    trial.no_failover()

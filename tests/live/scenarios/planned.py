@@ -81,15 +81,32 @@ def switchover_not_admitted(trial):
     trial.fault(now_us())
     correct = first_line(target, "host replication all all reject", "pg_hba.conf")
     target.sql("SELECT pg_reload_conf()")
-    named(trial.cluster, trial.primary, f"could not stream from {target.name}", "rejects", deadline_s=TRIED_S)
     refused = target.rmctl("propose-switchover", "--to", target.name, check=False, timeout_s=SWITCHOVER_S)
     if refused.returncode == 0 or "could not stream" not in refused.stderr:
         raise Failure(f"the switchover was not refused: {refused.stderr}")
+    named(trial.cluster, trial.primary, f"could not stream from {target.name}", "rejects", deadline_s=TRIED_S)
     trial.no_failover()
     correct()
     target.sql("SELECT pg_reload_conf()")
     not_named(trial.cluster, trial.primary, "could not stream")
     target.rmctl("propose-switchover", "--to", target.name, timeout_s=SWITCHOVER_S)
+
+
+@scenario(fresh=True)
+def switchover_without_slots(trial):
+    """other programs have all replication slots of the target: status says so, and the switchover is refused"""
+    target = trial.standbys[0]
+    trial.fault(now_us())
+    target.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots;"
+               " SELECT pg_create_physical_replication_slot('other_' || n)"
+               " FROM generate_series(1, current_setting('max_replication_slots')::int) AS n")
+    named(trial.cluster, target, "raise max_replication_slots by 1")
+    refused = target.rmctl("propose-switchover", "--to", target.name, check=False, timeout_s=SWITCHOVER_S)
+    if refused.returncode == 0 or "max_replication_slots" not in refused.stderr:
+        raise Failure(f"the switchover was not refused: {refused.stderr}")
+    target.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+    not_named(trial.cluster, target, "no room for all standbys")
+    trial.no_failover()
 
 
 @scenario(data=3)

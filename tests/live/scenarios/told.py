@@ -82,3 +82,17 @@ def why(trial):
         raise Failure(f"{successor.name} was named, and {winner.name} took over")
     if "raftmgr_fence" not in [change["event"] for change in answer()["changes"]]:
         raise Failure(f"the beginning of the failover is missing: {answer()['changes']}")
+
+
+@scenario(durability=("async",), fresh=True)
+def standby_lost_and_back(trial):
+    """an asynchronous standby is lost and returns: one event for each, in repmgr's words"""
+    def events():
+        return [text for text, in trial.primary.sql(
+            "SELECT details FROM repmgr.events WHERE event LIKE 'child_node_%' ORDER BY event_timestamp")]
+    node = trial.standbys[0]
+    expected = [f'standby node "{node.name}" (ID: {node.number}) has {word}' for word in ("disconnected", "reconnected")]
+    trial.fault(node.host.kill())
+    wait_for("the event of the loss", lambda: events() == expected[:1], TOLD_S, 0.2)
+    node.boot()
+    wait_for("the event of the return", lambda: events() == expected, TOLD_S, 0.2)
