@@ -1,5 +1,6 @@
 /* config_check.c - rmctl config check: errors of a configuration file, and what becomes of repmgr's parameters. */
 #include "cli/migrate.h"
+#include "cli/repmgr.h"
 #include "pg/connections/required_files.h"
 
 /* What a raftmgr.conf needs and a repmgr.conf cannot have. Returns true if the file looks like a repmgr.conf. */
@@ -43,6 +44,15 @@ static void print_reasons(const struct settings *settings, const char *heading,
     }
 }
 
+static void print_lost_events(const char *events)
+{
+    const char *heading = "\nThese notifications are never sent:\n";
+    char text[ERR_TEXT_MAX];
+
+    for (; repmgr_next_lost_event(&events, text, sizeof text); heading = "")
+        printf("%s  %s\n", heading, text);
+}
+
 int run_config_check(struct cli *cli, struct err *err)
 {
     static struct settings_reader reader; /* too large for the stack */
@@ -71,6 +81,7 @@ int run_config_check(struct cli *cli, struct err *err)
     if (incomplete)
         printf("\nErrors:\n  %s\n", err->text);
     print_level(&reader, NOTE_LOST, "repmgr does something with these values, and raftmgr does not");
+    print_lost_events(cli->settings.event_notifications);
     if (repmgrs) {
         print_reasons(&cli->settings, "\nNot taken over by \"rmctl migrate\":\n", migrate_leaves_behind);
         print_reasons(&cli->settings, "\nDifferent in raftmgr:\n", migrate_difference);

@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "cli/host_address.h"
 #include "cli/old_path.h"
+#include "cli/repmgr.h"
 #include "cli/say.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/settings_text.h"
@@ -81,6 +82,14 @@ static int migrate_read_mode(struct migration *migration, struct err *err)
     return 0;
 }
 
+static void migrate_warn_of_events(const char *events)
+{
+    char text[ERR_TEXT_MAX];
+
+    while (repmgr_next_lost_event(&events, text, sizeof text))
+        say(SAY_WARNING, "%s", text);
+}
+
 int migrate_read_config(struct migration *migration, struct err *err)
 {
     struct migrate_reader *reader = calloc(1, sizeof *reader);
@@ -95,6 +104,7 @@ int migrate_read_config(struct migration *migration, struct err *err)
     for (uint32_t i = 0; i < reader->settings.note_count && !failed; i++)
         if (reader->settings.notes[i].level == NOTE_ERROR)
             failed = err_set(err, ERR_CONFIG, "%s", reader->settings.notes[i].text);
+    migrate_warn_of_events(migration->settings.event_notifications);
     free(reader);
     return failed;
 }

@@ -59,6 +59,24 @@ const char *repmgr_why_unneeded(int option)
     return unneeded[option];
 }
 
+bool repmgr_next_lost_event(const char **at, char *ret_text, size_t size)
+{
+    while (**at) {
+        const char *name = *at + strspn(*at, ", ");
+        size_t length = strcspn(name, ", ");
+        *at = name + length;
+        for (const struct repmgr_row *row = repmgr_events; row->name; row++) {
+            bool lost = row->answer == REPMGR_REPLACED || row->answer == REPMGR_REFUSED;
+            if (!lost || strlen(row->name) != length || strncmp(row->name, name, length) != 0)
+                continue;
+            (void)snprintf(ret_text, size, "event_notifications: raftmgr has no event \"%s\"%s %s", row->name,
+                           row->answer == REPMGR_REPLACED ? ". Use" : ":", row->text);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool repmgr_has_command(const struct command *command)
 {
     for (const struct repmgr_row *row = repmgr_actions; row->name; row++) {

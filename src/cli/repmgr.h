@@ -29,6 +29,9 @@ extern const struct repmgr_row repmgr_statuses[];
 const char *repmgr_instead(const char *first, const char *second);
 /* Why commands that accept this option of repmgr have no use for it; NULL: each command uses it. */
 const char *repmgr_why_unneeded(int option);
+/* Finds the next event in a value of event_notifications that only repmgr has, and moves *at behind it. The text says
+ * what replaces the event. False: there is no more. */
+bool repmgr_next_lost_event(const char **at, char *ret_text, size_t size);
 /* Whether repmgr has this command too, under one of its names. */
 bool repmgr_has_command(const struct command *command);
 /* Names the options on the command line that have no effect, and says why. */

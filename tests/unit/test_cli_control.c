@@ -208,8 +208,10 @@ static void events(void)
 /* repmgr's own settings do not come into raftmgr.conf, and a person can read that before the move. */
 static void checks_repmgrs_file(void)
 {
-    static const char text[] = "node_id=2\nnode_name=node2\nconninfo='host=h'\ndata_directory='/nowhere/d'\n"
-                               "repmgrd_service_start_command='sudo systemctl start repmgrd'\n";
+    static const char text[] =
+        "node_id=2\nnode_name=node2\nconninfo='host=h'\ndata_directory='/nowhere/d'\n"
+        "event_notifications='standby_register, standby_failure,standby_register_sync,standby,'\n"
+        "repmgrd_service_start_command='sudo systemctl start repmgrd'\n";
     struct err err;
 
     CU_ASSERT_EQUAL(file_replace(path_of("cli.conf"), text, strlen(text), 0600, &err), 0);
@@ -217,6 +219,10 @@ static void checks_repmgrs_file(void)
     CU_ASSERT_PTR_NOT_NULL(strstr(run.out, "\nNot taken over by \"rmctl migrate\":\n"
                                            "  repmgrd_service_start_command: the command starts repmgrd\n"));
     CU_ASSERT_PTR_NULL(strstr(run.out, "log_file"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(run.out, "no event \"standby_failure\". Use `"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(run.out, "no event \"standby_register_sync\": a registration"));
+    CU_ASSERT_PTR_NULL(strstr(run.out, "\"standby_register\""));
+    CU_ASSERT_PTR_NULL(strstr(run.out, "standby_clone"));
     write_config("data");
     RMCTL(NULL, "config", "check");
     CU_ASSERT_PTR_NULL(strstr(run.out, "Not taken over"));

@@ -20,6 +20,7 @@ promote_command='{pg}/repmgr standby promote -f {conf} && {script}'
 follow_command='{pg}/repmgr standby follow -f {conf} --upstream-node-id=%n'
 reconnect_attempts=3
 reconnect_interval=2
+event_notifications='standby_promote,repmgrd_start'
 repmgrd_service_start_command='sudo systemctl start repmgrd'
 """
 SLOTS = "use_replication_slots=true\n"  # several standbys need them on the way back
@@ -117,7 +118,8 @@ def move(node):
            "commits will wait for a standby" if first else "", f"would write \"manual\" into '{start}'" if node.is_data else "")
     if os.path.exists(node.conf):
         raise Failure("--dry-run wrote the configuration")
-    expect(migrate(node), "promote_command", "set post_promote", "is written", "start raftmgrd")
+    expect(migrate(node), "promote_command", "set post_promote", "is written", "start raftmgrd",
+           'no event "repmgrd_start"')
     with open(node.conf, "a", encoding="utf-8") as file:
         file.write(f"state_directory = '{node.host.path('state')}'\nruntime_directory = '{node.host.path('run')}'\n"
                    f"post_promote = 'echo $RAFTMGR_NAME $RAFTMGR_OLD_NAME >>{node.host.path('promoted')}'\n")
