@@ -15,7 +15,8 @@ enum repmgr_type {
     REPMGR_FLAG,
     REPMGR_WORD, /* in upper or lower case */
     REPMGR_TEXT,
-    REPMGR_CALL, /* a command that should only call this action of repmgr */
+    REPMGR_CALL,    /* a command that should only call this action of repmgr */
+    REPMGR_SERVICE, /* a command that should only control PostgreSQL */
 };
 
 struct repmgr_parameter {
@@ -79,6 +80,34 @@ static bool next_word(const char **at, char *ret_word, size_t size)
     return length > 0;
 }
 
+static bool uses_shell(const char *command)
+{
+    return command[strcspn(command, ";|&<>$`(){}\\\n")] != '\0';
+}
+
+static bool is_program(const char *path, const char *name)
+{
+    const char *slash = strrchr(path, '/');
+
+    return !strcmp(slash ? slash + 1 : path, name);
+}
+
+/* The command is a single call such as "sudo systemctl start postgresql". */
+static bool only_calls_service(const char *command)
+{
+    char word[PATH_SIZE];
+
+    if (uses_shell(command) || !next_word(&command, word, sizeof word))
+        return false;
+    if (is_program(word, "sudo")) {
+        while (next_word(&command, word, sizeof word) && word[0] == '-')
+            if (!strcmp(word, "-u"))
+                (void)next_word(&command, word, sizeof word);
+    }
+    return is_program(word, "systemctl") || is_program(word, "service") || is_program(word, "pg_ctl") ||
+           is_program(word, "pg_ctlcluster");
+}
+
 /* The command is a single call of repmgr with this action, such as "repmgr standby promote -f FILE --log-to-file". */
 static bool only_calls_repmgr(const char *command, const char *action)
 {
@@ -86,10 +115,7 @@ static bool only_calls_repmgr(const char *command, const char *action)
     char before[PATH_SIZE] = "";
     char both[2 * PATH_SIZE + 1] = "";
 
-    if (command[strcspn(command, ";|&<>$`(){}\\\n")] || !next_word(&command, word, sizeof word))
-        return false;
-    const char *slash = strrchr(word, '/');
-    if (strcmp(slash ? slash + 1 : word, "repmgr") != 0)
+    if (uses_shell(command) || !next_word(&command, word, sizeof word) || !is_program(word, "repmgr"))
         return false;
     while (next_word(&command, word, sizeof word)) {
         (void)snprintf(both, sizeof both, "%s %s", before, word);
@@ -111,6 +137,8 @@ static bool repmgr_value_is_default(const struct repmgr_parameter *parameter, co
         return text_is_same(value, parameter->fallback);
     case REPMGR_CALL:
         return !*value || only_calls_repmgr(value, parameter->fallback);
+    case REPMGR_SERVICE:
+        return !*value || only_calls_service(value);
     case REPMGR_TEXT:
         break;
     }
@@ -128,8 +156,10 @@ enum repmgr_meaning settings_repmgr_meaning(const char *name, const char *value,
         *ret_why = parameter->why;
         if (parameter->meaning == REPMGR_UNNEEDED || !repmgr_value_is_default(parameter, value))
             return parameter->meaning;
-        *ret_why =
-            parameter->type == REPMGR_CALL ? "raftmgrd does the same by itself" : "the value is repmgr's default";
+        *ret_why = parameter->type == REPMGR_SERVICE
+                       ? "raftmgrd controls PostgreSQL itself: the operating system must not start it"
+                   : parameter->type == REPMGR_CALL ? "raftmgrd does the same by itself"
+                                                    : "the value is repmgr's default";
         return REPMGR_UNNEEDED;
     }
     return REPMGR_UNKNOWN;

@@ -268,6 +268,11 @@ static void lost_values(void)
     for (size_t i = 0; i < ARRAY_LEN(more); i++)
         expect_meaning("promote_command", more[i], REPMGR_LOST);
     expect_meaning("follow_command", "repmgr standby follow --upstream-node-id=%n", REPMGR_UNNEEDED);
+    expect_meaning("service_start_command", "sudo -n /bin/systemctl start postgresql", REPMGR_UNNEEDED);
+    expect_meaning("service_stop_command", "sudo -u postgres pg_ctlcluster 15 main stop", REPMGR_UNNEEDED);
+    expect_meaning("service_reload_command", "", REPMGR_UNNEEDED);
+    expect_meaning("service_promote_command", "pg_ctl promote && move-address", REPMGR_LOST);
+    expect_meaning("service_restart_command", "sudo /etc/my-service restart", REPMGR_LOST);
     expect_meaning("pg_ctl_options", "-s", REPMGR_LOST);
     expect_meaning("pg_ctl_options", "", REPMGR_UNNEEDED);
     expect_meaning("use_primary_conninfo_password", "No", REPMGR_UNNEEDED);
