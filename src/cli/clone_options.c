@@ -115,7 +115,10 @@ static int clone_options_read_method(struct clone_call *call, struct err *err)
         return err_set(err, ERR_USAGE, "--no-upstream-connection needs barman_host or clone_command in raftmgr.conf");
     if (given->verify_backup && (clone_is_restore(how) || given->conf_only))
         return err_set(err, ERR_USAGE, "--verify-backup needs a copy that pg_basebackup makes");
-    return 0;
+    int failed = given->conf_only ? 0 : clone_check_method(how, err);
+    if (failed)
+        (void)text_copy(call->cli->hint, sizeof call->cli->hint, "--without-barman clones from the server");
+    return failed;
 }
 
 int clone_call_read_options(struct clone_call *call, struct err *err)

@@ -538,6 +538,10 @@ int settings_finish(struct settings_reader *reader, struct err *err)
         settings_add_note(reader, NOTE_ERROR, "%s", problem.text);
     if (!reader->error_count && settings_policy_warning(&reader->settings->policy, text, sizeof text))
         settings_add_note(reader, NOTE_WARNING, "%s", text);
+    if (reader->settings->barman_host[0] && (reader->settings->waldir[0] || reader->settings->tablespace_mapping[0]))
+        settings_add_note(
+            reader, NOTE_WARNING,
+            "clones from Barman are refused while waldir or tablespace_mapping is set: use clone_command");
     if (!reader->error_count)
         return 0;
     for (uint32_t i = reader->note_count; i-- > 0;)

@@ -219,6 +219,8 @@ static int check_clone(const struct settings *settings, struct err *err)
         return err_set(err, ERR_CONFIG, "clone_command: %s", why.text);
     if (words_split(&words, settings->pg_basebackup_options, &why) < 0)
         return err_set(err, ERR_CONFIG, "pg_basebackup_options: %s", why.text);
+    if (settings->barman_host[0] && words_split(&words, settings->ssh_options, &why) < 0)
+        return err_set(err, ERR_CONFIG, "ssh_options: %s", why.text);
     return 0;
 }
 

@@ -210,6 +210,7 @@ static void checks_repmgrs_file(void)
 {
     static const char text[] =
         "node_id=2\nnode_name=node2\nconninfo='host=h'\ndata_directory='/nowhere/d'\n"
+        "barman_host=b\nbarman_server=main\nwaldir='/wal'\n"
         "event_notifications='standby_register, standby_failure,standby_register_sync,standby,'\n"
         "repmgrd_service_start_command='sudo systemctl start repmgrd'\n";
     struct err err;
@@ -223,6 +224,7 @@ static void checks_repmgrs_file(void)
     CU_ASSERT_PTR_NOT_NULL(strstr(run.out, "no event \"standby_register_sync\": a registration"));
     CU_ASSERT_PTR_NULL(strstr(run.out, "\"standby_register\""));
     CU_ASSERT_PTR_NULL(strstr(run.out, "standby_clone"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(run.out, "clones from Barman are refused"));
     write_config("data");
     RMCTL(NULL, "config", "check");
     CU_ASSERT_PTR_NULL(strstr(run.out, "Not taken over"));

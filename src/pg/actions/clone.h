@@ -95,6 +95,8 @@ const char *clone_slot_of_source(const struct clone_options *options);
 const char *clone_method(const struct clone_config *how);
 /* True for a copy that does not come from the source itself. */
 bool clone_is_restore(const struct clone_config *how);
+/* ERR_CONFIG: the program would not put the WAL or the tablespaces where the settings say. */
+int clone_check_method(const struct clone_config *how, struct err *err);
 
 /* Runs the program that makes the copy. line() gets each line of its output (also those that report progress), without
  * the line's end; may be NULL. ERR_BACKUP with the error that it printed, or with the signal that killed it. */

@@ -65,6 +65,15 @@ bool clone_is_restore(const struct clone_config *how)
     return how->command[0] || how->barman_host[0];
 }
 
+int clone_check_method(const struct clone_config *how, struct err *err)
+{
+    if (!how->barman_host[0] || (!how->waldir[0] && !how->tablespace_mapping[0]))
+        return 0;
+    return err_set(err, ERR_CONFIG,
+                   "a clone from Barman cannot use %s: remove it, or set clone_command in place of barman_host",
+                   how->waldir[0] ? "waldir" : "tablespace_mapping");
+}
+
 static int clone_command_make_basebackup(struct clone_command *ret, const struct clone_options *options,
                                          const char *copy, struct err *err)
 {
@@ -159,7 +168,8 @@ static bool clone_command_quote(char *text, size_t size, const char *word)
 }
 
 /* Barman copies to this host by ssh, as the user that runs this program. */
-static int clone_command_make_remote(struct words *words, const struct words *barman, const char *host, struct err *err)
+static int clone_command_make_remote(struct words *words, const struct words *barman, const struct clone_config *how,
+                                     struct err *err)
 {
     char text[WORDS_BYTES_MAX / 2] = "barman";
     bool fits = true;
@@ -168,8 +178,10 @@ static int clone_command_make_remote(struct words *words, const struct words *ba
         fits = clone_command_quote(text, sizeof text, barman->items[i]) && fits;
     if (!fits)
         return err_set(err, ERR_CONFIG, "the command for Barman is too long");
-    const char *const all[] = { "ssh", "-o", "BatchMode=yes", "--", host, text };
-    int failed = 0;
+    const char *const all[] = { "--", how->barman_host, text };
+    int failed = words_split(words, "ssh -o BatchMode=yes", err);
+    if (!failed)
+        failed = words_split(words, how->ssh_options, err);
     for (size_t i = 0; i < ARRAY_LEN(all) && !failed; i++)
         failed = words_add(words, all[i], err);
     return failed;
@@ -192,12 +204,12 @@ static int clone_command_make_barman(struct clone_command *ret, const struct clo
                                 how->barman_server,
                                 "latest",
                                 copy };
-    int failed = 0;
+    int failed = clone_check_method(how, err);
 
     (void)snprintf(back, sizeof back, "ssh %.63s@%.255s", user ? user->pw_name : "postgres", options->own_host);
     for (size_t i = 0; i < ARRAY_LEN(all) && !failed; i++)
         failed = all[i][0] ? words_add(local ? &ret->words : &barman, all[i], err) : 0;
-    return failed || local ? failed : clone_command_make_remote(&ret->words, &barman, how->barman_host, err);
+    return failed || local ? failed : clone_command_make_remote(&ret->words, &barman, how, err);
 }
 
 int clone_command_make(struct clone_command *ret, const struct clone_options *options, struct err *err)

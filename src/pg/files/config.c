@@ -10,6 +10,7 @@ static void pg_config_take_clone(struct clone_config *clone, const struct settin
     (void)text_copy(clone->barman_host, sizeof clone->barman_host, settings->barman_host);
     (void)text_copy(clone->barman_server, sizeof clone->barman_server, settings->barman_server);
     (void)text_copy(clone->barman_config, sizeof clone->barman_config, settings->barman_config);
+    (void)text_copy(clone->ssh_options, sizeof clone->ssh_options, settings->ssh_options);
 }
 
 void pg_config_take(struct pg_config *config, const struct settings *settings)

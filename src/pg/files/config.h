@@ -13,6 +13,7 @@ struct clone_config {
     char barman_host[CONNINFO_SIZE];        /* likewise: the copy comes from Barman */
     char barman_server[NAME_SIZE];
     char barman_config[PATH_SIZE];
+    char ssh_options[CONNINFO_SIZE]; /* to reach barman_host, as words of a shell */
 };
 
 struct pg_config {

@@ -180,6 +180,9 @@ def clone_from_barman(stage, note):
     barman("cron")
     barman("backup", "main")
     first.sql("INSERT INTO public.used VALUES (0); SELECT pg_switch_wal()")
+    refused = cluster.clone(second, first, "--waldir", second.host.path("wal"), check=False)
+    if refused.returncode == 0 or "cannot use waldir" not in refused.stderr:
+        raise Failure(f"--waldir was to be refused: {refused.stderr}")
     said = cluster.clone(second, first).stderr
     if "standby clone (using barman) complete" not in said:
         raise Failure(f"this is no clone from Barman: {said}")
