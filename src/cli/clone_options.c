@@ -140,6 +140,9 @@ int clone_call_read_options(struct clone_call *call, struct err *err)
         return err_set(err, ERR_USAGE, "the value of --pg_bindir is too long");
     if (given->replication_user && !text_copy(config->replication_user, NAME_SIZE, given->replication_user))
         return err_set(err, ERR_USAGE, "the value of --replication-user is too long");
+    if (given->replication_user && strcmp(given->replication_user, settings->replication_user) != 0)
+        say(SAY_HINT, "set replication_user in '%s' too, so that the standby also streams as this user",
+            call->cli->config_path);
     clone_options_take(options, config);
     (void)snprintf(options->slot, sizeof options->slot, "repmgr_slot_%d", (int)settings->node_id);
     (void)stale_programs_mark(settings->state_directory, options->mark, NULL); /* no mark: raftmgrd never ran here */

@@ -183,6 +183,9 @@ def clone_from_barman(stage, note):
     refused = cluster.clone(second, first, "--waldir", second.host.path("wal"), check=False)
     if refused.returncode == 0 or "cannot use waldir" not in refused.stderr:
         raise Failure(f"--waldir was to be refused: {refused.stderr}")
+    said = cluster.clone(second, first, "--dry-run", "--replication-user", "copier", check=False).stderr
+    if "set replication_user in" not in said:
+        raise Failure(f"rmctl does not say that --replication-user counts only for the copy: {said}")
     said = cluster.clone(second, first).stderr
     if "standby clone (using barman) complete" not in said:
         raise Failure(f"this is no clone from Barman: {said}")
