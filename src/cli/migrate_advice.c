@@ -113,6 +113,8 @@ void migrate_print_next(const struct migration *migration)
         say(SAY_HINT, "a witness of raftmgr has no PostgreSQL: you may stop this host's server now");
         return;
     }
+    say(SAY_WARNING, "use rmctl from now on, also in scripts: while the extension repmgr is installed, \"repmgr "
+                     "service pause\" does not pause failover, and \"repmgr service status\" shows no daemon");
     say(SAY_WARNING,
         "do not remove the packages repmgr and postgresql-%d-repmgr yet: PostgreSQL does not start without them while "
         "shared_preload_libraries contains repmgr",

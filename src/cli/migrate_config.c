@@ -186,6 +186,21 @@ static void migrate_put_join(const struct migration *migration, struct buf *text
     migrate_put_setting(text, "join", list);
 }
 
+static bool migrate_is_automatic(const struct migration *migration)
+{
+    return migration->has_failover && migration->settings.failover == FAILOVER_AUTOMATIC;
+}
+
+static void migrate_warn_of_manual(const struct migration *migration)
+{
+    if (migration->self.role == REPMGR_ROLE_WITNESS || migrate_is_automatic(migration))
+        return;
+    say(SAY_WARNING, "this node gets failover = manual, %s: no failover makes it the primary",
+        migration->has_failover ? "as in repmgr.conf" : "which is repmgr's default");
+    say(SAY_HINT, "to change that after the move, run \"rmctl member set %s failover automatic\"",
+        migration->settings.node_name);
+}
+
 static void migrate_put_text(const struct migration *migration, const char *host, struct buf *text)
 {
     bool witness = migration->self.role == REPMGR_ROLE_WITNESS;
@@ -198,9 +213,7 @@ static void migrate_put_text(const struct migration *migration, const char *host
     if (witness)
         migrate_put_setting(text, "node_kind", "witness");
     else
-        migrate_put_setting(text, "failover",
-                            migration->has_failover && migration->settings.failover == FAILOVER_AUTOMATIC ? "automatic"
-                                                                                                          : "manual");
+        migrate_put_setting(text, "failover", migrate_is_automatic(migration) ? "automatic" : "manual");
     host_address_for_peers(host, address, sizeof address);
     migrate_put_setting(text, "peer_listen", "*"); /* as rmctl init does */
     migrate_put_setting(text, "peer_advertise", address);
@@ -248,5 +261,7 @@ int migrate_write_config(struct migration *migration, struct err *err)
         failed = err_set(err, ERR_REFUSED, "'%s' exists already", migration->target);
     if (!failed && !migration->cli->options.dry_run)
         failed = file_replace(migration->target, text.bytes, text.length, migration->mode, err);
+    if (!failed)
+        migrate_warn_of_manual(migration);
     return failed;
 }

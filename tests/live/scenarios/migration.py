@@ -130,7 +130,7 @@ def move(node):
         raise Failure(f"{node.name} streams from the primary, and rmctl warns of a cascade: {said}")
     expect(said, "repmgrd is stopped", "paused on all nodes" if first else "successfully registered",
            "the way back" if node.is_data else "a witness of raftmgr has no PostgreSQL",
-           "do not remove the packages" if node.is_data else "",
+           "do not remove the packages" if node.is_data else "", "does not pause failover" if node.is_data else "",
            'the tables of the installed "repmgr" extension are used' if first else "")
     shown = node.host.run([node.cluster.program("rmctl"), "-f", Old.conf(node), "cluster", "show"], check=False)
     expect(shown.stdout, node.name)  # scripts go on naming repmgr.conf
@@ -283,6 +283,15 @@ def check_delay(cluster, standby):
     standby.sql("SELECT pg_reload_conf()")
 
 
+def check_manual(standby):
+    """The operator learns that repmgr's default of failover is taken over."""
+    with open(Old.conf(standby), encoding="utf-8") as file:
+        text = file.read()
+    write_file(Old.conf(standby), text.replace("failover=automatic\n", ""), 0o644, standby.cluster.place.owner)
+    expect(migrate(standby, "--dry-run"), "failover = manual, which is repmgr's default")
+    write_file(Old.conf(standby), text, 0o644, standby.cluster.place.owner)
+
+
 @scenario(durability=(), root=True, witnesses=0)
 def half_way_back(stage, note):
     """only the primary of the real repmgr has moved, and goes back; then repmgrd fails over"""
@@ -292,6 +301,7 @@ def half_way_back(stage, note):
     first, second = cluster.nodes
     move(first)
     check_delay(cluster, second)
+    check_manual(second)
     first.rmctl("pause")
     detach(cluster, old, first)
     old.repmgr(second, "standby", "register", "-F")
