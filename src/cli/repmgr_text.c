@@ -55,7 +55,9 @@ static void repmgr_put_parameters(FILE *out)
 
     fputs("\n## Parameters\nAll parameters that these tables do not name have the same name in `raftmgr.conf`, and do "
           "the same or more.\n"
-          "\n| works differently | how |\n|---|---|\n",
+          "\n| works differently | how |\n|---|---|\n"
+          "| `failover` | the default is `automatic`, and repmgr's is `manual`. `rmctl migrate` keeps the value that "
+          "was in effect |\n",
           out);
     for (size_t i = 0; (row = settings_row(i)); i++)
         if (migrate_difference(row->name))
