@@ -105,6 +105,7 @@ static void metrics_put_shared(const struct metrics *metrics, const struct overv
                 "Value is 1 if failover is paused.");
     metrics_put(metrics, "patroni_failsafe_mode_enabled", 0, "Always 0.");
     metrics_put(metrics, "patroni_failsafe_mode_is_active", 0, "Always 0.");
+    metrics_put(metrics, "patroni_failsafe_member", 0, "Always 0.");
     metrics_put(metrics, "patroni_dcs_last_seen",
                 facts->manager->node.hello ? (facts->wall_us - status_cut_off_us(facts)) / 1000000 : 0,
                 "Time at which this node last knew a Raft leader, in seconds since 1970.");

@@ -32,6 +32,7 @@ static void describes_a_primary(void)
     CU_ASSERT_STRING_EQUAL(value_of("patroni_primary"), "1");
     CU_ASSERT_STRING_EQUAL(value_of("patroni_replica"), "0");
     CU_ASSERT_STRING_EQUAL(value_of("patroni_cluster_unlocked"), "0");
+    CU_ASSERT_STRING_EQUAL(value_of("patroni_failsafe_member"), "0");
     CU_ASSERT_STRING_EQUAL(value_of("patroni_xlog_location"), "83886408"); /* 0/5000148 */
     CU_ASSERT_STRING_EQUAL(value_of("patroni_xlog_replayed_location"), "0");
     CU_ASSERT_STRING_EQUAL(value_of("patroni_postgres_state"), "5");
