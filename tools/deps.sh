@@ -1,7 +1,7 @@
 #!/bin/sh
 # deps.sh [package|routes] - installs what building and testing needs, with apt, and has libraft built. Quick when nothing is
-# missing. With "package", only what building a package needs. With "routes", only promtool, and the programs by which clients
-# find the primary in a live test: they are large, so only `make test-all` installs them.
+# missing. With "package", only what building a package needs. With "routes", only promtool, Barman, Chromium, and the programs
+# by which clients find the primary in a live test: they are large, so only `make test-all` installs them.
 #
 # Debian's server package would create a cluster "main" and start it. A setting forbids that for as long as the
 # installation takes, so that this machine is left with no PostgreSQL server of ours; clusters that exist are not touched.
@@ -15,7 +15,7 @@ BUILD_PACKAGES="gcc make pkg-config libuv1-dev libjansson-dev libssl-dev liblz4-
 LIBRAFT_PACKAGES="dpkg-dev autoconf automake libtool ca-certificates debian-archive-keyring"
 TEST_PACKAGES="libcunit1-dev postgresql-common iproute2 nftables procps python3 python3-jsonschema mandoc util-linux curl pgbackrest"
 CHECK_PACKAGES="clang clang-format clang-tidy cppcheck"
-ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java"
+ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java barman chromium chromium-driver"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
 # shellcheck source=tools/debian.sh

@@ -152,12 +152,9 @@ path_prefix = {pg}
 INCOMING = "archive_mode = on\narchive_command = 'cp %p {home}/main/incoming/%f'\n"
 
 
-@scenario(durability=())
+@scenario(durability=(), program="barman")
 def clone_from_barman(stage, note):
-    """the latest backup of a Barman on the new host becomes a standby; where Barman is not installed, nothing is tried"""
-    if not shutil.which("barman"):
-        note("barman is not installed")
-        return
+    """the latest backup of a Barman on the new host becomes a standby"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug)
     first, second = cluster.data_nodes
     home = second.host.mkdir("barman")
@@ -210,12 +207,9 @@ pg1-user=postgres
 """
 
 
-@scenario(durability=())
+@scenario(durability=(), program="pgbackrest")
 def clone_from_pgbackrest(stage, note):
-    """the recipe of docs/operations.md for pgBackRest, by rmctl and by the daemon; left out where it is not installed"""
-    if not shutil.which("pgbackrest"):
-        note("pgbackrest is not installed")
-        return
+    """the recipe of docs/operations.md for pgBackRest, by rmctl and by the daemon"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug)
     first, second = cluster.data_nodes
     home = first.host.mkdir("pgbackrest")

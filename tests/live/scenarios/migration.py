@@ -141,12 +141,9 @@ def move(node):
     return said
 
 
-def begin(stage, note, witnesses, data=2):
-    """A repmgr cluster with a writer; None if repmgr is not installed here."""
+def begin(stage, witnesses, data=2):
+    """A running repmgr cluster."""
     cluster = Hosts(stage.new_place(), stage.build, data=data, witnesses=witnesses, debug=stage.debug)
-    if not os.path.exists(os.path.join(cluster.pg, "repmgrd")):
-        note("left out: repmgr is not installed (Debian: postgresql-15-repmgr)")
-        return None, None
     old = Old(cluster)
     old.found()
     return cluster, old
@@ -179,12 +176,10 @@ def check_writer(writer):
         raise Failure(f"{len(failed)} transactions failed, the first: {failed[0]}")
 
 
-@scenario(durability=(), root=True)
+@scenario(durability=(), root=True, repmgr=True)
 def from_repmgr(stage, note):
     """two data nodes and a witness of the real repmgr move to raftmgr under load; then the primary's host is lost"""
-    cluster, _ = begin(stage, note, witnesses=1)
-    if not cluster:
-        return
+    cluster, _ = begin(stage, witnesses=1)
     writer = move_all(cluster, cluster.data_nodes[1:] + cluster.witnesses)
     check_writer(writer)
     note(f"moved, {len(writer.acks())} rows without an error")
@@ -232,12 +227,10 @@ def leave_witness(old, primary, witness):
         raise Failure("repmgr still knows the witness of raftmgr")
 
 
-@scenario(durability=(), root=True, witnesses=1)
+@scenario(durability=(), root=True, repmgr=True, witnesses=1)
 def back_to_repmgr(stage, note):
     """three data nodes and a witness of the real repmgr move to raftmgr and back under load; then repmgrd fails over"""
-    cluster, old = begin(stage, note, witnesses=1, data=3)
-    if not cluster:
-        return
+    cluster, old = begin(stage, witnesses=1, data=3)
     # The witness second: then the standbys find a record of raftmgr's witness.
     writer = move_all(cluster, cluster.witnesses + cluster.data_nodes[1:])
     servers = [node.postmaster() for node in cluster.data_nodes]
@@ -292,12 +285,10 @@ def check_manual(standby):
     write_file(Old.conf(standby), text, 0o644, standby.cluster.place.owner)
 
 
-@scenario(durability=(), root=True, witnesses=0)
-def half_way_back(stage, note):
+@scenario(durability=(), root=True, repmgr=True, witnesses=0)
+def half_way_back(stage, _note):
     """only the primary of the real repmgr has moved, and goes back; then repmgrd fails over"""
-    cluster, old = begin(stage, note, witnesses=0)
-    if not cluster:
-        return
+    cluster, old = begin(stage, witnesses=0)
     first, second = cluster.nodes
     move(first)
     check_delay(cluster, second)
