@@ -176,17 +176,15 @@ def check_writer(writer):
         raise Failure(f"{len(failed)} transactions failed, the first: {failed[0]}")
 
 
-@scenario(durability=(), root=True, repmgr=True)
-def from_repmgr(stage, note):
-    """two data nodes and a witness of the real repmgr move to raftmgr under load; then the primary's host is lost"""
-    cluster, _ = begin(stage, witnesses=1)
+def move_and_fail(cluster, note, harm):
+    """Moves all nodes under load. Then harm(primary) must lead to a failover."""
     writer = move_all(cluster, cluster.data_nodes[1:] + cluster.witnesses)
     check_writer(writer)
     note(f"moved, {len(writer.acks())} rows without an error")
     trial = Trial(cluster, "quorum", note)
     try:
         old = trial.primary
-        trial.fault(old.host.kill())
+        trial.fault(harm(old))
         winner = trial.failover()
         wait_for("post_promote", lambda: os.path.exists(winner.host.path("promoted")), 10)
         with open(winner.host.path("promoted"), encoding="utf-8") as file:
@@ -194,6 +192,20 @@ def from_repmgr(stage, note):
         trial.finish()
     finally:
         trial.stop()
+
+
+@scenario(durability=(), root=True, repmgr=True)
+def from_repmgr(stage, note):
+    """two data nodes and a witness of the real repmgr move to raftmgr under load; then the primary's host is lost"""
+    cluster, _ = begin(stage, witnesses=1)
+    move_and_fail(cluster, note, lambda primary: primary.host.kill())
+
+
+@scenario(durability=(), root=True, repmgr=True, witnesses=0)
+def pair_from_repmgr(stage, note):
+    """two data nodes of the real repmgr, without a witness, move under load; then the primary's postmaster is killed"""
+    cluster, _ = begin(stage, witnesses=0)
+    move_and_fail(cluster, note, lambda primary: primary.kill_postmaster())
 
 
 def detach(cluster, old, node):
