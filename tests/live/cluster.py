@@ -150,7 +150,8 @@ class Node:
             self.write_local_conf()
         lines.update(self.cluster.settings)
         lines.update(self.settings)
-        write_file(self.conf, "".join(f"{name}='{value}'\n" for name, value in lines.items() if value is not None),
+        write_file(self.conf, "".join(f"{name}='{value}'\n" for name, values in lines.items() if values is not None
+                                      for value in (values if isinstance(values, list) else [values])),
                    0o644, self.host.place.owner)
 
     def write_local_conf(self, more=""):

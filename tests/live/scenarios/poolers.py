@@ -1,5 +1,6 @@
 """PgBouncer in front of the cluster: what its clients notice of a switchover, a restart and a failover."""
 
+import copy
 import os
 import signal
 
@@ -14,14 +15,13 @@ SWITCHOVER_S = 90
 LED_S = 10
 PAUSE_MAX_US = 1_000_000
 CONFIG = """[pgbouncer]
-listen_addr = {address}
+listen_addr = *
 listen_port = {port}
 unix_socket_dir =
 auth_type = trust
 auth_file = {users}
 admin_users = raftmgr
 pool_mode = transaction
-pidfile = {pid}
 [databases]
 app = host={first}
 """
@@ -35,20 +35,27 @@ class Pooler:
         self.host = cluster.place.host("pooler")
         owner = cluster.place.owner
         write_file(self.host.path("users"), '"raftmgr" ""\n"writer" ""\n', 0o600, owner)
-        write_file(self.host.path("pgbouncer.ini"), CONFIG.format(
-            address=self.host.address, port=PORT, users=self.host.path("users"), pid=self.host.path("pid"),
-            first=cluster.data_nodes[0].host.address), 0o644, owner)
+        self.config = self.host.path("pgbouncer.ini")
+        write_file(self.config, CONFIG.format(
+            port=PORT, users=self.host.path("users"), first=cluster.data_nodes[0].host.address), 0o644, owner)
         for node in cluster.data_nodes:
-            write_file(self.host.path(f"{node.name}.ini"), f"%include {self.host.path('pgbouncer.ini')}\n[databases]\n"
+            write_file(self.host.path(f"{node.name}.ini"), f"%include {self.config}\n[databases]\n"
                        f"app = host={node.host.address}\n", 0o644, owner)
         self.process = None
         self.start()
-        self.configure(pgbouncer=f"host={self.host.address} port={PORT} user=raftmgr",
-                       pgbouncer_config=self.host.path("%a.ini"))
+        self.configure(pgbouncer=self.console, pgbouncer_config=self.host.path("%a.ini"))
         self.wait_log("RESUME command issued")
 
+    def add_second(self):
+        """Another PgBouncer on another host. It reads the same files, since pgbouncer_config is one path for all."""
+        second = copy.copy(self)
+        second.host = self.cluster.place.host("pooler2")
+        second.start()
+        self.configure(pgbouncer=[self.console, second.console])
+        return second
+
     def start(self):
-        self.process = self.host.start(["pgbouncer", self.host.path("pgbouncer.ini")], "pgbouncer.log")
+        self.process = self.host.start(["pgbouncer", self.config], "pgbouncer.log")
         self.wait_log("process up")
 
     def wait_log(self, text):
@@ -69,6 +76,10 @@ class Pooler:
         """The answer that a client gets through the pooler."""
         return self.cluster.client.run([os.path.join(pg_bindir(), "psql"), "-XAt", "-c", what, self.conninfo],
                                        timeout_s=SWITCHOVER_S).stdout.strip()
+
+    @property
+    def console(self):
+        return f"host={self.host.address} port={PORT} user=raftmgr"
 
     @property
     def conninfo(self):
@@ -161,11 +172,14 @@ def pooled_restarts(trial):
 
 @scenario(root=True, program="pgbouncer")
 def pooled_failures(trial):
-    """PgBouncer follows a failover, also if the daemon that has paused it dies; one that hangs delays nothing"""
+    """two PgBouncers follow a failover, also if the daemon that has paused them dies; one that hangs delays nothing"""
     cluster = trial.cluster
     pooler = Pooler(cluster)
+    second = pooler.add_second()
     try:
+        second.wait_log("RESUME command issued")
         pooler.wait_led(trial.primary)
+        second.wait_led(trial.primary)
         # An open transaction keeps the pause from being complete. Then the daemon is lost.
         client = cluster.client.start([os.path.join(pg_bindir(), "psql"), "-c", "SELECT pg_sleep(60)",
                                        pooler.conninfo], "sleeper.log")
@@ -174,9 +188,11 @@ def pooled_failures(trial):
         order = trial.standbys[0].host.start([cluster.program("rmctl"), "-f", trial.standbys[0].conf,
                                               "propose-switchover", "--to", trial.standbys[0].name], "switchover.log")
         pooler.wait_log("PAUSE command issued")
+        second.wait_log("PAUSE command issued")
         trial.fault(trial.primary.stop_daemon(signal.SIGKILL))
         new = trial.failover()
         pooler.wait_led(new)
+        second.wait_led(new)
         order.wait(SWITCHOVER_S)
         client.wait(LED_S)
         trial.heal()
@@ -188,6 +204,7 @@ def pooled_failures(trial):
         switch_over(other)
         trial.writes_again()
         trial.note(f"outage {ms(trial.load.outage_us(begun_us))} with a PgBouncer that hangs")
+        second.wait_led(other)
         pooler.process.send_signal(signal.SIGCONT)
         pooler.wait_led(other)
         # The file for the primary is missing.
@@ -205,4 +222,5 @@ def pooled_failures(trial):
         pooler.start()
         pooler.wait_led(other)
     finally:
+        second.close()
         pooler.close()
