@@ -73,6 +73,24 @@ static int rejoin_check_node(struct cli *cli, struct err *err)
 
 /* -- standby follow ----------------------------------------------------------------------------------------------- */
 
+/* For --dry-run: what raftmgrd would answer (request_check_upstream). */
+static int follow_check_upstream(struct cli *cli, struct err *err)
+{
+    int32_t id = cli->options.upstream_id;
+    json_t *status = NULL;
+
+    int failed = control_command(cli, "status", NULL, CONTROL_WAIT_MS, &status, err);
+    if (failed)
+        return failed;
+    const json_t *row = result_member(status, id);
+    if (id == cli->settings.node_id || !result_true(row, "registered") || strcmp(result_text(row, "kind"), "data") != 0)
+        failed = err_set(err, ERR_REFUSED, "node %d is not another registered node with data", (int)id);
+    else if (result_true(row, "cascaded"))
+        failed = err_set(err, ERR_REFUSED, "node %d streams from a standby itself", (int)id);
+    json_decref(status);
+    return failed;
+}
+
 /* Changes the upstream for good, if one was given. */
 static int follow_set_upstream(struct cli *cli, struct err *err)
 {
@@ -80,8 +98,10 @@ static int follow_set_upstream(struct cli *cli, struct err *err)
     json_t *result = NULL;
     char value[16];
 
-    if (options->upstream_id == 0 || options->dry_run)
+    if (options->upstream_id == 0)
         return 0;
+    if (options->dry_run)
+        return follow_check_upstream(cli, err);
     (void)snprintf(value, sizeof value, "%d", (int)options->upstream_id);
     json_t *arguments =
         json_pack("{s:s, s:s, s:s}", "node_name", cli->settings.node_name, "name", "upstream_node_id", "value", value);

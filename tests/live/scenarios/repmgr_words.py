@@ -170,6 +170,8 @@ def node_service(trial):
                   repmgrd_service_stop_command=f"kill {old.daemon.pid}")
     output(old, "standby", "follow", status=1)
     output(new, "standby", "follow")
+    for upstream, status in (old.number, 0), (new.number, 1), (trial.cluster.witnesses[0].number, 1), (999, 1):
+        output(new, "standby", "follow", "--dry-run", f"--upstream-node-id={upstream}", status=status)
     output(old, "node", "service", "--action=reload")
     trial.fault(now_us())
     output(old, "node", "service", "--action=stop")
