@@ -33,8 +33,9 @@ static const char host_rewind[] =
     "*) test -e \"$2/../state/unfinished\" && test ! -e \"$2/log\" && touch \"$2/rewound\" ;;\n"
     "esac\n";
 static const char host_basebackup[] = "#!/bin/sh\necho \"${RAFTMGR_PROGRAM_OF-none}\" >\"$0.mark\"\n";
-static const char host_psql[] = "#!/bin/sh\necho 1000000\n"; /* the size of the source */
-static const char host_sync[] = "#!/bin/sh\nexit 0\n";       /* a whole file system would take its time */
+/* The addresses of the source, or its size. */
+static const char host_psql[] = "#!/bin/sh\ncase $* in *listen_addresses*) echo '5432|*' ;; *) echo 1000000 ;; esac\n";
+static const char host_sync[] = "#!/bin/sh\nexit 0\n"; /* a whole file system would take its time */
 
 struct host {
     char path[PATH_SIZE]; /* PATH as it was */
