@@ -19,6 +19,8 @@ MAJORS ?= 13 15 17 18 19
 N ?= 200
 SECONDS_EACH ?= 60
 SEED ?= 1
+# Seeds from this one on have every kind of fault (docs/simulator.md).
+FULL_SEED := 122000000
 
 # HTTP=no builds without libmicrohttpd. The setting http_listen then only gives a warning.
 HTTP ?= yes
@@ -318,7 +320,8 @@ pg13 pg14 pg15 pg16 pg17 pg18 pg19: ## fetch that PostgreSQL for `make live POST
 test-matrix: deps ## the short live tests with each PostgreSQL of MAJORS="13 15 17 18 19"
 	+@$(MAKE) $(PARALLEL) all helpers
 	@tools/tally.sh $(BUILD)/log $(foreach major,$(MAJORS),\
-		"pg$(major)=tools/postgres.sh $(major) && tests/live/run --quick --pg $(major)")
+		"pg$(major)=tools/postgres.sh $(major) && tests/live/run --quick --pg $(major)" \
+		"pg$(major)-slots=tests/live/run --pg $(major) logical-slot")
 
 demo: deps ## a cluster on this machine that loses its primary before your eyes; sets up what it needs
 	+@$(MAKE) $(PARALLEL) all helpers
@@ -340,11 +343,11 @@ LINT_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers unit
 CORE_STEPS = "unit=$(MAKE) unit" "stories=$(MAKE) stories"
 
 test: deps ## what a change must pass: lint, unit tests, stories, 1000 seeds, planted bugs, the short live tests
-	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000" \
+	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000 SEED=$(FULL_SEED)" \
 		"plants=$(MAKE) sim-self-test" "live=tests/live/run --quick"
 
 test-all: deps-all ## the same with all live tests
-	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000" \
+	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000 SEED=$(FULL_SEED)" \
 		"plants=$(MAKE) sim-self-test" "live=tests/live/run --jobs 2"
 
 check: ## before a commit: lint, tidy, a build with clang, unit tests, stories, 200 seeds

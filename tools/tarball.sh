@@ -82,6 +82,10 @@ mkdir -p "$tree/build"
 ln -s /root/deps "$tree/build/deps"
 cp /etc/resolv.conf "$SYSTEM/etc/resolv.conf"
 chroot "$SYSTEM" /root/raftmgr/tools/tarball.sh inside
+tar -xzf "$tree/raftmgr.tar.gz" -C "$SYSTEM"
+for program in raftmgrd rmctl; do
+    chroot "$SYSTEM" "/usr/local/bin/$program" --version || die "$program does not run on Debian 11"
+done
 target=$HERE/build/raftmgr-$VERSION-linux-$(uname -m).tar.gz
 mv "$tree/raftmgr.tar.gz" "$target"
 rm -rf "$tree"
