@@ -16,15 +16,12 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/secret.h"
 #include "cli/control.h"
-#include "cli/invitation.h"
 #include "cli/register.h"
 #include "cli/say.h"
 
 #define END_TRIES 100 /* for the end of repmgrd */
 #define END_PAUSE_MS 100
-#define TARGET "/etc/raftmgr/raftmgr.conf"
 
 static const char *const sources[] = { "./repmgr.conf", "/etc/repmgr.conf", "/etc/postgresql-common/repmgr.conf" };
 
@@ -34,7 +31,7 @@ static int migrate_find_files(struct migration *migration, struct err *err)
 {
     const struct options *options = &migration->cli->options;
     const char *source = options->argument_count > 0 ? options->arguments[0] : NULL;
-    const char *target = options->config_file ? options->config_file : TARGET;
+    const char *target = options->config_file ? options->config_file : SYSTEM_SERVICE_CONFIG;
 
     for (size_t i = 0; !source && i < ARRAY_LEN(sources); i++)
         if (file_exists(sources[i]))
@@ -155,25 +152,6 @@ static int migrate_pause_all(struct migration *migration, struct err *err)
 }
 
 /* -- the steps ---------------------------------------------------------------------------------------------------- */
-
-static int migrate_make_secret(struct migration *migration, struct err *err)
-{
-    struct invitation invitation = { .secret = "" };
-
-    if (file_exists(migration->secret) || migration->cli->options.dry_run)
-        return 0;
-    if (migration->self.role == REPMGR_ROLE_PRIMARY)
-        return secret_create(migration->secret, err);
-    int failed = invitation_ask(&invitation, err);
-    if (failed)
-        (void)snprintf(migration->cli->hint, HINT_SIZE,
-                       "begin with the primary. Then run \"rmctl member invite\" there, and give this command the line "
-                       "that it prints");
-    else
-        failed = file_replace(migration->secret, invitation.secret, strlen(invitation.secret), 0600, err);
-    secret_wipe((char *)&invitation, sizeof invitation);
-    return failed;
-}
 
 static void migrate_print_start(const struct migration *migration)
 {
@@ -309,14 +287,11 @@ static int migrate_run(struct migration *migration, struct err *err)
 
 int run_migrate(struct cli *cli, struct err *err)
 {
-    struct migration *migration = calloc(1, sizeof *migration);
+    struct migration *migration = migrate_new(cli, err);
 
     if (!migration)
-        return err_set(err, ERR_MEMORY, "out of memory");
-    migration->cli = cli;
-    buf_init(&migration->lost, SETTINGS_NOTES_MAX * 2 * INI_VALUE_SIZE);
+        return -ERR_MEMORY;
     int failed = migrate_run(migration, err);
-    buf_release(&migration->lost);
-    free(migration);
+    migrate_free(migration);
     return failed;
 }

@@ -13,6 +13,7 @@ struct migration {
     char target[PATH_SIZE];    /* raftmgr.conf */
     char secret[PATH_SIZE];    /* of the new cluster, beside raftmgr.conf */
     struct settings settings;  /* as repmgr.conf has them */
+    struct settings written;   /* as the new raftmgr.conf has them */
     struct buf lost;           /* lines of repmgr.conf whose values have no effect in raftmgr */
     mode_t mode;               /* the permissions of the new raftmgr.conf */
     bool has_failover;         /* repmgr.conf sets failover; repmgr's default is manual */
@@ -23,6 +24,10 @@ struct migration {
     bool root;                /* rmctl may also change the services of this host */
     struct system_user owner; /* of PostgreSQL; root acts as this user meanwhile */
 };
+
+/* NULL: ERR_MEMORY. */
+struct migration *migrate_new(struct cli *cli, struct err *err);
+void migrate_free(struct migration *migration);
 
 /* Reads repmgr.conf into the migration, and warns of values without effect. ERR_CONFIG, ERR_NOT_FOUND. */
 int migrate_read_config(struct migration *migration, struct err *err);
@@ -45,6 +50,8 @@ const char *migrate_leaves_behind(const char *name);
 /* What a setting does differently in raftmgr, though it is taken over. NULL: nothing. */
 const char *migrate_difference(const char *name);
 
+/* The primary makes the secret, and other nodes ask for an invitation. A secret that exists stays. */
+int migrate_make_secret(struct migration *migration, struct err *err);
 /* Writes raftmgr.conf, which must not exist. ERR_CONFIG when raftmgrd would refuse it. */
 int migrate_write_config(struct migration *migration, struct err *err);
 

@@ -13,6 +13,7 @@
 
 #include "base/file.h"
 #include "cli/host_address.h"
+#include "cli/invitation.h"
 #include "cli/old_path.h"
 #include "cli/repmgr.h"
 #include "cli/say.h"
@@ -20,6 +21,25 @@
 #include "pg/files/settings_text.h"
 
 #define CONFIG_BYTES_MAX (256u << 10)
+
+struct migration *migrate_new(struct cli *cli, struct err *err)
+{
+    struct migration *migration = calloc(1, sizeof *migration);
+
+    if (!migration) {
+        (void)err_set(err, ERR_MEMORY, "out of memory");
+        return NULL;
+    }
+    migration->cli = cli;
+    buf_init(&migration->lost, SETTINGS_NOTES_MAX * 2 * INI_VALUE_SIZE);
+    return migration;
+}
+
+void migrate_free(struct migration *migration)
+{
+    buf_release(&migration->lost);
+    free(migration);
+}
 
 static void migrate_put(struct buf *text, const char *string)
 {
@@ -195,9 +215,10 @@ static void migrate_warn_of_manual(const struct migration *migration)
 {
     if (migration->self.role == REPMGR_ROLE_WITNESS || migrate_is_automatic(migration))
         return;
-    say(SAY_WARNING, "this node gets failover = manual, %s: no failover makes it the primary",
+    say(SAY_WARNING,
+        "this node gets failover = manual, %s: a failover promotes it only after \"rmctl standby promote\"",
         migration->has_failover ? "as in repmgr.conf" : "which is repmgr's default");
-    say(SAY_HINT, "to change that after the move, run \"rmctl member set %s failover automatic\"",
+    say(SAY_HINT, "to change that once it is registered, run \"rmctl member set %s failover automatic\"",
         migration->settings.node_name);
 }
 
@@ -224,14 +245,13 @@ static void migrate_put_text(const struct migration *migration, const char *host
 }
 
 /* The text must be what raftmgrd accepts. */
-static int migrate_check_text(const struct buf *text, const char *path, struct err *err)
+static int migrate_check_text(const struct buf *text, const char *path, struct settings *ret, struct err *err)
 {
-    struct settings settings;
     struct settings_reader *reader = calloc(1, sizeof *reader);
 
     if (!reader)
         return err_set(err, ERR_MEMORY, "out of memory");
-    settings_begin(reader, &settings);
+    settings_begin(reader, ret);
     int failed = ini_parse((const char *)text->bytes, text->length, path, settings_accept, reader, err);
     if (!failed)
         failed = settings_finish(reader, err);
@@ -256,12 +276,31 @@ int migrate_write_config(struct migration *migration, struct err *err)
     migrate_put_text(migration, host, &text);
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "the text of '%s' is too long", migration->target);
-    failed = migrate_check_text(&text, migration->target, err);
+    failed = migrate_check_text(&text, migration->target, &migration->written, err);
     if (!failed && file_exists(migration->target))
         failed = err_set(err, ERR_REFUSED, "'%s' exists already", migration->target);
     if (!failed && !migration->cli->options.dry_run)
         failed = file_replace(migration->target, text.bytes, text.length, migration->mode, err);
     if (!failed)
         migrate_warn_of_manual(migration);
+    return failed;
+}
+
+int migrate_make_secret(struct migration *migration, struct err *err)
+{
+    struct invitation invitation = { .secret = "" };
+
+    if (file_exists(migration->secret) || migration->cli->options.dry_run)
+        return 0;
+    if (migration->self.role == REPMGR_ROLE_PRIMARY)
+        return secret_create(migration->secret, err);
+    int failed = invitation_ask(&invitation, err);
+    if (failed)
+        (void)snprintf(migration->cli->hint, HINT_SIZE,
+                       "begin with the primary. Then run \"rmctl member invite\" there, and give this command the line "
+                       "that it prints");
+    else
+        failed = file_replace(migration->secret, invitation.secret, strlen(invitation.secret), 0600, err);
+    secret_wipe((char *)&invitation, sizeof invitation);
     return failed;
 }

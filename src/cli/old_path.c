@@ -81,3 +81,13 @@ const char *old_path_replace(const char *path, char *ret_other)
     }
     return path;
 }
+
+bool old_path_stands_alone(const char *path)
+{
+    const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+    struct old_path_file file = { 0 };
+    char other[PATH_SIZE];
+
+    (void)ini_load(path, old_path_accept, &file, NULL);
+    return strstr(name, "repmgr") && file.node_id != 0 && !file.raftmgrs && old_path_replace(path, other) == path;
+}

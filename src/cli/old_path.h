@@ -10,5 +10,7 @@
 
 /* The raftmgr.conf that is meant by this path, in ret_other (size PATH_SIZE); or the path itself. */
 const char *old_path_replace(const char *path, char *ret_other);
+/* This is a configuration of repmgr, and its node has no raftmgr.conf. */
+bool old_path_stands_alone(const char *path);
 
 #endif

@@ -4,13 +4,16 @@
 #include "cli/clone_settings.h"
 #include "cli/control.h"
 #include "cli/debian.h"
+#include "cli/first_use.h"
 #include "cli/register.h"
 #include "cli/say.h"
 #include "cli/system.h"
 
-static int check_kind(struct cli *cli, enum node_kind kind, const char *instead, struct err *err)
+static int register_load_settings(struct cli *cli, enum repmgr_role role, struct err *err)
 {
-    int failed = cli_load_settings(cli, err);
+    enum node_kind kind = role == REPMGR_ROLE_WITNESS ? NODE_WITNESS : NODE_DATA;
+    const char *instead = kind == NODE_WITNESS ? "standby" : "witness";
+    int failed = first_use_load_settings(cli, role, err);
 
     if (failed || cli->settings.node_kind == (uint32_t)kind)
         return failed;
@@ -77,7 +80,7 @@ void register_take_server(const struct settings *settings)
 int run_primary_register(struct cli *cli, struct err *err)
 {
     json_t *result = NULL;
-    int failed = check_kind(cli, NODE_DATA, "witness", err);
+    int failed = register_load_settings(cli, REPMGR_ROLE_PRIMARY, err);
 
     if (failed)
         return failed;
@@ -100,7 +103,7 @@ int run_primary_register(struct cli *cli, struct err *err)
 int run_standby_register(struct cli *cli, struct err *err)
 {
     json_t *result = NULL;
-    int failed = check_kind(cli, NODE_DATA, "witness", err);
+    int failed = register_load_settings(cli, REPMGR_ROLE_STANDBY, err);
 
     if (failed)
         return failed;
@@ -124,7 +127,7 @@ int run_standby_register(struct cli *cli, struct err *err)
 int run_witness_register(struct cli *cli, struct err *err)
 {
     json_t *result = NULL;
-    int failed = check_kind(cli, NODE_WITNESS, "standby", err);
+    int failed = register_load_settings(cli, REPMGR_ROLE_WITNESS, err);
 
     if (failed)
         return failed;

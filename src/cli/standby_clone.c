@@ -13,6 +13,7 @@
 
 #include "cli/await.h"
 #include "cli/clone_call.h"
+#include "cli/first_use.h"
 #include "cli/say.h"
 #include "cli/system.h"
 
@@ -69,7 +70,7 @@ int run_standby_clone(struct cli *cli, struct err *err)
     struct clone_files *files;
 
     struct err cause = { .text = "" };
-    int failed = cli_load_settings(cli, err);
+    int failed = first_use_load_settings(cli, REPMGR_ROLE_STANDBY, err);
 
     if (!failed && geteuid() == 0 && system_become_owner(cli->settings.state_directory, &cause) < 0) {
         (void)snprintf(cli->hint, sizeof cli->hint, "run it as the user that is to own the data directory");

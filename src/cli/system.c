@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #define SYSTEMD_RUNS "/run/systemd/system"
-#define SERVICE_CONFIG "/etc/raftmgr/raftmgr.conf" /* packaging/raftmgrd.service */
 
 static int system_take_user(const struct passwd *found, const char *name, struct system_user *ret, struct err *err)
 {
@@ -105,7 +104,7 @@ int system_control(const char *verb, const char *unit, struct err *err)
 
 bool system_has_service(const char *config_path)
 {
-    return !strcmp(config_path, SERVICE_CONFIG);
+    return !strcmp(config_path, SYSTEM_SERVICE_CONFIG);
 }
 
 bool system_start_daemon(const char *config_path)

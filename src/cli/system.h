@@ -12,6 +12,9 @@
 #include "base/err.h"
 #include "core/types.h"
 
+#define SYSTEM_CONFIG_DIRECTORY "/etc/raftmgr"
+#define SYSTEM_SERVICE_CONFIG SYSTEM_CONFIG_DIRECTORY "/raftmgr.conf" /* packaging/raftmgrd.service */
+
 struct system_user {
     char name[NAME_SIZE];
     uid_t uid;
