@@ -43,6 +43,9 @@ def scenario(quick=False, long=False, durability=("quorum",), data=2, witnesses=
     def register(function):
         entry = Scenario(function, quick, long, durability, data, witnesses, fresh, root, majors, repmgr,
                          program, settings)
+        if entry.name in SCENARIOS:
+            raise ValueError(f"{SCENARIOS[entry.name].function.__module__} and {function.__module__} both define the "
+                             f"scenario {entry.name}: rename one")
         SCENARIOS[entry.name] = entry
         return function
     return register

@@ -169,7 +169,7 @@ def control_value(node, name):
 
 
 @scenario()
-def wrong_secret(trial):
+def joins_with_wrong_secret(trial):
     """a witness with another secret is not admitted, and says so"""
     node = trial.cluster.stranger(9, "w9", "witness")
     node.configure(join=trial.cluster.nodes)
