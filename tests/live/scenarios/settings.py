@@ -4,7 +4,8 @@ import os
 
 from cluster import Cluster
 from scenarios.hands import log_lines
-from shell import Failure, now_us, wait_for
+from scenarios.repmgr_client import client
+from shell import Failure, now_us, wait_for, write_file
 from trial import SETTLE_S, Trial, scenario
 
 NAMED_S = 10        # status queries the files every two seconds
@@ -151,6 +152,27 @@ def upstream_overridden(trial):
     wait_for("the setting to come back", lambda: standby.value("SHOW primary_conninfo") == wanted, SETTLE_S, 0.05)
     trial.note(f"restored {(now_us() - trial.fault_us) // 1000} ms after ALTER SYSTEM began")
     trial.cluster.wait_settled()
+    trial.no_failover()
+
+
+@scenario(data=3, witnesses=0, repmgr=True)
+def repmgr_standby_follow(trial):
+    """the real repmgr's `standby follow` points a standby at the other one: undone, told, and it streams as before"""
+    standby, other = trial.standbys
+    wanted = standby.value("SHOW primary_conninfo")
+    events = log_lines(standby, "setting=primary_conninfo")
+    trial.fault(now_us())
+    # repmgr waits for the standby to attach. Its exit status depends on whether raftmgrd is faster.
+    conf = standby.host.path("repmgr.conf")
+    with open(standby.conf, encoding="utf-8") as file:
+        write_file(conf, file.read() + "standby_follow_timeout=2\n")
+    done = client(standby, "standby", "follow", f"--upstream-node-id={other.number}", conf=conf)
+    trial.note(f"repmgr ended with {done.returncode}")
+    wait_for(f"the event (repmgr said: {done.stderr})", lambda: log_lines(standby, "setting=primary_conninfo") > events,
+             SETTLE_S)
+    wait_for("the setting to come back", lambda: standby.value("SHOW primary_conninfo") == wanted, SETTLE_S)
+    wait_for("repmgr.nodes to name the primary as upstream", lambda: trial.primary.value(
+        f"SELECT upstream_node_id FROM repmgr.nodes WHERE node_id = {standby.number}") == str(trial.primary.number), SETTLE_S)
     trial.no_failover()
 
 
