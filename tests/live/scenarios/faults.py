@@ -1,5 +1,6 @@
 """What befalls the primary, its host, its daemon and its guard, and what must come of it."""
 
+import json
 import signal
 
 from shell import Failure, ms, now_us, wait_for
@@ -151,6 +152,13 @@ def daemon_stopped(trial):
     trial.primary.daemon.send_signal(signal.SIGCONT)
 
 
+@scenario(durability=("async",), lease_ttl="8s", guard_kill_time="1s")
+def daemon_stopped_keeps_all(trial):
+    """the same with time for a fast shutdown: the connected standby gets everything, also without synchronous commits"""
+    trial.keeps_all = True  # the defaults leave the fast shutdown 125 ms, which a busy machine may exceed
+    daemon_stopped(trial)
+
+
 @scenario(durability=BOTH)
 def daemon_gone(trial):
     """SIGTERM of the primary's daemon, which does not come back: PostgreSQL is stopped by the lease's end"""
@@ -266,6 +274,18 @@ def all_killed(trial):
         node.host.kill()
     trial.heal()
     trial.writes_again(deadline_s=60)
+
+
+@scenario(shutdown_switchover="off")
+def shut_down_no_switchover(trial):
+    """with shutdown_switchover = off, the primary's host stops its server without a switchover: a failover follows"""
+    trial.fault(trial.primary.stop_daemon(signal.SIGPWR))
+    trial.all_silent(trial.primary)
+    trial.primary.host.kill()
+    changes = json.loads(trial.failover().rmctl("why", "--json", check=False).stdout)["changes"]
+    events = [change["event"] for change in changes]
+    if "raftmgr_fence" not in events or any("switchover" in event for event in events):
+        raise Failure(f"a failover without a switchover was expected, but the events are {events}")
 
 
 @scenario()
