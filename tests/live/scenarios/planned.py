@@ -1,5 +1,8 @@
 """Switchovers, and what can go wrong in the middle of one."""
 
+import signal
+
+from place import process_state
 from scenarios.settings import first_line, named, not_named
 from shell import Failure, now_us, wait_for
 from trial import BOTH, scenario
@@ -130,9 +133,19 @@ def switchovers_at_once(trial):
 @scenario()
 def switchover_disk_hung(trial):
     """the old primary's disk hangs in the middle, so that its shutdown does not end: writes go on within 10 s"""
+    old = trial.primary
+    # PostgreSQL writes its shutdown checkpoint after the last session has ended. A stopped session delays that.
+    old.host.start(old.psql("app") + ["-c", "SELECT pg_sleep(600)"], "session.log", group="clients")
+    session = int(wait_for("the session", lambda: old.sql(
+        "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND query = 'SELECT pg_sleep(600)'"), ATTACH_S)[0][0])
+    old.host.signal(session, signal.SIGSTOP)
     trial.fault(now_us())
-    process = propose(trial, trial.standbys[0])
-    trial.primary.host.hang_disk()
+    process = order(trial, old, trial.standbys[0])
+    wait_for("the shutdown to begin", lambda: old.host.count_in("stopping", "data", "postmaster.pid"), SWITCHOVER_S, 0.005)
+    old.host.hang_disk()
+    old.host.signal(session, signal.SIGCONT)
+    wait_for("PostgreSQL to wait for the disk", lambda: "D" in map(process_state, old.postgres_pids()), ATTACH_S)
+    trial.failover()
     trial.writes_again()
     trial.outage_below(10_000_000)
     wait_for("rmctl to end", lambda: process.poll() is not None, SWITCHOVER_S)
