@@ -8,14 +8,18 @@ import signal
 from cluster import Cluster
 from place import send
 from programs import Programs
+from scenarios.told import wait_told
 from shell import Failure, wait_for
-from trial import Trial, scenario
+from trial import LEASE_S, Trial, scenario
 
 RATE = "2M"         # a second: a copy takes about 15 s
 BEGIN_S = 30
 INTERRUPT_S = 5
+CUTS = 3
+GIVE_UP_S = 60
 FILES = 200         # so many files of a copy are there when it is killed
 BACKUP_FAILED = 14  # rmctl's exit status
+THIRD_MEMBER = "needs a third member"
 
 
 class Backups(Programs):
@@ -104,6 +108,15 @@ def killed_with_its_host(cluster, programs, node, source):
     node.stop_daemon()
 
 
+def register_second_of_two(cluster, second):
+    """`standby register` and the status of both nodes say that automatic failover needs a third member."""
+    said = " ".join(cluster.register(second).stderr.split())
+    if THIRD_MEMBER not in said:
+        raise Failure(f"standby register does not ask for a third member: {said}")
+    for node in cluster.data_nodes:
+        wait_told(node, THIRD_MEMBER)
+
+
 @scenario(durability=())
 def clone_killed(stage, note):
     """pg_basebackup is killed in the middle of `rmctl standby clone`, alone and with its host: nothing is half done"""
@@ -123,27 +136,40 @@ def clone_killed(stage, note):
     left = glob.glob(second.data + ".*")
     if left:
         raise Failure(f"the next clone left what the killed ones had copied: {left}")
-    cluster.register(second)
+    register_second_of_two(cluster, second)
     cluster.join(witness)
     cluster.wait_settled()
+    wait_for("status to count the witness", lambda: THIRD_MEMBER not in first.status_text(), BEGIN_S, 0.2)
     note("refused, named, cloned again")
 
 
-@scenario(durability=(), root=True)
-def daemons_clone_killed(stage, note):
-    """pg_basebackup is killed in the middle of the daemon's own clones: said, not started, tried again, nothing left"""
+def found_with_backups(stage):
+    """A cluster whose daemons may clone, with the replaced program."""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
     programs = Backups(cluster)
     for node in cluster.data_nodes:
         node.settings.update(pg_bindir=programs.directory, rejoin="clone")
     cluster.found()
+    return cluster, programs
+
+
+def begin_slow_clone(trial, programs):
+    """The standby loses its data directory, so that its daemon clones. Returns the standby."""
+    node = trial.standbys[0]
+    programs.crawl()
+    trial.fault(node.host.kill())
+    shutil.rmtree(node.data)
+    node.boot()
+    return node
+
+
+@scenario(durability=(), root=True)
+def daemons_clone_killed(stage, note):
+    """pg_basebackup is killed in the middle of the daemon's own clones: said, not started, tried again, nothing left"""
+    cluster, programs = found_with_backups(stage)
     trial = Trial(cluster, "quorum", note)
     try:
-        node = trial.standbys[0]
-        programs.crawl()
-        trial.fault(node.host.kill())
-        shutil.rmtree(node.data)
-        node.boot()
+        node = begin_slow_clone(trial, programs)
         for number in range(3):
             pids = programs.half_way(node)
             kill(pids)
@@ -158,6 +184,30 @@ def daemons_clone_killed(stage, note):
         left = glob.glob(node.data + ".*")
         if left:
             raise Failure(f"left beside the data directory: {left}")
+        trial.finish()
+    finally:
+        trial.stop()
+
+
+@scenario(durability=(), root=True)
+def daemons_clone_cut_off(stage, note):
+    """the daemon's clone loses the link to its source again and again: the node gets its data by itself"""
+    cluster, programs = found_with_backups(stage)
+    trial = Trial(cluster, "quorum", note)
+    try:
+        node = begin_slow_clone(trial, programs)
+        for _ in range(CUTS):
+            pids = programs.half_way(node)
+            node.host.link(False)
+            trial.silence(LEASE_S)
+            # TCP survives a short cut. The source ends its connections here, as it does after a long one.
+            trial.primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+            node.host.link(True)
+            wait_for("pg_basebackup to give up", lambda gone=pids: not set(gone) & set(node.host.pids()), GIVE_UP_S)
+            if node.postgres_pids():
+                raise Failure("a copy that is not whole was started")
+        programs.hurry()
+        trial.no_failover()
         trial.finish()
     finally:
         trial.stop()
