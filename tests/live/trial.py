@@ -162,24 +162,37 @@ class Trial:
 
     # --- what must hold ---
 
-    def finish(self, next_failure=False):
-        """Settled within 60 s of the fault's end; nothing acknowledged is lost; never two that acknowledge."""
+    def finish(self, next_failure=True):
+        """Settled within 60 s of the fault's end; nothing acknowledged is lost; never two that acknowledge.
+
+        next_failure: also tests what status says about one more failure. Another node may be primary afterwards.
+        """
         healed_us = self.heal()
         self.cluster.wait_settled(SETTLE_S)
         settled_s = (now_us() - healed_us) / 1e6
         self.writes_again()
         self.note(f"outage {ms(longest_gap(self.main.rows(), self.fault_us, now_us())[0])}")
-        if next_failure and self.clients_know_all and self.durability != "async":
+        self.note(f"settled {settled_s:.1f} s after")
+        if next_failure and self.clients_know_all:
             self.check_claim()
+        self.check_records()
+
+    def check_records(self):
+        """Stops the writers, and compares their records with the tables and with each other."""
         self.check_crashes()
         self.load.stop()
-        self.note(f"settled {settled_s:.1f} s after")
         self.check_loss()
         self.check_overlap()
         self.note(f"{outcomes(self.load.rows()).get('ok', 0)} acknowledged")
 
     def check_claim(self):
         """Holds rmctl status to its word: if one more failure is survivable, the loss of the primary's host is."""
+        if self.durability == "async":
+            # Each failure may lose rows up to its own limit, so the next one gets new writers.
+            self.check_records()
+            self.keeps_all, self.thawed_us = False, 0
+            self.begin_load()
+            self.writes_again()
         claim = (self.cluster.status() or {}).get("survivable") or {}
         if not claim.get("one_more_failure"):
             self.note(f"one more failure: {claim.get('why')}")

@@ -129,7 +129,7 @@ def state_disk_full(stage, note):
             harm(trial, node)
             cluster.wait_settled(60)
         trial.no_failover()
-        trial.finish()
+        trial.finish(next_failure=False)
     finally:
         if trial:
             trial.stop()
@@ -163,7 +163,7 @@ def full_state_directory(stage, note):
         note("the member went on by itself" if node.daemon_runs() else "the member had stopped")
         if not node.daemon_runs():
             node.start_daemon()
-        trial.finish()
+        trial.finish(next_failure=False)
     finally:
         if trial:
             trial.stop()
@@ -287,7 +287,7 @@ def wal_disk_full(stage, note):
         os.unlink(fillers[first])
         trial.no_failover()
         note(f"{first.name} as standby: dropped, and back")
-        trial.finish()
+        trial.finish(next_failure=False)
     finally:
         if trial:
             trial.stop()
@@ -324,7 +324,7 @@ def log_and_runtime_full(stage, note):
         for node in cluster.nodes:
             os.unlink(node.host.path("run", "filler"))
             os.unlink(node.host.path("events", "filler"))
-        trial.finish()
+        trial.finish(next_failure=False)
     finally:
         if trial:
             trial.stop()

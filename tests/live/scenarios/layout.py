@@ -88,12 +88,12 @@ def in_the_data_directory(node):
         raise Failure(f"{node.name} has {left} in its data directory")
 
 
-def one_trial(cluster, note, what):
+def one_trial(cluster, note, what, next_failure=False):
     """A trial of its own on the same cluster; returns the node that was primary."""
     trial = Trial(cluster, "quorum", note)
     try:
         what(trial)
-        trial.finish()
+        trial.finish(next_failure)
     finally:
         trial.stop()
     for node in cluster.data_nodes:
@@ -153,7 +153,7 @@ def debian_layout(stage, note):
     if not went_well(rewound, "rewind"):
         raise Failure(f"{rewound.name} came back without the rewind that was to be tried")
     one_trial(cluster, note, lose_everything)
-    one_trial(cluster, note, lose_data)
+    one_trial(cluster, note, lose_data, next_failure=True)
 
 
 STOCK = "# as the package has made it\n"

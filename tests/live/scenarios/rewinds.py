@@ -134,7 +134,7 @@ def rewind_interrupted(stage, note):
         programs.hurry()
         wait_for(f"{node.name} to stream from {third.name}", lambda: streams(third, node), REJOIN_S)
         note(f"rewound after {programs.count_killed()} interruptions")
-        trial.finish()
+        trial.finish(next_failure=False)  # another rewind could hide wrong rows
         wait_for("the same rows everywhere", lambda: same_rows(cluster), REJOIN_S)
     finally:
         trial.stop()

@@ -2,6 +2,7 @@
 
 import os
 
+from acks import wait_caught_up
 from cluster import Cluster, server_major
 from shell import ms, now_us, stays, wait_for, write_file
 from trial import Trial, scenario
@@ -54,6 +55,9 @@ def transaction_ids_used_up(stage, note):
     trial = Trial(cluster, "quorum", note)  # PostgreSQL warned its clients before, so that no commit counted
     try:
         trial.fault(now_us())
+        # A standby learns the new limit from a checkpoint. If it is promoted earlier, it refuses writes again.
+        first.sql("CHECKPOINT", timeout_s=60)
+        wait_caught_up(cluster, trial.standbys)
         trial.finish()
     finally:
         trial.stop()
