@@ -168,8 +168,17 @@ int conninfo_for_program(const char *conninfo, const char *user, const char *pas
     if (failed)
         return failed;
     const struct conninfo_pair pairs[] = {
-        { "password", NULL },       { "user", user[0] ? user : facts.user },    { "passfile", passfile },
-        { "connect_timeout", "5" }, { "fallback_application_name", "raftmgr" },
+        { "password", NULL },
+        { "user", user[0] ? user : facts.user },
+        { "passfile", passfile },
+        { "connect_timeout", "5" },
+        { "fallback_application_name", "raftmgr" },
+        /* A copy outlives a short cut, and ends when its source has been silent for 30 s. */
+        { "keepalives", "1" },
+        { "keepalives_idle", "10" },
+        { "keepalives_interval", "5" },
+        { "keepalives_count", "4" },
+        { "tcp_user_timeout", "30000" },
     };
     ret_env[0] = '\0';
     if (facts.password[0])

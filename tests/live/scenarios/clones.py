@@ -196,14 +196,15 @@ def daemons_clone_cut_off(stage, note):
     trial = Trial(cluster, "quorum", note)
     try:
         node = begin_slow_clone(trial, programs)
-        for _ in range(CUTS):
+        for cut in range(CUTS):
             pids = programs.half_way(node)
             node.host.link(False)
-            trial.silence(LEASE_S)
-            # TCP survives a short cut. The source ends its connections here, as it does after a long one.
-            trial.primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
-            node.host.link(True)
+            if cut > 0:  # only the first cut lasts until pg_basebackup notices the silence
+                trial.silence(LEASE_S)
+                trial.primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+                node.host.link(True)
             wait_for("pg_basebackup to give up", lambda gone=pids: not set(gone) & set(node.host.pids()), GIVE_UP_S)
+            node.host.link(True)
             if node.postgres_pids():
                 raise Failure("a copy that is not whole was started")
         programs.hurry()
