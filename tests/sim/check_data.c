@@ -295,8 +295,12 @@ bool check_votes(const struct world *world)
 {
     const struct cluster *reference = &world->check.reference;
     uint32_t hosts = world->profile.hosts;
-    uint32_t wanted = hosts < reference->policy.voters_max ? hosts - (hosts + 1) % 2 : reference->policy.voters_max;
+    uint32_t willing = hosts;
 
+    for (uint32_t i = 0; i < reference->member_count && willing > VOTERS_MIN; i++)
+        willing -= reference->members[i].replication.vote == VOTE_LEARNER;
+    uint32_t wanted =
+        willing < reference->policy.voters_max ? willing - (willing + 1) % 2 : reference->policy.voters_max;
     if (cluster_voters(reference) != wanted ||
         (wanted == 1 && !cluster_member(reference, reference->primary.node_id)->voter))
         return false;
