@@ -108,6 +108,24 @@ static int send_message(struct raft_io *io, struct raft_io_send *request, const 
     return 0;
 }
 
+/*
+ * When a change of the members arrives behind other entries, libraft 0.22.1 notes it under the index of the first of
+ * them (replicationAppend()). It would never see that change committed. As the leader, this member could then neither
+ * change the members nor hand over. libraft calls this function before it applies any of the entries.
+ */
+static int guard_append(struct raft_io *io, struct raft_io_append *request, const struct raft_entry entries[],
+                        unsigned count, raft_io_append_cb done)
+{
+    struct consensus *consensus = OF_IO(io);
+    raft_index first = raft_last_index(&consensus->raft) + 1 - count;
+    raft_index *change = &consensus->raft.configuration_uncommitted_index;
+
+    for (unsigned i = 0; i < count && *change >= first; i++)
+        if (entries[i].type == RAFT_CHANGE)
+            *change = first + i;
+    return consensus->io_of_uv.append(io, request, entries, count, done);
+}
+
 struct snapshot_write {                  /* our request, which wraps libraft's */
     struct raft_io_snapshot_put request; /* must be first: libraft returns its address */
     struct consensus *consensus;
@@ -176,6 +194,7 @@ void guard_io(struct consensus *consensus)
     consensus->io.set_term = set_term;
     consensus->io.set_vote = set_vote;
     consensus->io.send = send_message;
+    consensus->io.append = guard_append;
     consensus->io.snapshot_put = put_snapshot;
 }
 

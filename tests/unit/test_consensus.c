@@ -197,6 +197,31 @@ static void a_learner_votes_for_a_later_log(void)
     end_all();
 }
 
+/* A member that was away gets commands and a change of the members in one message. */
+static void a_change_among_other_entries_ends(void)
+{
+    struct err err;
+
+    open_group(1);
+    open_member(&members[1], 2);
+    add_member(&members[0], &members[1], CONSENSUS_LEARNER);
+    propose_many(&members[0], 1, "a");
+    RUN_UNTIL(same_log(&members[0], &members[1]));
+    close_consensus(&members[1]);
+    propose_many(&members[0], 2, "b");
+    open_member(&members[2], 3);
+    add_member(&members[0], &members[2], CONSENSUS_LEARNER);
+    close_consensus(&members[0]); /* it would send the messages that it has queued, one for each entry */
+    CU_ASSERT_EQUAL(open_consensus(&members[0], &err), 0);
+    RUN_UNTIL(leads(&members[0]));
+    propose_many(&members[0], 1, "c");
+    CU_ASSERT_EQUAL(open_consensus(&members[1], &err), 0);
+    RUN_UNTIL(same_log(&members[0], &members[1]));
+    CU_ASSERT_EQUAL(status_of(&members[1]).member_count, 3);
+    CU_ASSERT_FALSE(status_of(&members[1]).changing);
+    end_all();
+}
+
 /* Two data nodes without a witness: the primary's node has the only vote, and its host is lost. */
 static void a_learner_forgets_a_lost_leader(void)
 {
@@ -285,6 +310,7 @@ static void one_goes_on_after_a_lost_majority(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a change of the members that comes among other entries ends", a_change_among_other_entries_ends },
     { "a lone voter leads, commits, refuses what it must, and remembers", alone_it_leads_and_remembers },
     { "three members apply the same in the same order, over a restart", three_agree },
     { "leadership is handed over", leadership_is_handed_over },
