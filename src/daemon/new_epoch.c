@@ -11,7 +11,7 @@ int new_epoch_begin(struct identity *identity, struct err *err)
 
     if (epoch_count(next.epoch) == EPOCH_COUNT_MAX)
         return err_set(err, ERR_REFUSED, "this cluster has begun anew too often");
-    next.epoch = epoch_next(next.epoch, rand_identity());
+    next.epoch = epoch_next(next.epoch, epoch_draw_bits(identity->settings->node_id, rand_identity()));
     next.alone = true;
     int failed = identity_save(identity, &next, err);
     return failed ? err_wrap(err, "could not begin the cluster anew") : 0;

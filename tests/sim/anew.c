@@ -212,7 +212,7 @@ static void anew_promote(struct host *host, const struct status_facts *facts)
     /* A paused primary writes without a lease until its new daemon stops it. */
     if (status_cluster(facts)->pause != PAUSE_OFF)
         world->check.lease_end_us[host->index] = 0;
-    host->epoch = epoch_next(host->epoch, rand_next(&world->anew.rand));
+    host->epoch = epoch_next(host->epoch, epoch_draw_bits(host->node_id, rand_next(&world->anew.rand)));
     host->alone = true;
     host_daemon_crash(host);
     world_put(host, AT_DAEMON, rand_between(&world->anew.rand, 20 * MS, 300 * MS), 0, 0);
