@@ -70,6 +70,20 @@ static void guard_vote(struct consensus *consensus, struct raft_io *io, struct r
     consensus->receive(io, message);
 }
 
+/* The entries may replace a configuration that is not known to be committed. guard_append() still needs it then. */
+static void guard_receive_entries(struct consensus *consensus, struct raft_io *io, struct raft_message *message)
+{
+    const struct raft *raft = &consensus->raft;
+
+    if (raft->configuration_uncommitted_index != 0 &&
+        raft_configuration_encode(&raft->configuration, &consensus->open_change) == 0)
+        consensus->open_change_index = raft->configuration_uncommitted_index;
+    consensus->receive(io, message);
+    if (consensus->open_change_index != 0)
+        raft_free(consensus->open_change.base);
+    consensus->open_change_index = 0;
+}
+
 /* libraft's handlers write the term of a message before they check the rest of it. */
 void guard_receive(struct raft_io *io, struct raft_message *message)
 {
@@ -87,6 +101,8 @@ void guard_receive(struct raft_io *io, struct raft_message *message)
         consensus->leader_heard_at = uv_now(consensus->loop);
     if (message->type == RAFT_REQUEST_VOTE)
         guard_vote(consensus, io, message);
+    else if (message->type == RAFT_APPEND_ENTRIES)
+        guard_receive_entries(consensus, io, message);
     else
         consensus->receive(io, message);
 }
@@ -109,6 +125,24 @@ static int send_message(struct raft_io *io, struct raft_io_send *request, const 
 }
 
 /*
+ * A leader appends a change only after the one before is committed. libraft 0.22.1 forgets that earlier one if the next
+ * arrives before it is applied. If the next one were taken back, this member would count the voters from before both.
+ */
+static void guard_commit_change(struct consensus *consensus, const struct raft_buffer *bytes, raft_index index)
+{
+    struct raft *raft = &consensus->raft;
+    struct raft_configuration members;
+
+    if (raft_configuration_decode(bytes, &members) != 0) {
+        consensus_down(consensus, "could not read the members in entry %llu of the raft log", index);
+        return;
+    }
+    raft_configuration_close(&raft->configuration_committed);
+    raft->configuration_committed = members;
+    raft->configuration_committed_index = index;
+}
+
+/*
  * When a change of the members arrives behind other entries, libraft 0.22.1 notes it under the index of the first of
  * them (replicationAppend()). It would never see that change committed. As the leader, this member could then neither
  * change the members nor hand over. libraft calls this function before it applies any of the entries.
@@ -119,10 +153,17 @@ static int guard_append(struct raft_io *io, struct raft_io_append *request, cons
     struct consensus *consensus = OF_IO(io);
     raft_index first = raft_last_index(&consensus->raft) + 1 - count;
     raft_index *change = &consensus->raft.configuration_uncommitted_index;
+    const struct raft_buffer *earlier = &consensus->open_change;
+    raft_index earlier_index = consensus->open_change_index < first ? consensus->open_change_index : 0;
 
-    for (unsigned i = 0; i < count && *change >= first; i++)
-        if (entries[i].type == RAFT_CHANGE)
-            *change = first + i;
+    for (unsigned i = 0; i < count && *change >= first; i++) {
+        if (entries[i].type != RAFT_CHANGE)
+            continue;
+        if (earlier_index != 0)
+            guard_commit_change(consensus, earlier, earlier_index);
+        earlier = &entries[i].buf;
+        earlier_index = *change = first + i;
+    }
     return consensus->io_of_uv.append(io, request, entries, count, done);
 }
 

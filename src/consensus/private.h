@@ -98,10 +98,12 @@ struct consensus {
     uint64_t seen_term, seen_leader;
     uint64_t leader_heard_at; /* uv_now() at the last message of a Raft leader */
     unsigned seen_members;
-    uint64_t seen_configuration; /* its index in the log */
-    bool seen_uncommitted;       /* that configuration is not committed yet */
-    uint64_t barrier_term;       /* the last term in which a barrier was requested */
-    uint64_t leading_term;       /* the last term whose barrier was applied */
+    uint64_t seen_configuration;    /* its index in the log */
+    bool seen_uncommitted;          /* that configuration is not committed yet */
+    struct raft_buffer open_change; /* while entries are received: the uncommitted configuration before them, */
+    raft_index open_change_index;   /* and its index; 0: none */
+    uint64_t barrier_term;          /* the last term in which a barrier was requested */
+    uint64_t leading_term;          /* the last term whose barrier was applied */
 
     uint64_t looked_at; /* this and the next fields belong to guard.c; times are uv_now() */
     uint64_t seen_applied;
