@@ -26,8 +26,10 @@ static int first_use_check_server(struct migration *migration, struct err *err)
     int failed = repmgr_cluster_read(old, err);
     if (failed == -(int)ERR_DB_CONN) /* only the primary needs a server */
         return migration->self.role == REPMGR_ROLE_PRIMARY ? failed : 0;
-    if (failed == -(int)ERR_DB_QUERY || (!failed && old->count == 0))
+    if (failed == -(int)ERR_NOT_FOUND || (!failed && old->count == 0))
         return 0;
+    if (failed)
+        return failed;
     (void)snprintf(migration->cli->hint, HINT_SIZE, "run \"rmctl migrate %.400s\"", migration->source);
     return err_set(err, ERR_REFUSED, "the server of this node belongs to a repmgr cluster");
 }

@@ -33,7 +33,7 @@ static void departure_finish(struct departure *departure)
 
 static void departure_take_answer(struct departure *departure, bool host_stops)
 {
-    static const char switchover[] = "{\"command\": \"switchover\", \"timeout_ms\": 20000}";
+    static const char switchover[] = "{\"command\": \"switchover\", \"hurry\": true, \"timeout_ms\": 20000}";
 
     if (departure->step != DEPARTURE_ASK)
         return;

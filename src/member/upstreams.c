@@ -13,7 +13,8 @@
 
 #define TRY_EVERY_US 10000000
 #define TRY_AGAIN_US 2000000
-#define FAILURES_TOLD 2 /* a server that has just been started again may refuse one connection */
+#define TRY_SOON_US 500000 /* the same while a switchover waits */
+#define FAILURES_TOLD 2    /* a server that has just been started again may refuse one connection */
 
 /* The member's server should accept standbys, and this node does not stream from it anyway. */
 static bool upstream_can_be_tried(const struct manager *manager, const struct member *member, int64_t now_us)
@@ -54,7 +55,7 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
 
     if (!manager->ports.try_upstream || manager->node.kind != NODE_DATA || !manager->node.hello ||
         manager->cluster.operation.kind != OPERATION_NONE || trials->trying ||
-        (now_us < trials->next_at_us && trials->done == trials->wanted))
+        (now_us < trials->next_at_us && trials->begun == trials->wanted))
         return;
     if (trials->begun != trials->wanted) {
         trials->begun = trials->wanted;
@@ -85,9 +86,11 @@ void manager_tried_upstream(struct manager *manager, const char *reason, int64_t
     (void)text_copy(failure->reason, sizeof failure->reason, reason);
     if (failure->count > 0 && failure->count < FAILURES_TOLD) {
         trials->index = (trials->index + manager->cluster.member_count - 1) % manager->cluster.member_count;
-        trials->next_at_us = now_us + TRY_AGAIN_US;
+        trials->next_at_us = now_us + (trials->done != trials->begun ? TRY_SOON_US : TRY_AGAIN_US);
     } else {
         trials->due &= ~(1u << trials->index);
+        if (trials->done != trials->begun)
+            trials->next_at_us = now_us;
     }
 }
 

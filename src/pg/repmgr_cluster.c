@@ -76,6 +76,9 @@ int repmgr_cluster_read(struct repmgr_cluster *cluster, struct err *err)
 
     if (!connection)
         return -ERR_DB_CONN;
+    AUTO_ROWS schema = repmgr_query(connection, "SELECT FROM pg_namespace WHERE nspname = 'repmgr'", err);
+    if (schema && PQntuples(schema) == 0)
+        return err_set(err, ERR_NOT_FOUND, "database \"%s\" has no schema \"repmgr\"", PQdb(connection));
     AUTO_ROWS rows = repmgr_query(
         connection, "SELECT node_id, node_name, type, active, conninfo FROM repmgr.nodes ORDER BY node_id", err);
     if (!rows)

@@ -54,7 +54,7 @@ struct repmgr_registered {
 };
 
 /* Reads the records from the local server, whose conninfo and passfile are set. ERR_DB_CONN, ERR_DB_QUERY; ERR_CONFIG:
- * a record cannot be used. */
+ * a record cannot be used. ERR_NOT_FOUND: repmgr has never used this database. */
 int repmgr_cluster_read(struct repmgr_cluster *cluster, struct err *err);
 
 /* Finds the standbys and witnesses that were registered and not unregistered, in the events of the local server. None

@@ -24,8 +24,8 @@ static const struct argument member_set_arguments[] = {
 static bool member_set_is_reached(const struct report *report)
 {
     for (uint32_t i = 0; i < report->reach.count; i++)
-        if (report->reach.rows[i].node_id == report->node_id)
-            return (report->reach.rows[i].reached & ~(1u << i)) != 0;
+        if (report->reach.rows[i].node_id != report->node_id && report->reach.rows[i].known)
+            return true;
     return false;
 }
 

@@ -61,6 +61,8 @@ static void promote_by_majority(struct request *request, const struct status_fac
         return;
     if (cluster->operation.kind == OPERATION_FAILOVER) {
         promote_in_failover(request);
+    } else if (request->proposed_us != 0 && cluster_is_primary(cluster, request->control->manager->node.node_id)) {
+        request_answer(request, json_pack("{s:b, s:b}", "begun", 1, "by_election", 1));
     } else if (cluster->operation.kind != OPERATION_NONE) {
         request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "a switchover is in progress");
     } else if (primary && primary->raft_id == request->control->manager->node.raft_id) {

@@ -20,6 +20,7 @@ struct switchover {
     char to[NAME_SIZE];          /* name or number; "": the best standby */
     char to_location[NAME_SIZE]; /* of this location; "": of any */
     bool dry_run;
+    bool hurry;      /* the host shuts down: the last trial connections count */
     bool ends_pause; /* dry run: the client would end a pause first */
     enum switchover_step step;
     uint64_t trials; /* the round of trial connections that it has asked for */
@@ -34,11 +35,9 @@ struct switchover {
 };
 
 static const struct argument switchover_arguments[] = {
-    { ARGUMENT(switchover, to, TEXT) },
-    { ARGUMENT(switchover, to_location, TEXT) },
-    { ARGUMENT(switchover, dry_run, FLAG) },
-    { ARGUMENT(switchover, ends_pause, FLAG) },
-    { .name = NULL },
+    { ARGUMENT(switchover, to, TEXT) },         { ARGUMENT(switchover, to_location, TEXT) },
+    { ARGUMENT(switchover, dry_run, FLAG) },    { ARGUMENT(switchover, hurry, FLAG) },
+    { ARGUMENT(switchover, ends_pause, FLAG) }, { .name = NULL },
 };
 
 /* -- checks ------------------------------------------------------------------------------------------------------- */
@@ -339,7 +338,7 @@ static void switchover_try(struct request *request)
     const struct cluster *cluster = &request->control->manager->cluster;
     bool done = true;
 
-    if (switchover->trials_until_us == 0) {
+    if (switchover->trials_until_us == 0 && !switchover->hurry) {
         int64_t share_us = (int64_t)request->timeout_ms * 1000 / 8;
         switchover->trials_until_us = request->now_us + (share_us < TRIALS_US ? share_us : TRIALS_US);
         switchover->trials = manager_ask_for_trials(request->control->manager);
