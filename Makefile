@@ -13,6 +13,8 @@ SANITIZE ?=
 JOBS ?= $(shell nproc)
 # One suite of unit tests, or one live test, by name.
 T ?=
+# How many clusters `make test-all` runs side by side.
+CLUSTERS ?= 2
 # The major versions of PostgreSQL that `make test-matrix` tests.
 MAJORS ?= 13 15 17 18 19
 # The seed, or the first of N seeds, and how many virtual seconds each.
@@ -348,7 +350,7 @@ test: deps ## what a change must pass: lint, unit tests, stories, 1000 seeds, pl
 
 test-all: deps-all ## the same with all live tests
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000 SEED=$(FULL_SEED)" \
-		"plants=$(MAKE) sim-self-test" "live=tests/live/run --jobs 2"
+		"plants=$(MAKE) sim-self-test" "live=tests/live/run --jobs $(CLUSTERS)"
 
 check: ## before a commit: lint, tidy, a build with clang, unit tests, stories, 200 seeds
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=200" \

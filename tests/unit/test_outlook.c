@@ -158,6 +158,9 @@ static void a_primary_without_sessions_counts(void)
     world_make(&world);
     world.manager.cluster.policy.durability = DURABILITY_ASYNC;
     world.manager.cluster.requirements[0] = (struct requirement){ 0 };
+    world_hear(&world, B, 0)->reported_lsn.known = world_hear(&world, C, 0)->reported_lsn.known = true;
+    CU_ASSERT(!survives(why)); /* the witness has just restarted */
+    world.manager.reported_lsn.known = world.manager.report.reported_lsn.known = true;
     CU_ASSERT(survives(why));
     world_hear(&world, A, 0)->pg_from_files = true;
     CU_ASSERT(!survives(why));

@@ -68,6 +68,16 @@ static const struct report *outlook_position_report(const struct outlook *outloo
     return cluster_is_async(outlook->cluster) && primary ? primary->last : NULL;
 }
 
+/* A restarted voter does not know that position before the next renewal of the lease. */
+static bool outlook_knows_position(const struct outlook *outlook, uint32_t lost)
+{
+    for (uint32_t i = 0; i < outlook->members->count; i++) {
+        const struct report *report = outlook->members->members[i].report;
+        lost |= (uint32_t)(report && !report->reported_lsn.known) << i;
+    }
+    return majority_without(outlook, lost);
+}
+
 /*
  * Strict: after the election, commits wait until enough of the others stream from the winner. A standby whose replay is
  * paused does not change its upstream, and the winner may refuse another one.
@@ -142,7 +152,7 @@ static const char *outlook_try_election(const struct outlook *outlook, uint32_t 
     uint32_t candidates = 0;
     uint32_t committing = 0;
 
-    if (primary && primary->pg_from_files)
+    if (primary && (primary->pg_from_files || !outlook_knows_position(outlook, lost)))
         return "no standby is promoted, because the primary's last WAL position is unknown";
     assess_without(outlook, lost, &left);
     ranking_make(outlook->cluster, &left, outlook->cluster->token, 0, 0, primary ? primary->end : (struct lsn){ 0 },
