@@ -96,6 +96,8 @@ enum survivor_obstacle survivor_find(const struct status_facts *facts, const str
         return SURVIVOR_UNREGISTERED;
     if (ret->self->kind == NODE_WITNESS)
         return SURVIVOR_WITNESS;
+    if (node_acts(&facts->manager->node, ACT_REWIND) || node_acts(&facts->manager->node, ACT_CLONE))
+        return SURVIVOR_COPYING;
     /* A server that takes no login has data, too. It is stopped after the new beginning, and then read from disk. */
     if (pg->system_identifier != cluster->system_identifier || (pg->timeline.no == 0 && !pg->from_files))
         return SURVIVOR_NO_DATA;

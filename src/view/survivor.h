@@ -14,6 +14,7 @@ enum survivor_obstacle {
     SURVIVOR_WITNESS,
     SURVIVOR_NO_DATA,    /* it has no data of the cluster */
     SURVIVOR_UNFINISHED, /* its data was being rewound, and lacks WAL of a server that is lost */
+    SURVIVOR_COPYING,    /* a rewind or clone runs, so the last status may show data that is gone */
     SURVIVOR_RECEIVES,   /* its standby still receives data, so another server runs */
     SURVIVOR_MORE_DATA,  /* another member that answers has more data */
     SURVIVOR_WRITER,     /* the server of another member that answers may still accept writes */

@@ -95,6 +95,8 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
         [SURVIVOR_NO_DATA] = { "this node has no data of the cluster", "look at \"rmctl status\"" },
         [SURVIVOR_UNFINISHED] = { "the data of this node was being rewound, and lacks WAL of a server that is lost",
                                   "run this command on another node, or bring back a host with data" },
+        [SURVIVOR_COPYING] = { "this node is being rewound or cloned",
+                               "wait until \"rmctl status\" shows the end of that. Without a source it takes 30 s" },
         [SURVIVOR_RECEIVES] = { "this standby still receives data, so another server runs",
                                 "if that server is lost, wait 10 s; if not, repair the connections between the "
                                 "raftmgrd of the members" },
