@@ -10,7 +10,8 @@
 #include <stdlib.h>
 
 #define ADMIT_TIMEOUT_US 5000000
-#define HOLD_US 10000000 /* after an admission, no other daemon gets the same node id for this long */
+#define HOLD_US                                                                                                        \
+    10000000 /* after an admission, no other daemon gets the same node id for this long, unless it is removed */
 #define ENDING_TEXT "this daemon is shutting down: try again"
 
 static void admission_reply(struct net_reply *reply, const struct join_answer *answer)
@@ -68,7 +69,8 @@ static struct applicant *admission_find_applicant(struct admission *admission, i
 
     reason[0] = '\0';
     for (struct applicant *one = admission->applicants; one < admission->applicants + APPLICANTS_MAX; one++) {
-        bool held = one->reply || (one->node_id != 0 && now_us < one->until_us);
+        bool held =
+            one->reply || (now_us < one->until_us && cluster_member(&admission->manager->cluster, one->node_id));
         if (held && one->node_id == node_id && one->reply)
             (void)snprintf(reason, TEXT_SIZE, "node %d is joining already: try again", node_id);
         else if (held && one->node_id == node_id && one->asker != asker)
