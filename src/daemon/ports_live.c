@@ -144,10 +144,12 @@ static int port_save_directory(void *ctx, struct directory_id directory)
 {
     struct daemon *daemon = ctx;
     struct err err = { 0 };
+    char quoted[ERR_TEXT_MAX * 2];
     int failed = identity_save_directory(&daemon->identity, directory, &err);
 
     if (failed)
-        event_log(EVENT_PG_FAILED, "action=\"identity\" error=\"%s\"", err.text);
+        event_log(EVENT_PG_FAILED, "node=%d action=\"identity\" ms=0 error=%s", daemon->settings.node_id,
+                  log_quoted(quoted, sizeof quoted, err.text));
     return failed;
 }
 
