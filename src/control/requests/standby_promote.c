@@ -1,7 +1,7 @@
 /*
  * standby_promote.c - makes this node the primary: `rmctl standby promote`.
  *
- * While a majority answers, the cluster decides who is primary, and this request names the command for the case. If a
+ * While a majority answers, the cluster chooses the new primary, and this request names the command for the case. If a
  * failover waits, a standby with failover = manual becomes a candidate. After the majority was lost for good, this node
  * goes on alone (R18). Then only the operator can know that the missing servers do not write any more. So the request
  * lists them and the possible loss, and needs a confirmation code.
