@@ -336,9 +336,10 @@ void anew_moment(struct world *world)
 bool anew_is_waived(const struct host *host)
 {
     const struct world *world = host->world;
+    /* Before BEGIN_ANEW is committed, the server of the promoted node still belongs to its older cluster. */
+    bool older = host->epoch != world->check.epoch || host->epoch != world->check.reference.epoch;
 
-    return (world->anew.errs || world->misuse.acts) && host->epoch != world->check.epoch &&
-           world->now_us < world->heal_us + MEETS_US;
+    return (world->anew.errs || world->misuse.acts) && older && world->now_us < world->heal_us + MEETS_US;
 }
 
 void anew_committed(struct world *world)

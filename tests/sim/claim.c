@@ -66,7 +66,7 @@ static bool claim_vote_moves(const struct manager *manager)
         if ((raft->servers[i].role == RAFT_ROLE_VOTER) != (member && member->voter))
             return true;
     }
-    return false;
+    return raft->changing; /* the other members may not have the second step yet */
 }
 
 /* With durability = async, each commit under way may bring every standby beyond so small a limit: chance decides. */

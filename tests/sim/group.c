@@ -323,8 +323,8 @@ void group_transfer(struct host *host, uint64_t raft_id)
 {
     struct raft_node *raft = &host->raft;
 
-    if (raft->state != RAFT_LEADER || raft->transfer_id != 0 || raft->changing || raft_id == raft->raft_id ||
-        !is_voter(host, raft_id))
+    if (host->removed || raft->state != RAFT_LEADER || raft->transfer_id != 0 || raft->changing ||
+        raft_id == raft->raft_id || !is_voter(host, raft_id))
         return;
     raft->transfer_id = raft_id;
     raft->transfer_until_us = host->world->now_us + election_us(host);

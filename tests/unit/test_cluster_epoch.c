@@ -112,11 +112,29 @@ static void an_epoch_can_be_left_out(void)
     CU_ASSERT_EQUAL(epoch_count(cluster.epoch), 2);
 }
 
+/* The node's server had followed another node that went on alone. Later, such a timeline is one of a promotion by hand.
+ */
+static void wal_of_another_new_epoch_counts(void)
+{
+    static struct cluster cluster;
+
+    agreed_four(&cluster, 1);
+    ACCEPTED(&cluster, agreed_begin_anew(&cluster, B, epoch_next(cluster.epoch, 7)));
+    struct command reserve = agreed_by(&cluster, B, COMMAND_RESERVE);
+    reserve.reserve.timeline.no = cluster.timeline_max.no + 15;
+    ACCEPTED(&cluster, reserve);
+    CU_ASSERT(cluster_gave_out(&cluster, reserve.reserve.timeline));
+    reserve.reserve.timeline.no = elect_again(&cluster, B, reserve.reserve.timeline).no + 1;
+    ACCEPTED(&cluster, reserve);
+    CU_ASSERT_FALSE(cluster_gave_out(&cluster, reserve.reserve.timeline));
+}
+
 static const struct unit_test tests[] = {
     { "one fenced node remains", one_fenced_node_remains },
     { "two beginnings have different timelines", two_beginnings_have_different_timelines },
     { "one epoch prevails", one_epoch_prevails },
     { "an epoch never comes back", an_epoch_never_comes_back },
     { "an epoch can be left out", an_epoch_can_be_left_out },
+    { "WAL of another new epoch counts", wal_of_another_new_epoch_counts },
 };
 const struct unit_suite suite_cluster_epoch = UNIT_SUITE("cluster_epoch", tests);

@@ -435,6 +435,9 @@ static void async_elects_within_the_limit(void)
     rank_async(&bench, 2001);
     CU_ASSERT(bench.ranking.winner == 0 && verdict_of(&bench, C) == VERDICT_LAG_LIMIT);
     CU_ASSERT(bench.ranking.want_primary_data);
+    bench.cluster.members[cluster_member(&bench.cluster, C) - bench.cluster.members].priority = 0;
+    rank_async(&bench, 2001);
+    CU_ASSERT_FALSE(bench.ranking.covered);      /* a copy of its WAL would not help */
     add_report(&bench, A, (struct lsn){ 2100 }); /* and there it is: nothing is lost */
     rank_async(&bench, 2001);
     CU_ASSERT(bench.ranking.winner == A);

@@ -169,6 +169,11 @@ static struct lsn shared_end(const struct cluster *cluster, const struct assesse
     return lsn_cmp(own->end, primary->position) < 0 ? own->end : primary->position;
 }
 
+static bool lags_too_far(const struct cluster *cluster, const struct assessed *row, struct lsn async_lsn)
+{
+    return shared_end(cluster, row).at + cluster->policy.maximum_lag_on_failover_bytes < async_lsn.at;
+}
+
 /* Why this member is not elected although its report counts, or VERDICT_READY. */
 static enum verdict may_lead(const struct cluster *cluster, const struct assessed *row,
                              const struct fence_report *furthest, struct lsn async_lsn)
@@ -180,9 +185,7 @@ static enum verdict may_lead(const struct cluster *cluster, const struct assesse
         return permitted;
     if (!holds_same(&row->fence, furthest))
         return VERDICT_BEHIND;
-    if (async_lsn.at != 0 && shared_end(cluster, row).at + cluster->policy.maximum_lag_on_failover_bytes < async_lsn.at)
-        return VERDICT_LAG_LIMIT;
-    return VERDICT_READY;
+    return lags_too_far(cluster, row, async_lsn) ? VERDICT_LAG_LIMIT : VERDICT_READY;
 }
 
 static void ranking_choose_winner(const struct cluster *cluster, const struct assessment *assessment,
@@ -206,7 +209,7 @@ static void ranking_choose_winner(const struct cluster *cluster, const struct as
     }
     if (winner < 0) {
         /* More WAL is missing than maximum_lag_on_failover allows, and no other member is known to have it. */
-        ranking->covered = ranking->covered && ranking->verdicts[furthest] != VERDICT_LAG_LIMIT;
+        ranking->covered = ranking->covered && !lags_too_far(cluster, &assessment->members[furthest], async_lsn);
         return;
     }
     ranking->verdicts[winner] = VERDICT_WINNER;

@@ -36,6 +36,9 @@ void rules_record(struct cluster *cluster, const struct command *command, int32_
 
 /* rules_timelines.c: the next number above `above` that no other member takes for its first timeline of an epoch. */
 struct timeline rules_own_timeline(uint64_t raft_id, uint32_t above);
+/* In a new epoch: this member becomes a fenced primary. All timelines up to far above timeline_max count as given out.
+ */
+void rules_fence_survivor(struct cluster *cluster, const struct command *command, const struct member *self);
 /* Gives out the next timeline to this winner. The winner's last record is of timeline `parent`. */
 struct timeline rules_give_timeline(struct cluster *cluster, int32_t node_id, struct timeline parent);
 /* Notes where this timeline begins. Its winner has reported it. */

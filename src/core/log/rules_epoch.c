@@ -54,9 +54,8 @@ static void keep_proposer(struct cluster *cluster, const struct command *command
     cluster->config_version = cluster->version;
 }
 
-static void leave_numbers_out(struct cluster *cluster, const struct member *self)
+static void leave_timelines_out(struct cluster *cluster, const struct member *self)
 {
-    cluster->raft_id_last += LEFT_OUT;
     cluster->timeline_max = rules_own_timeline(self->raft_id, cluster->timeline_max.no + LEFT_OUT);
     cluster->timeline_old.no = cluster->timeline_max.no - 1;
     cluster->known_timeline_count = 1;
@@ -64,16 +63,9 @@ static void leave_numbers_out(struct cluster *cluster, const struct member *self
         (struct known_timeline){ .timeline = cluster->timeline_max, .node_id = self->node_id };
 }
 
-enum apply_result rules_begin_anew(struct cluster *cluster, const struct command *command, char *reason)
+void rules_fence_survivor(struct cluster *cluster, const struct command *command, const struct member *self)
 {
-    enum apply_result refused = begin_anew_refused(cluster, command, reason);
-
-    if (refused != APPLY_OK)
-        return refused;
-    keep_proposer(cluster, command);
-    const struct member *self = &cluster->members[0];
-    leave_numbers_out(cluster, self);
-    cluster->epoch = command->begin_anew.epoch;
+    leave_timelines_out(cluster, self);
     cluster->token.no = epoch_token(cluster->epoch, epoch_token_count(cluster->token.no) + 2);
     cluster->primary = (struct primary){
         .node_id = self->node_id,
@@ -88,6 +80,19 @@ enum apply_result rules_begin_anew(struct cluster *cluster, const struct command
     cluster->requirement_count = 1;
     cluster->requirements[0] =
         (struct requirement){ .version = ++cluster->requirement_version, .token = cluster->primary.token };
+}
+
+enum apply_result rules_begin_anew(struct cluster *cluster, const struct command *command, char *reason)
+{
+    enum apply_result refused = begin_anew_refused(cluster, command, reason);
+
+    if (refused != APPLY_OK)
+        return refused;
+    keep_proposer(cluster, command);
+    const struct member *self = &cluster->members[0];
+    cluster->raft_id_last += LEFT_OUT;
+    cluster->epoch = command->begin_anew.epoch;
+    rules_fence_survivor(cluster, command, self);
     cluster->pause = PAUSE_OFF;
     cluster->operation = (struct operation){
         .kind = OPERATION_FAILOVER,

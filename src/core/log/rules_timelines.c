@@ -129,6 +129,11 @@ enum apply_result rules_reserve(struct cluster *cluster, const struct command *c
         return rules_refuse(reason, "timeline %" PRIu32 " is too far beyond timeline %" PRIu32, timeline.no,
                             cluster->timeline_max.no);
     cluster->timeline_max = timeline;
+    /* Before the first election of a new epoch, this is all the data that is left. It came from another new epoch. */
+    if (cluster->epoch != 0 && cluster->known_timeline_count == 1) {
+        rules_fence_survivor(cluster, command, cluster_member(cluster, cluster->primary.node_id));
+        return APPLY_OK;
+    }
     rules_record(cluster, command, 0, "raftmgr_foreign_timeline",
                  "timeline %" PRIu32 " was created by hand: its data does not belong to the cluster", timeline.no);
     return APPLY_OK;
