@@ -130,7 +130,8 @@ static bool checks_is_attached(const struct checks *checks, struct lsn *ret_flus
     for (uint32_t i = 0; primary && i < primary->walsender_count; i++) {
         if (primary->walsenders[i].node_id != checks->to->node_id)
             continue;
-        *ret_flushed = primary->walsenders[i].flushed;
+        /* A new WAL sender has no position yet. */
+        *ret_flushed = lsn_max(*ret_flushed, primary->walsenders[i].flushed);
         return primary->walsenders[i].streaming;
     }
     return false;
