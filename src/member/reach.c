@@ -5,6 +5,18 @@
 
 _Static_assert(MEMBERS_MAX <= 32, "a row has a bit for each member");
 
+/* The bit of this node; 0: it has no row. Most often all members have the same order, so the row is the expected one.
+ */
+static uint32_t reach_find_bit(const struct reach *rows, int32_t node_id, uint32_t expected)
+{
+    if (expected < rows->count && rows->rows[expected].node_id == node_id)
+        return 1u << expected;
+    for (uint32_t i = 0; i < rows->count; i++)
+        if (rows->rows[i].node_id == node_id)
+            return 1u << i;
+    return 0;
+}
+
 /* What a member has said of itself, with the bits in the order of this member's rows. */
 static void reach_take_row(const struct reach *from, const struct reach *rows, struct reach_row *ret_row)
 {
@@ -15,9 +27,8 @@ static void reach_take_row(const struct reach *from, const struct reach *rows, s
             found = &from->rows[i];
     ret_row->known = found != NULL;
     for (uint32_t i = 0; found && i < from->count; i++)
-        for (uint32_t j = 0; found->reached & 1u << i && j < rows->count; j++)
-            if (rows->rows[j].node_id == from->rows[i].node_id)
-                ret_row->reached |= 1u << j;
+        if (found->reached & 1u << i)
+            ret_row->reached |= reach_find_bit(rows, from->rows[i].node_id, i);
 }
 
 void manager_list_reached(const struct manager *manager, int64_t now_us, struct reach *ret_reach)
