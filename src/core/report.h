@@ -113,6 +113,7 @@ struct report {
     struct {
         int32_t node_id;
         bool streaming;
+        bool hangs; /* see node_walsender_hangs() */
         bool synchronous;
         struct lsn flushed;
     } walsenders[MEMBERS_MAX];

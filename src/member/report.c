@@ -238,6 +238,8 @@ static void report_walsenders(const struct manager *manager, struct report *repo
         report->walsenders[report->walsender_count].node_id = member->node_id;
         report->walsenders[report->walsender_count].streaming =
             node_walsender_streams(&manager->node, &manager->cluster, walsender, now_us);
+        report->walsenders[report->walsender_count].hangs =
+            node_walsender_hangs(&manager->node, &manager->cluster, walsender);
         report->walsenders[report->walsender_count].synchronous = walsender->synchronous;
         report->walsenders[report->walsender_count].flushed = walsender->flushed;
         report->walsender_count++;

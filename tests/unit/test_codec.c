@@ -74,6 +74,7 @@ static void fill_report(struct report *report)
     for (uint32_t i = 0; i < report->walsender_count; i++) {
         FILL2(&report->walsenders[i], node_id, flushed);
         report->walsenders[i].streaming = number_to(1);
+        report->walsenders[i].hangs = number_to(1);
         report->walsenders[i].synchronous = number_to(1);
     }
     fill_fence(&report->fence);

@@ -79,6 +79,10 @@ static void silence_of_a_standby_is_counted(void)
     primary->walsender_count = 1;
     leader_observe_turn(&bench.view, &bench.cluster, NOW + 2 * SECOND);
     CU_ASSERT_EQUAL(bench.view.peers[b].detached_us, 0);
+    primary->walsenders[0].streaming = false;
+    primary->walsenders[0].hangs = true; /* the primary has waited already */
+    leader_observe_turn(&bench.view, &bench.cluster, NOW + 3 * SECOND);
+    CU_ASSERT(bench.view.peers[b].detached_us > assess_current_us(&bench.cluster));
     primary->walsender_count = 0;
     primary->pg_state = PG_STOPPED;
     leader_observe_turn(&bench.view, &bench.cluster, NOW + 9 * SECOND);

@@ -147,6 +147,15 @@ static bool observed_connection(const struct leader_view *view, const struct clu
             (own->receiver_streaming && own->upstream != cluster->primary.node_id));
 }
 
+/* For how long the primary had waited for this standby before it reported that. */
+static int64_t observed_wait_us(const struct cluster *cluster, const struct report *primary, uint32_t index)
+{
+    for (uint32_t i = 0; i < primary->walsender_count; i++)
+        if (primary->walsenders[i].node_id == cluster->members[index].node_id && primary->walsenders[i].hangs)
+            return assess_current_us(cluster) + 1;
+    return 0;
+}
+
 static void observe_walsenders(struct leader_view *view, const struct cluster *cluster, const struct report *primary,
                                int64_t now_us)
 {
@@ -156,7 +165,7 @@ static void observe_walsenders(struct leader_view *view, const struct cluster *c
         if (!known || observed_streaming(view, cluster, primary, i))
             view->detached_since_us[i] = 0;
         else if (view->detached_since_us[i] == 0)
-            view->detached_since_us[i] = now_us;
+            view->detached_since_us[i] = now_us - observed_wait_us(cluster, primary, i);
         view->peers[i].detached_us = view->detached_since_us[i] ? now_us - view->detached_since_us[i] : 0;
         if (!known || observed_connection(view, cluster, i) != cluster->members[i].disconnected)
             view->changed_since_us[i] = 0;

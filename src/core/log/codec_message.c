@@ -53,6 +53,7 @@ static void walk_as_primary(struct walk *walk, struct report *report)
     for (uint32_t i = 0; i < report->walsender_count; i++) {
         walk_i32(walk, &report->walsenders[i].node_id);
         walk_bool(walk, &report->walsenders[i].streaming);
+        walk_bool(walk, &report->walsenders[i].hangs);
         walk_bool(walk, &report->walsenders[i].synchronous);
         walk_lsn(walk, &report->walsenders[i].flushed);
     }

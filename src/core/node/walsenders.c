@@ -10,12 +10,17 @@ static void observe_replies(struct node_view *view, const struct pg_status *seen
 {
     for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
         const struct walsender_status *walsender = &seen->walsenders[i];
+        struct walsender_reply *reply = &view->replies[i];
         if (i >= seen->walsender_count) {
-            view->replies[i].pid = 0;
-        } else if (view->replies[i].pid != walsender->pid || view->replies[i].replied_us != walsender->replied_us) {
-            view->replies[i].pid = walsender->pid;
-            view->replies[i].replied_us = walsender->replied_us;
-            view->replies[i].at_us = now_us;
+            reply->pid = 0;
+            continue;
+        }
+        if (reply->pid != walsender->pid || reply->replied_us != walsender->replied_us)
+            *reply =
+                (struct walsender_reply){ .pid = walsender->pid, .replied_us = walsender->replied_us, .at_us = now_us };
+        if (reply->owed_since_us == 0 && lsn_cmp(walsender->flushed, seen->end) < 0) {
+            reply->owed_since_us = seen->at_us;
+            reply->owed = seen->end;
         }
     }
 }
@@ -46,18 +51,38 @@ void node_observe_walsenders(struct node_view *view, const struct cluster *clust
         observe_foreign(view, cluster, seen);
 }
 
+static const struct walsender_reply *find_reply(const struct node_view *view, const struct walsender_status *walsender)
+{
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        if (view->replies[i].pid == walsender->pid)
+            return &view->replies[i];
+    return NULL;
+}
+
+/*
+ * A standby confirms new WAL at once. The primary must have flushed more WAL meanwhile: if its own disk hangs, the
+ * standby has to stay synchronous, so that it can be elected.
+ */
+bool node_walsender_hangs(const struct node_view *view, const struct cluster *cluster,
+                          const struct walsender_status *walsender)
+{
+    const struct walsender_reply *reply = find_reply(view, walsender);
+
+    return reply && walsender->streaming && reply->owed_since_us != 0 && lsn_cmp(view->pg.end, reply->owed) > 0 &&
+           view->pg.at_us - reply->owed_since_us >= assess_current_us(cluster);
+}
+
 /*
  * A walsender whose standby is gone shows "streaming" until wal_sender_timeout. Missing replies show the loss sooner.
  */
 bool node_walsender_streams(const struct node_view *view, const struct cluster *cluster,
                             const struct walsender_status *walsender, int64_t now_us)
 {
+    const struct walsender_reply *reply = find_reply(view, walsender);
     int64_t patience_us = assess_current_us(cluster);
 
     if (patience_us < REPLY_PATIENCE_US)
         patience_us = REPLY_PATIENCE_US;
-    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
-        if (view->replies[i].pid == walsender->pid)
-            return walsender->streaming && now_us - view->replies[i].at_us <= patience_us;
-    return walsender->streaming;
+    return walsender->streaming && !node_walsender_hangs(view, cluster, walsender) &&
+           (!reply || now_us - reply->at_us <= patience_us);
 }

@@ -1,0 +1,51 @@
+/* test_node_walsenders.c - when a primary stops waiting for a standby that confirms nothing. */
+#include "agreed_steps.h"
+#include "core/node/memory.h"
+
+#define CONFIRMED 1000
+
+static struct cluster cluster;
+static struct node_view view;
+
+static void begin(void)
+{
+    agreed_four(&cluster, 1);
+    memset(&view, 0, sizeof view);
+}
+
+/* A status query after so many halves of failure_timeout. */
+static bool hangs_at(int64_t halves, uint64_t end, int64_t replied_us)
+{
+    static struct pg_status seen = { .state = PG_PRIMARY, .walsender_count = 1 };
+
+    seen.at_us = 1 + halves * assess_current_us(&cluster) / 2;
+    seen.end.at = end;
+    seen.walsenders[0] =
+        (struct walsender_status){ .pid = 7, .streaming = true, .flushed = { CONFIRMED }, .replied_us = replied_us };
+    node_observe_walsenders(&view, &cluster, &seen, seen.at_us);
+    view.pg = seen;
+    return node_walsender_hangs(&view, &cluster, &seen.walsenders[0]);
+}
+
+static void the_wait_begins_with_unconfirmed_wal(void)
+{
+    begin();
+    CU_ASSERT_FALSE(hangs_at(0, CONFIRMED, 1));
+    CU_ASSERT_FALSE(hangs_at(1, CONFIRMED + 1, 1));
+    CU_ASSERT_FALSE(hangs_at(2, CONFIRMED + 2, 1));
+    CU_ASSERT(hangs_at(3, CONFIRMED + 3, 1));
+    CU_ASSERT_FALSE(hangs_at(4, CONFIRMED + 4, 2));
+}
+
+static void a_primary_that_flushes_nothing_blames_no_standby(void)
+{
+    begin();
+    for (int64_t halves = 0; halves < 5; halves++)
+        CU_ASSERT_FALSE(hangs_at(halves, CONFIRMED + 1, 1));
+}
+
+static const struct unit_test tests[] = {
+    { "the wait begins with unconfirmed WAL", the_wait_begins_with_unconfirmed_wal },
+    { "a primary that flushes nothing blames no standby", a_primary_that_flushes_nothing_blames_no_standby },
+};
+const struct unit_suite suite_node_walsenders = UNIT_SUITE("node_walsenders", tests);
