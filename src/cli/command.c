@@ -216,9 +216,10 @@ static size_t word_distance(const char *left, const char *right)
     for (size_t j = 0; j <= length; j++)
         row[j] = j;
     for (size_t i = 0; left[i]; i++) {
+        int letter = tolower((unsigned char)left[i]);
         size_t corner = row[0]++;
         for (size_t j = 0; j < length; j++) {
-            size_t changed = corner + (tolower((unsigned char)left[i]) != right[j]);
+            size_t changed = corner + (letter != right[j]);
             corner = row[j + 1];
             size_t least = row[j] < corner ? row[j] + 1 : corner + 1;
             row[j + 1] = changed < least ? changed : least;

@@ -31,11 +31,12 @@ int run_debug_complete(struct cli *cli, struct err *err)
     char line[COMPLETE_LINE_MAX];
     const struct command *at = &command_top;
     char *rest = line;
+    char *word;
     bool value = false;
 
     if (!text_copy(line, sizeof line, cli->options.arguments[0]))
         return err_set(err, ERR_USAGE, "the line is too long");
-    char *word = strsep(&rest, " "); /* the program's name */
+    (void)strsep(&rest, " "); /* the program's name */
     /* The last word is the one that is being typed. It may be empty. */
     while ((word = strsep(&rest, " ")) && rest) {
         if (!*word)

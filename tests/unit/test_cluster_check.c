@@ -224,7 +224,7 @@ static void no_command_breaks_the_state(void)
 static void a_damaged_memory_stops_the_member(void)
 {
     struct cluster cluster;
-    int status;
+    int status = 0;
 
     healthy(&cluster);
     cluster.primary.token.no += 5;

@@ -172,6 +172,16 @@ static void checks_before_it_changes(void)
     close_leads(fd);
 }
 
+static void a_new_walsender_is_no_lag(void)
+{
+    int fd = open_member();
+
+    served.manager.peers[0].report.walsenders[0].flushed.at = 0;
+    say(fd, "{\"command\":\"switchover\",\"to\":\"2\",\"dry_run\":true}\n");
+    expect(fd, "");
+    close_leads(fd);
+}
+
 /* The table repmgr.events has the events that the agreed state has forgotten. */
 static void says_that_older_events_are_missing(void)
 {
@@ -503,6 +513,7 @@ static const struct unit_test tests[] = {
     { "settings are proposed when they are allowed and new", sets_what_is_allowed },
     { "settings of a member change for the whole cluster", sets_a_members_settings },
     { "each condition of a switchover is asked for before anything is changed", checks_before_it_changes },
+    { "a WAL sender without a position does not prevent a switchover", a_new_walsender_is_no_lag },
     { "a switchover is followed to its end, and its outage measured", follows_a_switchover_to_its_end },
     { "a switchover without a target goes to the node that an election would choose", chooses_as_an_election_would },
     { "a switchover to a location goes to the best standby there", chooses_the_best_standby_of_a_location },

@@ -131,7 +131,8 @@ static bool checks_is_attached(const struct checks *checks, struct lsn *ret_flus
         if (primary->walsenders[i].node_id != checks->to->node_id)
             continue;
         /* A new WAL sender has no position yet. */
-        *ret_flushed = lsn_max(*ret_flushed, primary->walsenders[i].flushed);
+        if (primary->walsenders[i].flushed.at != 0)
+            *ret_flushed = primary->walsenders[i].flushed;
         return primary->walsenders[i].streaming;
     }
     return false;
