@@ -113,8 +113,22 @@ static void others_decide_together(void)
     CU_ASSERT_FALSE(waits_after(&two, AWAY_US, true, 0));
 }
 
+/* B may know of a registration that A's log lacks. Before its data is known, B cannot have been promoted. */
+static void a_node_counts_once_it_has_data(void)
+{
+    static struct two two;
+
+    agreed_found(&two.cluster);
+    ACCEPTED(&two.cluster, agreed_join(&two.cluster, B));
+    ACCEPTED(&two.cluster, agreed_hello(&two.cluster, B, 1));
+    CU_ASSERT_FALSE(waits_after(&two, AWAY_US, true, 0));
+    ACCEPTED(&two.cluster, agreed_directory_is(&two.cluster, B, agreed_directory(B)));
+    CU_ASSERT_TRUE(waits_after(&two, AWAY_US, true, 0));
+}
+
 static const struct unit_test tests[] = {
     { "after an absence it waits for the other node", it_waits_for_the_other_node },
+    { "the other node counts once it has data", a_node_counts_once_it_has_data },
     { "a setting turns this off", a_setting_turns_it_off },
     { "a restarted daemon finds the guard's deadline", a_restarted_daemon_finds_the_guard },
     { "an old state proves nothing", an_old_state_proves_nothing },
