@@ -141,6 +141,7 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     FILL4(cluster, config_version, policy_version, raft_id_last, lease_max_ms);
     FILL2(cluster, token, requirement_version);
     FILL2(cluster, timeline_max, timeline_old);
+    FILL(cluster, timeline_before_epoch);
     fill_policy(&cluster->policy);
     cluster->member_count = 1 + number_to(members_max - 1);
     for (uint32_t i = 0; i < cluster->member_count; i++)

@@ -204,12 +204,47 @@ static void one_not_seen_as_a_standby_is_not_marked(void)
     CU_ASSERT(!view.mark_unsaved && !directory_is_unpermitted(view.directory));
 }
 
+/* The log has forgotten the timelines below the primary's, as after a new beginning. C is on the last of them. */
+static void begin_after_new_epoch(void)
+{
+    begin_unpermitted(REJOIN_CLONE);
+    cluster.epoch = 1;
+    cluster.timeline_before_epoch.no = AGREED_TIMELINE;
+    view.pg.timeline.no = cluster.timeline_old.no = AGREED_TIMELINE + 1;
+    cluster.known_timelines[0] = cluster.known_timelines[--cluster.known_timeline_count];
+}
+
+static void a_forgotten_number_is_no_permission(void)
+{
+    begin_after_new_epoch();
+    view.pg.conf_present = true;
+    CU_ASSERT(decide_action() == ACT_KILL && !plan.mark_unpermitted); /* a primary of the older epoch */
+    view.pg.conf.upstream = B;
+    CU_ASSERT(decide_action() == ACT_KILL && plan.mark_unpermitted);
+}
+
+static void a_twin_is_cloned_when_it_joins(void)
+{
+    begin_after_new_epoch();
+    primary.history = (struct history){ 2, { { { AGREED_TIMELINE }, { 1000 } }, { view.pg.timeline, { 3000 } } } };
+    becomes_a_standby();
+    view.directory = agreed_directory(C);
+    cluster.timeline_before_epoch.no++; /* the control: an election gave that number out */
+    CU_ASSERT_EQUAL(decide_action(), ACT_CONFIGURE);
+    cluster.timeline_before_epoch.no--;
+    expect_stop();
+    CU_ASSERT(plan.mark_unpermitted);
+    CU_ASSERT_EQUAL(decide_action(), ACT_CLONE);
+}
+
 static const struct unit_test tests[] = {
     { "a promotion that no status query saw is marked", an_unseen_promotion_is_marked },
     { "a promotion of an earlier daemon is not marked", a_promotion_of_an_earlier_daemon_is_not_marked },
     { "one that was not seen as a standby is not marked", one_not_seen_as_a_standby_is_not_marked },
     { "an unpermitted primary is stopped and marked", an_unpermitted_primary_is_marked },
     { "the timeline's owner keeps its identity", the_timelines_owner_keeps_its_identity },
+    { "a forgotten timeline number is no permission", a_forgotten_number_is_no_permission },
+    { "a twin of the first node of an epoch is cloned when it joins", a_twin_is_cloned_when_it_joins },
     { "the log never knows it", the_log_never_knows_it },
     { "one that is down is started alone", one_that_is_down_is_started_alone },
     { "WAL under the primary's timeline number needs a clone", the_primarys_timeline_number_needs_a_clone },

@@ -143,6 +143,7 @@ struct cluster {
     struct requirement requirements[REQUIREMENTS_MAX]; /* oldest first; the last one is the newest */
     struct timeline timeline_max;                      /* highest that was given out or seen */
     struct timeline timeline_old; /* timelines up to here are older than `known_timelines`: each counts as given out */
+    struct timeline timeline_before_epoch; /* the last one that was given out before this epoch; 0: the first epoch */
     uint32_t known_timeline_count;
     struct known_timeline
         known_timelines[KNOWN_TIMELINES_MAX]; /* oldest first; other numbers up to timeline_max are foreign (R36) */

@@ -91,6 +91,7 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
         walk_requirement(walk, &cluster->requirements[i]);
     walk_timeline(walk, &cluster->timeline_max);
     walk_timeline(walk, &cluster->timeline_old);
+    walk_timeline(walk, &cluster->timeline_before_epoch);
     walk_small(walk, &cluster->known_timeline_count, KNOWN_TIMELINES_MAX);
     for (uint32_t i = 0; i < cluster->known_timeline_count; i++)
         walk_known_timeline(walk, &cluster->known_timelines[i]);

@@ -63,6 +63,13 @@ static void leave_timelines_out(struct cluster *cluster, const struct member *se
         (struct known_timeline){ .timeline = cluster->timeline_max, .node_id = self->node_id };
 }
 
+bool cluster_adopted_timeline(const struct cluster *cluster, struct timeline timeline)
+{
+    uint32_t before = cluster->timeline_before_epoch.no;
+
+    return cluster->epoch != 0 && timeline.no > before && timeline.no <= before + LEFT_OUT;
+}
+
 void rules_fence_survivor(struct cluster *cluster, const struct command *command, const struct member *self)
 {
     leave_timelines_out(cluster, self);
@@ -91,6 +98,8 @@ enum apply_result rules_begin_anew(struct cluster *cluster, const struct command
     keep_proposer(cluster, command);
     const struct member *self = &cluster->members[0];
     cluster->raft_id_last += LEFT_OUT;
+    if (!cluster_awaits_first_election(cluster))
+        cluster->timeline_before_epoch = cluster->primary.timeline;
     cluster->epoch = command->begin_anew.epoch;
     rules_fence_survivor(cluster, command, self);
     cluster->pause = PAUSE_OFF;

@@ -35,6 +35,11 @@ bool cluster_gave_to(const struct cluster *cluster, int32_t node_id, struct time
     return given ? given->node_id == node_id : cluster_gave_out(cluster, timeline);
 }
 
+bool cluster_awaits_first_election(const struct cluster *cluster)
+{
+    return cluster->epoch != 0 && cluster->known_timeline_count == 1;
+}
+
 /* This row of the history agrees with what the log knows of its timeline. After the last row: the present timeline. */
 static bool row_fits(const struct cluster *cluster, const struct history *history, uint32_t index,
                      struct timeline timeline)
@@ -130,7 +135,7 @@ enum apply_result rules_reserve(struct cluster *cluster, const struct command *c
                             cluster->timeline_max.no);
     cluster->timeline_max = timeline;
     /* Before the first election of a new epoch, this is all the data that is left. It came from another new epoch. */
-    if (cluster->epoch != 0 && cluster->known_timeline_count == 1) {
+    if (cluster_awaits_first_election(cluster)) {
         rules_fence_survivor(cluster, command, cluster_member(cluster, cluster->primary.node_id));
         return APPLY_OK;
     }

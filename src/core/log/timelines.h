@@ -24,6 +24,10 @@ const struct known_timeline *cluster_known_timeline(const struct cluster *cluste
 bool cluster_gave_out(const struct cluster *cluster, struct timeline timeline);
 /* The same, but another node's timeline does not count, as far as the log remembers its node. */
 bool cluster_gave_to(const struct cluster *cluster, int32_t node_id, struct timeline timeline);
+/* A node has begun a new epoch, and has not been elected in it yet (R18). */
+bool cluster_awaits_first_election(const struct cluster *cluster);
+/* This timeline counts only because a new epoch accepts all WAL of its first node. It may have been created by hand. */
+bool cluster_adopted_timeline(const struct cluster *cluster, struct timeline timeline);
 /*
  * RESERVE may take this number out of use. A number far above all others does not come from a promotion in this
  * cluster. If it were reserved, every later winner would have to create placeholders for all numbers up to it (G6).

@@ -220,8 +220,12 @@ bool node_keep_slots(struct node_turn *turn, enum why why)
 static bool unpermitted_primary(const struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
+    /* Numbers that the log has forgotten count as given out. But no server is elected while it has an upstream. */
+    bool was_standby =
+        pg->conf_present && pg->conf.upstream != 0 && !cluster_known_timeline(turn->cluster, pg->timeline);
+
     return pg->state == PG_PRIMARY && pg->timeline.no != 0 && !cluster_is_primary(turn->cluster, turn->view->node_id) &&
-           !cluster_gave_to(turn->cluster, turn->view->node_id, pg->timeline);
+           (was_standby || !cluster_gave_to(turn->cluster, turn->view->node_id, pg->timeline));
 }
 
 /*

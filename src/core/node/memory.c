@@ -101,7 +101,8 @@ static void observe_unpermitted(struct node_view *view)
 static bool promoted_by_election(const struct node_view *view, const struct cluster *cluster,
                                  const struct pg_status *seen)
 {
-    return seen->timeline.no > view->pg.timeline.no && cluster_gave_to(cluster, view->node_id, seen->timeline);
+    return seen->timeline.no > view->pg.timeline.no && cluster_known_timeline(cluster, seen->timeline) &&
+           cluster_gave_to(cluster, view->node_id, seen->timeline);
 }
 
 /*

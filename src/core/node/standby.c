@@ -60,6 +60,26 @@ static const struct report *primary_report(const struct node_turn *turn)
     return report;
 }
 
+static struct fork standby_fork_from(const struct pg_status *pg, const struct report *primary)
+{
+    return history_fork((struct lineage){ &pg->history, pg->timeline, pg->end },
+                        (struct lineage){ &primary->history, primary->timeline, primary->end });
+}
+
+/*
+ * Two standbys that are promoted by hand at the same position get equal histories for different WAL. If one of them has
+ * begun a new epoch, no comparison shows the difference when the other one joins.
+ */
+static bool standby_may_be_twin(const struct node_turn *turn)
+{
+    const struct pg_status *pg = &turn->view->pg;
+    const struct report *primary = primary_report(turn);
+
+    if (!primary || pg->needs_wal)
+        return false;
+    return cluster_adopted_timeline(turn->cluster, standby_fork_from(pg, primary).timeline);
+}
+
 static enum comparison standby_compare_wal(const struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
@@ -74,7 +94,8 @@ static enum comparison standby_compare_wal(const struct node_turn *turn)
     /*
      * WAL of a promotion by hand. Its history may look like the cluster's, and the election did not count its report.
      */
-    if (!cluster_owns_wal(turn->cluster, &pg->history, pg->timeline) || directory_is_unpermitted(turn->view->directory))
+    if (!cluster_owns_wal(turn->cluster, &pg->history, pg->timeline) ||
+        directory_is_unpermitted(turn->view->directory) || standby_may_be_twin(turn))
         return final && primary ? COMPARE_DIVERGED : COMPARE_UNKNOWN;
     if (final && compared_by_election(turn))
         return COMPARE_FOLLOW;
@@ -82,8 +103,7 @@ static enum comparison standby_compare_wal(const struct node_turn *turn)
         return COMPARE_UNKNOWN;
     if (pg->timeline.no == primary->timeline.no && lsn_cmp(pg->end, primary->end) > 0)
         return COMPARE_UNKNOWN;
-    struct fork fork = history_fork((struct lineage){ &pg->history, pg->timeline, pg->end },
-                                    (struct lineage){ &primary->history, primary->timeline, primary->end });
+    struct fork fork = standby_fork_from(pg, primary);
     return fork.diverged || fork.timeline.no == 0 ? COMPARE_DIVERGED : COMPARE_FOLLOW;
 }
 
@@ -99,9 +119,9 @@ static bool other_major(const struct node_turn *turn, const struct report *prima
  * pg_rewind would miss the difference, or a part of it. As a primary without permission, the server wrote WAL under
  * timeline numbers and positions that the cluster uses too.
  */
-static bool standby_fork_is_hidden(const struct node_view *view)
+static bool standby_fork_is_hidden(const struct node_turn *turn)
 {
-    return directory_is_unpermitted(view->directory) && !view->foreign_shown;
+    return standby_may_be_twin(turn) || (directory_is_unpermitted(turn->view->directory) && !turn->view->foreign_shown);
 }
 
 /* Rewind or clone, while the primary is active; both give the directory a new identity. */
@@ -111,7 +131,7 @@ static void standby_rewind_or_clone(struct node_turn *turn, enum act_kind kind, 
     const struct report *report = primary_report(turn);
     struct pg_conf conf;
 
-    if (kind == ACT_REWIND && standby_fork_is_hidden(turn->view)) {
+    if (kind == ACT_REWIND && standby_fork_is_hidden(turn)) {
         if (turn->view->rejoin != REJOIN_CLONE) {
             node_because(turn, WHY_STANDBY_DIVERGED, "pg_rewind cannot remove what it wrote as a primary: clone it");
             return;
@@ -179,9 +199,7 @@ static struct lsn standby_find_fork(const struct node_turn *turn)
     if (!primary || written_off(turn) || directory_is_unpermitted(view->directory) ||
         !cluster_owns_wal(turn->cluster, &pg->history, pg->timeline))
         return (struct lsn){ 0 };
-    return history_fork((struct lineage){ &pg->history, pg->timeline, pg->end },
-                        (struct lineage){ &primary->history, primary->timeline, primary->end })
-        .at;
+    return standby_fork_from(pg, primary).at;
 }
 
 static void standby_rejoin_diverged(struct node_turn *turn)
@@ -210,6 +228,8 @@ static void standby_rejoin_diverged(struct node_turn *turn)
         return;
     }
     if (node_pg_runs(&view->pg)) {
+        if (standby_may_be_twin(turn))
+            turn->plan->mark_unpermitted = true; /* the status of the stopped server may not show that timeline */
         turn->plan->foreign_shown = !cluster_owns_wal(turn->cluster, &view->pg.history, view->pg.timeline);
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = 10000000;
         node_because(turn, WHY_STANDBY_REWIND, "its server is being stopped first");
