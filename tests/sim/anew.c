@@ -136,6 +136,7 @@ static void anew_lose_majority(struct world *world)
         if (disks)
             host_lose_disks(host);
     }
+    check_disks_lost(world);
 }
 
 /* -- the operator ------------------------------------------------------------------------------------------------- */

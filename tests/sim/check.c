@@ -390,9 +390,10 @@ void check_writable(struct host *host)
     check->present = (int32_t)host->index;
     check->present_token = host->server.conf.token.no;
     check_alone(host);
-    /* A pause is a lease without end. */
-    if (check->lease_end_us[host->index] < world->now_us && !check_has_just_thawed(host) &&
-        check->reference.pause == PAUSE_OFF)
+    /* A pause is a lease without end. A start that began in one may outlast BEGIN_ANEW, which ends it. */
+    bool paused = check->reference.pause != PAUSE_OFF ||
+                  (host->guard.mode == WISH_PAUSED && cluster_awaits_first_election(&check->reference));
+    if (check->lease_end_us[host->index] < world->now_us && !check_has_just_thawed(host) && !paused)
         check_fail(world, "G1", "n%u becomes writable without a lease", host->index + 1);
     check_loss(host);
 }

@@ -96,6 +96,8 @@ void check_acked(struct host *host, struct wal commit);
 void check_shown(struct host *host, struct wal commit);
 void check_attached(struct host *host, struct host *upstream);
 void check_data_lost(struct host *host);
+/* A majority was lost with its disks. No later rewind is to blame for the commits that only they held. */
+void check_disks_lost(struct world *world);
 /* This host is primary now. Finds acknowledged commits that it lacks, and checks whether their loss is allowed. */
 void check_loss(struct host *host);
 /* A fault has just happened: a switchover under way no longer has to end in time. */

@@ -77,14 +77,25 @@ static void check_requirements(struct host *host, struct wal commit)
                    host->index + 1, commit.end, world->branches[commit.branch].timeline);
 }
 
+/* A primary that is cut off may still get confirmations from a standby that an operator has written off. */
+static bool written_off_holds(struct world *world, struct wal commit)
+{
+    const struct cluster *reference = &world->check.reference;
+
+    for (uint32_t i = 0; i < reference->member_count; i++) {
+        struct wal wal = host_wal(world_host(world, reference->members[i].node_id));
+        if (reference->members[i].written_off && wal.branch >= 0 && wal_holds(world, wal, commit))
+            return true;
+    }
+    return false;
+}
+
 void check_acked(struct host *host, struct wal commit)
 {
     struct world *world = host->world;
     struct check *check = &world->check;
     struct branch *branch = &world->branches[commit.branch];
     const struct host *present = check->present >= 0 ? &world->hosts[check->present] : NULL;
-    const struct member *member = cluster_member(&check->reference, host->node_id);
-    bool written_off = member && member->written_off;
 
     if (anew_is_waived(host))
         return; /* the operator was told that it is lost */
@@ -95,7 +106,7 @@ void check_acked(struct host *host, struct wal commit)
      * An operator gave this commit up with the member, so the loss is not a bug. There need not have been a promotion
      * since: after a frozen host thaws, it may acknowledge commits until its guard runs.
      */
-    if ((present != host || written_off) && override_give_up(world, commit))
+    if (override_give_up(world, commit) && (present != host || written_off_holds(world, commit)))
         return;
     /* After a host thaws, an asynchronous primary may acknowledge commits until its guard runs. */
     if (check->async && present != host)
@@ -208,6 +219,21 @@ void check_attached(struct host *host, struct host *upstream)
                    wal_timeline(world, host->server.wal), upstream->index + 1);
 }
 
+static bool some_host_holds(struct world *world, struct wal commit)
+{
+    for (uint32_t i = 0; i < world->profile.data; i++)
+        if (host_wal(&world->hosts[i]).branch >= 0 && wal_holds(world, host_wal(&world->hosts[i]), commit))
+            return true;
+    return false;
+}
+
+void check_disks_lost(struct world *world)
+{
+    for (uint32_t i = 0; i < world->branch_count; i++)
+        if (!some_host_holds(world, (struct wal){ (int32_t)i, world->branches[i].acked }))
+            world->branches[i].lost_with_disks = world->branches[i].acked;
+}
+
 /* This directory is about to be overwritten: every acknowledged commit must exist elsewhere. */
 void check_data_lost(struct host *host)
 {
@@ -215,10 +241,7 @@ void check_data_lost(struct host *host)
 
     for (uint32_t i = 0; i < world->branch_count && !world->check.async; i++) {
         struct wal commit = { (int32_t)i, world->branches[i].acked };
-        bool held = commit.end == 0;
-        for (uint32_t j = 0; j < world->profile.data && !held; j++)
-            held = host_wal(&world->hosts[j]).branch >= 0 && wal_holds(world, host_wal(&world->hosts[j]), commit);
-        if (!held)
+        if (commit.end != 0 && commit.end != world->branches[i].lost_with_disks && !some_host_holds(world, commit))
             check_fail(world, "G3",
                        "n%u gives up the last copy of the commit acknowledged at %" PRIu64 " of timeline %u",
                        host->index + 1, commit.end, world->branches[i].timeline);

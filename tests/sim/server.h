@@ -24,11 +24,12 @@ struct moment;
 
 struct branch {
     uint32_t timeline;
-    int32_t parent; /* -1: none */
-    uint64_t fork;  /* where it left its parent */
-    uint64_t acked; /* end of the last acknowledged commit on it; 0: none */
-    uint64_t shown; /* end of the last commit that readers saw though no standby had confirmed it; 0: none */
-    uint32_t host;  /* the host that wrote it */
+    int32_t parent;           /* -1: none */
+    uint64_t fork;            /* where it left its parent */
+    uint64_t acked;           /* end of the last acknowledged commit on it; 0: none */
+    uint64_t shown;           /* end of the last commit that readers saw though no standby had confirmed it; 0: none */
+    uint32_t host;            /* the host that wrote it */
+    uint64_t lost_with_disks; /* `acked` when a fault destroyed its last copy */
 };
 
 struct wal {
