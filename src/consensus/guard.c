@@ -27,6 +27,8 @@
  * still grow. */
 #define TERM_FIRST_MAX ((raft_term)1 << 63)
 #define FAR_TERM_TOLD_MS 60000
+#define SET_BACK_REFUSALS 5 /* late answers do not come so often in a row, each LOOK_MS after the last */
+#define SET_BACK_GAP_MS 10000
 
 #define OF_IO(pointer) ((struct consensus *)(void *)((char *)(pointer)-offsetof(struct consensus, io)))
 
@@ -84,6 +86,36 @@ static void guard_receive_entries(struct consensus *consensus, struct raft_io *i
     consensus->open_change_index = 0;
 }
 
+/* A member refuses entries, because it lacks earlier ones that it has confirmed to this leader. */
+static bool guard_is_set_back(const struct raft *raft, const struct raft_message *message)
+{
+    const struct raft_append_entries_result *result = &message->append_entries_result;
+    raft_index match;
+
+    return message->type == RAFT_APPEND_ENTRIES_RESULT && result->rejected != 0 && result->term == raft->current_term &&
+           raft->state == RAFT_LEADER && raft_match_index(raft, message->server_id, &match) == 0 &&
+           (result->rejected <= match || result->last_log_index < match);
+}
+
+/*
+ * The answer is late, or the member was restored from a backup. Then libraft would abort (progressMaybeDecrement()), so
+ * the answer is dropped. If such answers go on, this term ends: the next leader sends the missing entries again.
+ */
+static void guard_receive_set_back(struct consensus *consensus, struct raft_io *io, struct raft_message *message)
+{
+    uint64_t since_last = uv_now(consensus->loop) - consensus->set_back_at;
+
+    if (since_last < LOOK_MS)
+        return;
+    consensus->set_back_at = uv_now(consensus->loop);
+    consensus->set_back_count = since_last < SET_BACK_GAP_MS ? consensus->set_back_count + 1 : 1;
+    if (consensus->set_back_count < SET_BACK_REFUSALS)
+        return;
+    consensus->set_back_count = 0;
+    message->append_entries_result.term++;
+    consensus->receive(io, message);
+}
+
 /* libraft's handlers write the term of a message before they check the rest of it. */
 void guard_receive(struct raft_io *io, struct raft_message *message)
 {
@@ -103,6 +135,8 @@ void guard_receive(struct raft_io *io, struct raft_message *message)
         guard_vote(consensus, io, message);
     else if (message->type == RAFT_APPEND_ENTRIES)
         guard_receive_entries(consensus, io, message);
+    else if (guard_is_set_back(&consensus->raft, message))
+        guard_receive_set_back(consensus, io, message);
     else
         consensus->receive(io, message);
 }

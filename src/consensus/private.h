@@ -113,6 +113,8 @@ struct consensus {
     uint64_t snapshot_since; /* when the write of a snapshot began; 0: no write */
     raft_term far_term;      /* the term of the last message that was refused for its term; 0: none */
     uint64_t far_term_at;
+    uint64_t set_back_at;    /* when a member last lacked entries that it had confirmed, */
+    unsigned set_back_count; /* and how often in a row */
     enum problem_kind problem_kind;
 };
 

@@ -71,6 +71,10 @@ static void problems_of_membership(const struct manager *manager, struct problem
                      "another program (process %" PRId32
                      ") uses a standby's application_name: its connection is terminated",
                      node->foreign_walsender.pid);
+    if (self && self->start_no > node->start_no)
+        problems_add(problems, PROBLEM_OTHER,
+                     "its state directory is an old copy: stop raftmgrd, move raft, member and start out of it, and "
+                     "register again with --force");
     if (self && strcmp(self->name, manager->config.self.name) != 0)
         problems_add(problems, PROBLEM_OTHER,
                      "node_name '%s' in its file is ignored: a node keeps the name with which it has joined",

@@ -270,6 +270,25 @@ def damaged_log(trial):
     trial.no_failover()
 
 
+@scenario()
+def old_state_restored(trial):
+    """a state directory is restored from a backup: the leader goes on, and status names the way back"""
+    node = trial.standbys[0]
+    trial.fault(node.host.kill())
+    node.host.run(["cp", "-a", "state", "backup"])
+    for _ in range(2):
+        node.boot()
+        trial.cluster.wait_settled()
+        node.host.kill()
+    node.host.run(["sh", "-c", "rm -r state && mv backup state"])
+    node.boot()
+    wait_for("status to name the old copy",
+             lambda: "is an old copy" in " ".join(node.rmctl("status", check=False).stdout.split()), REFUSE_S)
+    node.host.kill()
+    readmit(trial, node)
+    trial.no_failover()
+
+
 def readmit(trial, node):
     """Admits a member again whose host is dead and whose state directory is lost."""
     node.host.run(["rm", "-rf", node.host.path("state")])
