@@ -223,6 +223,19 @@ static void a_forgotten_number_is_no_permission(void)
     CU_ASSERT(decide_action() == ACT_KILL && plan.mark_unpermitted);
 }
 
+/* With the mark it could never be elected, and there is no other node to clone it from. */
+static void the_first_node_of_an_epoch_is_not_marked(void)
+{
+    begin_after_new_epoch();
+    cluster.known_timeline_count = 1;
+    agreed_do_fence(&cluster);
+    view.pg.conf_present = true;
+    view.pg.conf.upstream = B;
+    CU_ASSERT(decide_action() == ACT_KILL && plan.mark_unpermitted); /* the control: another node began the epoch */
+    cluster.primary.node_id = C;
+    CU_ASSERT(decide_action() == ACT_KILL && !plan.mark_unpermitted);
+}
+
 static void a_twin_is_cloned_when_it_joins(void)
 {
     begin_after_new_epoch();
@@ -244,6 +257,7 @@ static const struct unit_test tests[] = {
     { "an unpermitted primary is stopped and marked", an_unpermitted_primary_is_marked },
     { "the timeline's owner keeps its identity", the_timelines_owner_keeps_its_identity },
     { "a forgotten timeline number is no permission", a_forgotten_number_is_no_permission },
+    { "the first node of an epoch is not marked", the_first_node_of_an_epoch_is_not_marked },
     { "a twin of the first node of an epoch is cloned when it joins", a_twin_is_cloned_when_it_joins },
     { "the log never knows it", the_log_never_knows_it },
     { "one that is down is started alone", one_that_is_down_is_started_alone },

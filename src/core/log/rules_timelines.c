@@ -40,6 +40,11 @@ bool cluster_awaits_first_election(const struct cluster *cluster)
     return cluster->epoch != 0 && cluster->known_timeline_count == 1;
 }
 
+bool cluster_adopts_wal_of(const struct cluster *cluster, int32_t node_id)
+{
+    return cluster_awaits_first_election(cluster) && cluster->primary.node_id == node_id;
+}
+
 /* This row of the history agrees with what the log knows of its timeline. After the last row: the present timeline. */
 static bool row_fits(const struct cluster *cluster, const struct history *history, uint32_t index,
                      struct timeline timeline)

@@ -26,6 +26,8 @@ bool cluster_gave_out(const struct cluster *cluster, struct timeline timeline);
 bool cluster_gave_to(const struct cluster *cluster, int32_t node_id, struct timeline timeline);
 /* A node has begun a new epoch, and has not been elected in it yet (R18). */
 bool cluster_awaits_first_election(const struct cluster *cluster);
+/* That node is this one. Its data is all that is left, so its WAL counts even after a promotion by hand. */
+bool cluster_adopts_wal_of(const struct cluster *cluster, int32_t node_id);
 /* This timeline counts only because a new epoch accepts all WAL of its first node. It may have been created by hand. */
 bool cluster_adopted_timeline(const struct cluster *cluster, struct timeline timeline);
 /*

@@ -225,6 +225,7 @@ static bool unpermitted_primary(const struct node_turn *turn)
         pg->conf_present && pg->conf.upstream != 0 && !cluster_known_timeline(turn->cluster, pg->timeline);
 
     return pg->state == PG_PRIMARY && pg->timeline.no != 0 && !cluster_is_primary(turn->cluster, turn->view->node_id) &&
+           !cluster_adopts_wal_of(turn->cluster, turn->view->node_id) &&
            (was_standby || !cluster_gave_to(turn->cluster, turn->view->node_id, pg->timeline));
 }
 

@@ -113,7 +113,7 @@ static bool promoted_unseen(const struct node_view *view, const struct cluster *
 {
     return view->pg_stays_standby && !is_running(seen->state) && seen->was_primary && view->hello &&
            !cluster_is_primary(cluster, view->node_id) && !node_other_system(cluster, seen) &&
-           !promoted_by_election(view, cluster, seen);
+           !cluster_adopts_wal_of(cluster, view->node_id) && !promoted_by_election(view, cluster, seen);
 }
 
 /* A cascaded server receives nothing, though its upstream seems to be well. So it tries the primary for a while. */
