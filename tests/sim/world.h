@@ -17,6 +17,7 @@
 #include "override.h"
 #include "plant.h"
 #include "server.h"
+#include "stream.h"
 
 #define HOSTS_MAX 8 /* seven, and a machine that is no member any more */
 #define SLOTS_MAX 4096

@@ -72,13 +72,18 @@ bool node_keep_slots(struct node_turn *turn, enum why why);
 /* Stops a standby that cannot replay with its present settings: the next start raises them. False: it can replay. */
 bool node_restart_for_parameters(struct node_turn *turn);
 
+/* Why the running server should be replaced, if it should. */
+enum trouble node_trouble(const struct node_turn *turn);
+
+/* One action runs at a time. An urgent action cancels the running one, and any other action waits for it. */
+void node_pace_action(struct node_turn *turn);
+/* Takes the proposals out of the plan, if the last ones are too recent. */
+void node_pace_proposals(struct node_turn *turn);
+
 /*
  * One function for each role in the agreed state. decide_role() chooses it, and each function asserts that it was the
  * right choice: the plan of another role could make a second writer.
  */
-/* Why the running server should be replaced, if it should. */
-enum trouble node_trouble(const struct node_turn *turn);
-
 void node_fenced_primary(struct node_turn *turn);
 void node_fenced_standby(struct node_turn *turn);
 void node_switchover_primary(struct node_turn *turn);
