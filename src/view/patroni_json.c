@@ -93,7 +93,7 @@ static json_t *patroni_make_tags(const struct cluster *cluster, const struct mem
     const struct member *upstream = cluster_member(cluster, member->replication.upstream);
     json_t *tags = json_object();
 
-    if (member->priority == 0 || member->manual || member->replication.apply_delay_ms != 0)
+    if (member_may_be_elected(member) != VERDICT_READY)
         json_put_flag(tags, "nofailover", true);
     if (!member_may_confirm(member))
         json_put_flag(tags, "nosync", true);

@@ -31,6 +31,17 @@ static inline int64_t leads_wall_us(void *ctx)
     return WORLD_WALL_US;
 }
 
+/* What each turn of the daemon does before it serves the requests. */
+static inline void leads_assess(void)
+{
+    struct manager *manager = &served.manager;
+    const struct report own = manager->report; /* as the test has set it */
+
+    manager_link_leader(manager, served_now_us);
+    manager->report = own;
+    assess(&manager->cluster, manager->lead.peers, &manager->leader_plan.members);
+}
+
 /* All members have just reported. */
 static inline void hear_all(void)
 {
@@ -50,6 +61,7 @@ static inline void open_leads(void)
     served.manager = world.manager;
     served.manager.ports = (struct ports){ .propose = leads_propose, .wall_us = leads_wall_us };
     served.manager.lead.raft.leader = true;
+    served.before_turn = leads_assess;
     served.member = true;
     served.settings.node_id = W;
     served.settings.node_kind = NODE_WITNESS;

@@ -27,6 +27,7 @@ static struct served {
     struct control_socket *socket;
     bool member; /* of a cluster */
     bool unwritten;
+    void (*before_turn)(void); /* NULL: nothing */
 } served;
 static bool served_everyone;  /* open_served() opens the status socket */
 static int64_t served_now_us; /* the time of the next turn */
@@ -51,6 +52,8 @@ static inline void served_facts(void *ctx, int64_t now_us, struct status_facts *
 
 static inline int open_served(struct err *err)
 {
+    if (served.socket) /* a test has failed before it closed the socket */
+        control_socket_close(served.socket);
     memset(&served, 0, sizeof served);
     served_now_us = INT64_MAX / 2; /* every deadline has passed: nothing is waited for */
     settings_init(&served.settings);
@@ -72,9 +75,17 @@ static inline int open_served(struct err *err)
 static inline void close_served(void)
 {
     control_socket_close(served.socket);
+    served.socket = NULL;
     (void)uv_run(&served.loop, UV_RUN_DEFAULT);
     CU_ASSERT_EQUAL(uv_loop_close(&served.loop), 0);
     log_set_level(LOG_INFO);
+}
+
+static inline void served_turn(void)
+{
+    if (served.before_turn)
+        served.before_turn();
+    control_socket_turn(served.socket, served_now_us);
 }
 
 static inline int dial(void)
@@ -112,7 +123,7 @@ static inline json_t *hear(int fd)
         }
         if (!uv_run(&served.loop, UV_RUN_NOWAIT))
             return NULL;
-        control_socket_turn(served.socket, served_now_us);
+        served_turn();
         (void)usleep(1000);
         waited_ms++;
     }

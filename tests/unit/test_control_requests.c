@@ -19,7 +19,7 @@ static void pauses_once(void)
     say(fd, "{\"command\":\"pause\"}\n");
     for (int i = 0; i < 10; i++)
         (void)uv_run(&served.loop, UV_RUN_NOWAIT);
-    control_socket_turn(served.socket, served_now_us);
+    served_turn();
     CU_ASSERT_EQUAL(served.manager.cluster.pause, PAUSE_ON);
     CU_ASSERT(served.manager.peers[0].report.applied < served.manager.cluster.version);
     served.manager.peers[0].report.applied = served.manager.cluster.version;
@@ -37,9 +37,9 @@ static void pauses_once(void)
     say(fd, "{\"command\":\"unpause\"}\n");
     for (int i = 0; i < 10; i++)
         (void)uv_run(&served.loop, UV_RUN_NOWAIT);
-    control_socket_turn(served.socket, served_now_us);
+    served_turn();
     CU_ASSERT_EQUAL(served.manager.cluster.pause, PAUSE_ENDING);
-    control_socket_turn(served.socket, served_now_us);
+    served_turn();
     served_now_us += 2500000; /* no primary says that its guard is armed */
     expect(fd, "");
     CU_ASSERT_EQUAL(proposed, 2);
@@ -225,7 +225,7 @@ static void run_socket(void)
     for (int i = 0; i < 10; i++)
         (void)uv_run(&served.loop, UV_RUN_NOWAIT);
     hear_all();
-    control_socket_turn(served.socket, served_now_us);
+    served_turn();
 }
 
 /* Proposes, sees the old primary stop, and elects this node as the leader would. */

@@ -46,6 +46,7 @@ struct checks {
     struct request *request;
     const struct manager *manager;
     const struct cluster *cluster;
+    const struct assessment *members;
     const struct member *from, *to;
     const struct report *primary, *target;
     bool ends_pause; /* a pause would end before the switchover */
@@ -74,7 +75,7 @@ static void checks_cluster(struct checks *checks)
     checks_tell(checks, checks->manager->lead.raft.leader_id != 0, "the Raft group has a leader",
                 "no Raft leader is known");
     for (uint32_t i = 0; i < cluster->member_count; i++)
-        reachable += cluster->members[i].voter && request_report(checks->request, cluster->members[i].node_id) != NULL;
+        reachable += cluster->members[i].voter && assessment_report(checks->members, cluster->members[i].node_id);
     (void)snprintf(text, sizeof text, "%" PRIu32 " of %" PRIu32 " voters are reachable, %" PRIu32 " needed", reachable,
                    cluster_voters(cluster), cluster_majority(cluster));
     checks_tell(checks, reachable >= cluster_majority(cluster), text, text);
@@ -176,22 +177,20 @@ static void checks_data(struct checks *checks)
 static void checks_target(struct checks *checks)
 {
     const struct member *to = checks->to;
+    enum verdict verdict = member_may_be_primary(to);
     char name[TEXT_SIZE];
     char yes[2 * TEXT_SIZE];
     char no[2 * TEXT_SIZE];
 
     checks_node_text(to, name, sizeof name);
     (void)snprintf(yes, sizeof yes, "%s is a registered standby", name);
-    (void)snprintf(no, sizeof no, "%s cannot become primary: it is %s", name,
-                   to->kind == NODE_WITNESS ? "a witness" : "not registered");
-    if (!checks_tell(checks, to->kind == NODE_DATA && to->registered, yes, no))
+    (void)snprintf(no, sizeof no, "%s cannot become primary: %s%s", name, verdict == VERDICT_DELAYED ? "" : "it ",
+                   verdict_text(verdict));
+    if (!checks_tell(checks, verdict == VERDICT_READY, yes, no))
         return;
-    if (to->replication.apply_delay_ms != 0)
-        checks_tell(checks, false, "", verdict_text(VERDICT_DELAYED));
     (void)snprintf(yes, sizeof yes, "the daemon of %s is reachable", name);
     (void)snprintf(no, sizeof no, "the daemon of %s is not reachable", name);
-    if (!checks_tell(checks, checks->target && checks->target->start_no == to->start_no && checks->target->hello, yes,
-                     no))
+    if (!checks_tell(checks, checks->target && checks->target->hello, yes, no))
         return;
     (void)snprintf(no, sizeof no, "its server has a problem: %s",
                    checks->target->problems.count ? checks->target->problems.list[0].text : checks->target->waiting);
@@ -209,7 +208,7 @@ static void checks_followers(struct checks *checks)
     uint32_t refused = 0;
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
-        const struct report *report = request_report(checks->request, cluster->members[i].node_id);
+        const struct report *report = assessment_report(checks->members, cluster->members[i].node_id);
         const struct problem *problem = report ? problems_upstream(&report->problems, checks->to->node_id) : NULL;
         if (!problem)
             continue;
@@ -229,7 +228,7 @@ static void checks_warn_of_others(const struct checks *checks)
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
         if (member != checks->from && member != checks->to && member->kind == NODE_DATA &&
-            !request_report(checks->request, member->node_id))
+            !assessment_report(checks->members, member->node_id))
             request_tell(checks->request, "WARNING",
                          "node \"%s\" (ID: %d) is not reachable: it follows the new primary when it is back",
                          member->name, member->node_id);
@@ -318,13 +317,13 @@ static const struct member *switchover_find_target(struct request *request)
 static void checks_run(struct checks *checks)
 {
     checks_cluster(checks);
-    checks->primary = request_report(checks->request, checks->from->node_id);
+    checks->primary = assessment_report(checks->members, checks->from->node_id);
     checks_primary(checks);
     if (!checks->to) {
         checks_tell(checks, false, "", "no standby could become primary: \"rmctl status\" says why");
         return;
     }
-    checks->target = request_report(checks->request, checks->to->node_id);
+    checks->target = assessment_report(checks->members, checks->to->node_id);
     checks_target(checks);
     checks_followers(checks);
     checks_warn_of_others(checks);
@@ -363,7 +362,9 @@ static void switchover_check(struct request *request)
     struct switchover *switchover = request->task;
     const struct manager *manager = request->control->manager;
     const struct cluster *cluster = &manager->cluster;
-    struct checks checks = { .request = request, .manager = manager, .cluster = cluster };
+    struct checks checks = {
+        .request = request, .manager = manager, .cluster = cluster, .members = &manager->leader_plan.members
+    };
 
     checks.ends_pause = switchover->dry_run && switchover->ends_pause && cluster->pause == PAUSE_ON;
     checks.from = cluster_member(cluster, cluster->primary.node_id);

@@ -32,17 +32,24 @@ bool assess_is_fit(const struct report *current)
     return current && current->trouble != TROUBLE_NO_SPACE;
 }
 
-enum verdict member_may_be_elected(const struct member *member)
+enum verdict member_may_be_primary(const struct member *member)
 {
     if (member->kind == NODE_WITNESS)
         return VERDICT_WITNESS;
     if (!member->registered)
         return VERDICT_UNREGISTERED;
-    if (member->priority == 0 && !member->nominated)
+    return member->replication.apply_delay_ms != 0 ? VERDICT_DELAYED : VERDICT_READY;
+}
+
+enum verdict member_may_be_elected(const struct member *member)
+{
+    enum verdict verdict = member_may_be_primary(member);
+
+    if (verdict != VERDICT_READY || member->nominated)
+        return verdict;
+    if (member->priority == 0)
         return VERDICT_PRIORITY;
-    if (member->replication.apply_delay_ms != 0)
-        return VERDICT_DELAYED;
-    return member->manual && !member->nominated ? VERDICT_MANUAL : VERDICT_READY;
+    return member->manual ? VERDICT_MANUAL : VERDICT_READY;
 }
 
 /*

@@ -1,8 +1,9 @@
 /*
  * assess.h - one row for each member: whether its newest report counts, and whether it could become primary.
  *
- * The leader computes the rows once a turn. Elections, switchovers, `rmctl status` and the tables of the repmgr schema
- * use the same rows, so they all give the same answer. Pure: the ages of reports are parameters.
+ * Each member computes the rows once a turn. Elections, the checks of a switchover and `rmctl status` use these rows,
+ * so they all give the same answer. Where people only ask whether a daemon runs, as for repmgr.nodes,
+ * assess_is_recent() answers. Pure: the ages of reports are parameters.
  */
 #ifndef RAFTMGR_CORE_ASSESS_ASSESS_H
 #define RAFTMGR_CORE_ASSESS_ASSESS_H
@@ -80,11 +81,11 @@ const struct assessed *assessment_member(const struct assessment *assessment, in
 /* Its current report; NULL: none, or no such member. */
 const struct report *assessment_report(const struct assessment *assessment, int32_t node_id);
 
-/*
- * Do the member's settings permit its election? It must be registered and not delayed, with priority above 0 and
- * failover=automatic. An operator can lift the last two conditions for one failover.
- * Returns VERDICT_READY, or the reason why not.
- */
+/* May the member be the target of a switchover? It must be a registered data node, and not delayed. Returns
+ * VERDICT_READY, or the reason why not. */
+enum verdict member_may_be_primary(const struct member *member);
+/* The same for an election in a failover. It also needs a priority above 0 and failover=automatic. An operator can lift
+ * these two conditions for one failover. */
 enum verdict member_may_be_elected(const struct member *member);
 
 const char *verdict_text(enum verdict verdict);
