@@ -50,7 +50,7 @@ static void poolers_log_success(const struct poolers_entry *entry, enum pooler_t
     if (task == POOLER_PAUSE)
         event_log(EVENT_POOLER_PAUSED, "pooler=%s ms=%" PRId64, name, (now_us - entry->begun_us) / 1000);
     else if (task == POOLER_LEAD)
-        event_log(EVENT_POOLER_LED, "pooler=%s node=%" PRId32 " token=%" PRIu64, name, poolers->role.primary,
+        event_log(EVENT_POOLER_MOVED, "pooler=%s node=%" PRId32 " token=%" PRIu64, name, poolers->role.primary,
                   entry->memory.led_under.no);
 }
 
