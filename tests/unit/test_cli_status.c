@@ -229,7 +229,19 @@ static void changing_requirement(void)
     json_decref(status);
 }
 
+static void colour_needs_a_terminal(void)
+{
+    FILE *terminal = fopen("/dev/ptmx", "r+e");
+    FILE *file = tmpfile();
+
+    CU_ASSERT_FATAL(terminal && file && setenv("TERM", "xterm", 1) == 0 && unsetenv("NO_COLOR") == 0);
+    CU_ASSERT(page_wants_colour(terminal) && !page_wants_colour(file));
+    CU_ASSERT(setenv("NO_COLOR", "1", 1) == 0 && !page_wants_colour(terminal));
+    CU_ASSERT(fclose(terminal) == 0 && fclose(file) == 0);
+}
+
 static const struct unit_test tests[] = {
+    { "colour needs a terminal, and NO_COLOR forbids it", colour_needs_a_terminal },
     { "a healthy, a fenced, a waiting and an unfounded cluster, word for word", golden_files },
     { "missing fields and fields of another type do not stop the output", anything_missing },
     { "25 for a problem or a lost member of a cluster that writes", exit_status },

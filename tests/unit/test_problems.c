@@ -111,7 +111,17 @@ static void full_list(void)
     CU_ASSERT_STRING_EQUAL(problems.list[0].text, "0");
 }
 
+static void too_few_walsenders(void)
+{
+    healthy()->room = (struct standby_room){ .known = true, .slots = 10, .walsenders = 3 };
+    CU_ASSERT_PTR_NULL(problems_find(list(), PROBLEM_ROOM));
+    world.manager.node.pg.room.walsenders = 1;
+    const struct problem *room = problems_find(list(), PROBLEM_ROOM);
+    CU_ASSERT(room && strstr(room->text, "raise max_wal_senders by 2"));
+}
+
 static const struct unit_test tests[] = {
+    { "too few WAL senders for the other nodes are named", too_few_walsenders },
     { "a primary without a lease says who stopped it", says_who_stopped_it },
     { "several problems at once are all reported", several_at_once },
     { "a refused login is named, and hinders no failover unless a file cannot be read", refused_login },

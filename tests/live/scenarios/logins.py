@@ -1,6 +1,6 @@
 """The standbys take no new connection, and the primary's host is lost: the failover must not need one."""
 
-from scenarios.settings import named
+from scenarios.settings import ORDINARY_US, named
 from scenarios.sick import Session, restart_daemon
 from shell import Failure, wait_for
 from trial import scenario
@@ -27,6 +27,7 @@ def lose_primary(trial):
     """The primary's host loses power; another node takes over in the usual time."""
     trial.fault(trial.primary.host.kill())
     trial.failover()
+    trial.outage_below(ORDINARY_US)
 
 
 @scenario()

@@ -9,7 +9,7 @@ from shell import Failure, now_us, wait_for, write_file
 from trial import SETTLE_S, Trial, scenario
 
 NAMED_S = 10        # status queries the files every two seconds
-ORDINARY_US = 12_000_000
+ORDINARY_US = 8_000_000     # three times the usual outage, for a busy machine
 
 MISTAKES = {
     "unrecognized configuration parameter": "shared_bufers = 1GB",
@@ -148,8 +148,8 @@ def upstream_overridden(trial):
     trial.fault(now_us())
     standby.sql("ALTER SYSTEM SET primary_conninfo = 'host=127.0.0.1 port=1'")
     standby.sql("SELECT pg_reload_conf()")
-    wait_for("the event", lambda: log_lines(standby, "setting=primary_conninfo"), SETTLE_S, 0.05)
-    wait_for("the setting to come back", lambda: standby.value("SHOW primary_conninfo") == wanted, SETTLE_S, 0.05)
+    wait_for("the event", lambda: log_lines(standby, "setting=primary_conninfo"), NAMED_S, 0.05)
+    wait_for("the setting to come back", lambda: standby.value("SHOW primary_conninfo") == wanted, NAMED_S, 0.05)
     trial.note(f"restored {(now_us() - trial.fault_us) // 1000} ms after ALTER SYSTEM began")
     trial.cluster.wait_settled()
     trial.no_failover()

@@ -86,7 +86,8 @@ def two_nodes_host_shut_down(trial):
     old, other = trial.primary, trial.standbys[0]
     wait_votes(trial.cluster, old)
     trial.fault(old.stop_daemon(signal.SIGPWR))
-    trial.note(f"raftmgrd ended after {ms(now_us() - trial.fault_us)}")
+    wait_for("the end of the guard and of PostgreSQL", lambda: not old.guard_pids() and not old.postgres_pids(), MOVES_S)
+    trial.note(f"raftmgrd, guard and PostgreSQL ended after {ms(now_us() - trial.fault_us)}")
     old.host.kill()
     if trial.failover() is not other:
         raise Failure(f"{other.name} did not take over")
