@@ -386,6 +386,7 @@ INSTALLED := $(foreach bin,$(BINS),$(bin):bin/$(notdir $(bin)):755) \
 	docs/migrating.md:share/doc/raftmgr/migrating.md:644 \
 	docs/reference/raftmgr.conf.sample:share/doc/raftmgr/examples/raftmgr.conf.sample:644 \
 	packaging/raftmgr.logrotate:share/doc/raftmgr/examples/logrotate:644 \
+	docs/examples/monitoring/prometheus.yml:share/doc/raftmgr/examples/prometheus.yml:644 \
 	docs/examples/monitoring/alerts.yml:share/doc/raftmgr/examples/alerts.yml:644 \
 	docs/examples/monitoring/grafana-dashboard.json:share/doc/raftmgr/examples/grafana-dashboard.json:644 \
 	packaging/rmctl.bash:share/bash-completion/completions/rmctl:644 \

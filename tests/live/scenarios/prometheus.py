@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 
 from shell import Failure, wait_for, write_file
 from trial import scenario
@@ -9,6 +10,16 @@ from trial import scenario
 PORT = 8008
 EXAMPLES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "examples", "monitoring")
 COLLECTED_S = 90    # a rate needs samples of a minute
+# What the Grafana dashboard 18870 shows of the primary and of a standby. Each name begins with "patroni_".
+PATRONI_METRICS = ("version primary replica standby_leader is_paused cluster_unlocked failsafe_mode_is_active dcs_last_seen "
+           "postgres_server_version postgres_running postgres_timeline postgres_in_archive_recovery postgres_streaming "
+           "pending_restart sync_standby postmaster_start_time xlog_paused xlog_location xlog_received_location "
+           "xlog_replayed_location").split()
+
+
+def example(name):
+    with open(os.path.join(EXAMPLES, name), encoding="utf-8") as file:
+        return file.read()
 
 
 class Prometheus:
@@ -16,13 +27,10 @@ class Prometheus:
 
     def __init__(self, cluster):
         self.host = cluster.client
-        rules = os.path.realpath(os.path.join(EXAMPLES, "alerts.yml"))
-        with open(rules, encoding="utf-8") as file:
-            write_file(self.host.path("alerts.yml"), file.read())
-        config = {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": ["alerts.yml"],
-                  "scrape_configs": [{"job_name": "raftmgr", "static_configs": [
-                      {"targets": [f"{node.host.address}:{PORT}" for node in cluster.nodes]}]}]}
-        write_file(self.host.path("prometheus.yml"), json.dumps(config))  # JSON is YAML
+        targets = str([f"{node.host.address}:{PORT}" for node in cluster.nodes])
+        config = re.sub(r"(?<=targets: ).*", targets, example("prometheus.yml"))
+        write_file(self.host.path("prometheus.yml"), config + "global: {scrape_interval: 1s, evaluation_interval: 1s}\n")
+        write_file(self.host.path("alerts.yml"), example("alerts.yml"))
         self.process = self.host.start([
             "prometheus", "--config.file=" + self.host.path("prometheus.yml"),
             "--storage.tsdb.path=" + self.host.mkdir("prometheus"), "--web.listen-address=127.0.0.1:9090",
@@ -38,10 +46,15 @@ class Prometheus:
 
 def panels(scope):
     """(title, query) of the example dashboard, for the cluster with this id."""
-    with open(os.path.join(EXAMPLES, "grafana-dashboard.json"), encoding="utf-8") as file:
-        dashboard = json.load(file)
+    dashboard = json.loads(example("grafana-dashboard.json"))
     return [(panel["title"], target["expr"].replace("$scope", scope))
             for panel in dashboard["panels"] for target in panel["targets"]]
+
+
+def patroni_panels(scope, nodes):
+    """The same for the dashboard 18870: its metrics, selected by its labels."""
+    return [(f"{name} of {node.name}", f'patroni_{name}{{cluster="{scope}",scope="{scope}",service_name="{node.name}"}}')
+            for name in PATRONI_METRICS for node in nodes]
 
 
 @scenario(root=True, program="prometheus", http_listen=f"0.0.0.0:{PORT}")
@@ -56,8 +69,9 @@ def prometheus(trial):
     if server.values('ALERTS{alertname="ClusterNotWritable",alertstate="firing"}'):
         raise Failure("a failover should be no alarm")
     trial.heal()
-    scope = server.host.run(["curl", "-s", "http://127.0.0.1:9090/api/v1/label/scope/values"])
-    shown = panels(json.loads(scope.stdout)["data"][0])
+    scopes = server.host.run(["curl", "-s", "http://127.0.0.1:9090/api/v1/label/scope/values"])
+    scope = json.loads(scopes.stdout)["data"][0]
+    shown = panels(scope) + patroni_panels(scope, trial.cluster.data_nodes)
     for title, query in shown:
         wait_for(f"a value for '{title}'", lambda query=query: server.values(query), COLLECTED_S)
     server.process.terminate()
