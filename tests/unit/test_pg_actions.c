@@ -104,6 +104,17 @@ static void a_failure_before_a_rewind_leaves_no_mark(void)
     CU_ASSERT_FALSE(host_has("data/rewound"));
 }
 
+static void a_rewind_without_room_does_not_begin(void)
+{
+    host_begin("act-no-room");
+    host_put("pg_rewind", "#!/bin/sh\necho 'servers diverged at WAL location 0/300028 on timeline 4\n"
+                          "need to copy 4000000000 MB (total source directory size is 4000000000 MB)' >&2\n");
+    rewind_with_list_of(0);
+    CU_ASSERT_EQUAL(host.result.code, -ERR_NO_SPACE);
+    CU_ASSERT_PTR_NOT_NULL(strstr(host.result.text, "pg_rewind needs at least"));
+    CU_ASSERT_TRUE(host.result.unchanged);
+}
+
 /* The WAL may be another one under the same timeline number, which pg_rewind does not see. */
 static void a_directory_not_rewound_gets_no_upstream(void)
 {
@@ -256,6 +267,7 @@ static const struct unit_test tests[] = {
     { "programs of an earlier daemon are ended, and no others", programs_of_an_earlier_daemon_are_ended },
     { "a long list of revoked certificates is no obstacle", a_long_list_of_certificates_is_no_obstacle },
     { "a failure before a rewind leaves no mark", a_failure_before_a_rewind_leaves_no_mark },
+    { "a rewind without room does not begin", a_rewind_without_room_does_not_begin },
     { "a directory that was not rewound gets no upstream", a_directory_not_rewound_gets_no_upstream },
     { "a tail that was cut off is saved again", a_tail_that_was_cut_off_is_saved_again },
     { "only written WAL is saved", only_written_wal_is_saved },

@@ -95,6 +95,7 @@ static const struct {
                   "saving the diverged WAL for another rewind\n"
                   "noting when the data files were changed\n"
                   "saving the WAL that the server starts from\n"
+                  "checking the room on the disk\n"
                   "finding this node's own files\n"
                   "saving this node's TLS files\n"
                   "marking the data directory as unfinished\n"

@@ -340,6 +340,8 @@ static int rewind_have_fork(struct action *action, const struct child_end *end, 
     }
     rewind->fork_at = rewind_position_behind(end, "servers diverged at WAL location ");
     rewind->checkpoint_at = rewind_position_behind(end, "rewinding from last common checkpoint at ");
+    rewind->copied_bytes = (uint64_t)rewind_number_behind(end->errors, "need to copy") << 20;
+    rewind->source_bytes = (uint64_t)rewind_number_behind(end->errors, "total source directory size is") << 20;
     if (rewind->fork_at.at == 0)
         return err_set(err, ERR_REJOIN, "pg_rewind did not say where the histories part");
     rewind->fork = REWIND_FORK_FOUND;
@@ -559,6 +561,7 @@ static const struct step rewind_steps[] = {
     { "saving the diverged WAL for another rewind", rewind_again_link_wal, rewind_saves },
     { "noting when the data files were changed", rewind_again_save_files, rewind_saves },
     { "saving the WAL that the server starts from", preserve_wal_save, rewind_has_fork },
+    { "checking the room on the disk", rewind_room_check, rewind_has_fork },
     { "finding this node's own files", rewind_find_own_files, rewind_has_fork },
     { "saving this node's TLS files", rewind_save_tls_files, rewind_has_fork },
     { "marking the data directory as unfinished", rewind_mark, rewind_has_fork },

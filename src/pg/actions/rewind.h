@@ -22,6 +22,8 @@ struct rewind {
     enum rewind_fork fork;
     struct lsn fork_at;       /* where its history diverges from the source's */
     struct lsn checkpoint_at; /* the last checkpoint before; 0: pg_rewind did not name it */
+    uint64_t copied_bytes;    /* what pg_rewind would copy; 0: it did not say that */
+    uint64_t source_bytes;    /* the size of the source's data, likewise */
     bool interrupted;         /* an earlier rewind was interrupted */
     bool again;               /* an earlier rewind is undone first */
     bool saves;               /* everything that another rewind needs has been saved so far */
@@ -40,8 +42,10 @@ struct rewind {
  * state directory. pg_waldump can read them there. ERR_NO_SPACE, before anything is copied, when they would not fit. */
 int save_diverged_wal(struct action *action, struct err *err);
 
-/* This file system has room for so many bytes, and some would stay free. */
+/* rewind_room.c: this file system has room for so many bytes, and some would stay free. */
 bool rewind_has_room(const char *directory, uint64_t bytes);
+/* ERR_NO_SPACE if the source's files cannot fit. */
+int rewind_room_check(struct action *action, struct err *err);
 
 /* rewind_again.c: saves what another rewind needs, should this one be interrupted or lose its source. */
 int rewind_again_clear(struct action *action, struct err *err);

@@ -16,7 +16,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -27,7 +26,6 @@
 
 #define CONTROL_BYTES_MAX 16384
 #define AGAIN_PATH_SIZE (FILE_PATH_SIZE + 32)
-#define SPARE_BYTES (256 * UINT64_C(1048576)) /* left free beside the saved WAL */
 
 static void rewind_again_path(const struct action *action, const char *name, char *path)
 {
@@ -102,13 +100,6 @@ static void rewind_again_add_wal(const struct rewind *rewind, struct file_list *
             file_list_add(files, wal, entry->d_name);
     if (directory)
         (void)closedir(directory);
-}
-
-bool rewind_has_room(const char *directory, uint64_t bytes)
-{
-    struct statvfs room;
-
-    return statvfs(directory, &room) == 0 && (uint64_t)room.f_bavail * room.f_frsize >= bytes + SPARE_BYTES;
 }
 
 static int rewind_again_saved(struct action *action, const struct child_end *end, struct err *err)

@@ -6,8 +6,10 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster
+from scenarios.rewinds import lose_with_wal_of_its_own
+from scenarios.settings import named
 from shell import Failure, now_us, run, wait_for
-from trial import LEASE_S, Trial, scenario
+from trial import LEASE_S, SETTLE_S, Trial, scenario
 
 STATE_MB = 24
 DATA_MB = 300
@@ -214,6 +216,32 @@ def data_disk_full(stage, note):
         trial.writes_again()
         os.unlink(filler)
         trial.finish()
+    finally:
+        if trial:
+            trial.stop()
+        for node in cluster.nodes:
+            node.host.kill()
+        disks.close()
+
+
+@scenario(durability=(), root=True)
+def rewind_without_room(stage, note):
+    """the new primary has more files than fit on the old one: no rewind begins, status says why, and it goes on later"""
+    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    disks = SmallDisks(cluster.nodes[:1], cluster.place.owner, "data", DATA_MB)
+    trial = None
+    try:
+        cluster.found()
+        trial = Trial(cluster, "quorum", note)
+        node = trial.primary
+        source = lose_with_wal_of_its_own(trial)
+        source.host.run(["truncate", f"--size={DATA_MB}M", "data/large"])
+        node.boot()
+        named(cluster, node, "pg_rewind needs at least", "make room there", deadline_s=SETTLE_S)
+        if os.path.exists(node.host.path("state", "unfinished")):
+            raise Failure("the rewind has begun to change the data directory")
+        os.unlink(os.path.join(source.data, "large"))
+        trial.finish(next_failure=False)  # the copies of more WAL would not fit
     finally:
         if trial:
             trial.stop()
