@@ -266,6 +266,9 @@ static const struct command cluster_commands[] = {
       .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(COMPACT) | TAKES(LIMIT) | TAKES(ALL) | TAKES(EVENT) | TAKES(NODE_ID) |
                TAKES(NODE_NAME),
       .brief = "list events, the newest first",
+      .more = "The cluster keeps the newest 32 events. If these do not fill the request, rmctl adds those of the table "
+              "repmgr.events, also the events that repmgr wrote. For that, this user must be able to connect to "
+              "PostgreSQL.",
       .run = run_cluster_event },
     { .name = "cleanup",
       .takes = TAKES_CONFIG | TAKES(KEEP_HISTORY) | TAKES(NODE_ID) | TAKES(DRY_RUN),

@@ -12,7 +12,7 @@
 #include "core/types.h"
 
 #define SCHEMA_EVENTS_MAX 16
-#define SCHEMA_SAME_US "32"
+#define SCHEMA_SAME_US 32
 
 /* application_name in the conninfo of a witness' row; the process id of its daemon follows (schema_objects.c). */
 #define SCHEMA_WITNESS_NAME "raftmgr_witness_"

@@ -109,10 +109,12 @@ static void schema_sql_put_event(PGconn *connection, struct buf *sql, const stru
     schema_sql_put(sql, " * interval '1 microsecond',");
     schema_sql_put_or_null(connection, sql, event->details);
     schema_sql_put(
-        sql,
-        "::text)) AS v (node_id, event, successful, at, details) WHERE NOT EXISTS (SELECT FROM repmgr.events e"
-        " WHERE e.node_id = v.node_id AND e.event = v.event AND e.event_timestamp BETWEEN"
-        " v.at - interval '" SCHEMA_SAME_US " microseconds' AND v.at + interval '" SCHEMA_SAME_US " microseconds');");
+        sql, "::text)) AS v (node_id, event, successful, at, details) WHERE NOT EXISTS (SELECT FROM repmgr.events e"
+             " WHERE e.node_id = v.node_id AND e.event = v.event AND e.event_timestamp BETWEEN v.at - interval '");
+    schema_sql_put_number(sql, SCHEMA_SAME_US);
+    schema_sql_put(sql, " microseconds' AND v.at + interval '");
+    schema_sql_put_number(sql, SCHEMA_SAME_US);
+    schema_sql_put(sql, " microseconds');");
 }
 
 void schema_sql(PGconn *connection, const struct pg_schema *schema, struct buf *ret)

@@ -184,7 +184,7 @@ static void events(void)
         "\"details\":null}]}}\n";
 
     (void)setenv("TZ", "XYZ-2", 1); /* the times are local: two hours east of UTC */
-    write_config("data");
+    write_config("witness");        /* without a primary it asks no PostgreSQL for the table */
     RMCTL(answer, "cluster", "event");
     expect_request(
         "{\"command\":\"cluster_event\",\"protocol\":1,\"limit\":20,\"event\":\"\",\"node_id\":0,\"node_name\":\"\"}");
@@ -200,8 +200,13 @@ static void events(void)
     CU_ASSERT_STRING_EQUAL(run.errors, "");
     RMCTL("{\"ok\":true,\"result\":{\"events\":[],\"older\":true}}\n", "cluster", "event");
     CU_ASSERT_STRING_EQUAL(run.out, "no matching events found\n");
-    SAYS("older ones are in the table repmgr.events");
+    SAYS("older ones are in the table repmgr.events\nDETAIL: the table was not read: this witness");
     CU_ASSERT_EQUAL(run.status, 0);
+    RMCTL("{\"ok\":true,\"result\":{\"events\":[],\"primary_conninfo\":\"host=/nowhere\"}}\n", "cluster", "event",
+          "--json");
+    CU_ASSERT_STRING_EQUAL(run.out, "{\n  \"events\": []\n}\n");
+    CU_ASSERT(run.status == 0 && run.errors[0] == '\0');
+    write_config("data");
     (void)unsetenv("TZ");
 }
 

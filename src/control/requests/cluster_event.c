@@ -53,6 +53,15 @@ static bool cluster_event_lacks_node(const struct cluster_event *wanted, const s
            (wanted->node_name[0] && !cluster_member_by_name(cluster, wanted->node_name));
 }
 
+/* Where rmctl can read the table repmgr.events. "" for a primary that does not report: rmctl need not wait for it. */
+static const char *cluster_event_primary(const struct request *request)
+{
+    const struct manager *manager = request->control->manager;
+    const struct member *primary = cluster_member(&manager->cluster, manager->cluster.primary.node_id);
+
+    return primary && manager_recent_report(manager, primary, request->now_us) ? primary->conninfo : "";
+}
+
 static void cluster_event_step(struct request *request)
 {
     const struct cluster *cluster = &request->control->manager->cluster;
@@ -73,7 +82,8 @@ static void cluster_event_step(struct request *request)
                        "no node has this number or name");
         return;
     }
-    request_answer(request, json_pack("{s:o, s:b}", "events", events, "older", i == oldest && oldest > 0));
+    request_answer(request, json_pack("{s:o, s:b, s:s}", "events", events, "older", i == oldest && oldest > 0,
+                                      "primary_conninfo", cluster_event_primary(request)));
 }
 
 const struct request_kind requests_cluster_event[] = {

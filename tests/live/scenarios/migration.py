@@ -5,6 +5,7 @@ import shutil
 
 from acks import Writer
 from cluster import Cluster
+from scenarios.events import listed, wait_as_table
 from scenarios.layout import FILES, DebianCluster
 from shell import Failure, wait_for, write_file
 from trial import Trial, scenario
@@ -297,12 +298,20 @@ def check_manual(standby):
     write_file(Old.conf(standby), text, 0o644, standby.cluster.place.owner)
 
 
+def check_old_events(primary):
+    """The events that repmgr wrote before the move are listed with those of raftmgr."""
+    wait_as_table(primary, primary)
+    if sorted(listed(primary, "--event", "repmgrd_start")) != [["1", "repmgrd_start"], ["2", "repmgrd_start"]]:
+        raise Failure(f"the events of repmgrd are missing: {listed(primary, '--all')}")
+
+
 @scenario(durability=(), root=True, repmgr=True, witnesses=0)
 def half_way_back(stage, _note):
     """only the primary of the real repmgr has moved, and goes back; then repmgrd fails over"""
     cluster, old = begin(stage, witnesses=0)
     first, second = cluster.nodes
     move(first)
+    check_old_events(first)
     check_delay(cluster, second)
     check_manual(second)
     first.rmctl("pause")

@@ -1,0 +1,105 @@
+"""`rmctl cluster event` shows more than the agreed state keeps: the table repmgr.events has the rest."""
+
+import json
+import signal
+import time
+
+from cluster import Cluster
+from place import send
+from scenarios.monitoring import as_agent, expect
+from shell import Failure, wait_for, write_file
+from trial import scenario
+
+KEPT = 32      # RECORDS_MAX
+WRITTEN_S = 10
+BOUND_S = 12   # two servers, each with 2 s for the connection and 3 s for the query
+HINT = "older ones are in the table repmgr.events"
+TABLE = "SELECT node_id, event FROM repmgr.events ORDER BY event_timestamp DESC"
+
+
+def listed(node, *words):
+    """The node ID and the name of each event that rmctl lists."""
+    lines = node.rmctl("cluster", "event", "--csv", *words).stdout.splitlines()
+    return [line.split(",")[0:3:2] for line in lines]
+
+
+def wait_as_table(node, primary):
+    """Waits until --all lists each row of the table once, in the order of the table. Returns these rows."""
+    def compare():
+        ours, rows = listed(node, "--all"), primary.sql(TABLE)
+        if ours != rows:
+            raise Failure(f"{node.name} lists {len(ours)} events, the table has {len(rows)}:\n{ours}\n{rows}")
+        return rows
+    return wait_for("rmctl to list the events of the table", compare, WRITTEN_S, 0.2)
+
+
+def check_filters(node, rows):
+    for words, wanted in ((["--limit", str(KEPT + 3)], rows[:KEPT + 3]),
+                          (["--event", "primary_register"], [["1", "primary_register"]]),
+                          (["--all", "--node-id", "2"], [row for row in rows if row[0] == "2"]),
+                          (["--all", "--node-name", "n2"], [row for row in rows if row[0] == "2"])):
+        if not wanted or listed(node, *words) != wanted:
+            raise Failure(f"{words} lists {listed(node, *words)}, not {wanted}")
+    result = json.loads(node.rmctl("cluster", "event", "--all", "--json").stdout)
+    events = result.pop("events")
+    if len(events) != len(rows) or result != {"older": False} or events[0].keys() != events[-1].keys():
+        raise Failure(f"--json differs for the events of the table: {result}, {events}")
+
+
+def check_untrusted(primary):
+    """Rows of a node that is gone, with texts that would control a terminal or add a field to the CSV."""
+    primary.sql(r"INSERT INTO repmgr.events VALUES (77, E'a,b\n', false, '2020-01-01', E'x\x1b[2J\ny' || chr(127)),"
+                " (77, 'endless', true, 'infinity', NULL)")
+    expect(primary.rmctl("cluster", "event", "--node-id", "77"), 0, "| x?[2J y?")
+    if listed(primary, "--node-id", "77") != [["77", "a?b "]]:
+        raise Failure(f"the CSV has other fields: {listed(primary, '--node-id', '77')}")
+    expect(primary.rmctl("cluster", "event", "--node-id", "78", check=False), 1, "no node has this number or name")
+    primary.sql("DELETE FROM repmgr.events WHERE node_id = 77")
+
+
+def check_kept_only(ask):
+    """Without the table, ask() lists the events of the agreed state in time, and says where the others are."""
+    begun = time.monotonic()
+    done = expect(ask("cluster", "event", "--all", "--csv"), 0, HINT)
+    if len(done.stdout.splitlines()) != KEPT or time.monotonic() - begun > BOUND_S:
+        raise Failure(f"after {time.monotonic() - begun:.1f} s without the table: {done.stdout}")
+
+
+def check_locked(primary):
+    holder = primary.host.start(primary.psql("repmgr") + ["-c", "BEGIN; LOCK repmgr.events; SELECT pg_sleep(60)"],
+                                "lock.log")
+    pid = wait_for("the lock", lambda: primary.sql("SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'"),
+                   WRITTEN_S)[0][0]
+    check_kept_only(primary.rmctl)
+    primary.sql(f"SELECT pg_terminate_backend({pid})")
+    holder.wait(WRITTEN_S)
+
+
+@scenario(durability=(), root=True)
+def old_events(stage, note):
+    """cluster event lists more than 32 events, each once; without access to the table it lists 32, in time"""
+    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster.found()
+    primary, standby, witness = cluster.nodes
+    for _ in range(KEPT // 2 + 1):
+        primary.rmctl("pause")
+        primary.rmctl("unpause")
+    wait_as_table(primary, primary)
+    rows = wait_as_table(standby, primary)
+    check_filters(standby, rows)
+    check_untrusted(primary)
+    note(f"{len(rows)} events")
+
+    check_kept_only(lambda *words: as_agent(primary, *words))
+    check_kept_only(witness.rmctl)
+    write_file(witness.host.path("passfile"), f"*:*:*:repmgr:{cluster.password}\n", 0o600, cluster.place.owner)
+    witness.configure(passfile=witness.host.path("passfile"))
+    wait_as_table(witness, primary)
+    check_locked(primary)
+
+    primary.rmctl("pause")
+    send(primary.postmaster(), signal.SIGSTOP)
+    if listed(standby, "--all")[-len(rows):] != rows:
+        raise Failure("the standby does not read its own table while the primary hangs")
+    check_kept_only(witness.rmctl)
+    send(primary.postmaster(), signal.SIGCONT)
