@@ -209,6 +209,35 @@ def pair_from_repmgr(stage, note):
     move_and_fail(cluster, note, lambda primary: primary.kill_postmaster())
 
 
+BAD_RECORDS = (  # node_name and conninfo as SQL, and what rmctl has to say
+    ("'n''9'", "'host=db9'", "the name of node 9 in repmgr.nodes cannot be used"),
+    (r"E'n9\npost_promote=INJECTED'", "'host=db9'", "the name of node 9 in repmgr.nodes cannot be used"),
+    ("'n9'", "'host=db9,INJECTED'", "node 'n9' in repmgr.nodes must name one host"),
+    ("'n9'", r"E'host=''db9\npost_promote=INJECTED'' port=5432'", "node 'n9' in repmgr.nodes must name one host"),
+    ("'n9'", "'host=db9 port=5432;INJECTED'", "node 'n9' in repmgr.nodes has a wrong port"),
+)
+
+
+@scenario(durability=(), root=True, repmgr=True, witnesses=0)
+def bad_node_records(stage, note):
+    """rmctl migrate refuses records of repmgr.nodes that could add text to raftmgr.conf, and changes nothing"""
+    cluster, old = begin(stage, witnesses=0)
+    first = cluster.nodes[0]
+    for name, conninfo, refusal in BAD_RECORDS:
+        first.sql("INSERT INTO repmgr.nodes (node_id, upstream_node_id, node_name, type, conninfo, repluser, config_file)"
+                  f" VALUES (9, 1, {name}, 'standby', {conninfo}, 'repmgr', '')")
+        files = sorted(os.listdir(first.host.directory))
+        done = first.host.run([cluster.program("rmctl"), "-f", first.conf, "migrate", old.conf(first)], check=False)
+        expect(" ".join(done.stderr.split()), refusal)
+        if done.returncode == 0 or "INJECTED" in done.stdout + done.stderr:
+            raise Failure(f"the record {name}, {conninfo} was accepted or printed: {done}")
+        if os.path.exists(first.conf) or files != sorted(os.listdir(first.host.directory)) or not old.runs(first):
+            raise Failure(f"rmctl wrote a file or stopped repmgrd, although it refused {name}, {conninfo}")
+        first.sql("DELETE FROM repmgr.nodes WHERE node_id = 9")
+    expect(migrate(first), "is written")
+    note(f"{len(BAD_RECORDS)} records refused")
+
+
 def detach(cluster, old, node):
     """The way back on one node."""
     expect(" ".join(node.rmctl("detach").stderr.split()), "the cluster is paused", "stop raftmgrd")
