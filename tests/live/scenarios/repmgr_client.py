@@ -8,6 +8,8 @@ from trial import scenario
 
 SAME_S = 15     # the client waits 2 s for each host that is down
 ACTIVE_S = 4    # failure_timeout is 1 s
+NODE_STATUS = 25  # the exit status for a node that has a problem
+SLOTS = "Replication slots"
 
 # The client's own words about a configuration file that has more than its own parameters.
 NOT_ISSUES = ("unknown name/value pair", "problems were found in the configuration file")
@@ -46,20 +48,59 @@ def same(node, *words):
 
 
 def fields(done):
-    """What is printed as "key: value", but for positions, which go on, and for the replication slots: the client takes
-    those that wait for a failover or a rewind for a problem."""
+    """What is printed as "key: value", but for positions, which go on."""
     found = dict(line.strip().split(": ", 1) for line in done.stdout.splitlines() if ": " in line)
-    return {key: value for key, value in found.items() if key != "Replication slots" and not key.endswith(" LSN")}
+    return {key: value for key, value in found.items() if not key.endswith(" LSN")}
 
 
-def same_fields(node, *words):
-    """Holds that rmctl prints the same fields as repmgr's client."""
+def slot_line(action, count, inactive):
+    """What `node status` or `node check` prints for these numbers of slots."""
+    if action == "status":
+        return f"{count} physical (of maximal 10; 0 missing)" + (f"; {inactive} inactive" if inactive else "")
+    if inactive:
+        return f"CRITICAL ({inactive} of {count} physical replication slots are inactive)"
+    return f"OK ({count} of {count} physical replication slots are active)"
+
+
+def slot_verdicts(node, action):
+    """The line about slots and the exit status: first the client's, then rmctl's. docs/operations.md has the reason.
+
+    The client counts raftmgr_rewind, and calls each slot inactive that no standby uses."""
+    slots = dict(node.sql("SELECT slot_name, active FROM pg_replication_slots"))
+    theirs = (slot_line(action, len(slots), list(slots.values()).count("f")), NODE_STATUS)
+    slots.pop("raftmgr_rewind", None)
+    if node.in_recovery():
+        ready = f"OK ({len(slots)} physical replication slots are ready for a failover)"
+        return theirs, (slot_line(action, len(slots), 0) if action == "status" else ready, 0)
+    inactive = list(slots.values()).count("f")
+    return theirs, (slot_line(action, len(slots), inactive), NODE_STATUS if inactive else 0)
+
+
+def same_fields(node, action):
+    """Holds that `node ACTION` prints the same fields in both programs, but for the known difference in the slots."""
     def compare():
-        theirs, ours = fields(client(node, *words)), fields(node.rmctl(*words, check=False))
+        runs = client(node, "node", action), node.rmctl("node", action, check=False)
+        theirs, ours = (fields(done) for done in runs)
+        verdicts = (theirs.pop(SLOTS, None), runs[0].returncode), (ours.pop(SLOTS, None), runs[1].returncode)
         if not theirs or theirs != ours:
-            raise Failure(f"{' '.join(words)} on {node.name}: repmgr and rmctl differ:\n{theirs}\n{ours}")
+            raise Failure(f"node {action} on {node.name}: repmgr and rmctl differ:\n{theirs}\n{ours}")
+        wanted = slot_verdicts(node, action)
+        if verdicts != wanted:
+            raise Failure(f"node {action} on {node.name}: slots and exit statuses are\n{verdicts}, not\n{wanted}")
         return True
     wait_for("both to print the same", compare, SAME_S, 0.2)
+
+
+def same_checks(node):
+    """Each check but that of the slots has the same exit status in both programs, as Nagios sees it."""
+    def compare(check):
+        words = ("node", "check", "--" + check, "--nagios")
+        theirs, ours = client(node, *words), node.rmctl(*words, check=False)
+        if theirs.returncode != ours.returncode:
+            raise Failure(f"--{check} on {node.name}: repmgr and rmctl differ:\n{theirs}\n{ours}")
+        return True
+    for check in ("role", "replication-lag", "archive-ready", "upstream", "downstream", "missing-slots"):
+        wait_for("both to end with the same exit status", lambda check=check: compare(check), SAME_S, 0.2)
 
 
 def read_everywhere(nodes):
@@ -68,11 +109,12 @@ def read_everywhere(nodes):
     for node in nodes:
         node.sql("CHECKPOINT")
     for node in nodes:
-        for words in ("cluster show", "cluster show --csv", "cluster show --compact", "cluster event", "service status",
-                      "service status --csv"):
+        for words in ("cluster show", "cluster show --csv", "cluster show --compact", "cluster event",
+                      "cluster event --all", "service status", "service status --csv"):
             same(node, *words.split())
-        same_fields(node, "node", "status")
-        same_fields(node, "node", "check")
+        same_fields(node, "status")
+        same_fields(node, "check")
+        same_checks(node)
 
 
 def wait_active(primary, node, active):
