@@ -136,6 +136,37 @@ def clone_verified(stage, note):
     note("refused, and cloned again")
 
 
+@scenario(durability=())
+def clone_one_source(stage, note):
+    """--no-upstream-connection restores a backup without the primary; --without-barman copies the primary alone"""
+    cluster = ArchivedCluster(stage.new_place(), stage.build, data=3, witnesses=0, debug=stage.debug)
+    first, second, third = cluster.data_nodes
+    second.settings.update(restore_command=f"cp {cluster.archive}/%f %p", clone_command=f"cp -a {cluster.backup}/. %d")
+    third.settings.update(barman_host="localhost", barman_server="absent", barman_config=third.host.path("absent.conf"))
+    cluster.configure()
+    cluster.initdb(first)
+    cluster.begin(first)
+    cluster.back_up(first)
+
+    said = second.rmctl("standby", "clone", "--no-upstream-connection").stderr  # no option names a server
+    if "standby clone (using clone_command) complete" not in said:
+        raise Failure(f"this is no restore of the backup: {said}")
+    if first.value("SELECT count(*) FROM pg_replication_slots") != "0":
+        raise Failure("--no-upstream-connection made a slot on the primary")
+    cluster.register(second)
+    note("restored without the primary")
+
+    if cluster.clone(third, first, "--fast-checkpoint", check=False).returncode == 0:
+        raise Failure("the clone does not use the Barman of raftmgr.conf, which has no backup")
+    said = cluster.clone(third, first, "--fast-checkpoint", "--without-barman").stderr
+    if "standby clone (using pg_basebackup) complete" not in said:
+        raise Failure(f"this is no copy of the primary: {said}")
+    cluster.register(third)
+    cluster.wait_settled()
+    wait_for("all rows on both standbys", lambda: rows(first) == rows(second) == rows(third), 20)
+    note("copied without Barman")
+
+
 BARMAN = """[barman]
 barman_user = {user}
 barman_home = {home}
