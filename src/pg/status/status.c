@@ -438,5 +438,8 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
         (void)text_copy(status->lost_slot, sizeof status->lost_slot, answer->lost_slot);
         status->failover_slots = answer->failover_slots;
     }
+    /* The settings file always has wal_log_hints, but this session may be older than the file. */
+    if (!answer->can_rewind && !status->pending_restart[0])
+        (void)text_copy(status->pending_restart, sizeof status->pending_restart, "wal_log_hints");
     probe->answer = *answer;
 }

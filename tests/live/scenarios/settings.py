@@ -186,6 +186,9 @@ def found_without_checksums(stage):
     said = " ".join(cluster.begin(first).split())
     if "pg_rewind cannot repair the node" not in said:
         raise Failure(f"primary register does not warn: {said}")
+    named(cluster, first, "could not be rewound")
+    if not first.status()["members"][0]["restart"]:
+        raise Failure('"rmctl restart --all" would leave out a node whose problem asks for a restart')
     for node in cluster.nodes[1:]:
         cluster.join(node)
     cluster.wait_settled()
