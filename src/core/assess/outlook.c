@@ -142,6 +142,21 @@ static int32_t outlook_find_winner(const struct outlook *outlook, const struct a
     return winner < 0 ? 0 : left->members[winner].member->node_id;
 }
 
+/*
+ * A node that does not follow the primary still reports its WAL in a failover. If that is of a later timeline than the
+ * standbys have reached, it ranks first. With durability = async, it may then be beyond the lag limit.
+ */
+static bool outlook_is_outranked(const struct outlook *outlook, uint32_t lost, struct timeline reached)
+{
+    for (uint32_t i = 0; i < outlook->members->count; i++) {
+        const struct assessed *row = &outlook->members->members[i];
+        if (!(lost >> i & 1) && row->verdict == VERDICT_NO_STANDBY && row->report->timeline.no > reached.no &&
+            row->report->timeline.no < outlook->cluster->primary.timeline.no)
+            return true;
+    }
+    return false;
+}
+
 /* Runs the election among the members that are left. NULL: a member can be elected; otherwise the reason why not.
  * *ret_winner: the one that would be elected at once; 0: none. */
 static const char *outlook_try_election(const struct outlook *outlook, uint32_t lost, int32_t *ret_winner)
@@ -159,6 +174,8 @@ static const char *outlook_try_election(const struct outlook *outlook, uint32_t 
                  &ranking);
     /* If the most advanced standby may not be elected, another one fetches its WAL first. */
     bool possible = ranking.winner != 0 || (ranking.covered && ranking.furthest != 0);
+    if (possible && primary && outlook_is_outranked(outlook, lost, ranking.timeline))
+        return "a node with WAL of an abandoned timeline may hold up the failover";
     int32_t next = possible ? outlook_find_winner(outlook, &left, &ranking) : 0;
     const struct report *winner = assessment_report(&left, next);
     *ret_winner = ranking.winner != 0 ? next : 0;
