@@ -194,6 +194,20 @@ bool sync_set_is_own(const struct member *member, const struct walsender_status 
            (walsender->slot_node == member->node_id && walsender->slot_no == member->slot_no);
 }
 
+bool sync_set_names_former(const struct cluster *cluster, const struct pg_status *seen)
+{
+    const struct requirement *newest = cluster_requirement(cluster);
+
+    for (uint32_t i = 0; newest && i < seen->walsender_count; i++) {
+        const struct walsender_status *walsender = &seen->walsenders[i];
+        const struct member *member = walsender_member(cluster, walsender);
+        if (member && walsender->slot_node == member->node_id && !sync_set_is_own(member, walsender) &&
+            requirement_names(newest, member->directory))
+            return true;
+    }
+    return false;
+}
+
 const struct walsender_status *sync_set_foreign(const struct cluster *cluster, const struct pg_status *seen)
 {
     for (uint32_t i = 0; seen->state == PG_PRIMARY && i < seen->walsender_count; i++) {

@@ -66,6 +66,8 @@ bool sync_set_is_own(const struct member *member, const struct walsender_status 
  * It would acknowledge WAL that the member lacks, or count twice (R7). NULL: none. Borrowed from *seen.
  */
 const struct walsender_status *sync_set_foreign(const struct cluster *cluster, const struct pg_status *seen);
+/* The newest requirement names a readmitted node, and its former server still streams through the former slot. */
+bool sync_set_names_former(const struct cluster *cluster, const struct pg_status *seen);
 
 /* Fills in the synchronous standbys that this node's server must have in its settings: the newest {S, k}, as names. */
 void sync_set_conf(const struct cluster *cluster, int32_t self_node_id, struct pg_conf *conf);

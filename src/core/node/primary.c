@@ -253,6 +253,12 @@ static void keep_primary(struct node_turn *turn)
     const struct node_view *view = turn->view;
     struct pg_conf conf;
 
+    if (view->pg.conf_present && sync_set_names_former(turn->cluster, &view->pg)) {
+        /* With the new settings, the former server would confirm commits under the node's name (R7). */
+        if (!node_keep_slots(turn, WHY_PRIMARY_SLOTS))
+            node_because(turn, WHY_PRIMARY_SLOTS, "the former server of a readmitted node is still connected: stop it");
+        return;
+    }
     node_conf_detached(turn, &conf);
     conf.agent_only = view->in_place && conf.sync_count > 0;
     if (!view->pg.conf_present) {
