@@ -231,12 +231,14 @@ static void a_former_server_confirms_no_commit(void)
     struct walsender_status *former = walsender(&seen, B, true, 900);
     former->slot_node = B;
     CU_ASSERT_PTR_EQUAL(sync_set_foreign(&cluster, &seen), former);
+    CU_ASSERT(sync_set_names_former(&cluster, &seen));
     for (int i = 0; i < 6; i++) {
         progress.checkpoint_done = i > 0;
         sync_set_observe(&progress, &cluster, &seen);
         CU_ASSERT(progress.settled != cluster.requirement_version);
     }
     former->slot_no = cluster_member(&cluster, B)->slot_no; /* its own, after all */
+    CU_ASSERT(!sync_set_names_former(&cluster, &seen));
     CU_ASSERT_PTR_NULL(sync_set_foreign(&cluster, &seen));
     sync_set_observe(&progress, &cluster, &seen);
     CU_ASSERT(progress.settled == cluster.requirement_version);
