@@ -81,7 +81,8 @@ static void token_given(struct world *world, const struct cluster *cluster)
     check->token_timeline[token] = cluster->primary.timeline.no;
 }
 
-/* Nothing has disturbed the cluster yet, or all was repaired long ago. After the end, claim.c takes a host away. */
+/* Nothing has disturbed the cluster yet, or all was repaired long ago and it has accepted writes since. After the end,
+ * claim.c takes a host away. */
 static bool check_is_calm(const struct world *world)
 {
     const struct check *check = &world->check;
@@ -89,7 +90,7 @@ static bool check_is_calm(const struct world *world)
     if (world->now_us > world->end_us)
         return false;
     return (check->faults == 0 && check->commands[COMMAND_SWITCHOVER] == 0) ||
-           (world->healed && world->now_us > world->heal_us + CALM_AFTER_US);
+           (world->healed && world->now_us > world->heal_us + CALM_AFTER_US && check->last_ack_us > world->heal_us);
 }
 
 static void on_commit(struct host *host, const struct command *command)
