@@ -241,7 +241,12 @@ void check_data_lost(struct host *host)
 
     for (uint32_t i = 0; i < world->branch_count && !world->check.async; i++) {
         struct wal commit = { (int32_t)i, world->branches[i].acked };
-        if (commit.end != 0 && commit.end != world->branches[i].lost_with_disks && !some_host_holds(world, commit))
+        if (commit.end == 0 || commit.end == world->branches[i].lost_with_disks || some_host_holds(world, commit))
+            continue;
+        /* check_loss() has not looked at the promotions of a cluster that an operator has given up. */
+        if (anew_is_waived(host) && override_give_up(world, commit))
+            world->branches[i].acked = 0;
+        else
             check_fail(world, "G3",
                        "n%u gives up the last copy of the commit acknowledged at %" PRIu64 " of timeline %u",
                        host->index + 1, commit.end, world->branches[i].timeline);
