@@ -256,11 +256,17 @@ static bool anew_is_untold(const struct host *host)
     return !host->held && host->raft.exists && !host->removed && epoch_is_newer(host->world->check.epoch, host->epoch);
 }
 
+/* `rmctl standby promote` was run on this host, and its daemon has not started since. */
+static bool anew_is_pending(const struct host *host)
+{
+    return !host->held && host->alone && !host->daemon_up && epoch_is_newer(host->epoch, host->world->check.epoch);
+}
+
 /* `hopeless`: no node can go on, so the hosts have to come back as they are. Otherwise they do so one by one. */
 static void anew_let_return(struct world *world, bool hopeless)
 {
     for (uint32_t i = 0; i < world->profile.hosts && !hopeless; i++)
-        if (anew_is_untold(&world->hosts[i]))
+        if (anew_is_untold(&world->hosts[i]) || anew_is_pending(&world->hosts[i]))
             return;
     for (uint32_t i = 0; i < world->profile.hosts; i++) {
         struct host *host = &world->hosts[i];
