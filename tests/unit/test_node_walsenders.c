@@ -1,6 +1,7 @@
 /* test_node_walsenders.c - when a primary stops waiting for a standby that confirms nothing. */
 #include "agreed_steps.h"
 #include "core/node/memory.h"
+#include "pg/status/health.h"
 
 #define CONFIRMED 1000
 
@@ -44,7 +45,27 @@ static void a_primary_that_flushes_nothing_blames_no_standby(void)
         CU_ASSERT_FALSE(hangs_at(halves, CONFIRMED + 1, 1));
 }
 
+static void only_a_standby_that_owes_a_reply_is_watched_closely(void)
+{
+    static const struct walsender_status standby = {
+        .pid = 7, .streaming = true, .synchronous = true, .flushed = { CONFIRMED }, .replied_us = 1
+    };
+    static struct pg_status before = { .state = PG_PRIMARY, .end = { CONFIRMED }, .walsender_count = 1 };
+    static struct status_answer now = { .walsender_count = 1 };
+
+    before.walsenders[0] = now.walsenders[0] = standby;
+    CU_ASSERT_FALSE(health_standby_is_silent(&before, &now));
+    before.end.at++;
+    CU_ASSERT(health_standby_is_silent(&before, &now));
+    now.walsenders[0].replied_us++;
+    CU_ASSERT_FALSE(health_standby_is_silent(&before, &now));
+    now.walsenders[0] = standby;
+    before.walsenders[0].synchronous = false;
+    CU_ASSERT_FALSE(health_standby_is_silent(&before, &now));
+}
+
 static const struct unit_test tests[] = {
+    { "only a standby that owes a reply is watched closely", only_a_standby_that_owes_a_reply_is_watched_closely },
     { "the wait begins with unconfirmed WAL", the_wait_begins_with_unconfirmed_wal },
     { "a primary that flushes nothing blames no standby", a_primary_that_flushes_nothing_blames_no_standby },
 };

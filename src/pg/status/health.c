@@ -49,6 +49,7 @@ void health_forget(struct probe *probe)
     greeting_drop(probe->greeting);
     probe->greeting = NULL;
     probe->greeting_failed = false;
+    probe->standby_silent = false;
     probe->commit_since_us = 0;
     probe->disk_wait.pid = 0;
 }
@@ -126,7 +127,7 @@ void health_greet(struct probe *probe, int64_t now_us)
                                      probe->patience_ms, health_greeted, probe);
 }
 
-unsigned health_watch(struct probe *probe, int64_t now_us)
+unsigned health_watch(struct probe *probe, int64_t now_us, unsigned every_ms)
 {
     int64_t left_us = probe->commit_since_us + health_commit_us(probe) - now_us;
 
@@ -140,6 +141,19 @@ unsigned health_watch(struct probe *probe, int64_t now_us)
             pg_status_report(probe);
     }
     if (probe->commit_since_us == 0)
-        return probe->query_ms;
-    return left_us > 0 && left_us < probe->query_ms * MS ? (unsigned)(left_us / MS) + 1 : probe->query_ms;
+        return every_ms;
+    return left_us > 0 && left_us < every_ms * MS ? (unsigned)(left_us / MS) + 1 : every_ms;
+}
+
+bool health_standby_is_silent(const struct pg_status *before, const struct status_answer *now)
+{
+    for (uint32_t i = 0; before->state == PG_PRIMARY && i < before->walsender_count; i++) {
+        const struct walsender_status *old = &before->walsenders[i];
+        if (!old->synchronous || !old->streaming || lsn_cmp(old->flushed, before->end) >= 0)
+            continue;
+        for (uint32_t j = 0; j < now->walsender_count; j++)
+            if (now->walsenders[j].pid == old->pid && now->walsenders[j].replied_us == old->replied_us)
+                return true;
+    }
+    return false;
 }

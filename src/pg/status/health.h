@@ -8,8 +8,13 @@
 void health_greet(struct probe *probe, int64_t now_us);
 /* Tests whether a commit returns. If the session is busy, the test follows as soon as it is free. */
 void health_test_commit(struct probe *probe);
-/* Reports a commit or a disk that hangs as soon as it has taken too long. Returns when to look again, in ms. */
-unsigned health_watch(struct probe *probe, int64_t now_us);
+/*
+ * Reports a commit or a disk that hangs as soon as it has taken too long. Returns when to look again, in ms: after
+ * every_ms at the latest.
+ */
+unsigned health_watch(struct probe *probe, int64_t now_us, unsigned every_ms);
+/* A synchronous standby had not confirmed all WAL in the status `before`, and has not replied since. */
+bool health_standby_is_silent(const struct pg_status *before, const struct status_answer *now);
 
 /* Sets status.hung by the last tests. */
 void health_judge(struct probe *probe);

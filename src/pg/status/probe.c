@@ -34,7 +34,8 @@
 #define REFUSED_QUICK 20
 #define REFUSED_MS 250
 #define SLOW_LOGIN_US (300 * INT64_C(1000))
-#define ORPHANS_MS 5 /* between checks while processes without a postmaster are left */
+#define ORPHANS_MS 5         /* between checks while processes without a postmaster are left */
+#define SILENT_STANDBY_MS 50 /* between queries while a synchronous standby does not reply */
 #define PATIENCE_MS_MIN 500
 #define RENEW_US (20 * INT64_C(1000000))
 #define ARCHIVE_HANGS_US (30 * INT64_C(1000000)) /* so long archive_command may take */
@@ -308,6 +309,23 @@ static void probe_check_config(struct probe *probe)
     conn_query(probe->conn, config_check_sql(), probe_attempt_ms(probe), probe_config_checked, probe);
 }
 
+/*
+ * Commits may wait for a silent standby. It leaves the synchronous set after failure_timeout, if the primary has
+ * flushed more WAL meanwhile (core/node/walsenders.c). Waiting clients write none, so a test commit does. Frequent
+ * queries show the end of that time at once.
+ */
+static void probe_watch_standbys(struct probe *probe, const struct status_answer *row)
+{
+    bool silent = health_standby_is_silent(&probe->status, row);
+
+    if (silent && !probe->standby_silent) {
+        probe->commit_owed = true;
+        if (!probe->query_soon)
+            probe_wake_in(probe, SILENT_STANDBY_MS);
+    }
+    probe->standby_silent = silent;
+}
+
 static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
 {
     struct probe *probe = ctx;
@@ -322,8 +340,8 @@ static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
         probe_lose_session(probe, answer->problem[0] ? answer->problem : "an unexpected answer");
         return;
     }
-    probe->answered_at_us = clock_boot_us();
     probe->status_at_us = probe->asked_at_us;
+    probe_watch_standbys(probe, &row);
     pg_status_from_answer(probe, &row, false);
     wal_end_find(probe, &row);
     if (probe->commit_owed)
@@ -386,7 +404,7 @@ static void probe_new_succeeded(struct probe *probe)
     probe->refused = 0;
     probe->status.login_refused = false;
     probe->status.answering = true;
-    probe->answered_at_us = probe->renewed_at_us = clock_boot_us();
+    probe->asked_at_us = probe->renewed_at_us = clock_boot_us();
     if (!probe->status.write_failed)
         probe->status.problem[0] = '\0';
     probe->query_soon = probe->query_soon || probe->query_again;
@@ -474,12 +492,12 @@ static void probe_await_login(struct probe *probe, int64_t now_us)
 static void probe_with_server(struct probe *probe)
 {
     int64_t now = clock_boot_us();
+    bool hurry = probe->standby_silent && probe->conn && probe->query_ms > SILENT_STANDBY_MS;
+    unsigned every_ms = hurry ? SILENT_STANDBY_MS : probe->query_ms;
 
     (void)probe_has_session(probe);
     probe_await_login(probe, now);
-    if (conn_is_idle(probe->conn) &&
-        (probe->query_soon || now - probe->answered_at_us >= probe->query_ms * MS - DEFER_MS * MS)) {
-        probe->answered_at_us = now;
+    if (conn_is_idle(probe->conn) && (probe->query_soon || now - probe->asked_at_us >= (every_ms - DEFER_MS) * MS)) {
         probe->asked_at_us = now;
         probe_query_status(probe, probe->conn, false, probe_conn_answered);
     } else if (probe->query_soon && (probe->conn || probe->new_conn)) {
@@ -488,7 +506,7 @@ static void probe_with_server(struct probe *probe)
     if (!probe->new_conn && !server_address_is_awaited(&probe->address) && probe_new_is_due(probe, now))
         probe_open_new(probe, now);
     health_greet(probe, now);
-    unsigned wake_ms = health_watch(probe, now);
+    unsigned wake_ms = health_watch(probe, now, every_ms);
     /* A query that could not even begin is still due. */
     bool owed = probe->query_soon && !probe->conn && !probe->new_conn;
     probe->query_soon = owed;

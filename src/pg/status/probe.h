@@ -66,7 +66,6 @@ struct probe {
 
     struct conn *conn;          /* stays open for the regular queries */
     int64_t asked_at_us;        /* when the newest query over it began */
-    int64_t answered_at_us;     /* when it answered last */
     int64_t renewed_at_us;      /* when it was opened */
     struct conn *new_conn;      /* being tried: it replaces conn */
     int64_t tried_at_us;        /* when the last new connection was begun */
@@ -79,6 +78,7 @@ struct probe {
     struct disk_wait disk_wait; /* looked for while there is no session */
     pid_t archive_command;      /* which ran at the last check; 0: none did */
     int64_t archive_since_us;   /* and since which check */
+    bool standby_silent;        /* by the last two queries: see health_standby_is_silent() */
     bool greeting_failed;       /* the postmaster did not answer the last time */
 
     struct postmaster_process postmaster;
