@@ -74,7 +74,7 @@ struct pg_status {
     int64_t at_us;           /* CLOCK_BOOTTIME when this status query began: it does not show later changes */
     bool stopping;           /* STARTING, STANDBY, PRIMARY: it shuts down, and may wait for its sessions to end */
     bool clean;              /* STOPPED: pg_control says "shut down" or "shut down in recovery" */
-    bool was_primary;        /* STOPPED: pg_control says it last ran as a primary ("shut down" or "in production") */
+    bool was_primary;        /* it runs as a primary, or pg_control says that it did ("shut down", "in production") */
     bool answering;          /* a new connection and a trivial query worked when last tried (STANDBY, PRIMARY) */
     bool hung;               /* the postmaster does not answer, or a commit in an open session does not return */
     int64_t answered_at_us;  /* CLOCK_BOOTTIME when the server last did both; 0 = never */

@@ -83,7 +83,7 @@ struct report {
     enum pg_state pg_state;
     bool pg_answering;
     bool pg_from_files;  /* no session answers: `end` is a lower bound, and a primary cannot show its walsenders */
-    bool pg_was_primary; /* STOPPED: it last ran as a primary, and so can be started in place */
+    bool pg_was_primary; /* it runs or last ran as a primary; if STOPPED, it can be started in place */
     bool pg_needs_wal;   /* after a rewind: it does not start without WAL of another node */
     struct directory_id directory;
     uint64_t system_identifier;

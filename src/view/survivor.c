@@ -52,7 +52,10 @@ bool survivor_is_cut_off(const struct status_facts *facts)
            !survivor_has_majority(facts);
 }
 
-/* Only data that could go on itself counts. Otherwise two nodes could name each other. */
+/*
+ * Only data that could go on itself counts. Otherwise two nodes could name each other. A primary that was not stopped
+ * cleanly shows only its last checkpoint, but no standby has more of its timeline (R18).
+ */
 static bool survivor_has_less(const struct survivor *survivor, const struct member *other, const struct report *report)
 {
     bool foreign = report->system_identifier != 0 && report->system_identifier != survivor->cluster->system_identifier;
@@ -61,7 +64,16 @@ static bool survivor_has_less(const struct survivor *survivor, const struct memb
         return false;
     if (report->timeline.no != survivor->timeline.no)
         return report->timeline.no > survivor->timeline.no;
+    if (report->pg_was_primary != survivor->was_primary)
+        return report->pg_was_primary;
     return lsn_cmp(report->end, survivor->end) > 0;
+}
+
+/* During a pause no guard ends the sessions that outlive a primary's postmaster. */
+static bool survivor_sees_writer(const struct report *report)
+{
+    return report->pg_state == PG_PRIMARY || report->lease_valid ||
+           (report->pg_state == PG_ORPHANS && report->pg_was_primary);
 }
 
 /* Compares this node with the members that answer. */
@@ -77,7 +89,7 @@ static enum survivor_obstacle survivor_compare(const struct status_facts *facts,
         survivor->other = member;
         if (survivor_has_less(survivor, member, report))
             return SURVIVOR_MORE_DATA;
-        if (report->pg_state == PG_PRIMARY || report->lease_valid)
+        if (survivor_sees_writer(report))
             return SURVIVOR_WRITER;
     }
     survivor->other = NULL;
@@ -91,7 +103,8 @@ enum survivor_obstacle survivor_find(const struct status_facts *facts, const str
     *ret = (struct survivor){ .cluster = cluster,
                               .self = cluster_member_by_raft(cluster, facts->manager->node.raft_id),
                               .timeline = pg->timeline,
-                              .end = pg->end };
+                              .end = pg->end,
+                              .was_primary = pg->was_primary };
     if (!ret->self || !ret->self->registered)
         return SURVIVOR_UNREGISTERED;
     if (ret->self->kind == NODE_WITNESS)

@@ -16,7 +16,7 @@ enum survivor_obstacle {
     SURVIVOR_UNFINISHED, /* its data was being rewound, and lacks WAL of a server that is lost */
     SURVIVOR_COPYING,    /* a rewind or clone runs, so the last status may show data that is gone */
     SURVIVOR_RECEIVES,   /* its standby still receives data, so another server runs */
-    SURVIVOR_MORE_DATA,  /* another member that answers has more data */
+    SURVIVOR_MORE_DATA,  /* another member that answers has more data, or wrote this timeline */
     SURVIVOR_WRITER,     /* the server of another member that answers may still accept writes */
     SURVIVOR_MAJORITY,   /* a majority of the voters answers */
 };
@@ -27,6 +27,7 @@ struct survivor {
     const struct member *other; /* SURVIVOR_MORE_DATA and SURVIVOR_WRITER: that member */
     struct timeline timeline;   /* end of this node's WAL; 0: not known, because its server takes no login */
     struct lsn end;
+    bool was_primary; /* its server wrote this timeline, so `end` may be less than what it has */
 };
 
 /* Enough voters answer for a Raft leader and for a lease. */

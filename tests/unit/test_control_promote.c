@@ -127,6 +127,38 @@ static void a_better_choice_is_named(void)
     close_leads(fd);
 }
 
+/* After an immediate shutdown, a primary shows the position of its last checkpoint. */
+static void the_last_primary_goes_before_its_standbys(void)
+{
+    char said[TEXT_SIZE];
+    int fd = open_cut_off();
+    struct report *other = &received_from(C)->report;
+
+    received_from(C)->at_us = served_now_us;
+    other->end.at = served.pg_status.end.at - 1;
+    other->pg_state = PG_STOPPED;
+    other->pg_was_primary = true;
+    other->lease_valid = false;
+    ask(fd, "", said);
+    CU_ASSERT_PTR_NOT_NULL(strstr(said, "was the last primary"));
+    other->timeline.no--;
+    ask(fd, "", said);
+    CU_ASSERT_EQUAL(strlen(said), 8);
+    other->pg_state = PG_ORPHANS;
+    ask(fd, "", said);
+    CU_ASSERT_PTR_NOT_NULL(strstr(said, "may still accept writes"));
+
+    other->timeline.no++;
+    other->end.at = served.pg_status.end.at + 1;
+    other->pg_state = PG_STANDBY;
+    other->pg_was_primary = false;
+    served.pg_status.state = PG_STOPPED;
+    served.pg_status.was_primary = true;
+    ask(fd, "", said);
+    CU_ASSERT_EQUAL(strlen(said), 8);
+    close_leads(fd);
+}
+
 /* While votes change, the Raft group has more voters than the members table, and too few of them may be left. */
 static void the_raft_group_needs_a_majority_too(void)
 {
@@ -185,6 +217,7 @@ static void a_paused_primary_needs_one_code(void)
 static const struct unit_test tests[] = {
     { "the Raft group needs a majority, too", the_raft_group_needs_a_majority_too },
     { "a failover without voters ends by the code, too", a_failover_without_voters_ends_by_the_code },
+    { "the last primary goes before its standbys", the_last_primary_goes_before_its_standbys },
     { "a paused primary needs one code only", a_paused_primary_needs_one_code },
     { "a node goes on alone by the code of the situation", goes_on_alone_by_the_code },
     { "while there is a better choice, the request names it", a_better_choice_is_named },

@@ -100,9 +100,12 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
         [SURVIVOR_RECEIVES] = { "this standby still receives data, so another server runs",
                                 "if that server is lost, wait 10 s; if not, repair the connections between the "
                                 "raftmgrd of the members" },
-        [SURVIVOR_MORE_DATA] = { "has more data", "run this command there" },
+        [SURVIVOR_MORE_DATA] = { "has more data, or was the last primary",
+                                 "run this command there. If its PostgreSQL cannot run any more, stop its raftmgrd, "
+                                 "and "
+                                 "run this command here again" },
         [SURVIVOR_WRITER] = { "may still accept writes",
-                              "run this command there, or wait until its server has stopped" },
+                              "run this command there, or stop all processes of its PostgreSQL" },
         [SURVIVOR_MAJORITY] = { "a majority of the members answers, and elects a Raft leader by itself",
                                 "wait 30 s. If there is no Raft leader then, run this command again" },
     };
@@ -156,6 +159,10 @@ static void promote_tell(struct request *request, const struct status_facts *fac
         request_tell(request, "WARNING",
                      "where the data of this node ends is not known, because its PostgreSQL takes no login: later "
                      "commits are lost, also if clients were told that they succeeded");
+    else if (survivor->was_primary)
+        request_tell(request, "WARNING",
+                     "this node was the primary, and keeps all that it wrote. If a missing node took over from it, the "
+                     "later commits are lost, also if clients were told that they succeeded");
     else
         request_tell(request, "WARNING",
                      "the data of this node ends at %" PRIX64 "/%" PRIX64 " of timeline %" PRIu32

@@ -111,3 +111,25 @@ def promoted_apart(trial):
         if tables != f"written_by_{winner.name}":
             raise Failure(f"{node.name} has the tables {tables}, and {winner.name} went on")
     trial.begin_load()
+
+
+@scenario(root=True, data=3, witnesses=2)
+def primary_outlives_the_majority(trial):
+    """the primary and a standby that is behind are left: the primary goes on alone, and no commit is lost"""
+    cluster, primary = trial.cluster, trial.primary
+    behind = trial.standbys[0]
+    behind.host.cut([primary.host])
+    trial.writes_again(100)
+    trial.fault(now_us())
+    for node in cluster.others(primary, behind):
+        node.host.kill()
+    trial.all_silent(primary)
+    behind.host.heal()
+    wait_for("the standby to name the primary", lambda: f'node "{primary.name}" (ID: {primary.number}) has more data'
+             in behind.rmctl("standby", "promote", check=False).stderr, PROMOTE_S, 0.5)
+    go_on_alone(primary)
+    trial.writes_again()
+    for node in cluster.others(primary):
+        if node is not behind:
+            node.boot()
+        rejoin(node)
