@@ -358,12 +358,13 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us)
 {
     const struct cluster *cluster = manager_known_cluster(manager);
     int64_t every_us = (int64_t)cluster->policy.failure_timeout_ms * 1000 / REPORTS_PER_TIMEOUT;
-    struct message message = { .kind = MESSAGE_REPORT };
+    struct message message; /* not cleared: it is large, and this runs in every turn */
     AUTO(buf) now = { 0 };
 
     if (cluster->cluster_id == 0)
         return now_us + 1000000;
     manager_build_report(manager, now_us);
+    message.kind = MESSAGE_REPORT;
     report_copy_essence(&manager->report, &message.report);
     /* A switchover waits for the target's end of WAL, so a change of it is sent at once. */
     if (cluster->operation.kind == OPERATION_SWITCHOVER)
