@@ -69,7 +69,6 @@ class Trial:
         self.standbys = [node for node in cluster.data_nodes if node is not self.primary]
         self.token = self.primary_token()
         self.begin_load()
-        self.clients_know_all = True  # a test that adds a host sets this to False: the writers would not find it
         self.main.wait_acks(100)
 
     def begin_load(self, **options):
@@ -77,6 +76,14 @@ class Trial:
         self.load = Load(self.cluster, Trial.serial, **options)
         Trial.serial += len(self.load.writers)
         self.main = self.load.main
+
+    def renew_load(self):
+        """Checks the records so far, and starts new writers. They know the present hosts."""
+        self.check_records()
+        self.keeps_all, self.thawed_us = False, 0
+        self.begin_load()
+        self.writes_again()
+        self.fault(now_us())
 
     # --- what happens ---
 
@@ -173,7 +180,7 @@ class Trial:
         self.writes_again()
         self.note(f"outage {ms(longest_gap(self.main.rows(), self.fault_us, now_us())[0])}")
         self.note(f"settled {settled_s:.1f} s after")
-        if next_failure and self.clients_know_all:
+        if next_failure:
             self.check_claim()
         self.check_records()
 
@@ -188,11 +195,7 @@ class Trial:
     def check_claim(self):
         """Holds rmctl status to its word: if one more failure is survivable, the loss of the primary's host is."""
         if self.durability == "async":
-            # Each failure may lose rows up to its own limit, so the next one gets new writers.
-            self.check_records()
-            self.keeps_all, self.thawed_us = False, 0
-            self.begin_load()
-            self.writes_again()
+            self.renew_load()  # each failure may lose rows up to its own limit
         claim = (self.cluster.status() or {}).get("survivable") or {}
         if not claim.get("one_more_failure"):
             self.note(f"one more failure: {claim.get('why')}")

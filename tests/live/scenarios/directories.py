@@ -4,6 +4,7 @@ import os
 import shutil
 import signal
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 
 from cluster import Cluster
 from scenarios.rewinds import lose_with_wal_of_its_own
@@ -64,6 +65,23 @@ class SmallDisks:
             run(["umount", "-l", path], check=False)
 
 
+@contextmanager
+def trial_on(cluster, note, *disks):
+    """Founds the cluster on these SmallDisks, and yields a trial. The disks go when it ends, however it ends."""
+    trial = None
+    try:
+        cluster.found()
+        trial = Trial(cluster, "quorum", note)
+        yield trial
+    finally:
+        if trial:
+            trial.stop()
+        for node in cluster.nodes:
+            node.host.kill()
+        for disk in disks:
+            disk.close()
+
+
 def fill(path):
     """Takes all room that is left."""
     with open(path, "ab", buffering=0) as file:
@@ -119,10 +137,7 @@ def state_disk_full(stage, note):
     """each member's state directory fills up while it works: the cluster goes on; with room again the member does too"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
     disks = SmallDisks(cluster.nodes, cluster.place.owner)
-    trial = None
-    try:
-        cluster.found()
-        trial = Trial(cluster, "quorum", note)
+    with trial_on(cluster, note, disks) as trial:
         trial.fault(now_us())
         witness, standby = cluster.witnesses[0], trial.standbys[0]
         for harm, node in ((fill_and_work, witness), (fill_and_work, standby), (fill_and_work, trial.primary),
@@ -131,13 +146,7 @@ def state_disk_full(stage, note):
             harm(trial, node)
             cluster.wait_settled(60)
         trial.no_failover()
-        trial.finish(next_failure=False)
-    finally:
-        if trial:
-            trial.stop()
-        for node in cluster.nodes:
-            node.host.kill()
-        disks.close()
+        trial.finish()
 
 
 @scenario(durability=(), root=True)
@@ -147,10 +156,7 @@ def full_state_directory(stage, note):
     node = cluster.nodes[1]
     disks = SmallDisks([node], cluster.place.owner)
     fillers = [node.host.path("state", name) for name in ("filler", "more")]
-    trial = None
-    try:
-        cluster.found()
-        trial = Trial(cluster, "quorum", note)
+    with trial_on(cluster, note, disks) as trial:
         trial.fault(now_us())
         fill(fillers[0])
         churn(trial.primary, CHANGES)
@@ -165,12 +171,7 @@ def full_state_directory(stage, note):
         note("the member went on by itself" if node.daemon_runs() else "the member had stopped")
         if not node.daemon_runs():
             node.start_daemon()
-        trial.finish(next_failure=False)
-    finally:
-        if trial:
-            trial.stop()
-        node.host.kill()
-        disks.close()
+        trial.finish()
 
 
 @scenario(root=True)
@@ -202,10 +203,7 @@ def data_disk_full(stage, note):
     """no room in the primary's data directory: it panics, another takes over; with room again it comes back by itself"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
     disks = SmallDisks(cluster.nodes[:1], cluster.place.owner, "data", DATA_MB)
-    trial = None
-    try:
-        cluster.found()
-        trial = Trial(cluster, "quorum", note)
+    with trial_on(cluster, note, disks) as trial:
         node = trial.primary
         filler = os.path.join(node.data, "filler")
         trial.fault(now_us())
@@ -216,12 +214,6 @@ def data_disk_full(stage, note):
         trial.writes_again()
         os.unlink(filler)
         trial.finish()
-    finally:
-        if trial:
-            trial.stop()
-        for node in cluster.nodes:
-            node.host.kill()
-        disks.close()
 
 
 @scenario(durability=(), root=True)
@@ -229,10 +221,7 @@ def rewind_without_room(stage, note):
     """the new primary has more files than fit on the old one: no rewind begins, status says why, and it goes on later"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
     disks = SmallDisks(cluster.nodes[:1], cluster.place.owner, "data", DATA_MB)
-    trial = None
-    try:
-        cluster.found()
-        trial = Trial(cluster, "quorum", note)
+    with trial_on(cluster, note, disks) as trial:
         node = trial.primary
         source = lose_with_wal_of_its_own(trial)
         source.host.run(["truncate", f"--size={DATA_MB}M", "data/large"])
@@ -241,13 +230,8 @@ def rewind_without_room(stage, note):
         if os.path.exists(node.host.path("state", "unfinished")):
             raise Failure("the rewind has begun to change the data directory")
         os.unlink(os.path.join(source.data, "large"))
-        trial.finish(next_failure=False)  # the copies of more WAL would not fit
-    finally:
-        if trial:
-            trial.stop()
-        for node in cluster.nodes:
-            node.host.kill()
-        disks.close()
+        run(["mount", "-o", f"remount,size={2 * DATA_MB}m", node.data])  # for the WAL of one more failover
+        trial.finish()
 
 
 class WalCluster(Cluster):
@@ -292,10 +276,7 @@ def wal_disk_full(stage, note):
     """pg_wal alone, on its own file system, is full: on the primary, then on the standby; each comes back by itself"""
     cluster = WalCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
     disks = SmallDisks(cluster.data_nodes, cluster.place.owner, "wal", WAL_MB)
-    trial = None
-    try:
-        cluster.found()
-        trial = Trial(cluster, "quorum", note)
+    with trial_on(cluster, note, disks) as trial:
         first, second = trial.primary, trial.standbys[0]
         fillers = {node: node.host.path("wal", "filler") for node in cluster.data_nodes}
 
@@ -315,13 +296,7 @@ def wal_disk_full(stage, note):
         os.unlink(fillers[first])
         trial.no_failover()
         note(f"{first.name} as standby: dropped, and back")
-        trial.finish(next_failure=False)
-    finally:
-        if trial:
-            trial.stop()
-        for node in cluster.nodes:
-            node.host.kill()
-        disks.close()
+        trial.finish()
 
 
 @scenario(durability=(), root=True)
@@ -330,12 +305,9 @@ def log_and_runtime_full(stage, note):
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
     owner = cluster.place.owner
     disks = [SmallDisks(cluster.nodes, owner, "run", 1), SmallDisks(cluster.nodes, owner, "events", 1)]
-    trial = None
-    try:
-        for node in cluster.nodes:
-            node.settings = {"log_file": node.host.path("events", "raftmgrd.log")}
-        cluster.found()
-        trial = Trial(cluster, "quorum", note)
+    for node in cluster.nodes:
+        node.settings = {"log_file": node.host.path("events", "raftmgrd.log")}
+    with trial_on(cluster, note, *disks) as trial:
         trial.fault(now_us())
         for node in cluster.nodes:
             fill(node.host.path("run", "filler"))
@@ -352,14 +324,7 @@ def log_and_runtime_full(stage, note):
         for node in cluster.nodes:
             os.unlink(node.host.path("run", "filler"))
             os.unlink(node.host.path("events", "filler"))
-        trial.finish(next_failure=False)
-    finally:
-        if trial:
-            trial.stop()
-        for node in cluster.nodes:
-            node.host.kill()
-        for disk in disks:
-            disk.close()
+        trial.finish()
 
 
 @scenario(durability=(), root=True)

@@ -110,5 +110,7 @@ def logical_slot(stage, note):
             wait_for("status to name the slot", lambda: "lose the logical slot 'live'" in trial.primary.status_text(), 20)
         trial.finish(next_failure=False)  # before PostgreSQL 17, a failover loses the subscriber's slot
         check_rows(trial, subscriber)
+        trial.renew_load()
+        trial.finish()
     finally:
         trial.stop()

@@ -1,15 +1,16 @@
-"""A server that replays WAL for long: no time limit may end it."""
+"""A replay of WAL or a failover that takes long: no time limit may end it."""
 
 import signal
 import time
 
 from shell import Failure, now_us, wait_for
-from trial import scenario
+from trial import FAILOVER_S, scenario
 
 WAL_MB = 800
 SLOW_S = 100    # longer than a promotion may take that makes no progress
 RUN_S = 0.003   # of each tenth of a second, the startup process runs so long
 WALK_S = 0.02   # likewise, where its position has to move soon
+WAITED_S = 17   # longer than an elected node has for getting its lease: five times failure_timeout, and 10 s
 TOLD = "still has to replay"
 
 
@@ -79,3 +80,32 @@ def start_makes_progress(trial):
         return len(seen) > 2
     wait_for("the replay position to move", progress, 60, 0)
     trial.no_failover()
+
+
+def lose_first_winner(trial):
+    """Kills the primary's host, and then that of the elected node before it is promoted. Returns that node."""
+    startups = {node: startup_process(node) for node in trial.standbys}
+    for node, startup in startups.items():
+        node.host.signal(startup, signal.SIGSTOP)  # a promotion needs this process
+    trial.fault(trial.primary.host.kill())
+    winner = wait_for("an election", lambda: trial.cluster.primary() is not trial.primary and trial.cluster.primary(),
+                      FAILOVER_S)
+    winner.host.kill()
+    for node, startup in startups.items():
+        if node is not winner:
+            node.host.signal(startup, signal.SIGCONT)
+    return winner
+
+
+@scenario(data=3, witnesses=2)
+def elected_after_a_long_wait(trial):
+    """the first winner is lost, and the failover waits long for it: the next winner is not fenced for that wait"""
+    lost = lose_first_winner(trial)
+    wait_for("the failover to wait for a report",
+             lambda: "nodes that have not reported" in trial.cluster.witnesses[0].status_text(), FAILOVER_S)
+    trial.silence(WAITED_S)
+    lost.boot()
+    trial.failover()
+    if trial.primary_token() > trial.token + 2:
+        raise Failure(f"the token was {trial.token} before the failover, and is {trial.primary_token()}: "
+                      "more than two elections were needed")

@@ -391,9 +391,9 @@ def replaced_host_returns(trial):
     old.daemon.send_signal(signal.SIGCONT)
     trial.all_silent(old)
     trial.no_failover()
-    trial.clients_know_all = False
     trial.note(f"streams through {slot}; the old server is refused, and its daemon stops it")
     old.host.kill()
+    trial.renew_load()
 
 
 def log_of(node):

@@ -136,6 +136,8 @@ def rewind_interrupted(stage, note):
         note(f"rewound after {programs.count_killed()} interruptions")
         trial.finish(next_failure=False)  # another rewind could hide wrong rows
         wait_for("the same rows everywhere", lambda: same_rows(cluster), REJOIN_S)
+        trial.renew_load()
+        trial.finish()
     finally:
         trial.stop()
 
