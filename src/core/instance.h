@@ -75,6 +75,7 @@ struct pg_status {
     bool stopping;           /* STARTING, STANDBY, PRIMARY: it shuts down, and may wait for its sessions to end */
     bool clean;              /* STOPPED: pg_control says "shut down" or "shut down in recovery" */
     bool was_primary;        /* it runs as a primary, or pg_control says that it did ("shut down", "in production") */
+    bool unstarted_copy;     /* a backup that has not run yet: its pg_control is that of the server it was taken from */
     bool answering;          /* a new connection and a trivial query worked when last tried (STANDBY, PRIMARY) */
     bool hung;               /* the postmaster does not answer, or a commit in an open session does not return */
     int64_t answered_at_us;  /* CLOCK_BOOTTIME when the server last did both; 0 = never */

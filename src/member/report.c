@@ -266,7 +266,7 @@ static void report_postgres(struct manager *manager, struct report *report, int6
     report->pg_state = pg->state;
     report->pg_answering = pg->answering;
     report->pg_from_files = pg->from_files;
-    report->pg_was_primary = pg->was_primary;
+    report->pg_was_primary = pg->was_primary && !pg->unstarted_copy;
     report->pg_needs_wal = pg->needs_wal;
     report->directory = manager->node.directory;
     report->version_number = pg->version_number;

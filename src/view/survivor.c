@@ -104,7 +104,7 @@ enum survivor_obstacle survivor_find(const struct status_facts *facts, const str
                               .self = cluster_member_by_raft(cluster, facts->manager->node.raft_id),
                               .timeline = pg->timeline,
                               .end = pg->end,
-                              .was_primary = pg->was_primary };
+                              .was_primary = pg->was_primary && !pg->unstarted_copy };
     if (!ret->self || !ret->self->registered)
         return SURVIVOR_UNREGISTERED;
     if (ret->self->kind == NODE_WITNESS)

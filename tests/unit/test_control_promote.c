@@ -156,6 +156,9 @@ static void the_last_primary_goes_before_its_standbys(void)
     served.pg_status.was_primary = true;
     ask(fd, "", said);
     CU_ASSERT_EQUAL(strlen(said), 8);
+    served.pg_status.unstarted_copy = true;
+    ask(fd, "", said);
+    CU_ASSERT_PTR_NOT_NULL(strstr(said, "has more data"));
     close_leads(fd);
 }
 

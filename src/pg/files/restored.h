@@ -9,6 +9,8 @@
 
 #include "pg/files/wal.h"
 
+/* The directory is a backup on which no server has run yet. */
+bool restored_is_unstarted(const char *data_directory);
 /* True while the server is not consistent, and the WAL that it starts with is not in pg_wal. */
 bool restored_needs_wal(const char *data_directory, const struct control *control);
 

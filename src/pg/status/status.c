@@ -163,6 +163,7 @@ static void pg_status_from_control(struct probe *probe, const struct control *co
     status->clean = control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUT_DOWN_IN_RECOVERY;
     status->was_primary = control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUTTING_DOWN ||
                           control->state == CONTROL_IN_PRODUCTION;
+    status->unstarted_copy = restored_is_unstarted(probe->config->data_directory);
     status->end = control->checkpoint;
     status->end_final = control->state == CONTROL_SHUT_DOWN &&
                         control_end(probe->config->data_directory, control, &status->end, NULL) == 0;
@@ -194,6 +195,7 @@ static void pg_status_of_primary_files(struct probe *probe, const struct control
     status->history = *history;
     status->state = PG_PRIMARY;
     status->was_primary = true;
+    status->unstarted_copy = false;
     status->receiver = status->receiver_streaming = false;
     status->walsender_count = 0;
 }
@@ -403,6 +405,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->clean = false;
     status->needs_wal = false;
     status->was_primary = !answer->in_recovery;
+    status->unstarted_copy = false;
     if (!answer->in_recovery && status->conf_present && !signal_files_has_standby(probe->config->data_directory))
         (void)signal_files_make_standby(probe->config->data_directory,
                                         NULL); /* a promotion removed it; the next query tries again */
