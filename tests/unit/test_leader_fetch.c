@@ -85,6 +85,22 @@ static void a_hindered_standby_copies_last(void)
     CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + 61 * SECOND), W);
 }
 
+/* The copy may never succeed. The operator has run the command that status names, and does not wait for its end. */
+static void a_fetch_ends_when_its_source_may_lead(void)
+{
+    static struct bench bench;
+
+    furthest_may_not(&bench);
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW), C);
+    report(&bench, C)->end.at = MISSED;
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + SECOND), C);
+    bench.cluster.members[index_of(&bench, B)].priority = 100;
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + SECOND), 0);
+    has_data(report(&bench, C), &bench.cluster, MISSED);
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + SECOND), 0);
+    CU_ASSERT(bench.plan.command_count == 1 && bench.plan.commands[0].elect.node_id == B);
+}
+
 /* A fetch of an earlier fence does not count. A fetch that never ends is given up. */
 static void a_fetch_ends(void)
 {
@@ -203,6 +219,7 @@ static const struct unit_test tests[] = {
     { "one copy is enough", one_copy_is_enough },
     { "a hindered standby copies last", a_hindered_standby_copies_last },
     { "a fetch ends", a_fetch_ends },
+    { "a fetch ends when its source may lead", a_fetch_ends_when_its_source_may_lead },
     { "a failed winner is tried again after a pause", a_failed_winner_is_tried_after_a_pause },
     { "another standby fetches the WAL of a failed winner", the_wal_of_a_failed_winner_is_fetched },
     { "a diverged standby does not fetch", a_diverged_standby_does_not_fetch },

@@ -47,6 +47,7 @@ struct fetch {
     struct timeline timeline;
     struct lsn position; /* the end of WAL that it has to reach */
     int64_t since_us;
+    bool from_barred; /* when the copy began, the settings of `from` did not let it be elected */
 };
 
 /* Elections that failed while this operation is open. Masks go by index in cluster->members. */

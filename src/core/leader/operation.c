@@ -174,9 +174,15 @@ static void name_missing(const struct leader_turn *turn, const struct ranking *r
     }
 }
 
+/* The settings of this member do not let it be elected. */
+static bool fetch_is_barred(const struct leader_turn *turn, int32_t node_id)
+{
+    return member_may_be_elected(cluster_member(turn->cluster, node_id)) != VERDICT_READY;
+}
+
 /*
- * One standby copies WAL at a time, until it has the requested position, the other one is lost, or the time is up. True
- * while it goes on.
+ * One standby copies WAL at a time, until it has the requested position, the other one is lost, or the time is up. The
+ * copy also ends when an operator lets the other one be elected. True while it goes on.
  */
 static bool fetch_goes_on(struct leader_turn *turn)
 {
@@ -187,6 +193,8 @@ static bool fetch_goes_on(struct leader_turn *turn)
     if (fetch->node_id == 0 || !token_is(fetch->token, turn->cluster->token) || !report || !from || !from->fence.data ||
         !token_is(from->fence.token, fetch->token) || turn->now_us - fetch->since_us > FETCH_PATIENCE_US ||
         (report->timeline.no == fetch->timeline.no && lsn_cmp(report->end, fetch->position) >= 0))
+        return false;
+    if (fetch->from_barred && !fetch_is_barred(turn, fetch->from))
         return false;
     turn->plan->fetch = *fetch;
     return true;
@@ -247,6 +255,7 @@ static void begin_fetch(struct leader_turn *turn, const struct ranking *ranking,
         .token = cluster->token,
         .node_id = best->node_id,
         .from = ranking->furthest,
+        .from_barred = fetch_is_barred(turn, ranking->furthest),
         .timeline = ranking->timeline,
         .position = ranking->position,
         .since_us = turn->now_us,
