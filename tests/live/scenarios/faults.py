@@ -170,7 +170,9 @@ def daemon_gone(trial):
 @scenario(data=3)
 def standby_daemon_gone(trial):
     """raftmgrd of a standby has ended, and its PostgreSQL streams on: the other standby takes over without it"""
-    gone, other = trial.standbys
+    # Three of the four members vote, and only one of them may be lost. So the learner goes, if it is a standby.
+    voters = trial.cluster.status()["raft"]["voters"]
+    gone, other = sorted(trial.standbys, key=lambda node: node.number in voters)
     gone.stop_daemon()
     wait_for(f"commits to wait for {other.name} alone", lambda: trial.primary.sql(
         "SELECT application_name FROM pg_stat_replication WHERE sync_state <> 'async'") == [[other.name]], UNFIT_S)
