@@ -508,12 +508,35 @@ static void proposals_are_repeated_and_bounded(void)
     close_leads(fd);
 }
 
+static uint32_t turns_without_leader;
+
+static void elect_later(void)
+{
+    if (turns_without_leader > 0 && --turns_without_leader == 0)
+        served.manager.lead.raft.leader_id = served.manager.node.raft_id;
+    leads_assess();
+}
+
+static void a_switchover_waits_for_a_new_leader(void)
+{
+    int fd = open_member();
+
+    served.manager.lead.raft.leader_id = 0;
+    served.manager.lead.leaderless_since_us = served_now_us;
+    served.before_turn = elect_later;
+    turns_without_leader = 20;
+    say(fd, "{\"command\":\"switchover\",\"to\":\"2\",\"dry_run\":true}\n");
+    expect(fd, "");
+    close_leads(fd);
+}
+
 static const struct unit_test tests[] = {
     { "pause and unpause propose once, and wait for the state", pauses_once },
     { "settings are proposed when they are allowed and new", sets_what_is_allowed },
     { "settings of a member change for the whole cluster", sets_a_members_settings },
     { "each condition of a switchover is asked for before anything is changed", checks_before_it_changes },
     { "a WAL sender without a position does not prevent a switchover", a_new_walsender_is_no_lag },
+    { "a switchover waits while the Raft leader changes", a_switchover_waits_for_a_new_leader },
     { "a switchover is followed to its end, and its outage measured", follows_a_switchover_to_its_end },
     { "a switchover without a target goes to the node that an election would choose", chooses_as_an_election_would },
     { "a switchover to a location goes to the best standby there", chooses_the_best_standby_of_a_location },

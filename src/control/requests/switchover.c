@@ -357,6 +357,19 @@ static void switchover_try(struct request *request)
         request_wait(request, "the nodes to try their replication connections");
 }
 
+/* A healthy cluster has no Raft leader for a moment when one member hands that role to another. */
+static bool switchover_awaits_leader(struct request *request)
+{
+    const struct manager *manager = request->control->manager;
+    int64_t since_us = manager->lead.leaderless_since_us;
+
+    if (manager->lead.raft.leader_id != 0 || since_us == 0 ||
+        request->now_us - since_us > assess_current_us(&manager->cluster))
+        return false;
+    request_wait(request, "the election of a Raft leader");
+    return true;
+}
+
 static void switchover_check(struct request *request)
 {
     struct switchover *switchover = request->task;
@@ -533,7 +546,7 @@ static void switchover_step(struct request *request)
         return;
     if (switchover->step == SWITCHOVER_TRY)
         switchover_try(request);
-    if (switchover->step == SWITCHOVER_CHECK)
+    if (switchover->step == SWITCHOVER_CHECK && !switchover_awaits_leader(request))
         switchover_check(request);
     if (request->open && switchover->step == SWITCHOVER_PROPOSE)
         switchover_propose(request);
