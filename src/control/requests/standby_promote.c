@@ -101,9 +101,8 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
                                 "if that server is lost, wait 10 s; if not, repair the connections between the "
                                 "raftmgrd of the members" },
         [SURVIVOR_MORE_DATA] = { "has more data, or was the last primary",
-                                 "run this command there. If its PostgreSQL cannot run any more, stop its raftmgrd, "
-                                 "and "
-                                 "run this command here again" },
+                                 "run this command there. If its PostgreSQL cannot run any more, stop its raftmgrd. "
+                                 "Then this node can go on, without the commits that it lacks" },
         [SURVIVOR_WRITER] = { "may still accept writes",
                               "run this command there, or stop all processes of its PostgreSQL" },
         [SURVIVOR_MAJORITY] = { "a majority of the members answers, and elects a Raft leader by itself",
