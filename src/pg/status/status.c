@@ -155,6 +155,20 @@ static void pg_status_check_rewound(struct probe *probe, const struct control *c
     pg_status_set_timeline(probe, control->minimum_timeline);
 }
 
+/*
+ * The newest record that the control file names. Until the first checkpoint after a promotion, that is the record with
+ * which the new timeline began.
+ */
+static void pg_status_set_newest_record(struct probe *probe, const struct control *control)
+{
+    bool promoted = probe->status.was_primary && control->minimum_timeline.no > control->timeline.no;
+
+    probe->status.end = promoted ? control->minimum : control->checkpoint;
+    probe->status.end_final = control->state == CONTROL_SHUT_DOWN &&
+                              control_end(probe->config->data_directory, control, &probe->status.end, NULL) == 0;
+    pg_status_set_timeline(probe, promoted ? control->minimum_timeline : control->timeline);
+}
+
 static void pg_status_from_control(struct probe *probe, const struct control *control)
 {
     struct pg_status *status = &probe->status;
@@ -164,10 +178,7 @@ static void pg_status_from_control(struct probe *probe, const struct control *co
     status->was_primary = control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUTTING_DOWN ||
                           control->state == CONTROL_IN_PRODUCTION;
     status->unstarted_copy = restored_is_unstarted(probe->config->data_directory);
-    status->end = control->checkpoint;
-    status->end_final = control->state == CONTROL_SHUT_DOWN &&
-                        control_end(probe->config->data_directory, control, &status->end, NULL) == 0;
-    pg_status_set_timeline(probe, control->timeline);
+    pg_status_set_newest_record(probe, control);
     if (wal_end_of_stopped(probe)) {
         status->end = probe->wal_end.end;
         status->end_final = true;

@@ -1,6 +1,7 @@
 """The majority of the members is lost for good, and one node goes on alone."""
 
 import re
+import signal
 
 from shell import Failure, now_us, wait_for
 from trial import scenario
@@ -113,13 +114,9 @@ def promoted_apart(trial):
     trial.begin_load()
 
 
-@scenario(root=True, data=3, witnesses=2)
-def primary_outlives_the_majority(trial):
-    """the primary and a standby that is behind are left: the primary goes on alone, and no commit is lost"""
-    cluster, primary = trial.cluster, trial.primary
-    behind = trial.standbys[0]
-    behind.host.cut([primary.host])
-    trial.writes_again(100)
+def lose_all_but(trial, primary, behind):
+    """The primary stops for lack of a majority. The standby names it, it goes on alone, and the others rejoin."""
+    cluster = trial.cluster
     trial.fault(now_us())
     for node in cluster.others(primary, behind):
         node.host.kill()
@@ -133,3 +130,28 @@ def primary_outlives_the_majority(trial):
         if node is not behind:
             node.boot()
         rejoin(node)
+
+
+@scenario(root=True, data=3, witnesses=2)
+def primary_outlives_the_majority(trial):
+    """the primary and a standby that is behind are left: the primary goes on alone, and no commit is lost"""
+    behind = trial.standbys[0]
+    behind.host.cut([trial.primary.host])
+    trial.writes_again(100)
+    lose_all_but(trial, trial.primary, behind)
+
+
+@scenario(root=True, data=3, witnesses=2)
+def new_primary_outlives_the_majority(trial):
+    """the same before the first checkpoint of a new primary, while its control file has one of the old timeline"""
+    checkpointers = {node: int(node.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"))
+                     for node in trial.standbys}
+    for node, pid in checkpointers.items():
+        node.host.signal(pid, signal.SIGSTOP)
+    trial.fault(trial.primary.host.kill())
+    primary = trial.failover()
+    behind = next(node for node in trial.standbys if node is not primary)
+    behind.host.signal(checkpointers[behind], signal.SIGCONT)
+    trial.writes_again(100)
+    behind.host.cut([primary.host])
+    lose_all_but(trial, primary, behind)
