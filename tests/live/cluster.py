@@ -291,6 +291,8 @@ class Cluster:
 
     def __init__(self, place, build, data=2, witnesses=1, debug=False, **settings):
         self.place = place
+        place.cluster = self
+        self.claim_tested = False   # "One more failure: survivable" was put to the test
         self.pg = pg_bindir()
         self.bin = place.install(build)
         self.password = "live"

@@ -325,6 +325,7 @@ class Place:
         self.owner = (uid, gid)
         self.user = pwd.getpwuid(uid).pw_name
         self.hosts = []
+        self.cluster = None     # the newest one on these hosts
         self.count = 0
         self.directory = tempfile.mkdtemp(prefix=f"{prefix}-", dir=os.environ.get("TMPDIR", "/tmp"))
         os.chmod(self.directory, 0o755)

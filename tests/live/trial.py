@@ -51,6 +51,26 @@ def scenario(quick=False, long=False, durability=("quorum",), data=2, witnesses=
     return register
 
 
+def claims_survivable(cluster, note):
+    """What rmctl status says about one more failure. The caller puts a yes to the test."""
+    claim = (cluster.status() or {}).get("survivable") or {}
+    cluster.claim_tested = True
+    if not claim.get("one_more_failure"):
+        note(f"one more failure: {claim.get('why', 'no cluster runs').split('. ')[0]}")
+    return claim.get("one_more_failure")
+
+
+def check_claim_without_load(cluster, note):
+    """Like Trial.check_claim(), at the end of a scenario that runs no writer. The lost host does not come back."""
+    if not claims_survivable(cluster, note):
+        return
+    lost = cluster.primary()
+    lost.host.kill()
+    primary = cluster.wait_primary(not_node=lost, deadline_s=FAILOVER_S)
+    primary.sql("SELECT pg_logical_emit_message(true, 'live', 'a commit')", timeout_s=FAILOVER_S)
+    note("one more failure was survivable")
+
+
 class Trial:
     """A settled cluster under load. The scenario brings about a fault; finish() holds the records to the promises."""
 
@@ -196,9 +216,7 @@ class Trial:
         """Holds rmctl status to its word: if one more failure is survivable, the loss of the primary's host is."""
         if self.durability == "async":
             self.renew_load()  # each failure may lose rows up to its own limit
-        claim = (self.cluster.status() or {}).get("survivable") or {}
-        if not claim.get("one_more_failure"):
-            self.note(f"one more failure: {claim.get('why')}")
+        if not claims_survivable(self.cluster, self.note):
             return
         self.primary = self.cluster.primary()
         self.fault(self.primary.host.kill())
