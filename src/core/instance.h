@@ -101,6 +101,7 @@ struct pg_status {
     bool needs_wal;           /* STARTING, STOPPED: after a rewind or restore the server has to replay WAL, on that
                                  timeline, before it is consistent and accepts connections */
     bool can_rewind_again;    /* ABSENT: a rewind was interrupted, and another one can follow */
+    struct stored_wal stored; /* STOPPED, unless was_primary or needs_wal */
     struct lsn replayed;
     bool replay_paused;
     bool replay_delayed; /* STANDBY: startup waits for recovery_min_apply_delay, */
@@ -144,8 +145,7 @@ enum act_kind {
     ACT_PROMOTE = 8,       /* placeholders for unknown timelines below `timeline`, reload, promote, check the number */
     ACT_REWIND = 9, /* save the diverged tail, pg_rewind from `source_conninfo`, leave it stopped with standby.signal */
     ACT_CLONE = 10, /* pg_basebackup from `source_conninfo` into an empty or set-aside directory, leave it stopped */
-    ACT_SLOTS =
-        11, /* create `slots`, drop those of nodes that joined again or were removed, terminate `foreign_walsender` */
+    ACT_SLOTS = 11, /* create `slots`, drop those of former members, terminate `foreign_walsender` */
     ACT_CHECKPOINT = 12, /* CHECKPOINT */
     ACT_RECEIVE = 13, /* receive WAL by the upstream and slot of `conf`, in place of the server; ends after a while */
 };

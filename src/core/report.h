@@ -91,6 +91,7 @@ struct report {
     struct timeline timeline;
     struct history history;
     struct lsn end;
+    struct stored_wal stored;
     struct lsn replayed;
     bool receiver_streaming;
     int32_t upstream; /* node id that its settings name; 0: none */

@@ -82,4 +82,14 @@ struct history {
     struct history_row rows[HISTORY_MAX];
 };
 
+/*
+ * How far the WAL of a stopped server goes. Its control file may show much less. Only `rmctl standby promote` uses
+ * this (R18). An election has the end of WAL read under its fence.
+ */
+struct stored_wal {
+    bool reading;             /* the answer is not there yet */
+    struct timeline timeline; /* of the last record; 0: not known */
+    struct lsn end;
+};
+
 #endif

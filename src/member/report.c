@@ -273,6 +273,7 @@ static void report_postgres(struct manager *manager, struct report *report, int6
     report->timeline = pg->timeline;
     report->history = pg->history;
     report->end = pg->end;
+    report->stored = pg->stored;
     report->replayed = pg->replayed;
     report->receiver_streaming = pg->receiver && pg->receiver_streaming;
     report->upstream = pg->conf_present ? pg->conf.upstream : 0;

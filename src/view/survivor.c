@@ -59,14 +59,25 @@ bool survivor_is_cut_off(const struct status_facts *facts)
 static bool survivor_has_less(const struct survivor *survivor, const struct member *other, const struct report *report)
 {
     bool foreign = report->system_identifier != 0 && report->system_identifier != survivor->cluster->system_identifier;
+    bool stored = report->stored.timeline.no != 0;
+    struct timeline timeline = stored ? report->stored.timeline : report->timeline;
 
     if (!other->registered || report->pg_needs_wal || foreign)
         return false;
-    if (report->timeline.no != survivor->timeline.no)
-        return report->timeline.no > survivor->timeline.no;
+    if (timeline.no != survivor->timeline.no)
+        return timeline.no > survivor->timeline.no;
     if (report->pg_was_primary != survivor->was_primary)
         return report->pg_was_primary;
-    return lsn_cmp(report->end, survivor->end) > 0;
+    return lsn_cmp(stored ? report->stored.end : report->end, survivor->end) > 0;
+}
+
+bool survivor_shows_too_little(const struct report *report)
+{
+    if (report->pg_was_primary || report->pg_needs_wal)
+        return false;
+    if (report->pg_state == PG_STOPPED)
+        return report->stored.timeline.no == 0;
+    return report->pg_state != PG_ABSENT && (report->pg_state != PG_STANDBY || report->pg_from_files);
 }
 
 /* During a pause no guard ends the sessions that outlive a primary's postmaster. */
@@ -87,6 +98,8 @@ static enum survivor_obstacle survivor_compare(const struct status_facts *facts,
         if (!report || member->kind != NODE_DATA)
             continue;
         survivor->other = member;
+        if (report->stored.reading)
+            return SURVIVOR_READING;
         if (survivor_has_less(survivor, member, report))
             return SURVIVOR_MORE_DATA;
         if (survivor_sees_writer(report))
@@ -99,11 +112,12 @@ static enum survivor_obstacle survivor_compare(const struct status_facts *facts,
 enum survivor_obstacle survivor_find(const struct status_facts *facts, const struct pg_status *pg, struct survivor *ret)
 {
     const struct cluster *cluster = status_cluster(facts);
+    bool stored = pg->stored.timeline.no != 0;
 
     *ret = (struct survivor){ .cluster = cluster,
                               .self = cluster_member_by_raft(cluster, facts->manager->node.raft_id),
-                              .timeline = pg->timeline,
-                              .end = pg->end,
+                              .timeline = stored ? pg->stored.timeline : pg->timeline,
+                              .end = stored ? pg->stored.end : pg->end,
                               .was_primary = pg->was_primary && !pg->unstarted_copy };
     if (!ret->self || !ret->self->registered)
         return SURVIVOR_UNREGISTERED;
@@ -118,5 +132,5 @@ enum survivor_obstacle survivor_find(const struct status_facts *facts, const str
         return SURVIVOR_UNFINISHED;
     if (pg->receiver_streaming || facts->manager->node.acting == ACT_RECEIVE)
         return SURVIVOR_RECEIVES;
-    return survivor_compare(facts, ret);
+    return pg->stored.reading ? SURVIVOR_READING : survivor_compare(facts, ret);
 }

@@ -16,6 +16,7 @@ enum survivor_obstacle {
     SURVIVOR_UNFINISHED, /* its data was being rewound, and lacks WAL of a server that is lost */
     SURVIVOR_COPYING,    /* a rewind or clone runs, so the last status may show data that is gone */
     SURVIVOR_RECEIVES,   /* its standby still receives data, so another server runs */
+    SURVIVOR_READING,    /* this node or another one that answers has not found the end of its WAL yet */
     SURVIVOR_MORE_DATA,  /* another member that answers has more data, or wrote this timeline */
     SURVIVOR_WRITER,     /* the server of another member that answers may still accept writes */
     SURVIVOR_MAJORITY,   /* a majority of the voters answers */
@@ -24,7 +25,7 @@ enum survivor_obstacle {
 struct survivor {
     const struct cluster *cluster; /* as far as this node knows it */
     const struct member *self;
-    const struct member *other; /* SURVIVOR_MORE_DATA and SURVIVOR_WRITER: that member */
+    const struct member *other; /* the member that the obstacle is about; NULL: this node */
     struct timeline timeline;   /* end of this node's WAL; 0: not known, because its server takes no login */
     struct lsn end;
     bool was_primary; /* its server wrote this timeline, so `end` may be less than what it has */
@@ -36,6 +37,8 @@ bool survivor_has_majority(const struct status_facts *facts);
 bool survivor_others_have_majority(const struct status_facts *facts);
 /* No majority of the voters answers, so the cluster elects no Raft leader, or gives no lease to a primary. */
 bool survivor_is_cut_off(const struct status_facts *facts);
+/* The member may have more data than its report shows. */
+bool survivor_shows_too_little(const struct report *report);
 /* `pg` is the newest status of this node's server. ret->self is NULL if the agreed state does not name this node. */
 enum survivor_obstacle survivor_find(const struct status_facts *facts, const struct pg_status *pg,
                                      struct survivor *ret);

@@ -58,6 +58,7 @@ static void fill_report(struct report *report)
     FILL4(report, node_id, raft_id, start_no, applied);
     FILL4(report, token, directory, system_identifier, version_number);
     FILL4(report, timeline, end, replayed, upstream);
+    FILL2(report, stored.timeline, stored.end);
     FILL4(report, replay_lag_us, lease_left_us, lease_length_us, lease_config);
     FILL2(report, requirement_settled, primary_seen_us);
     FILL4(&report->reported_lsn, token, start_no, round, lsn);
@@ -65,6 +66,7 @@ static void fill_report(struct report *report)
     FILL(report, server_started_us);
     report->restart_need = (enum restart_need)number_to(RESTART_IN_PLACE);
     fill_report_flags(report);
+    report->stored.reading = number_to(1);
     (void)text_copy(report->lost_slot, sizeof report->lost_slot, "a_slot");
     report->pg_state = (enum pg_state)number_to(PG_PRIMARY);
     report->trouble = (enum trouble)number_to(TROUBLE_NO_SPACE);
@@ -476,7 +478,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 2528);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 3208); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 3224); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

@@ -4,6 +4,8 @@
  */
 #include "control_leads.h"
 
+#include "view/survivor.h"
+
 static uint32_t begun;
 
 static int begin_anew(void *ctx, struct err *err)
@@ -162,6 +164,54 @@ static void the_last_primary_goes_before_its_standbys(void)
     close_leads(fd);
 }
 
+/* The control file of a stopped standby shows its last restartpoint, which says nothing about its WAL. */
+static void stopped_standbys_are_compared_by_their_wal(void)
+{
+    char said[TEXT_SIZE];
+    int fd = open_cut_off();
+    struct report *other = &received_from(C)->report;
+    struct pg_status *own = &served.pg_status;
+
+    received_from(C)->at_us = served_now_us;
+    own->state = other->pg_state = PG_STOPPED;
+    other->end.at = own->end.at - 100;
+    own->stored = (struct stored_wal){ .timeline = own->timeline, .end = { own->end.at + 100 } };
+    other->stored.reading = true;
+    say(fd, "{\"command\":\"standby_promote\"}\n");
+    for (int i = 0; i < 10; i++) {
+        (void)uv_run(&served.loop, UV_RUN_NOWAIT);
+        served_turn();
+    }
+    other->stored = (struct stored_wal){ .timeline = own->timeline, .end = { own->end.at + 200 } };
+    expect(fd, "REFUSED");
+
+    other->end.at = own->end.at + 200;
+    own->stored.end.at += 200;
+    ask(fd, "", said);
+    CU_ASSERT_EQUAL(strlen(said), 8);
+    other->stored.timeline.no++;
+    ask(fd, "", said);
+    CU_ASSERT_PTR_NOT_NULL(strstr(said, "has more data"));
+    close_leads(fd);
+}
+
+static void a_node_may_have_more_than_it_shows(void)
+{
+    struct report report = { .pg_state = PG_STANDBY };
+
+    CU_ASSERT_FALSE(survivor_shows_too_little(&report));
+    report.pg_from_files = true;
+    CU_ASSERT_TRUE(survivor_shows_too_little(&report));
+    report = (struct report){ .pg_state = PG_STARTING };
+    CU_ASSERT_TRUE(survivor_shows_too_little(&report));
+    report.pg_state = PG_STOPPED; /* pg_waldump has failed */
+    CU_ASSERT_TRUE(survivor_shows_too_little(&report));
+    report.stored.timeline.no = 1;
+    CU_ASSERT_FALSE(survivor_shows_too_little(&report));
+    report = (struct report){ .pg_state = PG_ABSENT };
+    CU_ASSERT_FALSE(survivor_shows_too_little(&report));
+}
+
 /* While votes change, the Raft group has more voters than the members table, and too few of them may be left. */
 static void the_raft_group_needs_a_majority_too(void)
 {
@@ -221,6 +271,8 @@ static const struct unit_test tests[] = {
     { "the Raft group needs a majority, too", the_raft_group_needs_a_majority_too },
     { "a failover without voters ends by the code, too", a_failover_without_voters_ends_by_the_code },
     { "the last primary goes before its standbys", the_last_primary_goes_before_its_standbys },
+    { "stopped standbys are compared by their WAL", stopped_standbys_are_compared_by_their_wal },
+    { "a node may have more than it shows", a_node_may_have_more_than_it_shows },
     { "a paused primary needs one code only", a_paused_primary_needs_one_code },
     { "a node goes on alone by the code of the situation", goes_on_alone_by_the_code },
     { "while there is a better choice, the request names it", a_better_choice_is_named },

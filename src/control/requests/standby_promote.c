@@ -111,6 +111,11 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
 
     if (obstacle == SURVIVOR_MAY_GO_ON)
         return true;
+    if (obstacle == SURVIVOR_READING) {
+        request_wait(request, "node \"%s\" to find the end of its WAL",
+                     (survivor->other ? survivor->other : survivor->self)->name);
+        return false;
+    }
     const char *text = refusals[obstacle].text;
     if (survivor->other)
         request_refuse(request, ERR_REFUSED, refusals[obstacle].hint, "node \"%s\" (ID: %d) %s", survivor->other->name,
@@ -118,6 +123,17 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
     else
         request_refuse(request, ERR_REFUSED, refusals[obstacle].hint, "%s", text);
     return false;
+}
+
+static void promote_tell_present(struct request *request, const struct member *member, const struct report *report)
+{
+    request_tell(request, "INFO", "node \"%s\" (ID: %d) answers, and has to be registered again afterwards",
+                 member->name, member->node_id);
+    if (member->kind == NODE_DATA && survivor_shows_too_little(report))
+        request_tell(request, "WARNING",
+                     "node \"%s\" (ID: %d) may have more data than this node: it cannot tell where its WAL ends. "
+                     "If its PostgreSQL is starting, wait for that, and run this command again",
+                     member->name, member->node_id);
 }
 
 static void promote_tell_missing(struct request *request, const struct status_facts *facts, const struct member *member)
@@ -141,9 +157,9 @@ static void promote_tell(struct request *request, const struct status_facts *fac
         const struct member *member = &cluster->members[i];
         if (member == survivor->self)
             continue;
-        if (status_fresh(facts, member))
-            request_tell(request, "INFO", "node \"%s\" (ID: %d) answers, and has to be registered again afterwards",
-                         member->name, member->node_id);
+        const struct report *report = status_fresh(facts, member);
+        if (report)
+            promote_tell_present(request, member, report);
         else
             promote_tell_missing(request, facts, member);
     }

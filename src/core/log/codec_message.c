@@ -28,6 +28,9 @@ static void walk_instance(struct walk *walk, struct report *report)
     walk_timeline(walk, &report->timeline);
     walk_history(walk, &report->history);
     walk_lsn(walk, &report->end);
+    walk_bool(walk, &report->stored.reading);
+    walk_timeline(walk, &report->stored.timeline);
+    walk_lsn(walk, &report->stored.end);
     walk_lsn(walk, &report->replayed);
     walk_bool(walk, &report->receiver_streaming);
     walk_i32(walk, &report->upstream);

@@ -138,11 +138,13 @@ static bool probe_take_postmaster(struct probe *probe, pid_t pid)
     probe->launching = false;
     probe->status.system_identifier = 0;
     probe->status.replayed.at = 0;
+    probe->status.stored = (struct stored_wal){ 0 };
     pg_status_find_system(probe);
     probe->answer = (struct status_answer){ 0 };
     probe->newest_timeline.no = 0;
     probe->wal_end.end.at = 0;
     probe->wal_end.stopped_at = (struct timespec){ 0 };
+    wal_end_forget(&probe->stored_end);
     probe->settings_loaded = 0;
     probe->tried_at_us = 0;
     probe->commit_owed = false;
@@ -562,7 +564,8 @@ void probe_end(struct probe *probe)
     probe_release_postmaster(probe);
     probe_drop_connections(probe);
     child_kill(probe->controldata);
-    child_kill(probe->wal_end.waldump);
+    wal_end_forget(&probe->wal_end);
+    wal_end_forget(&probe->stored_end);
     child_kill(probe->config_check.program);
     uv_close((uv_handle_t *)&probe->timer, probe_timer_closed);
     uv_close((uv_handle_t *)&probe->wake_timer, probe_timer_closed);

@@ -28,8 +28,9 @@ struct postmaster_process {
     bool role_known;  /* a connection has reported the server's state since this postmaster was found */
 };
 
-/* The result of pg_waldump where replay is held up (wal_end.c). */
+/* A search for the end of WAL with pg_waldump, and its result (wal_end.c). */
 struct wal_end {
+    struct probe *probe;
     struct child *waldump;
     struct lsn replayed; /* the replay position for which pg_waldump was run */
     struct lsn end;      /* the end of WAL that it found; 0: not yet */
@@ -100,7 +101,8 @@ struct probe {
         newest_timeline;        /* standby: the timeline its WAL goes up to, as known since the postmaster started */
     struct timeline history_of; /* the timeline whose history is cached */
     struct history history;
-    struct wal_end wal_end;
+    struct wal_end wal_end;    /* for pg_status.end */
+    struct wal_end stored_end; /* for pg_status.stored */
     struct config_check config_check;
     struct child *controldata;
     struct parameters required; /* by the control file, which has the primary's values; all 0: not read yet */

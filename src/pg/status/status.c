@@ -267,6 +267,7 @@ static void pg_status_clear_running(struct pg_status *status)
     status->write_failed = status->no_xids = false;
     status->archive_hangs = 0;
     status->end_final = false;
+    status->stored = (struct stored_wal){ 0 };
     status->needs_wal = false;
     status->can_rewind_again = false;
     status->receiver = false;
@@ -279,6 +280,25 @@ static void pg_status_clear_running(struct pg_status *status)
     status->pending_parameters[0] = '\0';
     status->lowered = false;
     status->problem[0] = '\0';
+}
+
+/* The control file of a stopped standby names its last restartpoint, which may be minutes old. */
+static void pg_status_find_stored(struct probe *probe, const struct control *control)
+{
+    struct pg_status *status = &probe->status;
+    const struct wal_end *found = &probe->stored_end;
+
+    if (status->state != PG_STOPPED || status->was_primary || status->needs_wal) {
+        wal_end_forget(&probe->stored_end);
+        return;
+    }
+    wal_end_find_stored(probe, control);
+    status->stored.reading = found->waldump != NULL;
+    if (found->end.at == 0)
+        return;
+    status->stored.end = found->end;
+    status->stored.timeline =
+        history_timeline_at(pg_status_history(probe, found->timeline), found->timeline, found->end);
 }
 
 void pg_status_without_server(struct probe *probe)
@@ -313,8 +333,10 @@ void pg_status_without_server(struct probe *probe)
     } else {
         status->state = PG_STOPPED;
     }
-    if (!unreadable)
-        pg_status_from_control(probe, &control);
+    if (unreadable)
+        return;
+    pg_status_from_control(probe, &control);
+    pg_status_find_stored(probe, &control);
 }
 
 /* The newest timeline of the standby's WAL: at least that of the control file, and of the receivers since its start. */

@@ -43,7 +43,7 @@ static uint64_t wal_end_segment_bytes(const struct probe *probe)
     return bytes;
 }
 
-static void wal_end_run_waldump(struct probe *probe, struct timeline timeline, struct lsn from);
+static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, struct lsn from);
 
 /* Finds the newer timeline along which the log goes on from `end`, and its fork. False when the log ends there. */
 static bool wal_end_next_timeline(struct probe *probe, struct timeline *timeline, struct lsn end, struct lsn *ret_fork)
@@ -63,9 +63,9 @@ static bool wal_end_next_timeline(struct probe *probe, struct timeline *timeline
 }
 
 /* The end of WAL on this run's timeline. False: the run has not shown it. */
-static bool wal_end_of_run(const struct probe *probe, const struct child_end *end, struct lsn *ret_last)
+static bool wal_end_of_run(const struct wal_end *run, const struct child_end *end, struct lsn *ret_last)
 {
-    const struct wal_end *run = &probe->wal_end;
+    const struct probe *probe = run->probe;
     struct lsn record;
 
     if (!end->problem[0]) {
@@ -79,28 +79,28 @@ static bool wal_end_of_run(const struct probe *probe, const struct child_end *en
                                                  wal_end_segment_bytes(probe), ret_last, NULL) == 0;
 }
 
-static void wal_end_found(struct probe *probe, struct lsn last)
+static void wal_end_found(struct wal_end *run, struct lsn last)
 {
     struct lsn fork = last;
 
-    if (wal_end_next_timeline(probe, &probe->wal_end.timeline, last, &fork)) {
-        wal_end_run_waldump(probe, probe->wal_end.timeline, fork);
+    if (wal_end_next_timeline(run->probe, &run->timeline, last, &fork)) {
+        wal_end_run_waldump(run, run->timeline, fork);
         return;
     }
-    probe->wal_end.end = last;
-    probe_refresh(probe);
+    run->end = last;
+    probe_refresh(run->probe);
 }
 
 static void wal_end_waldump_ended(void *ctx, const struct child_end *end)
 {
-    struct probe *probe = ctx;
+    struct wal_end *run = ctx;
     struct lsn last;
 
-    probe->wal_end.waldump = NULL;
-    if (wal_end_of_run(probe, end, &last))
-        wal_end_found(probe, lsn_max(last, probe->wal_end.from));
+    run->waldump = NULL;
+    if (wal_end_of_run(run, end, &last))
+        wal_end_found(run, lsn_max(last, run->from));
     else
-        probe->wal_end.replayed.at = 0; /* a later query begins anew */
+        run->replayed.at = 0; /* a later query begins anew */
 }
 
 /* The start of the first segment behind `from` that is not there. pg_waldump would wait for that segment for 5 s, and
@@ -120,25 +120,26 @@ static void wal_end_print(struct lsn at, char *text, size_t size)
     (void)snprintf(text, size, "%" PRIX32 "/%" PRIX32, (uint32_t)(at.at >> 32), (uint32_t)at.at);
 }
 
-static void wal_end_run_waldump(struct probe *probe, struct timeline timeline, struct lsn from)
+static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, struct lsn from)
 {
+    const struct probe *probe = run->probe;
     char program[PROGRAM_PATH_SIZE];
     char wal[FILE_PATH_SIZE];
     char number[16];
     char start[32];
     char till[32];
 
-    probe->wal_end.timeline = timeline;
-    probe->wal_end.from = from;
-    probe->wal_end.till = wal_end_last_segment(probe, timeline, from);
-    if (probe->wal_end.till.at == from.at) {
-        wal_end_found(probe, from);
+    run->timeline = timeline;
+    run->from = from;
+    run->till = wal_end_last_segment(probe, timeline, from);
+    if (run->till.at == from.at) {
+        wal_end_found(run, from);
         return;
     }
     (void)snprintf(wal, sizeof wal, "%s/pg_wal", probe->config->data_directory);
     (void)snprintf(number, sizeof number, "%" PRIu32, timeline.no);
     wal_end_print(from, start, sizeof start);
-    wal_end_print(probe->wal_end.till, till, sizeof till);
+    wal_end_print(run->till, till, sizeof till);
     const char *argv[] = { programs_path(probe->bindir, "pg_waldump", program),
                            "-q",
                            "-p",
@@ -151,7 +152,7 @@ static void wal_end_run_waldump(struct probe *probe, struct timeline timeline, s
                            till,
                            NULL };
     struct child_spec spec = { .argv = argv, .env = { "LC_ALL=C" }, .timeout_ms = 60000 };
-    probe->wal_end.waldump = child_run(probe->pool, &spec, wal_end_waldump_ended, probe);
+    run->waldump = child_run(probe->pool, &spec, wal_end_waldump_ended, run);
 }
 
 static void wal_end_stamp(const struct probe *probe, struct timespec *ret_stamp)
@@ -163,22 +164,47 @@ static void wal_end_stamp(const struct probe *probe, struct timespec *ret_stamp)
     *ret_stamp = stat(path, &file) == 0 ? file.st_mtim : (struct timespec){ 0 };
 }
 
+/* The search is for a stopped server whose control file has not changed since it began. */
+static bool wal_end_is_current(const struct probe *probe, const struct wal_end *run)
+{
+    struct timespec now;
+
+    wal_end_stamp(probe, &now);
+    return run->stopped_at.tv_sec != 0 && now.tv_sec == run->stopped_at.tv_sec &&
+           now.tv_nsec == run->stopped_at.tv_nsec;
+}
+
+void wal_end_forget(struct wal_end *run)
+{
+    child_kill(run->waldump);
+    *run = (struct wal_end){ 0 };
+}
+
+static void wal_end_begin(struct probe *probe, struct wal_end *run, struct timeline timeline, struct lsn from)
+{
+    wal_end_forget(run);
+    run->probe = probe;
+    wal_end_stamp(probe, &run->stopped_at);
+    wal_end_run_waldump(run, timeline, from);
+}
+
 void wal_end_read(struct probe *probe, struct timeline timeline, struct lsn from)
 {
-    child_kill(probe->wal_end.waldump);
-    probe->wal_end = (struct wal_end){ 0 };
-    wal_end_stamp(probe, &probe->wal_end.stopped_at);
-    wal_end_run_waldump(probe, timeline, from);
+    wal_end_begin(probe, &probe->wal_end, timeline, from);
 }
 
 bool wal_end_of_stopped(const struct probe *probe)
 {
-    const struct timespec *then = &probe->wal_end.stopped_at;
-    struct timespec now;
+    return probe->wal_end.end.at != 0 && wal_end_is_current(probe, &probe->wal_end);
+}
 
-    wal_end_stamp(probe, &now);
-    return probe->wal_end.end.at != 0 && then->tv_sec != 0 && now.tv_sec == then->tv_sec &&
-           now.tv_nsec == then->tv_nsec;
+void wal_end_find_stored(struct probe *probe, const struct control *control)
+{
+    bool replayed = lsn_cmp(control->minimum, control->redo) > 0;
+
+    if (!wal_end_is_current(probe, &probe->stored_end))
+        wal_end_begin(probe, &probe->stored_end, replayed ? control->minimum_timeline : control->timeline,
+                      replayed ? control->minimum : control->redo);
 }
 
 void wal_end_find(struct probe *probe, const struct status_answer *answer)
@@ -193,5 +219,6 @@ void wal_end_find(struct probe *probe, const struct status_answer *answer)
         probe->wal_end.end.at = 0;
         return;
     }
-    wal_end_run_waldump(probe, probe->status.timeline, answer->replayed);
+    probe->wal_end.probe = probe;
+    wal_end_run_waldump(&probe->wal_end, probe->status.timeline, answer->replayed);
 }

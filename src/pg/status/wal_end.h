@@ -1,4 +1,4 @@
-/* wal_end.h - the end of WAL where replay is held up: what pg_waldump reads from the replay position on. */
+/* wal_end.h - the end of WAL of a server that has stopped, or whose replay is held up: pg_waldump reads it. */
 #ifndef RAFTMGR_PG_STATUS_WAL_END_H
 #define RAFTMGR_PG_STATUS_WAL_END_H
 
@@ -12,6 +12,12 @@ void wal_end_find(struct probe *probe, const struct status_answer *answer);
 void wal_end_read(struct probe *probe, struct timeline timeline, struct lsn from);
 /* wal_end.end is the end of WAL of the server that has stopped, which has not run since. */
 bool wal_end_of_stopped(const struct probe *probe);
+
+/* Like wal_end_read(), with probe->stored_end for the result. Does nothing if the server has not run since the last
+ * call. */
+void wal_end_find_stored(struct probe *probe, const struct control *control);
+/* Ends a search, and forgets its result. */
+void wal_end_forget(struct wal_end *run);
 
 /* Whether pg_waldump's errors show the end of WAL: no record can be read after the one that begins at *ret_record. 0:
  * there was none at all. */

@@ -63,6 +63,36 @@ def majority_lost(trial):
     cluster.wait_settled()
 
 
+@scenario(root=True, data=3, witnesses=2)
+def best_stopped_standby(trial):
+    """after a power cut, the standby with the newer restartpoint has less WAL: the other one goes on, and loses nothing"""
+    cluster = trial.cluster
+    behind, ahead = trial.standbys
+    trial.primary.sql("CHECKPOINT")
+    checkpoint = trial.primary.value("SELECT pg_current_wal_flush_lsn()")
+    wait_for("the checkpoint to be replayed", lambda: behind.value(
+        f"SELECT pg_last_wal_replay_lsn() >= '{checkpoint}'") == "t", 30)
+    behind.sql("CHECKPOINT")
+    behind.host.cut([trial.primary.host])
+    trial.writes_again(100)
+    trial.fault(now_us())
+    for node in cluster.nodes:
+        node.host.kill()
+    behind.host.heal()
+    for node in trial.standbys:
+        node.boot()
+    wait_for("the standbys to find each other", lambda: all(
+        "no majority" in node.status_text() for node in trial.standbys), 30)
+    if code_of(behind, trial, ahead) is not None:
+        raise Failure(f"{behind.name} may go on, although {ahead.name} has more WAL")
+    go_on_alone(ahead)
+    trial.writes_again()
+    for node in cluster.others(ahead):
+        if node is not behind:
+            node.boot()
+        rejoin(node)
+
+
 def go_on_alone(node):
     """Runs the command as an operator who does not read what it says."""
     def shown():
