@@ -163,11 +163,15 @@ static void only_written_wal_is_saved(void)
     host_make_data();
     host_put_wal("data/pg_wal/000000050000000000000004", HOST_SEGMENT_BYTES); /* recycled */
     host_put_zeros("data/pg_wal/000000050000000000000005", HOST_SEGMENT_BYTES);
+    host_put_wal("data/pg_wal/000000030000000000000003", 3 * HOST_SEGMENT_BYTES); /* older than the fork's timeline */
+    host_put_wal("data/pg_wal/000000040000000000000003", 3 * HOST_SEGMENT_BYTES);
     host_put_wal("data/pg_wal/000000050000000100000002", (UINT64_C(1) << 32) + 2 * HOST_SEGMENT_BYTES);
     struct pg *pg = host_open();
     host_run(pg, &action);
     CU_ASSERT_STRING_EQUAL(host.result.text, "");
     CU_ASSERT_TRUE(host_has("state/diverged/7/000000050000000000000003"));
+    CU_ASSERT_TRUE(host_has("state/diverged/7/000000040000000000000003"));
+    CU_ASSERT_FALSE(host_has("state/diverged/7/000000030000000000000003"));
     CU_ASSERT_FALSE(host_has("state/diverged/7/000000050000000000000004"));
     CU_ASSERT_FALSE(host_has("state/diverged/7/000000050000000000000005"));
     CU_ASSERT_TRUE(host_has("state/diverged/7/000000050000000100000002"));

@@ -77,6 +77,7 @@ static int rewind_check_directory(struct action *action, struct err *err)
     if (!rewind->again && rewind_is_unapplied(action->what.fork, &control)) {
         rewind->fork = REWIND_FORK_UNAPPLIED;
         rewind->fork_at = action->what.fork;
+        rewind->shared_timeline = control.minimum_timeline;
     }
     if (!rewind->again)
         rewind->crashed = control.state != CONTROL_SHUT_DOWN && control.state != CONTROL_SHUT_DOWN_IN_RECOVERY;
@@ -339,6 +340,7 @@ static int rewind_have_fork(struct action *action, const struct child_end *end, 
                    : 0;
     }
     rewind->fork_at = rewind_position_behind(end, "servers diverged at WAL location ");
+    rewind->shared_timeline.no = (uint32_t)rewind_number_behind(end->errors, " on timeline ");
     rewind->checkpoint_at = rewind_position_behind(end, "rewinding from last common checkpoint at ");
     rewind->copied_bytes = (uint64_t)rewind_number_behind(end->errors, "need to copy") << 20;
     rewind->source_bytes = (uint64_t)rewind_number_behind(end->errors, "total source directory size is") << 20;

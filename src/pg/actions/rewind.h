@@ -20,13 +20,14 @@ struct rewind {
     bool wrote_checkpoint; /* one attempt is enough */
     bool has_archive;      /* the operator has a restore_command */
     enum rewind_fork fork;
-    struct lsn fork_at;       /* where its history diverges from the source's */
-    struct lsn checkpoint_at; /* the last checkpoint before; 0: pg_rewind did not name it */
-    uint64_t copied_bytes;    /* what pg_rewind would copy; 0: it did not say that */
-    uint64_t source_bytes;    /* the size of the source's data, likewise */
-    bool interrupted;         /* an earlier rewind was interrupted */
-    bool again;               /* an earlier rewind is undone first */
-    bool saves;               /* everything that another rewind needs has been saved so far */
+    struct lsn fork_at;              /* where its history diverges from the source's */
+    struct timeline shared_timeline; /* the source has this one too, so no older one has diverged WAL; 0: not known */
+    struct lsn checkpoint_at;        /* the last checkpoint before; 0: pg_rewind did not name it */
+    uint64_t copied_bytes;           /* what pg_rewind would copy; 0: it did not say that */
+    uint64_t source_bytes;           /* the size of the source's data, likewise */
+    bool interrupted;                /* an earlier rewind was interrupted */
+    bool again;                      /* an earlier rewind is undone first */
+    bool saves;                      /* everything that another rewind needs has been saved so far */
 
     struct buf conninfo; /* of the source, for pg_rewind; the password is in the environment */
     char password[CONNINFO_ENV_SIZE];

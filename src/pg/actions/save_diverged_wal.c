@@ -30,8 +30,11 @@ static int save_diverged_wal_make_directory(const struct action *action, const c
     return failed ? failed : file_make_directory(path, 0700, err);
 }
 
-/* True for history files and for segments at or after the fork, whatever their timeline. */
-static bool save_diverged_wal_wants(const char *name, const char *first)
+/*
+ * True for history files and for segments at or after the fork. Where little is written, many older timelines have
+ * ended in the segment of the fork. Their copies of it are left out.
+ */
+static bool save_diverged_wal_wants(const char *name, const char *first, struct timeline oldest)
 {
     struct timeline timeline;
     uint64_t high;
@@ -40,7 +43,7 @@ static bool save_diverged_wal_wants(const char *name, const char *first)
 
     if (length > 8 && strcmp(name + length - 8, ".history") == 0)
         return true;
-    return wal_name_parse(name, &timeline, &high, &low) && strcmp(name + 8, first + 8) >= 0;
+    return wal_name_parse(name, &timeline, &high, &low) && timeline.no >= oldest.no && strcmp(name + 8, first + 8) >= 0;
 }
 
 static int save_diverged_wal_list(struct action *action, struct file_list *files, uint64_t *ret_bytes, struct err *err)
@@ -60,7 +63,7 @@ static int save_diverged_wal_list(struct action *action, struct file_list *files
     if (!directory)
         return err_set_errno(err, errno, "could not open directory '%s'", wal);
     while ((entry = readdir(directory)) != NULL && files->count < FILE_LIST_MAX) {
-        if (!save_diverged_wal_wants(entry->d_name, first) ||
+        if (!save_diverged_wal_wants(entry->d_name, first, rewind->shared_timeline) ||
             !wal_is_written(action->config->data_directory, entry->d_name, segment_bytes))
             continue;
         file_list_add(files, wal, entry->d_name);
