@@ -120,37 +120,43 @@ static void wal_end_print(struct lsn at, char *text, size_t size)
     (void)snprintf(text, size, "%" PRIX32 "/%" PRIX32, (uint32_t)(at.at >> 32), (uint32_t)at.at);
 }
 
+/* The WAL ends where a segment begins that PostgreSQL has only prepared. */
+static bool wal_end_is_before(const struct wal_end *run, const char *segment, uint64_t segment_bytes)
+{
+    return run->from.at % segment_bytes == 0 &&
+           !wal_is_written(run->probe->config->data_directory, segment, segment_bytes);
+}
+
+/*
+ * The first and the last segment are named. Otherwise pg_waldump takes the size of segments from any file in the
+ * directory, and fails if that is a prepared one.
+ */
 static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, struct lsn from)
 {
     const struct probe *probe = run->probe;
+    uint64_t segment_bytes = wal_end_segment_bytes(probe);
     char program[PROGRAM_PATH_SIZE];
     char wal[FILE_PATH_SIZE];
-    char number[16];
     char start[32];
-    char till[32];
+    char first[WAL_NAME_SIZE];
+    char last[WAL_NAME_SIZE];
 
     run->timeline = timeline;
     run->from = from;
     run->till = wal_end_last_segment(probe, timeline, from);
-    if (run->till.at == from.at) {
+    if (run->till.at != from.at) {
+        wal_name(timeline, from, segment_bytes, first);
+        wal_name(timeline, (struct lsn){ run->till.at - 1 }, segment_bytes, last);
+    }
+    if (run->till.at == from.at || wal_end_is_before(run, first, segment_bytes)) {
         wal_end_found(run, from);
         return;
     }
     (void)snprintf(wal, sizeof wal, "%s/pg_wal", probe->config->data_directory);
-    (void)snprintf(number, sizeof number, "%" PRIu32, timeline.no);
     wal_end_print(from, start, sizeof start);
-    wal_end_print(run->till, till, sizeof till);
-    const char *argv[] = { programs_path(probe->bindir, "pg_waldump", program),
-                           "-q",
-                           "-p",
-                           wal,
-                           "-t",
-                           number,
-                           "-s",
-                           start,
-                           "-e",
-                           till,
-                           NULL };
+    const char *argv[] = {
+        programs_path(probe->bindir, "pg_waldump", program), "-q", "-p", wal, "-s", start, first, last, NULL
+    };
     struct child_spec spec = { .argv = argv, .env = { "LC_ALL=C" }, .timeout_ms = 60000 };
     run->waldump = child_run(probe->pool, &spec, wal_end_waldump_ended, run);
 }
