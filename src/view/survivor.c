@@ -62,7 +62,7 @@ static bool survivor_has_less(const struct survivor *survivor, const struct memb
     bool stored = report->stored.timeline.no != 0;
     struct timeline timeline = stored ? report->stored.timeline : report->timeline;
 
-    if (!other->registered || report->pg_needs_wal || foreign)
+    if (!other->registered || report->pg_state == PG_ABSENT || report->pg_needs_wal || foreign)
         return false;
     if (timeline.no != survivor->timeline.no)
         return timeline.no > survivor->timeline.no;
@@ -125,6 +125,8 @@ enum survivor_obstacle survivor_find(const struct status_facts *facts, const str
         return SURVIVOR_WITNESS;
     if (node_acts(&facts->manager->node, ACT_REWIND) || node_acts(&facts->manager->node, ACT_CLONE))
         return SURVIVOR_COPYING;
+    if (pg->state == PG_ABSENT) /* the status still shows the data that was there */
+        return SURVIVOR_NO_DATA;
     /* A server that takes no login has data, too. It is stopped after the new beginning, and then read from disk. */
     if (pg->system_identifier != cluster->system_identifier || (pg->timeline.no == 0 && !pg->from_files))
         return SURVIVOR_NO_DATA;

@@ -161,6 +161,12 @@ static void the_last_primary_goes_before_its_standbys(void)
     served.pg_status.unstarted_copy = true;
     ask(fd, "", said);
     CU_ASSERT_PTR_NOT_NULL(strstr(said, "has more data"));
+    other->pg_state = PG_ABSENT; /* lost, or half rewound: the rest of its report is old */
+    ask(fd, "", said);
+    CU_ASSERT_EQUAL(strlen(said), 8);
+    served.pg_status.state = PG_ABSENT;
+    ask(fd, "", said);
+    CU_ASSERT_PTR_NOT_NULL(strstr(said, "has no data"));
     close_leads(fd);
 }
 

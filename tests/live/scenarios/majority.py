@@ -1,7 +1,7 @@
 """The majority of the members is lost for good, and one node goes on alone."""
 
+import os
 import re
-import signal
 
 from shell import Failure, now_us, wait_for
 from trial import scenario
@@ -63,7 +63,13 @@ def majority_lost(trial):
     cluster.wait_settled()
 
 
-@scenario(root=True, data=3, witnesses=2)
+def preallocate_wal(node):
+    """Adds segments of zeros, as PostgreSQL does. pg_waldump fails if the first file that it finds is one of them."""
+    for number in range(8):
+        node.host.run(["truncate", "-s", "16M", os.path.join(node.data, "pg_wal", f"00000001000000FF{number:08X}")])
+
+
+@scenario(root=True, data=3, witnesses=2, fresh=True)
 def best_stopped_standby(trial):
     """after a power cut, the standby with the newer restartpoint has less WAL: the other one goes on, and loses nothing"""
     cluster = trial.cluster
@@ -79,6 +85,7 @@ def best_stopped_standby(trial):
     for node in cluster.nodes:
         node.host.kill()
     behind.host.heal()
+    preallocate_wal(ahead)
     for node in trial.standbys:
         node.boot()
     wait_for("the standbys to find each other", lambda: all(
@@ -144,6 +151,11 @@ def promoted_apart(trial):
     trial.begin_load()
 
 
+def allow_checkpoints(node, allowed):
+    """A checkpoint fails if it cannot list this directory. The server goes on."""
+    os.chmod(os.path.join(node.data, "pg_logical", "snapshots"), 0o700 if allowed else 0)
+
+
 def lose_all_but(trial, primary, behind):
     """The primary stops for lack of a majority. The standby names it, it goes on alone, and the others rejoin."""
     cluster = trial.cluster
@@ -151,6 +163,7 @@ def lose_all_but(trial, primary, behind):
     for node in cluster.others(primary, behind):
         node.host.kill()
     trial.all_silent(primary)
+    allow_checkpoints(primary, True)
     behind.host.heal()
     wait_for("the standby to name the primary", lambda: f'node "{primary.name}" (ID: {primary.number}) has more data'
              in behind.rmctl("standby", "promote", check=False).stderr, PROMOTE_S, 0.5)
@@ -174,14 +187,39 @@ def primary_outlives_the_majority(trial):
 @scenario(root=True, data=3, witnesses=2)
 def new_primary_outlives_the_majority(trial):
     """the same before the first checkpoint of a new primary, while its control file has one of the old timeline"""
-    checkpointers = {node: int(node.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"))
-                     for node in trial.standbys}
-    for node, pid in checkpointers.items():
-        node.host.signal(pid, signal.SIGSTOP)
+    for node in trial.standbys:
+        allow_checkpoints(node, False)
     trial.fault(trial.primary.host.kill())
     primary = trial.failover()
     behind = next(node for node in trial.standbys if node is not primary)
-    behind.host.signal(checkpointers[behind], signal.SIGCONT)
+    allow_checkpoints(behind, True)
     trial.writes_again(100)
     behind.host.cut([primary.host])
     lose_all_but(trial, primary, behind)
+
+
+@scenario(root=True, data=3, witnesses=2)
+def last_primary_without_data(trial):
+    """the primary and a standby are left, and then the primary loses its data: the standby goes on, not the primary"""
+    cluster, primary, standby = trial.cluster, trial.primary, trial.standbys[0]
+    trial.load.stop()
+    written = primary.value("SELECT pg_current_wal_flush_lsn()")
+    wait_for("the standby to have every row", lambda: standby.value(
+        f"SELECT pg_last_wal_replay_lsn() >= '{written}'") == "t", 30)
+    trial.fault(now_us())
+    for node in cluster.others(primary, standby):
+        node.host.kill()
+    trial.all_silent(primary)
+    os.rename(primary.data, f"{primary.data}.lost")
+    wait_for("the primary to refuse", lambda: "has no data" in primary.rmctl(
+        "standby", "promote", check=False).stderr, 30, 0.5)
+    go_on_alone(standby)
+    for node in cluster.others(standby, primary):
+        node.boot()
+        rejoin(node)
+    primary.stop_daemon()
+    cluster.clone(primary, standby, "--fast-checkpoint")
+    primary.start_daemon()
+    rejoin(primary)
+    cluster.wait_settled()
+    trial.renew_load()
