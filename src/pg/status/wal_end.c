@@ -120,11 +120,16 @@ static void wal_end_print(struct lsn at, char *text, size_t size)
     (void)snprintf(text, size, "%" PRIX32 "/%" PRIX32, (uint32_t)(at.at >> 32), (uint32_t)at.at);
 }
 
-/* The WAL ends where a segment begins that PostgreSQL has only prepared. */
-static bool wal_end_is_before(const struct wal_end *run, const char *segment, uint64_t segment_bytes)
+/* The present run would find no WAL: its first segment is missing, or PostgreSQL has only prepared it. */
+static bool wal_end_is_at_start(const struct wal_end *run, uint64_t segment_bytes)
 {
+    char name[WAL_NAME_SIZE];
+
+    if (segment_bytes == 0 || run->till.at == run->from.at)
+        return true;
+    wal_name(run->timeline, run->from, segment_bytes, name);
     return run->from.at % segment_bytes == 0 &&
-           !wal_is_written(run->probe->config->data_directory, segment, segment_bytes);
+           !wal_is_written(run->probe->config->data_directory, name, segment_bytes);
 }
 
 /*
@@ -144,14 +149,12 @@ static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, s
     run->timeline = timeline;
     run->from = from;
     run->till = wal_end_last_segment(probe, timeline, from);
-    if (run->till.at != from.at) {
-        wal_name(timeline, from, segment_bytes, first);
-        wal_name(timeline, (struct lsn){ run->till.at - 1 }, segment_bytes, last);
-    }
-    if (run->till.at == from.at || wal_end_is_before(run, first, segment_bytes)) {
+    if (wal_end_is_at_start(run, segment_bytes)) {
         wal_end_found(run, from);
         return;
     }
+    wal_name(timeline, from, segment_bytes, first);
+    wal_name(timeline, (struct lsn){ run->till.at - 1 }, segment_bytes, last);
     (void)snprintf(wal, sizeof wal, "%s/pg_wal", probe->config->data_directory);
     wal_end_print(from, start, sizeof start);
     const char *argv[] = {
