@@ -1,5 +1,7 @@
-"""A replay of WAL or a failover that takes long: no time limit may end it."""
+"""A replay of WAL or a failover that takes long: a time limit may end it only if it makes no progress."""
 
+import contextlib
+import os
 import signal
 import time
 
@@ -11,6 +13,7 @@ SLOW_S = 100    # longer than a promotion may take that makes no progress
 RUN_S = 0.003   # of each tenth of a second, the startup process runs so long
 WALK_S = 0.02   # likewise, where its position has to move soon
 WAITED_S = 17   # longer than an elected node has for getting its lease: five times failure_timeout, and 10 s
+HUNG_S = 80     # a promotion without progress is given up after 60 s
 TOLD = "still has to replay"
 
 
@@ -109,3 +112,40 @@ def elected_after_a_long_wait(trial):
     if trial.primary_token() > trial.token + 2:
         raise Failure(f"the token was {trial.token} before the failover, and is {trial.primary_token()}: "
                       "more than two elections were needed")
+
+
+def set_end_command(node, command):
+    node.sql(f"ALTER SYSTEM SET recovery_end_command = '{command}'")
+    node.sql("SELECT pg_reload_conf()")
+    wait_for("the setting", lambda: node.value("SHOW recovery_end_command") == command, FAILOVER_S)
+
+
+def hang_first_promotion(trial):
+    """Kills the primary's host. Each promotion of the first winner hangs. Returns that node."""
+    first = os.path.join(trial.standbys[0].host.path("sockets"), "first")  # only one of the nodes can make this
+    for node in trial.standbys:
+        set_end_command(node, f"if mkdir {first}; then touch hangs; fi; if test -e hangs; then sleep 1000; fi")
+    trial.fault(trial.primary.host.kill())
+    wait_for("recovery_end_command to run", lambda: os.path.exists(first), FAILOVER_S)
+    return wait_for("the winner", lambda: trial.cluster.primary() is not trial.primary and trial.cluster.primary(),
+                    FAILOVER_S)
+
+
+@scenario(long=True, fresh=True, data=3, witnesses=2)
+def promotion_hangs(trial):
+    """recovery_end_command never returns on the first winner: it is stopped, and another node is promoted"""
+    winner = hang_first_promotion(trial)
+    if trial.failover(2 * HUNG_S) is winner:
+        raise Failure(f"{winner.name} was promoted, although its recovery_end_command hangs")
+    with contextlib.suppress(FileNotFoundError):  # a rewind removes it too
+        os.unlink(os.path.join(winner.data, "hangs"))
+
+
+@scenario(long=True, fresh=True)
+def only_promotion_hangs(trial):
+    """the same on the only standby: status says that it is being promoted, and the next try works without the command"""
+    winner = hang_first_promotion(trial)
+    wait_for("status to show the promotion", lambda: "the elected node is being promoted" in winner.status_text(),
+             FAILOVER_S)
+    set_end_command(winner, "")
+    trial.failover(HUNG_S)
