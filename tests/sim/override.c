@@ -141,6 +141,7 @@ static void override_note_meaning(struct world *world, const struct cluster *clu
      */
     (void)snprintf(meant->text, sizeof meant->text, "loss %u", world->overrides.meant_count);
     (void)text_copy(override->loss, sizeof override->loss, meant->text);
+    meant->keeper = best;
     meant->kept = wal_of(world, cluster, best, override->position);
     for (uint32_t i = 0; i < cluster->requirement_count && kind == COMMAND_WRITE_OFF; i++)
         for (uint32_t j = 0; j < world->profile.data; j++)
@@ -150,19 +151,33 @@ static void override_note_meaning(struct world *world, const struct cluster *clu
 }
 
 /*
- * The primary's data is lost for good, so the failover waits for it until an operator gives an override. Either its
- * host was replaced, or another database system has taken the place of its data, and no unmounted file system has it.
+ * The node's data is lost for good. Either its host was replaced, or another database system has taken the place of its
+ * data, and no unmounted file system has it.
  */
+static bool override_data_is_lost(struct world *world, int32_t node_id)
+{
+    const struct member *member = cluster_member(&world->check.reference, node_id);
+    const struct host *host = world_host(world, node_id);
+
+    if (!member || !host)
+        return false;
+    return host->wiped_raft_id == member->raft_id ||
+           (host->server.present && host->server.system != SYSTEM_OWN && !host->aside.present);
+}
+
+/* The primary's data is lost for good, so the failover waits for it until an operator gives an override. */
 static bool override_is_needed(struct world *world)
 {
-    const struct cluster *cluster = &world->check.reference;
-    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
-    const struct host *host = world_host(world, cluster->primary.node_id);
+    return override_data_is_lost(world, world->check.reference.primary.node_id);
+}
 
-    if (!primary || !host)
-        return false;
-    return host->wiped_raft_id == primary->raft_id ||
-           (host->server.present && host->server.system != SYSTEM_OWN && !host->aside.present);
+/* The node whose data the operator agreed to keep has lost it since, and the leader asks for another override. */
+static bool override_is_outdated(struct world *world, const struct host *leader)
+{
+    const struct meant *meant = override_under(world, leader->manager.cluster.token.no);
+
+    return meant && leader->manager.leader_plan.why == WHY_LESS_THAN_AGREED &&
+           override_data_is_lost(world, meant->keeper);
 }
 
 /*
@@ -171,7 +186,8 @@ static bool override_is_needed(struct world *world)
  */
 static bool override_is_wanted(struct world *world, const struct host *leader)
 {
-    return !world->healed || leader->manager.cluster.operation.overrides.written_off || override_is_needed(world);
+    return !world->healed || leader->manager.cluster.operation.overrides.written_off || override_is_needed(world) ||
+           override_is_outdated(world, leader);
 }
 
 void words_say(struct host *leader, enum command_kind kind, const struct member *member)

@@ -15,6 +15,7 @@ struct meant {
     uint64_t token;
     uint32_t timeline; /* of the primary that was replaced */
     struct wal kept;
+    int32_t keeper; /* the node that had this WAL */
     uint32_t asked; /* WRITE_OFF: hosts that the requirements still ask for; all that they hold is kept */
 };
 
