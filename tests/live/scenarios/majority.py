@@ -92,10 +92,15 @@ def best_stopped_standby(trial):
         "no majority" in node.status_text() for node in trial.standbys), 30)
     if code_of(behind, trial, ahead) is not None:
         raise Failure(f"{behind.name} may go on, although {ahead.name} has more WAL")
-    go_on_alone(ahead)
+    go_on_and_rejoin(trial, ahead, behind)
+
+
+def go_on_and_rejoin(trial, survivor, running):
+    """The survivor goes on alone. All others rejoin it; their hosts are booted, but for the one that is running."""
+    go_on_alone(survivor)
     trial.writes_again()
-    for node in cluster.others(ahead):
-        if node is not behind:
+    for node in trial.cluster.others(survivor):
+        if node is not running:
             node.boot()
         rejoin(node)
 
@@ -167,12 +172,7 @@ def lose_all_but(trial, primary, behind):
     behind.host.heal()
     wait_for("the standby to name the primary", lambda: f'node "{primary.name}" (ID: {primary.number}) has more data'
              in behind.rmctl("standby", "promote", check=False).stderr, PROMOTE_S, 0.5)
-    go_on_alone(primary)
-    trial.writes_again()
-    for node in cluster.others(primary):
-        if node is not behind:
-            node.boot()
-        rejoin(node)
+    go_on_and_rejoin(trial, primary, behind)
 
 
 @scenario(root=True, data=3, witnesses=2)
