@@ -182,7 +182,7 @@ $(BUILD)/obj/http/page.o $(BUILD)/lint/src/http/page.c.tidy: $(BUILD)/gen/http/p
 # The prototypes of rmctl's commands are read from its files, so that a new one needs no row in a header.
 $(COMMANDS): FORCE
 	@mkdir -p $(@D)
-	@sed -n 's/^int run_[a-z_]*(struct cli \*cli, struct err \*err)$$/&;/p' $(sort $(wildcard src/cli/*.c)) >$@.new
+	@sed -n 's/^int run_[a-z_]*(struct cli \*cli, struct err \*err)$$/&;/p' $(call sources,cli) >$@.new
 	@cmp -s $@.new $@ && rm $@.new || mv $@.new $@
 
 # --- checks that need no run -----------------------------------------------------------------------------------------

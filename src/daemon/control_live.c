@@ -1,6 +1,6 @@
 /* control_live.c - the daemon's functions for the requests of operators (control/control.h). */
 #include "daemon/daemon.h"
-#include "daemon/new_epoch.h"
+#include "daemon/membership/new_epoch.h"
 
 #include "control/request.h"
 

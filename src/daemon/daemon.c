@@ -4,8 +4,8 @@
 #include "base/clock.h"
 #include "base/rand.h"
 #include "core/member_settings.h"
-#include "daemon/event_log.h"
-#include "daemon/new_epoch.h"
+#include "daemon/common/event_log.h"
+#include "daemon/membership/new_epoch.h"
 #include "daemon/restart.h"
 #include "daemon/run.h"
 
@@ -74,7 +74,7 @@ static void note_member_settings(struct daemon *daemon)
                   text);
 }
 
-/* `rmctl detach` may let the server go on alone only in the pause that it has seen (cli/detach.c). */
+/* `rmctl detach` may let the server go on alone only in the pause that it has seen (cli/setup/detach.c). */
 static void end_detach(struct daemon *daemon)
 {
     const struct cluster *cluster = &daemon->manager.cluster;

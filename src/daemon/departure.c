@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "core/node/memory.h"
-#include "daemon/event_log.h"
+#include "daemon/common/event_log.h"
 #include "view/survivor.h"
 
 #define SYSTEMD_RUNS "/run/systemd/system" /* exists where systemd is the init system: sd_booted(3) */

@@ -12,8 +12,8 @@
 #include <uv.h>
 
 #include "control/request.h"
-#include "daemon/crank.h"
-#include "daemon/guard_keeper.h"
+#include "daemon/common/crank.h"
+#include "daemon/keepers/guard_keeper.h"
 
 enum departure_step {
     DEPARTURE_NONE,      /* the daemon does not end */

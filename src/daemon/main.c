@@ -1,7 +1,7 @@
 /* main.c - raftmgrd: command line, configuration file, signals, the loop. */
 #include "base/clock.h"
 #include "base/log.h"
-#include "daemon/event_log.h"
+#include "daemon/common/event_log.h"
 #include "daemon/notify.h"
 #include "daemon/restart.h"
 #include "daemon/run.h"

@@ -11,7 +11,7 @@
 #include "core/epoch.h"
 #include "core/log/apply.h"
 #include "core/log/codec.h"
-#include "daemon/event_log.h"
+#include "daemon/common/event_log.h"
 
 #include <stdlib.h>
 

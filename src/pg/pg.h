@@ -16,7 +16,7 @@
 #include "core/server_details.h"
 #include "core/shared_parameters.h"
 #include "pg/files/config.h"
-#include "pg/schema.h"
+#include "pg/repmgr/schema.h"
 
 /* Defaults of pg_set_pace(). */
 #define PG_QUERY_MS 1000

@@ -1,13 +1,13 @@
 /*
  * repmgr_rows.h - makes the rows of the repmgr schema from the agreed state and the members' reports.
  *
- * Pure: the daemon on the primary writes them into the database (daemon/publisher.c).
+ * Pure: the daemon on the primary writes them into the database (daemon/keepers/publisher.c).
  */
 #ifndef RAFTMGR_VIEW_REPMGR_ROWS_H
 #define RAFTMGR_VIEW_REPMGR_ROWS_H
 
 #include "member/manager.h"
-#include "pg/schema.h"
+#include "pg/repmgr/schema.h"
 
 /*
  * Makes the rows of repmgr.nodes for the registered members, and the next events that are not in `before` yet, oldest

@@ -5,7 +5,7 @@
 # is none in the folders named here.
 
 BEGIN {
-    split("base control control/requests daemon", names, " ")
+    split("base control control/requests daemon daemon/common daemon/hooks daemon/keepers daemon/membership", names, " ")
     for (i in names)
         strict[names[i]] = 1
 }

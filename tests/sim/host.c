@@ -144,7 +144,7 @@ static void set_timer(struct host *host, int64_t wake_at_us)
 }
 
 /*
- * What raftmgrd does before the primary stops (daemon/preparation.c). It takes up to a second, and refuses
+ * What raftmgrd does before the primary stops (daemon/hooks/preparation.c). It takes up to a second, and refuses
  * some switchovers. In a story it takes no time. Returns true when the manager has something new to decide.
  */
 static bool prepare_stop(struct host *host)

@@ -12,7 +12,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "core/settings.h"
-#include "daemon/crank.h"
+#include "daemon/common/crank.h"
 #include "member/manager.h"
 
 #define WAIT_MS 5000

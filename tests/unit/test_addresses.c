@@ -2,7 +2,7 @@
  * test_addresses.c - where the other members are reached: after their restart with another address, after this daemon's
  * own restart, and while an old state is applied again.
  */
-#include "daemon/addresses.h"
+#include "daemon/membership/addresses.h"
 
 #include "agreed_epoch.h"
 #include "agreed_steps.h"

@@ -2,7 +2,7 @@
  * test_certificate_keeper.c - a node takes a renewed certificate without a restart, keeps the earlier one if the new
  * one is bad, and warns before it ends.
  */
-#include "daemon/certificate_keeper.h"
+#include "daemon/keepers/certificate_keeper.h"
 
 #include "base/log.h"
 #include "certificates.h"

@@ -2,7 +2,7 @@
  * test_cli_cluster.c - cluster show. Existing scripts parse repmgr's table and CSV. So the text must equal repmgr's,
  * blanks included, and the same states must be written the same way and counted as issues.
  */
-#include "cli/cluster_view.h"
+#include "cli/show/cluster_view.h"
 
 #include <stdlib.h>
 

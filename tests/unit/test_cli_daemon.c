@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/daemon_service.h"
+#include "cli/host/daemon_service.h"
 #include "cli/say.h"
 #include "played_daemon.h"
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "cli/reference_text.h"
-#include "cli/settings_text.h"
+#include "cli/debug/reference_text.h"
+#include "cli/debug/settings_text.h"
 #include "core/settings.h"
 #include "unit.h"
 

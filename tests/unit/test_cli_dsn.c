@@ -2,7 +2,7 @@
  * test_cli_dsn.c - rmctl dsn. Clients and scripts use the string as it is, so each format must be exact, and libpq must
  * accept its own.
  */
-#include "cli/dsn.h"
+#include "cli/show/dsn.h"
 
 #include "pg/connections/conninfo.h"
 #include "unit.h"

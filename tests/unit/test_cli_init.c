@@ -2,9 +2,9 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
-#include "cli/debian.h"
-#include "cli/host_address.h"
-#include "cli/invitation.h"
+#include "cli/host/debian.h"
+#include "cli/setup/host_address.h"
+#include "cli/setup/invitation.h"
 #include "pg/actions/prepare.h"
 #include "unit.h"
 

@@ -1,5 +1,5 @@
 /* test_cli_interrupted.c - Control-C ends rmctl, and rmctl says what is left to do. */
-#include "cli/interrupted.h"
+#include "cli/operate/interrupted.h"
 
 #include <signal.h>
 #include <stdio.h>

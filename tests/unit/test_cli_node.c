@@ -2,12 +2,12 @@
  * test_cli_node.c - node check and status --nagios. Monitoring parses these lines and exit statuses, so they must equal
  * repmgr's. A check that cannot be made must be UNKNOWN, never OK.
  */
-#include "cli/csv.h"
+#include "cli/show/csv.h"
 
 #include <stdlib.h>
 
-#include "cli/node_checks.h"
-#include "cli/status_nagios.h"
+#include "cli/show/node_checks.h"
+#include "cli/show/status_nagios.h"
 #include "unit.h"
 
 static struct settings settings;

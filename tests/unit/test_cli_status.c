@@ -2,7 +2,7 @@
  * test_cli_status.c - the output of rmctl status. It is read at three in the morning. The files in tests/golden/status
  * hold it exactly for a healthy, a fenced, a waiting and an unfounded cluster.
  */
-#include "cli/status_text.h"
+#include "cli/show/status_text.h"
 #include "core/units.h"
 
 #include <stdlib.h>

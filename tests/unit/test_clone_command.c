@@ -4,7 +4,7 @@
  */
 #include "host_files.h"
 
-#include "pg/actions/clone.h"
+#include "pg/clone/clone.h"
 #include "pg/files/restored.h"
 
 static struct clone_options options;

@@ -4,7 +4,7 @@
  */
 #include "host_files.h"
 
-#include "pg/actions/clone_places.h"
+#include "pg/clone/clone_places.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/unfinished.h"
 

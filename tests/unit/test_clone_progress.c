@@ -1,5 +1,5 @@
 /* test_clone_progress.c - people see how long a copy still takes; a log gets a line now and then, not hundreds. */
-#include "cli/clone_progress.h"
+#include "cli/clone/clone_progress.h"
 
 #include "unit.h"
 

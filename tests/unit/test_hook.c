@@ -2,7 +2,7 @@
  * test_hook.c - event_notification_command: its placeholders, and that a leader reports each record of its time once,
  * in order, whatever the command does.
  */
-#include "daemon/hook.h"
+#include "daemon/hooks/hook.h"
 
 #include <sys/wait.h>
 #include <unistd.h>

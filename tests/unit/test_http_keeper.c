@@ -2,7 +2,7 @@
  * test_http_keeper.c - the HTTP server opens as soon as its address can be used, and the status says why it cannot. At
  * a boot, the host may get the address after raftmgrd has started.
  */
-#include "daemon/http_keeper.h"
+#include "daemon/keepers/http_keeper.h"
 
 #include <unistd.h>
 #include <uv.h>

@@ -2,7 +2,7 @@
  * test_identity.c - facts that a node must not forget, after repeated starts, lost and damaged files, and with a copied
  * data directory.
  */
-#include "daemon/identity.h"
+#include "daemon/membership/identity.h"
 
 #include "unit.h"
 

@@ -2,7 +2,7 @@
  * test_migrate.c - what rmctl migrate makes of a repmgr.conf, and what rmctl detach leaves of raftmgr. A setting that
  * got lost on the way would show at the next failover only.
  */
-#include "cli/migrate.h"
+#include "cli/setup/migrate.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "cli/detach_host.h"
 #include "cli/say.h"
+#include "cli/setup/detach_host.h"
 #include "pg/files/detached.h"
 #include "pg/files/start_file.h"
 #include "unit.h"

@@ -7,7 +7,7 @@
 #include <sys/statvfs.h>
 
 #include "guard/process.h"
-#include "pg/actions/clone.h"
+#include "pg/clone/clone.h"
 
 /*
  * The daemon died between writing the file and the signal, and another node was elected. Obeyed later, the file would

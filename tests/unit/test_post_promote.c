@@ -2,7 +2,7 @@
  * test_post_promote.c - the command post_promote runs on the new primary once for each promotion, again if the daemon
  * died before its end, and never on a node that is not the primary.
  */
-#include "daemon/post_promote.h"
+#include "daemon/hooks/post_promote.h"
 
 #include "command_world.h"
 

@@ -2,7 +2,7 @@
  * test_preparation.c - before a switchover stops the server, pre_demote runs once. Its failure refuses the switchover
  * only if the operator wants that.
  */
-#include "daemon/preparation.h"
+#include "daemon/hooks/preparation.h"
 
 #include "command_world.h"
 

@@ -1,5 +1,5 @@
 /* test_role_change.c - on_role_change runs for each change of the role, and a late command never has the last word. */
-#include "daemon/role_change.h"
+#include "daemon/hooks/role_change.h"
 
 #include "command_world.h"
 

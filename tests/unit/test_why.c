@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "cli/why.h"
+#include "cli/show/why.h"
 
 /* Asks, and compares the text with the file of this name. */
 static void answer_is(const char *name)

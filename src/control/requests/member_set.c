@@ -31,7 +31,7 @@ static bool member_set_is_reached(const struct report *report)
 
 /*
  * An address that works is not replaced: a mistake would cut the node off. Nor is the address that a restarted daemon
- * has just named (daemon/addresses.h). False: the request has been refused.
+ * has just named (daemon/membership/addresses.h). False: the request has been refused.
  */
 static bool member_set_check_address(struct request *request, const struct member *member, const char *address)
 {

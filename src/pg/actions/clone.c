@@ -6,12 +6,12 @@
  * Until the copy is finished and the mark is gone, the node counts as having no data. Only an unfinished copy that
  * raftmgr made is removed (unfinished.h), so that failed attempts do not pile up.
  */
-#include "pg/actions/clone.h"
+#include "pg/clone/clone.h"
 
 #include "base/file.h"
-#include "pg/actions/clone_files.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/rewind.h"
+#include "pg/clone/clone_files.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/preserve_files.h"

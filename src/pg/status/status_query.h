@@ -11,7 +11,7 @@
 /*
  * The session that raftmgrd keeps open has an application_name that says which daemon watches this server, which node
  * it follows (0: none), and whether failover is paused. The functions of the repmgr schema read it
- * (pg/schema_objects.c).
+ * (pg/repmgr/schema_objects.c).
  */
 #define DAEMON_NAME_FORMAT "raftmgrd %d node %" PRId32 " upstream %" PRId32 "%s"
 #define DAEMON_NAME_PATTERN "^raftmgrd ([0-9]+) node ([0-9]+) upstream ([0-9]+)( paused)?$"

@@ -1,0 +1,54 @@
+/*
+ * clone_call.h - one call of `rmctl standby clone`, which several files share.
+ *
+ * standby_clone.c has the order of the work, clone_options.c reads the command line, clone_checks.c checks both sides,
+ * clone_config.c cares for PostgreSQL's configuration, clone_copy.c makes the copy.
+ */
+#ifndef RAFTMGR_CLI_CLONE_CALL_H
+#define RAFTMGR_CLI_CLONE_CALL_H
+
+#include "cli/clone/clone_settings.h"
+#include "cli/command.h"
+#include "pg/clone/clone.h"
+#include "pg/clone/clone_files.h"
+
+struct clone_call {
+    struct cli *cli;
+    struct pg_config config; /* of this node */
+    struct clone_options options;
+    struct clone_places places;
+    struct clone_facts facts;
+    struct clone_files *files; /* the source's configuration */
+    struct clone_tls tls;      /* that this configuration names */
+    bool keeps_config;         /* this node uses the configuration that is there */
+    char suffix[32];           /* of the names of all that is kept from before */
+    enum clone_directory directory;
+    bool unfinished; /* an unfinished copy of an earlier clone is there, and will be removed */
+    bool goes_on;    /* the user's own command has left a copy there, and goes on with it */
+    bool offline;    /* --no-upstream-connection */
+    bool slot_made;
+    struct clone_settings later; /* for `rmctl standby register` */
+};
+
+/* Fills options, config and places from the command line and the settings. */
+int clone_call_read_options(struct clone_call *call, struct err *err);
+
+/* Check the data directory of this node, and the source. Each prints what it checks, as repmgr does. */
+int clone_call_check_directory(struct clone_call *call, struct err *err);
+int clone_call_check_source(struct clone_call *call, struct err *err);
+
+/* Decides whether the source's configuration files are copied, and reads them. */
+int clone_call_check_config(struct clone_call *call, struct err *err);
+/* Warns of each certificate and key that the new server needs and that this host lacks. */
+void clone_call_tell_missing_tls(const struct clone_call *call);
+/* Writes them, and the settings that are this host's own. */
+int clone_call_write_config(const struct clone_call *call, struct err *err);
+
+/* Shows the command that makes the copy, after a line of text. */
+int clone_call_show_command(const struct clone_call *call, const char *before, struct err *err);
+
+/* Makes the copy, unless there is one already, and a standby of it. If that fails, the replication slot is dropped
+ * again. */
+int clone_call_copy(struct clone_call *call, struct err *err);
+
+#endif

@@ -1,0 +1,155 @@
+/*
+ * clone_config.c - which configuration a cloned server will have: the source's, or the one that is there. See
+ * clone_call.h.
+ *
+ * A host that raftmgr has used before keeps its own, as with the daemon's clones. A new host gets the source's, also
+ * where a package has put its defaults. Files that are replaced are kept under another name.
+ */
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "cli/clone/clone_call.h"
+#include "cli/say.h"
+#include "pg/files/settings_file.h"
+#include "pg/files/settings_text.h"
+
+/* True when raftmgr has used this postgresql.conf: it includes raftmgr's settings. *ret_there: there is one. */
+static bool clone_config_is_used(const struct clone_call *call, bool *ret_there)
+{
+    char path[FILE_PATH_SIZE];
+    AUTO(buf) text = { 0 };
+
+    settings_file_main_path(&call->config, path);
+    *ret_there = file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) == 0;
+    return *ret_there && strstr((const char *)text.bytes, "/" SETTINGS_FILE) != NULL;
+}
+
+/* --copy-external-config-files=samepath|pgdata must agree with config_directory, by which raftmgrd finds the files. */
+static int clone_config_check_place(const struct clone_call *call, struct err *err)
+{
+    const char *place = call->cli->options.copy_config;
+    const char *wanted = !place || !place[0]              ? call->files->target
+                         : strcmp(place, "samepath") == 0 ? call->files->source
+                         : strcmp(place, "pgdata") == 0   ? call->config.data_directory
+                                                          : NULL;
+
+    if (!wanted)
+        return err_set(err, ERR_USAGE, "--copy-external-config-files takes samepath or pgdata, not '%s'", place);
+    if (strcmp(wanted, call->files->target) == 0)
+        return 0;
+    (void)snprintf(call->cli->hint, sizeof call->cli->hint, "set config_directory = '%.400s' in raftmgr.conf", wanted);
+    return err_set(err, ERR_CONFIG, "this node keeps its configuration in '%s', not in '%s'", call->files->target,
+                   wanted);
+}
+
+/* The nearest directory that exists must be writable. */
+static int clone_config_check_writable(const struct clone_call *call, struct err *err)
+{
+    char path[PATH_SIZE];
+    const char *target = call->files->target;
+
+    (void)text_copy(path, sizeof path, target);
+    while (access(path, F_OK) < 0 && strrchr(path, '/') != path)
+        *strrchr(path, '/') = '\0';
+    if (access(path, W_OK | X_OK) == 0)
+        return 0;
+    (void)snprintf(call->cli->hint, sizeof call->cli->hint, "run as root: install -d -o %u -g %u '%.400s'",
+                   (unsigned)geteuid(), (unsigned)getegid(), target);
+    return err_set(err, ERR_REFUSED, "the source's configuration files cannot be written to '%s'", target);
+}
+
+static void clone_config_explain_rights(const struct clone_call *call)
+{
+    (void)snprintf(call->cli->hint, sizeof call->cli->hint,
+                   "connect as a superuser with -S, or run on the source: GRANT pg_read_all_settings, "
+                   "pg_read_server_files TO \"%.63s\", and GRANT EXECUTE on pg_read_binary_file(text, bigint, bigint, "
+                   "boolean) and pg_ls_dir(text, boolean, boolean); or copy the files to '%.100s' yourself",
+                   call->facts.user, call->files->target);
+}
+
+static int clone_config_choose(struct clone_call *call, struct err *err)
+{
+    bool asked = call->cli->options.copy_config != NULL;
+    bool there = false;
+    bool used = clone_config_is_used(call, &there);
+    struct clone_files *files = call->files;
+
+    int failed = clone_files_find(files, &call->options, &call->config, err);
+    if (!failed && asked)
+        failed = clone_config_check_place(call, err);
+    bool same = !failed && !files->outside && strcmp(files->target, call->config.data_directory) == 0;
+    if (same && !clone_is_restore(&call->options.how)) /* the base backup brings them along */
+        return 0;
+    if (!failed && used && !asked) {
+        say(SAY_INFO, "this node keeps its own configuration in \"%s\"", files->target);
+        call->keeps_config = true;
+        return 0;
+    }
+    if (!failed)
+        failed = clone_files_read(files, &call->options, err);
+    if (!failed)
+        failed = clone_config_check_writable(call, err);
+    if (failed == -ERR_DB_QUERY || failed == -ERR_DB_CONN)
+        clone_config_explain_rights(call);
+    if (failed && there && !asked) {
+        say(SAY_WARNING, "the source's configuration is not copied, and the present one is used: %s", err->text);
+        say(SAY_HINT, "%s", call->cli->hint);
+        call->cli->hint[0] = '\0';
+        call->keeps_config = true;
+        clone_files_release(files);
+        return 0;
+    }
+    if (failed)
+        return failed;
+    say(SAY_INFO, "%u configuration files of the source will be copied to \"%s\"", files->count, files->target);
+    if (files->elsewhere[0])
+        say(SAY_WARNING, "these files, which the configuration includes, are not copied:%s", files->elsewhere);
+    return 0;
+}
+
+int clone_call_check_config(struct clone_call *call, struct err *err)
+{
+    struct err unknown;
+
+    int failed = clone_config_choose(call, err);
+    if (!failed && !call->keeps_config && clone_files_find_tls(&call->options, &call->tls, &unknown) == 0)
+        clone_call_tell_missing_tls(call);
+    return failed;
+}
+
+void clone_call_tell_missing_tls(const struct clone_call *call)
+{
+    bool missing = false;
+
+    for (unsigned i = 0; i < call->tls.count && !call->keeps_config; i++) {
+        const struct clone_tls_file *file = &call->tls.files[i];
+        if (!clone_tls_is_missing(file))
+            continue;
+        say(SAY_WARNING, "the source's %s is \"%s\", which this user cannot read on this host", file->setting,
+            file->path);
+        missing = true;
+    }
+    if (missing)
+        say(SAY_HINT,
+            "certificates and keys are not copied. PostgreSQL does not start without them: put such files "
+            "there, readable by user %u alone, before you start raftmgrd",
+            (unsigned)geteuid());
+}
+
+static void clone_config_told_kept(const char *path)
+{
+    say(SAY_NOTICE, "the configuration file that was there is now \"%s\"", path);
+}
+
+int clone_call_write_config(const struct clone_call *call, struct err *err)
+{
+    struct host_settings own;
+    bool copied = call->files->count > 0;
+
+    if (call->keeps_config || !call->files->target[0])
+        return 0;
+    clone_files_host_settings(call->files, &call->config, copied, &own);
+    int failed = copied ? clone_files_write(call->files, &own, call->suffix, clone_config_told_kept, err) : 0;
+    return failed ? failed : clone_files_own(call->files, &call->config, &own, err);
+}

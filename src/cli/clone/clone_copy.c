@@ -1,0 +1,346 @@
+/* clone_copy.c - makes the copy of `rmctl standby clone`, and a standby of it. See clone_call.h. */
+#include <errno.h>
+#include <signal.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "cli/clone/clone_call.h"
+#include "cli/clone/clone_progress.h"
+#include "cli/say.h"
+#include "pg/connections/programs.h"
+#include "pg/files/clone_paths.h"
+#include "pg/files/unfinished.h"
+
+#define SOURCE_WAIT_S 60
+
+/* Appends an option and its value, quoted for a shell if needed. */
+static void clone_copy_put_word(char *text, size_t size, const char *option, const char *word)
+{
+    size_t used = strlen(text);
+    bool bare = *word && !word[strcspn(word, " \t\n\"'\\$`&;|<>()*?[]{}#~!")];
+
+    if (*word)
+        (void)snprintf(text + used, size - used, bare ? "%s%s %s" : "%s%s '%s'", option[0] ? " " : "", option, word);
+}
+
+static void clone_copy_put_mapping(char *text, size_t size, const char *mapping)
+{
+    char line[CONNINFO_SIZE];
+
+    for (const char *at = mapping; *at; at += strcspn(at, "\n"), at += *at == '\n') {
+        (void)snprintf(line, sizeof line, "%.*s", (int)strcspn(at, "\n"), at);
+        clone_copy_put_word(text, size, "-T", line);
+    }
+}
+
+/* Shows the command of the user's own, or Barman's. */
+static int clone_copy_show_restore(const struct clone_call *call, const char *before, struct err *err)
+{
+    struct clone_command command;
+    char text[WORDS_BYTES_MAX + 4 * WORDS_MAX] = "";
+
+    int failed = clone_command_make(&command, &call->options, err);
+    for (size_t i = 0; i < command.words.count; i++)
+        clone_copy_put_word(text, sizeof text, "", command.words.items[i]);
+    if (!failed)
+        say(SAY_INFO, "%s\n %s", before, text);
+    return failed;
+}
+
+/*
+ * Shows the pg_basebackup command exactly as repmgr does, since people and scripts know that line. clone_run() runs an
+ * equivalent command, with more options for timeouts and against password prompts.
+ */
+int clone_call_show_command(const struct clone_call *call, const char *before, struct err *err)
+{
+    char text[8 * PATH_SIZE] = "";
+    char bindir[PATH_SIZE];
+    char copy[PATH_SIZE];
+    struct conninfo_facts source;
+    const struct clone_options *options = &call->options;
+
+    if (clone_is_restore(&options->how))
+        return clone_copy_show_restore(call, before, err);
+    int failed = conninfo_read(options->source_conninfo, &source, err);
+    if (!failed)
+        failed = programs_find(options->bindir, options->data_directory, bindir, err);
+    if (failed)
+        return failed;
+    (void)clone_paths_copy(options->data_directory, copy);
+    clone_copy_put_word(text, sizeof text, "-D", copy);
+    clone_copy_put_word(text, sizeof text, "-h", source.host[0] ? source.host : source.hostaddr);
+    clone_copy_put_word(text, sizeof text, "-p", source.port);
+    clone_copy_put_word(text, sizeof text, "-U",
+                        options->replication_user[0] ? options->replication_user : call->facts.user);
+    clone_copy_put_word(text, sizeof text, "-c", options->fast_checkpoint ? "fast" : "");
+    clone_copy_put_mapping(text, sizeof text, options->how.tablespace_mapping);
+    clone_copy_put_word(text, sizeof text, "--waldir", options->how.waldir);
+    clone_copy_put_word(text, sizeof text, "-X", "stream");
+    clone_copy_put_word(text, sizeof text, "-S", clone_slot_of_source(options));
+    say(SAY_INFO, "%s\n  %s/pg_basebackup -l \"repmgr base backup\" %s %s", before, bindir, text,
+        options->how.basebackup_options);
+    return 0;
+}
+
+/* --- progress --- */
+
+struct clone_output {
+    const struct clone_call *call;
+    struct clone_progress progress;
+    bool drawn; /* a bar is on the terminal's last line */
+};
+
+static void clone_copy_show_line(void *context, const char *line)
+{
+    struct clone_output *output = context;
+    char text[CLONE_PROGRESS_SIZE];
+
+    if (output->call->cli->options.verbose) {
+        fprintf(stderr, "%s\n", line);
+        return;
+    }
+    if (output->call->cli->options.quiet || !clone_progress_take(&output->progress, line, clock_boot_us(), text))
+        return;
+    if (!output->progress.terminal) {
+        say(SAY_INFO, "copied: %s", text);
+        return;
+    }
+    fprintf(stderr, "\r%s\033[K", text); /* clears the rest of a longer line */
+    output->drawn = true;
+}
+
+static int clone_copy_run(const struct clone_call *call, struct err *err)
+{
+    struct clone_output output = { .call = call };
+
+    output.progress.terminal = isatty(STDERR_FILENO) != 0;
+    output.progress.begun_us = clock_boot_us();
+    int failed = clone_run(&call->options, clone_copy_show_line, &output, err);
+    if (output.drawn)
+        fputc('\n', stderr);
+    return failed;
+}
+
+/* --- the places --- */
+
+static int clone_copy_remove_unfinished(struct clone_call *call, struct err *err)
+{
+    char remains[CLONE_REMAINS_MAX][PATH_SIZE];
+    int failed = call->unfinished ? clone_places_discard(&call->places, &call->config, err) : 0;
+    unsigned count = clone_places_remains(&call->places, remains);
+
+    for (unsigned i = 0; i < count && !failed; i++) {
+        say(SAY_NOTICE, "removing an unfinished copy, \"%s\"", remains[i]);
+        failed = clone_remove_tree(remains[i], err);
+    }
+    return failed;
+}
+
+static int clone_copy_set_aside(struct clone_call *call, struct err *err)
+{
+    char aside[PATH_SIZE];
+
+    int failed = clone_places_set_aside(&call->places, call->suffix, aside, err);
+    if (!failed && aside[0])
+        say(SAY_NOTICE, "the data directory that was there is now \"%s\"", aside);
+    return failed;
+}
+
+/*
+ * Empties the places for the copy. A mark shows that the copy is not finished, as with the daemon's own clones. If this
+ * host fails during the copy, the files may look complete although some data has never reached the disk. The mark tells
+ * raftmgrd not to use them, and the next call that they may be removed.
+ */
+static int clone_copy_prepare_places(struct clone_call *call, struct err *err)
+{
+    struct token token = { 0 }; /* of an unfinished action of the daemon, which has saved this node's files under it */
+    char what[UNFINISHED_WHAT_SIZE];
+    const char *state = call->config.state_directory;
+
+    bool marks = mkdir(state, 0700) == 0 || errno == EEXIST;
+    if (!marks) {
+        say(SAY_WARNING, "state_directory '%s' cannot be made: %s", state, strerror(errno));
+        say(SAY_DETAIL, "should this clone be cut short, raftmgrd will not know that the copy is not whole");
+    }
+    (void)unfinished_read(&call->config, what, &token);
+    int failed = clone_copy_remove_unfinished(call, err);
+    /* Data that cannot be renamed as a whole may stay behind in part. raftmgrd must not start a server on it. */
+    if (!failed && !call->goes_on && marks && clone_paths_is_fixed(call->config.data_directory))
+        failed = unfinished_mark(&call->config, "clone", token, err);
+    if (!failed && !call->goes_on)
+        failed = clone_copy_set_aside(call, err);
+    if (!failed) /* as pg_basebackup would */
+        failed = file_make_parents(call->config.data_directory, 0700, err);
+    if (!failed && marks)
+        failed = clone_places_begin(&call->places, &call->config, token, err);
+    if (failed)
+        (void)snprintf(
+            call->cli->hint, sizeof call->cli->hint,
+            "this user must be able to write to data_directory and state_directory, or to what is above them");
+    return failed;
+}
+
+/* --- the copy --- */
+
+/*
+ * The standby gets no upstream here: raftmgrd sets it when it knows the agreed state of the cluster. raftmgrd also sets
+ * the start latch. Until then, standby.signal prevents a start as a primary.
+ */
+static int clone_copy_finish(const struct clone_call *call, struct err *err)
+{
+    struct pg_conf conf = { .upstream = 0 };
+
+    /* Data that was copied by other means is in its place already. */
+    int failed = call->cli->options.conf_only ? 0 : clone_places_install(&call->places, &call->config, err);
+    if (!failed)
+        failed = clone_call_write_config(call, err);
+    if (!failed)
+        failed = clone_finish(&call->config, &conf, err);
+    if (!failed)
+        failed = clone_places_end(&call->config, err);
+    if (failed)
+        (void)snprintf(call->cli->hint, sizeof call->cli->hint,
+                       "the copy is complete but not usable yet: when the reason is gone, clone again");
+    return failed;
+}
+
+/* Removes the mark if pg_basebackup has removed its files. Otherwise the mark stays with the unfinished copy. */
+static void clone_copy_clean_up(const struct clone_call *call)
+{
+    enum clone_directory left = CLONE_DIRECTORY_OTHER;
+    char copy[PATH_SIZE];
+
+    (void)clone_paths_copy(call->config.data_directory, copy);
+    bool made = call->directory != CLONE_DIRECTORY_EMPTY || strcmp(copy, call->config.data_directory) != 0;
+    (void)clone_directory(copy, &left, NULL);
+    if (clone_places_has_outside(&call->places)) { /* the mark says that the next clone may remove these files */
+        (void)text_copy(call->cli->hint, sizeof call->cli->hint,
+                        "the next clone removes what was copied into tablespaces");
+        return;
+    }
+    if (left == CLONE_DIRECTORY_EMPTY && made)
+        (void)rmdir(copy);
+    if (left == CLONE_DIRECTORY_EMPTY || left == CLONE_DIRECTORY_ABSENT)
+        (void)clone_places_end(&call->config, NULL);
+    else
+        (void)snprintf(call->cli->hint, sizeof call->cli->hint,
+                       clone_is_restore(&call->options.how)
+                           ? "\"%.400s\" holds what was copied: the next clone runs the command there again"
+                           : "\"%.400s\" holds what was copied: the next clone removes it",
+                       copy);
+}
+
+/* Checks what the program has made, before anything in it is changed. */
+static int clone_copy_check(const struct clone_call *call, struct err *err)
+{
+    char copy[PATH_SIZE];
+
+    (void)clone_paths_copy(call->config.data_directory, copy);
+    int failed = clone_check_copy(copy, call->facts.system_identifier, err);
+    if (failed || !call->cli->options.verify_backup)
+        return failed;
+    say(SAY_INFO, "verifying the copy (pg_verifybackup)...");
+    failed = clone_verify(&call->options, err);
+    if (!failed)
+        say(SAY_NOTICE, "the copy is as its manifest says");
+    return failed;
+}
+
+static volatile sig_atomic_t clone_copy_signal; /* that has come; 0: none */
+
+static void clone_copy_note_signal(int number)
+{
+    clone_copy_signal = number;
+}
+
+/* Control-C or a lost terminal sends a signal to pg_basebackup too. pg_basebackup ends and removes its files, and then
+ * rmctl drops the slot. A signal to rmctl alone does not interrupt the copy. */
+static void clone_copy_outlive_signals(void)
+{
+    struct sigaction action = { .sa_handler = clone_copy_note_signal, .sa_flags = SA_RESTART };
+
+    (void)sigaction(SIGINT, &action, NULL);
+    (void)sigaction(SIGTERM, &action, NULL);
+    (void)sigaction(SIGHUP, &action, NULL);
+}
+
+/* While pg_basebackup does not run, the signal only reaches rmctl. */
+static int clone_copy_check_signal(struct err *err)
+{
+    return clone_copy_signal ? err_set(err, ERR_CANCELED, "interrupted before the copy began") : 0;
+}
+
+static int clone_copy_data(struct clone_call *call, struct err *err)
+{
+    bool slow = !call->options.fast_checkpoint && !clone_is_restore(&call->options.how);
+
+    say(SAY_INFO, "creating directory \"%s\"...", call->config.data_directory);
+    say(SAY_NOTICE, "starting backup (using %s)...", clone_method(&call->options.how));
+    say(SAY_HINT,
+        slow ? "this may take some time; consider using the -c/--fast-checkpoint option" : "this may take some time");
+    int failed = clone_call_show_command(call, "executing:", err);
+    if (!failed)
+        failed = clone_copy_check_signal(err);
+    if (!failed)
+        failed = clone_copy_prepare_places(call, err);
+    if (failed)
+        return failed;
+    failed = clone_copy_check_signal(err); /* removing the remains of another copy may have taken long */
+    if (!failed)
+        failed = clone_copy_run(call, err);
+    if (!failed)
+        failed = clone_copy_check(call, err);
+    if (failed)
+        clone_copy_clean_up(call);
+    return failed ? failed : clone_copy_finish(call, err);
+}
+
+/* A standby that lags is copied only when the primary keeps all WAL that the copy will need. */
+static int clone_copy_await_source(struct clone_call *call, struct err *err)
+{
+    bool covered = false;
+
+    for (int waited_s = 0; waited_s <= SOURCE_WAIT_S; waited_s++) {
+        int failed = clone_copy_check_signal(err);
+        if (!failed)
+            failed = clone_slot_covers_source(&call->options, &covered, err);
+        if (failed || covered)
+            return failed;
+        if (waited_s == 0)
+            say(SAY_NOTICE, "waiting for the source node, which is behind the primary (at most %d s)...",
+                SOURCE_WAIT_S);
+        (void)sleep(1);
+    }
+    (void)snprintf(call->cli->hint, sizeof call->cli->hint, "clone from the primary, \"%s\", or from another standby",
+                   call->facts.primary_name);
+    return err_set(err, ERR_TIMEOUT,
+                   "the source node has not replayed WAL that the primary may remove: a copy of it could not follow");
+}
+
+static int clone_copy_make(struct clone_call *call, struct err *err)
+{
+    bool copies_standby = call->options.primary_conninfo[0] && !clone_is_restore(&call->options.how);
+
+    if (call->cli->options.conf_only)
+        return clone_copy_finish(call, err);
+    int failed = copies_standby ? clone_copy_await_source(call, err) : 0;
+    return failed ? failed : clone_copy_data(call, err);
+}
+
+int clone_call_copy(struct clone_call *call, struct err *err)
+{
+    struct err dropping;
+
+    clone_copy_outlive_signals();
+    int failed = call->offline ? 0 : clone_slot_create(&call->options, &call->slot_made, err);
+    if (failed)
+        return failed;
+    failed = clone_copy_make(call, err);
+    if (failed && call->slot_made && clone_slot_drop(&call->options, &dropping) < 0) {
+        say(SAY_WARNING, "slot \"%s\" is left at the primary: %s", call->options.slot, dropping.text);
+        say(SAY_HINT, "drop it, or clone again: it holds back WAL");
+    }
+    return failed;
+}

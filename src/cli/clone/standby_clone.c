@@ -1,0 +1,104 @@
+/*
+ * standby_clone.c - rmctl standby clone: repmgr's checks and messages around the steps of pg/clone/clone.h.
+ *
+ * The command runs before raftmgrd on this host. The result is a stopped standby without an upstream. After this node
+ * has been admitted, raftmgrd sets the upstream and starts the server. An existing data directory is moved aside, never
+ * deleted. If the clone fails, the replication slot that was made for it is dropped.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "cli/await.h"
+#include "cli/clone/clone_call.h"
+#include "cli/host/system.h"
+#include "cli/say.h"
+#include "cli/setup/first_use.h"
+
+static int standby_clone_dry_run(struct clone_call *call, struct err *err)
+{
+    if (call->offline || call->cli->options.conf_only) {
+        int shown = call->cli->options.conf_only ? 0 : clone_call_show_command(call, "would execute:", err);
+        if (!shown)
+            say(SAY_INFO, "all prerequisites for \"standby clone\" are met");
+        return shown;
+    }
+    say(SAY_INFO, "replication slots will be created by user \"%s\"", call->facts.user);
+    say(SAY_NOTICE, "standby will attach to upstream node %d",
+        (int)(call->later.upstream_id ? call->later.upstream_id : call->facts.primary_id));
+    if (!call->options.fast_checkpoint && !clone_is_restore(&call->options.how))
+        say(SAY_HINT, "consider using the -c/--fast-checkpoint option");
+    int failed = clone_call_show_command(call, "would execute:", err);
+    if (!failed)
+        say(SAY_INFO, "all prerequisites for \"standby clone\" are met");
+    return failed;
+}
+
+/* A running raftmgrd would start the copy as soon as it looks complete. */
+static int standby_clone_keep_daemon_away(const struct clone_call *call, struct err *err)
+{
+    int failed = await_lock(call->cli, 0, err);
+
+    if (failed == -(int)ERR_REFUSED)
+        (void)snprintf(call->cli->hint, sizeof call->cli->hint, "stop raftmgrd, clone, and start it again");
+    return failed;
+}
+
+static int standby_clone_make(struct clone_call *call, struct err *err)
+{
+    int failed = clone_call_copy(call, err);
+
+    if (failed)
+        return failed;
+    clone_settings_save(&call->later, call->cli->settings.state_directory);
+    if (call->cli->options.conf_only)
+        say(SAY_NOTICE, "the settings for replication are written");
+    else
+        say(SAY_NOTICE, "standby clone (using %s) complete", clone_method(&call->options.how));
+    clone_call_tell_missing_tls(call);
+    say(SAY_NOTICE, "you can now start raftmgrd, which starts your PostgreSQL server");
+    say(SAY_HINT, "for example: raftmgrd -f %s", call->cli->config_path);
+    say(SAY_HINT, "after starting it, you need to register this standby with \"rmctl standby register\"");
+    return 0;
+}
+
+int run_standby_clone(struct cli *cli, struct err *err)
+{
+    struct clone_call *call;
+    struct clone_files *files;
+
+    struct err cause = { .text = "" };
+    int failed = first_use_load_settings(cli, REPMGR_ROLE_STANDBY, err);
+
+    if (!failed && geteuid() == 0 && system_become_owner(cli->settings.state_directory, &cause) < 0) {
+        (void)snprintf(cli->hint, sizeof cli->hint, "run it as the user that is to own the data directory");
+        failed = err_set(err, ERR_REFUSED, "standby clone cannot be run as root: %s", cause.text);
+    }
+    if (failed)
+        return failed;
+    call = calloc(1, sizeof *call);
+    files = calloc(1, sizeof *files);
+    if (!call || !files)
+        return err_set(err, ERR_MEMORY, "out of memory");
+    call->cli = cli;
+    call->files = files;
+    failed = clone_call_read_options(call, err);
+    if (!failed)
+        failed = clone_call_check_directory(call, err);
+    if (!failed && !call->offline)
+        failed = clone_call_check_source(call, err);
+    if (!failed && !cli->options.conf_only && !call->goes_on)
+        failed = clone_places_check(&call->places, &call->config, err);
+    if (!failed && !call->offline)
+        failed = clone_call_check_config(call, err);
+    if (!failed)
+        failed = standby_clone_keep_daemon_away(call, err);
+    if (!failed)
+        failed = cli->options.dry_run ? standby_clone_dry_run(call, err) : standby_clone_make(call, err);
+    clone_files_release(files);
+    free(files);
+    free(call);
+    return failed;
+}

@@ -1,0 +1,211 @@
+/*
+ * daemon_service.c - rmctl daemon start and daemon stop: raftmgrd of this host, by the service manager.
+ *
+ * PostgreSQL goes on without raftmgrd, but only until the lease ends: then another node takes over. So the command
+ * refuses a stop that would cause this.
+ */
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/await.h"
+#include "cli/host/daemon_service.h"
+#include "cli/host/system.h"
+#include "cli/say.h"
+
+/* Whether the other voters are a majority without this node. */
+static bool daemon_has_majority_without(const json_t *status, int64_t self)
+{
+    const json_t *voters = json_object_get(json_object_get(status, "raft"), "voters");
+    const json_t *members = json_object_get(status, "members");
+    size_t others = 0;
+    bool votes = false;
+
+    for (size_t i = 0; i < json_array_size(voters); i++) {
+        int64_t voter = json_integer_value(json_array_get(voters, i));
+        votes = votes || voter == self;
+        for (size_t j = 0; j < json_array_size(members); j++) {
+            const json_t *member = json_array_get(members, j);
+            others += voter != self && result_number(member, "node_id", 0) == voter && result_true(member, "reachable");
+        }
+    }
+    return !votes || others > json_array_size(voters) / 2;
+}
+
+/* What the end of this daemon would do to the cluster; NULL: it does no harm. */
+static const char *daemon_find_harm(const json_t *status)
+{
+    int64_t self = result_number(json_object_get(status, "node"), "node_id", 0);
+
+    if (result_true(status, "paused") || !result_has(status, "primary"))
+        return NULL;
+    if (result_number(json_object_get(status, "primary"), "node_id", 0) == self)
+        return "this node is the primary: without raftmgrd, its PostgreSQL is stopped and another node takes over";
+    if (!daemon_has_majority_without(status, self))
+        return "the other nodes that answer are no majority: the primary would be stopped";
+    return NULL;
+}
+
+/* A daemon that hangs can only be stopped by force, because nothing shows what that does to the cluster. */
+static int daemon_ask_harm(struct cli *cli, const char **ret_harm, struct err *err)
+{
+    json_t *status = NULL;
+    int failed = control_ask(cli->settings.control_socket, "status", NULL, CONTROL_WAIT_MS, &status, cli->hint, err);
+
+    *ret_harm = failed ? "raftmgrd does not answer, so this node may be the primary" : daemon_find_harm(status);
+    json_decref(status);
+    if (failed == -(int)ERR_TIMEOUT && cli->options.force)
+        return 0;
+    if (failed == -(int)ERR_TIMEOUT)
+        (void)snprintf(cli->hint, sizeof cli->hint,
+                       "this node may be the primary; --force stops raftmgrd all the same");
+    if (failed != -(int)ERR_DAEMON)
+        return failed;
+    cli->hint[0] = '\0';
+    return err_set(err, ERR_DAEMON, "raftmgrd is not running");
+}
+
+static int daemon_check_options(struct cli *cli, struct err *err)
+{
+    if (cli->options.no_wait && cli->options.given & TAKES(WAIT))
+        return err_set(err, ERR_USAGE, "--wait and --no-wait cannot be used together");
+    return cli_load_settings(cli, err);
+}
+
+static const char *daemon_configured(const struct cli *cli, bool up)
+{
+    return up ? cli->settings.repmgrd_service_start_command : cli->settings.repmgrd_service_stop_command;
+}
+
+/* Only root can change this file, and every directory on the way to it. */
+static bool daemon_only_root_writes(const char *path)
+{
+    char part[PATH_SIZE];
+    struct stat found;
+
+    (void)text_copy(part, sizeof part, path);
+    for (;;) {
+        if (stat(part, &found) < 0 || found.st_uid != 0 || found.st_mode & (S_IWGRP | S_IWOTH))
+            return false;
+        char *end = strrchr(part, '/');
+        if (!end || !part[1])
+            return end != NULL;
+        end[end == part] = '\0';
+    }
+}
+
+/* One of its words is the path or the service of a program of repmgr, such as repmgrd or repmgr-15. */
+static bool daemon_calls_repmgr(const char *command)
+{
+    static const char ends[] = " \t;|&<>()`'\"$=/";
+
+    for (; *command; command += strcspn(command, ends), command += strspn(command, ends)) {
+        size_t length = strcspn(command, ends);
+        bool file = length >= 5 && !strncmp(command + length - 5, ".conf", 5);
+        if (!strncmp(command, "repmgr", 6) && command[length] != '/' && !file)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * The command of the configuration, or systemctl's. Root does not run what another user has written into the file: the
+ * user of PostgreSQL, or anyone by a file in the directory where rmctl was called. A command that came from repmgr.conf
+ * is not run: repmgrd would start beside raftmgrd.
+ */
+static int daemon_choose_command(struct cli *cli, bool up, const char **ret_command, struct err *err)
+{
+    const char *configured = daemon_configured(cli, up);
+
+    if (!*configured || daemon_calls_repmgr(configured)) {
+        *ret_command = up ? "systemctl start raftmgrd" : "systemctl stop raftmgrd";
+        if (system_has_service(cli->config_path))
+            return 0;
+        (void)snprintf(cli->hint, sizeof cli->hint,
+                       "set repmgrd_service_start_command and repmgrd_service_stop_command");
+        return err_set(err, ERR_REFUSED, "'%s' is not the configuration of the service raftmgrd", cli->config_path);
+    }
+    *ret_command = configured;
+    if (geteuid() != 0 || daemon_only_root_writes(cli->config_path))
+        return 0;
+    (void)snprintf(cli->hint, sizeof cli->hint,
+                   "run rmctl as the user of raftmgrd, or let only root write this file and its directories");
+    return err_set(err, ERR_REFUSED, "root does not run the command \"%s\", because other users can change '%s'",
+                   configured, cli->config_path);
+}
+
+int daemon_check_stop(struct cli *cli, struct err *err)
+{
+    const char *command;
+    int failed = daemon_choose_command(cli, false, &command, err);
+
+    if (failed || geteuid() == 0 || command == daemon_configured(cli, false))
+        return failed;
+    (void)snprintf(cli->hint, sizeof cli->hint, "run this command as root, or set repmgrd_service_stop_command");
+    return err_set(err, ERR_REFUSED, "only root can stop raftmgrd, which would start PostgreSQL again");
+}
+
+/* Runs the command, and waits until the daemon answers, or does not answer any more. */
+static int daemon_order(struct cli *cli, bool up, struct err *err)
+{
+    const struct options *options = &cli->options;
+    const char *configured = daemon_configured(cli, up);
+    const char *command;
+
+    if (daemon_calls_repmgr(configured)) {
+        say(SAY_WARNING, "the command \"%s\" in '%s' is for repmgrd, and is not run", configured, cli->config_path);
+        say(SAY_HINT, "remove repmgrd_service_start_command and repmgrd_service_stop_command from this file");
+    }
+    int failed = daemon_choose_command(cli, up, &command, err);
+    if (failed)
+        return failed;
+    if (options->dry_run) {
+        say(SAY_INFO, "would execute \"%s\"", command);
+        return 0;
+    }
+    say(SAY_DEBUG, "executing \"%s\"", command);
+    const char *const argv[] = { "sh", "-c", command, NULL };
+    if (system_run(argv, NULL) < 0) {
+        (void)snprintf(cli->hint, sizeof cli->hint, "run rmctl as root, or set %s in raftmgr.conf",
+                       up ? "repmgrd_service_start_command" : "repmgrd_service_stop_command");
+        return err_set(err, ERR_DAEMON, "the command \"%s\" failed", command);
+    }
+    if (options->no_wait)
+        return 0;
+    if (!await_status(cli, options->wait_s, up ? await_answers : await_silent, NULL)) {
+        (void)snprintf(cli->hint, sizeof cli->hint, "look at the log of raftmgrd");
+        return err_set(err, ERR_DAEMON, "raftmgrd %s after %d s", up ? "does not answer" : "still runs",
+                       (int)options->wait_s);
+    }
+    say(SAY_NOTICE, up ? "raftmgrd was started" : "raftmgrd was stopped; PostgreSQL goes on");
+    return 0;
+}
+
+int run_daemon_start(struct cli *cli, struct err *err)
+{
+    int failed = daemon_check_options(cli, err);
+
+    if (failed)
+        return failed;
+    if (await_status(cli, 0, await_answers, NULL))
+        return err_set(err, ERR_DAEMON, "raftmgrd is running already");
+    return daemon_order(cli, true, err);
+}
+
+int run_daemon_stop(struct cli *cli, struct err *err)
+{
+    const char *harm = NULL;
+    int failed = daemon_check_options(cli, err);
+
+    if (!failed)
+        failed = daemon_ask_harm(cli, &harm, err);
+    if (failed)
+        return failed;
+    if (harm && !cli->options.force) {
+        (void)snprintf(cli->hint, sizeof cli->hint,
+                       "run \"rmctl service pause\" first, or \"rmctl propose-switchover\"; --force stops it anyway");
+        return err_set(err, ERR_REFUSED, "%s", harm);
+    }
+    if (harm)
+        say(SAY_WARNING, "%s", harm);
+    return daemon_order(cli, false, err);
+}

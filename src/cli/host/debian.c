@@ -1,0 +1,94 @@
+/* debian.c - finds Debian's PostgreSQL servers, and changes whether Debian starts them at a boot. See debian.h. */
+#include "cli/host/debian.h"
+
+#include "base/file.h"
+#include "cli/host/system.h"
+
+#define LIST "pg_lsclusters --no-header 2>/dev/null"
+#define LINE_SIZE 4096
+#define START_MANUAL "# raftmgrd starts this server.\nmanual\n"
+#define START_BYTES_MAX 4096
+
+bool debian_read_line(const char *line, struct debian_server *ret)
+{
+    char state[32];
+
+    *ret = (struct debian_server){ 0 };
+    if (sscanf(line, "%15s %63s %d %31s %63s %1023s", ret->version, ret->name, &ret->port, state, ret->owner,
+               ret->data_directory) != 6 ||
+        ret->data_directory[0] != '/')
+        return false;
+    ret->runs = strncmp(state, "online", 6) == 0;
+    (void)snprintf(ret->config_directory, sizeof ret->config_directory, "/etc/postgresql/%s/%s", ret->version,
+                   ret->name);
+    return true;
+}
+
+int debian_find_server(const char *data_directory, struct debian_server *ret, struct err *err)
+{
+    struct debian_server server;
+    char line[LINE_SIZE];
+    unsigned count = 0;
+
+    FILE *list = popen(LIST, "re");
+    while (list && fgets(line, sizeof line, list)) {
+        if (!debian_read_line(line, &server) || (data_directory && strcmp(server.data_directory, data_directory) != 0))
+            continue;
+        *ret = server;
+        count++;
+    }
+    if (list)
+        (void)pclose(list);
+    if (count > 1)
+        return err_set(err, ERR_USAGE,
+                       "there are %u PostgreSQL servers on this host: name the data directory of one with "
+                       "--pgdata",
+                       count);
+    if (!count)
+        return err_set(err, ERR_NOT_FOUND, "pg_lsclusters shows no PostgreSQL server%s%s", data_directory ? " in " : "",
+                       data_directory ? data_directory : "");
+    return 0;
+}
+
+/* start.conf has one word on a line of its own, besides comments. */
+static bool debian_has_line(const char *text, const char *word)
+{
+    const char *at = strstr(text, word);
+
+    while (at && at != text && at[-1] != '\n')
+        at = strstr(at + 1, word);
+    return at != NULL;
+}
+
+int debian_keep_from_starting(const char *config_directory, struct err *err)
+{
+    char path[PATH_SIZE + 16];
+    AUTO(buf) text = { 0 };
+
+    (void)snprintf(path, sizeof path, "%s/start.conf", config_directory);
+    if (!file_exists(path))
+        return 0;
+    int failed = file_read_text(path, START_BYTES_MAX, &text, err);
+    if (failed || debian_has_line((const char *)text.bytes, "manual") ||
+        debian_has_line((const char *)text.bytes, "disabled"))
+        return failed;
+    return file_replace(path, START_MANUAL, strlen(START_MANUAL), 0644, err);
+}
+
+int debian_let_start(const char *config_directory, struct err *err)
+{
+    char path[PATH_SIZE + 16];
+    AUTO(buf) text = { 0 };
+
+    (void)snprintf(path, sizeof path, "%s/start.conf", config_directory);
+    if (file_read_text(path, START_BYTES_MAX, &text, NULL) < 0 || strcmp((const char *)text.bytes, START_MANUAL) != 0)
+        return 0;
+    return file_replace(path, "auto\n", strlen("auto\n"), 0644, err);
+}
+
+int debian_control(const struct debian_server *server, const char *action, struct err *err)
+{
+    const char *const argv[] = { "pg_ctlcluster", server->version, server->name, action, NULL };
+
+    return system_run(argv, err);
+}

@@ -1,0 +1,113 @@
+/* system.c - users and programs of this host. See system.h. */
+#include "cli/host/system.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define SYSTEMD_RUNS "/run/systemd/system"
+
+static int system_take_user(const struct passwd *found, const char *name, struct system_user *ret, struct err *err)
+{
+    if (!found || !text_copy(ret->name, sizeof ret->name, found->pw_name))
+        return err_set(err, ERR_NOT_FOUND, "there is no user %s", name);
+    ret->uid = found->pw_uid;
+    ret->gid = found->pw_gid;
+    return 0;
+}
+
+int system_find_user(const char *name, struct system_user *ret, struct err *err)
+{
+    return system_take_user(getpwnam(name), name, ret, err);
+}
+
+int system_act_as(const struct system_user *user, struct err *err)
+{
+    /* The real ids change too: by them root could signal any process, and the user chooses some of the numbers. */
+    if (initgroups(user->name, user->gid) < 0 || setresgid(user->gid, user->gid, 0) < 0 ||
+        setresuid(user->uid, user->uid, 0) < 0)
+        return err_set_errno(err, errno, "could not act as user %s", user->name);
+    return 0;
+}
+
+void system_act_as_root(void)
+{
+    int failed = setresuid(0, 0, 0) || setresgid(0, 0, 0) || setgroups(0, NULL);
+
+    assert(!failed && "root can always take its rights back");
+}
+
+int system_find_owner(const char *directory, struct system_user *ret, struct err *err)
+{
+    struct stat found;
+    char number[16];
+
+    if (stat(directory, &found) < 0)
+        return err_set_errno(err, errno, "could not look at '%s'", directory);
+    if (found.st_uid == 0)
+        return err_set(err, ERR_REFUSED, "'%s' belongs to root", directory);
+    (void)snprintf(number, sizeof number, "%u", (unsigned)found.st_uid);
+    const struct passwd *entry = getpwuid(found.st_uid);
+    int failed = system_take_user(entry, number, ret, err);
+    if (!failed)
+        (void)setenv("HOME", entry->pw_dir, 1);
+    return failed;
+}
+
+int system_become_owner(const char *directory, struct err *err)
+{
+    struct system_user user;
+
+    int failed = system_find_owner(directory, &user, err);
+    if (failed)
+        return failed;
+    if (initgroups(user.name, user.gid) < 0 || setresgid(user.gid, user.gid, user.gid) < 0 ||
+        setresuid(user.uid, user.uid, user.uid) < 0 || chdir("/") < 0)
+        return err_set_errno(err, errno, "could not become user %s", user.name);
+    return 0;
+}
+
+int system_run(const char *const *argv, struct err *err)
+{
+    union {
+        const char *const *borrowed;
+        char *const *given;
+    } words = { .borrowed = argv }; /* execvp() does not write to them */
+    int status = 0;
+
+    (void)fflush(NULL);
+    pid_t child = fork();
+    if (child < 0)
+        return err_set_errno(err, errno, "could not fork");
+    if (child == 0) {
+        (void)dup2(STDERR_FILENO, STDOUT_FILENO);
+        (void)execvp(argv[0], words.given);
+        _exit(127);
+    }
+    while (waitpid(child, &status, 0) < 0 && errno == EINTR)
+        ;
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+        return 0;
+    return err_set(err, ERR_COMMAND, "'%s %s' failed", argv[0], argv[1]);
+}
+
+int system_control(const char *verb, const char *unit, struct err *err)
+{
+    const char *const argv[] = { "systemctl", verb, "--quiet", unit, NULL };
+
+    return access(SYSTEMD_RUNS, F_OK) < 0 ? 0 : system_run(argv, err);
+}
+
+bool system_has_service(const char *config_path)
+{
+    return !strcmp(config_path, SYSTEM_SERVICE_CONFIG);
+}
+
+bool system_start_daemon(const char *config_path)
+{
+    return geteuid() == 0 && system_has_service(config_path) && system_control("start", "raftmgrd", NULL) == 0;
+}

@@ -1,0 +1,49 @@
+/* interrupted.c - see interrupted.h. */
+#include "cli/operate/interrupted.h"
+
+#include <signal.h>
+#include <stdarg.h>
+#include <unistd.h>
+
+#define TEXTS 2 /* the signal may come while the next text is being written */
+
+static char texts[TEXTS][1024];
+static const char *volatile current = "";
+
+static void interrupted_write(void)
+{
+    (void)!write(STDERR_FILENO, current, strlen(current));
+}
+
+/* Only functions that are safe in a signal handler. Afterwards the signal ends rmctl (SA_RESETHAND). */
+static void interrupted_by(int number)
+{
+    interrupted_write();
+    (void)raise(number);
+}
+
+void interrupted_say(const char *format, ...)
+{
+    static unsigned next;
+    struct sigaction action = { .sa_handler = interrupted_by, .sa_flags = (int)SA_RESETHAND };
+    char *text = texts[next++ % TEXTS];
+    va_list args;
+
+    text[0] = '\0';
+    if (format) {
+        char what[sizeof texts[0] - 16];
+        va_start(args, format);
+        (void)vsnprintf(what, sizeof what, format, args);
+        va_end(args);
+        (void)snprintf(text, sizeof texts[0], "WARNING: %s\n", what);
+    }
+    current = text;
+    (void)sigaction(SIGINT, &action, NULL);
+    (void)sigaction(SIGTERM, &action, NULL);
+    (void)sigaction(SIGHUP, &action, NULL);
+}
+
+void interrupted_tell(void)
+{
+    interrupted_write();
+}

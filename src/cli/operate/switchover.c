@@ -1,0 +1,155 @@
+/* switchover.c - rmctl propose-switchover, and repmgr's standby switchover, which also works during a pause. */
+#include "cli/await.h"
+#include "cli/operate/interrupted.h"
+#include "cli/say.h"
+#include "core/units.h"
+
+static void print_done(const json_t *result)
+{
+    char token[32];
+    char outage[48];
+    const json_t *from = json_object_get(result, "from");
+    const json_t *to = json_object_get(result, "to");
+
+    token_text(result_number(result, "token", 0), token, sizeof token);
+    say(SAY_NOTICE, "node \"%s\" (ID: %" PRId64 ") is primary now: token %s, timeline %" PRId64,
+        result_text(to, "node_name"), result_number(to, "node_id", 0), token, result_number(result, "timeline", 0));
+    if (result_has(from, "node_name"))
+        say(SAY_DETAIL, "node \"%s\" (ID: %" PRId64 ") is its standby", result_text(from, "node_name"),
+            result_number(from, "node_id", 0));
+    if (result_has(result, "outage_ms")) {
+        duration_text(result_number(result, "outage_ms", 0), outage, sizeof outage);
+        say(SAY_DETAIL, "there was no primary for %s", outage);
+    }
+    say(SAY_NOTICE, "STANDBY SWITCHOVER has completed successfully");
+}
+
+/* ends_pause: for a dry run, when a pause would end before the switchover. */
+static int switchover_request(struct cli *cli, bool ends_pause, struct err *err)
+{
+    const struct options *options = &cli->options;
+    json_t *result = NULL;
+    json_t *arguments = json_pack("{s:s, s:s, s:b, s:b, s:i}", "to", options->to ? options->to : "", "to_location",
+                                  options->to_location ? options->to_location : "", "dry_run", options->dry_run,
+                                  "ends_pause", ends_pause, "timeout_ms", options->timeout_s * 1000);
+
+    if (!arguments)
+        return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
+    int failed =
+        control_command(cli, "switchover", arguments, options->timeout_s * 1000 + CONTROL_WAIT_EXTRA_MS, &result, err);
+    if (options->dry_run && (failed == -(int)ERR_REFUSED || failed == -(int)ERR_NOT_FOUND))
+        return err_wrap(err, "prerequisites for executing STANDBY SWITCHOVER are *not* met");
+    if (failed)
+        return failed;
+    if (options->dry_run)
+        say(SAY_INFO, "prerequisites for executing STANDBY SWITCHOVER are met");
+    else
+        print_done(result);
+    json_decref(result);
+    return 0;
+}
+
+int run_switchover(struct cli *cli, struct err *err)
+{
+    const struct options *options = &cli->options;
+
+    if (options->to && options->to_location)
+        return err_set(err, ERR_USAGE, "--to and --to-location cannot be used together");
+    if ((options->to && !options->to[0]) || (options->to_location && !options->to_location[0]))
+        return err_set(err, ERR_USAGE, "%s must not be empty", options->to ? "--to" : "--to-location");
+    return switchover_request(cli, false, err);
+}
+
+/* -- during a pause ----------------------------------------------------------------------------------------------- */
+
+/*
+ * repmgr's runbooks pause the daemons before a switchover. raftmgrd refuses one during a pause, because the old primary
+ * has a lease without end then. So the command ends the pause, and pauses again after the switchover.
+ */
+
+#define ARMED_S 5 /* the primary's report of its lease and guard comes soon after the end of the pause */
+
+static bool switchover_is_paused(const json_t *status, void *ctx)
+{
+    (void)ctx;
+    return result_true(status, "paused");
+}
+
+static bool switchover_is_armed(const json_t *status, void *ctx)
+{
+    int64_t primary = result_number(json_object_get(status, "primary"), "node_id", 0);
+
+    (void)ctx;
+    return result_true(result_member(status, primary), "guard_armed");
+}
+
+/* command: "pause" or "unpause". The hint of the switchover stays. */
+static int switchover_set_pause(const struct cli *cli, const char *command, struct err *err)
+{
+    char hint[HINT_SIZE];
+    json_t *result = NULL;
+    int failed = control_ask(cli->settings.control_socket, command, NULL, CONTROL_WAIT_MS, &result, hint, err);
+
+    json_decref(result);
+    return failed;
+}
+
+/* A switchover that would be refused must not end the pause. */
+static int switchover_check_in_pause(struct cli *cli, struct err *err)
+{
+    const struct options kept = cli->options;
+
+    cli->options.dry_run = true;
+    cli->options.json = kept.json && kept.dry_run;
+    int failed = switchover_request(cli, true, err);
+    cli->options = kept;
+    return failed;
+}
+
+/* failed: how the switchover ended, with err. Its error matters more than that of the pause. */
+static int switchover_pause_again(struct cli *cli, int failed, struct err *err)
+{
+    struct err problem;
+
+    if (switchover_set_pause(cli, "pause", &problem) == 0) {
+        interrupted_say(NULL);
+        say(SAY_NOTICE, "failover is paused again: \"rmctl unpause\" ends the pause");
+        return failed;
+    }
+    if (failed) {
+        say(SAY_ERROR, "failover is not paused any more: %s", problem.text);
+        return failed;
+    }
+    (void)text_copy(cli->hint, sizeof cli->hint, "run \"rmctl pause\" if you still need the pause");
+    return err_set(err, ERR_INCOMPLETE, "this node is the primary, but failover is not paused any more: %s",
+                   problem.text);
+}
+
+static int switchover_in_pause(struct cli *cli, struct err *err)
+{
+    bool again = !cli->options.force_unpause;
+    int failed = switchover_check_in_pause(cli, err);
+
+    if (failed || cli->options.dry_run)
+        return failed;
+    if (again)
+        interrupted_say("failover is not paused any more. Run \"rmctl pause\" if you still need the pause");
+    failed = switchover_set_pause(cli, "unpause", err);
+    if (!failed) {
+        say(SAY_NOTICE, "the pause has ended%s", again ? ". It begins again after the switchover" : "");
+        (void)await_status(cli, ARMED_S, switchover_is_armed, NULL);
+        failed = run_switchover(cli, err);
+    }
+    return again ? switchover_pause_again(cli, failed, err) : failed;
+}
+
+/* repmgr runs it on the standby that becomes primary. */
+int run_standby_switchover(struct cli *cli, struct err *err)
+{
+    int failed = cli_load_settings(cli, err);
+
+    if (failed)
+        return failed;
+    cli->options.to = cli->settings.node_name;
+    return await_status(cli, 0, switchover_is_paused, NULL) ? switchover_in_pause(cli, err) : run_switchover(cli, err);
+}

@@ -1,0 +1,278 @@
+/*
+ * detach.c - rmctl detach: a server that raftmgr does not manage any more.
+ *
+ * The server of this node goes on running, so it must stay what it is: only during a pause no other node takes its
+ * place when raftmgrd ends. The command checks the pause, and notes it in the runtime directory. Root stops raftmgrd
+ * then, and the files are changed. Other users stop raftmgrd themselves, and run the command again.
+ *
+ * The host forgets the cluster at last. Otherwise a raftmgrd that is started later would go on in the old one, whose
+ * other nodes are gone.
+ */
+#include "cli/control.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "cli/host/debian.h"
+#include "cli/host/system.h"
+#include "cli/say.h"
+#include "cli/setup/detach_host.h"
+#include "pg/clone/clone.h"
+#include "pg/connections/conninfo.h"
+#include "pg/connections/stale_programs.h"
+#include "pg/detached_server.h"
+#include "pg/files/data_directory.h"
+#include "pg/files/detached.h"
+#include "pg/repmgr/repmgr_cluster.h"
+
+#define STOPS "stop raftmgrd, for example: sudo systemctl disable --now raftmgrd"
+
+/* Takes the lock of raftmgrd until this process ends. False: raftmgrd runs. */
+static bool detach_lock(const struct settings *settings)
+{
+    char path[PATH_SIZE + 16];
+
+    (void)snprintf(path, sizeof path, "%s/lock", settings->state_directory);
+    int fd = open(path, O_RDWR | O_CLOEXEC);
+    return fd < 0 ? errno == ENOENT : flock(fd, LOCK_EX | LOCK_NB) == 0;
+}
+
+static void detach_note_path(const struct settings *settings, char *path, size_t size)
+{
+    (void)snprintf(path, size, "%s/detach", settings->runtime_directory);
+}
+
+static int detach_check_cluster(struct cli *cli, struct err *err)
+{
+    json_t *status = NULL;
+
+    int failed = control_ask(cli->settings.control_socket, "status", NULL, CONTROL_WAIT_MS, &status, cli->hint, err);
+    if (!failed && !result_true(status, "paused")) {
+        (void)snprintf(cli->hint, sizeof cli->hint, "run \"rmctl pause\" first");
+        failed = err_set(err, ERR_REFUSED, "the cluster is not paused: another node would take the place of this one");
+    }
+    if (!failed)
+        failed = detach_check_standbys(status, cli->settings.node_id, cli->hint, err);
+    json_decref(status);
+    return failed;
+}
+
+/* raftmgrd runs, and removes the note when the pause ends. If that has happened just before the note was written, the
+ * second check finds it. */
+static int detach_prepare(struct cli *cli, struct err *err)
+{
+    char path[PATH_SIZE + 16];
+    bool standby;
+
+    detach_note_path(&cli->settings, path, sizeof path);
+    int failed = detach_check_cluster(cli, err);
+    if (!failed && cli->settings.node_kind != NODE_WITNESS)
+        failed = detached_server_look(&cli->settings, &standby, err); /* it is needed after the end of raftmgrd */
+    if (!failed && !cli->options.dry_run) {
+        failed = file_replace(path, "", 0, 0600, err);
+        if (!failed)
+            failed = detach_check_cluster(cli, err);
+        if (failed)
+            (void)unlink(path);
+    }
+    if (failed)
+        return failed;
+    say(SAY_NOTICE, "the cluster is paused, and this node can be detached");
+    return 0;
+}
+
+/* A slot that no server uses would hold back WAL until the disk is full. The server is detached already. */
+static void detach_drop_slots(const struct settings *settings)
+{
+    struct err err = { 0 };
+    char left[TEXT_SIZE];
+
+    if (detached_server_drop_slots(settings, left, sizeof left, &err) < 0) {
+        say(SAY_WARNING, "the replication slots of raftmgr are left, and hold back WAL: %s", err.text);
+        say(SAY_HINT, "drop them in psql: SELECT pg_drop_replication_slot('raftmgr_rewind');");
+    } else if (left[0]) {
+        say(SAY_WARNING, "no standby is connected to some replication slots, which hold back WAL");
+        say(SAY_HINT, "if these standbys do not return, run in psql: %s", left);
+    }
+}
+
+/* raftmgr has replaced the records of repmgr. So repmgr does not know its witness any more. */
+static void detach_print_witnesses(const struct settings *settings)
+{
+    static struct repmgr_cluster cluster; /* too large for the stack */
+    struct repmgr_registered registered;
+    struct conninfo_facts facts;
+
+    (void)text_copy(cluster.conninfo, sizeof cluster.conninfo, settings->conninfo);
+    (void)text_copy(cluster.passfile, sizeof cluster.passfile, settings->passfile);
+    if (conninfo_read(settings->conninfo, &facts, NULL) < 0 || repmgr_registered_read(&cluster, &registered, NULL) < 0)
+        return;
+    for (uint32_t i = 0; i < registered.count; i++)
+        if (registered.nodes[i].witness)
+            say(SAY_HINT,
+                "if node %d was a witness of repmgr, repmgr has to know it again. Run there: \"repmgr witness register "
+                "--force -h %s -U %s -d %s\"",
+                registered.nodes[i].node_id, facts.host, facts.user, facts.dbname);
+}
+
+/* The server goes on, and its files do not name raftmgr any more. */
+static int detach_server(const struct settings *settings, bool dry_run, struct err *err)
+{
+    bool standby;
+    pid_t postmaster;
+
+    int failed = detached_server_look(settings, &standby, err);
+    if (!failed)
+        failed = detach_find_postmaster(settings->data_directory, &postmaster, err);
+    if (failed)
+        return failed;
+    if (dry_run) {
+        say(SAY_INFO, "would detach this %s", standby ? "standby" : "primary");
+        return 0;
+    }
+    failed = detached_write(settings->data_directory, standby, err);
+    if (failed)
+        return failed;
+    if (kill(postmaster, SIGHUP) < 0)
+        return err_set_errno(err, errno, "could not reload PostgreSQL");
+    stale_programs_end_guard(settings->runtime_directory);
+    detach_drop_slots(settings);
+    if (settings->config_directory[0])
+        failed = debian_let_start(settings->config_directory, err);
+    if (failed)
+        return failed;
+    say(SAY_NOTICE, "raftmgr does not manage this %s any more; PostgreSQL goes on", standby ? "standby" : "primary");
+    if (!standby)
+        detach_print_witnesses(settings);
+    if (detach_is_started_by_daemon(postmaster))
+        say(SAY_HINT,
+            "raftmgrd has started this server, so systemd does not know it: \"systemctl stop\" leaves it running. "
+            "Restart it once, as \"Let systemd manage PostgreSQL again\" in " MIGRATING_PAGE " says");
+    return 0;
+}
+
+/* raftmgrd does not run any more. */
+static int detach_finish(struct cli *cli, struct err *err)
+{
+    const struct settings *settings = &cli->settings;
+    bool witness = settings->node_kind == NODE_WITNESS;
+    char path[PATH_SIZE + 16];
+
+    detach_note_path(settings, path, sizeof path);
+    if (!file_exists(path)) {
+        (void)snprintf(cli->hint, sizeof cli->hint, "start raftmgrd, and run \"rmctl pause\" and \"rmctl detach\"");
+        return err_set(err, ERR_REFUSED, "raftmgrd was stopped before \"rmctl detach\" had checked the pause");
+    }
+    int failed = witness ? 0 : detach_server(settings, cli->options.dry_run, err);
+    if (failed || cli->options.dry_run)
+        return failed;
+    failed = detach_forget_cluster(settings->state_directory, err);
+    if (!failed)
+        failed = file_remove(path, err);
+    if (failed)
+        return failed;
+    detach_set_config_aside(cli->config_path);
+    if (witness)
+        say(SAY_HINT, "on the way back to repmgr, run on the primary: \"repmgr witness unregister --node-id=%d\"",
+            (int)settings->node_id);
+    return 0;
+}
+
+/* Root stops the service, and acts as the owner of PostgreSQL otherwise. */
+static int detach_node(struct cli *cli, struct err *err)
+{
+    struct system_user owner;
+    bool root = geteuid() == 0;
+
+    int failed = root ? system_find_owner(cli->settings.state_directory, &owner, err) : 0;
+    if (!failed && root)
+        failed = system_act_as(&owner, err);
+    if (failed || detach_lock(&cli->settings))
+        return failed ? failed : detach_finish(cli, err);
+    failed = detach_prepare(cli, err);
+    if (failed || cli->options.dry_run)
+        return failed;
+    if (root && system_has_service(cli->config_path)) {
+        system_act_as_root();
+        (void)system_control("disable", "raftmgrd", NULL);
+        (void)system_control("stop", "raftmgrd", NULL);
+        failed = system_act_as(&owner, err);
+        if (failed || detach_lock(&cli->settings))
+            return failed ? failed : detach_finish(cli, err);
+    }
+    say(SAY_HINT, STOPS);
+    say(SAY_HINT, "then run \"rmctl detach\" again");
+    return 0;
+}
+
+/* A restored copy may be on a host that has no node. But a file that cannot be read may name this directory. */
+static int detach_find_node(struct cli *cli, struct err *err)
+{
+    int failed = cli_load_settings(cli, err);
+
+    if (failed && (cli->options.config_file || cli->config_path[0]))
+        return failed;
+    cli->hint[0] = '\0';
+    return 0;
+}
+
+static bool detach_is_of_node(const struct settings *settings, const char *directory)
+{
+    struct stat own;
+    struct stat copy;
+
+    return stat(settings->data_directory, &own) == 0 && stat(directory, &copy) == 0 && own.st_dev == copy.st_dev &&
+           own.st_ino == copy.st_ino;
+}
+
+/* directory: an absolute path. If root runs this command, rmctl goes on as the user who owns the copy, and in the
+ * directory "/". */
+static int detach_copy(struct cli *cli, const char *directory, struct err *err)
+{
+    enum clone_directory found;
+
+    int failed = detach_find_node(cli, err);
+    if (!failed && geteuid() == 0)
+        failed = system_become_owner(directory, err);
+    if (!failed)
+        failed = clone_directory(directory, &found, err);
+    if (failed)
+        return failed;
+    if (detach_is_of_node(&cli->settings, directory) && !detach_lock(&cli->settings))
+        return err_set(err, ERR_REFUSED, "raftmgrd runs on this host, and '%s' is the data directory of its node",
+                       directory);
+    if (found == CLONE_DIRECTORY_RUNNING)
+        return err_set(err, ERR_REFUSED, "a server runs in '%s'", directory);
+    if (found != CLONE_DIRECTORY_POSTGRES)
+        return err_set(err, ERR_NOT_FOUND, "there is no data directory at '%s'", directory);
+    if (cli->options.dry_run) {
+        say(SAY_INFO, "would detach '%s'", directory);
+        return 0;
+    }
+    failed = detached_write(directory, false, err);
+    if (failed)
+        return failed;
+    say(SAY_NOTICE, "'%s' does not belong to a cluster any more", directory);
+    say(SAY_HINT, "PostgreSQL starts there as a primary, or recovers first if there is a recovery.signal");
+    return 0;
+}
+
+int run_detach(struct cli *cli, struct err *err)
+{
+    if (cli->options.argument_count > 0) {
+        char *copy = realpath(cli->options.arguments[0], NULL);
+        int failed = copy ? detach_copy(cli, copy, err)
+                          : err_set(err, ERR_NOT_FOUND, "there is no data directory at '%s': %s",
+                                    cli->options.arguments[0], strerror(errno));
+        free(copy);
+        return failed;
+    }
+    int failed = cli_load_settings(cli, err);
+    return failed ? failed : detach_node(cli, err);
+}

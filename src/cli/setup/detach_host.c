@@ -1,0 +1,109 @@
+/*
+ * detach_host.c - see detach_host.h.
+ *
+ * A raftmgrd that starts later must not vote in the old cluster with a part of what it knew. It refuses to start if
+ * "member" is missing and the Raft log is there, so this file goes first.
+ */
+#include "cli/setup/detach_host.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "cli/control.h"
+#include "cli/say.h"
+
+#define ASIDE "detached-" /* and the time */
+#define CGROUP_BYTES_MAX 16384
+
+int detach_check_standbys(const json_t *status, int32_t node_id, char *hint, struct err *err)
+{
+    const json_t *members = json_object_get(status, "members");
+
+    if (strcmp(result_text(result_member(status, node_id), "role"), "primary") != 0)
+        return 0;
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        if (strcmp(result_text(member, "role"), "standby") != 0 || !result_true(member, "reachable") ||
+            result_true(member, "streaming"))
+            continue;
+        (void)snprintf(hint, HINT_SIZE,
+                       "wait until \"rmctl status\" shows it as running. If you give it up, stop raftmgrd there");
+        return err_set(err, ERR_REFUSED, "standby \"%s\" does not stream: it needs raftmgr until then",
+                       result_text(member, "node_name"));
+    }
+    return 0;
+}
+
+int detach_find_postmaster(const char *data_directory, pid_t *ret, struct err *err)
+{
+    char path[PATH_SIZE + 16];
+    AUTO(buf) text = { 0 };
+
+    (void)snprintf(path, sizeof path, "%s/postmaster.pid", data_directory);
+    int failed = file_read_text(path, PATH_SIZE, &text, err);
+    if (failed)
+        return failed;
+    *ret = (pid_t)strtol((const char *)text.bytes, NULL, 10);
+    return *ret > 1 ? 0 : err_set(err, ERR_CORRUPT, "'%s' does not name a process", path);
+}
+
+bool detach_is_started_by_daemon(pid_t postmaster)
+{
+    char path[32];
+    AUTO(buf) text = { 0 };
+
+    (void)snprintf(path, sizeof path, "/proc/%d/cgroup", (int)postmaster);
+    return file_read_text(path, CGROUP_BYTES_MAX, &text, NULL) == 0 &&
+           strstr((const char *)text.bytes, "/raftmgrd.service") != NULL;
+}
+
+static int detach_move(const char *from, const char *to, const char *name, struct err *err)
+{
+    char old[PATH_SIZE + NAME_MAX + 2];
+    char new[PATH_SIZE + NAME_MAX + 64];
+
+    (void)snprintf(old, sizeof old, "%s/%s", from, name);
+    (void)snprintf(new, sizeof new, "%s/%s", to, name);
+    return rename(old, new) == 0 || errno == ENOENT ? 0 : err_set_errno(err, errno, "could not move '%s'", old);
+}
+
+int detach_forget_cluster(const char *state_directory, struct err *err)
+{
+    char aside[PATH_SIZE + 32];
+
+    (void)snprintf(aside, sizeof aside, "%s/" ASIDE "%lld", state_directory, (long long)time(NULL));
+    int failed = file_make_directory(aside, 0700, err);
+    if (!failed)
+        failed = detach_move(state_directory, aside, "member", err);
+    if (!failed)
+        failed = file_sync_dir(state_directory, err);
+    DIR *files = failed ? NULL : opendir(state_directory);
+    if (!files)
+        return failed ? failed : err_set_errno(err, errno, "could not open '%s'", state_directory);
+    for (const struct dirent *file = readdir(files); file && !failed; file = readdir(files))
+        if (file->d_name[0] != '.' && strcmp(file->d_name, "lock") != 0 &&
+            strncmp(file->d_name, ASIDE, strlen(ASIDE)) != 0)
+            failed = detach_move(state_directory, aside, file->d_name, err);
+    (void)closedir(files);
+    if (!failed)
+        failed = file_sync_dir(state_directory, err);
+    if (!failed)
+        say(SAY_NOTICE, "this node has left its cluster: the old state is in '%s'", aside);
+    return failed;
+}
+
+void detach_set_config_aside(const char *config_path)
+{
+    char aside[PATH_SIZE + 16];
+
+    (void)snprintf(aside, sizeof aside, "%s.detached", config_path);
+    if (rename(config_path, aside) == 0)
+        say(SAY_NOTICE, "'%s' is renamed to '%s'", config_path, aside);
+    else
+        say(SAY_HINT, "remove '%s' before this node moves to raftmgr again", config_path);
+}

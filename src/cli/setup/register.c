@@ -1,0 +1,144 @@
+/* register.c - rmctl primary register, standby register and witness register, with repmgr's messages. */
+#include <unistd.h>
+
+#include "cli/clone/clone_settings.h"
+#include "cli/control.h"
+#include "cli/host/debian.h"
+#include "cli/host/system.h"
+#include "cli/say.h"
+#include "cli/setup/first_use.h"
+#include "cli/setup/register.h"
+
+static int register_load_settings(struct cli *cli, enum repmgr_role role, struct err *err)
+{
+    enum node_kind kind = role == REPMGR_ROLE_WITNESS ? NODE_WITNESS : NODE_DATA;
+    const char *instead = kind == NODE_WITNESS ? "standby" : "witness";
+    int failed = first_use_load_settings(cli, role, err);
+
+    if (failed || cli->settings.node_kind == (uint32_t)kind)
+        return failed;
+    (void)snprintf(cli->hint, sizeof cli->hint, "use \"rmctl %s register\", or set node_kind", instead);
+    return err_set(err, ERR_CONFIG, "configuration file '%s' is that of a %s node", cli->config_path,
+                   cli->settings.node_kind == NODE_WITNESS ? "witness" : "data");
+}
+
+/* On a new host the daemon does not run yet. Root's command starts it. */
+static int register_ask(struct cli *cli, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
+                        struct err *err)
+{
+    int failed = control_command(cli, name, json_incref(arguments), wait_ms, ret_result, err);
+
+    if (failed == -(int)ERR_DAEMON && !cli->options.dry_run && system_start_daemon(cli->config_path))
+        failed = control_command(cli, name, json_incref(arguments), wait_ms, ret_result, err);
+    json_decref(arguments);
+    return failed;
+}
+
+/*
+ * Sends the request. Returns 0 after a dry run, too, and then *ret_result is NULL. repmgr gives the server of a standby
+ * --wait-start seconds; here that is part of the whole time.
+ */
+static int register_send_request(struct cli *cli, const char *name, json_t **ret_result, struct err *err)
+{
+    const struct options *options = &cli->options;
+    int32_t wait_s = options->wait_start_s > options->timeout_s ? options->wait_start_s : options->timeout_s;
+    json_t *arguments =
+        json_pack("{s:b, s:b, s:i}", "force", options->force, "dry_run", options->dry_run, "timeout_ms", wait_s * 1000);
+
+    if (options->upstream_id != 0)
+        (void)json_object_set_new(arguments, "upstream_node_id", json_integer(options->upstream_id));
+    if (cli->members_follow)
+        (void)json_object_set_new(arguments, "members_follow", json_true());
+    int failed = register_ask(cli, name, arguments, wait_s * 1000 + CONTROL_WAIT_EXTRA_MS, ret_result, err);
+    if (failed || !options->dry_run)
+        return failed;
+    json_decref(*ret_result);
+    *ret_result = NULL;
+    say(SAY_INFO, "all prerequisites for \"%.7s register\" are met", name);
+    return 0;
+}
+
+void register_take_server(const struct settings *settings)
+{
+    struct err err = { .text = "" };
+    struct system_user owner;
+    bool root = geteuid() == 0;
+
+    if (!settings->config_directory[0])
+        return;
+    int failed = root ? system_find_owner(settings->data_directory, &owner, &err) : 0;
+    if (!failed && root)
+        failed = system_act_as(&owner, &err);
+    if (!failed)
+        failed = debian_keep_from_starting(settings->config_directory, &err);
+    if (root)
+        system_act_as_root();
+    if (failed)
+        say(SAY_WARNING, "Debian still starts PostgreSQL at a boot: %s", err.text);
+}
+
+int run_primary_register(struct cli *cli, struct err *err)
+{
+    json_t *result = NULL;
+    int failed = register_load_settings(cli, REPMGR_ROLE_PRIMARY, err);
+
+    if (failed)
+        return failed;
+    say(SAY_INFO, "connecting to primary database...");
+    failed = register_send_request(cli, "primary_register", &result, err);
+    if (failed || !result)
+        return failed;
+    const char *schema = result_text(result, "schema");
+    if (!strcmp(schema, "created"))
+        say(SAY_NOTICE, "schema \"repmgr\" created");
+    else if (!strcmp(schema, "extension"))
+        say(SAY_NOTICE, "the tables of the installed \"repmgr\" extension are used");
+    say(SAY_NOTICE, "primary node record (ID: %" PRId64 ") %s", result_number(result, "node_id", cli->settings.node_id),
+        result_true(result, "updated") ? "updated" : "registered");
+    json_decref(result);
+    register_take_server(&cli->settings);
+    return 0;
+}
+
+int run_standby_register(struct cli *cli, struct err *err)
+{
+    json_t *result = NULL;
+    int failed = register_load_settings(cli, REPMGR_ROLE_STANDBY, err);
+
+    if (failed)
+        return failed;
+    say(SAY_INFO, "connecting to local node \"%s\" (ID: %d)", cli->settings.node_name, (int)cli->settings.node_id);
+    say(SAY_INFO, "connecting to primary database");
+    failed = register_send_request(cli, "standby_register", &result, err);
+    if (failed || !result)
+        return failed;
+    bool cascaded = clone_settings_hand_over(cli);
+    if (cli->options.upstream_id == 0 && !cascaded)
+        say(SAY_WARNING, "--upstream-node-id not supplied, assuming upstream node is primary (node ID: %" PRId64 ")",
+            result_number(json_object_get(result, "upstream"), "node_id", 0));
+    say(SAY_INFO, "standby registration complete");
+    say(SAY_NOTICE, "standby node \"%s\" (ID: %d) successfully registered", cli->settings.node_name,
+        (int)cli->settings.node_id);
+    json_decref(result);
+    register_take_server(&cli->settings);
+    return 0;
+}
+
+int run_witness_register(struct cli *cli, struct err *err)
+{
+    json_t *result = NULL;
+    int failed = register_load_settings(cli, REPMGR_ROLE_WITNESS, err);
+
+    if (failed)
+        return failed;
+    say(SAY_INFO, "connecting to witness node \"%s\" (ID: %d)", cli->settings.node_name, (int)cli->settings.node_id);
+    say(SAY_INFO, "connecting to primary node");
+    failed = register_send_request(cli, "witness_register", &result, err);
+    if (failed || !result)
+        return failed;
+    say(SAY_INFO, "witness registration complete");
+    say(SAY_NOTICE, "witness node \"%s\" (ID: %d) successfully registered", cli->settings.node_name,
+        (int)cli->settings.node_id);
+    json_decref(result);
+    return 0;
+}

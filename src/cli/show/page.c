@@ -1,0 +1,85 @@
+/* page.c - text for a terminal. See page.h. */
+#include "cli/show/page.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define INDENT_MAX 20
+#define TEXT_MAX 4096
+
+bool page_wants_colour(FILE *out)
+{
+    const char *refused = getenv("NO_COLOR");
+    const char *terminal = getenv("TERM");
+
+    return isatty(fileno(out)) && !(refused && *refused) && terminal && strcmp(terminal, "dumb") != 0;
+}
+
+static const char *colour_code(enum page_colour colour)
+{
+    static const char *const codes[] = {
+        [PAGE_PLAIN] = "",
+        [PAGE_GOOD] = "\033[1;32m",
+        [PAGE_WARNING] = "\033[33m",
+        [PAGE_BAD] = "\033[1;31m",
+    };
+
+    return codes[colour];
+}
+
+/* The columns of a UTF-8 text. Each character counts as one column. */
+static size_t columns_of(const char *text, size_t length)
+{
+    size_t columns = 0;
+
+    for (size_t i = 0; i < length; i++)
+        columns += ((unsigned char)text[i] & 0xc0) != 0x80;
+    return columns;
+}
+
+/* How many bytes of the text fit into a line. A word that is longer than a line gets its own line. */
+static size_t line_length(const char *text, size_t columns)
+{
+    size_t fits = 0;
+
+    if (columns_of(text, strlen(text)) <= columns)
+        return strlen(text);
+    for (size_t i = 0; text[i]; i++) {
+        if (text[i] != ' ')
+            continue;
+        if (columns_of(text, i) > columns && fits)
+            break;
+        fits = i;
+        if (columns_of(text, i) > columns)
+            break;
+    }
+    return fits ? fits : strlen(text);
+}
+
+void page_put(const struct page *page, enum page_colour colour, const char *first, const char *format, ...)
+{
+    size_t indent = columns_of(first, strlen(first));
+    bool coloured = page->colour && colour != PAGE_PLAIN;
+    char text[TEXT_MAX];
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    fprintf(page->out, "%s%s", coloured ? colour_code(colour) : "", first);
+    size_t used = indent;
+    indent = indent < INDENT_MAX ? indent : INDENT_MAX;
+    for (const char *at = text;;) {
+        size_t length = line_length(at, used + 1 < PAGE_COLUMNS ? PAGE_COLUMNS - used : 1);
+        fprintf(page->out, "%.*s", (int)length, at);
+        at += length;
+        while (*at == ' ')
+            at++;
+        if (!*at)
+            break;
+        fprintf(page->out, "\n%*s", (int)indent, "");
+        used = indent;
+    }
+    fprintf(page->out, "%s\n", coloured ? "\033[0m" : "");
+}

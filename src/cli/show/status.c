@@ -1,0 +1,65 @@
+/* status.c - rmctl status. */
+#include <unistd.h>
+
+#include "cli/control.h"
+#include "cli/say.h"
+#include "cli/show/status_nagios.h"
+#include "cli/show/status_text.h"
+
+#define CLEAR "\033[H\033[2J"
+
+static int show_once(struct cli *cli, struct err *err)
+{
+    json_t *status = NULL;
+    int failed = control_command(cli, "status", NULL, CONTROL_WAIT_MS, &status, err);
+
+    if (failed)
+        return failed;
+    if (!cli->options.json)
+        status_text(status, cli->options.verbose, &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
+    int result = status_exit(status);
+    json_decref(status);
+    return result;
+}
+
+/* Monitoring gets a line in any case, also where the daemon or the configuration file cannot be read. */
+static int show_for_nagios(struct cli *cli)
+{
+    struct err err;
+    json_t *status = NULL;
+
+    (void)control_command(cli, "status", NULL, CONTROL_WAIT_MS, &status, &err);
+    int result = (int)status_nagios(status, &err, stdout);
+    json_decref(status);
+    return result;
+}
+
+int run_status(struct cli *cli, struct err *err)
+{
+    bool terminal = isatty(STDOUT_FILENO) && !cli->options.json;
+    bool repeats = cli->options.given & TAKES(WATCH);
+
+    if (cli->options.nagios && (cli->options.json || repeats))
+        return err_set(err, ERR_USAGE, "--nagios cannot be used with --json or --watch");
+    if (cli->options.nagios)
+        return show_for_nagios(cli);
+    for (;;) {
+        if (repeats && terminal)
+            fputs(CLEAR, stdout);
+        int status = show_once(cli, err);
+        if (!repeats)
+            return status;
+        /* The daemon may be restarting: shows the error and continues. */
+        if (status < 0 && status != -(int)ERR_DAEMON && status != -(int)ERR_TIMEOUT)
+            return status;
+        if (status < 0 && cli->options.json)
+            say(SAY_ERROR, "%s", err->text);
+        else if (status < 0)
+            printf("%s\n", err->text);
+        if (!terminal)
+            putchar('\n');
+        if (fflush(stdout) != 0)
+            return 0;
+        (void)sleep(cli->options.watch_s ? (unsigned)cli->options.watch_s : 1);
+    }
+}

@@ -1,0 +1,16 @@
+/* status_parts.h - shared by status_text.c and status_details.c only. */
+#ifndef RAFTMGR_CLI_STATUS_PARTS_H
+#define RAFTMGR_CLI_STATUS_PARTS_H
+
+#include <jansson.h>
+
+#include "cli/show/page.h"
+
+#define NODE_TEXT_SIZE 128
+
+/* The name of a node; its number where the name is not known. Size NODE_TEXT_SIZE. */
+const char *status_node_name(const json_t *status, int64_t node_id, char *text);
+/* Prints the additional parts of `rmctl status -v`. */
+void status_details(const json_t *status, const struct page *page);
+
+#endif

@@ -1,0 +1,126 @@
+/*
+ * hook.c - runs event_notification_command, one at a time, in the order of the records, each with a deadline.
+ *
+ * The command runs for each record on the node that was the Raft leader when it applied the record. That node finishes
+ * its records even if another one leads by then: the leadership moves soon after a failover. If it dies, the command
+ * may not run for some records. If the leader changes just when a record is agreed, both leaders may run it. Nothing
+ * depends on the command.
+ */
+#include "daemon/hooks/hook.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "daemon/common/event_log.h"
+#include "daemon/hooks/shell_run.h"
+
+struct hook {
+    struct shell_run *run;
+    const struct settings *settings;
+    const struct cluster *cluster;
+    struct crank *crank;
+    uint64_t noted;          /* records that this node has applied so far */
+    uint64_t told;           /* records that are done: the command has run for them, or is not needed */
+    bool owned[RECORDS_MAX]; /* this node led when it applied this record: the command runs here */
+    bool led;
+    bool mute;             /* the log says already that this node has no command */
+    int64_t since_wall_us; /* the command does not run for records from before this daemon's start */
+    char event[NAME_SIZE];
+};
+
+static void hook_log_failure(const struct hook *hook, const char *problem)
+{
+    char quoted[TEXT_SIZE];
+
+    event_log(EVENT_HOOK_FAILED, "event=%s error=%s", hook->event, log_quoted(quoted, sizeof quoted, problem));
+}
+
+static void hook_command_ended(void *context, const char *problem)
+{
+    struct hook *hook = context;
+
+    if (problem)
+        hook_log_failure(hook, problem);
+    crank_wake(hook->crank);
+}
+
+static void hook_run_command(struct hook *hook, const struct record *record)
+{
+    const struct settings *settings = hook->settings;
+    const struct cluster *cluster = hook->cluster;
+    char command[HOOK_COMMAND_SIZE];
+    struct shell_variables variables = { 0 };
+
+    if (!hook_wanted(settings->event_notifications, record->event))
+        return;
+    (void)text_copy(hook->event, sizeof hook->event, record->event);
+    if (!hook_expand(settings->event_notification_command, cluster, record, command, sizeof command)) {
+        hook_log_failure(hook, "the command is too long");
+        return;
+    }
+    hook_variables(cluster, record, &variables);
+    shell_run_start(hook->run, command, SHELL_LIMIT_MS, variables.passed, variables.count);
+}
+
+struct hook *hook_new(uv_loop_t *loop, const struct settings *settings, const struct cluster *cluster,
+                      struct crank *crank)
+{
+    struct hook *hook = calloc(1, sizeof *hook);
+
+    assert(hook);
+    hook->run = shell_run_new(loop, NULL, "", hook_command_ended, hook);
+    hook->settings = settings;
+    hook->cluster = cluster;
+    hook->crank = crank;
+    hook->since_wall_us = clock_wall_us();
+    return hook;
+}
+
+void hook_close(struct hook *hook)
+{
+    if (hook)
+        shell_run_close(hook->run);
+    free(hook);
+}
+
+/* The operator may have set the command on another node only, and would miss these events. */
+static void hook_warn_not_set(struct hook *hook)
+{
+    if (!hook->mute)
+        event_log(EVENT_CONFIG_NOTICE, "text=\"this node is Raft leader, but event_notification_command is not set "
+                                       "here, so no command is run: set it on every node\"");
+    hook->mute = true;
+}
+
+/* New records belong to the Raft leader. A new leader takes none from before the start of its daemon. */
+static void hook_note_records(struct hook *hook, bool leads)
+{
+    const struct cluster *cluster = hook->cluster;
+    uint64_t first = cluster->record_count > RECORDS_MAX ? cluster->record_count - RECORDS_MAX : 0;
+    bool skip_old = leads && !hook->led;
+
+    hook->led = leads;
+    hook->noted = hook->noted < first ? first : hook->noted;
+    hook->told = hook->told < first ? first : hook->told;
+    for (; hook->noted < cluster->record_count; hook->noted++) {
+        skip_old = skip_old && cluster->records[hook->noted % RECORDS_MAX].wall_us < hook->since_wall_us;
+        hook->owned[hook->noted % RECORDS_MAX] = leads && !skip_old;
+    }
+}
+
+void hook_turn(struct hook *hook, bool leads)
+{
+    const struct cluster *cluster = hook->cluster;
+
+    hook_note_records(hook, leads);
+    if (hook->settings->event_notification_command[0] == '\0') {
+        if (leads && hook->told < cluster->record_count)
+            hook_warn_not_set(hook);
+        hook->told = cluster->record_count;
+    }
+    while (!shell_run_is_busy(hook->run) && hook->told < cluster->record_count) {
+        uint64_t next = hook->told++ % RECORDS_MAX;
+        if (hook->owned[next])
+            hook_run_command(hook, &cluster->records[next]);
+    }
+}

@@ -1,0 +1,207 @@
+/* poolers.c - carries out what core/pooler.h decides for each PgBouncer. See poolers.h. */
+#include "daemon/hooks/poolers.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "core/pooler.h"
+#include "daemon/common/event_log.h"
+#include "pg/pgbouncer.h"
+#include "view/status.h"
+
+#define RESTART_PAUSE_MS 15000u /* a quarter of the time that `rmctl restart` has */
+
+struct poolers_entry {
+    struct poolers *owner;
+    struct pgbouncer *bouncer; /* NULL: its connection string is wrong */
+    struct pooler memory;
+    int64_t begun_us; /* of the task that runs */
+    char problem[TEXT_SIZE];
+};
+
+struct poolers {
+    uv_loop_t *loop;
+    const struct settings *settings;
+    struct manager *manager;
+    struct crank *crank;
+    struct pooler_role role;
+    char opened[CONNINFO_SIZE]; /* the setting that the entries were made from */
+    uint32_t count;
+    struct poolers_entry entries[POOLERS_MAX];
+};
+
+/* -- the end of a task -------------------------------------------------------------------------------------------- */
+
+static void poolers_set_problem(struct poolers_entry *entry, const char *name, const char *problem)
+{
+    char quoted[2 * TEXT_SIZE];
+
+    if (problem[0] && strcmp(problem, entry->problem) != 0)
+        event_log(EVENT_POOLER_FAILED, "pooler=%s error=%s", name, log_quoted(quoted, sizeof quoted, problem));
+    (void)text_copy(entry->problem, sizeof entry->problem, problem);
+}
+
+static void poolers_log_success(const struct poolers_entry *entry, enum pooler_task task, int64_t now_us)
+{
+    const struct poolers *poolers = entry->owner;
+    const char *name = pgbouncer_name(entry->bouncer);
+
+    if (task == POOLER_PAUSE)
+        event_log(EVENT_POOLER_PAUSED, "pooler=%s ms=%" PRId64, name, (now_us - entry->begun_us) / 1000);
+    else if (task == POOLER_LEAD)
+        event_log(EVENT_POOLER_MOVED, "pooler=%s node=%" PRId32 " token=%" PRIu64, name, poolers->role.primary,
+                  entry->memory.led_under.no);
+}
+
+static void poolers_task_ended(void *context, const struct pgbouncer_end *end)
+{
+    struct poolers_entry *entry = context;
+    struct poolers *poolers = entry->owner;
+    enum pooler_task task = entry->memory.task;
+    int64_t now_us = clock_boot_us();
+    bool done = end->problem[0] == '\0';
+
+    pooler_observe_end(&entry->memory, end->connected, done, now_us);
+    if (end->config[0])
+        pooler_observe_config(&entry->memory, &poolers->role, end->config);
+    if (done)
+        poolers_log_success(entry, task, now_us);
+    /* A new connection does not prove that the command which failed before works now. */
+    if (!done || task != POOLER_CONNECT)
+        poolers_set_problem(entry, pgbouncer_name(entry->bouncer), end->problem);
+    crank_wake(poolers->crank);
+}
+
+/* -- the list ----------------------------------------------------------------------------------------------------- */
+
+static void poolers_close_all(struct poolers *poolers)
+{
+    for (uint32_t i = 0; i < poolers->count; i++)
+        pgbouncer_close(poolers->entries[i].bouncer);
+    poolers->count = 0;
+}
+
+static void poolers_open(struct poolers *poolers, const char *conninfo)
+{
+    struct poolers_entry *entry = &poolers->entries[poolers->count++];
+    struct err err = { 0 };
+
+    *entry = (struct poolers_entry){ .owner = poolers };
+    if (pgbouncer_new(&entry->bouncer, poolers->loop, conninfo, poolers->settings->passfile, poolers_task_ended, entry,
+                      &err) < 0)
+        poolers_set_problem(entry, "?", err.text);
+}
+
+/* The setting may have changed. A switchover that has begun is over first. */
+static void poolers_take_setting(struct poolers *poolers)
+{
+    const char *setting = poolers->settings->pgbouncer;
+    char conninfo[CONNINFO_SIZE];
+
+    if (strcmp(poolers->opened, setting) == 0 || poolers->manager->cluster.operation.kind != OPERATION_NONE)
+        return;
+    poolers_close_all(poolers);
+    (void)text_copy(poolers->opened, sizeof poolers->opened, setting);
+    for (const char *at = setting; *at && poolers->count < POOLERS_MAX; at += *at == '\n') {
+        size_t length = strcspn(at, "\n");
+        (void)snprintf(conninfo, sizeof conninfo, "%.*s", (int)length, at);
+        poolers_open(poolers, conninfo);
+        at += length;
+    }
+}
+
+/* -- the turn ----------------------------------------------------------------------------------------------------- */
+
+/* A switchover with a short time limit does not wait longer for clients than for everything else. */
+static int64_t poolers_pause_ms(const struct poolers *poolers)
+{
+    const struct operation *operation = &poolers->manager->cluster.operation;
+    uint32_t limit_ms = operation->kind == OPERATION_NONE ? RESTART_PAUSE_MS : operation->timeout_ms / 4;
+    uint32_t wanted_ms = poolers->settings->pgbouncer_pause_timeout;
+
+    return wanted_ms < limit_ms ? wanted_ms : limit_ms;
+}
+
+/* A server that opens to clients has done so when ACT_CONFIGURE has ended. */
+static bool poolers_can_serve(const struct manager *manager, int64_t now_us)
+{
+    return manager_serves_writes(manager, now_us) && !status_refuses_clients(manager) &&
+           !node_acts(&manager->node, ACT_CONFIGURE);
+}
+
+static void poolers_begin_task(struct poolers_entry *entry, enum pooler_task task, int64_t now_us)
+{
+    const struct poolers *poolers = entry->owner;
+
+    if (task == POOLER_REST)
+        return;
+    pooler_observe_begin(&entry->memory, &poolers->role, task, now_us);
+    entry->begun_us = now_us;
+    if (task == POOLER_CONNECT)
+        pgbouncer_connect(entry->bouncer);
+    else if (task == POOLER_CHECK)
+        pgbouncer_check(entry->bouncer);
+    else if (task == POOLER_PAUSE)
+        pgbouncer_pause(entry->bouncer, poolers_pause_ms(poolers));
+    else
+        pgbouncer_lead(entry->bouncer, poolers->role.config);
+}
+
+static void poolers_tell_problem(struct poolers *poolers)
+{
+    char *told = poolers->manager->pooler_problem;
+
+    told[0] = '\0';
+    for (uint32_t i = 0; i < poolers->count && !told[0]; i++) {
+        const struct poolers_entry *entry = &poolers->entries[i];
+        if (entry->problem[0])
+            (void)text_print(told, TEXT_SIZE, "PgBouncer %s: %s",
+                             entry->bouncer ? pgbouncer_name(entry->bouncer) : "(setting pgbouncer)", entry->problem);
+    }
+}
+
+bool poolers_turn(struct poolers *poolers, uint64_t pause_for, int64_t now_us)
+{
+    struct manager *manager = poolers->manager;
+    bool ready = true;
+
+    poolers_take_setting(poolers);
+    if (poolers->count == 0) {
+        manager->pooler_problem[0] = '\0';
+        return true;
+    }
+    pooler_find_role(&manager->cluster, manager->node.node_id, pause_for, poolers_can_serve(manager, now_us),
+                     poolers->settings->pgbouncer_config, &poolers->role);
+    for (uint32_t i = 0; i < poolers->count; i++) {
+        struct poolers_entry *entry = &poolers->entries[i];
+        if (!entry->bouncer)
+            continue;
+        if (entry->memory.connected && pgbouncer_is_lost(entry->bouncer))
+            pooler_observe_loss(&entry->memory);
+        poolers_begin_task(entry, pooler_decide(&entry->memory, &poolers->role, now_us), now_us);
+        ready = ready && pooler_is_ready(&entry->memory, &poolers->role);
+    }
+    poolers_tell_problem(poolers);
+    return pause_for == 0 || ready;
+}
+
+struct poolers *poolers_new(uv_loop_t *loop, const struct settings *settings, struct manager *manager,
+                            struct crank *crank)
+{
+    struct poolers *poolers = calloc(1, sizeof *poolers);
+
+    assert(poolers);
+    poolers->loop = loop;
+    poolers->settings = settings;
+    poolers->manager = manager;
+    poolers->crank = crank;
+    return poolers;
+}
+
+void poolers_close(struct poolers *poolers)
+{
+    if (poolers)
+        poolers_close_all(poolers);
+    free(poolers);
+}

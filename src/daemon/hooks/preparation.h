@@ -1,0 +1,24 @@
+/*
+ * preparation.h - what this node does before its server, the primary, stops. For a switchover the command pre_demote
+ * runs first, and may refuse it. Then the clients are paused, also for a restart. Afterwards PgBouncers lead them to
+ * the primary.
+ */
+#ifndef RAFTMGR_DAEMON_PREPARATION_H
+#define RAFTMGR_DAEMON_PREPARATION_H
+
+#include "daemon/hooks/poolers.h"
+#include "daemon/hooks/pre_demote.h"
+
+struct preparation;
+
+/* settings and manager are borrowed, and may change. */
+struct preparation *preparation_new(uv_loop_t *loop, const struct settings *settings, struct manager *manager,
+                                    struct crank *crank);
+
+/* Call after every turn of the manager. */
+void preparation_turn(struct preparation *preparation, int64_t now_us);
+
+/* Accepts NULL. */
+void preparation_close(struct preparation *preparation);
+
+#endif

@@ -1,0 +1,215 @@
+/* shell_run.c - one command of an operator, as a process of its own group. See shell_run.h. */
+#include "daemon/hooks/shell_run.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/rand.h"
+#include "core/types.h"
+#include "pg/connections/stale_programs.h"
+
+#define NUMBER_BYTES_MAX 32
+
+struct shell_run {
+    uv_process_t process;
+    uv_timer_t limit;
+    uv_loop_t *loop;
+    shell_run_ended *ended;
+    void *context;
+    uint32_t handles; /* that are not closed yet */
+    bool running;
+    bool late;
+    uint32_t limit_ms; /* of the command that runs */
+    bool closing;
+    char path[PATH_SIZE + 32];    /* of a file with the number of the command while it runs; "": none */
+    char mark[PROGRAM_MARK_SIZE]; /* this number in the environment of the command's programs */
+    char problem[128];            /* of the command that has ended; "": none */
+};
+
+static void shell_run_set_mark(struct shell_run *run, uint64_t number)
+{
+    (void)snprintf(run->mark, sizeof run->mark, "RAFTMGR_COMMAND=%" PRIu64, number);
+}
+
+/* Notes which command runs. Without room for the file, the next raftmgrd does not end the command. */
+static void shell_run_note(struct shell_run *run)
+{
+    uint64_t number = rand_identity();
+    char text[NUMBER_BYTES_MAX];
+
+    shell_run_set_mark(run, number);
+    (void)snprintf(text, sizeof text, "%" PRIu64 "\n", number);
+    if (run->path[0])
+        (void)file_replace(run->path, text, strlen(text), 0600, NULL);
+}
+
+/* The command has ended. What it has left in the background was left on purpose. */
+static void shell_run_forget(struct shell_run *run)
+{
+    if (run->path[0])
+        (void)file_remove(run->path, NULL);
+}
+
+static void shell_run_end_former(struct shell_run *run)
+{
+    AUTO(buf) text = { 0 };
+
+    if (!run->path[0] || file_read_text(run->path, NUMBER_BYTES_MAX, &text, NULL) < 0)
+        return;
+    shell_run_set_mark(run, strtoull((const char *)text.bytes, NULL, 10));
+    (void)stale_programs_end_all(run->mark, NULL);
+    shell_run_forget(run);
+}
+
+static void shell_run_handle_closed(uv_handle_t *handle)
+{
+    struct shell_run *run = handle->data;
+
+    if (--run->handles == 0)
+        free(run);
+}
+
+static void shell_run_process_closed(uv_handle_t *handle)
+{
+    struct shell_run *run = handle->data;
+
+    run->running = false;
+    if (!run->closing)
+        run->ended(run->context, run->problem[0] ? run->problem : NULL);
+    shell_run_handle_closed(handle);
+}
+
+static void shell_run_exited(uv_process_t *process, int64_t status, int signal_no)
+{
+    struct shell_run *run = process->data;
+
+    shell_run_forget(run);
+    if (run->late)
+        (void)snprintf(run->problem, sizeof run->problem, "was killed after %" PRIu32 " s", run->limit_ms / 1000);
+    else if (signal_no)
+        (void)snprintf(run->problem, sizeof run->problem, "ended by signal %d", signal_no);
+    else if (status)
+        (void)snprintf(run->problem, sizeof run->problem, "ended with status %" PRId64, status);
+    if (!uv_is_closing((uv_handle_t *)&run->limit))
+        (void)uv_timer_stop(&run->limit);
+    if (!uv_is_closing((uv_handle_t *)process))
+        uv_close((uv_handle_t *)process, shell_run_process_closed);
+}
+
+/* libuv reaps the command only just before shell_run_exited(), so its process id is still valid here. */
+void shell_run_kill(struct shell_run *run)
+{
+    if (run->running && run->process.pid > 0 && !uv_is_closing((uv_handle_t *)&run->process))
+        (void)kill(-run->process.pid, SIGKILL);
+}
+
+static void shell_run_limit_reached(uv_timer_t *timer)
+{
+    struct shell_run *run = timer->data;
+
+    run->late = true;
+    shell_run_kill(run);
+}
+
+static bool shell_run_replaces(const char *const *variables, size_t count, const char *entry)
+{
+    size_t length = strcspn(entry, "=") + 1;
+
+    for (size_t i = 0; i < count; i++)
+        if (strncmp(entry, variables[i], length) == 0)
+            return true;
+    return false;
+}
+
+/* This daemon's environment with the variables. The caller frees the array, but not the texts. */
+static char **shell_run_environment(const char *const *variables, size_t count)
+{
+    size_t size = 0;
+
+    while (environ[size])
+        size++;
+    char **all = calloc(count + size + 1, sizeof *all);
+    if (!all)
+        abort();
+    for (size_t i = 0; i < count; i++)
+        all[i] = (char *)(uintptr_t)variables[i]; /* libuv only reads it */
+    size_t kept = count;
+    for (size_t i = 0; i < size; i++)
+        if (!shell_run_replaces(variables, count, environ[i]))
+            all[kept++] = environ[i];
+    return all;
+}
+
+void shell_run_start(struct shell_run *run, const char *command, uint32_t limit_ms, const char *const *variables,
+                     size_t count)
+{
+    const char *passed[SHELL_VARIABLES_MAX + 1];
+    assert(!run->running && count <= SHELL_VARIABLES_MAX);
+    for (size_t i = 0; i < count; i++)
+        passed[i] = variables[i];
+    shell_run_note(run);
+    passed[count] = run->mark;
+    char **environment = shell_run_environment(passed, count + 1);
+    char *arguments[] = { "/bin/sh", "-c", (char *)(uintptr_t)command, NULL };
+    uv_stdio_container_t streams[] = { { .flags = UV_IGNORE }, { .flags = UV_IGNORE }, { .flags = UV_IGNORE } };
+    uv_process_options_t options = {
+        .exit_cb = shell_run_exited,
+        .file = arguments[0],
+        .args = arguments,
+        .env = environment,
+        .flags = UV_PROCESS_DETACHED, /* in its own process group */
+        .stdio_count = ARRAY_LEN(streams),
+        .stdio = streams,
+    };
+
+    run->late = false;
+    run->limit_ms = limit_ms;
+    run->problem[0] = '\0';
+    run->running = true;
+    run->handles++;
+    int status = uv_spawn(run->loop, &run->process, &options);
+    free(environment);
+    run->process.data = run;
+    if (status < 0) {
+        (void)snprintf(run->problem, sizeof run->problem, "could not run it: %s", uv_strerror(status));
+        uv_close((uv_handle_t *)&run->process, shell_run_process_closed);
+        return;
+    }
+    (void)uv_timer_start(&run->limit, shell_run_limit_reached, limit_ms, 0);
+}
+
+struct shell_run *shell_run_new(uv_loop_t *loop, const char *directory, const char *name, shell_run_ended *ended,
+                                void *context)
+{
+    struct shell_run *run = calloc(1, sizeof *run);
+
+    assert(run);
+    run->loop = loop;
+    if (directory)
+        (void)snprintf(run->path, sizeof run->path, "%s/running-%s", directory, name);
+    shell_run_end_former(run);
+    run->ended = ended;
+    run->context = context;
+    run->handles = 1;
+    (void)uv_timer_init(loop, &run->limit); /* cannot fail */
+    run->limit.data = run;
+    return run;
+}
+
+bool shell_run_is_busy(const struct shell_run *run)
+{
+    return run->running;
+}
+
+void shell_run_close(struct shell_run *run)
+{
+    if (!run)
+        return;
+    run->closing = true;
+    uv_close((uv_handle_t *)&run->limit, shell_run_handle_closed);
+    /* A running command continues, and the daemon does not wait for it. */
+    if (run->running && !uv_is_closing((uv_handle_t *)&run->process))
+        uv_close((uv_handle_t *)&run->process, shell_run_process_closed);
+}

@@ -1,0 +1,54 @@
+/* http_keeper.c - see http_keeper.h. */
+#include "daemon/keepers/http_keeper.h"
+
+#include "base/text.h"
+#include "daemon/common/event_log.h"
+#include "net/address.h"
+
+#define AGAIN_US 5000000
+
+/* To look up a host name may block the loop, which renews the lease. So that is done only at the start. */
+static bool http_keeper_may_try(const struct http_keeper *keeper, int64_t now_us)
+{
+    struct sockaddr_storage socket;
+    struct address address;
+    socklen_t length;
+
+    if (keeper->tried_at_us == 0)
+        return true;
+    return now_us - keeper->tried_at_us >= AGAIN_US &&
+           address_parse(&address, keeper->control->settings->http_listen, NULL) == 0 &&
+           address_literal(&address, &socket, &length);
+}
+
+static void http_keeper_open(struct http_keeper *keeper, int64_t now_us)
+{
+    const struct control *control = keeper->control;
+    const struct http_config config = {
+        .listen = control->settings->http_listen, .ctx = control->ctx, .wake = control->wake, .facts = control->facts
+    };
+    struct err err = { 0 };
+    char quoted[2 * ERR_TEXT_MAX];
+
+    keeper->tried_at_us = now_us;
+    if (http_server_open(&keeper->server, keeper->loop, &config, &err) < 0)
+        (void)err_wrap(&err, "load balancers cannot ask this node over HTTP");
+    if (err.text[0] && strcmp(err.text, keeper->problem) != 0)
+        event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(quoted, sizeof quoted, err.text));
+    (void)text_copy(keeper->problem, sizeof keeper->problem, err.text);
+}
+
+void http_keeper_turn(struct http_keeper *keeper, int64_t now_us)
+{
+    if (!keeper->server && keeper->control->settings->http_listen[0] && http_keeper_may_try(keeper, now_us))
+        http_keeper_open(keeper, now_us);
+    (void)text_copy(keeper->manager->http_problem, sizeof keeper->manager->http_problem, keeper->problem);
+    http_server_turn(keeper->server);
+}
+
+void http_keeper_close(struct http_keeper *keeper)
+{
+    http_server_close(keeper->server);
+    keeper->server = NULL;
+    keeper->tried_at_us = INT64_MAX; /* the turn that closes the daemon may go on */
+}

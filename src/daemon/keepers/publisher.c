@@ -1,0 +1,93 @@
+/*
+ * publisher.c - keeps the repmgr schema equal to the agreed state while this node is the primary. See publisher.h.
+ *
+ * The publisher checks for changes a few times a second, not on every turn of the crank. It tries a failed publication
+ * again later, and logs the failure again only if the reason has changed. The cluster does not depend on these tables.
+ */
+#include "daemon/keepers/publisher.h"
+
+#include "base/clock.h"
+#include "daemon/common/event_log.h"
+#include "view/repmgr_rows.h"
+
+#define CHECK_EVERY_US 200000
+#define VERIFY_EVERY_US 2000000
+#define RETRY_US 5000000
+
+/* A server that cannot write now gets no rows that nothing depends on. */
+static bool publisher_owes_progress(struct publisher *publisher, int64_t now_us)
+{
+    const struct pg_status *pg = &publisher->manager->node.pg;
+
+    if (!publisher->settings->monitoring_history || now_us < publisher->progress_at_us || !pg->answering ||
+        pg->write_failed || pg->no_xids || pg->full_since_us != 0)
+        return false;
+    publisher->progress_at_us = now_us + publisher->settings->monitor_interval_secs * INT64_C(1000000);
+    return true;
+}
+
+static void publisher_publish(struct publisher *publisher, int64_t now_us)
+{
+    struct pg_schema wanted;
+
+    repmgr_rows_make(publisher->manager, &publisher->published, now_us, &wanted);
+    bool changed = !repmgr_rows_equal(&wanted, &publisher->published);
+    bool progress = publisher_owes_progress(publisher, now_us);
+    if (!changed && !progress && now_us < publisher->verify_at_us)
+        return;
+    publisher->published = wanted;
+    publisher->verify_at_us = now_us + VERIFY_EVERY_US;
+    publisher->busy = true;
+    if (!changed)
+        wanted.event_count = 0; /* they are written once: a person may delete them */
+    if (progress) {
+        repmgr_rows_add_progress(publisher->manager, now_us, &wanted);
+        wanted.progress_days = publisher->settings->monitoring_history_days;
+    }
+    pg_schema(publisher->pg, &wanted);
+}
+
+void publisher_turn(struct publisher *publisher, int64_t now_us)
+{
+    if (!publisher->pg)
+        return;
+    pg_set_paused(publisher->pg, publisher->manager->cluster.pause != PAUSE_OFF);
+    if (publisher->busy)
+        return;
+    if (!manager_serves_writes(publisher->manager, now_us)) {
+        publisher_write_again(publisher);
+        pg_schema_rest(publisher->pg);
+    } else if (now_us >= publisher->next_at_us) {
+        publisher->next_at_us = now_us + CHECK_EVERY_US;
+        publisher_publish(publisher, now_us);
+    }
+}
+
+void publisher_done(struct publisher *publisher, int code, const char *text)
+{
+    char quoted[TEXT_SIZE * 2];
+    bool news = text[0] && strcmp(publisher->problem, text) != 0;
+
+    publisher->busy = false;
+    (void)text_copy(publisher->problem, sizeof publisher->problem, text);
+    if (news)
+        event_log(EVENT_SCHEMA_FAILED, "node=%d error=%s", publisher->manager->node.node_id,
+                  log_quoted(quoted, sizeof quoted, text));
+    if (code != 0) {
+        publisher_write_again(publisher);
+        publisher->next_at_us = clock_boot_us() + RETRY_US;
+    }
+    crank_wake(publisher->crank);
+}
+
+bool publisher_is_current(const struct publisher *publisher)
+{
+    return publisher->published.node_count > 0 && !publisher->busy;
+}
+
+void publisher_write_again(struct publisher *publisher)
+{
+    if (publisher->published.node_count > 0 || publisher->published.event_count > 0)
+        memset(&publisher->published, 0, sizeof publisher->published);
+    publisher->next_at_us = 0;
+}

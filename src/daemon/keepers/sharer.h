@@ -1,0 +1,33 @@
+/*
+ * sharer.h - the parameters of PostgreSQL that all nodes share: keeps them in this node's configuration, and has
+ * PostgreSQL try new values before an operator's change is proposed.
+ */
+#ifndef RAFTMGR_DAEMON_SHARER_H
+#define RAFTMGR_DAEMON_SHARER_H
+
+#include "daemon/common/crank.h"
+#include "member/manager.h"
+#include "pg/pg.h"
+
+struct sharer {
+    struct pg *pg; /* NULL on a witness */
+    const struct manager *manager;
+    struct crank *crank;
+    int64_t next_at_us;
+    uint64_t version; /* of the parameters that were written last */
+    char problem[TEXT_SIZE];
+    struct shared_parameter tried; /* the newest value that PostgreSQL has tried or is trying */
+    bool trying;
+    char refusal[TEXT_SIZE]; /* why it was refused; "": it is accepted */
+};
+
+/* Call after every turn of the manager. */
+void sharer_turn(struct sharer *sharer, int64_t now_us);
+
+/* Why PostgreSQL refuses this value; "": it accepts it. NULL: it is being asked; try again after the next turn. */
+const char *sharer_try(struct sharer *sharer, const struct shared_parameter *row);
+
+/* The result of the last pg_try_parameter(). The callback tried_parameter calls this. */
+void sharer_tried(struct sharer *sharer, const char *refusal);
+
+#endif

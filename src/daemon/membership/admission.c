@@ -1,0 +1,205 @@
+/*
+ * admission.c - answers nodes that ask for admission. See admission.h; join.c asks on the other side.
+ */
+#include "daemon/membership/admission.h"
+
+#include "base/clock.h"
+#include "core/log/codec.h"
+#include "daemon/membership/join_message.h"
+
+#include <stdlib.h>
+
+#define ADMIT_TIMEOUT_US 5000000
+#define HOLD_US                                                                                                        \
+    10000000 /* after an admission, no other daemon gets the same node id for this long, unless it is removed */
+#define ENDING_TEXT "this daemon is shutting down: try again"
+
+static void admission_reply(struct net_reply *reply, const struct join_answer *answer)
+{
+    char *text = join_message_answer(answer);
+
+    net_reply_send(reply, (const uint8_t *)(text ? text : "{}"), text ? strlen(text) : 2);
+    free(text);
+}
+
+static void admission_refuse(struct net_reply *reply, const char *text)
+{
+    admission_reply(reply, &(struct join_answer){ .error = text });
+}
+
+/* Whether the state would accept the command now. If not, *reason says why. */
+static bool admission_is_acceptable(const struct admission *admission, const struct command *command, char *reason)
+{
+    struct err err = { 0 };
+
+    if (manager_try(admission->manager, command, &err) == 0)
+        return true;
+    (void)text_copy(reason, TEXT_SIZE, err.text);
+    return false;
+}
+
+/* Raft knows a member by the address of its admission, so no other node can be admitted at that address. */
+static bool admission_is_address_free(const struct admission *admission, const struct command_join *wanted,
+                                      char *reason)
+{
+    const struct cluster *cluster = &admission->manager->cluster;
+    struct consensus_status status = { 0 };
+
+    if (*admission->consensus)
+        consensus_status(*admission->consensus, &status);
+    for (unsigned i = 0; i < status.member_count; i++) {
+        const struct member *other = cluster_member_by_raft(cluster, status.members[i].id);
+        if (!other || other->node_id == wanted->node_id ||
+            strcmp(status.members[i].address, wanted->profile.address) != 0)
+            continue;
+        (void)snprintf(
+            reason, TEXT_SIZE,
+            "node %d was admitted at '%s', and is known by that in the Raft group: set another peer_advertise",
+            other->node_id, wanted->profile.address);
+        return false;
+    }
+    return true;
+}
+
+/* The entry for the admission of this node id; NULL with a reason: it cannot be admitted now. */
+static struct applicant *admission_find_applicant(struct admission *admission, int32_t node_id, uint64_t asker,
+                                                  int64_t now_us, char *reason)
+{
+    struct applicant *free_one = NULL;
+
+    reason[0] = '\0';
+    for (struct applicant *one = admission->applicants; one < admission->applicants + APPLICANTS_MAX; one++) {
+        bool held =
+            one->reply || (now_us < one->until_us && cluster_member(&admission->manager->cluster, one->node_id));
+        if (held && one->node_id == node_id && one->reply)
+            (void)snprintf(reason, TEXT_SIZE, "node %d is joining already: try again", node_id);
+        else if (held && one->node_id == node_id && one->asker != asker)
+            (void)snprintf(reason, TEXT_SIZE,
+                           "another daemon with node id %d has joined a moment ago: if you have just restarted this "
+                           "one, try again; otherwise two hosts have the same node_id",
+                           node_id);
+        else if (held && one->node_id == node_id)
+            return one;
+        else if (!held && !free_one)
+            free_one = one;
+    }
+    if (!reason[0] && !free_one)
+        (void)snprintf(reason, TEXT_SIZE, "too many nodes are joining at the same time: try again");
+    return reason[0] ? NULL : free_one;
+}
+
+static void admission_admit(struct admission *admission, struct net_reply *reply, struct command *command,
+                            uint64_t asker)
+{
+    struct manager *manager = admission->manager;
+    char reason[TEXT_SIZE] = "";
+    int64_t now_us = clock_boot_us();
+    struct applicant *applicant = admission_find_applicant(admission, command->join.node_id, asker, now_us, reason);
+
+    command->join.config_version = manager->cluster.config_version;
+    if (!applicant) {
+        admission_refuse(reply, reason);
+    } else if (command->join.force && !leader_voters_settled(&manager->cluster, &manager->leader_plan.members)) {
+        admission_refuse(reply, "the last change of the cluster is not finished yet: try again");
+    } else if (!admission_is_address_free(admission, &command->join, reason) ||
+               !admission_is_acceptable(admission, command, reason)) {
+        admission_refuse(reply, reason);
+    } else {
+        /* Recorded before the proposal, because the command may be applied at once. */
+        *applicant = (struct applicant){
+            .node_id = command->join.node_id, .asker = asker, .reply = reply, .until_us = now_us + ADMIT_TIMEOUT_US
+        };
+        if (manager_submit(manager, command, now_us, NULL) == 0) {
+            applicant->wall_us = command->wall_us;
+        } else {
+            *applicant = (struct applicant){ 0 };
+            admission_refuse(reply, "no Raft leader is known: try again");
+        }
+    }
+}
+
+void admission_request(struct admission *admission, struct net_reply *reply, const uint8_t *bytes, size_t length)
+{
+    const struct raft_status *raft = &admission->manager->lead.raft;
+    const struct cluster *cluster = &admission->manager->cluster;
+    const struct member *leader = cluster_member_by_raft(cluster, raft->leader_id);
+    struct command *command = malloc(sizeof *command);
+    uint64_t asker = 0;
+
+    if (!command || !join_message_read(bytes, length, command, &asker))
+        admission_refuse(reply, "the request cannot be read: check that both nodes run the same version of raftmgr");
+    else if (admission->ending)
+        admission_refuse(reply, ENDING_TEXT);
+    else if (cluster->cluster_id == 0)
+        admission_refuse(
+            reply, "this node is not a member of a cluster itself: run 'rmctl primary register' on the first node");
+    else if (raft->leader && !admission->identity->begun)
+        /* If this node lost its Raft log now, it would found a second cluster with the same cluster id. */
+        admission_refuse(reply, "the leader cannot write its state directory: try again");
+    else if (raft->leader)
+        admission_admit(admission, reply, command, asker);
+    else if (leader)
+        admission_reply(reply, &(struct join_answer){ .leader = leader->address });
+    else
+        admission_refuse(reply, "there is no Raft leader at the moment: try again");
+    free(command);
+}
+
+static void admission_accept(const struct admission *admission, struct applicant *applicant)
+{
+    const struct cluster *cluster = &admission->manager->cluster;
+
+    admission_reply(applicant->reply, &(struct join_answer){ .cluster_id = cluster->cluster_id,
+                                                             .raft_id = cluster->raft_id_last,
+                                                             .epoch = cluster->epoch,
+                                                             .system_identifier = cluster->system_identifier });
+    applicant->reply = NULL;
+    applicant->until_us = clock_boot_us() + HOLD_US;
+}
+
+/*
+ * Only the daemon that a JOIN was proposed for receives the raft id from it. Two daemons with one raft id would be one
+ * voter with two votes (R19). The node id in the state does not identify the daemon: it may come from an earlier
+ * request of the same node, or from another host with the same node id that asked another leader.
+ */
+void admission_applied(struct admission *admission, const uint8_t *bytes, size_t length, bool admitted_one)
+{
+    struct command *command = NULL;
+
+    for (struct applicant *one = admission->applicants; one < admission->applicants + APPLICANTS_MAX; one++) {
+        if (!one->reply)
+            continue;
+        if (!command) {
+            command = malloc(sizeof *command);
+            if (!command || command_decode(bytes, length, command, NULL) < 0 || command->kind != COMMAND_JOIN)
+                break;
+        }
+        if (command->raft_id != admission->identity->raft_id || command->start_no != admission->identity->start_no ||
+            command->wall_us != one->wall_us || command->join.node_id != one->node_id)
+            continue;
+        if (admitted_one) {
+            admission_accept(admission, one);
+        } else {
+            admission_refuse(one->reply, "the cluster changed while this node was joining: try again");
+            *one = (struct applicant){ 0 };
+        }
+    }
+    free(command);
+}
+
+void admission_turn(struct admission *admission, int64_t now_us)
+{
+    for (struct applicant *one = admission->applicants; one < admission->applicants + APPLICANTS_MAX; one++) {
+        if (!one->reply || (!admission->ending && now_us < one->until_us))
+            continue;
+        admission_refuse(one->reply,
+                         admission->ending ? ENDING_TEXT : "the admission was not committed in time: try again");
+        *one = (struct applicant){ 0 };
+    }
+}
+
+void admission_end(struct admission *admission)
+{
+    admission->ending = true;
+    admission_turn(admission, 0);
+}

@@ -1,0 +1,22 @@
+/*
+ * founding.h - founds a cluster on the running server of this node, by one explicit command (G7).
+ */
+#ifndef RAFTMGR_DAEMON_FOUNDING_H
+#define RAFTMGR_DAEMON_FOUNDING_H
+
+#include "daemon/membership/identity.h"
+#include "member/manager.h"
+
+struct founding {
+    struct identity *identity;
+    struct manager *manager;
+    const struct pg_status *pg_status;
+    int64_t proposed_at_us; /* when FOUND was last proposed; 0: never */
+};
+
+/* Makes the identity of a new cluster durable. Its founder becomes a member next, and proposes FOUND. */
+int founding_begin(struct founding *founding, struct err *err);
+/* Call it in every turn of a member: proposes FOUND until it is in the log. */
+void founding_turn(struct founding *founding, int64_t now_us);
+
+#endif

@@ -1,0 +1,329 @@
+/*
+ * identity.c - keeps this node's identity on disk. See identity.h.
+ *
+ * The files are small, with "name value" lines, and are replaced durably. The start number is on disk before it is used
+ * (R10, R35). The data directory's identity is in the data directory itself, so that it moves together with the data.
+ */
+#include "daemon/membership/identity.h"
+
+#include "base/file.h"
+#include "consensus/consensus.h"
+#include "daemon/common/event_log.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define IDENTITY_BYTES_MAX 4096
+#define SAVE_AGAIN_US 10000000
+
+static int path_in(char *path, size_t size, const char *directory, const char *name, struct err *err)
+{
+    if (snprintf(path, size, "%s/%s", directory, name) >= (int)size)
+        return err_set(err, ERR_CONFIG, "path '%s/%s' is too long", directory, name);
+    return 0;
+}
+
+/* Reads the number after "name " at the start of a line. False: there is no such line, or it is not complete. */
+static bool find_number(const char *text, const char *name, uint64_t *ret_number)
+{
+    size_t length = strlen(name);
+
+    for (const char *line = text; line && *line; line = strchr(line, '\n')) {
+        if (*line == '\n')
+            line++;
+        if (strncmp(line, name, length) != 0 || line[length] != ' ')
+            continue;
+        const char *number = line + length + 1;
+        size_t digits = strspn(number, "0123456789abcdef");
+        if (digits == 0 || digits > 16 || number[digits] != '\n')
+            return false;
+        *ret_number = strtoull(number, NULL, 16);
+        return true;
+    }
+    return false;
+}
+
+static int read_text(const char *path, char text[IDENTITY_BYTES_MAX], struct err *err)
+{
+    AUTO(buf) bytes;
+
+    buf_init(&bytes, IDENTITY_BYTES_MAX - 1);
+    int failed = file_read(path, &bytes, err);
+    if (failed)
+        return failed;
+    memcpy(text, bytes.bytes ? bytes.bytes : (const uint8_t *)"", bytes.length);
+    text[bytes.length] = '\0';
+    return 0;
+}
+
+int identity_make_directory(const char *path, mode_t mode, const char *what, struct err *err)
+{
+    char above[PATH_SIZE + 16];
+
+    if (mkdir(path, mode) < 0) {
+        if (errno == EEXIST)
+            return 0;
+        return err_set_errno(err, errno, "could not create %s '%s' (create it for the user that runs raftmgrd)", what,
+                             path);
+    }
+    (void)text_copy(above, sizeof above, path);
+    char *slash = strrchr(above, '/');
+    if (!slash)
+        return file_sync_dir(".", err);
+    slash[slash == above] = '\0';
+    return file_sync_dir(above, err);
+}
+
+static int lock_state(struct identity *identity, struct err *err)
+{
+    const char *directory = identity->settings->state_directory;
+    char path[PATH_SIZE + 16];
+
+    int failed = identity_make_directory(directory, 0700, "state_directory", err);
+    if (!failed)
+        failed = path_in(path, sizeof path, directory, "lock", err);
+    if (failed)
+        return failed;
+    identity->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (identity->lock_fd < 0)
+        return err_set_errno(err, errno,
+                             "could not open '%s' (state_directory must belong to the user that runs raftmgrd)", path);
+    if (flock(identity->lock_fd, LOCK_EX | LOCK_NB) < 0)
+        return err_set(err, ERR_REFUSED, "another raftmgrd uses state_directory '%s': stop it first", directory);
+    return 0;
+}
+
+static int identity_lost(const struct identity *identity, const char *path, const char *how, struct err *err)
+{
+    char raft[PATH_SIZE + 16];
+
+    (void)path_in(raft, sizeof raft, identity->settings->state_directory, "raft", NULL);
+    return consensus_set_lost(err, raft, "'%s' is %s", path, how);
+}
+
+/* Reads the number of starts, adds one, and writes it durably. If a member's number is missing, this is an error,
+ * because the node would use old numbers again. */
+static int count_start(struct identity *identity, struct err *err)
+{
+    char path[PATH_SIZE + 16];
+    char text[IDENTITY_BYTES_MAX];
+    uint64_t start_no = 0;
+
+    int failed = path_in(path, sizeof path, identity->settings->state_directory, "start", err);
+    if (failed)
+        return failed;
+    failed = read_text(path, text, err);
+    if (failed == -ERR_NOT_FOUND && identity->raft_id == 0)
+        start_no = 0;
+    else if (failed == -ERR_NOT_FOUND)
+        return identity_lost(identity, path, "missing", err);
+    else if (failed)
+        return failed;
+    else if (!find_number(text, "start", &start_no))
+        return identity_lost(identity, path, "damaged", err);
+    identity->start_no = start_no + 1;
+    int length = snprintf(text, sizeof text, "start %" PRIx64 "\n", identity->start_no);
+    failed = file_replace(path, text, (size_t)length, 0600, err);
+    return failed ? err_wrap(err, "could not write the number of this start") : 0;
+}
+
+static int read_member(struct identity *identity, struct err *err)
+{
+    char path[PATH_SIZE + 16];
+    char text[IDENTITY_BYTES_MAX];
+    uint64_t epoch = 0;
+    uint64_t founder = 0;
+    uint64_t begun = 0;
+    uint64_t removed = 0;
+    uint64_t alone = 0;
+    uint64_t timing[2] = { 0 };
+    struct identity read = *identity;
+
+    int failed = path_in(path, sizeof path, identity->settings->state_directory, "member", err);
+    if (failed)
+        return failed;
+    failed = read_text(path, text, err);
+    if (failed == -ERR_NOT_FOUND) {
+        char raft[PATH_SIZE + 16];
+        (void)path_in(raft, sizeof raft, identity->settings->state_directory, "raft", NULL);
+        if (consensus_exists(raft))
+            return identity_lost(identity, path, "missing", err);
+        return 0;
+    }
+    if (failed)
+        return failed;
+    if (!find_number(text, "cluster", &read.cluster_id) || !find_number(text, "raft_id", &read.raft_id) ||
+        !find_number(text, "epoch", &epoch) || !find_number(text, "system", &read.system_identifier) ||
+        !find_number(text, "founder", &founder) || !find_number(text, "begun", &begun) || read.cluster_id == 0 ||
+        read.raft_id == 0 || epoch > UINT32_MAX)
+        return identity_lost(identity, path, "damaged", err);
+    read.epoch = (uint32_t)epoch;
+    read.founder = founder != 0;
+    read.begun = begun != 0;
+    read.alone = find_number(text, "alone", &alone) && alone != 0;
+    read.removed = find_number(text, "removed", &removed) && removed != 0;
+    if (find_number(text, "raft_election_timeout_ms", &timing[0]) &&
+        find_number(text, "raft_heartbeat_ms", &timing[1])) {
+        read.raft_election_timeout_ms = (unsigned)timing[0];
+        read.raft_heartbeat_ms = (unsigned)timing[1];
+    }
+    *identity = read;
+    return 0;
+}
+
+int identity_open(struct identity *identity, struct err *err)
+{
+    int failed = lock_state(identity, err);
+
+    if (!failed)
+        failed = read_member(identity, err);
+    if (!failed)
+        failed = count_start(identity, err);
+    return failed;
+}
+
+int identity_save(struct identity *identity, const struct identity *next, struct err *err)
+{
+    char path[PATH_SIZE + 16];
+    char text[IDENTITY_BYTES_MAX];
+
+    int failed = path_in(path, sizeof path, identity->settings->state_directory, "member", err);
+    if (failed)
+        return failed;
+    int length =
+        snprintf(text, sizeof text,
+                 "cluster %" PRIx64 "\nraft_id %" PRIx64 "\nepoch %" PRIx32 "\nsystem %" PRIx64
+                 "\nfounder %x\nbegun %x\nraft_election_timeout_ms %x\nraft_heartbeat_ms %x\nremoved %x\nalone %x\n",
+                 next->cluster_id, next->raft_id, next->epoch, next->system_identifier, next->founder ? 1u : 0u,
+                 next->begun ? 1u : 0u, next->raft_election_timeout_ms, next->raft_heartbeat_ms,
+                 next->removed ? 1u : 0u, next->alone ? 1u : 0u);
+    failed = file_replace(path, text, (size_t)length, 0600, err);
+    if (!failed)
+        *identity = *next;
+    return failed;
+}
+
+int identity_forget_log(const struct identity *identity, struct err *err)
+{
+    char directory[PATH_SIZE + 16];
+    char path[PATH_SIZE + 32 + NAME_MAX];
+    int failed = path_in(directory, sizeof directory, identity->settings->state_directory, "raft", err);
+
+    assert(identity->removed);
+    DIR *files = failed ? NULL : opendir(directory);
+    if (!files)
+        return failed || errno == ENOENT ? failed : err_set_errno(err, errno, "could not open '%s'", directory);
+    for (const struct dirent *file = readdir(files); file && !failed; file = readdir(files)) {
+        (void)snprintf(path, sizeof path, "%s/%s", directory, file->d_name);
+        if (file->d_name[0] != '.' && unlink(path) < 0)
+            failed = err_set_errno(err, errno, "could not remove '%s'", path);
+    }
+    (void)closedir(files);
+    return failed ? failed : file_sync_dir(directory, err);
+}
+
+bool identity_try_save(struct identity *identity, const struct identity *next, int64_t now_us)
+{
+    struct err err = { 0 };
+    char text[ERR_TEXT_MAX * 2];
+
+    if (identity->failed_at_us != 0 && now_us - identity->failed_at_us < SAVE_AGAIN_US)
+        return false;
+    bool saved = identity_save(identity, next, &err) == 0;
+    identity->failed_at_us = saved ? 0 : now_us;
+    if (!saved)
+        event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(text, sizeof text, err.text));
+    return saved;
+}
+
+/* If the log is lost from here on, this node must not found the cluster again, and its raft id is used up. The agreed
+ * Raft timings are saved too, because the log is opened with them before it can be read. */
+void identity_save_agreed(struct identity *identity, const struct policy *policy, int64_t now_us)
+{
+    struct identity next = *identity;
+    bool known = next.begun && next.raft_election_timeout_ms == policy->raft_election_timeout_ms &&
+                 next.raft_heartbeat_ms == policy->raft_heartbeat_ms;
+
+    if (known)
+        return;
+    next.begun = true;
+    next.founder = false;
+    next.raft_election_timeout_ms = policy->raft_election_timeout_ms;
+    next.raft_heartbeat_ms = policy->raft_heartbeat_ms;
+    (void)identity_try_save(identity, &next, now_us);
+}
+
+int identity_read_directory(const struct identity *identity, uint64_t *ret_cluster_id,
+                            struct directory_id *ret_directory, struct err *err)
+{
+    char path[PATH_SIZE + 16];
+    char text[IDENTITY_BYTES_MAX];
+    uint64_t cluster_id = 0;
+    uint64_t node_id = 0;
+    struct directory_id directory = { 0 };
+
+    int failed = path_in(path, sizeof path, identity->settings->data_directory, "raftmgr.id", err);
+    if (failed)
+        return failed;
+    failed = read_text(path, text, err);
+    if (failed && failed != -ERR_NOT_FOUND)
+        return failed;
+    /* The file may have come with a copy of another node's directory. Then it does not describe this one. */
+    if (!failed && find_number(text, "cluster", &cluster_id) && find_number(text, "node", &node_id) &&
+        (node_id != (uint64_t)identity->settings->node_id || !find_number(text, "directory", &directory.no)))
+        directory.no = 0;
+    *ret_cluster_id = cluster_id;
+    *ret_directory = directory;
+    return 0;
+}
+
+int identity_save_directory(const struct identity *identity, struct directory_id directory, struct err *err)
+{
+    char path[PATH_SIZE + 16];
+    char text[IDENTITY_BYTES_MAX];
+
+    int failed = path_in(path, sizeof path, identity->settings->data_directory, "raftmgr.id", err);
+    if (failed)
+        return failed;
+    if (directory.no == 0) {
+        if (unlink(path) < 0 && errno != ENOENT)
+            return err_set_errno(err, errno, "could not remove '%s'", path);
+        /* data_directory may be a link whose target does not exist during a clone. */
+        return access(identity->settings->data_directory, F_OK) == 0
+                   ? file_sync_dir(identity->settings->data_directory, err)
+                   : 0;
+    }
+    int length = snprintf(text, sizeof text, "cluster %" PRIx64 "\nnode %" PRIx64 "\ndirectory %" PRIx64 "\n",
+                          identity->cluster_id, (uint64_t)identity->settings->node_id, directory.no);
+    return file_replace(path, text, (size_t)length, 0600, err);
+}
+
+void identity_describe(const struct identity *identity, struct member *ret_member)
+{
+    const struct settings *settings = identity->settings;
+
+    memset(ret_member, 0, sizeof *ret_member);
+    ret_member->node_id = settings->node_id;
+    ret_member->raft_id = identity->raft_id;
+    ret_member->start_no = identity->start_no;
+    ret_member->kind = settings->node_kind == NODE_WITNESS ? NODE_WITNESS : NODE_DATA;
+    ret_member->priority = ret_member->kind == NODE_WITNESS ? 0 : settings->priority;
+    ret_member->manual = settings->failover == FAILOVER_MANUAL;
+    if (ret_member->kind == NODE_DATA)
+        ret_member->replication = (struct replication){ .nosync = settings->nosync,
+                                                        .apply_delay_ms = settings->recovery_min_apply_delay,
+                                                        .upstream = settings->upstream_node_id };
+    ret_member->replication.vote = settings->vote;
+    (void)text_copy(ret_member->name, sizeof ret_member->name, settings->node_name);
+    (void)text_copy(ret_member->address, sizeof ret_member->address, settings->peer_advertise);
+    (void)text_copy(ret_member->conninfo, sizeof ret_member->conninfo, settings->conninfo);
+    (void)text_copy(ret_member->location, sizeof ret_member->location, settings->location);
+    (void)text_copy(ret_member->replication_user, sizeof ret_member->replication_user, settings->replication_user);
+    (void)text_copy(ret_member->config_file, sizeof ret_member->config_file, identity->config_path);
+}

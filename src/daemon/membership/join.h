@@ -1,0 +1,47 @@
+/*
+ * join.h - asks the members of `join` for admission to their cluster, one after the other, until one of them admits
+ * this node.
+ */
+#ifndef RAFTMGR_DAEMON_JOIN_H
+#define RAFTMGR_DAEMON_JOIN_H
+
+#include <uv.h>
+
+#include "core/instance.h"
+#include "daemon/common/crank.h"
+#include "daemon/membership/identity.h"
+#include "net/net.h"
+
+struct join {
+    /* Set before join_start(). */
+    uv_loop_t *loop;
+    struct net *const *net;
+    const struct identity *identity;
+    const struct pg_status *pg_status;
+    struct crank *crank;
+    /* A member has admitted this node, which has this identity from now on. */
+    void (*admitted)(void *ctx, const struct identity *identity);
+    void *ctx;
+
+    char problem[TEXT_SIZE * 2]; /* why this node is not admitted, for status; "": no problem is known */
+
+    uv_timer_t timer;
+    bool started, stopped;
+    bool asking;
+    bool force;
+    uint64_t asker;                    /* a random number of this daemon */
+    const char *next;                  /* in settings->join */
+    char leader[ADDRESS_SIZE];         /* the next address to ask, if a member named it */
+    char asked[ADDRESS_SIZE];          /* the address that was asked last */
+    char worst_problem[TEXT_SIZE * 2]; /* the most important problem in this pass through `join` */
+    bool refused;                      /* `worst_problem` is a member's refusal, not a failed connection */
+};
+
+/* force: `standby register --force`. May be called again, with or without force. */
+void join_start(struct join *join, bool force);
+/* Logs why this node is not admitted, and notes it for status. Repeating it does nothing. */
+void join_refuse(struct join *join, const char *problem);
+/* Safe to call at any time. An answer may still arrive later, so *join stays valid until the loop ends. */
+void join_stop(struct join *join);
+
+#endif

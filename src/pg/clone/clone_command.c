@@ -1,0 +1,225 @@
+/*
+ * clone_command.c - the command line that makes the copy: of pg_basebackup, of Barman, or the user's own. See clone.h.
+ *
+ * No command runs in a shell of this host. Barman's host is reached by ssh, whose shell gets every word in quotes.
+ */
+#include <pwd.h>
+#include <unistd.h>
+
+#include "pg/clone/clone.h"
+
+#include "pg/connections/programs.h"
+#include "pg/files/clone_paths.h"
+#include "pg/files/data_directory.h"
+#include "pg/files/settings_text.h"
+#include "pg/files/unfinished.h"
+
+static int clone_command_add_connection(struct clone_command *command, const struct clone_options *options,
+                                        struct err *err)
+{
+    AUTO(buf) conninfo;
+
+    buf_init(&conninfo, SETTINGS_CONNINFO_MAX);
+    int failed = conninfo_for_program(options->source_conninfo, options->replication_user, options->passfile, &conninfo,
+                                      command->environment, err);
+    if (!failed)
+        failed = words_add(&command->words, "-d", err);
+    return failed ? failed : words_add(&command->words, (const char *)conninfo.bytes, err);
+}
+
+/* Adds -T for each line of the mapping. */
+static int clone_command_add_mapping(struct words *words, const char *mapping, struct err *err)
+{
+    char line[CONNINFO_SIZE];
+    int failed = 0;
+
+    for (const char *at = mapping; *at && !failed; at += strcspn(at, "\n"), at += *at == '\n') {
+        (void)snprintf(line, sizeof line, "%.*s", (int)strcspn(at, "\n"), at);
+        failed = words_add(words, "-T", err);
+        if (!failed)
+            failed = words_add(words, line, err);
+    }
+    return failed;
+}
+
+void clone_options_take(struct clone_options *options, const struct pg_config *config)
+{
+    struct conninfo_facts own = { 0 };
+
+    (void)conninfo_read(config->conninfo, &own, NULL);
+    (void)text_copy(options->own_host, sizeof options->own_host, own.host[0] ? own.host : own.hostaddr);
+    (void)text_copy(options->data_directory, sizeof options->data_directory, config->data_directory);
+    (void)text_copy(options->bindir, sizeof options->bindir, config->bindir);
+    (void)text_copy(options->passfile, sizeof options->passfile, config->passfile);
+    (void)text_copy(options->replication_user, sizeof options->replication_user, config->replication_user);
+    options->how = config->clone;
+}
+
+const char *clone_method(const struct clone_config *how)
+{
+    return how->command[0] ? "clone_command" : how->barman_host[0] ? "barman" : "pg_basebackup";
+}
+
+bool clone_is_restore(const struct clone_config *how)
+{
+    return how->command[0] || how->barman_host[0];
+}
+
+int clone_check_method(const struct clone_config *how, struct err *err)
+{
+    if (!how->barman_host[0] || (!how->waldir[0] && !how->tablespace_mapping[0]))
+        return 0;
+    return err_set(err, ERR_CONFIG,
+                   "a clone from Barman cannot use %s: remove it, or set clone_command in place of barman_host",
+                   how->waldir[0] ? "waldir" : "tablespace_mapping");
+}
+
+static int clone_command_make_basebackup(struct clone_command *ret, const struct clone_options *options,
+                                         const char *copy, struct err *err)
+{
+    char bindir[PATH_SIZE];
+    char program[PROGRAM_PATH_SIZE];
+    char waldir[PATH_SIZE];
+    const char *const fixed[] = { program,  "-l", UNFINISHED_CLONE_LABEL, "-D", copy, "-X",
+                                  "stream", "-P", "--no-password" };
+    const struct {
+        const char *name;
+        const char *value;
+    } given[] = { { "-c", options->fast_checkpoint ? "fast" : "" },
+                  { "-S", clone_slot_of_source(options) },
+                  { "--waldir", waldir } };
+
+    /* The old WAL may have been set aside, and a link to it leads nowhere then. */
+    (void)text_copy(waldir, sizeof waldir, options->how.waldir);
+    data_directory_follow_links(waldir);
+
+    int failed = programs_find(options->bindir, options->data_directory, bindir, err);
+    if (failed)
+        return failed;
+    (void)programs_path(bindir, "pg_basebackup", program);
+    for (size_t i = 0; i < ARRAY_LEN(fixed) && !failed; i++)
+        failed = words_add(&ret->words, fixed[i], err);
+    for (size_t i = 0; i < ARRAY_LEN(given) && !failed; i++) {
+        if (given[i].value[0])
+            failed = words_add(&ret->words, given[i].name, err);
+        if (given[i].value[0] && !failed)
+            failed = words_add(&ret->words, given[i].value, err);
+    }
+    if (!failed)
+        failed = clone_command_add_mapping(&ret->words, options->how.tablespace_mapping, err);
+    if (!failed)
+        failed = words_split(&ret->words, options->how.basebackup_options, err);
+    return failed ? failed : clone_command_add_connection(ret, options, err);
+}
+
+/* --- the user's own command --- */
+
+/* Adds a word of the command with the directory in place of %d. */
+static int clone_command_add_word(struct words *words, const char *word, const char *copy, struct err *err)
+{
+    char text[WORDS_BYTES_MAX] = "";
+    char letter[2] = "";
+    bool fits = true;
+
+    for (const char *at = word; *at; at++) {
+        bool escape = at[0] == '%' && (at[1] == 'd' || at[1] == '%');
+        at += escape;
+        letter[0] = *at;
+        fits = text_append(text, sizeof text, escape && *at == 'd' ? copy : letter) && fits;
+    }
+    return fits ? words_add(words, text, err) : err_set(err, ERR_CONFIG, "clone_command is too long");
+}
+
+static int clone_command_make_own(struct clone_command *ret, const struct clone_options *options, const char *copy,
+                                  struct err *err)
+{
+    struct words template = { .count = 0 };
+    char password[CONNINFO_ENV_SIZE];
+    AUTO(buf) source;
+
+    buf_init(&source, SETTINGS_CONNINFO_MAX);
+    int failed = words_split(&template, options->how.command, err);
+    for (size_t i = 0; i < template.count && !failed; i++)
+        failed = clone_command_add_word(&ret->words, template.items[i], copy, err);
+    if (!failed && template.count == 0)
+        failed = err_set(err, ERR_CONFIG, "clone_command names no program");
+    if (failed || !options->source_conninfo[0])
+        return failed;
+    failed = conninfo_for_program(options->source_conninfo, options->replication_user, options->passfile, &source,
+                                  password, err);
+    if (!failed)
+        (void)snprintf(ret->environment, sizeof ret->environment, "RAFTMGR_SOURCE=%s", (const char *)source.bytes);
+    return failed;
+}
+
+/* --- Barman --- */
+
+/* Appends a word in single quotes, for the shell of Barman's host. */
+static bool clone_command_quote(char *text, size_t size, const char *word)
+{
+    char letter[2] = "";
+    bool fits = text_append(text, size, " '");
+
+    for (; *word; word++) {
+        letter[0] = *word;
+        fits = text_append(text, size, *word == '\'' ? "'\\''" : letter) && fits;
+    }
+    return text_append(text, size, "'") && fits;
+}
+
+/* Barman copies to this host by ssh, as the user that runs this program. */
+static int clone_command_make_remote(struct words *words, const struct words *barman, const struct clone_config *how,
+                                     struct err *err)
+{
+    char text[WORDS_BYTES_MAX / 2] = "barman";
+    bool fits = true;
+
+    for (size_t i = 1; i < barman->count; i++)
+        fits = clone_command_quote(text, sizeof text, barman->items[i]) && fits;
+    if (!fits)
+        return err_set(err, ERR_CONFIG, "the command for Barman is too long");
+    const char *const all[] = { "--", how->barman_host, text };
+    int failed = words_split(words, "ssh -o BatchMode=yes", err);
+    if (!failed)
+        failed = words_split(words, how->ssh_options, err);
+    for (size_t i = 0; i < ARRAY_LEN(all) && !failed; i++)
+        failed = words_add(words, all[i], err);
+    return failed;
+}
+
+static int clone_command_make_barman(struct clone_command *ret, const struct clone_options *options, const char *copy,
+                                     struct err *err)
+{
+    const struct clone_config *how = &options->how;
+    const struct passwd *user = getpwuid(geteuid());
+    struct words barman = { .count = 0 };
+    char back[ADDRESS_SIZE + NAME_SIZE + 64];
+    bool local = strcmp(how->barman_host, "localhost") == 0;
+    const char *const all[] = { "barman",
+                                how->barman_config[0] ? "--config" : "",
+                                how->barman_config,
+                                "recover",
+                                local ? "" : "--remote-ssh-command",
+                                local ? "" : back,
+                                how->barman_server,
+                                "latest",
+                                copy };
+    int failed = clone_check_method(how, err);
+
+    (void)snprintf(back, sizeof back, "ssh %.63s@%.255s", user ? user->pw_name : "postgres", options->own_host);
+    for (size_t i = 0; i < ARRAY_LEN(all) && !failed; i++)
+        failed = all[i][0] ? words_add(local ? &ret->words : &barman, all[i], err) : 0;
+    return failed || local ? failed : clone_command_make_remote(&ret->words, &barman, how, err);
+}
+
+int clone_command_make(struct clone_command *ret, const struct clone_options *options, struct err *err)
+{
+    char copy[PATH_SIZE];
+
+    *ret = (struct clone_command){ 0 };
+    if (!clone_paths_copy(options->data_directory, copy))
+        return err_set(err, ERR_CONFIG, "path '%s' is too long", options->data_directory);
+    return options->how.command[0]       ? clone_command_make_own(ret, options, copy, err)
+           : options->how.barman_host[0] ? clone_command_make_barman(ret, options, copy, err)
+                                         : clone_command_make_basebackup(ret, options, copy, err);
+}

@@ -1,0 +1,37 @@
+/* clone_connection.c - see clone_connection.h. */
+#include "pg/clone/clone_connection.h"
+
+PGconn *clone_connect(const struct clone_options *options, enum clone_login login, struct err *err)
+{
+    const char *user = login == CLONE_LOGIN_REPLICATION ? options->replication_user
+                       : login == CLONE_LOGIN_SUPERUSER ? options->superuser
+                                                        : "";
+    bool primary = login == CLONE_LOGIN_PRIMARY && options->primary_conninfo[0];
+    const char *keys[8] = { "dbname", "fallback_application_name", "connect_timeout" };
+    const char *values[8] = { primary ? options->primary_conninfo : options->source_conninfo, "raftmgr", "10" };
+    size_t used = 3;
+
+    if (user[0]) {
+        keys[used] = "user";
+        values[used++] = user;
+    }
+    if (options->passfile[0]) {
+        keys[used] = "passfile";
+        values[used++] = options->passfile;
+    }
+    if (login == CLONE_LOGIN_REPLICATION) {
+        keys[used] = "replication";
+        values[used++] = "true";
+        keys[used] = "dbname"; /* programs and WAL receivers look up this name in the password file */
+        values[used++] = "replication";
+    } else {
+        keys[used] = "options";
+        values[used++] = "-c search_path= " CONNINFO_READ_COMMITTED;
+    }
+    return client_connect(keys, values, primary ? "the primary" : "the source", err);
+}
+
+PGresult *clone_query(PGconn *connection, const char *sql, int count, const char *const *values, struct err *err)
+{
+    return client_query(connection, sql, count, values, "the source refused a query", err);
+}
