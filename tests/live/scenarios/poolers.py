@@ -156,8 +156,10 @@ def pooled_switchovers(trial):
         for number in range(SWITCHOVERS):
             switch_over((trial.standbys[0], trial.primary)[number % 2])
     waited_us = longest_wait(trial, switch_all)
-    if waited_us >= PAUSE_MAX_US and not is_busy():
-        raise Failure(f"a client of the pooler waited {ms(waited_us)}")
+    if waited_us >= PAUSE_MAX_US:
+        if not is_busy():
+            raise Failure(f"a client of the pooler waited {ms(waited_us)}")
+        trial.note("left out: the limit on a client's wait, because the machine is busy")
 
 
 @scenario(root=True, program="pgbouncer")
