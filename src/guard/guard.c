@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -20,6 +21,14 @@
 #define LATE_US 250000 /* a guard that is this late for its alarm does not count as armed */
 #define NEAR_US 10000
 #define NAP_MS 1
+
+/* One try to attach a guard. */
+struct attempt {
+    const char *binary;
+    const char *data_directory;
+    int lock_fd;
+    int64_t end_us;
+};
 
 static void guard_detach(struct guard *guard)
 {
@@ -108,7 +117,8 @@ static int open_holder(int lock_fd, pid_t *ret_pid)
     return process_open((pid_t)pid, started);
 }
 
-static int map_page_of(pid_t pid, int *ret_fd, struct guard_page **ret_page, struct err *err)
+/* *ret_copied: the guard has a page of version 1, and does not read the page that is returned. */
+static int map_page_of(pid_t pid, struct guard *found, bool *ret_copied, struct err *err)
 {
     char path[48];
 
@@ -116,12 +126,31 @@ static int map_page_of(pid_t pid, int *ret_fd, struct guard_page **ret_page, str
     int fd = open(path, O_RDWR | O_CLOEXEC);
     if (fd < 0)
         return err_set_errno(err, errno, "could not open the page of the guard, process %d", (int)pid);
-    int failed = page_map(fd, ret_page, err);
-    if (failed) {
+    found->page_fd = fd;
+    *ret_copied = page_is_first_version(fd);
+    int failed =
+        *ret_copied ? page_copy_first_version(fd, &found->page_fd, &found->page, err) : page_map(fd, &found->page, err);
+    if (failed || *ret_copied)
         (void)close(fd);
-        return err_wrap(err, "could not take over the guard, process %d", (int)pid);
-    }
-    *ret_fd = fd;
+    return failed ? err_wrap(err, "could not take over the guard, process %d", (int)pid) : 0;
+}
+
+/* Starts a guard on the page, and follows that process from now on. It ends a living guard that the page names. */
+static int guard_launch(struct guard *guard, const struct attempt *attempt, struct err *err)
+{
+    struct guard_state state;
+
+    int failed = launch_guard(attempt->binary, attempt->data_directory, guard->page_fd, attempt->lock_fd,
+                              (attempt->end_us - clock_boot_us()) / 1000, err);
+    if (failed)
+        return failed;
+    page_read_state(guard->page, &state);
+    int pidfd = process_open(state.pid, state.started);
+    if (pidfd < 0)
+        return err_set(err, ERR_COMMAND, "the guard ended right after its start");
+    if (guard->pidfd >= 0)
+        (void)close(guard->pidfd);
+    guard->pidfd = pidfd;
     return 0;
 }
 
@@ -142,12 +171,13 @@ static int await_armed(const struct guard *guard, int64_t end_us, struct err *er
 }
 
 /* Takes over this guard, and consumes pidfd. ERR_NOT_FOUND: the guard has ended or is ending; try again. */
-static int guard_take_over(struct guard *guard, int pidfd, pid_t pid, const char *data_directory, int64_t end_us,
-                           struct err *err)
+static int guard_take_over(struct guard *guard, int pidfd, pid_t pid, const struct attempt *attempt, struct err *err)
 {
+    const char *data_directory = attempt->data_directory;
     struct guard found = { .pidfd = pidfd };
+    bool copied = false;
 
-    int failed = map_page_of(pid, &found.page_fd, &found.page, err);
+    int failed = map_page_of(pid, &found, &copied, err);
     if (failed) {
         bool gone = process_ended(found.pidfd);
         (void)close(found.pidfd);
@@ -163,9 +193,11 @@ static int guard_take_over(struct guard *guard, int pidfd, pid_t pid, const char
     }
     if (!failed)
         failed = guard_claim(&found, err);
-    if (!failed) {
+    if (!failed && copied) {
+        failed = guard_launch(&found, attempt, err);
+    } else if (!failed) {
         guard_wake(&found);
-        failed = await_armed(&found, end_us, err);
+        failed = await_armed(&found, attempt->end_us, err);
     }
     if (failed) {
         guard_detach(&found);
@@ -177,57 +209,48 @@ static int guard_take_over(struct guard *guard, int pidfd, pid_t pid, const char
     return 0;
 }
 
-static int guard_take_over_holder(struct guard *guard, int lock_fd, const char *data_directory, int64_t end_us,
-                                  struct err *err)
+static int guard_take_over_holder(struct guard *guard, const struct attempt *attempt, struct err *err)
 {
     pid_t pid = 0;
 
-    int pidfd = open_holder(lock_fd, &pid);
+    int pidfd = open_holder(attempt->lock_fd, &pid);
     if (pidfd < 0)
         return err_set(err, ERR_NOT_FOUND, "a guard holds the lock, but its process was not found");
-    return guard_take_over(guard, pidfd, pid, data_directory, end_us, err);
+    return guard_take_over(guard, pidfd, pid, attempt, err);
 }
 
 /* Takes over a guard whose lock file was removed with the runtime directory. */
-static int guard_take_over_other(struct guard *guard, pid_t pid, const char *data_directory, int64_t end_us,
-                                 struct err *err)
+static int guard_take_over_other(struct guard *guard, pid_t pid, const struct attempt *attempt, struct err *err)
 {
     struct process process;
 
     int pidfd = process_look(pid, &process) ? process_open(pid, process.started) : -1;
     if (pidfd < 0)
         return err_set(err, ERR_NOT_FOUND, "the guard, process %d, has ended", (int)pid);
-    int failed = guard_take_over(guard, pidfd, pid, data_directory, end_us, err);
+    int failed = guard_take_over(guard, pidfd, pid, attempt, err);
     if (!failed || failed == -ERR_NOT_FOUND)
         return failed;
     return err_wrap(err,
                     "process %d watches '%s' already, but belongs to another runtime directory: stop PostgreSQL, end "
                     "that process, and start raftmgrd again",
-                    (int)pid, data_directory);
+                    (int)pid, attempt->data_directory);
 }
 
 /* Starts a guard with the present page, whose order stays in force, or with a new page. */
-static int guard_start(struct guard *guard, const char *binary, int lock_fd, const char *data_directory, int64_t end_us,
-                       struct err *err)
+static int guard_start(struct guard *guard, const struct attempt *attempt, struct err *err)
 {
-    struct guard_state state;
     int failed = 0;
 
     if (!guard->page)
-        failed = page_create(data_directory, guard->kill_time_us, &guard->page_fd, &guard->page, err);
+        failed = page_create(attempt->data_directory, guard->kill_time_us, &guard->page_fd, &guard->page, err);
     if (!failed)
         failed = guard_claim(guard, err);
     if (!failed)
-        failed = launch_guard(binary, data_directory, guard->page_fd, lock_fd, (end_us - clock_boot_us()) / 1000, err);
-    if (failed) {
-        /* The guard may still start late: this order ends it. */
-        if (guard->page)
-            (void)guard_publish_order(guard, &(struct guard_order){ .mode = GUARD_QUIT });
-        return failed;
-    }
-    page_read_state(guard->page, &state);
-    guard->pidfd = process_open(state.pid, state.started);
-    return guard->pidfd < 0 ? err_set(err, ERR_COMMAND, "the guard ended right after its start") : 0;
+        failed = guard_launch(guard, attempt, err);
+    /* The guard may still start late: this order ends it. */
+    if (failed && guard->page)
+        (void)guard_publish_order(guard, &(struct guard_order){ .mode = GUARD_QUIT });
+    return failed;
 }
 
 /* Tries once: takes over the guard that holds the lock, or a guard without a lock, or starts a new guard. */
@@ -240,13 +263,14 @@ static int guard_try_attach(struct guard *guard, const char *binary, const char 
     int lock_fd = open_lock(runtime_directory, &ours, err);
     if (lock_fd < 0)
         return lock_fd;
-    pid_t other = ours ? other_guard(data_directory) : 0;
+    const struct attempt attempt = { binary, data_directory, lock_fd, end_us };
+    pid_t other = ours ? other_guard(data_directory, 0) : 0;
     if (!ours)
-        failed = guard_take_over_holder(guard, lock_fd, data_directory, end_us, err);
+        failed = guard_take_over_holder(guard, &attempt, err);
     else if (other)
-        failed = guard_take_over_other(guard, other, data_directory, end_us, err);
+        failed = guard_take_over_other(guard, other, &attempt, err);
     else
-        failed = guard_start(guard, binary, lock_fd, data_directory, end_us, err);
+        failed = guard_start(guard, &attempt, err);
     (void)close(lock_fd); /* the guard has its own descriptor of the same lock */
     if (!failed)
         *ret_taken_over = !ours || other;
@@ -279,6 +303,35 @@ int guard_attach(struct guard *guard, const char *binary, const char *runtime_di
     if (ret_taken_over)
         *ret_taken_over = taken_over;
     return 0;
+}
+
+bool guard_is_outdated(const struct guard *guard, const char *binary)
+{
+    struct guard_state state;
+    struct stat running;
+    struct stat installed;
+    char path[48];
+
+    if (!guard_alive(guard))
+        return false;
+    page_read_state(guard->page, &state);
+    (void)snprintf(path, sizeof path, "/proc/%d/exe", (int)state.pid);
+    return stat(path, &running) == 0 && stat(binary, &installed) == 0 &&
+           (running.st_dev != installed.st_dev || running.st_ino != installed.st_ino);
+}
+
+int guard_renew(struct guard *guard, const char *binary, const char *runtime_directory, struct err *err)
+{
+    bool ours = false;
+
+    int lock_fd = open_lock(runtime_directory, &ours, err);
+    if (lock_fd < 0)
+        return lock_fd;
+    const struct attempt attempt = { binary, page_data_directory(guard->page), lock_fd,
+                                     clock_boot_us() + GUARD_RENEW_MS * 1000 };
+    int failed = guard_launch(guard, &attempt, err);
+    (void)close(lock_fd);
+    return failed;
 }
 
 void guard_set_times(struct guard *guard, int64_t kill_time_us, int64_t fast_time_us)

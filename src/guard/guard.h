@@ -13,6 +13,7 @@
 #include "guard/page.h"
 
 #define GUARD_START_MS 2000 /* how long a guard may take to start or to be taken over */
+#define GUARD_RENEW_MS 300  /* how long guard_renew waits: the daemon has a lease to renew */
 
 /* One for each data directory. Zeroed storage is a detached guard. */
 struct guard {
@@ -31,17 +32,28 @@ struct guard {
  * attached guard is alive, nothing changes. If it has died, it is replaced, and its last order stays in force.
  * *ret_taken_over (may be NULL) is true if the guard ran already: guard_read then returns its order, which stays in
  * force. A new guard begins with STANDBY. After a takeover an earlier daemon, which may only be frozen, can give no
- * more orders.
+ * more orders. A guard whose page has version 1 is replaced at once, as by guard_renew.
  *
  * Forks twice and reaps its own child by its number. The guard becomes a child of init. binary is a path and is not
  * searched for in PATH. The runtime directory must exist. kill_time_us applies from the next guard_set on. Errors:
  * ERR_REFUSED (the guard runs for another data directory, the running guard of this data directory cannot be taken
- * over, or the guard may not signal PostgreSQL), ERR_STALE (the page is from another boot or version), ERR_COMMAND (the
- * guard did not start), ERR_NOT_FOUND (the lock is held, but its process was not found), ERR_TIMEOUT, ERR_SYSTEM. After
- * an error *guard is detached. The one exception is ERR_REFUSED because *guard is attached for another data directory.
+ * over, or the guard may not signal PostgreSQL), ERR_STALE (the page is from another boot, or too new), ERR_COMMAND
+ * (the guard did not start), ERR_NOT_FOUND (the lock is held, but its process was not found), ERR_TIMEOUT, ERR_SYSTEM.
+ * After an error *guard is detached. The one exception is ERR_REFUSED because *guard is attached for another data
+ * directory.
  */
 int guard_attach(struct guard *guard, const char *binary, const char *runtime_directory, const char *data_directory,
                  int64_t kill_time_us, bool *ret_taken_over, struct err *err);
+
+/* True when the guard is alive, and runs another program than the file `binary` is now. */
+bool guard_is_outdated(const struct guard *guard, const char *binary);
+
+/*
+ * Replaces the living guard by a new process of `binary`, on the same page. One of the two is armed at every moment.
+ * After an error *guard is unchanged. The new process may then still come late, and end the old one: guard_attach
+ * finds it. guard_pidfd changes.
+ */
+int guard_renew(struct guard *guard, const char *binary, const char *runtime_directory, struct err *err);
 
 /* Changes guard_kill_time, and how long before kill_at_us a fast shutdown begins (0: none), from the next guard_set on.
  */

@@ -4,14 +4,15 @@
  * raftmgrd starts it with the descriptors of fds.h, and with the data directory as its argument. The page names the
  * data directory too; the argument is there for people who read a process list. The guard writes "ready" or an error to
  * a pipe. After that it reports only through the page and the system's log. It ends when the page says so. If there is
- * nothing to guard, it also ends some time after its daemon.
+ * nothing to guard, it also ends some time after its daemon, or at once after SIGTERM.
  */
 #include <errno.h>
+#include <signal.h>
 #include <stdlib.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/linux.h"
 #include "guard/fds.h"
 #include "guard/other.h"
 #include "guard/self.h"
@@ -30,27 +31,17 @@ static int check_rights(const char *data_directory, struct err *err)
                    data_directory, (unsigned)found.st_uid, (unsigned)geteuid());
 }
 
-/* Two guards of one data directory would not know each other's deadline. */
-static int check_alone(const char *data_directory, struct err *err)
+/* Two guards of one data directory would not know each other's deadline, unless they have the same page. */
+static int check_alone(const struct guard_page *page, struct err *err)
 {
-    pid_t other = other_guard(data_directory);
+    const char *data_directory = page_data_directory(page);
+    struct guard_state before;
 
+    page_read_state(page, &before);
+    pid_t other = other_guard(data_directory, watch.predecessor >= 0 ? before.pid : 0);
     if (!other)
         return 0;
     return err_set(err, ERR_REFUSED, "process %d watches '%s' already", (int)other, data_directory);
-}
-
-/* The descriptor came with the lock. The text lets a restarted daemon find this process. */
-static int write_lock(const struct guard_state *state, struct err *err)
-{
-    char text[64];
-
-    if (flock(GUARD_FD_LOCK, LOCK_EX | LOCK_NB) < 0)
-        return err_set_errno(err, errno, "could not lock guard.lock");
-    int length = snprintf(text, sizeof text, "%d %" PRIu64 "\n", (int)state->pid, state->started);
-    if (ftruncate(GUARD_FD_LOCK, 0) < 0 || pwrite(GUARD_FD_LOCK, text, (size_t)length, 0) != length)
-        return err_set_errno(err, errno, "could not write guard.lock");
-    return 0;
 }
 
 static int guard_prepare(struct err *err)
@@ -64,12 +55,20 @@ static int guard_prepare(struct err *err)
     self_harden(&state);
     failed = check_rights(page_data_directory(page), err);
     if (!failed)
-        failed = write_lock(&state, err);
-    if (!failed)
-        failed = check_alone(page_data_directory(page), err);
-    if (!failed)
         failed = watch_open(&watch, page, &state, err);
+    if (!failed && watch.predecessor < 0)
+        failed = watch_lock(&watch, err);
+    if (!failed)
+        failed = check_alone(page, err);
     return failed;
+}
+
+/* SIGKILL ends a guard of any release, and unlike the order GUARD_QUIT it means only that one. */
+static int end_predecessor(struct err *err)
+{
+    if (watch.predecessor >= 0 && pidfd_send_signal(watch.predecessor, SIGKILL, NULL, 0) < 0 && errno != ESRCH)
+        return err_set_errno(err, errno, "could not end the running guard");
+    return 0;
 }
 
 int main(int argc, char **argv)
@@ -86,6 +85,13 @@ int main(int argc, char **argv)
     /* The first turn runs before "ready" is sent. So a daemon that reads "ready" knows that its order is in force. */
     if (!failed && !watch_turn(&watch))
         return 0;
+    if (!failed)
+        failed = end_predecessor(&err);
+    while (!failed && watch.predecessor >= 0) {
+        watch_sleep(&watch);
+        if (!watch_turn(&watch))
+            return 0;
+    }
     const char *word = failed ? err.text : GUARD_READY;
     /* The write may fail: the daemon may have ended, and then needs no report. */
     (void)!write(GUARD_FD_READY, word, strlen(word));

@@ -60,7 +60,7 @@ static bool other_guards_directory(pid_t pid, const char *data_directory)
     return length > first && is_same_directory(pid, words + first, data_directory);
 }
 
-pid_t other_guard(const char *data_directory)
+pid_t other_guard(const char *data_directory, pid_t except)
 {
     struct dirent *entry;
     pid_t found = 0;
@@ -70,7 +70,7 @@ pid_t other_guard(const char *data_directory)
         return 0;
     while (!found && (entry = readdir(processes)) != NULL) {
         long pid = entry->d_name[0] >= '1' && entry->d_name[0] <= '9' ? strtol(entry->d_name, NULL, 10) : 0;
-        if (pid > 0 && pid <= INT_MAX && other_guards_directory((pid_t)pid, data_directory))
+        if (pid > 0 && pid <= INT_MAX && pid != except && other_guards_directory((pid_t)pid, data_directory))
             found = (pid_t)pid;
     }
     (void)closedir(processes);

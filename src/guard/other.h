@@ -12,11 +12,11 @@
 #include <sys/types.h>
 
 /*
- * The process number of another guard of this data directory, never the caller's; 0 if there is none. A guard is
- * recognised by its name, its owner (root, or the caller's user) and the data directory in its arguments. The
- * directories are compared by device and inode if both can be read, and otherwise as text. Guards in another PID
+ * The process number of another guard of this data directory, never the caller's or `except`; 0 if there is none.
+ * A guard is recognised by its name, its owner (root, or the caller's user) and the data directory in its arguments.
+ * The directories are compared by device and inode if both can be read, and otherwise as text. Guards in another PID
  * namespace are not found, but they cannot see PostgreSQL processes of this namespace either.
  */
-pid_t other_guard(const char *data_directory);
+pid_t other_guard(const char *data_directory, pid_t except);
 
 #endif

@@ -1,4 +1,4 @@
-/* page.c - layout of the shared page and its atomic reads and writes. See page.h. */
+/* page.c - the shared page and its atomic reads and writes. See page.h. */
 #include "guard/page.h"
 
 #include <errno.h>
@@ -10,62 +10,26 @@
 
 #include "base/file.h"
 
-#define PAGE_MAGIC UINT64_C(0x7261756770676d72)
-#define PAGE_VERSION 2
-#define BOOT_ID_SIZE 40
+#define FIRST_VERSION 1
 #define BOOT_ID_PATH "/proc/sys/kernel/random/boot_id"
 #define PAGE_SEALS (F_SEAL_SHRINK | F_SEAL_GROW)
 
-struct slot {
-    _Atomic uint32_t mode;
-    _Atomic int64_t kill_at_us;
-    _Atomic int64_t kill_time_us;
-    _Atomic int64_t fast_time_us;
-    _Atomic uint64_t token;
+/* Version 1 has shorter slots, and no GUARD_ACT_FAST. The beginning and the guard's half lie as in version 2. */
+struct first_slot {
+    uint32_t mode;
+    uint32_t padding;
+    int64_t kill_at_us;
+    int64_t kill_time_us;
+    uint64_t token;
 };
 
-struct guard_page {
-    /* Written once, before the page is shared. */
-    uint64_t magic;
-    uint32_t version;
-    uint32_t bytes;
-    char boot_id[BOOT_ID_SIZE];
-    char data_directory[GUARD_PATH_SIZE];
-
-    /* The daemon's half. Slot (sequence modulo 2) is in force. */
-    _Alignas(64) _Atomic uint64_t sequence;
-    struct slot slots[2];
-    _Atomic int32_t daemon_pid;
-    _Atomic uint64_t daemon_started;
-    _Atomic int64_t linger_us;
-
-    /* The guard's half. */
-    _Alignas(64) _Atomic int32_t pid;
-    _Atomic uint64_t started;
-    _Atomic uint64_t seen;
-    _Atomic int64_t deadline_us;
-    _Atomic int64_t wake_at_us;
-    _Atomic uint64_t wakes;
-    _Atomic uint64_t stops;
-    _Atomic uint64_t kills;
-    _Atomic uint32_t act;
-    _Atomic int64_t act_at_us;
-    _Atomic int32_t left;
-    _Atomic uint32_t stopping;
-    _Atomic uint32_t memory_locked;
-    _Atomic uint32_t real_time;
-    _Atomic uint32_t own_group;
-    _Atomic int32_t oom_score_adj;
-};
-
-_Static_assert(sizeof(struct guard_page) <= GUARD_PAGE_BYTES, "the page must hold all of it");
 _Static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "atomics in shared memory must need no lock");
 
 static int boot_id_read(char *ret_text, struct err *err)
 {
     AUTO(buf) text;
 
-    buf_init(&text, BOOT_ID_SIZE - 1);
+    buf_init(&text, GUARD_BOOT_ID_SIZE - 1);
     int failed = file_read(BOOT_ID_PATH, &text, err);
     if (failed)
         return failed;
@@ -73,7 +37,7 @@ static int boot_id_read(char *ret_text, struct err *err)
         text.length--;
     if (text.length == 0)
         return err_set(err, ERR_SYSTEM, "file '%s' is empty", BOOT_ID_PATH);
-    memset(ret_text, 0, BOOT_ID_SIZE);
+    memset(ret_text, 0, GUARD_BOOT_ID_SIZE);
     memcpy(ret_text, text.bytes, text.length);
     return 0;
 }
@@ -86,10 +50,10 @@ static struct guard_page *page_map_memory(int fd)
 
 static void page_fill(struct guard_page *page, const char *data_directory, const char *boot_id, int64_t kill_time_us)
 {
-    page->magic = PAGE_MAGIC;
-    page->version = PAGE_VERSION;
+    page->magic = GUARD_PAGE_MAGIC;
+    page->version = GUARD_PAGE_VERSION;
     page->bytes = GUARD_PAGE_BYTES;
-    memcpy(page->boot_id, boot_id, BOOT_ID_SIZE);
+    memcpy(page->boot_id, boot_id, GUARD_BOOT_ID_SIZE);
     (void)text_copy(page->data_directory, sizeof page->data_directory, data_directory);
     page->slots[1].mode = GUARD_STANDBY;
     page->slots[1].kill_time_us = kill_time_us;
@@ -102,7 +66,7 @@ static void page_fill(struct guard_page *page, const char *data_directory, const
 int page_create(const char *data_directory, int64_t kill_time_us, int *ret_fd, struct guard_page **ret_page,
                 struct err *err)
 {
-    char boot_id[BOOT_ID_SIZE];
+    char boot_id[GUARD_BOOT_ID_SIZE];
 
     if (data_directory[0] != '/' || strlen(data_directory) >= GUARD_PATH_SIZE)
         return err_set(err, ERR_CONFIG, "data directory '%s' is not an absolute path below %d bytes", data_directory,
@@ -128,42 +92,97 @@ int page_create(const char *data_directory, int64_t kill_time_us, int *ret_fd, s
     return 0;
 }
 
-static int page_check(const struct guard_page *page, struct err *err)
+static int page_check(const struct guard_page *page, uint32_t version, struct err *err)
 {
-    char boot_id[BOOT_ID_SIZE];
+    char boot_id[GUARD_BOOT_ID_SIZE];
 
-    if (page->magic != PAGE_MAGIC)
+    if (page->magic != GUARD_PAGE_MAGIC)
         return err_set(err, ERR_CORRUPT, "this is not the page of a guard");
-    if (page->version != PAGE_VERSION || page->bytes != GUARD_PAGE_BYTES)
-        return err_set(err, ERR_STALE, "the page of the guard has version %" PRIu32 ", not %d", page->version,
-                       PAGE_VERSION);
+    if (page->version > GUARD_PAGE_VERSION)
+        return err_set(err, ERR_STALE,
+                       "this program is older than the guard's page (version %" PRIu32
+                       "; this program knows up to %d): install the newer raftmgr again. To stay with this one, make "
+                       "another node the primary, stop PostgreSQL on this host, and end raftmgr-guard with SIGKILL",
+                       page->version, GUARD_PAGE_VERSION);
+    if (page->version != version || page->bytes != GUARD_PAGE_BYTES)
+        return err_set(err, ERR_STALE,
+                       "the guard's page (version %" PRIu32
+                       ") is older than this program (version %d): restart raftmgrd",
+                       page->version, GUARD_PAGE_VERSION);
     if (!memchr(page->data_directory, '\0', sizeof page->data_directory) || page->data_directory[0] != '/')
         return err_set(err, ERR_CORRUPT, "the page of the guard names no data directory");
     int failed = boot_id_read(boot_id, err);
     if (failed)
         return failed;
-    if (memcmp(page->boot_id, boot_id, BOOT_ID_SIZE) != 0)
+    if (memcmp(page->boot_id, boot_id, GUARD_BOOT_ID_SIZE) != 0)
         return err_set(err, ERR_STALE, "the page of the guard was made before the last reboot");
     return 0;
 }
 
-int page_map(int fd, struct guard_page **ret_page, struct err *err)
+static int page_map_version(int fd, uint32_t version, struct guard_page **ret_page, struct err *err)
 {
     struct stat found;
 
     int seals = fcntl(fd, F_GET_SEALS);
-    if (seals < 0 || (seals & PAGE_SEALS) != PAGE_SEALS || fstat(fd, &found) < 0 || found.st_size != GUARD_PAGE_BYTES)
+    if (seals < 0 || (seals & PAGE_SEALS) != PAGE_SEALS || fstat(fd, &found) < 0 || found.st_size < GUARD_PAGE_BYTES)
         return err_set(err, ERR_CORRUPT, "this is no sealed page of a guard");
     struct guard_page *page = page_map_memory(fd);
     if (!page)
         return err_set_errno(err, errno, "could not map the page of the guard");
-    int failed = page_check(page, err);
+    int failed = page_check(page, version, err);
     if (failed) {
         page_unmap(page);
         return failed;
     }
     *ret_page = page;
     return 0;
+}
+
+int page_map(int fd, struct guard_page **ret_page, struct err *err)
+{
+    return page_map_version(fd, GUARD_PAGE_VERSION, ret_page, err);
+}
+
+bool page_is_first_version(int fd)
+{
+    uint32_t version = 0;
+
+    return pread(fd, &version, sizeof version, offsetof(struct guard_page, version)) == sizeof version &&
+           version == FIRST_VERSION;
+}
+
+/* The daemon of the first page has ended, so its order does not change while it is read. */
+static void page_fill_from_first(struct guard_page *page, const struct guard_page *first)
+{
+    struct first_slot slot;
+    struct guard_state state;
+
+    memcpy(&slot, (const char *)first + offsetof(struct guard_page, slots) + first->sequence % 2 * sizeof slot,
+           sizeof slot);
+    const struct guard_order order = { .mode = (enum guard_mode)slot.mode,
+                                       .kill_at_us = slot.kill_at_us,
+                                       .kill_time_us = slot.kill_time_us,
+                                       .token = slot.token };
+    (void)page_write_order(page, page->sequence, &order);
+    page_read_state(first, &state);
+    state.seen = 0;
+    if (state.act != GUARD_ACT_NONE)
+        state.act++;
+    page_write_state(page, &state);
+}
+
+int page_copy_first_version(int fd, int *ret_fd, struct guard_page **ret_page, struct err *err)
+{
+    struct guard_page *first = NULL;
+
+    int failed = page_map_version(fd, FIRST_VERSION, &first, err);
+    if (!first)
+        return failed;
+    failed = page_create(first->data_directory, 0, ret_fd, ret_page, err);
+    if (!failed)
+        page_fill_from_first(*ret_page, first);
+    page_unmap(first);
+    return failed;
 }
 
 void page_unmap(struct guard_page *page)
@@ -196,7 +215,7 @@ uint64_t page_read_order(const struct guard_page *page, struct guard_order *ret_
      * unchanged slot. Each further turn of the loop means that a newer order has arrived. */
     do {
         sequence = page->sequence;
-        const struct slot *slot = &page->slots[sequence % 2];
+        const struct guard_slot *slot = &page->slots[sequence % 2];
         *ret_order = (struct guard_order){
             .mode = (enum guard_mode)slot->mode,
             .kill_at_us = slot->kill_at_us,
@@ -210,7 +229,7 @@ uint64_t page_read_order(const struct guard_page *page, struct guard_order *ret_
 
 uint64_t page_write_order(struct guard_page *page, uint64_t expected, const struct guard_order *order)
 {
-    struct slot *slot = &page->slots[(expected + 1) % 2];
+    struct guard_slot *slot = &page->slots[(expected + 1) % 2];
 
     if (page->sequence != expected)
         return 0;

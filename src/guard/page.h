@@ -7,7 +7,7 @@
  *
  * The daemon writes an order into the slot that is not in force, and then puts it in force by one atomic exchange of
  * the sequence number. If the daemon is killed while it writes, the old order stays in force. The guard never waits for
- * a writer. Each side writes only its own half.
+ * a writer. Each side writes only its own half. page_layout.h has the bytes.
  */
 #ifndef RAFTMGR_GUARD_PAGE_H
 #define RAFTMGR_GUARD_PAGE_H
@@ -15,17 +15,7 @@
 #include <sys/types.h>
 
 #include "base/err.h"
-
-#define GUARD_PATH_SIZE 1024
-#define GUARD_PAGE_BYTES 4096
-
-enum guard_mode {
-    GUARD_STANDBY, /* nothing to stop. The last deadline stays until standby.signal is in the data directory. Order this
-                      only when no process of the primary is left */
-    GUARD_PRIMARY, /* the guard stops PostgreSQL from kill_at_us on, until a later deadline is ordered */
-    GUARD_PAUSED,  /* maintenance: the guard stops nothing */
-    GUARD_QUIT,    /* the guard ends itself */
-};
+#include "guard/page_layout.h"
 
 /* An order of the daemon. */
 struct guard_order {
@@ -34,15 +24,6 @@ struct guard_order {
     int64_t kill_time_us; /* how long the stop may take: SIGQUIT at kill_at_us, SIGKILL after half of this time */
     int64_t fast_time_us; /* a fast shutdown begins so long before kill_at_us; 0: none (R47) */
     uint64_t token;       /* the token of the lease; the guard only reports it */
-};
-
-enum guard_act {
-    GUARD_ACT_NONE,
-    GUARD_ACT_FAST,    /* sent SIGINT: PostgreSQL shuts down in order, and its standbys get everything */
-    GUARD_ACT_QUIT,    /* sent SIGQUIT: PostgreSQL ends at once */
-    GUARD_ACT_KILL,    /* killed PostgreSQL processes: SIGKILL */
-    GUARD_ACT_STOPPED, /* found no process left after a stop */
-    GUARD_ACT_RELEASE, /* a later deadline, standby or pause ended the stop */
 };
 
 /* The guard's report about itself. */
@@ -65,9 +46,6 @@ struct guard_state {
     int32_t oom_score_adj; /* -1000 = never chosen by the OOM killer */
 };
 
-/* The mapped page; the layout is private to page.c. */
-struct guard_page;
-
 /* Creates a page for this boot and data directory, with the order {STANDBY, kill_time_us}. The caller owns the
  * descriptor (close-on-exec); unmap with page_unmap. ERR_CONFIG when the path is not absolute or too long. */
 int page_create(const char *data_directory, int64_t kill_time_us, int *ret_fd, struct guard_page **ret_page,
@@ -76,6 +54,13 @@ int page_create(const char *data_directory, int64_t kill_time_us, int *ret_fd, s
 /* Maps an existing page and checks size, seal, magic, version and boot. ERR_CORRUPT when the file is not a page of
  * ours, ERR_STALE when it is of another boot or version. The caller keeps the descriptor. */
 int page_map(int fd, struct guard_page **ret_page, struct err *err);
+
+/* True for a page of version 1, which page_map refuses. */
+bool page_is_first_version(int fd);
+
+/* Creates a page with the content of a page of version 1. The guard of that page does not read the copy: it must be
+ * replaced. Results as with page_create, errors as with page_map. */
+int page_copy_first_version(int fd, int *ret_fd, struct guard_page **ret_page, struct err *err);
 
 /* Accepts NULL. */
 void page_unmap(struct guard_page *page);

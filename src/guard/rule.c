@@ -6,6 +6,11 @@ void rule_init(struct rule *rule)
     *rule = (struct rule){ .deadline_us = RULE_NEVER };
 }
 
+void rule_inherit(struct rule *rule, int64_t deadline_us, int64_t kill_time_us)
+{
+    *rule = (struct rule){ .deadline_us = deadline_us, .kill_time_us = kill_time_us > 0 ? kill_time_us : 0 };
+}
+
 static void end_deadline(struct rule *rule)
 {
     rule->deadline_us = RULE_NEVER;

@@ -43,6 +43,9 @@ enum rule_do {
 /* Nothing to stop. */
 void rule_init(struct rule *rule);
 
+/* Continues the work of another guard, which had this deadline. An order STANDBY does not name it. */
+void rule_inherit(struct rule *rule, int64_t deadline_us, int64_t kill_time_us);
+
 /* Applies the order in force. It may be the same as before. */
 void rule_take(struct rule *rule, const struct guard_order *order, int64_t now_us);
 

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <sys/file.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
@@ -13,9 +14,11 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "guard/fds.h"
 #include "guard/process.h"
 
 #define LINE_BYTES_MAX 512
+#define DISMISSED_LOOK_US 200000 /* after SIGTERM: how often the guard checks whether PostgreSQL has ended */
 
 static const struct sockaddr_un journal_address = { .sun_family = AF_UNIX, .sun_path = "/dev/log" };
 
@@ -46,13 +49,33 @@ static int watch_open_signals(void)
 
     (void)sigemptyset(&mask);
     (void)sigaddset(&mask, SIGUSR1);
+    (void)sigaddset(&mask, SIGTERM);
     return signalfd(-1, &mask, SFD_NONBLOCK | SFD_CLOEXEC);
+}
+
+/* If the guard that the page names is alive, this one continues its deadline and its report. */
+static void watch_inherit(struct watch *watch)
+{
+    struct guard_state before;
+    struct guard_order order;
+
+    page_read_state(watch->page, &before);
+    watch->predecessor = before.pid > 0 ? process_open(before.pid, before.started) : -1;
+    if (watch->predecessor < 0)
+        return;
+    (void)page_read_order(watch->page, &order);
+    rule_inherit(&watch->rule, before.deadline_us, order.kill_time_us);
+    watch->state.stops = before.stops;
+    watch->state.kills = before.kills;
+    watch->state.act = before.act;
+    watch->state.act_at_us = before.act_at_us;
 }
 
 int watch_open(struct watch *watch, struct guard_page *page, const struct guard_state *state, struct err *err)
 {
     *watch = (struct watch){ .page = page, .state = *state, .daemon = -1, .daemon_pid = -1 };
     rule_init(&watch->rule);
+    watch_inherit(watch);
     (void)snprintf(watch->signal_path, sizeof watch->signal_path, "%s/standby.signal", page_data_directory(page));
     int failed = instance_open(&watch->instance, page_data_directory(page), err);
     if (failed)
@@ -63,6 +86,32 @@ int watch_open(struct watch *watch, struct guard_page *page, const struct guard_
         return err_set_errno(err, errno, "could not make a timer and a signal descriptor");
     watch->journal = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     return 0;
+}
+
+int watch_lock(struct watch *watch, struct err *err)
+{
+    char text[64];
+
+    if (flock(GUARD_FD_LOCK, LOCK_EX | LOCK_NB) < 0)
+        return err_set_errno(err, errno, "could not lock guard.lock");
+    int length = snprintf(text, sizeof text, "%d %" PRIu64 "\n", (int)watch->state.pid, watch->state.started);
+    if (ftruncate(GUARD_FD_LOCK, 0) < 0 || pwrite(GUARD_FD_LOCK, text, (size_t)length, 0) != length)
+        return err_set_errno(err, errno, "could not write guard.lock");
+    watch->locked = true;
+    return 0;
+}
+
+/* True when no predecessor is left. A starting daemon may hold the lock for a moment: the next turn then takes it. */
+static bool watch_is_alone(struct watch *watch)
+{
+    if (!process_ended(watch->predecessor))
+        return false;
+    if (watch->predecessor >= 0)
+        (void)close(watch->predecessor);
+    watch->predecessor = -1;
+    if (!watch->locked)
+        (void)watch_lock(watch, NULL);
+    return true;
 }
 
 static void watch_forget_daemon(struct watch *watch, int64_t now_us)
@@ -82,6 +131,7 @@ static void watch_follow_daemon(struct watch *watch, int64_t now_us)
     page_daemon(watch->page, &pid, &started);
     if (pid != watch->daemon_pid || started != watch->daemon_started) {
         watch_forget_daemon(watch, now_us);
+        watch->dismissed = false;
         watch->daemon_pid = pid;
         watch->daemon_started = started;
         watch->daemon = process_open(pid, started);
@@ -168,6 +218,19 @@ static bool watch_is_idle(struct watch *watch, int64_t now_us)
     return false;
 }
 
+/*
+ * SIGTERM comes when the host shuts down, and the host waits for the guard. It also comes from a person who ends the
+ * daemon by its name. So it neither stops PostgreSQL nor leaves it without a guard.
+ */
+static bool watch_is_dismissed(struct watch *watch, int64_t now_us)
+{
+    if (!watch->dismissed || watch->daemon >= 0)
+        return false;
+    if (now_us + DISMISSED_LOOK_US < watch->state.wake_at_us)
+        watch->state.wake_at_us = now_us + DISMISSED_LOOK_US;
+    return instance_count(&watch->instance, NULL) == 0;
+}
+
 static void watch_set_timer(struct watch *watch)
 {
     int64_t at_us = watch->state.wake_at_us;
@@ -194,11 +257,12 @@ bool watch_turn(struct watch *watch)
     watch->token = order.token;
     watch_follow_daemon(watch, now_us);
     watch_follow_rule(watch, &order, now_us);
-    if (watch_is_idle(watch, now_us))
+    if (watch_is_idle(watch, now_us) || watch_is_dismissed(watch, now_us))
         return false;
     watch_set_timer(watch);
     watch->state.seen = sequence;
-    page_write_state(watch->page, &watch->state);
+    if (watch_is_alone(watch))
+        page_write_state(watch->page, &watch->state);
     return true;
 }
 
@@ -208,6 +272,7 @@ void watch_sleep(struct watch *watch)
         { .fd = watch->timer, .events = POLLIN },
         { .fd = watch->signals, .events = POLLIN },
         { .fd = watch->daemon, .events = POLLIN },
+        { .fd = watch->predecessor, .events = POLLIN },
     };
     uint64_t ticks;
     struct signalfd_siginfo info;
@@ -217,5 +282,5 @@ void watch_sleep(struct watch *watch)
     while (read(watch->timer, &ticks, sizeof ticks) > 0)
         continue;
     while (read(watch->signals, &info, sizeof info) > 0)
-        continue;
+        watch->dismissed |= info.ssi_signo == SIGTERM;
 }
