@@ -289,6 +289,9 @@ class Node:
 class Cluster:
     """Founds a cluster of data nodes and witnesses, and says what state it is in."""
 
+    node_type = Node
+    lived_in = False
+
     def __init__(self, place, build, data=2, witnesses=1, debug=False, **settings):
         self.place = place
         place.cluster = self
@@ -303,12 +306,12 @@ class Cluster:
         for number in range(1, data + witnesses + 1):
             is_data = number <= data
             name = f"n{number}" if is_data else f"w{number - data}"
-            self.nodes.append(Node(self, number, name, "data" if is_data else "witness"))
+            self.nodes.append(self.node_type(self, number, name, "data" if is_data else "witness"))
         self.client = place.host("client")
 
     def stranger(self, number, name, kind="data"):
         """A further host that is no member: to be joined, or turned away."""
-        return Node(self, number, name, kind)
+        return self.node_type(self, number, name, kind)
 
     @property
     def durability(self):
@@ -337,14 +340,15 @@ class Cluster:
     def initdb(self, node, checksums=True):
         """Makes and starts an ordinary PostgreSQL server with a user and a database repmgr, as an operator would."""
         node.host.run([os.path.join(self.pg, "initdb"), "-D", node.data, "-U", "postgres", "--auth-local=trust",
-                       "--auth-host=scram-sha-256", "-E", "UTF8", "--locale=C", *(["-k"] if checksums else [])],
-                      timeout_s=60)
+                       "--auth-host=scram-sha-256", "-E", "UTF8", "--locale=C", *(["-k"] if checksums else []),
+                       *self.initdb_options(node)], timeout_s=60)
         with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
             file.write(POSTGRESQL_CONF)
         subnet = node.host.address.rsplit(".", 1)[0] + ".0/24"
         with open(os.path.join(node.data, "pg_hba.conf"), "a", encoding="utf-8") as file:
             file.write(f"host all writer {subnet} trust\nhost all,replication repmgr {subnet} scram-sha-256\n")
         self.drop_default_hba(node)
+        self.before_first_start(node)
         self.start_plain(node)
         node.sql(f"CREATE ROLE repmgr SUPERUSER LOGIN PASSWORD '{self.password}'", database="postgres")
         node.sql("CREATE ROLE writer LOGIN", database="postgres")
@@ -352,6 +356,12 @@ class Cluster:
         node.sql("CREATE DATABASE app OWNER writer", database="postgres")
         node.sql("CREATE TABLE live_rows (id bigint PRIMARY KEY, sent_us bigint NOT NULL, host text NOT NULL);"
                  " ALTER TABLE live_rows OWNER TO writer", database="app")
+
+    def initdb_options(self, _node):
+        return []
+
+    def before_first_start(self, node):
+        """Another kind of installation changes the new data directory here."""
 
     @staticmethod
     def drop_default_hba(node):
@@ -430,6 +440,14 @@ class Cluster:
         node.start_daemon()
         self.wait_control(node)
         return node.rmctl("standby" if node.is_data else "witness", "register", timeout_s=REGISTER_S)
+
+    # --- around a scenario; a bare cluster has nothing to do ---
+
+    def before_scenario(self):
+        """The cluster is settled, and the fault is about to come."""
+
+    def after_scenario(self, note):
+        """The fault is repaired. Raises Failure for what the installation has suffered."""
 
     # --- what state it is in ---
 

@@ -68,6 +68,7 @@ class Host:
         self.address = address
         self.directory = os.path.join(place.directory, name)
         self.children = []
+        self.variables = {}     # the operator's own, for every program
         os.mkdir(self.directory, 0o755)
         os.chown(self.directory, *place.owner)
         self.disk = open(self.path("disk"), "wb")  # see hang_disk()  # pylint: disable=consider-using-with
@@ -90,7 +91,7 @@ class Host:
         return {"PATH": "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "HOME": self.place.home, "LANG": "C.UTF-8",
                 "USER": self.place.user, "TZ": "UTC", MARK: self.directory,
                 "LD_PRELOAD": os.path.join(self.place.directory, "bin", "disk.so"),
-                "RAFTMGR_LIVE_DISK": self.path("disk")}
+                "RAFTMGR_LIVE_DISK": self.path("disk"), **self.variables}
 
     def hang_disk(self):
         """From now on no write and no sync of PostgreSQL returns on this host (tests/preload/disk.c)."""

@@ -22,7 +22,7 @@ class Scenario:
     """What `run` knows of a scenario."""
 
     def __init__(self, function, quick, long, durability, data, witnesses, fresh, root, majors, repmgr, program,
-                 settings):
+                 bare, lived_in, settings):
         self.name = function.__name__.replace("_", "-")
         self.function = function
         self.quick = quick
@@ -34,15 +34,17 @@ class Scenario:
         self.majors = majors        # so many major versions of PostgreSQL have to be there
         self.repmgr = repmgr        # it needs repmgr's own client
         self.program = program      # it needs this program
+        self.bare = bare            # why it cannot run on the lived-in installation
+        self.lived_in = lived_in    # it cannot run on a bare cluster
         self.brief = (function.__doc__ or "").strip().splitlines()[0]
 
 
 def scenario(quick=False, long=False, durability=("quorum",), data=2, witnesses=1, fresh=False, root=False, majors=1,
-             repmgr=False, program=None, **settings):
+             repmgr=False, program=None, bare=None, lived_in=False, **settings):
     """Makes a function a scenario. Without `durability` it gets the stage, not a trial, and founds what it needs."""
     def register(function):
         entry = Scenario(function, quick, long, durability, data, witnesses, fresh, root, majors, repmgr,
-                         program, settings)
+                         program, bare, lived_in, settings)
         if entry.name in SCENARIOS:
             raise ValueError(f"{SCENARIOS[entry.name].function.__module__} and {function.__module__} both define the "
                              f"scenario {entry.name}: rename one")

@@ -1,0 +1,120 @@
+"""The archive and a base backup by pgBackRest, which is configured by variables alone. The check restores them."""
+
+import os
+import shutil
+
+from shell import Failure, wait_for, write_file
+
+ARCHIVE_S = 30      # for the archiver to catch up
+RECOVERY_S = 90
+RENEW_SEGMENTS = 40  # a cluster that serves many scenarios gets a new backup after so much WAL
+TABLES = ("public.live_rows", "shop.live_rows")
+
+RESTORED_CONF = """
+listen_addresses = ''
+unix_socket_directories = '{sockets}'
+port = 5432
+logging_collector = off
+log_destination = stderr
+lc_messages = 'C'
+archive_mode = off
+hot_standby = off
+fsync = off
+ssl = off
+"""
+
+
+class Repository:
+    """One stanza, which all hosts reach. `host` is where backups are restored."""
+
+    def __init__(self, cluster, host):
+        self.cluster = cluster
+        self.host = host
+        self.path = host.mkdir("repository", 0o750)
+        self.restored = host.path("data-restored")
+        self.backup_segment = 0
+        write_file(host.path("pgbackrest.conf"), "")  # so that the machine's own file is not read
+        host.variables.update(self.options(host, pg1_path=self.restored), LOCPATH=cluster.locales)
+
+    def options(self, host, **more):
+        options = {"config": self.host.path("pgbackrest.conf"), "stanza": "main", "repo1_path": self.path,
+                   "lock_path": host.path("pgbackrest"), "spool_path": host.path("pgbackrest"), "log_level_file": "off",
+                   "compress_type": "lz4", **more}
+        return {f"PGBACKREST_{name.upper()}": str(value) for name, value in options.items()}
+
+    def variables(self, node):
+        """The environment of a data node."""
+        return self.options(node.host, pg1_path=node.data, pg1_socket_path=node.host.path("sockets"),
+                            pg1_port=node.pg_port, pg1_user="postgres")
+
+    @staticmethod
+    def create(node):
+        node.host.run(["pgbackrest", "stanza-create", "--no-online"])
+
+    @staticmethod
+    def segment(primary):
+        return int(primary.value("SELECT ((pg_current_wal_lsn() - '0/0') / 1048576)::bigint"))
+
+    def back_up(self, primary):
+        primary.host.run(["pgbackrest", "backup", "--type=full", "--start-fast", "--repo1-bundle",
+                          "--repo1-retention-full=1"], timeout_s=120)
+        self.backup_segment = self.segment(primary)
+
+    def renew(self, primary):
+        if self.segment(primary) > self.backup_segment + RENEW_SEGMENTS:
+            self.back_up(primary)
+
+    def archive_the_present(self, primary):
+        """Ends the present segment. Returns what the archiver has not done in its time, or an empty text."""
+        last = primary.value("SELECT pg_walfile_name(pg_switch_wal())")
+
+        def archived():
+            ready = primary.sql("SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$'"
+                                f" AND name COLLATE \"C\" <= '{last}.ready' ORDER BY 1")
+            if ready:
+                raise Failure(f"{len(ready)} files are left, the first is {ready[0][0]}")
+            return True
+        try:
+            wait_for(f"the archiver of {primary.name}", archived, ARCHIVE_S, 0.3)
+            return ""
+        except Failure as failure:
+            return f"; {failure}"
+
+    def query(self, query):
+        return self.host.run([os.path.join(self.cluster.pg, "psql"), "-XAtq", "-h", self.restored, "-p", "5432", "-U",
+                              "postgres", "-d", "app", "-c", query]).stdout.split()
+
+    def pg_ctl(self, *words, check=True):
+        return self.host.run([os.path.join(self.cluster.pg, "pg_ctl"), "-D", self.restored, *words], check)
+
+    def restore(self):
+        """The way that the manual describes, to the end of the archive."""
+        for directory in (self.restored, self.restored + "-space"):
+            shutil.rmtree(directory, ignore_errors=True)
+        self.host.run(["pgbackrest", "restore", f"--tablespace-map-all={self.restored}-space"], timeout_s=120)
+        self.host.run([self.cluster.program("rmctl"), "detach", self.restored])
+        with open(os.path.join(self.restored, "postgresql.auto.conf"), "a", encoding="utf-8") as file:
+            file.write(RESTORED_CONF.format(sockets=self.restored))
+        write_file(self.host.path("restored.log"), "", owner=self.host.place.owner)
+        self.pg_ctl("-l", self.host.path("restored.log"), "start", check=False)
+        wait_for("the end of the recovery", lambda: self.host.count_in("ready to accept connections", "restored.log") or
+                 not os.path.exists(os.path.join(self.restored, "postmaster.pid")), RECOVERY_S, 0.1)
+
+    def check_restore(self):
+        """The backup from before the fault, restored from the archive, has every row that the primary has.
+
+        These include all acknowledged rows, which the trial has looked for on the primary.
+        """
+        primary = self.cluster.wait_primary()
+        wanted = {table: {row[0] for row in primary.sql(f"SELECT id FROM {table}", database="app", timeout_s=60)}
+                  for table in TABLES}
+        primary.sql("SELECT pg_logical_emit_message(true, 'live', 'the last commit')", timeout_s=30)
+        backlog = self.archive_the_present(primary)
+        try:
+            self.restore()
+            lost = sum(len(ids - set(self.query(f"SELECT id FROM {table}"))) for table, ids in wanted.items())
+        finally:
+            self.pg_ctl("-m", "immediate", "stop", check=False)
+        if lost or backlog:
+            raise Failure(f"the restored backup lacks {lost} of {sum(map(len, wanted.values()))} rows"
+                          f" ({self.host.path('restored.log')}){backlog}")

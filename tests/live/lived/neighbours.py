@@ -1,0 +1,115 @@
+"""Other programs that have slots on the primary: a backup program that streams WAL, and a logical subscriber.
+
+Both find the primary by themselves. Their operator looks after them only when a scenario is over.
+"""
+
+import os
+import shutil
+
+from cluster import server_major
+from shell import Failure, run, wait_for
+
+FAILOVER_SLOTS_MAJOR = 17
+DELIVERY_S = 30
+
+SUBSCRIBER_CONF = """
+listen_addresses = ''
+port = 5432
+unix_socket_directories = '{sockets}'
+logging_collector = off
+wal_retrieve_retry_interval = 2s
+autovacuum = off
+fsync = off
+"""
+
+
+def primary_conninfo(cluster):
+    hosts = ",".join(node.host.address for node in cluster.data_nodes)
+    ports = ",".join(str(node.pg_port) for node in cluster.data_nodes)
+    return (f"host={hosts} port={ports} user=repmgr password={cluster.password} connect_timeout=2 tcp_user_timeout=5000"
+            " keepalives_idle=3 keepalives_interval=1 target_session_attrs=read-write")
+
+
+def has_slot(node, name):
+    return bool(node.sql(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{name}' AND wal_status <> 'lost'"))
+
+
+class WalReceiver:
+    """pg_receivewal with a physical slot, as Barman runs it."""
+
+    SLOT = "backup"
+
+    def __init__(self, cluster, host):
+        self.cluster = cluster
+        self.host = host
+        self.process = None
+
+    def start(self, primary):
+        """Begins with an empty directory: after an asynchronous failover it may have WAL that the cluster has lost."""
+        self.stop()
+        if not has_slot(primary, self.SLOT):
+            primary.sql(f"SELECT pg_create_physical_replication_slot('{self.SLOT}', true)")
+        shutil.rmtree(self.host.path("streamed"), ignore_errors=True)
+        self.process = self.host.start([os.path.join(self.cluster.pg, "pg_receivewal"), "-D", self.host.mkdir("streamed"),
+                                        "--slot", self.SLOT, "--status-interval=1", "-d", primary_conninfo(self.cluster)],
+                                       "receivewal.log")
+
+    def stop(self):
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+
+
+class Subscriber:
+    """A server of its own, which subscribes to the application's table."""
+
+    SLOT = "reports"
+
+    def __init__(self, cluster, host):
+        self.cluster = cluster
+        self.host = host
+        self.data = host.path("data-subscriber")
+        self.conninfo = None
+
+    def copy_empty_server(self, node):
+        """A copy of what initdb has just made is quicker than another initdb."""
+        run(["cp", "-aL", node.data, self.data])
+        with open(os.path.join(self.data, "postgresql.conf"), "a", encoding="utf-8") as file:
+            file.write(SUBSCRIBER_CONF.format(sockets=self.data))
+
+    def script(self, *statements):
+        return self.host.run([os.path.join(self.cluster.pg, "psql"), "-XAtq", "-v", "ON_ERROR_STOP=1", "-h", self.data, "-p",
+                              "5432", "-U", "postgres", *(f"--command={each}" for each in statements)]).stdout.split()
+
+    def start(self, primary):
+        self.host.run([os.path.join(self.cluster.pg, "pg_ctl"), "-D", self.data, "-l", self.host.path("subscriber.log"),
+                       "start"])
+        primary.sql("CREATE PUBLICATION reports FOR TABLE shop.live_rows", database="app")
+        self.script("CREATE SCHEMA shop", "CREATE TABLE shop.live_rows (id bigint PRIMARY KEY, sent_us bigint, host text)")
+        self.subscribe()
+
+    def subscribe(self):
+        self.conninfo = primary_conninfo(self.cluster)
+        options = "WITH (failover = true)" if server_major(self.cluster.pg) >= FAILOVER_SLOTS_MAJOR else ""
+        self.script(f"CREATE SUBSCRIPTION {self.SLOT} CONNECTION '{self.conninfo} dbname=app' PUBLICATION reports {options}")
+
+    def look_after(self, primary):
+        """What the manual asks of the operator: if the primary has no slot, subscribe anew and copy the table."""
+        if not has_slot(primary, self.SLOT):
+            primary.sql(f"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '{self.SLOT}'")
+            self.script(f"ALTER SUBSCRIPTION {self.SLOT} DISABLE", f"ALTER SUBSCRIPTION {self.SLOT} SET (slot_name = NONE)",
+                        f"DROP SUBSCRIPTION {self.SLOT}", "TRUNCATE shop.live_rows")
+            self.subscribe()
+        elif self.conninfo != primary_conninfo(self.cluster):
+            self.conninfo = primary_conninfo(self.cluster)
+            self.script(f"ALTER SUBSCRIPTION {self.SLOT} CONNECTION '{self.conninfo} dbname=app'")
+
+    def check_rows(self, primary):
+        """The subscriber gets every row that the primary has."""
+        wanted = {row[0] for row in primary.sql("SELECT id FROM shop.live_rows", database="app")}
+
+        def delivered():
+            if lacking := wanted - set(self.script("SELECT id FROM shop.live_rows")):
+                raise Failure(f"it lacks {len(lacking)} of {len(wanted)}")
+            return True
+        wait_for("the rows at the subscriber", delivered, DELIVERY_S, 0.5)
