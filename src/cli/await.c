@@ -15,25 +15,23 @@ bool await_status(const struct cli *cli, int32_t wait_s, await_done done, void *
     struct err err;
 
     for (;;) {
-        json_t *status = NULL;
-        if (control_ask(cli->settings.control_socket, "status", NULL, CONTROL_WAIT_MS, &status, hint, &err) < 0)
-            status = NULL;
-        bool over = done(status, ctx);
-        json_decref(status);
+        AUTO(status) status = { 0 };
+        (void)status_ask(cli, &status, hint, &err);
+        bool over = done(&status, ctx);
         if (over || clock_boot_us() >= until_us)
             return over;
         (void)nanosleep(&pause, NULL);
     }
 }
 
-bool await_answers(const json_t *status, void *ctx)
+bool await_answers(const struct status *status, void *ctx)
 {
     (void)ctx;
-    return status != NULL;
+    return status->given;
 }
 
-bool await_silent(const json_t *status, void *ctx)
+bool await_silent(const struct status *status, void *ctx)
 {
     (void)ctx;
-    return status == NULL;
+    return !status->given;
 }

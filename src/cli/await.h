@@ -4,8 +4,8 @@
 
 #include "cli/control.h"
 
-/* Whether the wait is over. status: NULL while the daemon does not answer. May print progress. */
-typedef bool (*await_done)(const json_t *status, void *ctx);
+/* Whether the wait is over. While the daemon does not answer, the status is empty. May print progress. */
+typedef bool (*await_done)(const struct status *status, void *ctx);
 
 /* Waits at most so many seconds. False: the time is up. 0: asks once. The settings must be loaded. */
 bool await_status(const struct cli *cli, int32_t wait_s, await_done done, void *ctx);
@@ -17,8 +17,8 @@ bool await_status(const struct cli *cli, int32_t wait_s, await_done done, void *
 int await_lock(struct cli *cli, int32_t wait_s, struct err *err);
 
 /* The daemon of this host answers. */
-bool await_answers(const json_t *status, void *ctx);
+bool await_answers(const struct status *status, void *ctx);
 /* It does not. */
-bool await_silent(const json_t *status, void *ctx);
+bool await_silent(const struct status *status, void *ctx);
 
 #endif

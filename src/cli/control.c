@@ -256,6 +256,26 @@ int control_command(struct cli *cli, const char *name, json_t *arguments, int wa
     return failed;
 }
 
+int status_command(struct cli *cli, struct status *ret_status, struct err *err)
+{
+    json_t *result = NULL;
+    int failed = control_command(cli, "status", NULL, CONTROL_WAIT_MS, &result, err);
+
+    status_read(result, ret_status);
+    json_decref(result);
+    return failed;
+}
+
+int status_ask(const struct cli *cli, struct status *ret_status, char *ret_hint, struct err *err)
+{
+    json_t *result = NULL;
+    int failed = control_ask(cli->settings.control_socket, "status", NULL, CONTROL_WAIT_MS, &result, ret_hint, err);
+
+    status_read(result, ret_status);
+    json_decref(result);
+    return failed;
+}
+
 const char *result_text(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
@@ -280,14 +300,4 @@ bool result_has(const json_t *object, const char *name)
     const json_t *value = json_object_get(object, name);
 
     return value && !json_is_null(value);
-}
-
-const json_t *result_member(const json_t *status, int64_t node_id)
-{
-    const json_t *members = json_object_get(status, "members");
-
-    for (size_t i = 0; i < json_array_size(members); i++)
-        if (result_number(json_array_get(members, i), "node_id", 0) == node_id)
-            return json_array_get(members, i);
-    return NULL;
 }

@@ -9,6 +9,7 @@
 #include <jansson.h>
 
 #include "cli/command.h"
+#include "cli/replies.h"
 
 #define CONTROL_PROTOCOL 1
 #define CONTROL_LINE_MAX (1024u << 10)
@@ -32,12 +33,17 @@ const char *control_socket_path(const struct settings *settings, char *path);
 int control_command(struct cli *cli, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
                     struct err *err);
 
-/* Read a member of a result. If it is missing or has another type: "" (texts are borrowed), fallback, or false. */
+/* Ask for the status: as control_command() does, and as control_ask() does. After an error the status is empty. */
+int status_command(struct cli *cli, struct status *ret_status, struct err *err);
+int status_ask(const struct cli *cli, struct status *ret_status, char *ret_hint, struct err *err);
+
+/*
+ * Read a member of a small result; larger ones are in replies.def. If it is missing or has another type: "" (texts are
+ * borrowed), fallback, or false.
+ */
 const char *result_text(const json_t *object, const char *name);
 int64_t result_number(const json_t *object, const char *name, int64_t fallback);
 bool result_true(const json_t *object, const char *name);
-/* The row of a node in the members of a status object; NULL: there is none. */
-const json_t *result_member(const json_t *status, int64_t node_id);
 /* The member exists and is not null. */
 bool result_has(const json_t *object, const char *name);
 

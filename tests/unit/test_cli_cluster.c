@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 
+#include "decoded.h"
 #include "unit.h"
 
 static struct cluster_view view;
@@ -29,7 +30,7 @@ static char *table_of(json_t *status, bool compact, bool csv)
     FILE *out = open_memstream(&text, &size);
 
     CU_ASSERT_PTR_NOT_NULL_FATAL(out);
-    cluster_view_make(status, &view);
+    cluster_view_make(decoded(status), &view);
     if (csv)
         cluster_view_csv(&view, out);
     else
@@ -215,8 +216,9 @@ static void services(void)
     (void)json_object_update_new(json_array_get(list, 1),
                                  json_pack("{s:i, s:i}", "daemon_pid", 17656, "primary_seen_ms", 2100));
     (void)json_object_update_new(json_array_get(list, 2), json_pack("{s:b, s:b}", "reachable", 0, "daemon_ended", 1));
-    cluster_view_make(status, &view);
-    PRINTED(text, service_view_table(&view, status, false, false, out));
+    const struct status *read = decoded(status);
+    cluster_view_make(read, &view);
+    PRINTED(text, service_view_table(&view, read, false, false, out));
     CU_ASSERT_STRING_EQUAL(
         text,
         " ID | Name  | Role    | Status        | Upstream | repmgrd     | PID   | Paused? | Upstream last seen\n"
@@ -225,12 +227,14 @@ static void services(void)
         " 2  | node2 | standby |   running     | node1    | running     | 17656 | no      | 2 second(s) ago    \n"
         " 3  | node3 | standby | ? unreachable | ? node1  | not running | n/a   | n/a     | n/a                \n");
     free(text);
-    PRINTED(text, service_view_table(&view, status, true, true, out));
+    PRINTED(text, service_view_table(&view, read, true, true, out));
     CU_ASSERT_PTR_NOT_NULL(strstr(text, "| Location | Prio. | repmgrd     | PID   | Paused? | Upstr. last \n"));
     CU_ASSERT_PTR_NOT_NULL(strstr(text, "| default  | 100   | running     | 17656 | no      | 2 sec(s) ago \n"));
     free(text);
     (void)json_object_set_new(status, "paused", json_true());
-    PRINTED(text, service_view_csv(&view, status, out));
+    read = decoded(status);
+    cluster_view_make(read, &view);
+    PRINTED(text, service_view_csv(&view, read, out));
     CU_ASSERT_STRING_EQUAL(text, "1,node1,primary,1,1,17641,1,100,-1,default\n"
                                  "2,node2,standby,1,1,17656,1,100,2,default\n"
                                  "3,node3,standby,0,0,-1,-1,100,-1,default\n");
@@ -250,7 +254,7 @@ static void matrices(void)
     (void)json_object_set_new(json_array_get(list, 1), "reaches", json_pack("[i,i,i]", 1, 2, 3));
     (void)json_object_set_new(json_array_get(list, 2), "reaches", json_pack("[i,i]", 2, 3));
     (void)json_object_set_new(json_array_get(list, 2), "reaches_from", json_integer(2));
-    matrix_make(status, false, &matrix);
+    matrix_make(decoded(status), false, &matrix);
     CU_ASSERT(matrix.wrong);
     PRINTED(text, matrix_table(&matrix, 0, out));
     CU_ASSERT_STRING_EQUAL(text, " Name  | ID | 1 | 2 | 3\n"
@@ -259,7 +263,7 @@ static void matrices(void)
                                  " node2 | 2  | * | * | * \n"
                                  " node3 | 3  | ? | ? | ? \n");
     free(text);
-    matrix_make(status, true, &matrix);
+    matrix_make(decoded(status), true, &matrix);
     PRINTED(text, matrix_csv(&matrix, 3, out));
     CU_ASSERT_STRING_EQUAL(text, "3,1,-1\n3,2,0\n3,3,0\n");
     free(text);

@@ -4,6 +4,7 @@
  */
 #include "cli/show/dsn.h"
 
+#include "decoded.h"
 #include "pg/connections/conninfo.h"
 #include "unit.h"
 
@@ -58,7 +59,7 @@ static void each_format(void)
         AUTO(buf) text;
 
         buf_init(&text, 4096);
-        CU_ASSERT_EQUAL(dsn_make(status, &row->options, &text, &err), row->text ? 0 : -ERR_CONFIG);
+        CU_ASSERT_EQUAL(dsn_make(decoded(status), &row->options, &text, &err), row->text ? 0 : -ERR_CONFIG);
         if (row->text) {
             CU_ASSERT_STRING_EQUAL((const char *)text.bytes, row->text);
             if (!row->options.jdbc)

@@ -8,11 +8,13 @@
 
 #include "cli/show/node_checks.h"
 #include "cli/show/status_nagios.h"
+#include "decoded.h"
 #include "unit.h"
 
 static struct settings settings;
 static struct node_view view;
 static json_t *answer;
+static struct node_reply reply;
 
 /* An answer of the daemon of node `id`: members as given, and the details of its server. */
 static void open_node(int32_t id, const char *members, const char *server)
@@ -26,7 +28,9 @@ static void open_node(int32_t id, const char *members, const char *server)
                    members, server);
     answer = json_loads(text, 0, NULL);
     CU_ASSERT_PTR_NOT_NULL_FATAL(answer);
-    CU_ASSERT_EQUAL_FATAL(node_view_make(answer, &settings, &view, NULL), 0);
+    node_reply_release(&reply);
+    node_reply_read(answer, &reply);
+    CU_ASSERT_EQUAL_FATAL(node_view_make(&reply, &settings, &view, NULL), 0);
 }
 
 #define LOST "{\"node_id\":1,\"node_name\":\"node1\",\"role\":\"primary\",\"registered\":true,\"reachable\":false}"
@@ -145,7 +149,9 @@ static void unknown(void)
         CU_ASSERT_EQUAL(check.status, CHECK_UNKNOWN);
         check_release(&check);
     }
-    CU_ASSERT_EQUAL(node_view_make(json_null(), &settings, &view, NULL), -(int)ERR_CONFIG);
+    node_reply_release(&reply);
+    node_reply_read(json_null(), &reply);
+    CU_ASSERT_EQUAL(node_view_make(&reply, &settings, &view, NULL), -(int)ERR_CONFIG);
 }
 
 static void expect_cluster(const char *status, const char *line)
@@ -157,7 +163,7 @@ static void expect_cluster(const char *status, const char *line)
     FILE *out = open_memstream(&text, &size);
 
     CU_ASSERT_PTR_NOT_NULL_FATAL(out);
-    (void)status_nagios(object, &down, out);
+    (void)status_nagios(decoded(object), &down, out);
     CU_ASSERT_EQUAL(fclose(out), 0);
     CU_ASSERT_STRING_EQUAL(text, line);
     free(text);

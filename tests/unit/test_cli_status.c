@@ -8,21 +8,22 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "decoded.h"
 #include "unit.h"
 
-static char *rendered_with(const json_t *status, bool verbose, bool colour)
+static char *rendered_with(json_t *status, bool verbose, bool colour)
 {
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
 
     CU_ASSERT_PTR_NOT_NULL_FATAL(out);
-    status_text(status, verbose, &(struct page){ .out = out, .colour = colour });
+    status_text(decoded(status), verbose, &(struct page){ .out = out, .colour = colour });
     CU_ASSERT_EQUAL(fclose(out), 0);
     return text;
 }
 
-static char *render_plain(const json_t *status)
+static char *render_plain(json_t *status)
 {
     return rendered_with(status, false, false);
 }
@@ -53,7 +54,7 @@ static void compare_with_golden(const char *name, const char *kind, int exit_sta
     CU_ASSERT_STRING_EQUAL(text, (char *)expected.bytes);
     if (strcmp(text, (char *)expected.bytes) != 0)
         printf("\n--- %s is not\n%s", path, text);
-    CU_ASSERT_EQUAL(status_exit(status), exit_status);
+    CU_ASSERT_EQUAL(status_exit(decoded(status)), exit_status);
     free(text);
     json_decref(status);
 }
@@ -100,7 +101,7 @@ static void anything_missing(void)
 
     without_each(status, status);
     free(rendered_with(nothing, true, true));
-    CU_ASSERT_EQUAL(status_exit(nothing), 25);
+    CU_ASSERT_EQUAL(status_exit(decoded(nothing)), 25);
     json_decref(nothing);
     json_decref(status);
 }
@@ -110,15 +111,15 @@ static void exit_status(void)
     json_t *status = read_golden_status("healthy");
     json_t *problems = json_object_get(json_array_get(json_object_get(status, "members"), 1), "problems");
 
-    CU_ASSERT_EQUAL(status_exit(status), 0);
+    CU_ASSERT_EQUAL(status_exit(decoded(status)), 0);
     (void)json_array_append_new(problems, json_string("restart pending for max_connections"));
-    CU_ASSERT_EQUAL(status_exit(status), 25);
+    CU_ASSERT_EQUAL(status_exit(decoded(status)), 25);
     char *text = render_plain(status);
     CU_ASSERT_PTR_NOT_NULL(strstr(text, "\nProblems:\n  node2: restart pending for max_connections\n"));
     free(text);
     (void)json_array_clear(problems);
     (void)json_object_set_new(json_array_get(json_object_get(status, "members"), 2), "reachable", json_false());
-    CU_ASSERT_EQUAL(status_exit(status), 25);
+    CU_ASSERT_EQUAL(status_exit(decoded(status)), 25);
     json_decref(status);
 }
 

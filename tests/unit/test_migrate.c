@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "cli/say.h"
 #include "cli/setup/detach_host.h"
+#include "decoded.h"
 #include "pg/files/detached.h"
 #include "pg/files/start_file.h"
 #include "unit.h"
@@ -379,7 +380,7 @@ static void unfinished_standby(void)
                        cases[i].standby);
         json_t *status = json_loads(text, 0, NULL);
         CU_ASSERT_PTR_NOT_NULL(status);
-        CU_ASSERT_EQUAL(detach_check_standbys(status, cases[i].node_id, hint, NULL), cases[i].expected);
+        CU_ASSERT_EQUAL(detach_check_standbys(decoded(status), cases[i].node_id, hint, NULL), cases[i].expected);
         json_decref(status);
     }
 }

@@ -23,7 +23,9 @@ static void answer_is(const char *name)
     say(fd, "{\"command\":\"why\"}\n");
     json_t *line = hear_answer(fd);
     CU_ASSERT_PTR_NOT_NULL_FATAL(json_object_get(line, "result"));
-    why_text_print(json_object_get(line, "result"), &(struct page){ .out = out });
+    AUTO(why_reply) answer = { 0 };
+    why_reply_read(json_object_get(line, "result"), &answer);
+    why_text_print(&answer, &(struct page){ .out = out });
     json_decref(line);
     (void)close(fd);
     CU_ASSERT_EQUAL(fclose(out), 0);

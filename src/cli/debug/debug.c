@@ -57,12 +57,13 @@ int run_debug_repmgr(struct cli *cli, struct err *err)
 int run_debug_status(struct cli *cli, struct err *err)
 {
     json_error_t problem;
-    json_t *status = json_load_file(cli->options.arguments[0], 0, &problem);
+    AUTO(status) status = { 0 };
+    json_t *json = json_load_file(cli->options.arguments[0], 0, &problem);
 
-    if (!status)
+    if (!json)
         return err_set(err, ERR_USAGE, "'%s' is not a status object: %s", cli->options.arguments[0], problem.text);
-    status_text(status, cli->options.verbose, &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
-    int result = status_exit(status);
-    json_decref(status);
-    return result;
+    status_read(json, &status);
+    json_decref(json);
+    status_text(&status, cli->options.verbose, &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
+    return status_exit(&status);
 }

@@ -13,32 +13,24 @@
 #include "cli/say.h"
 
 /* Whether the other voters are a majority without this node. */
-static bool daemon_has_majority_without(const json_t *status, int64_t self)
+static bool daemon_has_majority_without(const struct status *status, int64_t self)
 {
-    const json_t *voters = json_object_get(json_object_get(status, "raft"), "voters");
-    const json_t *members = json_object_get(status, "members");
+    const struct reply_numbers *voters = &status->raft.voters;
     size_t others = 0;
-    bool votes = false;
 
-    for (size_t i = 0; i < json_array_size(voters); i++) {
-        int64_t voter = json_integer_value(json_array_get(voters, i));
-        votes = votes || voter == self;
-        for (size_t j = 0; j < json_array_size(members); j++) {
-            const json_t *member = json_array_get(members, j);
-            others += voter != self && result_number(member, "node_id", 0) == voter && result_true(member, "reachable");
-        }
-    }
-    return !votes || others > json_array_size(voters) / 2;
+    EACH (voter, *voters)
+        others += *voter != self && status_member_by_id(status, *voter)->reachable;
+    return !reply_numbers_contain(voters, self) || others > voters->count / 2;
 }
 
 /* What the end of this daemon would do to the cluster; NULL: it does no harm. */
-static const char *daemon_find_harm(const json_t *status)
+static const char *daemon_find_harm(const struct status *status)
 {
-    int64_t self = result_number(json_object_get(status, "node"), "node_id", 0);
+    int64_t self = status->node.node_id;
 
-    if (result_true(status, "paused") || !result_has(status, "primary"))
+    if (status->paused || !status->primary.given)
         return NULL;
-    if (result_number(json_object_get(status, "primary"), "node_id", 0) == self)
+    if (status->primary.node_id == self)
         return "this node is the primary: without raftmgrd, its PostgreSQL is stopped and another node takes over";
     if (!daemon_has_majority_without(status, self))
         return "the other nodes that answer are no majority: the primary would be stopped";
@@ -48,11 +40,10 @@ static const char *daemon_find_harm(const json_t *status)
 /* A daemon that hangs can only be stopped by force, because nothing shows what that does to the cluster. */
 static int daemon_ask_harm(struct cli *cli, const char **ret_harm, struct err *err)
 {
-    json_t *status = NULL;
-    int failed = control_ask(cli->settings.control_socket, "status", NULL, CONTROL_WAIT_MS, &status, cli->hint, err);
+    AUTO(status) status = { 0 };
+    int failed = status_ask(cli, &status, cli->hint, err);
 
-    *ret_harm = failed ? "raftmgrd does not answer, so this node may be the primary" : daemon_find_harm(status);
-    json_decref(status);
+    *ret_harm = failed ? "raftmgrd does not answer, so this node may be the primary" : daemon_find_harm(&status);
     if (failed == -(int)ERR_TIMEOUT && cli->options.force)
         return 0;
     if (failed == -(int)ERR_TIMEOUT)

@@ -17,11 +17,10 @@
 
 /* -- start and stop ----------------------------------------------------------------------------------------------- */
 
-static bool server_serves(const json_t *status, void *ctx)
+static bool server_serves(const struct status *status, void *ctx)
 {
     (void)ctx;
-    return result_true(result_member(status, result_number(json_object_get(status, "node"), "node_id", 0)),
-                       "answering");
+    return status_own_member(status)->answering;
 }
 
 static int node_service_start(struct cli *cli, struct err *err)
@@ -40,12 +39,12 @@ static int node_service_start(struct cli *cli, struct err *err)
     return 0;
 }
 
-static bool is_other_primary(const json_t *status, void *ctx)
+static bool is_other_primary(const struct status *status, void *ctx)
 {
-    int64_t primary = result_number(json_object_get(status, "primary"), "node_id", 0);
+    int64_t primary = status->primary.node_id;
 
     (void)ctx;
-    return result_true(status, "paused") || primary != result_number(json_object_get(status, "node"), "node_id", 0);
+    return status->paused || primary != status->node.node_id;
 }
 
 /* Ends the server by a fast shutdown, and waits for its end. No raftmgrd may run, or start meanwhile. */

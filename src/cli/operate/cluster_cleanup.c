@@ -15,19 +15,18 @@
 
 static int find_primary(struct cli *cli, struct monitoring_rows *rows, struct err *err)
 {
-    json_t *status = NULL;
-    int failed = control_ask(cli->settings.control_socket, "status", NULL, CONTROL_WAIT_MS, &status, cli->hint, err);
+    AUTO(status) status = { 0 };
+    int failed = status_ask(cli, &status, cli->hint, err);
 
     if (failed)
         return failed;
-    const json_t *primary = result_member(status, result_number(json_object_get(status, "primary"), "node_id", 0));
-    if (rows->standby_id && !result_member(status, rows->standby_id))
+    const struct status_member *primary = status_primary_member(&status);
+    if (rows->standby_id && !status_member_by_id(&status, rows->standby_id)->given)
         failed = err_set(err, ERR_NOT_FOUND, "node %" PRId32 " (specified with --node-id) not found", rows->standby_id);
-    else if (!primary)
+    else if (!primary->given)
         failed = err_set(err, ERR_REFUSED, "the cluster has no primary now");
     else
-        failed = conninfo_to_server(cli->settings.conninfo, result_text(primary, "conninfo"), rows->conninfo, err);
-    json_decref(status);
+        failed = conninfo_to_server(cli->settings.conninfo, primary->conninfo, rows->conninfo, err);
     return failed;
 }
 

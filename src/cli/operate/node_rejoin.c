@@ -17,28 +17,26 @@ struct rejoin_wait {
 };
 
 /* What the node does, or why it does not stream yet. */
-static const char *rejoin_progress(const json_t *status, const json_t *row)
+static const char *rejoin_progress(const struct status *status, const struct status_member *row)
 {
-    const char *problem = json_string_value(json_array_get(json_object_get(row, "problems"), 0));
-
-    if (!status)
+    if (!status->given)
         return "raftmgrd does not answer";
-    if (!row)
-        return result_text(status, "waiting_for");
-    return problem ? problem : result_text(row, "action");
+    if (!row->given)
+        return status->waiting_for;
+    return row->problems.count ? row->problems.at[0] : row->action;
 }
 
-static bool rejoin_is_done(const json_t *status, void *ctx)
+static bool rejoin_is_done(const struct status *status, void *ctx)
 {
     struct rejoin_wait *wait = ctx;
-    const json_t *row = result_member(status, result_number(json_object_get(status, "node"), "node_id", 0));
+    const struct status_member *row = status_own_member(status);
     const char *progress = rejoin_progress(status, row);
 
-    wait->primary = strcmp(result_text(row, "role"), "primary") == 0;
-    wait->upstream = result_number(row, "upstream", 0);
+    wait->primary = row->is_primary;
+    wait->upstream = row->upstream;
     /* Both ends say so. */
-    wait->attached = result_true(row, "streaming") && strcmp(result_text(row, "attached"), "streaming") == 0;
-    (void)text_copy(wait->name, sizeof wait->name, result_text(result_member(status, wait->upstream), "node_name"));
+    wait->attached = row->streaming && row->upstream_sends;
+    (void)text_copy(wait->name, sizeof wait->name, status_member_by_id(status, wait->upstream)->node_name);
     if (wait->primary || (wait->attached && (wait->wanted == 0 || wait->wanted == wait->upstream)))
         return true;
     if (*progress && strncmp(progress, wait->shown, sizeof wait->shown - 1) != 0) {
@@ -77,17 +75,16 @@ static int rejoin_check_node(struct cli *cli, struct err *err)
 static int follow_check_upstream(struct cli *cli, struct err *err)
 {
     int32_t id = cli->options.upstream_id;
-    json_t *status = NULL;
+    AUTO(status) status = { 0 };
 
-    int failed = control_command(cli, "status", NULL, CONTROL_WAIT_MS, &status, err);
+    int failed = status_command(cli, &status, err);
     if (failed)
         return failed;
-    const json_t *row = result_member(status, id);
-    if (id == cli->settings.node_id || !result_true(row, "registered") || strcmp(result_text(row, "kind"), "data") != 0)
+    const struct status_member *row = status_member_by_id(&status, id);
+    if (id == cli->settings.node_id || !row->registered || !row->is_data)
         failed = err_set(err, ERR_REFUSED, "node %d is not another registered node with data", (int)id);
-    else if (result_true(row, "cascaded"))
+    else if (row->cascaded)
         failed = err_set(err, ERR_REFUSED, "node %d streams from a standby itself", (int)id);
-    json_decref(status);
     return failed;
 }
 

@@ -5,16 +5,13 @@
 /* repmgr lists the nodes. */
 static int show_pause(struct cli *cli, const char *verb, struct err *err)
 {
-    json_t *status = NULL;
-    int failed = control_command(cli, "status", NULL, CONTROL_WAIT_MS, &status, err);
+    AUTO(status) status = { 0 };
+    int failed = status_command(cli, &status, err);
 
     if (failed)
         return failed;
-    const json_t *members = json_object_get(status, "members");
-    for (size_t i = 0; i < json_array_size(members); i++)
-        say(SAY_INFO, "would %s node %" PRId64 " (%s)", verb, result_number(json_array_get(members, i), "node_id", 0),
-            result_text(json_array_get(members, i), "node_name"));
-    json_decref(status);
+    EACH (member, status.members)
+        say(SAY_INFO, "would %s node %" PRId64 " (%s)", verb, member->node_id, member->node_name);
     return 0;
 }
 

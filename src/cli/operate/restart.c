@@ -46,9 +46,9 @@ static int restart_node(struct cli *cli, const char *node_name, struct err *err)
 
 /* The state of the cluster between two restarts. */
 struct interval {
-    int64_t primary;                      /* at the beginning of this attempt */
-    bool every;                           /* also nodes that do not wait for a restart */
-    const json_t *order[MEMBERS_MAX + 1]; /* the nodes to restart */
+    int64_t primary;                                    /* at the beginning of this attempt */
+    bool every;                                         /* also nodes that do not wait for a restart */
+    const struct status_member *order[MEMBERS_MAX + 1]; /* the nodes to restart */
     size_t count;
     bool in_place;     /* the primary restarts first */
     bool replaceable;  /* a standby can take its role over */
@@ -59,58 +59,42 @@ struct interval {
     uint64_t position; /* of the primary's WAL at the beginning of the interval */
 };
 
-static uint64_t restart_lsn(const json_t *member, const char *name)
-{
-    uint32_t high = 0;
-    uint32_t low = 0;
-
-    return sscanf(result_text(member, name), "%" SCNx32 "/%" SCNx32, &high, &low) == 2 ? (uint64_t)high << 32 | low : 0;
-}
-
 /* WAL tells a standby that its primary has a lower value now. Before that, it would start with the old one again. */
-static bool interval_has_replayed(const json_t *member, const struct interval *interval)
+static bool interval_has_replayed(const struct status_member *member, const struct interval *interval)
 {
-    return result_number(member, "apply_delay_ms", 0) != 0 || result_true(member, "replay_paused") ||
-           restart_lsn(member, "replayed_lsn") >= interval->position;
+    return member->apply_delay_ms != 0 || member->replay_paused || member->replayed_lsn_value.at >= interval->position;
 }
 
 /* Its upstream sends to it again, so that a switchover accepts it. A delayed standby is no target of a switchover. */
-static bool interval_streams_again(const json_t *status, int64_t restarted)
+static bool interval_streams_again(const struct status *status, int64_t restarted)
 {
-    const json_t *member = result_member(status, restarted);
-    bool attached = strcmp(result_text(member, "attached"), "streaming") == 0;
+    const struct status_member *member = status_member_by_id(status, restarted);
+    bool attached = member->upstream_sends;
 
-    return restarted == 0 ||
-           (result_true(member, "streaming") && (attached || result_number(member, "apply_delay_ms", 0) != 0));
-}
-
-/* A switchover would keep a value that was lowered: a standby has the value of its primary at least. */
-static bool restart_is_in_place(const json_t *primary)
-{
-    return strcmp(result_text(primary, "restart"), "in place") == 0;
+    return restarted == 0 || (member->streaming && (attached || member->apply_delay_ms != 0));
 }
 
 /* The standby that was restarted before streams again. If the loss of a host was no outage before the first restart, it
  * is none again: that standby is a synchronous one. */
-static bool interval_is_over(const json_t *status, void *ctx)
+static bool interval_is_over(const struct status *status, void *ctx)
 {
     struct interval *interval = ctx;
-    const json_t *member = result_member(status, interval->node_id);
-    int64_t primary_id = result_number(json_object_get(status, "primary"), "node_id", 0);
-    const json_t *primary = result_member(status, primary_id);
-    bool survives = !interval->survives || result_true(json_object_get(status, "survivable"), "one_more_failure");
+    const struct status_member *member = status_member_by_id(status, interval->node_id);
+    int64_t primary_id = status->primary.node_id;
+    const struct status_member *primary = status_member_by_id(status, primary_id);
+    bool survives = !interval->survives || status->survivable.one_more_failure;
 
-    if (!primary)
+    if (!primary->given)
         return false;
     if (primary_id != interval->primary)
         interval->again = "another node has become primary";
-    else if (!interval->in_place && restart_is_in_place(primary))
+    else if (!interval->in_place && primary->restarts_in_place)
         interval->again = "the primary has to restart before the standbys";
     if (interval->again)
         return survives;
     if (interval->position == 0)
-        interval->position = restart_lsn(primary, "lsn");
-    return (member == primary || (result_true(member, "streaming") && interval_has_replayed(member, interval))) &&
+        interval->position = primary->lsn_value.at;
+    return (member == primary || (member->streaming && interval_has_replayed(member, interval))) &&
            interval_streams_again(status, interval->restarted) && survives;
 }
 
@@ -129,60 +113,58 @@ static int restart_await(struct cli *cli, struct interval *interval, struct err 
 
 /* -- which nodes, and in which order ------------------------------------------------------------------------------ */
 
-static bool restart_is_data(const json_t *member)
+static bool restart_is_data(const struct status_member *member)
 {
-    return strcmp(result_text(member, "kind"), "data") == 0 && result_true(member, "answering");
+    return member->is_data && member->answering;
 }
 
 /* Parameters that were changed a moment ago show on one node sooner than on another. A node that another restart has
  * stopped is back in a moment. */
-static bool restart_all_wait(const json_t *status, void *ctx)
+static bool restart_all_wait(const struct status *status, void *ctx)
 {
-    const json_t *members = json_object_get(status, "members");
     size_t *waiting = ctx;
     size_t others = 0;
     size_t silent = 0;
 
     *waiting = 0;
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
+    EACH (member, status->members) {
         if (restart_is_data(member))
-            ++*(result_has(member, "restart") ? waiting : &others);
+            ++*(member->has_restart ? waiting : &others);
         else
-            silent += strcmp(result_text(member, "kind"), "data") == 0;
+            silent += member->is_data;
     }
     return silent == 0 && (*waiting == 0 || others == 0);
 }
 
 /* Standbys that do not answer start with the present settings when they are back. All others wait for a restart as soon
  * as their primary has a lower value. */
-static bool restart_wants(const struct interval *interval, const json_t *member)
+static bool restart_wants(const struct interval *interval, const struct status_member *member)
 {
-    const char *name = result_text(member, "node_name");
+    const char *name = member->node_name;
 
-    if (strcmp(result_text(member, "kind"), "data") != 0)
+    if (!member->is_data)
         return false;
-    if (!result_true(member, "answering"))
+    if (!member->answering)
         say(SAY_WARNING, "PostgreSQL on node \"%s\" does not answer, and is left out", name);
-    else if (!interval->every && !interval->in_place && !result_has(member, "restart"))
+    else if (!interval->every && !interval->in_place && !member->has_restart)
         say(SAY_INFO, "node \"%s\" does not wait for a restart, and is left out: --force restarts it too", name);
     else
         return true;
     return false;
 }
 
-static void restart_find_order(struct interval *interval, const json_t *status)
+static void restart_find_order(struct interval *interval, const struct status *status)
 {
-    const json_t *members = json_object_get(status, "members");
-    const json_t *primary = result_member(status, interval->primary);
+    const struct status_member *primary = status_member_by_id(status, interval->primary);
 
     interval->count = 0;
-    interval->in_place = restart_is_in_place(primary);
+    /* A switchover would keep a value that was lowered: a standby has the value of its primary at least. */
+    interval->in_place = primary->restarts_in_place;
     interval->replaceable = false;
     if (interval->in_place)
         interval->order[interval->count++] = primary;
-    for (size_t i = 0; i < json_array_size(members) && interval->count + 1 < ARRAY_LEN(interval->order); i++) {
-        const json_t *member = json_array_get(members, i);
+    for (size_t i = 0; i < status->members.count && interval->count + 1 < ARRAY_LEN(interval->order); i++) {
+        const struct status_member *member = &status->members.at[i];
         if (member == primary)
             continue;
         interval->replaceable = interval->replaceable || restart_is_data(member);
@@ -203,7 +185,7 @@ static void restart_note_rest(const struct interval *interval, size_t next, bool
 
     for (size_t i = next + begun; i < interval->count && used < sizeof names; i++)
         used += (size_t)snprintf(names + used, sizeof names - used, "%s\"%s\"", used ? ", " : "",
-                                 result_text(interval->order[i], "node_name"));
+                                 interval->order[i]->node_name);
     interrupted_say(!names[0]         ? NULL
                     : interval->every ? "not restarted: %s. \"rmctl restart NODE\" restarts one of them"
                                       : "not restarted: %s. \"rmctl restart --all\" goes on with them",
@@ -222,22 +204,22 @@ static int restart_next(struct cli *cli, const struct interval *interval, const 
     return failed;
 }
 
-static int restart_in_order(struct cli *cli, const json_t *status, struct interval *interval, struct err *err)
+static int restart_in_order(struct cli *cli, const struct status *status, struct interval *interval, struct err *err)
 {
     int failed = 0;
 
-    interval->primary = result_number(json_object_get(status, "primary"), "node_id", 0);
+    interval->primary = status->primary.node_id;
     interval->again = NULL;
     interval->restarted = 0;
     restart_find_order(interval, status);
     for (size_t i = 0; i < interval->count && !failed; i++) {
-        interval->node_id = result_number(interval->order[i], "node_id", 0);
+        interval->node_id = interval->order[i]->node_id;
         restart_note_rest(interval, i, false);
         failed = restart_await(cli, interval, err);
         if (failed || interval->again)
             break;
         restart_note_rest(interval, i, true);
-        failed = restart_next(cli, interval, result_text(interval->order[i], "node_name"), err);
+        failed = restart_next(cli, interval, interval->order[i]->node_name, err);
         if (failed)
             restart_note_rest(interval, i, false);
         if (interval->node_id != interval->primary)
@@ -258,15 +240,14 @@ static int restart_all(struct cli *cli, struct err *err)
         (void)await_status(cli, RESTART_SETTLE_S, restart_all_wait, &waiting);
     interval.every = waiting == 0;
     for (int i = 0; i < RESTART_ATTEMPTS_MAX; i++) {
-        json_t *status = NULL;
+        AUTO(status) status = { 0 };
         if (interval.again)
             say(SAY_NOTICE, "the restarts begin again: %s", interval.again);
-        int failed = control_command(cli, "status", NULL, CONTROL_WAIT_MS, &status, err);
+        int failed = status_command(cli, &status, err);
         if (!failed && i == 0)
-            interval.survives = result_true(json_object_get(status, "survivable"), "one_more_failure");
+            interval.survives = status.survivable.one_more_failure;
         if (!failed)
-            failed = restart_in_order(cli, status, &interval, err);
-        json_decref(status);
+            failed = restart_in_order(cli, &status, &interval, err);
         if (failed)
             interrupted_tell();
         if (failed || !interval.again)

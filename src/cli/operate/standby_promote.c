@@ -18,12 +18,10 @@ static int promote_request(struct cli *cli, json_t **ret_result, struct err *err
 }
 
 /* This node is the primary and accepts writes. The daemon may be in the middle of its restart. */
-static bool promote_is_done(const json_t *status, void *ctx)
+static bool promote_is_done(const struct status *status, void *ctx)
 {
-    int64_t self = result_number(json_object_get(status, "node"), "node_id", 0);
-
     (void)ctx;
-    return result_true(status, "writable") && result_number(json_object_get(status, "primary"), "node_id", -1) == self;
+    return status->writable && status->primary.node_id == status->node.node_id;
 }
 
 static int promote_wait(struct cli *cli, bool alone, struct err *err)

@@ -4,21 +4,20 @@
 #include "cli/say.h"
 #include "core/units.h"
 
-static void print_done(const json_t *result)
+static void print_done(json_t *result)
 {
+    AUTO(switchover_reply) done = { 0 };
     char token[32];
     char outage[48];
-    const json_t *from = json_object_get(result, "from");
-    const json_t *to = json_object_get(result, "to");
 
-    token_text(result_number(result, "token", 0), token, sizeof token);
-    say(SAY_NOTICE, "node \"%s\" (ID: %" PRId64 ") is primary now: token %s, timeline %" PRId64,
-        result_text(to, "node_name"), result_number(to, "node_id", 0), token, result_number(result, "timeline", 0));
-    if (result_has(from, "node_name"))
-        say(SAY_DETAIL, "node \"%s\" (ID: %" PRId64 ") is its standby", result_text(from, "node_name"),
-            result_number(from, "node_id", 0));
-    if (result_has(result, "outage_ms")) {
-        duration_text(result_number(result, "outage_ms", 0), outage, sizeof outage);
+    switchover_reply_read(result, &done);
+    token_text(done.token, token, sizeof token);
+    say(SAY_NOTICE, "node \"%s\" (ID: %" PRId64 ") is primary now: token %s, timeline %" PRId64, done.to.node_name,
+        done.to.node_id, token, done.timeline);
+    if (done.from.has_node_name)
+        say(SAY_DETAIL, "node \"%s\" (ID: %" PRId64 ") is its standby", done.from.node_name, done.from.node_id);
+    if (done.has_outage_ms) {
+        duration_text(done.outage_ms, outage, sizeof outage);
         say(SAY_DETAIL, "there was no primary for %s", outage);
     }
     say(SAY_NOTICE, "STANDBY SWITCHOVER has completed successfully");
@@ -69,18 +68,16 @@ int run_switchover(struct cli *cli, struct err *err)
 
 #define ARMED_S 5 /* the primary's report of its lease and guard comes soon after the end of the pause */
 
-static bool switchover_is_paused(const json_t *status, void *ctx)
+static bool switchover_is_paused(const struct status *status, void *ctx)
 {
     (void)ctx;
-    return result_true(status, "paused");
+    return status->paused;
 }
 
-static bool switchover_is_armed(const json_t *status, void *ctx)
+static bool switchover_is_armed(const struct status *status, void *ctx)
 {
-    int64_t primary = result_number(json_object_get(status, "primary"), "node_id", 0);
-
     (void)ctx;
-    return result_true(result_member(status, primary), "guard_armed");
+    return status_primary_member(status)->guard_armed;
 }
 
 /* command: "pause" or "unpause". The hint of the switchover stays. */

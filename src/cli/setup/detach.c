@@ -50,16 +50,15 @@ static void detach_note_path(const struct settings *settings, char *path, size_t
 
 static int detach_check_cluster(struct cli *cli, struct err *err)
 {
-    json_t *status = NULL;
+    AUTO(status) status = { 0 };
 
-    int failed = control_ask(cli->settings.control_socket, "status", NULL, CONTROL_WAIT_MS, &status, cli->hint, err);
-    if (!failed && !result_true(status, "paused")) {
+    int failed = status_ask(cli, &status, cli->hint, err);
+    if (!failed && !status.paused) {
         (void)snprintf(cli->hint, sizeof cli->hint, "run \"rmctl pause\" first");
         failed = err_set(err, ERR_REFUSED, "the cluster is not paused: another node would take the place of this one");
     }
     if (!failed)
-        failed = detach_check_standbys(status, cli->settings.node_id, cli->hint, err);
-    json_decref(status);
+        failed = detach_check_standbys(&status, cli->settings.node_id, cli->hint, err);
     return failed;
 }
 

@@ -20,21 +20,18 @@
 #define ASIDE "detached-" /* and the time */
 #define CGROUP_BYTES_MAX 16384
 
-int detach_check_standbys(const json_t *status, int32_t node_id, char *hint, struct err *err)
+int detach_check_standbys(const struct status *status, int32_t node_id, char *hint, struct err *err)
 {
-    const json_t *members = json_object_get(status, "members");
 
-    if (strcmp(result_text(result_member(status, node_id), "role"), "primary") != 0)
+    if (!status_member_by_id(status, node_id)->is_primary)
         return 0;
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
-        if (strcmp(result_text(member, "role"), "standby") != 0 || !result_true(member, "reachable") ||
-            result_true(member, "streaming"))
+    EACH (member, status->members) {
+        if (!member->is_standby || !member->reachable || member->streaming)
             continue;
         (void)snprintf(hint, HINT_SIZE,
                        "wait until \"rmctl status\" shows it as running. If you give it up, stop raftmgrd there");
         return err_set(err, ERR_REFUSED, "standby \"%s\" does not stream: it needs raftmgr until then",
-                       result_text(member, "node_name"));
+                       member->node_name);
     }
     return 0;
 }

@@ -5,15 +5,14 @@
 #ifndef RAFTMGR_CLI_DETACH_HOST_H
 #define RAFTMGR_CLI_DETACH_HOST_H
 
-#include <jansson.h>
 #include <sys/types.h>
 
 #include "base/err.h"
-#include "core/types.h"
+#include "cli/replies.h"
 
 /* A standby that is being rewound or cloned needs raftmgr on the primary, or its server stays down. ERR_REFUSED: this
  * node is the primary, and there is such a standby. One whose host is lost does not count. hint: HINT_SIZE. */
-int detach_check_standbys(const json_t *status, int32_t node_id, char *hint, struct err *err);
+int detach_check_standbys(const struct status *status, int32_t node_id, char *hint, struct err *err);
 
 int detach_find_postmaster(const char *data_directory, pid_t *ret, struct err *err);
 

@@ -211,13 +211,11 @@ static int migrate_register(struct migration *migration, struct err *err)
 static int migrate_reach_daemon(struct migration *migration, struct err *err)
 {
     struct cli *cli = migration->cli;
-    json_t *status = NULL;
+    AUTO(status) status = { 0 };
 
-    int failed =
-        migration->root && !cli->options.dry_run && system_has_service(cli->config_path)
-            ? migrate_start_daemon(migration, err)
-            : control_ask(cli->settings.control_socket, "status", NULL, CONTROL_WAIT_MS, &status, cli->hint, err);
-    json_decref(status);
+    int failed = migration->root && !cli->options.dry_run && system_has_service(cli->config_path)
+                     ? migrate_start_daemon(migration, err)
+                     : status_ask(cli, &status, cli->hint, err);
     if (failed) {
         cli->hint[0] = '\0';
         migrate_print_start(migration);

@@ -84,25 +84,21 @@ static bool migrate_includes_settings(const struct settings *settings)
            strstr((const char *)text.bytes, SETTINGS_FILE) != NULL;
 }
 
-static void migrate_find_problem(const json_t *member, struct migrate_configured *wait)
+static void migrate_find_problem(const struct status_member *member, struct migrate_configured *wait)
 {
-    const json_t *problems = json_object_get(member, "problems");
-
-    for (size_t i = 0; i < json_array_size(problems); i++) {
-        const char *text = json_string_value(json_array_get(problems, i));
-        if (text && !strncmp(text, CONFIGURE, strlen(CONFIGURE)))
-            (void)snprintf(wait->problem, sizeof wait->problem, "%s", text + strlen(CONFIGURE));
-    }
+    EACH (text, member->problems)
+        if (!strncmp(*text, CONFIGURE, strlen(CONFIGURE)))
+            (void)snprintf(wait->problem, sizeof wait->problem, "%s", *text + strlen(CONFIGURE));
 }
 
 /* *ctx: struct migrate_configured. */
-static bool migrate_is_configured(const json_t *status, void *ctx)
+static bool migrate_is_configured(const struct status *status, void *ctx)
 {
     struct migrate_configured *wait = ctx;
 
     if (migrate_includes_settings(wait->settings))
         return true;
-    migrate_find_problem(result_member(status, wait->settings->node_id), wait);
+    migrate_find_problem(status_member_by_id(status, wait->settings->node_id), wait);
     return wait->problem[0] != '\0';
 }
 
@@ -120,11 +116,11 @@ int migrate_await_configured(const struct migration *migration, struct err *err)
 }
 
 /* *ctx: const struct migration. */
-static bool migrate_finds_registered(const json_t *status, void *ctx)
+static bool migrate_finds_registered(const struct status *status, void *ctx)
 {
     const struct migration *migration = ctx;
 
-    return result_true(result_member(status, migration->settings.node_id), "registered");
+    return status_member_by_id(status, migration->settings.node_id)->registered;
 }
 
 bool migrate_is_registered(struct migration *migration)

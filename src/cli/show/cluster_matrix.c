@@ -11,35 +11,24 @@
 
 enum { REACHED = 0, NOT_REACHED = -1, UNKNOWN = -2 };
 
-static bool matrix_reaches(const json_t *member, int64_t node_id)
+void matrix_make(const struct status *status, bool crosscheck, struct matrix *ret_matrix)
 {
-    const json_t *reached = json_object_get(member, "reaches");
-
-    for (size_t i = 0; i < json_array_size(reached); i++)
-        if (json_integer_value(json_array_get(reached, i)) == node_id)
-            return true;
-    return false;
-}
-
-void matrix_make(const json_t *status, bool crosscheck, struct matrix *ret_matrix)
-{
-    const json_t *members = json_object_get(status, "members");
-    const json_t *rows[MEMBERS_MAX];
+    const struct status_member *rows[MEMBERS_MAX];
     struct matrix *matrix = ret_matrix;
 
     memset(matrix, 0, sizeof *matrix);
-    for (size_t i = 0; i < json_array_size(members) && matrix->count < MEMBERS_MAX; i++) {
-        const json_t *member = json_array_get(members, i);
-        if (!result_true(member, "registered"))
+    for (size_t i = 0; i < status->members.count && matrix->count < MEMBERS_MAX; i++) {
+        const struct status_member *member = &status->members.at[i];
+        if (!member->registered)
             continue;
         rows[matrix->count] = member;
-        matrix->node_ids[matrix->count] = result_number(member, "node_id", 0);
-        matrix->names[matrix->count++] = result_text(member, "node_name");
+        matrix->node_ids[matrix->count] = member->node_id;
+        matrix->names[matrix->count++] = member->node_name;
     }
     for (uint32_t from = 0; from < matrix->count; from++) {
-        bool known = result_has(rows[from], "reaches") && (crosscheck || !result_number(rows[from], "reaches_from", 0));
+        bool known = rows[from]->has_reaches && (crosscheck || !rows[from]->reaches_from);
         for (uint32_t to = 0; to < matrix->count; to++) {
-            bool reached = known && matrix_reaches(rows[from], matrix->node_ids[to]);
+            bool reached = known && reply_numbers_contain(&rows[from]->reaches, matrix->node_ids[to]);
             matrix->cells[from][to] = reached ? REACHED : known ? NOT_REACHED : UNKNOWN;
             matrix->wrong = matrix->wrong || !reached;
         }
@@ -112,13 +101,13 @@ static int matrix_run(struct cli *cli, bool crosscheck, struct err *err)
     const struct options *options = &cli->options;
     struct cluster_view view;
     struct matrix matrix;
-    json_t *status = NULL;
+    AUTO(status) status = { 0 };
     int64_t node_id;
 
     int failed = cluster_view_ask(cli, &view, &status, err);
     if (failed)
         return failed;
-    matrix_make(status, crosscheck, &matrix);
+    matrix_make(&status, crosscheck, &matrix);
     failed = matrix_find_node(&matrix, options, &node_id, err);
     if (!failed && options->csv)
         matrix_csv(&matrix, node_id, stdout);
@@ -126,7 +115,6 @@ static int matrix_run(struct cli *cli, bool crosscheck, struct err *err)
         matrix_table(&matrix, node_id, stdout);
     if (!failed)
         matrix_say_problems(&matrix, options);
-    json_decref(status);
     return failed ? failed : matrix.wrong ? err_exit_status(ERR_NODE_STATUS) : 0;
 }
 

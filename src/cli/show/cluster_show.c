@@ -2,17 +2,16 @@
 #include "cli/control.h"
 #include "cli/show/cluster_view.h"
 
-int cluster_view_ask(struct cli *cli, struct cluster_view *ret_view, json_t **ret_status, struct err *err)
+int cluster_view_ask(struct cli *cli, struct cluster_view *ret_view, struct status *ret_status, struct err *err)
 {
     if (cli->options.csv && cli->options.json)
         return err_set(err, ERR_USAGE, "only one of --csv and --json can be used");
-    int failed = control_command(cli, "status", NULL, CONTROL_WAIT_MS, ret_status, err);
+    int failed = status_command(cli, ret_status, err);
     if (failed)
         return failed;
-    cluster_view_make(*ret_status, ret_view);
+    cluster_view_make(ret_status, ret_view);
     if (ret_view->count)
         return 0;
-    json_decref(*ret_status);
     (void)snprintf(cli->hint, sizeof cli->hint, "register the primary first: \"rmctl primary register\"");
     return err_set(err, ERR_CONFIG, "no node records were found");
 }
@@ -20,7 +19,7 @@ int cluster_view_ask(struct cli *cli, struct cluster_view *ret_view, json_t **re
 int run_cluster_show(struct cli *cli, struct err *err)
 {
     struct cluster_view view;
-    json_t *status = NULL;
+    AUTO(status) status = { 0 };
 
     int failed = cluster_view_ask(cli, &view, &status, err);
     if (failed)
@@ -30,6 +29,5 @@ int run_cluster_show(struct cli *cli, struct err *err)
     else if (!cli->options.json)
         cluster_view_table(&view, cli->options.compact, stdout);
     cluster_view_say_issues(&view, &cli->options);
-    json_decref(status);
     return view.wrong ? err_exit_status(ERR_NODE_STATUS) : 0;
 }

@@ -8,9 +8,8 @@
 #ifndef RAFTMGR_CLI_CLUSTER_VIEW_H
 #define RAFTMGR_CLI_CLUSTER_VIEW_H
 
-#include <jansson.h>
-
 #include "cli/command.h"
+#include "cli/replies.h"
 #include "core/types.h"
 
 #define ISSUES_MAX (4 * MEMBERS_MAX)
@@ -19,18 +18,18 @@
 struct table;
 
 struct cluster_row {
-    int64_t node_id;
-    int64_t priority;
-    int available;    /* repmgr's CSV: 0 connected, -1 not */
-    int recovery;     /* 0 not in recovery, 1 in recovery, -1 unknown */
-    const char *name; /* borrowed from the status object, as the next three */
-    const char *role; /* primary, standby, witness */
-    const char *location;
-    const char *conninfo; /* never with a password: settings_check() */
-    char status[32];      /* "* running" */
-    char upstream[80];    /* "node1", "! node1", "" */
-    char timeline[16];    /* number, "n/a", "?" or "" */
+    const struct status_member *node; /* borrowed from the status */
+    int available;                    /* repmgr's CSV: 0 connected, -1 not */
+    int recovery;                     /* 0 not in recovery, 1 in recovery, -1 unknown */
+    char status[32];                  /* "* running" */
+    char upstream[80];                /* "node1", "! node1", "" */
+    char timeline[16];                /* number, "n/a", "?" or "" */
 };
+
+static inline int64_t cluster_row_priority(const struct cluster_row *row)
+{
+    return row->node->is_witness ? 0 : row->node->priority;
+}
 
 struct cluster_view {
     size_t count;
@@ -42,13 +41,13 @@ struct cluster_view {
 };
 
 /* Makes the view of the registered members, sorted by node id. The view borrows from status. */
-void cluster_view_make(const json_t *status, struct cluster_view *ret_view);
+void cluster_view_make(const struct status *status, struct cluster_view *ret_view);
 
 /*
- * cluster_show.c: asks the daemon, and makes the view. The caller releases *ret_status. ERR_CONFIG: no node is
+ * cluster_show.c: asks the daemon, and makes the view. The caller releases the status. ERR_CONFIG: no node is
  * registered.
  */
-int cluster_view_ask(struct cli *cli, struct cluster_view *ret_view, json_t **ret_status, struct err *err);
+int cluster_view_ask(struct cli *cli, struct cluster_view *ret_view, struct status *ret_status, struct err *err);
 /* Fills the columns that repmgr's tables of nodes begin with: ID, name, role, status, upstream. detail: also location
  * and priority. */
 void cluster_view_put_row(const struct cluster_row *row, bool detail, struct table *table);
@@ -60,8 +59,9 @@ void cluster_view_csv(const struct cluster_view *view, FILE *out);
 void cluster_view_say_issues(const struct cluster_view *view, const struct options *options);
 
 /* service_status.c: what each daemon does. detail: with location and priority. */
-void service_view_table(const struct cluster_view *view, const json_t *status, bool compact, bool detail, FILE *out);
-void service_view_csv(const struct cluster_view *view, const json_t *status, FILE *out);
+void service_view_table(const struct cluster_view *view, const struct status *status, bool compact, bool detail,
+                        FILE *out);
+void service_view_csv(const struct cluster_view *view, const struct status *status, FILE *out);
 
 /*
  * cluster_matrix.c: which registered node reaches which others. node_id: only the row of this node; 0: all rows.
@@ -75,7 +75,7 @@ struct matrix {
     bool wrong;                          /* a cell is not 0 */
 };
 
-void matrix_make(const json_t *status, bool crosscheck, struct matrix *ret_matrix);
+void matrix_make(const struct status *status, bool crosscheck, struct matrix *ret_matrix);
 void matrix_table(const struct matrix *matrix, int64_t node_id, FILE *out);
 void matrix_csv(const struct matrix *matrix, int64_t node_id, FILE *out);
 

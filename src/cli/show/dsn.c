@@ -20,22 +20,21 @@ struct dsn {
 };
 
 /* A delayed standby shows old data, so it is left out for reads. */
-static bool dsn_wants(const json_t *member, const struct options *options)
+static bool dsn_wants(const struct status_member *member, const struct options *options)
 {
-    return result_true(member, "registered") && !strcmp(result_text(member, "kind"), "data") &&
-           !(options->read_only && result_number(member, "apply_delay_ms", 0) > 0);
+    return member->registered && member->is_data && !(options->read_only && member->apply_delay_ms > 0);
 }
 
-static int dsn_find_servers(const json_t *status, const struct options *options, struct dsn *ret, struct err *err)
+static int dsn_find_servers(const struct status *status, const struct options *options, struct dsn *ret,
+                            struct err *err)
 {
-    const json_t *members = json_object_get(status, "members");
 
-    for (size_t i = 0; i < json_array_size(members) && ret->count < MEMBERS_MAX; i++) {
-        const json_t *member = json_array_get(members, i);
+    for (size_t i = 0; i < status->members.count && ret->count < MEMBERS_MAX; i++) {
+        const struct status_member *member = &status->members.at[i];
         struct conninfo_facts *server = &ret->servers[ret->count];
         if (!dsn_wants(member, options))
             continue;
-        int failed = conninfo_read(result_text(member, "conninfo"), server, err);
+        int failed = conninfo_read(member->conninfo, server, err);
         if (failed)
             return failed;
         if (!server->host[0])
@@ -147,7 +146,7 @@ static void dsn_put_jdbc(const struct dsn *dsn, const struct options *options, s
 
 /* -- the command -------------------------------------------------------------------------------------------------- */
 
-int dsn_make(const json_t *status, const struct options *options, struct buf *ret, struct err *err)
+int dsn_make(const struct status *status, const struct options *options, struct buf *ret, struct err *err)
 {
     struct dsn dsn = { 0 };
 
@@ -167,15 +166,14 @@ int dsn_make(const json_t *status, const struct options *options, struct buf *re
 int run_dsn(struct cli *cli, struct err *err)
 {
     AUTO(buf) text;
-    json_t *status = NULL;
+    AUTO(status) status = { 0 };
 
     buf_init(&text, DSN_BYTES_MAX);
     if (cli->options.jdbc && cli->options.uri)
         return err_set(err, ERR_USAGE, "only one of --jdbc and --uri can be used");
-    int failed = control_command(cli, "status", NULL, CONTROL_WAIT_MS, &status, err);
+    int failed = status_command(cli, &status, err);
     if (!failed)
-        failed = dsn_make(status, &cli->options, &text, err);
-    json_decref(status);
+        failed = dsn_make(&status, &cli->options, &text, err);
     if (!failed)
         puts((const char *)text.bytes);
     return failed;

@@ -43,7 +43,7 @@ static int check_one(struct cli *cli, const struct check_kind *kind, struct err 
 {
     struct node_view view = { 0 };
     struct check check;
-    json_t *answer = NULL;
+    AUTO(node_reply) answer = { 0 };
 
     if (cli->options.csv)
         return err_set(err, ERR_USAGE, "--csv cannot be used with --%s", kind->name);
@@ -51,16 +51,13 @@ static int check_one(struct cli *cli, const struct check_kind *kind, struct err 
         return err_set(err, ERR_USAGE, "--nagios cannot be used with --%s", kind->name);
     int failed = node_view_ask(cli, false, &answer, &view, err);
     view.remote_id = cli->options.remote_node_id;
-    if (failed == -(int)ERR_CONFIG && !cli->options.nagios) {
-        json_decref(answer);
+    if (failed == -(int)ERR_CONFIG && !cli->options.nagios)
         return failed;
-    }
     check_make(kind, failed ? NULL : &view, err, &check);
     int status = print_one(&cli->options, kind, &check);
     if (failed && cli->hint[0] && !cli->options.nagios)
         say(SAY_HINT, "%s", cli->hint);
     check_release(&check);
-    json_decref(answer);
     return status;
 }
 
@@ -69,10 +66,10 @@ static int check_one(struct cli *cli, const struct check_kind *kind, struct err 
 static void print_heading(const struct options *options, const struct node_view *view)
 {
     if (options->csv) {
-        csv_row("Node name", view->name, stdout);
-        printf("\"Node ID\",\"%" PRId64 "\"\n", view->id);
+        csv_row("Node name", view->self->node_name, stdout);
+        printf("\"Node ID\",\"%" PRId64 "\"\n", view->self->node_id);
     } else if (!options->json) {
-        printf("Node \"%s\":\n", view->name);
+        printf("Node \"%s\":\n", view->self->node_name);
     }
 }
 
@@ -81,7 +78,7 @@ static int check_all(struct cli *cli, struct err *err)
     const struct options *options = &cli->options;
     enum check_status worst = CHECK_OK;
     json_t *list = json_array();
-    json_t *answer = NULL;
+    AUTO(node_reply) answer = { 0 };
     struct node_view view;
     struct check check;
 
@@ -102,10 +99,9 @@ static int check_all(struct cli *cli, struct err *err)
         check_release(&check);
     }
     if (!failed && options->json)
-        print_json(json_pack("{s:s, s:I, s:b, s:O}", "node_name", view.name, "node_id", (json_int_t)view.id, "ok",
-                             worst == CHECK_OK, "checks", list));
+        print_json(json_pack("{s:s, s:I, s:b, s:O}", "node_name", view.self->node_name, "node_id",
+                             (json_int_t)view.self->node_id, "ok", worst == CHECK_OK, "checks", list));
     json_decref(list);
-    json_decref(answer);
     return failed ? failed : worst == CHECK_OK ? 0 : err_exit_status(ERR_NODE_STATUS);
 }
 

@@ -46,33 +46,33 @@ static void check_keep(struct check *check, const char *name, json_t *value)
 /* A check that makes no sense for the primary, or for a witness. */
 static bool check_needs_standby(const struct node_view *view, struct check *check)
 {
-    if (!view->is_primary && !view->is_witness)
+    if (!view->self->is_primary && !view->self->is_witness)
         return true;
-    check_say(check, CHECK_OK, "N/A - node is %s", view->role);
+    check_say(check, CHECK_OK, "N/A - node is %s", view->self->role);
     return false;
 }
 
 static bool check_needs_server(const struct node_view *view, struct check *check)
 {
-    if (view->is_witness)
+    if (view->self->is_witness)
         check_say(check, CHECK_OK, "N/A - node is witness");
     else if (!view->server)
         check_say(check, CHECK_UNKNOWN, "%s", view->unknown);
-    return view->server && !view->is_witness;
+    return view->server && !view->self->is_witness;
 }
 
 static void check_role(const struct node_view *view, struct check *check)
 {
-    if (view->is_witness)
+    if (view->self->is_witness)
         check_say(check, CHECK_OK, "node is witness");
     else if (!view->runs)
         check_say(check, CHECK_CRITICAL, "%s", view->unknown);
-    else if (view->is_primary == view->in_recovery)
-        check_say(check, CHECK_CRITICAL, "node is registered as %s but running as %s", view->role,
-                  view->in_recovery ? "standby" : "primary");
+    else if (view->self->is_primary == view->self->runs_as_standby)
+        check_say(check, CHECK_CRITICAL, "node is registered as %s but running as %s", view->self->role,
+                  view->self->runs_as_standby ? "standby" : "primary");
     else
-        check_say(check, CHECK_OK, "node is %s", view->role);
-    check_keep(check, "role", json_string(view->role));
+        check_say(check, CHECK_OK, "node is %s", view->self->role);
+    check_keep(check, "role", json_string(view->self->role));
 }
 
 struct limits {
@@ -113,7 +113,7 @@ static void check_lag(const struct node_view *view, struct check *check)
 {
     const struct limits limits = { "lag", "seconds", view->settings->replication_lag_warning,
                                    view->settings->replication_lag_critical, true };
-    bool standby = !view->is_primary && !view->is_witness;
+    bool standby = !view->self->is_primary && !view->self->is_witness;
     int64_t lag_s = standby ? node_view_lag_s(view) : 0;
 
     if (lag_s < 0) {
@@ -122,7 +122,7 @@ static void check_lag(const struct node_view *view, struct check *check)
     }
     check_measure(check, &limits, lag_s);
     if (!standby)
-        check_say(check, CHECK_OK, "N/A - node is %s", view->role);
+        check_say(check, CHECK_OK, "N/A - node is %s", view->self->role);
 }
 
 static void check_archive(const struct node_view *view, struct check *check)
@@ -131,15 +131,15 @@ static void check_archive(const struct node_view *view, struct check *check)
                                    view->settings->archive_ready_critical, false };
 
     if (check_needs_server(view, check))
-        check_measure(check, &limits, result_number(view->server, "archive_ready", 0));
+        check_measure(check, &limits, view->server->archive_ready);
 }
 
 static void check_upstream(const struct node_view *view, struct check *check)
 {
-    const json_t *upstream = node_view_upstream(view);
-    const char *attached = result_text(view->self, "attached");
-    const char *name = result_text(upstream, "node_name");
-    int64_t id = result_number(upstream, "node_id", 0);
+    const struct status_member *upstream = node_view_upstream(view);
+    const char *attached = view->self->attached;
+    const char *name = upstream ? upstream->node_name : "";
+    int64_t id = upstream ? upstream->node_id : 0;
 
     if (!check_needs_standby(view, check))
         return;
@@ -148,32 +148,30 @@ static void check_upstream(const struct node_view *view, struct check *check)
     else if (!*attached)
         check_say(check, CHECK_CRITICAL,
                   "node \"%s\" (ID: %" PRId64 ") is not attached to expected upstream node \"%s\" (ID: %" PRId64 ")",
-                  view->name, view->id, name, id);
+                  view->self->node_name, view->self->node_id, name, id);
     else
-        check_say(check, !strcmp(attached, "streaming") ? CHECK_OK : CHECK_WARNING,
+        check_say(check, view->self->upstream_sends ? CHECK_OK : CHECK_WARNING,
                   "node \"%s\" (ID: %" PRId64 ") is attached to expected upstream node \"%s\" (ID: %" PRId64 ")%s%s",
-                  view->name, view->id, name, id, strcmp(attached, "streaming") ? " in state " : "",
-                  strcmp(attached, "streaming") ? attached : "");
+                  view->self->node_name, view->self->node_id, name, id, !view->self->upstream_sends ? " in state " : "",
+                  !view->self->upstream_sends ? attached : "");
     check_keep(check, "upstream", upstream ? json_integer(id) : json_null());
     check_keep(check, "attached", *attached ? json_string(attached) : json_null());
 }
 
 static void check_downstream(const struct node_view *view, struct check *check)
 {
-    const json_t *members = json_object_get(view->status, "members");
     json_t *missing = json_array();
     char names[TEXT_SIZE] = "";
     size_t count = 0;
 
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
+    EACH (member, view->status->members) {
         size_t used = strlen(names);
         count += node_view_is_below(view, member);
-        if (!node_view_is_below(view, member) || *result_text(member, "attached"))
+        if (!node_view_is_below(view, member) || *member->attached)
             continue;
         (void)text_print(names + used, sizeof names - used, "%s%s (ID: %" PRId64 ")", used ? ", " : "",
-                         result_text(member, "node_name"), result_number(member, "node_id", 0));
-        (void)json_array_append_new(missing, json_integer(result_number(member, "node_id", 0)));
+                         member->node_name, member->node_id);
+        (void)json_array_append_new(missing, json_integer(member->node_id));
     }
     size_t gone = json_array_size(missing);
     if (!count)
@@ -192,16 +190,15 @@ static void check_downstream(const struct node_view *view, struct check *check)
 
 static void check_slots(const struct node_view *view, struct check *check)
 {
-    size_t count = json_array_size(json_object_get(view->server, "slots"));
-    size_t inactive = view->server ? node_view_inactive_slots(view) : 0;
-
     if (!check_needs_server(view, check))
         return;
+    size_t count = view->server->slots.count;
+    size_t inactive = node_view_inactive_slots(view);
     if (!count)
         check_say(check, CHECK_OK, "node has no physical replication slots");
     else if (inactive)
         check_say(check, CHECK_CRITICAL, "%zu of %zu physical replication slots are inactive", inactive, count);
-    else if (view->in_recovery)
+    else if (view->self->runs_as_standby)
         check_say(check, CHECK_OK, "%zu physical replication slots are ready for a failover", count);
     else
         check_say(check, CHECK_OK, "%zu of %zu physical replication slots are active", count, count);
@@ -253,10 +250,10 @@ static enum check_status compare_directories(const char *left, const char *right
 static void check_data_directory(const struct node_view *view, struct check *check)
 {
     const char *wanted = view->settings->data_directory;
-    const char *found = result_text(view->server, "data_directory");
 
     if (!check_needs_server(view, check))
         return;
+    const char *found = view->server->data_directory;
     check_say(check, compare_directories(wanted, found), "configured \"data_directory\" is \"%s\"", wanted);
     (void)text_copy(check->brief, sizeof check->brief, wanted);
     if (check->status != CHECK_OK)
@@ -271,7 +268,7 @@ static void check_daemon(const struct node_view *view, struct check *check)
 {
     if (!view)
         check_say(check, CHECK_CRITICAL, "repmgrd not running");
-    else if (result_true(view->status, "paused"))
+    else if (view->status->paused)
         check_say(check, CHECK_WARNING, "repmgrd running but paused");
     else
         check_say(check, CHECK_OK, "repmgrd running");
@@ -280,7 +277,7 @@ static void check_daemon(const struct node_view *view, struct check *check)
 
 static void check_connection(const struct node_view *view, struct check *check)
 {
-    if (view->is_witness)
+    if (view->self->is_witness)
         check_say(check, CHECK_OK, "N/A - node is witness");
     else
         check_say(check, view->server ? CHECK_OK : CHECK_CRITICAL, "%s",
@@ -291,16 +288,10 @@ static void check_connection(const struct node_view *view, struct check *check)
 /* The daemon tries in advance whether it could stream from each other node. */
 static void check_replication(const struct node_view *view, struct check *check)
 {
-    const json_t *refused = json_object_get(view->self, "cannot_stream_from");
-    const json_t *members = json_object_get(view->status, "members");
-    const char *result = "UNKNOWN";
+    const char *result = status_member_by_id(view->status, view->remote_id)->given ? "OK" : "UNKNOWN";
 
-    for (size_t i = 0; i < json_array_size(members); i++)
-        if (result_number(json_array_get(members, i), "node_id", 0) == view->remote_id)
-            result = "OK";
-    for (size_t i = 0; i < json_array_size(refused); i++)
-        if (json_integer_value(json_array_get(refused, i)) == view->remote_id)
-            result = "BAD";
+    if (reply_numbers_contain(&view->self->cannot_stream_from, view->remote_id))
+        result = "BAD";
     check_say(check, CHECK_OK, "replication connection to node %" PRId64 ": %s", view->remote_id, result);
     (void)text_print(check->options, sizeof check->options, "--connection=%s", result);
 }
@@ -312,7 +303,7 @@ static void check_owner(const struct node_view *view, struct check *check)
     struct stat file;
 
     (void)snprintf(path, sizeof path, "%s/postgresql.auto.conf", view->settings->data_directory);
-    if (view->is_witness)
+    if (view->self->is_witness)
         check_say(check, CHECK_OK, "N/A - node is witness");
     else if (stat(view->settings->data_directory, &directory) < 0 || stat(path, &file) < 0)
         check_say(check, CHECK_UNKNOWN, "could not look at '%s': %s", path, strerror(errno));

@@ -64,72 +64,69 @@ static void put_row(bool csv, const char *key, const char *format, ...)
 
 static void put_server(const struct node_view *view, bool csv, bool verbose)
 {
-    int64_t version = result_number(view->self, "server_version", 0);
+    int64_t version = view->self->server_version;
     char size[32] = "unknown";
 
     if (version)
         put_row(csv, "PostgreSQL version", "%" PRId64 ".%" PRId64, version / 10000, version % 10000);
     else
         put_row(csv, "PostgreSQL version", "unknown");
-    if (result_has(view->server, "size_bytes"))
-        size_pretty((uint64_t)result_number(view->server, "size_bytes", 0), size, sizeof size);
+    if (view->server && view->server->has_size_bytes)
+        size_pretty((uint64_t)view->server->size_bytes, size, sizeof size);
     put_row(csv, "Total data size", "%s", size);
-    put_row(csv, "Conninfo", "%s", result_text(view->self, "conninfo"));
+    put_row(csv, "Conninfo", "%s", view->self->conninfo);
     if (verbose)
-        put_row(csv, "System identifier", "%s",
-                result_text(json_object_get(view->status, "cluster"), "system_identifier"));
-    put_row(csv, "Role", "%s", view->role);
+        put_row(csv, "System identifier", "%s", view->status->cluster.system_identifier);
+    put_row(csv, "Role", "%s", view->self->role);
 }
 
 static void put_archiving(const struct node_view *view, bool csv)
 {
-    const char *mode = result_text(view->server, "archive_mode");
-    const char *command = result_text(view->server, "archive_command");
-    int64_t ready = result_number(view->server, "archive_ready", 0);
+    const char *command = view->server->archive_command;
+    int64_t ready = view->server->archive_ready;
 
-    if (!strcmp(mode, "off"))
+    if (view->server->archives_never)
         put_row(csv, "WAL archiving", "off");
-    else if (view->in_recovery && strcmp(mode, "always") != 0)
+    else if (view->self->runs_as_standby && !view->server->archives_always)
         put_row(csv, "WAL archiving",
                 "disabled (on standbys \"archive_mode\" must be set to \"always\" to be effective)");
     else
         put_row(csv, "WAL archiving", "enabled");
-    if (!strcmp(mode, "off"))
+    if (view->server->archives_never)
         command = "(none)";
-    else if (!result_has(view->server, "archive_command"))
+    else if (!view->server->has_archive_command)
         command = "(only PostgreSQL's user and root may see it)";
     put_row(csv, "Archive command", "%s", command);
-    if (csv || strcmp(mode, "off") != 0)
+    if (csv || !view->server->archives_never)
         put_row(csv, "WALs pending archiving", csv ? "%" PRId64 : "%" PRId64 " pending files", ready);
 }
 
 static void put_replication(const struct node_view *view, bool csv)
 {
-    size_t slots = json_array_size(json_object_get(view->server, "slots"));
+    size_t slots = view->server->slots.count;
     size_t inactive = node_view_inactive_slots(view);
     json_t *missing = node_view_missing_slots(view);
     char more[32] = "";
 
     if (inactive)
         (void)snprintf(more, sizeof more, "; %zu inactive", inactive);
-    put_row(csv, "Replication connections", "%" PRId64 " (of maximal %" PRId64 ")",
-            result_number(view->server, "walsenders", 0), result_number(view->server, "walsenders_max", 0));
+    put_row(csv, "Replication connections", "%" PRId64 " (of maximal %" PRId64 ")", view->server->walsenders,
+            view->server->walsenders_max);
     put_row(csv, "Replication slots", "%zu physical (of maximal %" PRId64 "; %zu missing)%s", slots,
-            result_number(view->server, "slots_max", 0), json_array_size(missing), more);
+            view->server->slots_max, json_array_size(missing), more);
     json_decref(missing);
 }
 
 static void put_upstream(const struct node_view *view, bool csv)
 {
-    const json_t *upstream = node_view_upstream(view);
-    const char *received = result_text(view->self, "lsn");
-    const char *replayed = result_text(view->self, "replayed_lsn");
+    const struct status_member *upstream = node_view_upstream(view);
+    const char *received = view->self->lsn;
+    const char *replayed = view->self->replayed_lsn;
     int64_t lag_s = node_view_lag_s(view);
-    bool standby = !view->is_primary && !view->is_witness;
+    bool standby = !view->self->is_primary && !view->self->is_witness;
 
     if (upstream)
-        put_row(csv, "Upstream node", "%s (ID: %" PRId64 ")", result_text(upstream, "node_name"),
-                result_number(upstream, "node_id", 0));
+        put_row(csv, "Upstream node", "%s (ID: %" PRId64 ")", upstream->node_name, upstream->node_id);
     else if (standby || csv)
         put_row(csv, "Upstream node", "(none)");
     if (!standby)
@@ -147,20 +144,19 @@ static void put_upstream(const struct node_view *view, bool csv)
 /* The numbers at the end of the CSV, with the names of the slots. */
 static void put_numbers(const struct node_view *view)
 {
-    const json_t *slots = json_object_get(view->server, "slots");
     json_t *missing = node_view_missing_slots(view);
     size_t active = 0;
 
-    for (size_t i = 0; i < json_array_size(slots); i++)
-        active += result_true(json_array_get(slots, i), "active");
-    printf("\"max_wal_senders\",%" PRId64 "\n", result_number(view->server, "walsenders_max", 0));
-    printf("\"occupied_wal_senders\",%" PRId64 "\n", result_number(view->server, "walsenders", 0));
-    printf("\"max_replication_slots\",%" PRId64 "\n", result_number(view->server, "slots_max", 0));
+    for (size_t i = 0; i < view->server->slots.count; i++)
+        active += view->server->slots.at[i].active;
+    printf("\"max_wal_senders\",%" PRId64 "\n", view->server->walsenders_max);
+    printf("\"occupied_wal_senders\",%" PRId64 "\n", view->server->walsenders);
+    printf("\"max_replication_slots\",%" PRId64 "\n", view->server->slots_max);
     printf("\"active_replication_slots\",%zu\n", active);
-    printf("\"inactive_replication_slots\",%zu", json_array_size(slots) - active);
-    for (size_t i = 0; i < json_array_size(slots); i++)
-        if (!result_true(json_array_get(slots, i), "active"))
-            printf(",\"%s\"", result_text(json_array_get(slots, i), "name"));
+    printf("\"inactive_replication_slots\",%zu", view->server->slots.count - active);
+    for (size_t i = 0; i < view->server->slots.count; i++)
+        if (!view->server->slots.at[i].active)
+            printf(",\"%s\"", view->server->slots.at[i].name);
     printf("\n\"missing_replication_slots\",%zu", json_array_size(missing));
     for (size_t i = 0; i < json_array_size(missing); i++)
         printf(",\"%s\"", json_string_value(json_array_get(missing, i)));
@@ -171,12 +167,12 @@ static void put_numbers(const struct node_view *view)
 static void put_text(const struct node_view *view, bool csv, bool verbose)
 {
     if (csv) {
-        csv_row("Node name", view->name, stdout);
-        printf("\"Node ID\",\"%" PRId64 "\"\n", view->id);
+        csv_row("Node name", view->self->node_name, stdout);
+        printf("\"Node ID\",\"%" PRId64 "\"\n", view->self->node_id);
     } else {
-        printf("Node \"%s\":\n", view->name);
+        printf("Node \"%s\":\n", view->self->node_name);
     }
-    if (view->is_witness) {
+    if (view->self->is_witness) {
         put_row(csv, "Role", "witness");
         put_row(csv, "PostgreSQL", "none: a witness of raftmgr needs no server");
     } else {
@@ -198,7 +194,6 @@ static void put_text(const struct node_view *view, bool csv, bool verbose)
 /* What is not well: the problems that the daemons report, and the checks that have failed. */
 static json_t *find_issues(const struct node_view *view)
 {
-    const json_t *problems = json_object_get(view->self, "problems");
     json_t *issues = json_array();
     struct check check;
 
@@ -208,8 +203,8 @@ static json_t *find_issues(const struct node_view *view)
             (void)json_array_append_new(issues, json_string(check.text));
         check_release(&check);
     }
-    for (size_t i = 0; i < json_array_size(problems); i++)
-        (void)json_array_append(issues, json_array_get(problems, i));
+    EACH (problem, view->self->problems)
+        (void)json_array_append_new(issues, json_string(*problem));
     return issues;
 }
 
@@ -226,9 +221,9 @@ static void print_issues(const json_t *issues, const struct options *options)
 /* The row of this node, the details of its server, and the issues. */
 static void print_json(const struct node_view *view, const json_t *issues)
 {
-    json_t *whole = json_deep_copy(view->self);
+    json_t *whole = json_deep_copy(view->self->json);
 
-    (void)json_object_set_new(whole, "server", view->server ? json_deep_copy(view->server) : json_null());
+    (void)json_object_set_new(whole, "server", view->server ? json_deep_copy(view->server->json) : json_null());
     (void)json_object_set_new(whole, "missing_slots", view->server ? node_view_missing_slots(view) : json_null());
     (void)json_object_set_new(whole, "issues", json_deep_copy(issues));
     json_dumpf(whole, stdout, JSON_INDENT(2));
@@ -240,7 +235,7 @@ int run_node_status(struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
     struct node_view view;
-    json_t *answer = NULL;
+    AUTO(node_reply) answer = { 0 };
 
     if (options->csv && options->json)
         return err_set(err, ERR_USAGE, "only one of --csv and --json can be used");
@@ -251,10 +246,8 @@ int run_node_status(struct cli *cli, struct err *err)
     }
     if (!failed)
         failed = node_view_ask(cli, true, &answer, &view, err);
-    if (failed) {
-        json_decref(answer);
+    if (failed)
         return failed;
-    }
     json_t *issues = find_issues(&view);
     if (options->json)
         print_json(&view, issues);
@@ -263,6 +256,5 @@ int run_node_status(struct cli *cli, struct err *err)
     print_issues(issues, options);
     bool well = !json_array_size(issues);
     json_decref(issues);
-    json_decref(answer);
     return well ? 0 : err_exit_status(ERR_NODE_STATUS);
 }

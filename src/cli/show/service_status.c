@@ -13,21 +13,21 @@ struct service {
     int64_t seen_s; /* since its last sign of the primary; NOT_SEEN: none, or it is the primary's */
 };
 
-static struct service service_of(const json_t *status, const struct cluster_row *row)
+static struct service service_of(const struct status *status, const struct cluster_row *row)
 {
-    const json_t *member = result_member(status, row->node_id);
+    const struct status_member *member = row->node;
     struct service service = { .running = -1, .paused = -1, .pid = -1, .seen_s = NOT_SEEN };
 
-    if (result_true(member, "daemon_ended")) {
+    if (member->daemon_ended) {
         service.running = 0;
-    } else if (result_true(member, "reachable")) {
+    } else if (member->reachable) {
         service.running = 1;
-        service.paused = result_true(status, "paused");
-        service.pid = result_number(member, "daemon_pid", -1);
-        if (result_true(member, "streaming"))
+        service.paused = status->paused;
+        service.pid = member->has_daemon_pid ? member->daemon_pid : -1;
+        if (member->streaming)
             service.seen_s = 0;
-        else if (strcmp(row->role, "primary") != 0)
-            service.seen_s = result_number(member, "primary_seen_ms", -1000) / 1000;
+        else if (!member->is_primary && member->has_primary_seen_ms)
+            service.seen_s = member->primary_seen_ms / 1000;
     }
     return service;
 }
@@ -48,7 +48,8 @@ static void service_put(const struct service *service, bool compact, struct tabl
         table_put(table, compact ? "%" PRId64 " sec(s) ago" : "%" PRId64 " second(s) ago", service->seen_s);
 }
 
-void service_view_table(const struct cluster_view *view, const json_t *status, bool compact, bool detail, FILE *out)
+void service_view_table(const struct cluster_view *view, const struct status *status, bool compact, bool detail,
+                        FILE *out)
 {
     const char *headings[TABLE_COLUMNS_MAX] = { "ID", "Name", "Role", "Status", "Upstream" };
     const char *const own[] = { "repmgrd", "PID", "Paused?", compact ? "Upstr. last" : "Upstream last seen" };
@@ -71,14 +72,14 @@ void service_view_table(const struct cluster_view *view, const json_t *status, b
     table_draw(&table, TABLE_TRAILING, out);
 }
 
-void service_view_csv(const struct cluster_view *view, const json_t *status, FILE *out)
+void service_view_csv(const struct cluster_view *view, const struct status *status, FILE *out)
 {
     for (size_t i = 0; i < view->count; i++) {
         const struct cluster_row *row = &view->rows[i];
         struct service service = service_of(status, row);
-        fprintf(out, "%" PRId64 ",%s,%s,%d,%d,%" PRId64 ",%d,%" PRId64 ",%" PRId64 ",%s\n", row->node_id, row->name,
-                row->role, row->available == 0, service.running, service.pid, service.paused, row->priority,
-                service.seen_s, row->location);
+        fprintf(out, "%" PRId64 ",%s,%s,%d,%d,%" PRId64 ",%d,%" PRId64 ",%" PRId64 ",%s\n", row->node->node_id,
+                row->node->node_name, row->node->role, row->available == 0, service.running, service.pid,
+                service.paused, cluster_row_priority(row), service.seen_s, row->node->location);
     }
 }
 
@@ -87,16 +88,15 @@ int run_service_status(struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
     struct cluster_view view;
-    json_t *status = NULL;
+    AUTO(status) status = { 0 };
 
     int failed = cluster_view_ask(cli, &view, &status, err);
     if (failed)
         return failed;
     if (options->csv)
-        service_view_csv(&view, status, stdout);
+        service_view_csv(&view, &status, stdout);
     else if (!options->json)
-        service_view_table(&view, status, options->compact, options->detail, stdout);
+        service_view_table(&view, &status, options->compact, options->detail, stdout);
     cluster_view_say_issues(&view, options);
-    json_decref(status);
     return 0;
 }

@@ -10,28 +10,25 @@
 
 static int show_once(struct cli *cli, struct err *err)
 {
-    json_t *status = NULL;
-    int failed = control_command(cli, "status", NULL, CONTROL_WAIT_MS, &status, err);
+    AUTO(status) status = { 0 };
+    int failed = status_command(cli, &status, err);
 
     if (failed)
         return failed;
     if (!cli->options.json)
-        status_text(status, cli->options.verbose, &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
-    int result = status_exit(status);
-    json_decref(status);
-    return result;
+        status_text(&status, cli->options.verbose,
+                    &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
+    return status_exit(&status);
 }
 
 /* Monitoring gets a line in any case, also where the daemon or the configuration file cannot be read. */
 static int show_for_nagios(struct cli *cli)
 {
     struct err err;
-    json_t *status = NULL;
+    AUTO(status) status = { 0 };
 
-    (void)control_command(cli, "status", NULL, CONTROL_WAIT_MS, &status, &err);
-    int result = (int)status_nagios(status, &err, stdout);
-    json_decref(status);
-    return result;
+    (void)status_command(cli, &status, &err);
+    return (int)status_nagios(&status, &err, stdout);
 }
 
 int run_status(struct cli *cli, struct err *err)

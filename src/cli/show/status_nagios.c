@@ -10,41 +10,35 @@
 #include "cli/control.h"
 
 /* The first problem that the status names, with its node; "": there is none. */
-static void first_problem(const json_t *status, char *text, size_t size)
+static void first_problem(const struct status *status, char *text, size_t size)
 {
-    const json_t *members = json_object_get(status, "members");
-    const char *first = json_string_value(json_array_get(json_object_get(status, "problems"), 0));
-
-    (void)text_copy(text, size, first ? first : "");
-    for (size_t i = 0; i < json_array_size(members) && !first; i++) {
-        const json_t *member = json_array_get(members, i);
-        first = json_string_value(json_array_get(json_object_get(member, "problems"), 0));
-        if (first)
-            (void)text_print(text, size, "%s: %s", result_text(member, "node_name"), first);
-    }
+    (void)text_copy(text, size, status->problems.at[0]);
+    EACH (member, status->members)
+        if (!text[0] && member->problems.count)
+            (void)text_print(text, size, "%s: %s", member->node_name, member->problems.at[0]);
 }
 
-static enum check_status nagios_judge_status(const json_t *status, char *text, size_t size)
+static enum check_status nagios_judge_status(const struct status *status, char *text, size_t size)
 {
-    const json_t *survivable = json_object_get(status, "survivable");
-    const char *primary = result_text(json_object_get(status, "primary"), "node_name");
+    const struct status_survivable *survivable = &status->survivable;
+    const char *primary = status->primary.node_name;
 
-    if (!result_has(status, "cluster")) {
-        (void)text_print(text, size, "this node is not part of a cluster (%s)", result_text(status, "state"));
+    if (!status->cluster.given) {
+        (void)text_print(text, size, "this node is not part of a cluster (%s)", status->state);
         return CHECK_CRITICAL;
     }
-    if (!result_true(status, "writable")) {
+    if (!status->writable) {
         (void)text_print(text, size, "%s",
-                         result_has(status, "writable") ? "the cluster accepts no writes"
-                                                        : "this node does not know whether the cluster accepts writes");
+                         status->has_writable ? "the cluster accepts no writes"
+                                              : "this node does not know whether the cluster accepts writes");
         return CHECK_CRITICAL;
     }
     (void)text_print(text, size, "the cluster accepts writes on %s", primary);
-    if (result_true(status, "paused"))
+    if (status->paused)
         (void)text_append(text, size, ", but failover is paused");
-    else if (!result_true(survivable, "one_more_failure")) {
+    else if (!survivable->one_more_failure) {
         (void)text_append(text, size, ", but does not survive one more failure: ");
-        (void)text_append(text, size, result_text(survivable, "why"));
+        (void)text_append(text, size, survivable->why);
     } else {
         char problem[TEXT_SIZE];
         first_problem(status, problem, sizeof problem);
@@ -55,24 +49,23 @@ static enum check_status nagios_judge_status(const json_t *status, char *text, s
     return CHECK_WARNING;
 }
 
-enum check_status status_nagios(const json_t *status, const struct err *err, FILE *out)
+enum check_status status_nagios(const struct status *status, const struct err *err, FILE *out)
 {
-    const json_t *members = json_object_get(status, "members");
     enum check_status result;
     char text[4 * TEXT_SIZE];
     char metrics[64] = "";
     size_t reachable = 0;
 
-    if (status) {
+    if (status->given) {
         result = nagios_judge_status(status, text, sizeof text);
     } else {
         result = check_daemon_is_down(err) ? CHECK_CRITICAL : CHECK_UNKNOWN;
         (void)text_copy(text, sizeof text, err->text);
     }
-    for (size_t i = 0; i < json_array_size(members); i++)
-        reachable += result_true(json_array_get(members, i), "reachable");
-    if (status)
-        (void)snprintf(metrics, sizeof metrics, "members=%zu reachable=%zu", json_array_size(members), reachable);
+    for (size_t i = 0; i < status->members.count; i++)
+        reachable += status->members.at[i].reachable;
+    if (status->given)
+        (void)snprintf(metrics, sizeof metrics, "members=%zu reachable=%zu", status->members.count, reachable);
     check_nagios_line("RAFTMGR", result, text, metrics, out);
     return result;
 }

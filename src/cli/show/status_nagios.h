@@ -2,11 +2,10 @@
 #ifndef RAFTMGR_CLI_STATUS_NAGIOS_H
 #define RAFTMGR_CLI_STATUS_NAGIOS_H
 
-#include <jansson.h>
-
+#include "cli/replies.h"
 #include "cli/show/node_checks.h"
 
-/* Prints the line. status NULL: there is none, and err says why. */
-enum check_status status_nagios(const json_t *status, const struct err *err, FILE *out);
+/* Prints the line. If the status is empty, err says why. */
+enum check_status status_nagios(const struct status *status, const struct err *err, FILE *out);
 
 #endif

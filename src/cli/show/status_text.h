@@ -7,17 +7,16 @@
 #ifndef RAFTMGR_CLI_STATUS_TEXT_H
 #define RAFTMGR_CLI_STATUS_TEXT_H
 
-#include <jansson.h>
-
+#include "cli/replies.h"
 #include "cli/show/page.h"
 
 /*
  * Prints the overall state, the problems, the operation in progress, and whether the cluster survives one more failure.
  * Then comes a row for each node. verbose: adds lease, Raft, guard and events.
  */
-void status_text(const json_t *status, bool verbose, const struct page *page);
+void status_text(const struct status *status, bool verbose, const struct page *page);
 
 /* 0: the cluster is writable, without an operation in progress or a problem. Otherwise ERR_NODE_STATUS's 25. */
-int status_exit(const json_t *status);
+int status_exit(const struct status *status);
 
 #endif

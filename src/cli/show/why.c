@@ -7,59 +7,54 @@
 #include "cli/control.h"
 #include "cli/show/status_parts.h"
 
-static void print_changes(const json_t *answer, const json_t *status, const struct page *page)
+static void print_changes(const struct why_reply *answer, const struct status *status, const struct page *page)
 {
-    const json_t *changes = json_object_get(answer, "changes");
-    int64_t primary = result_number(json_object_get(status, "primary"), "node_id", 0);
+    int64_t primary = status->primary.node_id;
     char name[NODE_TEXT_SIZE];
     char first[64];
 
     if (!primary)
         page_put(page, PAGE_WARNING, "", "There is no primary.");
-    else if (result_has(status, "operation"))
-        page_put(page, PAGE_WARNING, "",
-                 "A %s is in progress. How it came about:", result_text(json_object_get(status, "operation"), "kind"));
+    else if (status->operation.given)
+        page_put(page, PAGE_WARNING, "", "A %s is in progress. How it came about:", status->operation.kind);
     else
         page_put(page, PAGE_PLAIN, "",
                  "%s is the primary. How it came about:", status_node_name(status, primary, name));
-    for (size_t i = 0; i < json_array_size(changes); i++) {
-        const json_t *change = json_array_get(changes, i);
-        (void)snprintf(first, sizeof first, "  %.19s  ", result_text(change, "at"));
-        page_put(page, PAGE_PLAIN, first, "%s", result_text(change, "text"));
+    EACH (change, answer->changes) {
+        (void)snprintf(first, sizeof first, "  %.19s  ", change->at);
+        page_put(page, PAGE_PLAIN, first, "%s", change->text);
     }
-    if (json_array_size(changes) == 0)
+    if (answer->changes.count == 0)
         page_put(page, PAGE_PLAIN, "  ",
                  "The cluster no longer keeps these events. They are in the table repmgr.events.");
 }
 
 /* Why this node would not be elected. During a failover the standbys receive no more WAL. */
-static const char *why_not_elected(const json_t *candidate, const json_t *status)
+static const char *why_not_elected(const struct status_candidate *candidate, const struct status *status)
 {
-    if (result_has(candidate, "why"))
-        return result_text(candidate, "why");
-    return result_has(status, "operation") ? "another node is preferred"
-                                           : "another node is preferred, unless this one has more WAL by then";
+    if (candidate->has_why)
+        return candidate->why;
+    return status->operation.given ? "another node is preferred"
+                                   : "another node is preferred, unless this one has more WAL by then";
 }
 
-static void print_candidates(const json_t *status, const struct page *page)
+static void print_candidates(const struct status *status, const struct page *page)
 {
-    const json_t *candidates = json_object_get(status, "candidates");
-    int64_t primary = result_number(json_object_get(status, "primary"), "node_id", 0);
+    int64_t primary = status->primary.node_id;
     int64_t next = 0;
     char name[NODE_TEXT_SIZE];
     char first[NODE_TEXT_SIZE + 8];
 
-    for (size_t i = 0; i < json_array_size(candidates); i++)
-        if (result_number(json_array_get(candidates, i), "rank", 0) == 1)
-            next = result_number(json_array_get(candidates, i), "node_id", 0);
+    for (size_t i = 0; i < status->candidates.count; i++)
+        if (status->candidates.at[i].rank == 1)
+            next = status->candidates.at[i].node_id;
     if (next)
         page_put(page, PAGE_PLAIN, "", "The next primary would be %s.", status_node_name(status, next, name));
     else
         page_put(page, PAGE_WARNING, "", "No other node could become primary.");
-    for (size_t i = 0; i < json_array_size(candidates); i++) {
-        const json_t *candidate = json_array_get(candidates, i);
-        int64_t node_id = result_number(candidate, "node_id", 0);
-        if (node_id == next || (node_id == primary && !result_has(status, "operation")))
+    EACH (candidate, status->candidates) {
+        int64_t node_id = candidate->node_id;
+        if (node_id == next || (node_id == primary && !status->operation.given))
             continue;
         (void)snprintf(first, sizeof first, "  Not %s: ", status_node_name(status, node_id, name));
         page_put(page, PAGE_PLAIN, first, "%s", why_not_elected(candidate, status));
@@ -67,48 +62,47 @@ static void print_candidates(const json_t *status, const struct page *page)
 }
 
 /* name: of the node or location that would be lost. */
-static void print_loss(const json_t *loss, const char *name, const struct page *page)
+static void print_loss(const struct why_loss *loss, const char *name, const struct page *page)
 {
-    const json_t *winner = json_object_get(loss, "new_primary");
     char first[NODE_TEXT_SIZE + 8];
 
     (void)snprintf(first, sizeof first, "  %.100s: ", name);
-    if (json_is_false(json_object_get(loss, "reachable")))
+    if (loss->node.given && !loss->reachable)
         page_put(page, PAGE_WARNING, first, "does not answer now");
-    else if (result_has(loss, "problem"))
-        page_put(page, PAGE_WARNING, first, "clients cannot write: %s", result_text(loss, "problem"));
-    else if (result_true(loss, "primary_stays"))
+    else if (loss->has_problem)
+        page_put(page, PAGE_WARNING, first, "clients cannot write: %s", loss->problem);
+    else if (loss->primary_stays)
         page_put(page, PAGE_PLAIN, first, "writes go on");
-    else if (result_has(loss, "new_primary"))
-        page_put(page, PAGE_PLAIN, first, "%s takes over", result_text(winner, "node_name"));
+    else if (loss->new_primary.given)
+        page_put(page, PAGE_PLAIN, first, "%s takes over", loss->new_primary.node_name);
     else
         page_put(page, PAGE_PLAIN, first, "a standby takes over after it has copied WAL from another one");
 }
 
-void why_text_print(const json_t *answer, const struct page *page)
+void why_text_print(const struct why_reply *answer, const struct page *page)
 {
-    const json_t *status = json_object_get(answer, "status");
-    const json_t *losses = json_object_get(answer, "losses");
-    const json_t *locations = json_object_get(answer, "location_losses");
-    const json_t *loss;
-    size_t i;
+    const struct status *status = &answer->status;
 
     print_changes(answer, status, page);
     print_candidates(status, page);
     page_put(page, PAGE_PLAIN, "", "If a host stops now:");
-    json_array_foreach(losses, i, loss) print_loss(loss, result_text(json_object_get(loss, "node"), "node_name"), page);
-    if (json_array_size(locations) > 0)
+    EACH (loss, answer->losses)
+        print_loss(loss, loss->node.node_name, page);
+    if (answer->location_losses.count > 0)
         page_put(page, PAGE_PLAIN, "", "If a whole location is lost now:");
-    json_array_foreach(locations, i, loss) print_loss(loss, result_text(loss, "location"), page);
+    EACH (loss, answer->location_losses)
+        print_loss(loss, loss->location, page);
 }
 
 int run_why(struct cli *cli, struct err *err)
 {
-    json_t *answer = NULL;
-    int failed = control_command(cli, "why", NULL, CONTROL_WAIT_MS, &answer, err);
+    AUTO(why_reply) answer = { 0 };
+    json_t *result = NULL;
+    int failed = control_command(cli, "why", NULL, CONTROL_WAIT_MS, &result, err);
 
+    why_reply_read(result, &answer);
+    json_decref(result);
     if (!failed && !cli->options.json)
-        why_text_print(answer, &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
-    json_decref(answer);
+        why_text_print(&answer, &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
     return failed;
 }
