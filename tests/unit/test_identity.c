@@ -4,6 +4,7 @@
  */
 #include "daemon/membership/identity.h"
 
+#include "base/file.h"
 #include "unit.h"
 
 #include <sys/stat.h>
@@ -242,9 +243,55 @@ static void a_data_directory_that_is_gone_has_no_identity(void)
     end_node();
 }
 
+static bool file_has(const char *name, const char *part)
+{
+    char path[PATH_SIZE + 16];
+    AUTO(buf) text = { 0 };
+
+    (void)snprintf(path, sizeof path, "%s/%s", settings.state_directory, name);
+    return file_read_text(path, 4096, &text, NULL) == 0 && strstr((const char *)text.bytes, part);
+}
+
+static void unknown_lines_survive(void)
+{
+    struct err err = { 0 };
+
+    CU_ASSERT_EQUAL(start_node("unknown", &err), 0);
+    write_file("member", "cluster 5\nraft_id 2\nepoch 0\nsystem 7\nfounder 0\nbegun 1\nkey x\n");
+    write_file("start", "start 4\nboot y\n");
+    write_file("raftmgr.id", "cluster 5\nnode 2\ndirectory ab\nvolume z\n");
+    CU_ASSERT_EQUAL(start_node("unknown", &err), 0);
+    become_member();
+    CU_ASSERT_EQUAL(identity_save_directory(&node, (struct directory_id){ 7 }, &err), 0);
+    CU_ASSERT_TRUE(file_has("member", "\nkey x\n") && file_has("start", "start 5\nboot y\n"));
+    CU_ASSERT_TRUE(file_has("raftmgr.id", "directory 7\nvolume z\n"));
+    /* Not those that came with a copy of another node. */
+    write_file("raftmgr.id", "cluster 5\nnode 3\ndirectory ab\nvolume z\n# version 2\n");
+    CU_ASSERT_EQUAL(identity_save_directory(&node, (struct directory_id){ 7 }, &err), 0);
+    CU_ASSERT_FALSE(file_has("raftmgr.id", "volume"));
+    end_node();
+}
+
+static void a_newer_file_refuses_the_start(void)
+{
+    static const char *const names[] = { "member", "start", "addresses", "unfinished", "clone-places", "post_promote" };
+    struct err err = { 0 };
+
+    CU_ASSERT_EQUAL(start_node("newer", &err), 0);
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        write_file(names[i], "# version 2\n");
+        CU_ASSERT_EQUAL(start_node("newer", &err), -ERR_STALE);
+        CU_ASSERT(strstr(err.text, "this program is older") && strstr(err.text, names[i]));
+        remove_file(names[i]);
+    }
+    end_node();
+}
+
 static const struct unit_test tests[] = {
     { "counts every start", counts_every_start },
     { "remembers its identity", remembers_its_identity },
+    { "unknown lines survive a save", unknown_lines_survive },
+    { "a newer file refuses the start", a_newer_file_refuses_the_start },
     { "one daemon a state directory", one_daemon_a_state_directory },
     { "a lost or damaged counter is no new beginning", a_lost_counter_is_no_new_beginning },
     { "a damaged member file is no new member", a_damaged_member_file_is_no_new_member },

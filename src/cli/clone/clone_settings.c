@@ -2,6 +2,7 @@
 #include "cli/clone/clone_settings.h"
 
 #include "base/file.h"
+#include "base/state_file.h"
 #include "cli/control.h"
 #include "cli/say.h"
 
@@ -24,7 +25,7 @@ void clone_settings_save(const struct clone_settings *settings, const char *stat
         (void)file_remove(path, &err); /* of an earlier clone */
         return;
     }
-    if (file_replace(path, text, length, 0600, &err) == 0) {
+    if (state_file_write(path, text, "upstream_node_id recovery_min_apply_delay", &err) == 0) {
         say(SAY_HINT, "\"rmctl standby register\" sets the upstream node and the delay that you have given");
         return;
     }
@@ -70,7 +71,9 @@ bool clone_settings_hand_over(struct cli *cli)
     (void)snprintf(path, sizeof path, "%s/" FILE_NAME, cli->settings.state_directory);
     if (!file_exists(path))
         return false;
-    int failed = ini_load(path, clone_settings_set, &task, &err);
+    int failed = state_file_check(path, &err);
+    if (!failed)
+        failed = ini_load(path, clone_settings_set, &task, &err);
     if (!failed)
         failed = file_remove(path, &err);
     if (failed)

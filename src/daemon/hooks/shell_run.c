@@ -7,10 +7,13 @@
 
 #include "base/file.h"
 #include "base/rand.h"
+#include "base/state_file.h"
 #include "core/types.h"
 #include "pg/connections/stale_programs.h"
 
 #define NUMBER_BYTES_MAX 32
+#define NUMBER_LIMIT                                                                                                   \
+    UINT64_C(1000000000000000000) /* release 33cd4d1 reads the file only if it has less than 32 bytes */
 
 struct shell_run {
     uv_process_t process;
@@ -36,13 +39,13 @@ static void shell_run_set_mark(struct shell_run *run, uint64_t number)
 /* Notes which command runs. Without room for the file, the next raftmgrd does not end the command. */
 static void shell_run_note(struct shell_run *run)
 {
-    uint64_t number = rand_identity();
+    uint64_t number = rand_identity() % NUMBER_LIMIT;
     char text[NUMBER_BYTES_MAX];
 
     shell_run_set_mark(run, number);
     (void)snprintf(text, sizeof text, "%" PRIu64 "\n", number);
     if (run->path[0])
-        (void)file_replace(run->path, text, strlen(text), 0600, NULL);
+        (void)state_file_write(run->path, text, NULL, NULL);
 }
 
 /* The command has ended. What it has left in the background was left on purpose. */
@@ -56,7 +59,7 @@ static void shell_run_end_former(struct shell_run *run)
 {
     AUTO(buf) text = { 0 };
 
-    if (!run->path[0] || file_read_text(run->path, NUMBER_BYTES_MAX, &text, NULL) < 0)
+    if (!run->path[0] || state_file_read(run->path, &text, NULL) < 0)
         return;
     shell_run_set_mark(run, strtoull((const char *)text.bytes, NULL, 10));
     (void)stale_programs_end_all(run->mark, NULL);

@@ -2,7 +2,7 @@
  * epoch address number". The number may be missing. */
 #include "daemon/membership/addresses.h"
 
-#include "base/file.h"
+#include "base/state_file.h"
 #include "core/settings.h"
 #include "daemon/common/event_log.h"
 
@@ -32,13 +32,11 @@ static bool addresses_read_line(char *line, struct known_address *ret_known)
 void addresses_open(struct addresses *addresses)
 {
     char path[PATH_SIZE + 16];
-    AUTO(buf) bytes;
+    AUTO(buf) text = { 0 };
 
-    buf_init(&bytes, FILE_BYTES_MAX);
-    if (!addresses_path(addresses, path) || file_read(path, &bytes, NULL) < 0)
+    if (!addresses_path(addresses, path) || state_file_read(path, &text, NULL) < 0)
         return;
-    buf_put_u8(&bytes, 0);
-    char *rest = bytes.failed ? NULL : (char *)bytes.bytes;
+    char *rest = (char *)text.bytes;
     for (char *line = strsep(&rest, "\n"); line && addresses->count < ADDRESSES_MAX; line = strsep(&rest, "\n"))
         addresses->count += addresses_read_line(line, &addresses->known[addresses->count]);
 }
@@ -57,7 +55,7 @@ static void addresses_save(const struct addresses *addresses)
                                  known->raft_id, known->start_no, known->epoch, known->address,
                                  known->number[0] ? " " : "", known->number);
     }
-    if (addresses_path(addresses, path) && file_replace(path, text, used, 0600, &err) < 0)
+    if (addresses_path(addresses, path) && state_file_write(path, text, NULL, &err) < 0)
         event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(quoted, sizeof quoted, err.text));
 }
 

@@ -1,12 +1,13 @@
 /*
  * identity.c - keeps this node's identity on disk. See identity.h.
  *
- * The files are small, with "name value" lines, and are replaced durably. The start number is on disk before it is used
+ * The files are state files (base/state_file.h) with "name value" lines. The start number is on disk before it is used
  * (R10, R35). The data directory's identity is in the data directory itself, so that it moves together with the data.
  */
 #include "daemon/membership/identity.h"
 
 #include "base/file.h"
+#include "base/state_file.h"
 #include "consensus/consensus.h"
 #include "daemon/common/event_log.h"
 
@@ -14,7 +15,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -26,39 +26,6 @@ static int path_in(char *path, size_t size, const char *directory, const char *n
 {
     if (snprintf(path, size, "%s/%s", directory, name) >= (int)size)
         return err_set(err, ERR_CONFIG, "path '%s/%s' is too long", directory, name);
-    return 0;
-}
-
-/* Reads the number after "name " at the start of a line. False: there is no such line, or it is not complete. */
-static bool find_number(const char *text, const char *name, uint64_t *ret_number)
-{
-    size_t length = strlen(name);
-
-    for (const char *line = text; line && *line; line = strchr(line, '\n')) {
-        if (*line == '\n')
-            line++;
-        if (strncmp(line, name, length) != 0 || line[length] != ' ')
-            continue;
-        const char *number = line + length + 1;
-        size_t digits = strspn(number, "0123456789abcdef");
-        if (digits == 0 || digits > 16 || number[digits] != '\n')
-            return false;
-        *ret_number = strtoull(number, NULL, 16);
-        return true;
-    }
-    return false;
-}
-
-static int read_text(const char *path, char text[IDENTITY_BYTES_MAX], struct err *err)
-{
-    AUTO(buf) bytes;
-
-    buf_init(&bytes, IDENTITY_BYTES_MAX - 1);
-    int failed = file_read(path, &bytes, err);
-    if (failed)
-        return failed;
-    memcpy(text, bytes.bytes ? bytes.bytes : (const uint8_t *)"", bytes.length);
-    text[bytes.length] = '\0';
     return 0;
 }
 
@@ -112,31 +79,32 @@ static int identity_lost(const struct identity *identity, const char *path, cons
 static int count_start(struct identity *identity, struct err *err)
 {
     char path[PATH_SIZE + 16];
-    char text[IDENTITY_BYTES_MAX];
+    AUTO(buf) text = { 0 };
+    char line[32];
     uint64_t start_no = 0;
 
     int failed = path_in(path, sizeof path, identity->settings->state_directory, "start", err);
     if (failed)
         return failed;
-    failed = read_text(path, text, err);
+    failed = state_file_read(path, &text, err);
     if (failed == -ERR_NOT_FOUND && identity->raft_id == 0)
         start_no = 0;
     else if (failed == -ERR_NOT_FOUND)
         return identity_lost(identity, path, "missing", err);
     else if (failed)
         return failed;
-    else if (!find_number(text, "start", &start_no))
+    else if (!state_file_number(&text, "start", &start_no))
         return identity_lost(identity, path, "damaged", err);
     identity->start_no = start_no + 1;
-    int length = snprintf(text, sizeof text, "start %" PRIx64 "\n", identity->start_no);
-    failed = file_replace(path, text, (size_t)length, 0600, err);
+    (void)snprintf(line, sizeof line, "start %" PRIx64 "\n", identity->start_no);
+    failed = state_file_write(path, line, NULL, err);
     return failed ? err_wrap(err, "could not write the number of this start") : 0;
 }
 
 static int read_member(struct identity *identity, struct err *err)
 {
     char path[PATH_SIZE + 16];
-    char text[IDENTITY_BYTES_MAX];
+    AUTO(buf) text = { 0 };
     uint64_t epoch = 0;
     uint64_t founder = 0;
     uint64_t begun = 0;
@@ -148,7 +116,7 @@ static int read_member(struct identity *identity, struct err *err)
     int failed = path_in(path, sizeof path, identity->settings->state_directory, "member", err);
     if (failed)
         return failed;
-    failed = read_text(path, text, err);
+    failed = state_file_read(path, &text, err);
     if (failed == -ERR_NOT_FOUND) {
         char raft[PATH_SIZE + 16];
         (void)path_in(raft, sizeof raft, identity->settings->state_directory, "raft", NULL);
@@ -158,18 +126,18 @@ static int read_member(struct identity *identity, struct err *err)
     }
     if (failed)
         return failed;
-    if (!find_number(text, "cluster", &read.cluster_id) || !find_number(text, "raft_id", &read.raft_id) ||
-        !find_number(text, "epoch", &epoch) || !find_number(text, "system", &read.system_identifier) ||
-        !find_number(text, "founder", &founder) || !find_number(text, "begun", &begun) || read.cluster_id == 0 ||
-        read.raft_id == 0 || epoch > UINT32_MAX)
+    if (!state_file_number(&text, "cluster", &read.cluster_id) || !state_file_number(&text, "raft_id", &read.raft_id) ||
+        !state_file_number(&text, "epoch", &epoch) || !state_file_number(&text, "system", &read.system_identifier) ||
+        !state_file_number(&text, "founder", &founder) || !state_file_number(&text, "begun", &begun) ||
+        read.cluster_id == 0 || read.raft_id == 0 || epoch > UINT32_MAX)
         return identity_lost(identity, path, "damaged", err);
     read.epoch = (uint32_t)epoch;
     read.founder = founder != 0;
     read.begun = begun != 0;
-    read.alone = find_number(text, "alone", &alone) && alone != 0;
-    read.removed = find_number(text, "removed", &removed) && removed != 0;
-    if (find_number(text, "raft_election_timeout_ms", &timing[0]) &&
-        find_number(text, "raft_heartbeat_ms", &timing[1])) {
+    read.alone = state_file_number(&text, "alone", &alone) && alone != 0;
+    read.removed = state_file_number(&text, "removed", &removed) && removed != 0;
+    if (state_file_number(&text, "raft_election_timeout_ms", &timing[0]) &&
+        state_file_number(&text, "raft_heartbeat_ms", &timing[1])) {
         read.raft_election_timeout_ms = (unsigned)timing[0];
         read.raft_heartbeat_ms = (unsigned)timing[1];
     }
@@ -177,10 +145,44 @@ static int read_member(struct identity *identity, struct err *err)
     return 0;
 }
 
+/* Refuses the start before anything is changed. Some readers of these files could only take them for missing. */
+static int check_versions(const struct settings *settings, struct err *err)
+{
+    char rewound[32];
+    char again[32];
+    const struct {
+        const char *directory;
+        const char *name;
+    } files[] = {
+        { settings->state_directory, "addresses" },
+        { settings->state_directory, "unfinished" },
+        { settings->state_directory, "clone-places" },
+        { settings->state_directory, "post_promote" },
+        { settings->runtime_directory, rewound },
+        { settings->runtime_directory, again },
+        { settings->runtime_directory, "running-post_promote" },
+        { settings->runtime_directory, "running-pre_demote" },
+        { settings->runtime_directory, "running-on_role_change" },
+        { settings->data_directory, "raftmgr.postgresql.conf" },
+    };
+    int failed = 0;
+
+    (void)snprintf(rewound, sizeof rewound, "rewound-%d", settings->node_id);
+    (void)snprintf(again, sizeof again, "rewind-again-%d", settings->node_id);
+    for (size_t i = 0; i < ARRAY_LEN(files) && !failed; i++) {
+        char path[PATH_SIZE + 32];
+        if (files[i].directory[0] && path_in(path, sizeof path, files[i].directory, files[i].name, NULL) == 0)
+            failed = state_file_check(path, err);
+    }
+    return failed;
+}
+
 int identity_open(struct identity *identity, struct err *err)
 {
     int failed = lock_state(identity, err);
 
+    if (!failed)
+        failed = check_versions(identity->settings, err);
     if (!failed)
         failed = read_member(identity, err);
     if (!failed)
@@ -196,14 +198,13 @@ int identity_save(struct identity *identity, const struct identity *next, struct
     int failed = path_in(path, sizeof path, identity->settings->state_directory, "member", err);
     if (failed)
         return failed;
-    int length =
-        snprintf(text, sizeof text,
-                 "cluster %" PRIx64 "\nraft_id %" PRIx64 "\nepoch %" PRIx32 "\nsystem %" PRIx64
-                 "\nfounder %x\nbegun %x\nraft_election_timeout_ms %x\nraft_heartbeat_ms %x\nremoved %x\nalone %x\n",
-                 next->cluster_id, next->raft_id, next->epoch, next->system_identifier, next->founder ? 1u : 0u,
-                 next->begun ? 1u : 0u, next->raft_election_timeout_ms, next->raft_heartbeat_ms,
-                 next->removed ? 1u : 0u, next->alone ? 1u : 0u);
-    failed = file_replace(path, text, (size_t)length, 0600, err);
+    (void)snprintf(text, sizeof text,
+                   "cluster %" PRIx64 "\nraft_id %" PRIx64 "\nepoch %" PRIx32 "\nsystem %" PRIx64
+                   "\nfounder %x\nbegun %x\nraft_election_timeout_ms %x\nraft_heartbeat_ms %x\nremoved %x\nalone %x\n",
+                   next->cluster_id, next->raft_id, next->epoch, next->system_identifier, next->founder ? 1u : 0u,
+                   next->begun ? 1u : 0u, next->raft_election_timeout_ms, next->raft_heartbeat_ms,
+                   next->removed ? 1u : 0u, next->alone ? 1u : 0u);
+    failed = state_file_write(path, text, NULL, err);
     if (!failed)
         *identity = *next;
     return failed;
@@ -263,7 +264,7 @@ int identity_read_directory(const struct identity *identity, uint64_t *ret_clust
                             struct directory_id *ret_directory, struct err *err)
 {
     char path[PATH_SIZE + 16];
-    char text[IDENTITY_BYTES_MAX];
+    AUTO(buf) text = { 0 };
     uint64_t cluster_id = 0;
     uint64_t node_id = 0;
     struct directory_id directory = { 0 };
@@ -271,16 +272,27 @@ int identity_read_directory(const struct identity *identity, uint64_t *ret_clust
     int failed = path_in(path, sizeof path, identity->settings->data_directory, "raftmgr.id", err);
     if (failed)
         return failed;
-    failed = read_text(path, text, err);
+    failed = state_file_read(path, &text, err);
     if (failed && failed != -ERR_NOT_FOUND)
         return failed;
     /* The file may have come with a copy of another node's directory. Then it does not describe this one. */
-    if (!failed && find_number(text, "cluster", &cluster_id) && find_number(text, "node", &node_id) &&
-        (node_id != (uint64_t)identity->settings->node_id || !find_number(text, "directory", &directory.no)))
+    if (!failed && state_file_number(&text, "cluster", &cluster_id) && state_file_number(&text, "node", &node_id) &&
+        (node_id != (uint64_t)identity->settings->node_id || !state_file_number(&text, "directory", &directory.no)))
         directory.no = 0;
     *ret_cluster_id = cluster_id;
     *ret_directory = directory;
     return 0;
+}
+
+/* A clone or rewind brings the file of its source. None of its fields describes this data directory. */
+static bool is_of_other_node(const struct identity *identity, const char *path)
+{
+    AUTO(buf) text = { 0 };
+    uint64_t node_id = 0;
+
+    int failed = state_file_read(path, &text, NULL);
+    return (!failed || failed == -ERR_STALE) && state_file_number(&text, "node", &node_id) &&
+           node_id != (uint64_t)identity->settings->node_id;
 }
 
 int identity_save_directory(const struct identity *identity, struct directory_id directory, struct err *err)
@@ -299,9 +311,11 @@ int identity_save_directory(const struct identity *identity, struct directory_id
                    ? file_sync_dir(identity->settings->data_directory, err)
                    : 0;
     }
-    int length = snprintf(text, sizeof text, "cluster %" PRIx64 "\nnode %" PRIx64 "\ndirectory %" PRIx64 "\n",
-                          identity->cluster_id, (uint64_t)identity->settings->node_id, directory.no);
-    return file_replace(path, text, (size_t)length, 0600, err);
+    if (is_of_other_node(identity, path))
+        (void)unlink(path);
+    (void)snprintf(text, sizeof text, "cluster %" PRIx64 "\nnode %" PRIx64 "\ndirectory %" PRIx64 "\n",
+                   identity->cluster_id, (uint64_t)identity->settings->node_id, directory.no);
+    return state_file_write(path, text, NULL, err);
 }
 
 void identity_describe(const struct identity *identity, struct member *ret_member)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/state_file.h"
 #include "guard/instance.h"
 #include "pg/clone/clone.h"
 #include "pg/connections/programs.h"
@@ -287,8 +288,12 @@ int clone_places_check(const struct clone_places *places, const struct pg_config
     AUTO(buf) note = { 0 };
 
     clone_places_note_path(config, path);
-    bool noted = unfinished && file_read_text(path, NOTE_BYTES_MAX, &note, NULL) == 0;
-    int failed = clone_places_check_lost_found(places->data_directory, err);
+    bool noted = unfinished && state_file_read(path, &note, NULL) == 0;
+    int failed = state_file_check(path, err);
+    if (!failed)
+        failed = unfinished_check(config, err);
+    if (!failed)
+        failed = clone_places_check_lost_found(places->data_directory, err);
     if (!failed)
         failed = clone_places_check_entries(places->data_directory, err);
     if (!failed && !unfinished)
@@ -430,7 +435,7 @@ int clone_places_begin(const struct clone_places *places, const struct pg_config
     buf_init(&text, NOTE_BYTES_MAX);
     clone_places_note_path(config, path);
     /* A restore that goes on finds its own files in the directories that it has noted. */
-    bool goes_on = unfinished_has_place(config) && file_read_text(path, NOTE_BYTES_MAX, &old, NULL) == 0;
+    bool goes_on = unfinished_has_place(config) && state_file_read(path, &old, NULL) == 0;
     for (unsigned i = 0; i < places->outside_count; i++) {
         bool noted = goes_on && clone_places_is_noted((const char *)old.bytes, places->outside[i].path);
         if (!noted && clone_places_has_entries(places->outside[i].path, NULL) != 0)
@@ -438,7 +443,9 @@ int clone_places_begin(const struct clone_places *places, const struct pg_config
         buf_put(&text, places->outside[i].path, strlen(places->outside[i].path));
         buf_put(&text, "\n", 1);
     }
-    int failed = file_replace(path, text.bytes, text.length, 0600, err);
+    buf_put_u8(&text, 0);
+    int failed = text.failed ? err_set(err, ERR_MEMORY, "out of memory")
+                             : state_file_write(path, (const char *)text.bytes, NULL, err);
     return failed ? failed : unfinished_begin_clone(config, token, err);
 }
 
@@ -473,7 +480,7 @@ int clone_places_discard(const struct clone_places *places, const struct pg_conf
     AUTO(buf) note = { 0 };
 
     clone_places_note_path(config, path);
-    int failed = file_read_text(path, NOTE_BYTES_MAX, &note, err);
+    int failed = state_file_read(path, &note, err);
     if (failed == -ERR_NOT_FOUND)
         failed = 0;
     for (unsigned i = 0; i < places->outside_count && !failed && note.length > 0; i++)

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/state_file.h"
 #include "pg/files/data_directory.h"
 
 #define LABEL_BYTES_MAX 4096
@@ -41,8 +42,8 @@ void rewound_note_end(const struct pg_config *config)
     if (control_read(config->data_directory, &control, NULL) < 0)
         return;
     rewound_end_path(config, path);
-    int length = snprintf(text, sizeof text, "%" PRIX64 "\n", control.minimum.at);
-    (void)file_replace(path, text, (size_t)length, 0600, NULL); /* it counts only if the source is lost now */
+    (void)snprintf(text, sizeof text, "%" PRIX64 "\n", control.minimum.at);
+    (void)state_file_write(path, text, NULL, NULL); /* it counts only if the source is lost now */
 }
 
 void rewound_forget_end(const struct pg_config *config)
@@ -139,7 +140,7 @@ void rewound_remember(const struct pg_config *config)
     char path[FILE_PATH_SIZE];
 
     rewound_mark_path(config, path);
-    (void)file_replace(path, "", 0, 0600, NULL); /* without it the rewind cannot be repeated */
+    (void)state_file_write(path, "", NULL, NULL); /* without it the rewind cannot be repeated */
 }
 
 void rewound_forget(const struct pg_config *config)

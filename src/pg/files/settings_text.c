@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "base/state_file.h"
 #include "pg/connections/conninfo.h"
 
 #define NOTE "# raftmgr: "
@@ -94,6 +95,7 @@ static void settings_text_put_note(struct buf *text, const struct pg_conf *conf,
                    conf->upstream, conf->requirement_version, conf->token.no, conf->agent_only, written, conf->source,
                    conf->cascaded, conf->copy_slots);
     settings_text_put(text, line);
+    settings_text_put(text, STATE_FILE_VERSION_LINE);
 }
 
 /*

@@ -6,10 +6,11 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/state_file.h"
 #include "pg/files/clone_paths.h"
 
 #define LABEL_LINE "LABEL: " UNFINISHED_CLONE_LABEL "\n"
-#define TEXT_BYTES_MAX 4096 /* of the mark, and of a backup_label */
+#define TEXT_BYTES_MAX 4096 /* of a backup_label */
 
 /* The content of the mark. */
 struct unfinished {
@@ -34,9 +35,9 @@ static int unfinished_write(const struct pg_config *config, const struct unfinis
     if (mark->names_directory)
         length +=
             snprintf(text + length, sizeof text - (size_t)length, " %" PRIu64 " %" PRIu64, mark->device, mark->inode);
-    text[length++] = '\n';
+    (void)text_copy(text + length, sizeof text - (size_t)length, "\n");
     unfinished_path(config, path);
-    return file_replace(path, text, (size_t)length, 0600, err);
+    return state_file_write(path, text, "rewind clone", err);
 }
 
 /* False when there is no mark. */
@@ -49,7 +50,7 @@ static bool unfinished_parse(const struct pg_config *config, struct unfinished *
     unfinished_path(config, path);
     if (!file_exists(path))
         return false;
-    if (file_read_text(path, TEXT_BYTES_MAX, &text, NULL) == 0)
+    if (state_file_read(path, &text, NULL) == 0)
         ret->names_directory = sscanf((const char *)text.bytes, "%15s %" SCNu64 " %" SCNu64 " %" SCNu64, ret->what,
                                       &ret->token.no, &ret->device, &ret->inode) == 4;
     return true;
@@ -69,6 +70,14 @@ int unfinished_clear(const struct pg_config *config, struct err *err)
 
     unfinished_path(config, path);
     return file_remove(path, err);
+}
+
+int unfinished_check(const struct pg_config *config, struct err *err)
+{
+    char path[FILE_PATH_SIZE];
+
+    unfinished_path(config, path);
+    return state_file_check(path, err);
 }
 
 bool unfinished_read(const struct pg_config *config, char *ret_what, struct token *ret_token)

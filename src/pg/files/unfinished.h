@@ -19,6 +19,8 @@
 /* Makes the mark: what is under way ("clone", "rewind"), and under which token. Durable before it returns. */
 int unfinished_mark(const struct pg_config *config, const char *what, struct token token, struct err *err);
 int unfinished_clear(const struct pg_config *config, struct err *err);
+/* ERR_STALE when a newer raftmgr has made a mark that this one cannot read. */
+int unfinished_check(const struct pg_config *config, struct err *err);
 /* True when there is such a mark; *ret_what has size UNFINISHED_WHAT_SIZE. */
 bool unfinished_read(const struct pg_config *config, char *ret_what, struct token *ret_token);
 
