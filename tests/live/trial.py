@@ -90,6 +90,7 @@ class Trial:
         self.primary = cluster.wait_settled()
         self.standbys = [node for node in cluster.data_nodes if node is not self.primary]
         self.token = self.primary_token()
+        cluster.before_scenario()
         self.begin_load()
         self.main.wait_acks(100)
 

@@ -31,6 +31,7 @@ def furnish(node):
         for path in other.own_files:
             if os.path.exists(os.path.join(node.data, path)):
                 os.unlink(os.path.join(node.data, path))
+    node.lost_all = False
     name = node.host.name
     key, certificate = node.cluster.authority.issue(node.host.address)
     node.own_files = {

@@ -2,7 +2,7 @@
 
 import os
 
-from cluster import Cluster, Node
+from cluster import SETTLE_S, Cluster, Node
 from lived import belongings, slots
 from lived.application import Application
 from lived.backup import Repository
@@ -33,6 +33,7 @@ class LivedInNode(Node):
         self.wal = self.host.path("volumes", "wal")
         self.space = self.host.path("volumes", "space")
         self.own_files = {}     # (content, mode) by the path in the data directory
+        self.lost_all = False   # its data directory was lost, and the own files with it
         self.host.mkdir("volumes", 0o750)
 
     def configure(self, join=(), **settings):
@@ -42,6 +43,10 @@ class LivedInNode(Node):
             mapping = [f"{other.space}={self.space}" for other in self.cluster.data_nodes if other is not self]
             self.settings = {"waldir": self.wal, **self.settings, "tablespace_mapping": mapping}
         super().configure(join, **settings)
+
+    def start_daemon(self):
+        self.lost_all |= self.is_data and not os.path.exists(self.data)
+        super().start_daemon()
 
     def script(self, *statements, database="repmgr"):
         """Runs each statement in a transaction of its own; returns what they have printed."""
@@ -64,6 +69,7 @@ class LivedInCluster(Cluster):
         self.receiver = WalReceiver(self, elsewhere)
         self.subscriber = Subscriber(self, elsewhere)
         self.application = Application(self)
+        self.checked = False
 
     def initdb_options(self, node):
         return ["--allow-group-access", "--waldir", node.wal, "--wal-segsize=1", "--no-sync"]
@@ -108,31 +114,45 @@ class LivedInCluster(Cluster):
         belongings.furnish(node)
         self.start_plain(node)
 
+    def wait_settled(self, deadline_s=SETTLE_S, nodes=None):
+        """A host that had lost its data directory has cloned itself by then, and gets its own files from the operator."""
+        primary = super().wait_settled(deadline_s, nodes)
+        for node in nodes or self.nodes:
+            if node.lost_all:
+                belongings.furnish(node)
+                node.sql("SELECT pg_reload_conf()")
+        return primary
+
     def before_scenario(self):
+        self.checked = False
+        self.application.stop()
         self.repository.renew(self.primary())
         self.application.start()
 
-    def checks(self):
-        """The five checks by their names. Slots move seldom, so their time begins now, and they come last."""
-        mark = slots.Mark(self)
-        return {
+    def complaints(self):
+        """Runs all five checks, and returns what is wrong by the name of the check."""
+        self.application.stop()
+        mark = slots.Mark(self)  # slots move seldom, so their time begins now, and they come last
+        checks = {
             "application": self.application.check_login,
             "status": self.application.check_status,
             "hosts": lambda: belongings.check(self),
             "restore": self.repository.check_restore,
             "vacuum and slots": lambda: slots.check(self, mark),
         }
-
-    def after_scenario(self, note):
-        """Runs all checks, also when one has failed."""
-        begun_us = now_us()
-        self.application.stop()
-        complaints = []
-        for name, check in self.checks().items():
+        found = {}
+        for name, check in checks.items():
             try:
                 check()
             except Failure as failure:
-                complaints.append(f"check '{name}': {failure}")
-        if complaints:
-            raise Failure("\n".join(complaints))
-        note(f"lived-in checks took {(now_us() - begun_us) / 1e6:.0f} s")
+                found[name] = str(failure)
+        return found
+
+    def after_scenario(self, note):
+        if self.checked:  # by a scenario that takes its hosts down at its end
+            return
+        self.checked = True
+        begun_us = now_us()
+        if complaints := self.complaints():
+            raise Failure("\n".join(f"check '{name}': {text}" for name, text in complaints.items()))
+        note(f"five checks in {(now_us() - begun_us) / 1e6:.0f} s")

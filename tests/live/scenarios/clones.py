@@ -89,7 +89,7 @@ def killed_alone(cluster, programs, node, source):
         raise Failure(f"rmctl ended with {rmctl.returncode}: {said}")
     if f'HINT: "{node.data}" holds what was copied: the next clone removes it' not in said:
         raise Failure(f"rmctl does not say what to do with what is left: {said}")
-    if source.value("SELECT count(*) FROM pg_replication_slots") != "0":
+    if source.value("SELECT count(*) FROM pg_replication_slots WHERE slot_name ~ '^repmgr'") != "0":
         raise Failure("the slot of a clone that failed is left")
 
 
@@ -120,7 +120,7 @@ def register_second_of_two(cluster, second):
 @scenario(durability=())
 def clone_killed(stage, note):
     """pg_basebackup is killed in the middle of `rmctl standby clone`, alone and with its host: nothing is half done"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=1)
     programs = Backups(cluster)
     first, second, witness = cluster.nodes
     first.configure()
@@ -145,7 +145,7 @@ def clone_killed(stage, note):
 
 def found_with_backups(stage):
     """A cluster whose daemons may clone, with the replaced program."""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=1)
     programs = Backups(cluster)
     for node in cluster.data_nodes:
         node.settings.update(pg_bindir=programs.directory, rejoin="clone")
@@ -243,7 +243,7 @@ def clone_from_lagging_standby(cluster, node, source, upstream):
         raise Failure(f"the clone failed: {text_of(node, 'clone.log')}")
 
 
-@scenario(durability=(), root=True)
+@scenario(durability=(), root=True, bare="its slots cannot move on a standby that replays an hour late")
 def clone_from_standby(stage, note):
     """new nodes are copied from a standby: one streams from it after its registration, one applies commits late"""
     cluster = Cluster(stage.new_place(), stage.build, data=4, witnesses=0, debug=stage.debug)

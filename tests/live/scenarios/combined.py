@@ -6,7 +6,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 from shell import Failure, now_us, run, wait_for
 from trial import LEASE_S, Trial, scenario
-from cluster import Cluster
 
 STOPPED_S = 10
 COMMANDS = 10_000
@@ -150,7 +149,7 @@ def peer_port(trial):
 @scenario(durability=())
 def join_by_snapshot(stage, note):
     """10,000 commands, then a witness joins: by a snapshot"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=1)
     late = cluster.nodes.pop()
     cluster.found()
     primary = cluster.nodes[0]
@@ -198,7 +197,7 @@ def certify(cluster):
 @scenario(durability=())
 def certificates(stage, note):
     """a cluster on certificates alone, which are renewed while it runs"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=1)
     certify(cluster)
     cluster.found()
     trial = Trial(cluster, "quorum", note)

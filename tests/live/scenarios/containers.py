@@ -65,7 +65,7 @@ def forget_registration(founder):
     wait_for("the founder to note its registration again", lambda: os.path.exists(noted), FOUND_S)
 
 
-@scenario(durability=(), root=True)
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
 def containers(stage, note):
     """three containers found a cluster from the variables of Bitnami's image; it survives failures and restarts"""
     place, nodes = make_containers(stage)

@@ -73,6 +73,7 @@ def trial_on(cluster, note, *disks):
         cluster.found()
         trial = Trial(cluster, "quorum", note)
         yield trial
+        cluster.after_scenario(note)
     finally:
         if trial:
             trial.stop()
@@ -135,7 +136,7 @@ def fill_and_fall_behind(trial, node):
 @scenario(durability=(), root=True)
 def state_disk_full(stage, note):
     """each member's state directory fills up while it works: the cluster goes on; with room again the member does too"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=1)
     disks = SmallDisks(cluster.nodes, cluster.place.owner)
     with trial_on(cluster, note, disks) as trial:
         trial.fault(now_us())
@@ -152,7 +153,7 @@ def state_disk_full(stage, note):
 @scenario(durability=(), root=True)
 def full_state_directory(stage, note):
     """a member restarts while its state directory is full: the cluster goes on, and the member too once there is room"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=1)
     node = cluster.nodes[1]
     disks = SmallDisks([node], cluster.place.owner)
     fillers = [node.host.path("state", name) for name in ("filler", "more")]
@@ -198,7 +199,7 @@ def state_read_only(trial):
     trial.no_failover()
 
 
-@scenario(durability=(), root=True)
+@scenario(durability=(), root=True, bare="the WAL has to lie on the disk of the data directory")
 def data_disk_full(stage, note):
     """no room in the primary's data directory: it panics, another takes over; with room again it comes back by itself"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
@@ -219,7 +220,7 @@ def data_disk_full(stage, note):
 @scenario(durability=(), root=True)
 def rewind_without_room(stage, note):
     """the new primary has more files than fit on the old one: no rewind begins, status says why, and it goes on later"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=1)
     disks = SmallDisks(cluster.nodes[:1], cluster.place.owner, "data", DATA_MB)
     with trial_on(cluster, note, disks) as trial:
         node = trial.primary
@@ -271,7 +272,7 @@ def says_full(cluster, node):
                for member in status.get("members") or [] if member["node_id"] == node.number)
 
 
-@scenario(durability=(), root=True)
+@scenario(durability=(), root=True, bare="it puts the WAL on small disks of its own")
 def wal_disk_full(stage, note):
     """pg_wal alone, on its own file system, is full: on the primary, then on the standby; each comes back by itself"""
     cluster = WalCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
@@ -302,7 +303,7 @@ def wal_disk_full(stage, note):
 @scenario(durability=(), root=True)
 def log_and_runtime_full(stage, note):
     """no room for the log files and in the runtime directories: nobody notices, and a daemon can be restarted"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=1)
     owner = cluster.place.owner
     disks = [SmallDisks(cluster.nodes, owner, "run", 1), SmallDisks(cluster.nodes, owner, "events", 1)]
     for node in cluster.nodes:
@@ -330,7 +331,7 @@ def log_and_runtime_full(stage, note):
 @scenario(durability=(), root=True)
 def tiny_state_directory(stage, note):
     """a witness with too little room for a Raft log: its registration and status name the reason, and it goes on later"""
-    cluster = Cluster(stage.new_place(), stage.build, data=1, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=1, witnesses=1)
     witness = cluster.nodes.pop()
     disks = SmallDisks([witness], cluster.place.owner, size_mb=TINY_MB)
     try:
@@ -356,6 +357,7 @@ def tiny_state_directory(stage, note):
         wait_for("the witness to know what is agreed", lambda: witness.status()["node"]["hello_applied"], 60)
         witness.rmctl("witness", "register", "--force", timeout_s=60)
         cluster.wait_settled(60)
+        cluster.after_scenario(note)
     finally:
         for node in (*cluster.nodes, witness):
             node.host.kill()

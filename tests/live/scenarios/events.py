@@ -4,7 +4,6 @@ import json
 import signal
 import time
 
-from cluster import Cluster
 from place import send
 from scenarios.monitoring import as_agent, expect
 from shell import Failure, wait_for, write_file
@@ -78,7 +77,7 @@ def check_locked(primary):
 @scenario(durability=(), root=True)
 def old_events(stage, note):
     """cluster event lists more than 32 events, each once; without access to the table it lists 32, in time"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=1)
     cluster.found()
     primary, standby, witness = cluster.nodes
     for _ in range(KEPT // 2 + 1):

@@ -72,7 +72,7 @@ def fill_slots(node):
              " current_setting('max_replication_slots')::int - (SELECT count(*) FROM pg_replication_slots)::int) AS i")
 
 
-@scenario(quick=True, durability=())
+@scenario(quick=True, durability=(), bare="it compares each line that a first user reads")
 def register_and_clone(stage, note):
     """primary register, cluster show, standby clone, standby register: what people know from repmgr, line by line"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
@@ -107,7 +107,7 @@ def register_and_clone(stage, note):
     note(f"{len(first.sql('SELECT 1 FROM repmgr.events'))} events in repmgr.events")
 
 
-@scenario(quick=True, durability=())
+@scenario(quick=True, durability=(), bare="there is no raftmgr in it")
 def harness_control(stage, note):
     """two primaries on purpose, without raftmgr: the checks of these tests must notice both split and loss"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0)

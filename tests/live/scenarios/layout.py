@@ -139,7 +139,7 @@ def logical_slot(primary, standby):
     wait_for("the standby to copy the logical slot", copied, 60, 0.2)
 
 
-@scenario(durability=())
+@scenario(durability=(), bare="its configuration lies where Debian puts it")
 def debian_layout(stage, note):
     """configuration outside the data directories, and an archive: clone, switchover, rewind, start in place, clone"""
     cluster = DebianCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
@@ -209,7 +209,7 @@ def name_missing_keys(cluster, node, source):
         raise Failure(f"a missing key is not named: {said}")
 
 
-@scenario(durability=())
+@scenario(durability=(), bare="its configuration lies where Debian puts it")
 def fresh_host(stage, note):
     """a new host gets the source's configuration over SQL, and its own addresses and paths; no file is lost"""
     cluster = FreshHosts(stage.new_place(), stage.build, data=3, witnesses=0, debug=stage.debug)

@@ -91,7 +91,7 @@ def check_rows(trial, subscriber):
     wait_for("the same rows at the subscriber", same, DELIVERY_S, 0.5)
 
 
-@scenario(durability=(), root=True)
+@scenario(durability=(), root=True, bare="it has a subscriber of its own")
 def logical_slot(stage, note):
     """a subscription outlives failovers and a lost standby; before PostgreSQL 17, status says that it would not"""
     cluster = stage.cluster = LogicalCluster(stage.new_place(), stage.build, debug=stage.debug)

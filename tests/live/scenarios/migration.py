@@ -195,14 +195,14 @@ def move_and_fail(cluster, note, harm):
         trial.stop()
 
 
-@scenario(durability=(), root=True, repmgr=True)
+@scenario(durability=(), root=True, repmgr=True, bare="repmgr makes the installation")
 def from_repmgr(stage, note):
     """two data nodes and a witness of the real repmgr move to raftmgr under load; then the primary's host is lost"""
     cluster, _ = begin(stage, witnesses=1)
     move_and_fail(cluster, note, lambda primary: primary.host.kill())
 
 
-@scenario(durability=(), root=True, repmgr=True, witnesses=0)
+@scenario(durability=(), root=True, repmgr=True, witnesses=0, bare="repmgr makes the installation")
 def pair_from_repmgr(stage, note):
     """two data nodes of the real repmgr, without a witness, move under load; then the primary's postmaster is killed"""
     cluster, _ = begin(stage, witnesses=0)
@@ -218,7 +218,7 @@ BAD_RECORDS = (  # node_name and conninfo as SQL, and what rmctl has to say
 )
 
 
-@scenario(durability=(), root=True, repmgr=True, witnesses=0)
+@scenario(durability=(), root=True, repmgr=True, witnesses=0, bare="repmgr makes the installation")
 def bad_node_records(stage, note):
     """rmctl migrate refuses records of repmgr.nodes that could add text to raftmgr.conf, and changes nothing"""
     cluster, old = begin(stage, witnesses=0)
@@ -269,7 +269,7 @@ def leave_witness(old, primary, witness):
         raise Failure("repmgr still knows the witness of raftmgr")
 
 
-@scenario(durability=(), root=True, repmgr=True, witnesses=1)
+@scenario(durability=(), root=True, repmgr=True, witnesses=1, bare="repmgr makes the installation")
 def back_to_repmgr(stage, note):
     """three data nodes and a witness of the real repmgr move to raftmgr and back under load; then repmgrd fails over"""
     cluster, old = begin(stage, witnesses=1, data=3)
@@ -334,7 +334,7 @@ def check_old_events(primary):
         raise Failure(f"the events of repmgrd are missing: {listed(primary, '--all')}")
 
 
-@scenario(durability=(), root=True, repmgr=True, witnesses=0)
+@scenario(durability=(), root=True, repmgr=True, witnesses=0, bare="repmgr makes the installation")
 def half_way_back(stage, _note):
     """only the primary of the real repmgr has moved, and goes back; then repmgrd fails over"""
     cluster, old = begin(stage, witnesses=0)

@@ -191,7 +191,7 @@ def check_healthy(primary, standby, witness):
           r"RAFTMGR OK: the cluster accepts writes on n1, and one more failure is survivable \| members=3 reachable=3")
 
 
-@scenario(durability=(), root=True)
+@scenario(durability=(), root=True, bare="it has an archive of its own, which takes nothing")
 def node_checks(stage, note):
     """node status and node check, as another user: each role when all is well, and each fault that they are for"""
     cluster = found_with_archiving(stage)

@@ -1,6 +1,5 @@
 """Parameters of PostgreSQL that all nodes share: set while clients write, put into effect by restarts, and never a trap."""
 
-from cluster import Cluster
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
@@ -95,7 +94,7 @@ def parameter_refused(trial):
 @scenario(durability=())
 def parameters_of_a_new_node(stage, note):
     """a node that joins later starts with the parameters that were set for all nodes"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=0)
     first, late = cluster.nodes
     first.configure()
     late.configure(join=[first])

@@ -118,7 +118,7 @@ def clone_after_a_crash(cluster, node, source):
     cluster.wait_settled()
 
 
-@scenario(durability=(), root=True)
+@scenario(durability=(), root=True, bare="it has places of its own for WAL and a tablespace")
 def clone_places(stage, note):
     """a mount point as data directory, WAL and a tablespace elsewhere: cloned by hand and by the daemon, nothing is lost"""
     cluster = PlacesCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)

@@ -60,7 +60,7 @@ def turned_away(trial, node, *words):
     trial.cluster.place.remove(node.host)
 
 
-@scenario(durability=())
+@scenario(durability=(), bare="no cluster comes about")
 def bad_configuration(stage, note):
     """unreadable, wrong and contradictory configuration files: the daemon refuses to start with a reason"""
     cluster = Cluster(stage.new_place(), stage.build, data=1, witnesses=0)
@@ -98,7 +98,7 @@ def bad_configuration(stage, note):
     note(f"{len(cases) + 3} cases")
 
 
-@scenario(durability=())
+@scenario(durability=(), bare="its hosts have the data of two systems")
 def foreign_data(stage, note):
     """a data directory of another system, one that is in use, one that a cluster has: nothing is written over"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0)
@@ -134,7 +134,7 @@ def foreign_data(stage, note):
     note("clone, join and register refused")
 
 
-@scenario(durability=(), majors=2)
+@scenario(durability=(), majors=2, bare="a host has other programs, and never gets a server")
 def other_major(stage, note):
     """a host whose programs are of another major version: neither cloned by hand, nor by the daemon, nor started"""
     other = next(path for major, path in sorted(bindirs().items()) if major != server_major())

@@ -54,7 +54,7 @@ def history(cluster, timeline):
     return os.path.join(cluster.archive, f"{timeline:08X}.history")
 
 
-@scenario(durability=())
+@scenario(durability=(), bare="it has an archive and a backup of its own")
 def restored_after_switchovers(stage, note):
     """a restore with recovery_target_timeline = latest goes through switchovers; a refused placeholder delays no WAL"""
     cluster = ArchivedCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)

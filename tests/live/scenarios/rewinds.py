@@ -2,7 +2,6 @@
 
 import os
 
-from cluster import Cluster
 from programs import Programs
 from scenarios.hands import actions, log_lines
 from shell import Failure, now_us, wait_for
@@ -78,7 +77,7 @@ def same_rows(cluster):
 
 def found(stage):
     """Three data nodes with the replaced program."""
-    cluster = Cluster(stage.new_place(), stage.build, data=3, witnesses=0, debug=stage.debug)
+    cluster = stage.new_cluster(data=3, witnesses=0)
     programs = Rewinds(cluster)
     for node in cluster.data_nodes:
         node.settings.update(pg_bindir=programs.directory)

@@ -23,7 +23,7 @@ def use_up_transaction_ids(node):
     node.host.run([os.path.join(node.cluster.pg, "pg_resetwal"), "-x", str(following), node.data])
 
 
-@scenario(durability=())
+@scenario(durability=(), bare="pg_resetwal breaks the archive and the slots")
 def transaction_ids_used_up(stage, note):
     """VACUUM was hindered until no transaction IDs are left: no failover, status says why, and VACUUM ends it"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
