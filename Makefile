@@ -21,7 +21,7 @@ MAJORS ?= 13 15 17 18 19
 N ?= 200
 SECONDS_EACH ?= 60
 SEED ?= 1
-# Seeds from this one on have every kind of fault (docs/simulator.md).
+# Seeds from this one on have every kind of fault (docs/internals/testing.md).
 FULL_SEED := 122000000
 
 # HTTP=no builds without libmicrohttpd. The setting http_listen then only gives a warning.
@@ -215,13 +215,15 @@ man-check: ## mandoc finds nothing wrong with the manual pages
 	@mandoc -T lint -W warning $(MAN_PAGES)
 	@echo "man-check: $(words $(MAN_PAGES)) pages"
 
-references: ## what comments and documents refer to exists: rules (R9), functions, tests, links
+references: ## what comments and documents refer to exists: rules (R9), functions, tests, links, also in the installed manual
 	@awk -f tests/lint/references.awk $(C_FILES) $(HEADERS) $(sort $(wildcard src/*/*.def tests/live/scenarios/*.py)) \
 		$(DOCUMENTS)
+	@rm -rf $(BUILD)/lint/doc && tools/install-docs.sh $(BUILD)/lint/doc
+	@awk -v links_only=1 -f tests/lint/references.awk $$(find $(BUILD)/lint/doc -name '*.md')
 
 texts: ## tables of texts, documents and manual pages are plain English
-	@awk -f tests/lint/texts.awk tests/lint/texts.txt $(sort $(wildcard src/*/*.def src/*/*/*.def)) README.md \
-		$(sort $(wildcard docs/*.md docs/reference/*.md)) $(MAN_PAGES)
+	@awk -f tests/lint/texts.awk tests/lint/texts.txt $(sort $(wildcard src/*/*.def src/*/*/*.def)) README.md CHANGELOG.md \
+		$(sort $(wildcard docs/*.md docs/internals/*.md docs/reference/*.md)) $(MAN_PAGES)
 
 examples: ## JSON in tests/golden fits its schemas; what is in docs/examples is valid, and its scripts run
 	@tests/live/schema.py status tests/golden/status/*.json
@@ -383,7 +385,6 @@ man_file = share/man/man$(subst .,,$(suffix $(1)))/$(notdir $(1))
 # What is installed: the file, its place below $(DESTDIR)$(PREFIX), its mode.
 INSTALLED := $(foreach bin,$(BINS),$(bin):bin/$(notdir $(bin)):755) \
 	$(foreach page,$(MAN_PAGES),$(page):$(call man_file,$(page)):644) \
-	docs/migrating.md:share/doc/raftmgr/migrating.md:644 \
 	docs/reference/raftmgr.conf.sample:share/doc/raftmgr/examples/raftmgr.conf.sample:644 \
 	packaging/raftmgr.logrotate:share/doc/raftmgr/examples/logrotate:644 \
 	docs/examples/monitoring/prometheus.yml:share/doc/raftmgr/examples/prometheus.yml:644 \
@@ -396,8 +397,9 @@ INSTALLED := $(foreach bin,$(BINS),$(bin):bin/$(notdir $(bin)):755) \
 	packaging/raftmgrd.service:lib/systemd/system/raftmgrd.service:644
 UNIT_FILE := $(INSTALL_ROOT)/lib/systemd/system/raftmgrd.service
 
-install: all ## install programs, unit, manual pages and completion below $(DESTDIR)$(PREFIX)
+install: all ## install programs, unit, manual and completion below $(DESTDIR)$(PREFIX)
 	@$(foreach file,$(INSTALLED),install -D -m $(call part,3) $(call part,1) $(INSTALL_ROOT)/$(call part,2) &&) :
+	@tools/install-docs.sh $(INSTALL_ROOT)/share/doc/raftmgr
 	@sed -i 's,/usr/local/bin,$(PREFIX)/bin,' $(UNIT_FILE)
 	@echo "installed below $(INSTALL_ROOT)"
 
@@ -412,7 +414,7 @@ deb: ## build a Debian package in build/; installs what that needs
 tarball: ## build programs for other distributions with glibc 2.31 or newer, in a Debian 11 below build/deps (root)
 	@tools/tarball.sh $(VERSION)
 
-test-hosts: deb ## run README.md's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/testing.md)
+test-hosts: deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
 	HOSTS="$(HOSTS)" tests/packages/run $(BUILD)/raftmgr_$(VERSION)_*.deb
 
 dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz

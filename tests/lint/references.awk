@@ -1,6 +1,6 @@
 # references.awk - what comments and documents refer to exists. Reads src/, tests/ and the documents in one run.
 #
-#   R9                            in any file: the heading "R9: ..." in docs/races.md
+#   R9                            in any file: the heading "R9: ..." in docs/internals/races.md
 #   `lease_take()`                in every document: a function. PostgreSQL's have capitals, or begin with pg_
 #   *unit* suite/test, test; suite    *sim* [plant, plant]    *live* scenario, scenario    there, too: a test
 #   Status says "text"            in every document: a text of the program, in one string of src/
@@ -8,10 +8,13 @@
 #   races.md, lease.c             in any file: a document or a source file
 #
 # Names are looked for up to the first word that continues the sentence.
+# With -v links_only=1 only links are checked: for the installed manual, which has no sources beside it.
 
 BEGIN {
     # Files of libraft and PostgreSQL.
     others = " raft.h client.c legacy.c uv_append.c uv_metadata.c syncrep.c timeline.c pg_control.h libpq-fe.h "
+    # The name by which the checkers in tests/sim cite guarantees.md.
+    others = others "safety.md "
 }
 
 function complain(place, what) {
@@ -37,7 +40,7 @@ function note_rules(text,    name, before) {
     }
 }
 
-# safety.md, src/core/lease.c: files are told by their last name.
+# races.md, src/core/lease.c: files are told by their last name.
 function note_files(text) {
     while (match(text, /[A-Za-z0-9_-]+\.md|[a-z0-9_-]+\.[ch]/)) {
         if (substr(text, RSTART + RLENGTH, 1) !~ /[A-Za-z0-9_]/)
@@ -86,7 +89,7 @@ FNR == 1 {
 }
 
 /[Dd]esign [0-9]/ {
-    complain(FILENAME ":" FNR, "the design is not in the repository: name a rule of docs/races.md, or a promise (G3)")
+    complain(FILENAME ":" FNR, "the design is not in the repository: name a rule of docs/internals/races.md, or a promise (G3)")
 }
 
 document && /^```/ {
@@ -98,7 +101,7 @@ document && !fenced {
         heading = $0
         sub(/^#+ /, "", heading)
         headings[FILENAME "#" anchor(heading)] = 1
-        if (FILENAME ~ /docs\/races\.md$/ && match(heading, /^R[0-9]+:/))
+        if (FILENAME ~ /docs\/internals\/races\.md$/ && match(heading, /^R[0-9]+:/))
             rules[substr(heading, 1, RLENGTH - 1)] = 1
     }
     note_links($0)
@@ -265,17 +268,19 @@ function check_link(place, target,    from, path, part) {
 
 END {
     end_paragraph()
+    for (i = 1; i <= link_count; i++) {
+        split(links[i], part, "\t")
+        check_link(part[1], part[2])
+    }
+    if (links_only)
+        exit bad > 0
     for (name in cited)
         if (!(name in rules))
-            complain(cited[name], "docs/races.md has no heading '" name ": ...'")
+            complain(cited[name], "docs/internals/races.md has no heading '" name ": ...'")
     for (i = 1; i <= mention_count; i++) {
         split(mentions[i], part, "\t")
         if (!(part[2] in names) && index(others, " " part[2] " ") == 0)
             complain(part[1], "there is no file '" part[2] "'")
-    }
-    for (i = 1; i <= link_count; i++) {
-        split(links[i], part, "\t")
-        check_link(part[1], part[2])
     }
     for (i = 1; i <= paragraph_count; i++) {
         split(paragraphs[i], part, "\t")

@@ -1,8 +1,8 @@
 /*
  * anew.c - a majority of the hosts is lost for good, and an operator lets one node go on alone. The operator does what
- * docs/operations.md prescribes: makes sure that the missing hosts are off, runs `rmctl standby promote` on a node that
- * the command accepts, and lets the other hosts come back when they reach the new primary. In one of four such seeds
- * the operator errs: the missing hosts are only cut off.
+ * docs/emergencies.md prescribes: makes sure that the missing hosts are off, runs `rmctl standby promote` on a node
+ * that the command accepts, and lets the other hosts come back when they reach the new primary. In one of four such
+ * seeds the operator errs: the missing hosts are only cut off.
  *
  * The draws of this file have a random source of their own, and older seeds lose no majority. So the older seeds keep
  * their runs.
@@ -148,7 +148,7 @@ static bool anew_is_asked(const struct host *host)
 
     if (!host->daemon_up || host->removed || host_frozen(host) || world->now_us < host->paused_until_us)
         return false;
-    /* The command starts the daemon anew. Guard and daemon are not gone at once (docs/safety.md, Assumptions). */
+    /* The command starts the daemon anew. Guard and daemon are not gone at once (docs/guarantees.md, Assumptions). */
     if (host->data && !host->guard.alive)
         return false;
     return misuse_is_under_way(world) ||
@@ -282,8 +282,8 @@ static void anew_let_return(struct world *world, bool hopeless)
 }
 
 /*
- * After the repairs all hosts are up, and yet no majority can form. There are two known causes (docs/safety.md, Ways
- * out): a torn pair of voters, and a voter that has lost its log while the votes changed.
+ * After the repairs all hosts are up, and yet no majority can form. There are two known causes (docs/guarantees.md,
+ * Known gaps): a torn pair of voters, and a voter that has lost its log while the votes changed.
  */
 static bool anew_may_be_stuck(struct world *world)
 {

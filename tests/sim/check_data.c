@@ -47,7 +47,7 @@ static bool named_before(const struct cluster *cluster, uint32_t index, struct d
  * directories that lack it are too few to meet {union of S, least k}. A directory that was rewound or cloned since
  * counts as its old self here, because it acknowledged under that identity. In an election it does not count, which can
  * only make nodes wait. As long as raftmgrd cannot log in on the primary, a former server may confirm commits
- * (docs/safety.md).
+ * (docs/guarantees.md).
  */
 static void check_requirements(struct host *host, struct wal commit)
 {
@@ -154,8 +154,8 @@ static bool given_up(struct host *host, const struct meant *word, struct wal ack
 }
 
 /*
- * The orderly shutdown of a switchover or of an ordered restart may still show such a commit: docs/safety.md, "Weaker
- * than intended". A primary that is cut off makes it also when the others have begun a failover.
+ * The orderly shutdown of a switchover or of an ordered restart may still show such a commit: docs/guarantees.md,
+ * "Known gaps". A primary that is cut off makes it also when the others have begun a failover.
  */
 void check_shown(struct host *host, struct wal commit)
 {

@@ -93,7 +93,7 @@ static struct host *fault_choose_host(struct world *world)
     return &world->hosts[rand_below(&world->rand, world->profile.hosts)];
 }
 
-/* Guard and daemon do not fail at the same time (docs/safety.md, Assumptions). */
+/* Guard and daemon do not fail at the same time (docs/guarantees.md, Assumptions). */
 static bool daemon_may_fail(const struct host *host)
 {
     return host->up && host->daemon_up && (host->guard.alive || !host->data) && !host_frozen(host) &&

@@ -107,7 +107,7 @@ void group_propose(struct host *host, enum entry_kind kind, const uint8_t *bytes
 void group_transfer(struct host *host, uint64_t raft_id);
 void group_change(struct host *host, uint64_t raft_id, enum raft_role role);
 
-/* A pair waits for each other for ever: one needs the other's vote, and the other has given its vote up (safety.md). */
+/* A pair waits for ever: one needs the other's vote, and the other has given its vote up (guarantees.md). */
 bool group_pair_torn(const struct world *world);
 
 /* What happens. */

@@ -31,7 +31,7 @@ static bool removal_is_deserted(const struct host *host, const struct cluster *c
 /*
  * As live_keep_peers() does, a daemon calls its fellow members, and those that it left behind in another epoch. A node
  * that was admitted and has no log yet calls no member, and a deserted one reaches none. There the operator helps
- * (docs/safety.md, Ways out).
+ * (docs/guarantees.md, Known gaps).
  */
 static bool removal_calls(const struct host *host, const struct host *other)
 {

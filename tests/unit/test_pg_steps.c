@@ -2,7 +2,7 @@
  * test_pg_steps.c - the steps of the actions: their order, the engine between them, and single steps alone.
  *
  * The order makes an interruption harmless, so a change of it must be visible. Each table is written down here a second
- * time. A step that moves needs a reason in docs/safety.md.
+ * time. A step that moves needs a reason in docs/internals/proof.md.
  */
 #include "pg_host.h"
 

@@ -4,7 +4,7 @@
  * A standby always attaches to the primary first, by the rules of standby.c. So its WAL lies on the primary's history.
  * The same holds for every other standby that follows the primary under the same token. Therefore the standby may go
  * over to one of these without another comparison. It returns to the primary when that standby is lost, receives
- * nothing, or does not follow the primary itself (docs/safety.md, G3.12). For the same reason a node may be cloned from
+ * nothing, or does not follow the primary itself (proof.md, G3.12). For the same reason a node may be cloned from
  * such a standby.
  */
 #include "core/assess/sync_set.h"

@@ -240,7 +240,7 @@ pg1-user=postgres
 
 @scenario(durability=(), program="pgbackrest")
 def clone_from_pgbackrest(stage, note):
-    """the recipe of docs/operations.md for pgBackRest, by rmctl and by the daemon"""
+    """the recipe of docs/backups.md for pgBackRest, by rmctl and by the daemon"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug)
     first, second = cluster.data_nodes
     home = first.host.mkdir("pgbackrest")

@@ -63,7 +63,7 @@ def slot_line(action, count, inactive):
 
 
 def slot_verdicts(node, action):
-    """The line about slots and the exit status: first the client's, then rmctl's. docs/operations.md has the reason.
+    """The line about slots and the exit status: first the client's, then rmctl's. repmgr-schema.md has the reason.
 
     The client counts raftmgr_rewind, and calls each slot inactive that no standby uses."""
     slots = dict(node.sql("SELECT slot_name, active FROM pg_replication_slots"))

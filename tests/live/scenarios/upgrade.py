@@ -1,4 +1,4 @@
-"""A cluster moves to the next major version of PostgreSQL, as docs/operations.md describes it."""
+"""A cluster moves to the next major version of PostgreSQL, as docs/upgrading.md describes it."""
 
 import os
 import shutil
