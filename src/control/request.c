@@ -59,7 +59,7 @@ void request_tell(struct request *request, const char *level, const char *format
 
 void request_warn_no_rewind(struct request *request)
 {
-    if (!request->control->manager->node.pg.can_rewind)
+    if (!manager_snapshot(request->control->manager).node->pg.can_rewind)
         request_tell(request, "WARNING",
                      "this node has no data checksums, and wal_log_hints takes effect with the next restart of "
                      "PostgreSQL. Until then, pg_rewind cannot repair the node after a failure. \"rmctl status\" names "
@@ -137,7 +137,7 @@ bool request_knows_cluster(struct request *request)
     const struct manager *manager = request->control->manager;
     bool member = request_is_of_member(request);
 
-    if (member && manager->cluster.cluster_id != 0 && manager->node.hello)
+    if (member && manager_snapshot(manager).cluster->cluster_id != 0 && manager_snapshot(manager).node->hello)
         return true;
     if (!member)
         request_refuse(request, ERR_REFUSED, "register it first: \"rmctl status\" says what it waits for",
@@ -171,7 +171,7 @@ bool request_propose(struct request *request, struct command *command)
 
 bool request_check_upstream(struct request *request, const struct member *member, int32_t *upstream)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *wanted = cluster_member(cluster, *upstream);
 
     if (*upstream == cluster->primary.node_id)
@@ -193,7 +193,7 @@ bool request_check_upstream(struct request *request, const struct member *member
 
 const struct member *request_find_node(const struct request *request, const char *text)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *member = cluster_member_by_name(cluster, text);
     char *end;
 
@@ -208,7 +208,7 @@ const struct member *request_find_node(const struct request *request, const char
 
 json_t *request_node_json(const struct request *request, int32_t node_id)
 {
-    const struct member *member = cluster_member(&request->control->manager->cluster, node_id);
+    const struct member *member = cluster_member(manager_snapshot(request->control->manager).cluster, node_id);
 
     return json_pack("{s:i, s:o}", "node_id", (int)node_id, "node_name", request_text_json(member ? member->name : ""));
 }
@@ -216,7 +216,7 @@ json_t *request_node_json(const struct request *request, int32_t node_id)
 const struct report *request_report(const struct request *request, int32_t node_id)
 {
     const struct manager *manager = request->control->manager;
-    const struct member *member = cluster_member(&manager->cluster, node_id);
+    const struct member *member = cluster_member(manager_snapshot(manager).cluster, node_id);
     struct status_facts facts;
 
     request->control->facts(request->control->ctx, request->now_us, &facts);
@@ -306,7 +306,7 @@ static void request_give_up(struct request *request)
         request_refuse(request, ERR_UNKNOWN, hint,
                        "the request was accepted, but is not in effect after %" PRId64 " s; it waits for %s", waited_s,
                        request->waits);
-    else if (request_is_of_member(request) && request->control->manager->lead.raft.leader_id == 0)
+    else if (request_is_of_member(request) && manager_snapshot(request->control->manager).raft->leader_id == 0)
         request_refuse(request, ERR_NOT_LEADER, hint,
                        "no Raft leader is known to this node; waited %" PRId64 " s for %s", waited_s, request->waits);
     else

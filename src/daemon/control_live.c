@@ -86,7 +86,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .files = control_requests,
         .settings = &daemon->settings,
         .config_path = daemon->config_path,
-        .manager = &daemon->manager,
+        .manager = daemon->manager,
         .pg_status = &daemon->seen,
         .ctx = daemon,
         .wake = control_wake,

@@ -61,10 +61,10 @@ static void sleep_until(struct daemon *daemon, int64_t wake_at_us)
 /* Once after a start: the file may say something else than an operator has set. */
 static void note_member_settings(struct daemon *daemon)
 {
-    const struct member *member = cluster_member(&daemon->manager.cluster, daemon->settings.node_id);
+    const struct member *member = cluster_member(manager_snapshot(daemon->manager).cluster, daemon->settings.node_id);
     char text[TEXT_SIZE];
 
-    if (daemon->member_compared || !daemon->manager.node.hello)
+    if (daemon->member_compared || !manager_snapshot(daemon->manager).node->hello)
         return;
     daemon->member_compared = true;
     if (member && member_settings_diff(member, &daemon->settings, text, sizeof text))
@@ -77,7 +77,7 @@ static void note_member_settings(struct daemon *daemon)
 /* `rmctl detach` may let the server go on alone only in the pause that it has seen (cli/setup/detach.c). */
 static void end_detach(struct daemon *daemon)
 {
-    const struct cluster *cluster = &daemon->manager.cluster;
+    const struct cluster *cluster = manager_snapshot(daemon->manager).cluster;
     char path[PATH_SIZE + 16];
 
     if (cluster->pause == PAUSE_ON || daemon->detach_checked == cluster->pause_version + 1)
@@ -89,7 +89,7 @@ static void end_detach(struct daemon *daemon)
 
 static void note_policy(struct daemon *daemon)
 {
-    const struct cluster *cluster = &daemon->manager.cluster;
+    const struct cluster *cluster = manager_snapshot(daemon->manager).cluster;
     char text[sizeof daemon->policy_notice];
 
     if (cluster->cluster_id == 0 || cluster->policy_version == daemon->policy_compared)
@@ -107,9 +107,9 @@ static void note_policy(struct daemon *daemon)
 
 static void take_agreed_timing(struct daemon *daemon, int64_t now_us)
 {
-    const struct policy *policy = &daemon->manager.cluster.policy;
+    const struct policy *policy = &manager_snapshot(daemon->manager).cluster->policy;
 
-    if (daemon->manager.cluster.cluster_id == 0)
+    if (manager_snapshot(daemon->manager).cluster->cluster_id == 0)
         return;
     daemon_pace(daemon, policy->failure_timeout_ms);
     consensus_set_timing(daemon->consensus, policy->raft_election_timeout_ms, policy->raft_heartbeat_ms);
@@ -137,7 +137,7 @@ static bool end_if_broken(struct daemon *daemon)
 static int64_t turn_manager(struct daemon *daemon, int64_t now_us)
 {
     int64_t guard_at_us = daemon->pg ? guard_keeper_turn(&daemon->guard_keeper, now_us) : INT64_MAX;
-    int64_t wake_at_us = manager_turn(&daemon->manager, now_us);
+    int64_t wake_at_us = manager_turn(daemon->manager, now_us);
 
     return guard_at_us < wake_at_us ? guard_at_us : wake_at_us;
 }
@@ -157,7 +157,7 @@ static void leave_cluster(struct daemon *daemon, int64_t now_us)
 {
     struct identity next = daemon->identity;
 
-    if (!daemon->consensus || !daemon->manager.node.removed || daemon->stopping)
+    if (!daemon->consensus || !manager_snapshot(daemon->manager).node->removed || daemon->stopping)
         return;
     next.removed = true;
     if (identity_try_save(&daemon->identity, &next, now_us))
@@ -196,13 +196,13 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         founding_turn(&daemon->founding, now_us);
         publisher_turn(&daemon->publisher, now_us);
         sharer_turn(&daemon->sharer, now_us);
-        hook_turn(daemon->hook, daemon->manager.lead.raft.leader);
+        hook_turn(daemon->hook, manager_snapshot(daemon->manager).raft->leader);
         if (daemon->settings.node_kind == NODE_DATA) {
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
             preparation_turn(daemon->preparation, now_us);
-            if (manager_serves_writes(&daemon->manager, now_us))
-                pg_fill_archive_gap(daemon->pg, daemon->manager.cluster.primary.timeline);
+            if (manager_serves_writes(daemon->manager, now_us))
+                pg_fill_archive_gap(daemon->pg, manager_snapshot(daemon->manager).cluster->primary.timeline);
         }
     }
     admission_turn(&daemon->admission, now_us);
@@ -280,7 +280,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
                 return failed;
         }
     }
-    manager_init(&daemon->manager, &config, &ports);
+    manager_init(daemon->manager, &config, &ports);
     net_identify(daemon->net, daemon->identity.cluster_id, daemon->identity.epoch, daemon->identity.raft_id,
                  daemon->identity.start_no, daemon->settings.peer_advertise);
     int failed = data && !guard_alive(&daemon->guard_keeper.guard) ? guard_keeper_start(&daemon->guard_keeper, err) : 0;
@@ -289,7 +289,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
     if (failed)
         return failed;
     if (daemon->seen.state != PG_UNKNOWN)
-        manager_pg_status(&daemon->manager, &daemon->seen, clock_boot_us());
+        manager_pg_status(daemon->manager, &daemon->seen, clock_boot_us());
     daemon_wake(daemon);
     return 0;
 }
@@ -352,12 +352,12 @@ void daemon_connect(struct daemon *daemon)
     daemon->identity.settings = &daemon->settings;
     daemon->identity.config_path = daemon->config_path;
     daemon->guard_keeper = (struct guard_keeper){
-        .loop = &daemon->loop, .settings = &daemon->settings, .manager = &daemon->manager, .crank = &daemon->crank
+        .loop = &daemon->loop, .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank
     };
     daemon->departure = (struct departure){
         .loop = &daemon->loop,
         .settings = &daemon->settings,
-        .manager = &daemon->manager,
+        .manager = daemon->manager,
         .guard_keeper = &daemon->guard_keeper,
         .crank = &daemon->crank,
         .done = daemon_departed,
@@ -365,13 +365,13 @@ void daemon_connect(struct daemon *daemon)
         .request = { .control = &daemon->control },
     };
     daemon->founding =
-        (struct founding){ .identity = &daemon->identity, .manager = &daemon->manager, .pg_status = &daemon->seen };
+        (struct founding){ .identity = &daemon->identity, .manager = daemon->manager, .pg_status = &daemon->seen };
     daemon->addresses.directory = daemon->settings.state_directory;
     daemon->admission = (struct admission){ .identity = &daemon->identity,
-                                            .manager = &daemon->manager,
+                                            .manager = daemon->manager,
                                             .consensus = &daemon->consensus };
     daemon->http_keeper =
-        (struct http_keeper){ .loop = &daemon->loop, .control = &daemon->control, .manager = &daemon->manager };
+        (struct http_keeper){ .loop = &daemon->loop, .control = &daemon->control, .manager = daemon->manager };
     daemon->join = (struct join){
         .loop = &daemon->loop,
         .net = &daemon->net,
@@ -423,17 +423,17 @@ int daemon_open(struct daemon *daemon, struct err *err)
     uv_timer_init(&daemon->loop, &daemon->timer);
     daemon->prepare.data = daemon->timer.data = daemon;
     daemon_connect(daemon);
-    daemon->certificate_keeper = (struct certificate_keeper){ .config = net, .manager = &daemon->manager };
-    daemon->hook = hook_new(&daemon->loop, settings, &daemon->manager.cluster, &daemon->crank);
+    daemon->certificate_keeper = (struct certificate_keeper){ .config = net, .manager = daemon->manager };
+    daemon->hook = hook_new(&daemon->loop, settings, manager_snapshot(daemon->manager).cluster, &daemon->crank);
     int failed = identity_make_directory(settings->runtime_directory, 0711, "runtime_directory", err);
     if (!failed)
         failed = identity_open(&daemon->identity, err);
     if (!failed)
         open_addresses(daemon);
     if (!failed && settings->node_kind == NODE_DATA) {
-        daemon->post_promote = post_promote_new(&daemon->loop, settings, &daemon->manager, &daemon->crank);
-        daemon->role_change = role_change_new(&daemon->loop, settings, &daemon->manager, &daemon->crank);
-        daemon->preparation = preparation_new(&daemon->loop, settings, &daemon->manager, &daemon->crank);
+        daemon->post_promote = post_promote_new(&daemon->loop, settings, daemon->manager, &daemon->crank);
+        daemon->role_change = role_change_new(&daemon->loop, settings, daemon->manager, &daemon->crank);
+        daemon->preparation = preparation_new(&daemon->loop, settings, daemon->manager, &daemon->crank);
     }
     if (!failed)
         failed = net_open(&daemon->net, &daemon->loop, &net, &callbacks, err);
@@ -443,9 +443,9 @@ int daemon_open(struct daemon *daemon, struct err *err)
         failed = open_pg(daemon, err);
     daemon->inspector = (struct inspector){ .pg = daemon->pg, .crank = &daemon->crank };
     daemon->publisher = (struct publisher){
-        .pg = daemon->pg, .manager = &daemon->manager, .settings = settings, .crank = &daemon->crank
+        .pg = daemon->pg, .manager = daemon->manager, .settings = settings, .crank = &daemon->crank
     };
-    daemon->sharer = (struct sharer){ .pg = daemon->pg, .manager = &daemon->manager, .crank = &daemon->crank };
+    daemon->sharer = (struct sharer){ .pg = daemon->pg, .manager = daemon->manager, .crank = &daemon->crank };
     if (!failed && daemon->identity.raft_id != 0)
         failed = daemon_become_member(daemon, err);
     if (!failed)
@@ -575,8 +575,9 @@ void daemon_stop(struct daemon *daemon)
         daemon_close(daemon);
         return;
     }
-    manager_farewell(&daemon->manager, clock_boot_us());
-    bool leads = daemon->manager.lead.raft.leader && daemon->manager.lead.raft.server_count > 1;
+    manager_farewell(daemon->manager, clock_boot_us());
+    bool leads =
+        manager_snapshot(daemon->manager).raft->leader && manager_snapshot(daemon->manager).raft->server_count > 1;
     uv_prepare_stop(&daemon->prepare);
     if (leads && consensus_transfer(daemon->consensus, 0, NULL) == 0) {
         uv_prepare_start(&daemon->prepare, farewell_check);

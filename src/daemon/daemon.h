@@ -44,8 +44,8 @@ struct daemon {
     struct pg *pg;               /* NULL on a witness */
     struct guard_keeper guard_keeper;
     struct departure departure;
-    struct manager manager; /* cluster.cluster_id 0 until the log says more */
-    struct pg_status seen;  /* newest PostgreSQL status, also before this node is a member */
+    struct manager *manager;
+    struct pg_status seen; /* newest PostgreSQL status, also before this node is a member */
     uv_prepare_t prepare;
     uv_timer_t timer;
     uv_signal_t sigterm, sigint, sighup, sigpwr;

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "core/node/memory.h"
 #include "daemon/common/event_log.h"
 #include "view/survivor.h"
 
@@ -110,13 +109,13 @@ void departure_begin(struct departure *departure, bool host_stops)
 
 static bool departure_is_primary(const struct departure *departure)
 {
-    return cluster_is_primary(&departure->manager->cluster, departure->settings->node_id);
+    return cluster_is_primary(manager_snapshot(departure->manager).cluster, departure->settings->node_id);
 }
 
 /* All hosts may be shutting down. Then no node takes over, and the server has to stop before its lease ends. */
 static bool departure_is_left_alone(const struct departure *departure, int64_t now_us)
 {
-    int64_t since_us = departure->manager->lead.leaderless_since_us;
+    int64_t since_us = manager_snapshot(departure->manager).leaderless_since_us;
 
     return since_us != 0 && now_us - since_us >= LEADERLESS_MAX_US;
 }
@@ -135,10 +134,10 @@ static void departure_hand_over(struct departure *departure, int64_t now_us)
 
 static void departure_stop(struct departure *departure, int64_t now_us)
 {
-    const struct node_view *node = &departure->manager->node;
+    const struct node_view *node = manager_snapshot(departure->manager).node;
     bool stopped = node->pg.state == PG_STOPPED || node->pg.state == PG_ABSENT;
 
-    node_observe_host_stop(&departure->manager->node);
+    manager_host_stops(departure->manager);
     if ((stopped && node->acting == ACT_NONE) || now_us - departure->since_us > STOP_MAX_US)
         departure_next(departure, DEPARTURE_VOTE);
 }
@@ -149,7 +148,7 @@ static void departure_stop(struct departure *departure, int64_t now_us)
  */
 static void departure_vote(struct departure *departure, int64_t now_us)
 {
-    const struct cluster *cluster = &departure->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(departure->manager).cluster;
     const struct status_facts facts = { .manager = departure->manager, .now_us = now_us };
     bool needed = !departure_is_primary(departure) &&
                   status_fresh(&facts, cluster_member(cluster, cluster->primary.node_id)) &&
@@ -165,7 +164,7 @@ static void departure_vote(struct departure *departure, int64_t now_us)
  */
 static void departure_release(struct departure *departure, int64_t now_us)
 {
-    const struct cluster *cluster = &departure->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(departure->manager).cluster;
     const struct member *self = cluster_member(cluster, departure->settings->node_id);
 
     if (self && cluster_requires(cluster, self) && !departure_is_primary(departure) &&

@@ -9,7 +9,7 @@ void daemon_facts(const struct daemon *daemon, int64_t now_us, struct status_fac
 
     *ret_facts = (struct status_facts){
         .settings = &daemon->settings,
-        .manager = &daemon->manager,
+        .manager = daemon->manager,
         .start_no = daemon->identity.start_no,
         .founder = daemon->identity.founder,
         .member = daemon->consensus != NULL,

@@ -209,6 +209,7 @@ int main(int argc, char **argv)
     bool check = false;
     struct err err = { 0 };
 
+    daemon.manager = manager_new();
     daemon.restart_count = restart_count();
     daemon.begun_us = clock_boot_us();
     int status = read_arguments(argc, argv, &path, &check);

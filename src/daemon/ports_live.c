@@ -44,7 +44,7 @@ static void proposal_done(void *ctx, enum consensus_outcome outcome)
     struct proposal *proposal = ctx;
 
     if (!proposal->daemon->closing) {
-        manager_proposed(&proposal->daemon->manager, proposal->ticket, outcome == CONSENSUS_COMMITTED, clock_boot_us());
+        manager_proposed(proposal->daemon->manager, proposal->ticket, outcome == CONSENSUS_COMMITTED, clock_boot_us());
         daemon_wake(proposal->daemon);
     }
     free(proposal);
@@ -205,7 +205,7 @@ static void live_call_peers(struct daemon *daemon)
 static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_reason, size_t size)
 {
     struct daemon *daemon = ctx;
-    const struct cluster *cluster = &daemon->manager.cluster;
+    const struct cluster *cluster = manager_snapshot(daemon->manager).cluster;
 
     if (hello->kind == NET_REQUEST)
         return true;
@@ -223,7 +223,7 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
         return false;
     }
     if (hello->kind == NET_RAFT && hello->raft_id > cluster->raft_id_last &&
-        !manager_admits_stream(&daemon->manager, hello->raft_id, clock_boot_us())) {
+        !manager_admits_stream(daemon->manager, hello->raft_id, clock_boot_us())) {
         (void)snprintf(ret_reason, size,
                        "raft id %" PRIu64 " is not known to node %d yet: the connection is tried again", hello->raft_id,
                        daemon->settings.node_id);
@@ -254,8 +254,8 @@ static bool live_expels_peer(void *ctx, const struct net_hello *hello)
         live_call_peers(daemon);
     /* Members of an older epoch were removed together, by BEGIN_ANEW. Of two that began apart, one gives up. */
     if (epoch_prevails(daemon->identity.epoch, hello->epoch))
-        return daemon->manager.cluster.epoch == daemon->identity.epoch;
-    return hello->epoch == daemon->identity.epoch && manager_expels(&daemon->manager, hello->raft_id);
+        return manager_snapshot(daemon->manager).cluster->epoch == daemon->identity.epoch;
+    return hello->epoch == daemon->identity.epoch && manager_expels(daemon->manager, hello->raft_id);
 }
 
 static void live_expelled(void *ctx)
@@ -264,7 +264,7 @@ static void live_expelled(void *ctx)
 
     if (!daemon->consensus || daemon->closing)
         return;
-    manager_removed(&daemon->manager);
+    manager_removed(daemon->manager);
     daemon_wake(daemon);
 }
 
@@ -275,7 +275,7 @@ static void peer_message(void *ctx, const struct net_hello *from, const uint8_t 
 
     if (daemon->closing || !daemon->consensus || message_decode(bytes, length, &message, NULL) < 0)
         return;
-    manager_message(&daemon->manager, from->raft_id, &message, clock_boot_us());
+    manager_message(daemon->manager, from->raft_id, &message, clock_boot_us());
     daemon_wake(daemon);
 }
 
@@ -303,13 +303,13 @@ static void peer_reached(void *ctx, const char *address, const char *number)
 static void peer_state(void *ctx, uint64_t raft_id, bool up, const char *reason)
 {
     struct daemon *daemon = ctx;
-    const struct member *member = cluster_member_by_raft(&daemon->manager.cluster, raft_id);
+    const struct member *member = cluster_member_by_raft(manager_snapshot(daemon->manager).cluster, raft_id);
     char text[TEXT_SIZE * 2];
 
     event_log(up ? EVENT_PEER_UP : EVENT_PEER_DOWN, "node=%d raft_id=%" PRIu32 " reason=%s",
               member ? member->node_id : 0, (uint32_t)raft_id, log_quoted(text, sizeof text, reason));
     if (up)
-        daemon->manager.reported_at_us = 0; /* so the peer receives this member's report at once */
+        manager_peer_up(daemon->manager);
     daemon_wake(daemon);
 }
 
@@ -351,7 +351,7 @@ static uint64_t live_number_stranger(const struct known_address *known)
 
 void live_keep_peers(struct daemon *daemon)
 {
-    const struct cluster *cluster = manager_known_cluster(&daemon->manager);
+    const struct cluster *cluster = manager_known_cluster(daemon->manager);
     const struct addresses *addresses = &daemon->addresses;
     uint64_t peers[ADDRESSES_MAX] = { 0 };
 
@@ -359,7 +359,7 @@ void live_keep_peers(struct daemon *daemon)
         return;
     daemon->peers_version = cluster->version;
     /* A restarted daemon applies its log again, and older epochs had other members. */
-    if (cluster == &daemon->manager.cluster && cluster->epoch == daemon->identity.epoch)
+    if (cluster == manager_snapshot(daemon->manager).cluster && cluster->epoch == daemon->identity.epoch)
         addresses_agreed(&daemon->addresses, cluster);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
@@ -384,11 +384,12 @@ void live_keep_peers(struct daemon *daemon)
 static int live_apply_command(void *ctx, const uint8_t *bytes, size_t length, struct err *err)
 {
     struct daemon *daemon = ctx;
-    uint64_t raft_id_last = daemon->manager.cluster.raft_id_last;
+    uint64_t raft_id_last = manager_snapshot(daemon->manager).cluster->raft_id_last;
 
-    int failed = manager_apply(&daemon->manager, bytes, length, clock_boot_us(), err);
+    int failed = manager_apply(daemon->manager, bytes, length, clock_boot_us(), err);
     if (!failed)
-        admission_applied(&daemon->admission, bytes, length, daemon->manager.cluster.raft_id_last != raft_id_last);
+        admission_applied(&daemon->admission, bytes, length,
+                          manager_snapshot(daemon->manager).cluster->raft_id_last != raft_id_last);
     daemon_wake(daemon);
     return failed;
 }
@@ -397,7 +398,7 @@ static int live_write_snapshot(void *ctx, struct buf *ret_state)
 {
     struct daemon *daemon = ctx;
 
-    cluster_encode(&daemon->manager.cluster, ret_state);
+    cluster_encode(manager_snapshot(daemon->manager).cluster, ret_state);
     return ret_state->failed ? -ERR_TOO_BIG : 0;
 }
 
@@ -406,7 +407,7 @@ static int live_restore_snapshot(void *ctx, const uint8_t *bytes, size_t length,
     struct daemon *daemon = ctx;
 
     daemon_wake(daemon);
-    return manager_restore(&daemon->manager, bytes, length, clock_boot_us(), err);
+    return manager_restore(daemon->manager, bytes, length, clock_boot_us(), err);
 }
 
 static enum raft_role role_of(enum consensus_member_role role)
@@ -439,7 +440,7 @@ void live_note_raft(struct daemon *daemon)
         seen.servers[i].role = role_of(status.members[i].role);
         seen.server_count++;
     }
-    manager_raft(&daemon->manager, &seen, clock_boot_us());
+    manager_raft(daemon->manager, &seen, clock_boot_us());
 }
 
 /* Commands that were refused when they were applied are refused here too. */
@@ -493,7 +494,7 @@ static void pg_has_status(void *ctx, const struct pg_status *status)
 
     daemon->seen = *status;
     if (daemon_is_managed(daemon))
-        manager_pg_status(&daemon->manager, status, clock_boot_us());
+        manager_pg_status(daemon->manager, status, clock_boot_us());
     daemon_wake(daemon);
 }
 
@@ -507,7 +508,7 @@ static void pg_has_done(void *ctx, const struct pg_result *result)
 {
     struct daemon *daemon = ctx;
 
-    manager_acted(&daemon->manager, result, clock_boot_us());
+    manager_acted(daemon->manager, result, clock_boot_us());
     daemon_wake(daemon);
 }
 
@@ -515,7 +516,7 @@ static void live_tried_upstream(void *ctx, const char *reason)
 {
     struct daemon *daemon = ctx;
 
-    manager_tried_upstream(&daemon->manager, reason, clock_boot_us());
+    manager_tried_upstream(daemon->manager, reason, clock_boot_us());
     daemon_wake(daemon);
 }
 

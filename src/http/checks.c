@@ -35,7 +35,7 @@ void check_node_make(const struct status_facts *facts, struct check_node *ret_no
     overview_make(facts, &overview);
     for (uint32_t i = 0; i < overview.member_count; i++) {
         const struct overview_member *row = &overview.members[i];
-        if (row->member->raft_id != facts->manager->node.raft_id || !row->report)
+        if (row->member->raft_id != manager_snapshot(facts->manager).node->raft_id || !row->report)
             continue;
         ret_node->running = row->answering;
         ret_node->standby = row->answering && row->report->pg_state == PG_STANDBY && row->member->registered;

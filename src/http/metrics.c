@@ -77,9 +77,10 @@ static void metrics_put_server(const struct metrics *metrics, const struct statu
 
     metrics_put(metrics, "patroni_postgres_server_version", self->server_version, "Version of PostgreSQL.");
     metrics_put(metrics, "patroni_postgres_timeline", self->timeline, "Timeline of PostgreSQL.");
-    metrics_put_ms(metrics, "patroni_postmaster_start_time", facts->manager->node.pg.postmaster_started_us / 1000,
+    metrics_put_ms(metrics, "patroni_postmaster_start_time",
+                   manager_snapshot(facts->manager).node->pg.postmaster_started_us / 1000,
                    "Time at which PostgreSQL was started, in seconds since 1970.");
-    metrics_put(metrics, "patroni_pending_restart", pg_waits_for_restart(&facts->manager->node.pg),
+    metrics_put(metrics, "patroni_pending_restart", pg_waits_for_restart(&manager_snapshot(facts->manager).node->pg),
                 "Value is 1 if settings wait for a restart of PostgreSQL.");
     metrics_put(metrics, "patroni_xlog_location", node->standby ? 0 : (int64_t)self->lsn.at,
                 "Position of the primary in the WAL, in bytes. 0 on a standby.");
@@ -107,7 +108,8 @@ static void metrics_put_shared(const struct metrics *metrics, const struct overv
     metrics_put(metrics, "patroni_failsafe_mode_is_active", 0, "Always 0.");
     metrics_put(metrics, "patroni_failsafe_member", 0, "Always 0.");
     metrics_put(metrics, "patroni_dcs_last_seen",
-                facts->manager->node.hello ? (facts->wall_us - status_cut_off_us(facts)) / 1000000 : 0,
+                manager_snapshot(facts->manager).node->hello ? (facts->wall_us - status_cut_off_us(facts)) / 1000000
+                                                             : 0,
                 "Time at which this node last knew a Raft leader, in seconds since 1970.");
 }
 
@@ -160,7 +162,7 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
     metrics_put(metrics, "raftmgr_survives_one_more_failure",
                 overview->takes_part ? overview->survives_one_more : NOT_KNOWN,
                 "Value is 1 if the cluster goes on after the loss of one more host.");
-    metrics_put(metrics, "raftmgr_raft_leader", overview->facts->manager->lead.raft.leader,
+    metrics_put(metrics, "raftmgr_raft_leader", manager_snapshot(overview->facts->manager).raft->leader,
                 "Value is 1 if this node is the Raft leader.");
     metrics_put(metrics, "raftmgr_raft_term", (int64_t)overview->raft.term, "Term of the Raft group.");
     metrics_put_synchronous(metrics, overview);
@@ -203,7 +205,7 @@ char *metrics_text(const struct status_facts *facts)
         metrics_put_cluster(&metrics, &overview);
     }
     for (uint32_t i = 0; i < overview.member_count; i++)
-        if (overview.members[i].member->raft_id == facts->manager->node.raft_id)
+        if (overview.members[i].member->raft_id == manager_snapshot(facts->manager).node->raft_id)
             metrics_put_self(&metrics, &overview, &overview.members[i]);
     if (fclose(metrics.out) == 0)
         return text;

@@ -14,6 +14,7 @@
 #include "core/log/codec.h"
 
 #include <stdarg.h>
+#include <stdlib.h>
 
 #define HELLO_EVERY_US 300000
 #define QUERY_EVERY_US 10000
@@ -28,6 +29,14 @@ void manager_event(struct manager *manager, enum event event, const char *format
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
     manager->ports.event(manager->ports.ctx, event, text);
+}
+
+struct manager *manager_new(void)
+{
+    struct manager *manager = calloc(1, sizeof *manager);
+
+    assert(manager);
+    return manager;
 }
 
 void manager_init(struct manager *manager, const struct manager_config *config, const struct ports *ports)
@@ -440,12 +449,13 @@ void manager_acted(struct manager *manager, const struct pg_result *result, int6
     if (result->code == 0) {
         manager_event(manager, EVENT_PG_DONE, "node=%d action=\"%s\" ms=%" PRId64, node->node_id,
                       act_name(result->kind), (now_us - node->acting_since_us) / 1000);
-        manager->problem[0] = '\0';
+        manager_problem(manager, SOURCE_ACTION, "");
     } else if (!node->acting_cancelled) {
         manager_event(manager, EVENT_PG_FAILED, "node=%d action=\"%s\" ms=%" PRId64 " error=%s", node->node_id,
                       act_name(result->kind), (now_us - node->acting_since_us) / 1000,
                       log_quoted(text, sizeof text, result->text));
-        (void)snprintf(manager->problem, sizeof manager->problem, "%s: %.200s", act_name(result->kind), result->text);
+        (void)snprintf(text, sizeof text, "%s: %.200s", act_name(result->kind), result->text);
+        manager_problem(manager, SOURCE_ACTION, text);
     }
     manager->ports.query_status(manager->ports.ctx);
 }

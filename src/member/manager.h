@@ -2,7 +2,8 @@
  * manager.h - one whole member as a single value, and its main cycle: observe, decide, perform, sleep until an event.
  *
  * The functions below report each event to the manager, and only note it. The caller then calls manager_turn(), which
- * decides and acts through the ports. The simulator runs this same code.
+ * decides and acts through the ports. The simulator runs this same code. Other parts of the daemon read
+ * manager_snapshot(), and change a manager only by these functions.
  */
 #ifndef RAFTMGR_MEMBER_MANAGER_H
 #define RAFTMGR_MEMBER_MANAGER_H
@@ -24,61 +25,38 @@ struct manager_config {
     int64_t now_us;
 };
 
-struct received_report {
-    uint64_t raft_id;
-    struct report report;
-    int64_t at_us; /* receipt; 0: never */
-};
+struct manager;
 
-/* Whether this node could stream from each of the others, if that became the primary: upstreams.c. */
-struct upstream_trials {
-    uint32_t index; /* of the member that was tried last, or is being tried */
-    bool trying;
-    uint64_t wanted, begun, done; /* numbers of rounds in which all others are tried at once */
-    uint32_t due;                 /* members that the round has yet to try, as bits by index */
-    int64_t next_at_us;
-    struct upstream_failure {
-        int32_t node_id; /* members move up when another one is removed: the row counts for this node only */
-        uint32_t count;  /* in a row */
-        char reason[TEXT_SIZE];
-    } failures[MEMBERS_MAX]; /* by index of the member */
-};
-
-struct manager {
-    struct ports ports;
-    struct manager_config config;
-    struct cluster cluster;
-    struct node_view node;
-    struct leader_view lead;
-    struct lease_voter voter;
-    struct received_report peers[MEMBERS_MAX];
-    struct node_plan node_plan; /* the newest plans: for status */
-    struct leader_plan leader_plan;
-    struct report report;                /* the newest own report */
-    uint8_t reported[MESSAGE_BYTES_MAX]; /* the newest one sent, without moving figures: shows changes */
-    size_t reported_length;
-    int64_t reported_at_us;
-    char overridden[NAME_SIZE];           /* the setting that another program has changed; "": none */
-    int64_t as_written_us;                /* when a status query last showed the settings as raftmgr wrote them */
-    char problem[TEXT_SIZE];              /* the newest failed action, until one succeeds */
-    char post_promote_problem[TEXT_SIZE]; /* why the command post_promote has failed; "": it has not */
-    char role_change_problem[TEXT_SIZE];  /* likewise for on_role_change */
-    char pooler_problem[TEXT_SIZE];       /* why a PgBouncer cannot be paused or led; "": all answer */
-    char certificate_problem[TEXT_SIZE];  /* a new TLS certificate cannot be loaded, or is needed soon; "": neither */
-    char http_problem[TEXT_SIZE];         /* why the address http_listen cannot be used; "": it can */
-    struct upstream_trials upstreams;
-    uint64_t action_id;
-    int64_t refusal_at_us;            /* last event about a command that may not be proposed; 0: never */
-    int64_t hello_at_us;              /* when HELLO was last proposed */
-    struct lag_holder lag;            /* this server's WAL position, sent with each lease renewal */
-    struct reported_lsn reported_lsn; /* the primary's WAL position, as this voter last received it */
+/* What others may read of a manager. The pointers are valid, and show the newest state, as long as the manager lives.
+ */
+struct manager_snapshot {
+    const struct cluster *cluster; /* as applied; cluster_id 0 until the log says more */
+    const struct node_view *node;
+    const struct raft_status *raft;
+    const struct assessment *members; /* as of the last turn */
+    const struct lease_voter *voter;
+    const struct report *report; /* the newest own report */
     int64_t started_us;
-    enum pg_state pg_state; /* last logged */
-    bool lease_logged;
-    bool leaving; /* the daemon ends: the others suspect the primary only after its lease has ended */
+    int64_t leaderless_since_us; /* 0: a Raft leader is known */
+    bool prepare_stop;           /* a switchover waits for manager_prepared() */
 };
 
+enum problem_source {
+#define SOURCE(name, kind) SOURCE_##name,
+#include "member/sources.def"
+#undef SOURCE
+    SOURCE_COUNT
+};
+
+/* A manager for the life of the process. It can be read and told of problems; all else needs manager_init() first. */
+struct manager *manager_new(void);
 void manager_init(struct manager *manager, const struct manager_config *config, const struct ports *ports);
+struct manager_snapshot manager_snapshot(const struct manager *manager);
+
+/* Sets what a person should repair at this source. It is in this member's report until it is replaced, or ended by "".
+ */
+void manager_problem(struct manager *manager, enum problem_source source, const char *text);
+const char *manager_problem_text(const struct manager *manager, enum problem_source source);
 
 /*
  * Applies the next agreed command, or a whole state from a snapshot (also at start). Returns -ERR_STALE, and changes
@@ -107,6 +85,16 @@ void manager_tried_upstream(struct manager *manager, const char *reason, int64_t
 uint64_t manager_ask_for_trials(struct manager *manager);
 /* The guard: whether it runs, and what its page says (a restarted daemon finds it armed). */
 void manager_guard(struct manager *manager, bool alive, enum guard_wish mode, int64_t kill_at_us, int64_t now_us);
+/* A connection to another member has opened. It receives this member's report at once. */
+void manager_peer_up(struct manager *manager);
+/* From now on, a planned stop of the primary waits for manager_prepared(). */
+void manager_await_preparations(struct manager *manager);
+/* The preparations for a planned stop are over. refusal: why the server must not stop; NULL: it may. */
+void manager_prepared(struct manager *manager, const char *refusal, int64_t now_us);
+/* An operator restarts this node's PostgreSQL, and waits until until_us. */
+void manager_restart_server(struct manager *manager, int64_t until_us);
+/* The host shuts down: PostgreSQL is stopped, and stays so. */
+void manager_host_stops(struct manager *manager);
 
 /*
  * Proposes a command of an operator: fills in proposer, start number and wall clock, and proposes it or forwards it to
@@ -148,6 +136,9 @@ const struct report *manager_recent_report(const struct manager *manager, const 
 
 /* This node is the active primary, its server takes writes, and its lease is valid, or the cluster is paused. */
 bool manager_serves_writes(const struct manager *manager, int64_t now_us);
+
+/* What the Raft leader would decide. That depends on state and reports alone, so each member can compute it. */
+void manager_plan_as_leader(const struct manager *manager, int64_t now_us, struct leader_plan *ret_plan);
 
 /* Decides and acts. Returns when it wants to be called again at the latest (CLOCK_BOOTTIME, microseconds). */
 int64_t manager_turn(struct manager *manager, int64_t now_us);

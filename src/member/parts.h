@@ -3,7 +3,7 @@
 #define RAFTMGR_MEMBER_PARTS_H
 
 #include "core/node/memory.h"
-#include "member/manager.h"
+#include "member/private.h"
 
 void manager_event(struct manager *manager, enum event event, const char *format, ...) PRINTF_LIKE(3, 4);
 /* Names this member and its start as the proposer (R35). */

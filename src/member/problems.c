@@ -1,7 +1,33 @@
 /* problems.c - what this member reports for people to repair, most important first. */
 #include "member/parts.h"
 
+#include "base/text.h"
 #include "core/assess/sync_set.h"
+
+void manager_problem(struct manager *manager, enum problem_source source, const char *text)
+{
+    assert(source < SOURCE_COUNT);
+    (void)text_copy(manager->problems[source], sizeof manager->problems[source], text);
+}
+
+const char *manager_problem_text(const struct manager *manager, enum problem_source source)
+{
+    assert(source < SOURCE_COUNT);
+    return manager->problems[source];
+}
+
+static void problems_of_sources(const struct manager *manager, struct problems *problems)
+{
+    static const enum problem_kind kinds[SOURCE_COUNT] = {
+#define SOURCE(name, kind) kind,
+#include "member/sources.def"
+#undef SOURCE
+    };
+
+    for (uint32_t source = 0; source < SOURCE_COUNT; source++)
+        if (manager->problems[source][0])
+            problems_add(problems, kinds[source], "%s", manager->problems[source]);
+}
 
 /* What PostgreSQL's state would do to a failover, although nothing has failed yet. */
 static void problems_of_server(const struct pg_status *pg, struct problems *problems)
@@ -105,18 +131,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
                      "PostgreSQL refuses new connections of raftmgrd: %s", pg->problem);
     else if (pg->problem[0])
         problems_add(problems, PROBLEM_OTHER, "%s", pg->problem);
-    if (manager->certificate_problem[0])
-        problems_add(problems, PROBLEM_OTHER, "%s", manager->certificate_problem);
-    if (manager->post_promote_problem[0])
-        problems_add(problems, PROBLEM_OTHER, "%s", manager->post_promote_problem);
-    if (manager->role_change_problem[0])
-        problems_add(problems, PROBLEM_OTHER, "%s", manager->role_change_problem);
-    if (manager->pooler_problem[0])
-        problems_add(problems, PROBLEM_POOLER, "%s", manager->pooler_problem);
-    if (manager->http_problem[0])
-        problems_add(problems, PROBLEM_OTHER, "%s", manager->http_problem);
-    if (manager->problem[0])
-        problems_add(problems, PROBLEM_OTHER, "%s", manager->problem);
+    problems_of_sources(manager, problems);
     if (node_other_system(&manager->cluster, pg))
         problems_add(problems, PROBLEM_OTHER,
                      "its data directory belongs to another PostgreSQL system (%" PRIu64 "; the cluster's is %" PRIu64

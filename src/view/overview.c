@@ -11,23 +11,25 @@
 static enum standing overview_standing(const struct status_facts *facts)
 {
     const struct cluster *cluster = status_cluster(facts);
-    const struct member *self = cluster_member_by_raft(cluster, facts->manager->node.raft_id);
+    const struct member *self = cluster_member_by_raft(cluster, manager_snapshot(facts->manager).node->raft_id);
 
     if (facts->down)
         return STANDING_DAMAGED;
-    if (facts->manager->node.removed)
+    if (manager_snapshot(facts->manager).node->removed)
         return STANDING_REMOVED;
     if (!facts->member || cluster->cluster_id == 0)
         return facts->founder || (!facts->member && !facts->settings->join[0]) ? STANDING_UNFOUNDED : STANDING_JOINING;
     /* If the raft id is higher than the last known one, this node has not received the entry with its admission yet. */
     if (!self)
-        return facts->manager->node.raft_id > cluster->raft_id_last ? STANDING_JOINING : STANDING_REMOVED;
+        return manager_snapshot(facts->manager).node->raft_id > cluster->raft_id_last ? STANDING_JOINING
+                                                                                      : STANDING_REMOVED;
     return self->registered ? STANDING_MEMBER : STANDING_LEARNER;
 }
 
 static bool overview_is_missing(const struct status_facts *facts, const struct member *member)
 {
-    return member->voter && member->raft_id != facts->manager->node.raft_id && !status_fresh(facts, member);
+    return member->voter && member->raft_id != manager_snapshot(facts->manager).node->raft_id &&
+           !status_fresh(facts, member);
 }
 
 /*
@@ -81,7 +83,7 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
 const char *overview_waiting_for(const struct status_facts *facts, char ret_text[NOTE_SIZE])
 {
     enum standing standing = overview_standing(facts);
-    bool known = standing == STANDING_REMOVED || facts->manager->node.hello;
+    bool known = standing == STANDING_REMOVED || manager_snapshot(facts->manager).node->hello;
 
     if (facts->down || (facts->member && !known && facts->raft_problem[0]))
         return facts->raft_problem;
@@ -92,9 +94,10 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
                    : "\"rmctl primary register\", which founds the cluster on the running server of this host";
     if (standing == STANDING_JOINING || standing == STANDING_REMOVED)
         return facts->join_problem[0] ? facts->join_problem : "its admission by the members";
-    if (facts->manager->node.hello && status_cut_off_us(facts) == 0)
+    if (manager_snapshot(facts->manager).node->hello && status_cut_off_us(facts) == 0)
         return NULL;
-    const struct member *self = cluster_member_by_raft(status_cluster(facts), facts->manager->node.raft_id);
+    const struct member *self =
+        cluster_member_by_raft(status_cluster(facts), manager_snapshot(facts->manager).node->raft_id);
     if (status_cut_off_us(facts) == 0 || !self || (self->voter && cluster_voters(status_cluster(facts)) == 1))
         return "a Raft leader, to take part after its start";
     overview_wait_for_majority(facts, ret_text);
@@ -104,7 +107,7 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
 static void overview_add_guard(struct overview *overview)
 {
     const struct status_facts *facts = overview->facts;
-    const struct node_view *node = &facts->manager->node;
+    const struct node_view *node = manager_snapshot(facts->manager).node;
     struct overview_guard *guard = &overview->guard;
 
     guard->armed = facts->guard_armed && node->guard_mode == WISH_PRIMARY;
@@ -119,7 +122,7 @@ static void overview_add_guard(struct overview *overview)
 
 static void overview_list_servers(const struct overview *overview, enum raft_role role, struct node_list *ret)
 {
-    const struct raft_status *raft = &overview->facts->manager->lead.raft;
+    const struct raft_status *raft = manager_snapshot(overview->facts->manager).raft;
 
     for (uint32_t i = 0; i < raft->server_count; i++) {
         const struct member *member = cluster_member_by_raft(overview->cluster, raft->servers[i].raft_id);
@@ -131,7 +134,8 @@ static void overview_list_servers(const struct overview *overview, enum raft_rol
 static void overview_add_raft(struct overview *overview)
 {
     const struct status_facts *facts = overview->facts;
-    const struct member *leader = cluster_member_by_raft(overview->cluster, facts->manager->lead.raft.leader_id);
+    const struct member *leader =
+        cluster_member_by_raft(overview->cluster, manager_snapshot(facts->manager).raft->leader_id);
 
     overview->raft = (struct overview_raft){
         .leader = leader ? leader->node_id : 0,
@@ -247,7 +251,7 @@ static void overview_add_problems(struct overview *overview, const struct leader
 
     if (facts->raft_problem[0])
         notes_add(problems, "Raft on this node: %s", facts->raft_problem);
-    if (facts->member && facts->manager->lead.raft.leader_id == 0)
+    if (facts->member && manager_snapshot(facts->manager).raft->leader_id == 0)
         notes_add(problems, "this node knows no Raft leader: until there is one, no failover is possible");
     if (cluster->cluster_id == 0)
         return;
@@ -263,7 +267,7 @@ static void overview_add_problems(struct overview *overview, const struct leader
     overview_add_waiting_commits(overview, plan);
     if (cluster->pause == PAUSE_ENDING)
         notes_add(problems, "the pause ends as soon as the primary reports that its guard is armed");
-    if (facts->manager->node.hello && status_cut_off_us(facts) == 0 && survivor_is_cut_off(facts))
+    if (manager_snapshot(facts->manager).node->hello && status_cut_off_us(facts) == 0 && survivor_is_cut_off(facts))
         notes_add(problems, "no majority of the voters answers, so no node may accept writes: bring the missing nodes "
                             "back. If they are lost for good, run \"rmctl standby promote\" on the best node that is "
                             "left");
@@ -301,7 +305,7 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     overview_add_requirements(ret);
     overview_add_operation(ret, &plan);
     overview_add_history(ret);
-    ret->takes_part = facts->manager->node.hello;
+    ret->takes_part = manager_snapshot(facts->manager).node->hello;
     if (!ret->takes_part)
         return;
     overview_add_candidates(ret, &plan);

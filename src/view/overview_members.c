@@ -76,12 +76,12 @@ static const char *member_state(const struct cluster *cluster, const struct memb
 
 static const char *raft_text(const struct manager *manager, const struct member *member)
 {
-    for (uint32_t i = 0; i < manager->lead.raft.server_count; i++) {
-        if (manager->lead.raft.servers[i].raft_id != member->raft_id)
+    for (uint32_t i = 0; i < manager_snapshot(manager).raft->server_count; i++) {
+        if (manager_snapshot(manager).raft->servers[i].raft_id != member->raft_id)
             continue;
-        if (manager->lead.raft.servers[i].role == RAFT_ROLE_VOTER)
+        if (manager_snapshot(manager).raft->servers[i].role == RAFT_ROLE_VOTER)
             return "voter";
-        return manager->lead.raft.servers[i].role == RAFT_ROLE_LEARNER ? "learner" : "spare";
+        return manager_snapshot(manager).raft->servers[i].role == RAFT_ROLE_LEARNER ? "learner" : "spare";
     }
     return "spare";
 }
@@ -143,14 +143,15 @@ static void member_problems(const struct status_facts *facts, const struct membe
     if (!primary && !(report->pg_state == PG_STANDBY && report->following && report_receives(report)))
         notes_add(list, "does not stream from the primary: %s", report->waiting);
     else if (!primary && report->upstream == cluster->primary.node_id &&
-             sync_set_is_silent(cluster, &facts->manager->leader_plan.members.members[member - cluster->members]))
+             sync_set_is_silent(cluster, &manager_snapshot(facts->manager).members->members[member - cluster->members]))
         notes_add(list,
                   "the primary does not see it stream: its disk or its WAL receiver hangs, or it is catching up. If "
                   "this lasts, repair the disk, or run: rmctl restart %s",
                   member->name);
     if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering)
         notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");
-    if (primary && member->raft_id == facts->manager->node.raft_id && status_refuses_clients(facts->manager))
+    if (primary && member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
+        status_refuses_clients(facts->manager))
         notes_add(list, "refuses clients until enough synchronous standbys have the WAL that it recovered. If this "
                         "lasts, bring a standby back, or run \"rmctl config set durability quorum\"");
     if (primary && cluster->pause == PAUSE_OFF && !status_leased(facts, NULL))
@@ -186,8 +187,8 @@ static void member_add_postgres(const struct overview *overview, struct overview
             row->replayed = row->last->replayed;
     }
     member_slot(member, row->slot);
-    row->replay_paused =
-        member->raft_id == overview->facts->manager->node.raft_id && overview->facts->manager->node.pg.replay_paused;
+    row->replay_paused = member->raft_id == manager_snapshot(overview->facts->manager).node->raft_id &&
+                         manager_snapshot(overview->facts->manager).node->pg.replay_paused;
 }
 
 /* How a standby receives WAL. */
@@ -261,7 +262,8 @@ static void overview_add_member(struct overview *overview, const struct member *
     row->role = witness ? "witness" : primary ? "primary" : "standby";
     row->state = member_state(overview->cluster, member, row->report);
     row->raft = raft_text(facts->manager, member);
-    row->active = !facts->manager->node.hello || repmgr_rows_active(facts->manager, member, facts->now_us);
+    row->active =
+        !manager_snapshot(facts->manager).node->hello || repmgr_rows_active(facts->manager, member, facts->now_us);
     (void)text_copy(row->conninfo, sizeof row->conninfo, member->conninfo);
     if (witness)
         repmgr_rows_witness_conninfo(overview->cluster, member, row->report ? row->report->daemon_pid : 0,
@@ -276,7 +278,7 @@ static void overview_add_member(struct overview *overview, const struct member *
     row->daemon_ended = row->last && row->last->leaving;
     row->primary_seen_ms =
         row->report && row->report->primary_seen_us >= 0 ? (row->report->primary_seen_us + age_us) / 1000 : NOT_KNOWN;
-    row->daemon_version = member->raft_id == facts->manager->node.raft_id ? RAFTMGR_VERSION : NULL;
+    row->daemon_version = member->raft_id == manager_snapshot(facts->manager).node->raft_id ? RAFTMGR_VERSION : NULL;
     row->lease_left_ms = primary && status_leased(facts, &left_us) ? left_us / 1000 : NOT_KNOWN;
     row->action = row->report && row->report->acting != ACT_NONE ? act_name(row->report->acting) : NULL;
     member_problems(facts, member, row->last, age_us, &row->problems);
@@ -318,7 +320,7 @@ static void lease_add_grant(struct overview_lease *lease, int32_t node_id, bool 
 /* The holder of the lease knows which voters have granted it. */
 static void lease_add_held(struct overview *overview, const struct overview_member *row)
 {
-    const struct lease_holder *holder = &overview->facts->manager->node.lease;
+    const struct lease_holder *holder = &manager_snapshot(overview->facts->manager).node->lease;
     int32_t node_id = row->member->node_id;
     bool granted = false;
 
@@ -336,8 +338,8 @@ static void lease_add_held(struct overview *overview, const struct overview_memb
 static void lease_add_fenced(struct overview *overview, const struct overview_member *row)
 {
     const struct manager *manager = overview->facts->manager;
-    bool own = row->member->raft_id == manager->node.raft_id;
-    int64_t over_us = lease_voter_over_at(&manager->voter, overview->cluster) - overview->facts->now_us;
+    bool own = row->member->raft_id == manager_snapshot(manager).node->raft_id;
+    int64_t over_us = lease_voter_over_at(manager_snapshot(manager).voter, overview->cluster) - overview->facts->now_us;
 
     lease_add_grant(&overview->lease, row->member->node_id, false, own ? over_us : 0,
                     !row->report                     ? "unreachable"
@@ -348,7 +350,7 @@ static void lease_add_fenced(struct overview *overview, const struct overview_me
 void overview_add_lease(struct overview *overview)
 {
     const struct cluster *cluster = overview->cluster;
-    const struct lease_holder *holder = &overview->facts->manager->node.lease;
+    const struct lease_holder *holder = &manager_snapshot(overview->facts->manager).node->lease;
     bool holds = holder->token.no != 0 && token_is(holder->token, cluster->primary.token);
     int64_t left_us = 0;
 

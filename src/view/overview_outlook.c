@@ -13,7 +13,8 @@
 static void outlook_waiting_text(const struct status_facts *facts, const struct leader_plan *plan, char *ret_text)
 {
     const struct manager *manager = facts->manager;
-    int64_t over_us = lease_voter_over_at(&manager->voter, &manager->cluster) - facts->now_us;
+    int64_t over_us =
+        lease_voter_over_at(manager_snapshot(manager).voter, manager_snapshot(manager).cluster) - facts->now_us;
     char left[48];
 
     if (plan->why == WHY_WRITER_LIVE && over_us > 0)
@@ -171,7 +172,7 @@ static const char *outlook_find_obstacle(const struct assessed *row)
 static const char *election_reason(const struct status_facts *facts, const struct leader_plan *plan,
                                    const struct member *member)
 {
-    enum verdict verdict = plan->ranking.verdicts[member - facts->manager->cluster.members];
+    enum verdict verdict = plan->ranking.verdicts[member - manager_snapshot(facts->manager).cluster->members];
 
     if (!status_fresh(facts, member))
         return "is unreachable";

@@ -175,7 +175,7 @@ static json_t *patroni_make_replication(const struct cluster *cluster, const str
 
 static void patroni_put_server(json_t *part, const struct overview *overview, const struct overview_member *row)
 {
-    const struct pg_status *pg = &overview->facts->manager->node.pg;
+    const struct pg_status *pg = &manager_snapshot(overview->facts->manager).node->pg;
 
     json_put_text(part, "state", patroni_state_name(row));
     json_put_text(part, "role", patroni_role(overview, row));
@@ -215,14 +215,14 @@ json_t *patroni_json_node(const struct status_facts *facts)
 
     overview_make(facts, &overview);
     for (uint32_t i = 0; i < overview.member_count; i++)
-        if (overview.members[i].member->raft_id == facts->manager->node.raft_id &&
+        if (overview.members[i].member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
             overview.members[i].member->kind == NODE_DATA)
             patroni_put_server(node, &overview, &overview.members[i]);
     if (overview.cluster->pause != PAUSE_OFF)
         json_put_flag(node, "pause", true);
     if (patroni_is_unlocked(&overview))
         json_put_flag(node, "cluster_unlocked", true);
-    if (facts->manager->node.hello)
+    if (manager_snapshot(facts->manager).node->hello)
         json_put_number(node, "dcs_last_seen", (facts->wall_us - status_cut_off_us(facts)) / 1000000);
     (void)snprintf(identifier, sizeof identifier, "%" PRIu64, overview.cluster->system_identifier);
     json_put_text(node, "database_system_identifier", identifier);

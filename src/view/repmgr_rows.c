@@ -7,14 +7,14 @@
 
 bool repmgr_rows_active(const struct manager *manager, const struct member *member, int64_t now_us)
 {
-    const struct cluster *cluster = &manager->cluster;
+    const struct cluster *cluster = manager_snapshot(manager).cluster;
     const struct report *report = manager_recent_report(manager, member, now_us);
 
     if (member->node_id == cluster->primary.node_id)
         return true;
     /* A daemon that has just started has not received the first reports yet. */
     if (!report)
-        return now_us - manager->started_us < assess_current_us(cluster);
+        return now_us - manager_snapshot(manager).started_us < assess_current_us(cluster);
     if (member->kind == NODE_WITNESS)
         return true;
     return (report->pg_state == PG_STANDBY || report->pg_state == PG_STARTING) && report->following;
@@ -91,7 +91,7 @@ void repmgr_rows_witness_conninfo(const struct cluster *cluster, const struct me
 /* The server from which the member receives WAL, as it says itself. For others it is the primary. */
 static int32_t repmgr_rows_upstream(const struct manager *manager, const struct member *member, int64_t now_us)
 {
-    const struct cluster *cluster = &manager->cluster;
+    const struct cluster *cluster = manager_snapshot(manager).cluster;
     int64_t age_us;
     const struct report *report = manager_report_of(manager, member, now_us, &age_us);
     const struct member *upstream = report && report->following ? cluster_member(cluster, report->upstream) : NULL;
@@ -102,7 +102,7 @@ static int32_t repmgr_rows_upstream(const struct manager *manager, const struct 
 static void make_row(const struct manager *manager, const struct member *member, int64_t now_us,
                      struct pg_schema_node *row)
 {
-    const struct cluster *cluster = &manager->cluster;
+    const struct cluster *cluster = manager_snapshot(manager).cluster;
     bool primary = member->node_id == cluster->primary.node_id;
     bool witness = member->kind == NODE_WITNESS;
     const struct report *report = manager_recent_report(manager, member, now_us);
@@ -182,7 +182,7 @@ static void add_events(const struct cluster *cluster, const struct pg_schema *be
 void repmgr_rows_make(const struct manager *manager, const struct pg_schema *before, int64_t now_us,
                       struct pg_schema *ret_schema)
 {
-    const struct cluster *cluster = &manager->cluster;
+    const struct cluster *cluster = manager_snapshot(manager).cluster;
     uint64_t term = epoch_token_count(cluster->token.no);
 
     memset(ret_schema, 0, sizeof *ret_schema);
@@ -205,8 +205,8 @@ static const struct walsender_status *find_walsender(const struct pg_status *pg,
 
 void repmgr_rows_add_progress(const struct manager *manager, int64_t now_us, struct pg_schema *schema)
 {
-    const struct cluster *cluster = &manager->cluster;
-    const struct pg_status *pg = &manager->node.pg;
+    const struct cluster *cluster = manager_snapshot(manager).cluster;
+    const struct pg_status *pg = &manager_snapshot(manager).node->pg;
 
     schema->primary_node_id = cluster->primary.node_id;
     schema->primary_end = pg->end;

@@ -21,7 +21,7 @@ const struct cluster *status_cluster(const struct status_facts *facts)
 
 int64_t status_cut_off_us(const struct status_facts *facts)
 {
-    int64_t since_us = facts->manager->lead.leaderless_since_us;
+    int64_t since_us = manager_snapshot(facts->manager).leaderless_since_us;
     int64_t cut_off_us = since_us != 0 ? facts->now_us - since_us : 0;
 
     return facts->member && cut_off_us > assess_current_us(status_cluster(facts)) ? cut_off_us : 0;
@@ -46,9 +46,10 @@ bool status_leased(const struct status_facts *facts, int64_t *ret_left_us)
     int64_t left_us = 0;
     const struct report *report = primary ? status_report(facts, primary, &age_us) : NULL;
 
-    if (primary && primary->raft_id == manager->node.raft_id)
-        left_us =
-            lease_valid(&manager->node.lease, cluster, facts->now_us) ? manager->node.lease.end_us - facts->now_us : 0;
+    if (primary && primary->raft_id == manager_snapshot(manager).node->raft_id)
+        left_us = lease_valid(&manager_snapshot(manager).node->lease, cluster, facts->now_us)
+                      ? manager_snapshot(manager).node->lease.end_us - facts->now_us
+                      : 0;
     else if (report && report->lease_valid && token_is(report->token, cluster->primary.token))
         left_us = report->lease_left_us - age_us;
     if (ret_left_us)
@@ -70,13 +71,13 @@ void status_http_url(const struct status_facts *facts, const struct member *memb
 
 bool status_refuses_clients(const struct manager *manager)
 {
-    return manager->node.in_place || manager->node.pg.conf.agent_only;
+    return manager_snapshot(manager).node->in_place || manager_snapshot(manager).node->pg.conf.agent_only;
 }
 
 bool status_goes_on_paused(const struct manager *manager)
 {
     const struct cluster *logged = manager_known_cluster(manager);
-    const struct node_view *node = &manager->node;
+    const struct node_view *node = manager_snapshot(manager).node;
 
     return !node->hello && logged->cluster_id != 0 && logged->pause != PAUSE_OFF && node->guard_alive &&
            node->guard_mode == WISH_PAUSED && cluster_is_primary(logged, node->node_id) &&
@@ -89,7 +90,8 @@ static bool status_writable(const struct status_facts *facts)
     const struct cluster *cluster = status_cluster(facts);
     const struct report *report = status_fresh(facts, cluster_member(cluster, cluster->primary.node_id));
 
-    if (cluster_is_primary(cluster, facts->manager->node.node_id) && status_refuses_clients(facts->manager))
+    if (cluster_is_primary(cluster, manager_snapshot(facts->manager).node->node_id) &&
+        status_refuses_clients(facts->manager))
         return false;
     return cluster->primary.phase == PRIMARY_ACTIVE && !cluster_fenced(cluster) && report &&
            report->pg_state == PG_PRIMARY && report->trouble != TROUBLE_HUNG && report->trouble != TROUBLE_READ_ONLY &&
@@ -103,29 +105,17 @@ enum writes status_writes(const struct status_facts *facts)
 
     if (status_writable(facts))
         return WRITES_YES;
-    if (status_cut_off_us(facts) != 0 || !facts->manager->node.hello)
+    if (status_cut_off_us(facts) != 0 || !manager_snapshot(facts->manager).node->hello)
         return WRITES_UNKNOWN;
     bool silent = cluster->primary.phase == PRIMARY_ACTIVE && !cluster_fenced(cluster) && !status_fresh(facts, primary);
     return cluster->pause != PAUSE_OFF && silent ? WRITES_UNKNOWN : WRITES_NO;
 }
 
-/*
- * The Raft leader's decision is a pure function of the state and the reports. Every member has both, so this node can
- * compute the decision even when it is not the leader.
- */
 void status_plan(const struct status_facts *facts, struct leader_plan *ret_plan)
 {
-    const struct manager *manager = facts->manager;
-    struct leader_view view = manager->lead;
+    const struct manager_snapshot seen = manager_snapshot(facts->manager);
 
     *ret_plan = (struct leader_plan){ .why = WHY_NOTHING };
-    if (!facts->member || manager->cluster.cluster_id == 0 || !manager->node.hello)
-        return;
-    if (!view.raft.leader) {
-        view.raft.leader = true;
-        view.leader_since_us = manager->started_us;
-        view.proposed_at_us = 0;
-        view.raft.changing = true; /* the plan needs no membership changes */
-    }
-    leader_decide(&manager->cluster, &view, facts->now_us, ret_plan);
+    if (facts->member && seen.cluster->cluster_id != 0 && seen.node->hello)
+        manager_plan_as_leader(facts->manager, facts->now_us, ret_plan);
 }

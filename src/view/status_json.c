@@ -68,7 +68,7 @@ static json_t *json_node(const struct status_facts *facts)
     json_put_text(part, "node_name", facts->settings->node_name);
     json_put_text(part, "kind", facts->settings->node_kind == NODE_WITNESS ? "witness" : "data");
     json_put_number(part, "start_no", (int64_t)facts->start_no);
-    json_put_flag(part, "hello_applied", facts->manager->node.hello);
+    json_put_flag(part, "hello_applied", manager_snapshot(facts->manager).node->hello);
     json_put_text(part, "daemon_version", RAFTMGR_VERSION);
     return part;
 }

@@ -5,7 +5,7 @@
 
 static bool survivor_answers(const struct status_facts *facts, uint64_t raft_id, bool self)
 {
-    if (raft_id == facts->manager->node.raft_id)
+    if (raft_id == manager_snapshot(facts->manager).node->raft_id)
         return self;
     return status_fresh(facts, cluster_member_by_raft(status_cluster(facts), raft_id)) != NULL;
 }
@@ -17,7 +17,7 @@ static bool survivor_answers(const struct status_facts *facts, uint64_t raft_id,
 static bool survivor_majority_answers(const struct status_facts *facts, bool self)
 {
     const struct cluster *cluster = status_cluster(facts);
-    const struct raft_status *raft = &facts->manager->lead.raft;
+    const struct raft_status *raft = manager_snapshot(facts->manager).raft;
     uint32_t voters = 0, servers = 0, answering = 0;
 
     for (uint32_t i = 0; i < cluster->member_count; i++)
@@ -115,7 +115,7 @@ enum survivor_obstacle survivor_find(const struct status_facts *facts, const str
     bool stored = pg->stored.timeline.no != 0;
 
     *ret = (struct survivor){ .cluster = cluster,
-                              .self = cluster_member_by_raft(cluster, facts->manager->node.raft_id),
+                              .self = cluster_member_by_raft(cluster, manager_snapshot(facts->manager).node->raft_id),
                               .timeline = stored ? pg->stored.timeline : pg->timeline,
                               .end = stored ? pg->stored.end : pg->end,
                               .was_primary = pg->was_primary && !pg->unstarted_copy };
@@ -123,7 +123,8 @@ enum survivor_obstacle survivor_find(const struct status_facts *facts, const str
         return SURVIVOR_UNREGISTERED;
     if (ret->self->kind == NODE_WITNESS)
         return SURVIVOR_WITNESS;
-    if (node_acts(&facts->manager->node, ACT_REWIND) || node_acts(&facts->manager->node, ACT_CLONE))
+    if (node_acts(manager_snapshot(facts->manager).node, ACT_REWIND) ||
+        node_acts(manager_snapshot(facts->manager).node, ACT_CLONE))
         return SURVIVOR_COPYING;
     if (pg->state == PG_ABSENT) /* the status still shows the data that was there */
         return SURVIVOR_NO_DATA;
@@ -132,7 +133,7 @@ enum survivor_obstacle survivor_find(const struct status_facts *facts, const str
         return SURVIVOR_NO_DATA;
     if (pg->needs_wal)
         return SURVIVOR_UNFINISHED;
-    if (pg->receiver_streaming || facts->manager->node.acting == ACT_RECEIVE)
+    if (pg->receiver_streaming || manager_snapshot(facts->manager).node->acting == ACT_RECEIVE)
         return SURVIVOR_RECEIVES;
     return pg->stored.reading ? SURVIVOR_READING : survivor_compare(facts, ret);
 }

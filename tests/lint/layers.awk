@@ -36,6 +36,8 @@ FNR == 1 {
     from = folder(quoted[2])
     if (from == quoted[2])
         complain("include \"" quoted[2] "\" names no directory of src/")
+    else if (quoted[2] ~ /\/(private|parts)\.h$/ && from != layer)
+        complain("\"" quoted[2] "\" is private to " from "/")
     else if (!has(allowed[layer], from))
         complain(layer "/ may not include from " from "/: \"" quoted[2] "\"")
 }

@@ -30,7 +30,7 @@ static void picture_host(const struct host *host)
                " \"%s\"",
                host->directory.no, server_text(server), wal_timeline(host->world, server->wal), server->wal.end,
                server->replayed, server->upstream, server->receiver.running ? " receiving" : "",
-               server->clean ? " clean" : "", act_name(manager->node.acting), manager->problem);
+               server->clean ? " clean" : "", act_name(manager->node.acting), manager->problems[SOURCE_ACTION]);
     printf("\n");
 }
 

@@ -11,7 +11,7 @@
 #include "check.h"
 #include "fault.h"
 #include "group.h"
-#include "member/manager.h"
+#include "member/private.h"
 #include "misuse.h"
 #include "net.h"
 #include "override.h"

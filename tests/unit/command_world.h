@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "core/settings.h"
 #include "daemon/common/crank.h"
-#include "member/manager.h"
+#include "member/private.h"
 
 #define WAIT_MS 5000
 #define NOW_US 1000000000

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "control/request.h"
 #include "control/socket.h"
+#include "member/private.h"
 #include "unit.h"
 
 #define WAIT_MS 5000

@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "certificates.h"
+#include "member/private.h"
 #include "net_nodes.h"
 
 #define HOUR INT64_C(3600000000)
@@ -56,16 +57,16 @@ static void a_renewed_certificate_needs_no_restart(void)
     struct certificate_keeper keeper = open_keeper(&first, &old, "old", -1, 300);
     (void)open_keeper(&second, &renewed, "renewed", -1, 300);
     certificate_keeper_turn(&keeper, first.net, HOUR);
-    CU_ASSERT_STRING_EQUAL(manager.certificate_problem, "");
+    CU_ASSERT_STRING_EQUAL(manager.problems[SOURCE_CERTIFICATE], "");
     CU_ASSERT_EQUAL(ask(&first, &second), -ERR_REFUSED); /* the authorities differ */
     CU_ASSERT_EQUAL(rename(renewed.cert, old.cert) | rename(renewed.ca, old.ca), 0);
     certificate_keeper_turn(&keeper, first.net, 2 * HOUR);
-    CU_ASSERT_PTR_NOT_NULL(strstr(manager.certificate_problem, old.key)); /* it still has the old key */
+    CU_ASSERT_PTR_NOT_NULL(strstr(manager.problems[SOURCE_CERTIFICATE], old.key)); /* it still has the old key */
     CU_ASSERT_EQUAL(rename(renewed.key, old.key), 0);
     certificate_keeper_turn(&keeper, first.net, 3 * HOUR - 1);
     CU_ASSERT_EQUAL(ask(&first, &second), -ERR_REFUSED);
     certificate_keeper_turn(&keeper, first.net, 3 * HOUR);
-    CU_ASSERT_STRING_EQUAL(manager.certificate_problem, "");
+    CU_ASSERT_STRING_EQUAL(manager.problems[SOURCE_CERTIFICATE], "");
     CU_ASSERT_EQUAL(ask(&first, &second), 0);
     CU_ASSERT_EQUAL(ask(&second, &first), 0);
     end_two_nodes(&first, &second);
@@ -86,8 +87,8 @@ static void a_certificate_that_members_would_refuse_is_not_loaded(void)
         certificate_make(files.directory, "node", i == 0 ? "ca" : "stranger", -9, i == 0 ? -1 : 300);
         keeper.loaded_at_us = 0;
         certificate_keeper_turn(&keeper, first.net, HOUR);
-        CU_ASSERT_PTR_NOT_NULL(strstr(manager.certificate_problem, "earlier TLS certificate stays in use"));
-        CU_ASSERT_PTR_NOT_NULL(strstr(manager.certificate_problem, reasons[i]));
+        CU_ASSERT_PTR_NOT_NULL(strstr(manager.problems[SOURCE_CERTIFICATE], "earlier TLS certificate stays in use"));
+        CU_ASSERT_PTR_NOT_NULL(strstr(manager.problems[SOURCE_CERTIFICATE], reasons[i]));
         CU_ASSERT_EQUAL(ask(&first, &second), 0);
     }
     end_two_nodes(&first, &second);
@@ -106,8 +107,8 @@ static void the_end_is_announced(void)
         struct files files;
         struct certificate_keeper keeper = open_keeper(&node, &files, "end", lives[i].first_day, lives[i].last_day);
         certificate_keeper_turn(&keeper, node.net, HOUR);
-        CU_ASSERT_EQUAL(strstr(manager.certificate_problem, files.cert) != NULL, lives[i].announced);
-        CU_ASSERT_EQUAL(strstr(manager.certificate_problem, "systemctl reload") != NULL, lives[i].announced);
+        CU_ASSERT_EQUAL(strstr(manager.problems[SOURCE_CERTIFICATE], files.cert) != NULL, lives[i].announced);
+        CU_ASSERT_EQUAL(strstr(manager.problems[SOURCE_CERTIFICATE], "systemctl reload") != NULL, lives[i].announced);
         close_node(&node);
     }
     loop_end();

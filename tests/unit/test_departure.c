@@ -2,6 +2,7 @@
 #include "daemon/departure.h"
 
 #include "agreed_members.h"
+#include "member/private.h"
 #include "unit.h"
 
 #define SECOND INT64_C(1000000)

@@ -6,11 +6,13 @@
 
 #include "base/log.h"
 #include "fake_postgres.h"
+#include "member/private.h"
 #include "view/status.h"
 
 #include <sys/file.h>
 
 static struct daemon host;
+static struct manager host_manager;
 
 static void no_event(void *ctx, enum event event, const char *text)
 {
@@ -23,12 +25,13 @@ static void no_event(void *ctx, enum event event, const char *text)
 static void open_host(const struct fake *fake)
 {
     memset(&host, 0, sizeof host);
+    host.manager = memset(&host_manager, 0, sizeof host_manager);
     settings_init(&host.settings);
     (void)text_copy(host.settings.data_directory, sizeof host.settings.data_directory, fake->data);
     (void)text_copy(host.settings.runtime_directory, sizeof host.settings.runtime_directory, fake->runtime);
-    host.manager.ports = (struct ports){ .event = no_event };
+    host.manager->ports = (struct ports){ .event = no_event };
     host.guard_keeper = (struct guard_keeper){
-        .loop = &host.loop, .settings = &host.settings, .manager = &host.manager, .crank = &host.crank
+        .loop = &host.loop, .settings = &host.settings, .manager = host.manager, .crank = &host.crank
     };
     CU_ASSERT_EQUAL_FATAL(uv_loop_init(&host.loop), 0);
     (void)log_set_file("/dev/null");
@@ -68,20 +71,20 @@ static void a_dead_guard_is_reported_at_once(void)
     fake_init(&fake, "guardian-dead");
     open_host(&fake);
     CU_ASSERT_EQUAL_FATAL(guard_keeper_start(&host.guard_keeper, &err), 0);
-    CU_ASSERT_TRUE(host.manager.node.guard_alive);
+    CU_ASSERT_TRUE(host.manager->node.guard_alive);
     daemon_facts(&host, clock_boot_us(), &facts);
     CU_ASSERT(facts.guard_attached && facts.guard_pid != 0);
     pid_t server = fake_server(&fake);
     int watched = guard_pidfd(&host.guard_keeper.guard);
-    host.manager.node.guard_mode = WISH_PRIMARY;
-    host.manager.node.guard_kill_at_us = clock_boot_us();
+    host.manager->node.guard_mode = WISH_PRIMARY;
+    host.manager->node.guard_kill_at_us = clock_boot_us();
     kill_guard();
     /*
      * Another guard cannot be started. So nothing else would stop the server, and the daemon may not ask for a lease.
      */
     (void)text_copy(host.settings.runtime_directory, sizeof host.settings.runtime_directory, "/nowhere");
     (void)guard_keeper_turn(&host.guard_keeper, clock_boot_us());
-    CU_ASSERT_FALSE(host.manager.node.guard_alive);
+    CU_ASSERT_FALSE(host.manager->node.guard_alive);
     daemon_facts(&host, clock_boot_us(), &facts);
     CU_ASSERT_FALSE(facts.guard_attached);
     CU_ASSERT_EQUAL(WTERMSIG(fake_await_end(server)), SIGKILL);

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "core/shell_quotes.h"
+#include "member/private.h"
 
 #define WAIT_MS 5000
 

@@ -44,13 +44,13 @@ static void opens_when_the_port_is_free(void)
     address_text((struct sockaddr *)&socket, length, world.settings.http_listen, sizeof world.settings.http_listen);
     http_keeper_turn(&keeper, WORLD_NOW_US);
     CU_ASSERT_PTR_NULL(keeper.server);
-    CU_ASSERT_PTR_NOT_NULL(strstr(world.manager.http_problem, "in use"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(world.manager.problems[SOURCE_HTTP], "in use"));
     (void)close(other);
     http_keeper_turn(&keeper, WORLD_NOW_US + SECOND);
     CU_ASSERT_PTR_NULL(keeper.server);
     http_keeper_turn(&keeper, WORLD_NOW_US + 5 * SECOND);
     CU_ASSERT_PTR_NOT_NULL(keeper.server);
-    CU_ASSERT_STRING_EQUAL(world.manager.http_problem, "");
+    CU_ASSERT_STRING_EQUAL(world.manager.problems[SOURCE_HTTP], "");
     http_keeper_close(&keeper);
     http_keeper_turn(&keeper, WORLD_NOW_US + 60 * SECOND);
     CU_ASSERT_PTR_NULL(keeper.server);

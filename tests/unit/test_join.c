@@ -13,12 +13,14 @@
 #include <sys/stat.h>
 
 #include "agreed.h"
+#include "member/private.h"
 #include "net_nodes.h"
 
 #define PROPOSED_MAX 16
 #define LONG_US 60000000
 
 static struct daemon leader;
+static struct manager leader_manager;
 static struct node asking; /* the hosts that want in ask through this one */
 static struct command proposed[PROPOSED_MAX];
 static unsigned proposed_count;
@@ -77,20 +79,21 @@ static void begin_leader(void)
     loop_start();
     open_node(&asking, 2, "secret");
     memset(&leader, 0, sizeof leader);
+    leader.manager = memset(&leader_manager, 0, sizeof leader_manager);
     daemon_connect(&leader);
     proposed_count = 0;
     const struct net_config net = { .listen = "127.0.0.1:0",
                                     .secret_file = make_secret(secret, sizeof secret, "secret") };
     CU_ASSERT_EQUAL_FATAL(net_open(&leader.net, &loop, &net, &callbacks, &err), 0);
-    manager_init(&leader.manager, &config, &ports);
+    manager_init(leader.manager, &config, &ports);
     leader.identity.cluster_id = 77;
     leader.identity.raft_id = 1;
     leader.identity.start_no = 1;
     leader.identity.begun = true;
     commit_command(&founding);
-    CU_ASSERT_EQUAL_FATAL(leader.manager.cluster.cluster_id, 77);
-    leader.manager.lead.raft.leader = true;
-    leader.manager.lead.raft.leader_id = 1;
+    CU_ASSERT_EQUAL_FATAL(leader.manager->cluster.cluster_id, 77);
+    leader.manager->lead.raft.leader = true;
+    leader.manager->lead.raft.leader_id = 1;
 }
 
 static bool leader_closed;
@@ -154,7 +157,7 @@ static void ask_as(int32_t node_id, uint64_t asker, bool force, struct asked *as
 
 static void commit_hello(int32_t node_id)
 {
-    struct command command = agreed_hello(&leader.manager.cluster, node_id, 1);
+    struct command command = agreed_hello(&leader.manager->cluster, node_id, 1);
 
     commit_command(&command);
 }
@@ -174,7 +177,7 @@ static void admits_once_it_is_committed(void)
     commit_command(&proposed[0]);
     RUN_UNTIL(asked.calls == 1);
     CU_ASSERT_EQUAL(asked.raft_id, 2);
-    CU_ASSERT_EQUAL(cluster_member(&leader.manager.cluster, B)->raft_id, 2);
+    CU_ASSERT_EQUAL(cluster_member(&leader.manager->cluster, B)->raft_id, 2);
     end_leader();
 }
 
@@ -217,7 +220,7 @@ static void another_leaders_join_answers_no_request(void)
     struct command theirs = proposed[0];
     theirs.wall_us = 500000;
     commit_command(&theirs);
-    CU_ASSERT_EQUAL(cluster_member(&leader.manager.cluster, B)->raft_id, 2);
+    CU_ASSERT_EQUAL(cluster_member(&leader.manager->cluster, B)->raft_id, 2);
     admission_turn(&leader.admission, clock_boot_us() + LONG_US);
     RUN_UNTIL(asked.calls == 1);
     CU_ASSERT_EQUAL(asked.raft_id, 0);
@@ -238,11 +241,11 @@ static void late_joins_do_not_answer_later_questions(void)
     ask_as(B, 11, false, &asked);
     RUN_UNTIL(proposed_count == 2);
     commit_command(&proposed[0]); /* raft id 2, which will never be used */
-    CU_ASSERT_EQUAL(cluster_member(&leader.manager.cluster, B)->raft_id, 2);
+    CU_ASSERT_EQUAL(cluster_member(&leader.manager->cluster, B)->raft_id, 2);
     commit_command(&proposed[1]);
     RUN_UNTIL(asked.calls == 1);
     CU_ASSERT_EQUAL(asked.raft_id, 3);
-    CU_ASSERT_EQUAL(cluster_member(&leader.manager.cluster, B)->raft_id, 3);
+    CU_ASSERT_EQUAL(cluster_member(&leader.manager->cluster, B)->raft_id, 3);
     end_leader();
 }
 
@@ -258,7 +261,7 @@ static void a_lost_reply_costs_a_raft_id_only(void)
         RUN_UNTIL(asked.calls == 1);
         CU_ASSERT_EQUAL(asked.raft_id, raft_id);
     }
-    CU_ASSERT_EQUAL(leader.manager.cluster.member_count, 2);
+    CU_ASSERT_EQUAL(leader.manager->cluster.member_count, 2);
     end_leader();
 }
 
@@ -313,11 +316,11 @@ static void a_member_that_may_not_admit_gives_the_reason(void)
     ask_as(B, 11, false, &asked);
     RUN_UNTIL(asked.calls == 1);
     CU_ASSERT_PTR_NOT_NULL(strstr(asked.error, "state directory"));
-    leader.manager.lead.raft.leader = false;
+    leader.manager->lead.raft.leader = false;
     ask_as(B, 11, false, &asked);
     RUN_UNTIL(asked.calls == 1);
     CU_ASSERT_STRING_EQUAL(asked.leader, "10.0.0.1:7654");
-    leader.manager.lead.raft.leader_id = 0;
+    leader.manager->lead.raft.leader_id = 0;
     ask_as(B, 11, false, &asked);
     RUN_UNTIL(asked.calls == 1);
     CU_ASSERT_PTR_NOT_NULL(strstr(asked.error, "no Raft leader at the moment"));
@@ -326,7 +329,7 @@ static void a_member_that_may_not_admit_gives_the_reason(void)
     RUN_UNTIL(asked.calls == 1);
     CU_ASSERT_PTR_NOT_NULL(strstr(asked.error, "shutting down"));
     leader.admission.ending = false;
-    leader.manager.cluster = (struct cluster){ 0 };
+    leader.manager->cluster = (struct cluster){ 0 };
     ask_as(B, 11, false, &asked);
     RUN_UNTIL(asked.calls == 1);
     CU_ASSERT_PTR_NOT_NULL(strstr(asked.error, "not a member of a cluster itself"));
@@ -378,6 +381,7 @@ static void the_end_of_the_daemon_answers_all(void)
 /* -- a daemon that wants in --------------------------------------------------------------------------------------- */
 
 static struct daemon host;
+static struct manager host_manager;
 static bool host_closed;
 
 #define RUN_BOTH_UNTIL(condition)                                                                                      \
@@ -398,6 +402,7 @@ static void host_begin(const char *members)
     char secret[512];
 
     memset(&host, 0, sizeof host);
+    host.manager = memset(&host_manager, 0, sizeof host_manager);
     daemon_connect(&host);
     settings_init(&host.settings);
     host.settings.node_id = W;

@@ -81,15 +81,15 @@ static void again_after_failure(void)
     begin();
     (void)snprintf(world.settings.post_promote, sizeof world.settings.post_promote, "exit 3");
     promote(5);
-    for (int waited_ms = 0; waited_ms < WAIT_MS && !world.manager.post_promote_problem[0]; waited_ms++)
+    for (int waited_ms = 0; waited_ms < WAIT_MS && !world.manager.problems[SOURCE_POST_PROMOTE][0]; waited_ms++)
         turn_for(1);
-    CU_ASSERT_PTR_NOT_NULL(strstr(world.manager.post_promote_problem, "ended with status 3"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(world.manager.problems[SOURCE_POST_PROMOTE], "ended with status 3"));
     set_command("echo repaired");
     turn_for(50);
     CU_ASSERT_STRING_EQUAL(read_output(), "");
     post_promote_repeat(hook);
     expect_output("repaired\n");
-    CU_ASSERT_STRING_EQUAL(world.manager.post_promote_problem, "");
+    CU_ASSERT_STRING_EQUAL(world.manager.problems[SOURCE_POST_PROMOTE], "");
     post_promote_repeat(hook);
     expect_output("repaired\n");
     end();
@@ -105,7 +105,7 @@ static void killed_without_lease(void)
     world.manager.cluster.pause = PAUSE_OFF; /* now the lease counts, and there is none */
     turn_for(1200);
     CU_ASSERT_STRING_EQUAL(read_output(), "");
-    CU_ASSERT_STRING_EQUAL(world.manager.post_promote_problem, "");
+    CU_ASSERT_STRING_EQUAL(world.manager.problems[SOURCE_POST_PROMOTE], "");
     set_command("echo again");
     world.manager.cluster.pause = PAUSE_ON;
     expect_output("again\n");
@@ -152,7 +152,7 @@ static void killed_when_replaced(void)
     world.manager.cluster.primary.token.no = 6;
     turn_for(1200);
     CU_ASSERT_STRING_EQUAL(read_output(), "");
-    CU_ASSERT_STRING_EQUAL(world.manager.post_promote_problem, "");
+    CU_ASSERT_STRING_EQUAL(world.manager.problems[SOURCE_POST_PROMOTE], "");
     end();
 }
 

@@ -31,7 +31,8 @@ static void several_at_once(void)
 
     pg->replay_paused = true;
     (void)text_copy(pg->pending_restart, sizeof pg->pending_restart, "max_connections");
-    (void)text_copy(world.manager.problem, sizeof world.manager.problem, "configure: time is up");
+    (void)text_copy(world.manager.problems[SOURCE_ACTION], sizeof world.manager.problems[SOURCE_ACTION],
+                    "configure: time is up");
     CU_ASSERT_EQUAL(list()->count, 3);
     CU_ASSERT_STRING_EQUAL(list()->list[0].text, "configure: time is up");
     CU_ASSERT_EQUAL(problems_obstacle(list())->kind, PROBLEM_REPLAY_PAUSED);

@@ -61,20 +61,20 @@ static void a_late_command_is_killed(void)
     expect_output("primary\n");
     turn_for(1200);
     CU_ASSERT_STRING_EQUAL(read_output(), "primary\n");
-    CU_ASSERT_STRING_EQUAL(world.manager.role_change_problem, "");
+    CU_ASSERT_STRING_EQUAL(world.manager.problems[SOURCE_ROLE_CHANGE], "");
     end();
 }
 
 static void a_reload_repeats_a_failure(void)
 {
     begin("exit 3;");
-    for (int waited_ms = 0; waited_ms < WAIT_MS && !world.manager.role_change_problem[0]; waited_ms++)
+    for (int waited_ms = 0; waited_ms < WAIT_MS && !world.manager.problems[SOURCE_ROLE_CHANGE][0]; waited_ms++)
         turn_for(1);
-    CU_ASSERT_PTR_NOT_NULL(strstr(world.manager.role_change_problem, "ended with status 3"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(world.manager.problems[SOURCE_ROLE_CHANGE], "ended with status 3"));
     set_output_command(world.settings.on_role_change, "echo repaired");
     role_change_repeat(hook);
     expect_output("repaired\n");
-    CU_ASSERT_STRING_EQUAL(world.manager.role_change_problem, "");
+    CU_ASSERT_STRING_EQUAL(world.manager.problems[SOURCE_ROLE_CHANGE], "");
     end();
 }
 

@@ -22,10 +22,11 @@ static void cluster_cleanup_step(struct request *request)
     if (!request_knows_cluster(request))
         return;
     if (!cleanup->begun)
-        cleanup->record_count = manager->cluster.record_count;
+        cleanup->record_count = manager_snapshot(manager).cluster->record_count;
     cleanup->begun = true;
     const struct record *record =
-        cluster_find_record(&manager->cluster, manager->node.node_id, "cluster_cleanup", cleanup->record_count);
+        cluster_find_record(manager_snapshot(manager).cluster, manager_snapshot(manager).node->node_id,
+                            "cluster_cleanup", cleanup->record_count);
     if (record) {
         request_answer(request, json_pack("{s:s}", "details", record->text));
         return;

@@ -57,14 +57,15 @@ static bool cluster_event_lacks_node(const struct cluster_event *wanted, const s
 static const char *cluster_event_primary(const struct request *request)
 {
     const struct manager *manager = request->control->manager;
-    const struct member *primary = cluster_member(&manager->cluster, manager->cluster.primary.node_id);
+    const struct member *primary =
+        cluster_member(manager_snapshot(manager).cluster, manager_snapshot(manager).cluster->primary.node_id);
 
     return primary && manager_recent_report(manager, primary, request->now_us) ? primary->conninfo : "";
 }
 
 static void cluster_event_step(struct request *request)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct cluster_event *wanted = request->task;
     json_t *events = json_array();
     size_t limit = wanted->limit > 0 ? (size_t)wanted->limit : RECORDS_MAX;

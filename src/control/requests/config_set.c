@@ -21,7 +21,7 @@ static const struct argument config_set_arguments[] = {
 /* Makes the new settings: those in force, with the new value. False: the request has been refused. */
 static bool config_set_begin(struct request *request)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     struct config_set *set = request->task;
     const struct setting *row = settings_find(set->name);
     char hint[2 * PATH_SIZE] = "\"rmctl config show\" lists the settings";
@@ -51,7 +51,8 @@ static void config_set_answer(struct request *request)
     const struct config_set *set = request->task;
     char value[SETTING_TEXT_SIZE] = "";
 
-    (void)settings_policy_get(&request->control->manager->cluster.policy, set->name, value, sizeof value);
+    (void)settings_policy_get(&manager_snapshot(request->control->manager).cluster->policy, set->name, value,
+                              sizeof value);
     request_answer(request, json_pack("{s:s, s:s, s:s}", "name", set->name, "value", value, "old", set->old));
 }
 
@@ -70,7 +71,7 @@ static void config_set_propose(struct request *request)
 
 static void config_set_step(struct request *request)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct config_set *set = request->task;
     char differs[TEXT_SIZE];
 

@@ -40,7 +40,7 @@ static json_t *config_show_shared(const struct shared_parameters *shared)
 static void config_show_step(struct request *request)
 {
     const struct settings *settings = request->control->settings;
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     bool founded = cluster->cluster_id != 0;
     json_t *agreed = json_object();
     json_t *differs = json_object();

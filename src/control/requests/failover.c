@@ -172,7 +172,7 @@ static void situation_tell(const struct situation *situation)
 static bool situation_read(struct request *request, enum command_kind kind, struct situation *situation)
 {
     const struct failover *failover = request->task;
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
 
     *situation = (struct situation){ .request = request, .cluster = cluster };
     situation->from = cluster_member(cluster, cluster->primary.node_id);
@@ -375,7 +375,7 @@ static void failover_consider(struct request *request, enum command_kind kind)
 static bool failover_is_committed(const struct request *request, const char *event)
 {
     const struct failover *failover = request->task;
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
 
     for (uint64_t i = cluster->record_count; i > failover->records_before && i + RECORDS_MAX > cluster->record_count;
          i--) {

@@ -43,7 +43,7 @@ static const struct member *member_register_self(const struct request *request)
 {
     const struct manager *manager = request->control->manager;
 
-    return cluster_member_by_raft(&manager->cluster, manager->node.raft_id);
+    return cluster_member_by_raft(manager_snapshot(manager).cluster, manager_snapshot(manager).node->raft_id);
 }
 
 /* Refuses the request only after the same problem has lasted for a while, since a member may be restarting. */
@@ -94,7 +94,7 @@ static void member_register_begin(struct request *request)
                        "this node was removed from the cluster");
         return;
     }
-    if (cluster_is_primary(&request->control->manager->cluster, self->node_id)) {
+    if (cluster_is_primary(manager_snapshot(request->control->manager).cluster, self->node_id)) {
         request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" (ID: %d) is the primary", self->name, self->node_id);
         return;
     }
@@ -114,13 +114,16 @@ static void member_register_await_streaming(struct request *request)
     struct member_register *task = request->task;
     const struct control *control = request->control;
     const struct manager *manager = control->manager;
-    const struct pg_status *pg = &manager->node.pg;
-    const char *problem = manager->problem[0] ? manager->problem : pg->problem;
+    const struct pg_status *pg = &manager_snapshot(manager).node->pg;
+    const char *failure = manager_problem_text(manager, SOURCE_ACTION);
+    const char *problem = failure[0] ? failure : pg->problem;
 
     if (control->settings->node_kind == NODE_WITNESS ||
-        (pg->state == PG_STANDBY && report_receives(&manager->report) && manager->report.following))
+        (pg->state == PG_STANDBY && report_receives(manager_snapshot(manager).report) &&
+         manager_snapshot(manager).report->following))
         task->step = MEMBER_REGISTER_VOTE;
-    else if (pg->state == PG_ABSENT && manager->node.acting == ACT_NONE) /* a rewind and a clone move it for a while */
+    else if (pg->state == PG_ABSENT &&
+             manager_snapshot(manager).node->acting == ACT_NONE) /* a rewind and a clone move it for a while */
         request_refuse(request, ERR_REFUSED, "make it with \"rmctl standby clone\"",
                        "there is no data directory at '%s'", control->settings->data_directory);
     else
@@ -131,7 +134,7 @@ static void member_register_await_streaming(struct request *request)
 /* This node votes, or enough others do (core/leader/votes.h). */
 static bool member_register_voters_complete(struct request *request, const struct member *self)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     uint32_t here = 0;
 
     for (uint32_t i = 0; i < cluster->member_count; i++)
@@ -172,7 +175,7 @@ static bool member_register_is_written(struct request *request)
 static void member_register_vote(struct request *request)
 {
     const struct member_register *task = request->task;
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *self = member_register_self(request);
     bool witness = request->control->settings->node_kind == NODE_WITNESS;
 

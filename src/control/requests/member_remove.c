@@ -79,9 +79,10 @@ static const struct member *member_remove_find(const struct request *request)
     const struct manager *manager = request->control->manager;
 
     if (task->number)
-        return cluster_member(&manager->cluster, task->number);
-    return task->node_name[0] ? request_find_node(request, task->node_name)
-                              : cluster_member_by_raft(&manager->cluster, manager->node.raft_id);
+        return cluster_member(manager_snapshot(manager).cluster, task->number);
+    return task->node_name[0]
+               ? request_find_node(request, task->node_name)
+               : cluster_member_by_raft(manager_snapshot(manager).cluster, manager_snapshot(manager).node->raft_id);
 }
 
 static void member_remove_begin(struct request *request)
@@ -110,7 +111,7 @@ static void member_remove_begin(struct request *request)
 /* Says which of its duties the member still has. */
 static void member_remove_wait(struct request *request, const struct member *member)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
 
     if (cluster_requires(cluster, member))
         request_wait(request, "commits to be confirmed without node \"%s\"", member->name);
@@ -131,8 +132,9 @@ static void member_remove_step(struct request *request)
         member_remove_begin(request);
     if (!request->open)
         return;
-    const struct member *member = cluster_member_by_raft(&manager->cluster, task->raft_id);
-    if (!member || (manager->node.removed && task->raft_id == manager->node.raft_id)) {
+    const struct member *member = cluster_member_by_raft(manager_snapshot(manager).cluster, task->raft_id);
+    if (!member ||
+        (manager_snapshot(manager).node->removed && task->raft_id == manager_snapshot(manager).node->raft_id)) {
         member_remove_answer(request);
     } else if (member->being_removed) {
         task->seen = true;

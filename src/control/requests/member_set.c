@@ -35,7 +35,7 @@ static bool member_set_is_reached(const struct report *report)
  */
 static bool member_set_check_address(struct request *request, const struct member *member, const char *address)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct report *report = request_report(request, member->node_id);
 
     if (!address[0])
@@ -104,7 +104,8 @@ static void member_set_step(struct request *request)
 
     if (!request_knows_cluster(request) || (set->change.which == 0 && !member_set_begin(request)))
         return;
-    const struct member *member = cluster_member_by_raft(&request->control->manager->cluster, set->change.raft_id);
+    const struct member *member =
+        cluster_member_by_raft(manager_snapshot(request->control->manager).cluster, set->change.raft_id);
     if (member)
         member_settings_get(member, set->name, value, sizeof value);
     if (member && strcmp(value, set->wanted) == 0) {

@@ -29,7 +29,7 @@ static const struct argument parameter_set_arguments[] = {
 /* Each standby needs a walsender and a slot. The server would start with fewer, and standbys could not connect. */
 static bool parameter_leaves_room(struct request *request, const struct shared_parameter *row)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     uint32_t needed = OTHER_SENDERS;
 
     if (strcmp(row->name, "max_wal_senders") != 0 && strcmp(row->name, "max_replication_slots") != 0)
@@ -45,7 +45,7 @@ static bool parameter_leaves_room(struct request *request, const struct shared_p
 static bool parameter_begin(struct request *request)
 {
     struct parameter_set *set = request->task;
-    const struct shared_parameters *shared = &request->control->manager->cluster.shared;
+    const struct shared_parameters *shared = &manager_snapshot(request->control->manager).cluster->shared;
     struct shared_parameter *row = &set->row;
 
     for (size_t i = 0; set->name[i]; i++)
@@ -96,7 +96,7 @@ static void parameter_answer(struct request *request)
 static void parameter_set_step(struct request *request)
 {
     struct parameter_set *set = request->task;
-    const struct shared_parameters *shared = &request->control->manager->cluster.shared;
+    const struct shared_parameters *shared = &manager_snapshot(request->control->manager).cluster->shared;
     struct shared_parameter now;
 
     if (!request_knows_cluster(request) || (!set->begun && !parameter_begin(request)) || !parameter_try(request))

@@ -25,7 +25,7 @@ static void pause_answer(struct request *request, bool paused)
 /* The primary's daemon has applied the newest change, and has sent the new order to its guard. */
 static bool pause_is_known_to_primary(const struct request *request)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
     struct status_facts facts;
     int64_t age_us;
@@ -39,7 +39,7 @@ static bool pause_is_known_to_primary(const struct request *request)
 
 static void pause_propose(struct request *request, enum pause_state state)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     struct pause *pause = request->task;
 
     if (!pause->begun)
@@ -61,7 +61,7 @@ static void pause_step(struct request *request)
 {
     if (!request_knows_cluster(request))
         return;
-    if (request->control->manager->cluster.pause != PAUSE_ON)
+    if (manager_snapshot(request->control->manager).cluster->pause != PAUSE_ON)
         pause_propose(request, PAUSE_ON);
     else if (pause_is_known_to_primary(request))
         pause_answer(request, true);
@@ -71,7 +71,7 @@ static void pause_step(struct request *request)
 
 static void unpause_step(struct request *request)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     struct pause *pause = request->task;
 
     if (!request_knows_cluster(request))

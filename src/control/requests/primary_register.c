@@ -82,12 +82,12 @@ static void primary_register_again(struct request *request)
 {
     struct primary_register *task = request->task;
     const struct settings *settings = request->control->settings;
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
 
     if (!request_knows_cluster(request))
         return;
-    if (!cluster_is_primary(cluster, request->control->manager->node.node_id)) {
+    if (!cluster_is_primary(cluster, manager_snapshot(request->control->manager).node->node_id)) {
         request_refuse(request, ERR_REFUSED, "\"rmctl standby register\" registers this node",
                        "this node is a member of cluster %016" PRIx64 " already, whose primary is node \"%s\"",
                        cluster->cluster_id, primary ? primary->name : "");
@@ -106,11 +106,11 @@ static void primary_register_await_founding(struct request *request)
 {
     struct primary_register *task = request->task;
     const struct control *control = request->control;
-    const char *problem = control->manager->problem;
+    const char *problem = manager_problem_text(control->manager, SOURCE_ACTION);
 
     if (!request_knows_cluster(request))
         return;
-    if (!control->manager->node.pg.conf_present) {
+    if (!manager_snapshot(control->manager).node->pg.conf_present) {
         request_wait(request, "the server to be taken under management%s%s", problem[0] ? ": " : "", problem);
         return;
     }

@@ -6,8 +6,6 @@
  */
 #include "control/request.h"
 
-#include "core/node/memory.h"
-
 struct restart {
     char node_name[NAME_SIZE]; /* name or number; "": this node */
     bool dry_run;
@@ -40,7 +38,7 @@ static bool restart_is_local(const struct request *request)
 {
     const struct restart *restart = request->task;
 
-    return restart->node_id == request->control->manager->node.node_id;
+    return restart->node_id == manager_snapshot(request->control->manager).node->node_id;
 }
 
 /* False: the request has been refused. */
@@ -49,7 +47,8 @@ static bool restart_find_node(struct request *request)
     struct restart *restart = request->task;
     const struct manager *manager = request->control->manager;
     const struct member *member = restart->node_name[0] ? request_find_node(request, restart->node_name)
-                                                        : cluster_member(&manager->cluster, manager->node.node_id);
+                                                        : cluster_member(manager_snapshot(manager).cluster,
+                                                                         manager_snapshot(manager).node->node_id);
 
     if (!member) {
         request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the nodes", "there is no node '%s'",
@@ -61,8 +60,9 @@ static bool restart_find_node(struct request *request)
         return false;
     }
     restart->node_id = member->node_id;
-    restart->order = (struct command_restart_order){ member->node_id, member->raft_id, manager->cluster.token,
-                                                     manager->cluster.record_count };
+    restart->order =
+        (struct command_restart_order){ member->node_id, member->raft_id, manager_snapshot(manager).cluster->token,
+                                        manager_snapshot(manager).cluster->record_count };
     return true;
 }
 
@@ -84,7 +84,7 @@ static void restart_begin(struct request *request)
                        "PostgreSQL does not run: it is %s", pg_state_name(report->pg_state));
         return;
     }
-    if (manager->cluster.operation.kind != OPERATION_NONE) {
+    if (manager_snapshot(manager).cluster->operation.kind != OPERATION_NONE) {
         request_refuse(request, ERR_REFUSED, "wait until it has ended: \"rmctl status\" shows it",
                        "a failover or switchover is in progress");
         return;
@@ -103,7 +103,7 @@ static void restart_begin(struct request *request)
     restart->begun = true;
     request_wait(request, "PostgreSQL to stop");
     if (restart_is_local(request))
-        node_observe_restart(&manager->node, request->begun_us + request->timeout_ms * 1000);
+        manager_restart_server(manager, request->begun_us + request->timeout_ms * 1000);
 }
 
 /* The new server serves in its role: clients can write, or it streams from the primary. */
@@ -114,7 +114,7 @@ static bool restart_serves(const struct request *request, const struct report *r
 
     /* Under synchronous durability, a primary that was started in place is closed to clients at first. */
     if (primary && restart_is_local(request))
-        serves = serves && !request->control->manager->node.in_place;
+        serves = serves && !manager_snapshot(request->control->manager).node->in_place;
     return report->pg_answering && serves && report->server_started_us != restart->started_us;
 }
 
@@ -126,13 +126,13 @@ static bool restart_order(struct request *request)
     struct command command = { .kind = COMMAND_RESTART_ORDER, .restart_order = restart->order };
 
     if (restart_is_local(request)) {
-        if (manager->node.restart != RESTART_NONE)
+        if (manager_snapshot(manager).node->restart != RESTART_NONE)
             return true;
         request_refuse(request, ERR_REFUSED, "wait until it has ended, then try again",
                        "PostgreSQL was not restarted, because a failover or switchover began");
         return false;
     }
-    return cluster_find_record(&manager->cluster, restart->node_id, "raftmgr_restart_order",
+    return cluster_find_record(manager_snapshot(manager).cluster, restart->node_id, "raftmgr_restart_order",
                                restart->order.record_count) ||
            request_propose(request, &command);
 }
@@ -153,7 +153,8 @@ static void restart_await(struct request *request)
     request_wait(request, "PostgreSQL to serve again; it is %s%s%s",
                  report ? pg_state_name(report->pg_state) : "not known", report ? ", " : "",
                  report ? report->waiting : "");
-    bool primary = runs && report->pg_state == PG_PRIMARY && cluster_is_primary(&manager->cluster, restart->node_id);
+    bool primary = runs && report->pg_state == PG_PRIMARY &&
+                   cluster_is_primary(manager_snapshot(manager).cluster, restart->node_id);
     if (runs && restart_serves(request, report, primary))
         restart_answer(request, primary);
 }

@@ -30,7 +30,8 @@ static void promote_in_failover(struct request *request)
 {
     const struct standby_promote *task = request->task;
     const struct manager *manager = request->control->manager;
-    const struct member *self = cluster_member_by_raft(&manager->cluster, manager->node.raft_id);
+    const struct member *self =
+        cluster_member_by_raft(manager_snapshot(manager).cluster, manager_snapshot(manager).node->raft_id);
     struct member nominated = *self;
 
     nominated.nominated = true;
@@ -39,13 +40,14 @@ static void promote_in_failover(struct request *request)
         request_refuse(request, ERR_REFUSED, "\"rmctl failover status\" says what the failover waits for",
                        "this node cannot become primary: %s", verdict_text(verdict));
     } else if (!self->nominated &&
-               (member_may_be_elected(self) == VERDICT_READY || !cluster_fenced(&manager->cluster))) {
+               (member_may_be_elected(self) == VERDICT_READY || !cluster_fenced(manager_snapshot(manager).cluster))) {
         request_refuse(request, ERR_REFUSED, "\"rmctl failover status\" says what it waits for",
                        "a failover is in progress, and promotes the best standby by itself");
     } else if (self->nominated || task->dry_run) {
         request_answer(request, json_pack("{s:b, s:b}", "begun", !task->dry_run, "by_election", 1));
     } else {
-        struct command command = { .kind = COMMAND_NOMINATE, .nominate = { self->node_id, manager->cluster.token } };
+        struct command command = { .kind = COMMAND_NOMINATE,
+                                   .nominate = { self->node_id, manager_snapshot(manager).cluster->token } };
         request_wait(request, "the members to accept this node as a candidate");
         (void)request_propose(request, &command);
     }
@@ -53,7 +55,7 @@ static void promote_in_failover(struct request *request)
 
 static void promote_by_majority(struct request *request, const struct status_facts *facts)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
     char hint[TEXT_SIZE];
 
@@ -61,11 +63,12 @@ static void promote_by_majority(struct request *request, const struct status_fac
         return;
     if (cluster->operation.kind == OPERATION_FAILOVER) {
         promote_in_failover(request);
-    } else if (request->proposed_us != 0 && cluster_is_primary(cluster, request->control->manager->node.node_id)) {
+    } else if (request->proposed_us != 0 &&
+               cluster_is_primary(cluster, manager_snapshot(request->control->manager).node->node_id)) {
         request_answer(request, json_pack("{s:b, s:b}", "begun", 1, "by_election", 1));
     } else if (cluster->operation.kind != OPERATION_NONE) {
         request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "a switchover is in progress");
-    } else if (primary && primary->raft_id == request->control->manager->node.raft_id) {
+    } else if (primary && primary->raft_id == manager_snapshot(request->control->manager).node->raft_id) {
         request_refuse(request, ERR_REFUSED, NULL, "this node is the primary already");
     } else if (cluster->pause != PAUSE_OFF && status_writes(facts) != WRITES_YES) {
         request_refuse(request, ERR_REFUSED, "run \"rmctl unpause\": then the failover begins",

@@ -72,7 +72,7 @@ static void checks_cluster(struct checks *checks)
     uint32_t reachable = 0;
     char text[TEXT_SIZE];
 
-    checks_tell(checks, checks->manager->lead.raft.leader_id != 0, "the Raft group has a leader",
+    checks_tell(checks, manager_snapshot(checks->manager).raft->leader_id != 0, "the Raft group has a leader",
                 "no Raft leader is known");
     for (uint32_t i = 0; i < cluster->member_count; i++)
         reachable += cluster->members[i].voter && assessment_report(checks->members, cluster->members[i].node_id);
@@ -115,9 +115,9 @@ static void checks_primary(struct checks *checks)
         checks_tell(checks, false, "", archive->text);
     if (checks->ends_pause)
         return; /* the primary gets a lease and an armed guard when the pause ends */
-    bool own = checks->from->raft_id == manager->node.raft_id;
-    bool leased =
-        own ? lease_valid(&manager->node.lease, checks->cluster, checks->request->now_us) : report->lease_valid;
+    bool own = checks->from->raft_id == manager_snapshot(manager).node->raft_id;
+    bool leased = own ? lease_valid(&manager_snapshot(manager).node->lease, checks->cluster, checks->request->now_us)
+                      : report->lease_valid;
     checks_tell(checks, leased, "its lease is valid", "it holds no valid lease");
     checks_tell(checks, report->guard_armed, "its guard is armed", "its guard is not armed");
 }
@@ -262,7 +262,7 @@ static void switchover_tell_obstacles(struct request *request, const struct over
  * False: the request is refused. */
 static bool switchover_check_location(struct request *request, const char *location)
 {
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
     bool known = false;
 
@@ -282,7 +282,7 @@ static bool switchover_check_location(struct request *request, const char *locat
 static const struct member *switchover_find_next(struct request *request)
 {
     const struct switchover *switchover = request->task;
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const char *location = switchover->to_location[0] ? switchover->to_location : NULL;
     struct status_facts facts;
     struct overview overview;
@@ -336,7 +336,7 @@ static void checks_run(struct checks *checks)
 static void switchover_try(struct request *request)
 {
     struct switchover *switchover = request->task;
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     bool done = true;
 
     if (switchover->trials_until_us == 0 && !switchover->hurry) {
@@ -361,10 +361,10 @@ static void switchover_try(struct request *request)
 static bool switchover_awaits_leader(struct request *request)
 {
     const struct manager *manager = request->control->manager;
-    int64_t since_us = manager->lead.leaderless_since_us;
+    int64_t since_us = manager_snapshot(manager).leaderless_since_us;
 
-    if (manager->lead.raft.leader_id != 0 || since_us == 0 ||
-        request->now_us - since_us > assess_current_us(&manager->cluster))
+    if (manager_snapshot(manager).raft->leader_id != 0 || since_us == 0 ||
+        request->now_us - since_us > assess_current_us(manager_snapshot(manager).cluster))
         return false;
     request_wait(request, "the election of a Raft leader");
     return true;
@@ -374,9 +374,9 @@ static void switchover_check(struct request *request)
 {
     struct switchover *switchover = request->task;
     const struct manager *manager = request->control->manager;
-    const struct cluster *cluster = &manager->cluster;
+    const struct cluster *cluster = manager_snapshot(manager).cluster;
     struct checks checks = {
-        .request = request, .manager = manager, .cluster = cluster, .members = &manager->leader_plan.members
+        .request = request, .manager = manager, .cluster = cluster, .members = manager_snapshot(manager).members
     };
 
     checks.ends_pause = switchover->dry_run && switchover->ends_pause && cluster->pause == PAUSE_ON;
@@ -428,7 +428,7 @@ static const struct record *switchover_find_record(const struct switchover *swit
 static void switchover_propose(struct request *request)
 {
     struct switchover *switchover = request->task;
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     /* The switchover may have ended already, which only the history shows. */
     const struct record *committed = switchover_find_record(switchover, cluster, "raftmgr_switchover");
     int32_t committed_to = committed ? committed->node_id : 0;
@@ -459,7 +459,7 @@ static void switchover_propose(struct request *request)
 static void switchover_watch(struct request *request)
 {
     struct switchover *switchover = request->task;
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct report *old = request_report(request, switchover->from_id);
     const struct member *from = cluster_member(cluster, switchover->from_id);
     const struct member *to = cluster_member(cluster, cluster->primary.node_id);
@@ -486,7 +486,7 @@ static void switchover_watch(struct request *request)
 static void switchover_run(struct request *request)
 {
     struct switchover *switchover = request->task;
-    const struct cluster *cluster = &request->control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct primary *primary = &cluster->primary;
     const struct member *now = cluster_member(cluster, primary->node_id);
     const char *name = now ? now->name : "";
@@ -517,7 +517,7 @@ static void switchover_run(struct request *request)
 static void switchover_follow(struct request *request)
 {
     const struct switchover *switchover = request->task;
-    const struct primary *primary = &request->control->manager->cluster.primary;
+    const struct primary *primary = &manager_snapshot(request->control->manager).cluster->primary;
     const struct report *old = request_report(request, switchover->from_id);
 
     if (old && old->pg_state == PG_STANDBY && old->following && old->receiver_streaming) {

@@ -89,7 +89,7 @@ static json_t *why_location_losses(const struct request *request, const struct c
 static void why_step(struct request *request)
 {
     const struct control *control = request->control;
-    const struct cluster *cluster = &control->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(control->manager).cluster;
     struct status_facts facts;
     struct leader_plan plan;
 

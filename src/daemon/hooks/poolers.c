@@ -99,7 +99,8 @@ static void poolers_take_setting(struct poolers *poolers)
     const char *setting = poolers->settings->pgbouncer;
     char conninfo[CONNINFO_SIZE];
 
-    if (strcmp(poolers->opened, setting) == 0 || poolers->manager->cluster.operation.kind != OPERATION_NONE)
+    if (strcmp(poolers->opened, setting) == 0 ||
+        manager_snapshot(poolers->manager).cluster->operation.kind != OPERATION_NONE)
         return;
     poolers_close_all(poolers);
     (void)text_copy(poolers->opened, sizeof poolers->opened, setting);
@@ -116,7 +117,7 @@ static void poolers_take_setting(struct poolers *poolers)
 /* A switchover with a short time limit does not wait longer for clients than for everything else. */
 static int64_t poolers_pause_ms(const struct poolers *poolers)
 {
-    const struct operation *operation = &poolers->manager->cluster.operation;
+    const struct operation *operation = &manager_snapshot(poolers->manager).cluster->operation;
     uint32_t limit_ms = operation->kind == OPERATION_NONE ? RESTART_PAUSE_MS : operation->timeout_ms / 4;
     uint32_t wanted_ms = poolers->settings->pgbouncer_pause_timeout;
 
@@ -127,7 +128,7 @@ static int64_t poolers_pause_ms(const struct poolers *poolers)
 static bool poolers_can_serve(const struct manager *manager, int64_t now_us)
 {
     return manager_serves_writes(manager, now_us) && !status_refuses_clients(manager) &&
-           !node_acts(&manager->node, ACT_CONFIGURE);
+           !node_acts(manager_snapshot(manager).node, ACT_CONFIGURE);
 }
 
 static void poolers_begin_task(struct poolers_entry *entry, enum pooler_task task, int64_t now_us)
@@ -150,15 +151,15 @@ static void poolers_begin_task(struct poolers_entry *entry, enum pooler_task tas
 
 static void poolers_tell_problem(struct poolers *poolers)
 {
-    char *told = poolers->manager->pooler_problem;
+    char told[TEXT_SIZE] = "";
 
-    told[0] = '\0';
     for (uint32_t i = 0; i < poolers->count && !told[0]; i++) {
         const struct poolers_entry *entry = &poolers->entries[i];
         if (entry->problem[0])
             (void)text_print(told, TEXT_SIZE, "PgBouncer %s: %s",
                              entry->bouncer ? pgbouncer_name(entry->bouncer) : "(setting pgbouncer)", entry->problem);
     }
+    manager_problem(poolers->manager, SOURCE_POOLER, told);
 }
 
 bool poolers_turn(struct poolers *poolers, uint64_t pause_for, int64_t now_us)
@@ -168,11 +169,11 @@ bool poolers_turn(struct poolers *poolers, uint64_t pause_for, int64_t now_us)
 
     poolers_take_setting(poolers);
     if (poolers->count == 0) {
-        manager->pooler_problem[0] = '\0';
+        manager_problem(manager, SOURCE_POOLER, "");
         return true;
     }
-    pooler_find_role(&manager->cluster, manager->node.node_id, pause_for, poolers_can_serve(manager, now_us),
-                     poolers->settings->pgbouncer_config, &poolers->role);
+    pooler_find_role(manager_snapshot(manager).cluster, manager_snapshot(manager).node->node_id, pause_for,
+                     poolers_can_serve(manager, now_us), poolers->settings->pgbouncer_config, &poolers->role);
     for (uint32_t i = 0; i < poolers->count; i++) {
         struct poolers_entry *entry = &poolers->entries[i];
         if (!entry->bouncer)

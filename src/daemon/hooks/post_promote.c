@@ -99,7 +99,7 @@ static const struct record *post_promote_record(const struct cluster *cluster)
 
 static void post_promote_start(struct post_promote *hook, uint64_t token)
 {
-    const struct cluster *cluster = &hook->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(hook->manager).cluster;
     const struct record *record = post_promote_record(cluster);
     struct shell_variables variables = { 0 };
 
@@ -119,7 +119,7 @@ static void post_promote_ended(void *context, const char *problem)
 {
     struct post_promote *hook = context;
     uint64_t token = hook->running;
-    char *told = hook->manager->post_promote_problem;
+    char told[TEXT_SIZE];
 
     hook->running = 0;
     crank_wake(hook->crank);
@@ -134,10 +134,11 @@ static void post_promote_ended(void *context, const char *problem)
     }
     hook->done = token;
     event_log(EVENT_HOOK_FAILED, "event=post_promote error=\"%s\"", problem);
-    (void)snprintf(told, sizeof hook->manager->post_promote_problem,
+    (void)snprintf(told, sizeof told,
                    "post_promote failed (%s), so clients may not reach the new primary: correct it, then reload "
                    "raftmgrd (SIGHUP), which runs it again",
                    problem);
+    manager_problem(hook->manager, SOURCE_POST_PROMOTE, told);
 }
 
 /* -- the parts of the daemon -------------------------------------------------------------------------------------- */
@@ -160,10 +161,10 @@ struct post_promote *post_promote_new(uv_loop_t *loop, const struct settings *se
 
 void post_promote_turn(struct post_promote *hook, int64_t now_us)
 {
-    const struct primary *primary = &hook->manager->cluster.primary;
+    const struct primary *primary = &manager_snapshot(hook->manager).cluster->primary;
 
-    if (!cluster_is_primary(&hook->manager->cluster, hook->manager->node.node_id))
-        hook->manager->post_promote_problem[0] = '\0';
+    if (!cluster_is_primary(manager_snapshot(hook->manager).cluster, manager_snapshot(hook->manager).node->node_id))
+        manager_problem(hook->manager, SOURCE_POST_PROMOTE, "");
     if (!manager_serves_writes(hook->manager, now_us)) {
         hook->cancelled = true;
         shell_run_kill(hook->run);
@@ -172,7 +173,7 @@ void post_promote_turn(struct post_promote *hook, int64_t now_us)
     /* The founder's server was a primary before, so there was no promotion. */
     if (shell_run_is_busy(hook->run) || primary->position.at == 0 || primary->token.no <= hook->done)
         return;
-    hook->manager->post_promote_problem[0] = '\0';
+    manager_problem(hook->manager, SOURCE_POST_PROMOTE, "");
     if (hook->settings->post_promote[0])
         post_promote_start(hook, primary->token.no);
     else
@@ -181,7 +182,7 @@ void post_promote_turn(struct post_promote *hook, int64_t now_us)
 
 void post_promote_repeat(struct post_promote *hook)
 {
-    if (hook && hook->manager->post_promote_problem[0])
+    if (hook && manager_problem_text(hook->manager, SOURCE_POST_PROMOTE)[0])
         hook->done = 0;
 }
 

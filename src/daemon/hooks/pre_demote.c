@@ -27,7 +27,8 @@ static void pre_demote_ended(void *context, const char *problem)
 
     crank_wake(hook->crank);
     if (!problem) {
-        event_log(EVENT_HOOK_DONE, "event=pre_demote token=%" PRIu64, hook->manager->cluster.token.no);
+        event_log(EVENT_HOOK_DONE, "event=pre_demote token=%" PRIu64,
+                  manager_snapshot(hook->manager).cluster->token.no);
         return;
     }
     event_log(EVENT_HOOK_FAILED, "event=pre_demote error=\"%s\"", problem);
@@ -37,7 +38,7 @@ static void pre_demote_ended(void *context, const char *problem)
 
 static void pre_demote_start(struct pre_demote *hook)
 {
-    const struct cluster *cluster = &hook->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(hook->manager).cluster;
     uint32_t quarter_ms = cluster->operation.timeout_ms / 4;
     struct shell_variables variables = { 0 };
 
@@ -52,7 +53,7 @@ static void pre_demote_start(struct pre_demote *hook)
 
 bool pre_demote_is_over(struct pre_demote *hook, const char **ret_refusal)
 {
-    uint64_t switchover_at = hook->manager->cluster.operation.at;
+    uint64_t switchover_at = manager_snapshot(hook->manager).cluster->operation.at;
 
     *ret_refusal = NULL;
     /* The command for an earlier switchover, which has become a failover, may still run. */

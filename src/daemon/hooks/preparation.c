@@ -3,8 +3,6 @@
 
 #include <stdlib.h>
 
-#include "core/node/memory.h"
-
 struct preparation {
     struct manager *manager;
     struct crank *crank;
@@ -36,19 +34,19 @@ static uint64_t preparation_restart(const struct node_view *node)
 void preparation_turn(struct preparation *preparation, int64_t now_us)
 {
     struct manager *manager = preparation->manager;
-    uint64_t pause_for = preparation_restart(&manager->node);
-    bool asked = manager->node.restart == RESTART_PREPARE;
+    uint64_t pause_for = preparation_restart(manager_snapshot(manager).node);
+    bool asked = manager_snapshot(manager).node->restart == RESTART_PREPARE;
     const char *refusal = NULL;
 
-    manager->node.prepares_stop = true;
-    if (manager->node_plan.prepare_stop) {
+    manager_await_preparations(manager);
+    if (manager_snapshot(manager).prepare_stop) {
         asked = pre_demote_is_over(preparation->pre_demote, &refusal);
-        pause_for = asked && !refusal ? manager->cluster.operation.at : 0;
+        pause_for = asked && !refusal ? manager_snapshot(manager).cluster->operation.at : 0;
     }
     bool paused = poolers_turn(preparation->poolers, pause_for, now_us);
     if (!asked || !paused)
         return;
-    node_observe_prepared(&manager->node, &manager->cluster, refusal, now_us);
+    manager_prepared(manager, refusal, now_us);
     crank_wake(preparation->crank);
 }
 

@@ -33,7 +33,7 @@ struct role_change {
 static enum role role_change_find(const struct manager *manager, int64_t now_us)
 {
     const struct cluster *cluster = manager_known_cluster(manager);
-    const struct node_view *node = &manager->node;
+    const struct node_view *node = manager_snapshot(manager).node;
 
     if (cluster->cluster_id == 0 || node->pg.state == PG_UNKNOWN)
         return ROLE_UNKNOWN;
@@ -51,8 +51,8 @@ static void role_change_start(struct role_change *hook)
 
     shell_variables_add(&variables, "RAFTMGR_EVENT=on_role_change");
     shell_variables_add(&variables, "RAFTMGR_ROLE=%s", hook->told == ROLE_PRIMARY ? "primary" : "standby");
-    shell_variables_add(&variables, "RAFTMGR_NODE_ID=%" PRId32, hook->manager->node.node_id);
-    shell_variables_add_member(&variables, "", cluster_member(cluster, hook->manager->node.node_id));
+    shell_variables_add(&variables, "RAFTMGR_NODE_ID=%" PRId32, manager_snapshot(hook->manager).node->node_id);
+    shell_variables_add_member(&variables, "", cluster_member(cluster, manager_snapshot(hook->manager).node->node_id));
     shell_variables_add(&variables, "RAFTMGR_TOKEN=%" PRIu64, cluster->token.no);
     shell_run_start(hook->run, hook->settings->on_role_change, SHELL_LIMIT_MS, variables.passed, variables.count);
 }
@@ -60,7 +60,7 @@ static void role_change_start(struct role_change *hook)
 static void role_change_ended(void *context, const char *problem)
 {
     struct role_change *hook = context;
-    char *told = hook->manager->role_change_problem;
+    char told[TEXT_SIZE];
 
     crank_wake(hook->crank);
     if (!problem) {
@@ -68,9 +68,10 @@ static void role_change_ended(void *context, const char *problem)
         return;
     }
     event_log(EVENT_HOOK_FAILED, "event=on_role_change error=\"%s\"", problem);
-    (void)text_print(told, sizeof hook->manager->role_change_problem,
+    (void)text_print(told, sizeof told,
                      "on_role_change failed (%s): correct it, then reload raftmgrd (SIGHUP), which runs it again",
                      problem);
+    manager_problem(hook->manager, SOURCE_ROLE_CHANGE, told);
 }
 
 void role_change_turn(struct role_change *hook, int64_t now_us)
@@ -86,14 +87,14 @@ void role_change_turn(struct role_change *hook, int64_t now_us)
     }
     hook->told = role;
     hook->token = manager_known_cluster(hook->manager)->token;
-    hook->manager->role_change_problem[0] = '\0';
+    manager_problem(hook->manager, SOURCE_ROLE_CHANGE, "");
     if (hook->settings->on_role_change[0])
         role_change_start(hook);
 }
 
 void role_change_repeat(struct role_change *hook)
 {
-    if (hook && hook->manager->role_change_problem[0])
+    if (hook && manager_problem_text(hook->manager, SOURCE_ROLE_CHANGE)[0])
         hook->told = ROLE_UNKNOWN;
 }
 

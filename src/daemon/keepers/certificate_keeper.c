@@ -33,5 +33,5 @@ void certificate_keeper_turn(struct certificate_keeper *keeper, struct net *net,
         keeper->loaded_at_us = now_us;
         certificate_keeper_load(keeper, net);
     }
-    (void)text_copy(keeper->manager->certificate_problem, sizeof keeper->manager->certificate_problem, keeper->problem);
+    manager_problem(keeper->manager, SOURCE_CERTIFICATE, keeper->problem);
 }

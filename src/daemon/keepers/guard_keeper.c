@@ -93,7 +93,7 @@ static void guard_keeper_unwatch(struct guard_keeper *keeper)
 /* The guard is dead. The manager learns this before a new guard is started. */
 static void guard_keeper_note_death(struct guard_keeper *keeper)
 {
-    const struct node_view *node = &keeper->manager->node;
+    const struct node_view *node = manager_snapshot(keeper->manager).node;
     struct err err = { 0 };
     AUTO(instance) instance = { 0 };
 
@@ -148,7 +148,7 @@ static int guard_keeper_attach(struct guard_keeper *keeper, struct err *err)
         return err_set(err, ERR_CONFIG, "path '%s' is too long", binary);
     memcpy(slash, "/raftmgr-guard", sizeof "/raftmgr-guard");
     /* A replacement uses the cluster's settings, as each order does. */
-    const struct cluster *cluster = &keeper->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(keeper->manager).cluster;
     const struct policy *policy = cluster->cluster_id != 0 ? &cluster->policy : &keeper->settings->policy;
     int failed =
         guard_attach(&keeper->guard, binary, keeper->settings->runtime_directory, keeper->settings->data_directory,
@@ -156,10 +156,10 @@ static int guard_keeper_attach(struct guard_keeper *keeper, struct err *err)
     if (failed)
         return err_wrap(err, "could not start the guard");
     /* A new guard gets the last order of the dead one. Until the order is in force, no process enforces the lease. */
-    const struct node_view *node = &keeper->manager->node;
+    const struct node_view *node = manager_snapshot(keeper->manager).node;
     if (!taken_over && node->guard_mode == WISH_PRIMARY)
-        failed =
-            guard_set(&keeper->guard, GUARD_PRIMARY, node->guard_kill_at_us, keeper->manager->cluster.token.no, err);
+        failed = guard_set(&keeper->guard, GUARD_PRIMARY, node->guard_kill_at_us,
+                           manager_snapshot(keeper->manager).cluster->token.no, err);
     if (!failed)
         failed = guard_keeper_watch(keeper, err);
     if (!failed)
@@ -194,7 +194,8 @@ void guard_keeper_order(struct guard_keeper *keeper, enum guard_wish wish, int64
     if (wish == WISH_LEAVE)
         return;
     (void)guard_read(&keeper->guard, &before);
-    guard_set_times(&keeper->guard, (int64_t)keeper->manager->cluster.policy.guard_kill_time_ms * 1000, fast_us);
+    guard_set_times(&keeper->guard,
+                    (int64_t)manager_snapshot(keeper->manager).cluster->policy.guard_kill_time_ms * 1000, fast_us);
     int failed = guard_set(&keeper->guard, guard_keeper_mode(wish), kill_at_us, token.no, &err);
     bool passed = wish == WISH_PRIMARY && kill_at_us <= clock_boot_us();
     if (failed || (before.mode != guard_keeper_mode(wish) && wish == WISH_PRIMARY && !passed &&
@@ -218,7 +219,7 @@ static bool guard_keeper_takes_orders(const struct guard *guard)
 
 int64_t guard_keeper_turn(struct guard_keeper *keeper, int64_t now_us)
 {
-    const struct node_view *node = &keeper->manager->node;
+    const struct node_view *node = manager_snapshot(keeper->manager).node;
 
     if (!guard_alive(&keeper->guard)) {
         /* The loop has not reported the death yet. */

@@ -42,7 +42,7 @@ void http_keeper_turn(struct http_keeper *keeper, int64_t now_us)
 {
     if (!keeper->server && keeper->control->settings->http_listen[0] && http_keeper_may_try(keeper, now_us))
         http_keeper_open(keeper, now_us);
-    (void)text_copy(keeper->manager->http_problem, sizeof keeper->manager->http_problem, keeper->problem);
+    manager_problem(keeper->manager, SOURCE_HTTP, keeper->problem);
     http_server_turn(keeper->server);
 }
 

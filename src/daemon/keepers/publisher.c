@@ -17,7 +17,7 @@
 /* A server that cannot write now gets no rows that nothing depends on. */
 static bool publisher_owes_progress(struct publisher *publisher, int64_t now_us)
 {
-    const struct pg_status *pg = &publisher->manager->node.pg;
+    const struct pg_status *pg = &manager_snapshot(publisher->manager).node->pg;
 
     if (!publisher->settings->monitoring_history || now_us < publisher->progress_at_us || !pg->answering ||
         pg->write_failed || pg->no_xids || pg->full_since_us != 0)
@@ -51,7 +51,7 @@ void publisher_turn(struct publisher *publisher, int64_t now_us)
 {
     if (!publisher->pg)
         return;
-    pg_set_paused(publisher->pg, publisher->manager->cluster.pause != PAUSE_OFF);
+    pg_set_paused(publisher->pg, manager_snapshot(publisher->manager).cluster->pause != PAUSE_OFF);
     if (publisher->busy)
         return;
     if (!manager_serves_writes(publisher->manager, now_us)) {
@@ -71,7 +71,7 @@ void publisher_done(struct publisher *publisher, int code, const char *text)
     publisher->busy = false;
     (void)text_copy(publisher->problem, sizeof publisher->problem, text);
     if (news)
-        event_log(EVENT_SCHEMA_FAILED, "node=%d error=%s", publisher->manager->node.node_id,
+        event_log(EVENT_SCHEMA_FAILED, "node=%d error=%s", manager_snapshot(publisher->manager).node->node_id,
                   log_quoted(quoted, sizeof quoted, text));
     if (code != 0) {
         publisher_write_again(publisher);

@@ -9,16 +9,16 @@
 static bool sharer_may_write(const struct sharer *sharer)
 {
     const struct manager *manager = sharer->manager;
-    const struct node_view *node = &manager->node;
+    const struct node_view *node = manager_snapshot(manager).node;
     bool leaves_files = node->acting == ACT_NONE || node->acting == ACT_CHECKPOINT || node->acting == ACT_RECEIVE;
 
     return node->hello && !node->removed && leaves_files && node->pg.conf_present && node->pg.state != PG_ABSENT &&
-           node->pg.state != PG_UNKNOWN && !node_other_system(&manager->cluster, &node->pg);
+           node->pg.state != PG_UNKNOWN && !node_other_system(manager_snapshot(manager).cluster, &node->pg);
 }
 
 void sharer_turn(struct sharer *sharer, int64_t now_us)
 {
-    const struct shared_parameters *shared = &sharer->manager->cluster.shared;
+    const struct shared_parameters *shared = &manager_snapshot(sharer->manager).cluster->shared;
     struct err err = { 0 };
     char quoted[TEXT_SIZE * 2];
     bool changed = false;
@@ -29,7 +29,7 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     sharer->version = shared->version;
     (void)pg_share_parameters(sharer->pg, shared, &changed, &err);
     if (changed || strcmp(sharer->problem, err.text) != 0)
-        event_log(EVENT_PG_PARAMETERS, "node=%d error=%s", sharer->manager->node.node_id,
+        event_log(EVENT_PG_PARAMETERS, "node=%d error=%s", manager_snapshot(sharer->manager).node->node_id,
                   log_quoted(quoted, sizeof quoted, err.text));
     (void)text_copy(sharer->problem, sizeof sharer->problem, err.text);
 }

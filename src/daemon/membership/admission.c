@@ -42,7 +42,7 @@ static bool admission_is_acceptable(const struct admission *admission, const str
 static bool admission_is_address_free(const struct admission *admission, const struct command_join *wanted,
                                       char *reason)
 {
-    const struct cluster *cluster = &admission->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
     struct consensus_status status = { 0 };
 
     if (*admission->consensus)
@@ -69,8 +69,8 @@ static struct applicant *admission_find_applicant(struct admission *admission, i
 
     reason[0] = '\0';
     for (struct applicant *one = admission->applicants; one < admission->applicants + APPLICANTS_MAX; one++) {
-        bool held =
-            one->reply || (now_us < one->until_us && cluster_member(&admission->manager->cluster, one->node_id));
+        bool held = one->reply || (now_us < one->until_us &&
+                                   cluster_member(manager_snapshot(admission->manager).cluster, one->node_id));
         if (held && one->node_id == node_id && one->reply)
             (void)snprintf(reason, TEXT_SIZE, "node %d is joining already: try again", node_id);
         else if (held && one->node_id == node_id && one->asker != asker)
@@ -96,10 +96,11 @@ static void admission_admit(struct admission *admission, struct net_reply *reply
     int64_t now_us = clock_boot_us();
     struct applicant *applicant = admission_find_applicant(admission, command->join.node_id, asker, now_us, reason);
 
-    command->join.config_version = manager->cluster.config_version;
+    command->join.config_version = manager_snapshot(manager).cluster->config_version;
     if (!applicant) {
         admission_refuse(reply, reason);
-    } else if (command->join.force && !leader_voters_settled(&manager->cluster, &manager->leader_plan.members)) {
+    } else if (command->join.force &&
+               !leader_voters_settled(manager_snapshot(manager).cluster, manager_snapshot(manager).members)) {
         admission_refuse(reply, "the last change of the cluster is not finished yet: try again");
     } else if (!admission_is_address_free(admission, &command->join, reason) ||
                !admission_is_acceptable(admission, command, reason)) {
@@ -120,8 +121,8 @@ static void admission_admit(struct admission *admission, struct net_reply *reply
 
 void admission_request(struct admission *admission, struct net_reply *reply, const uint8_t *bytes, size_t length)
 {
-    const struct raft_status *raft = &admission->manager->lead.raft;
-    const struct cluster *cluster = &admission->manager->cluster;
+    const struct raft_status *raft = manager_snapshot(admission->manager).raft;
+    const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
     const struct member *leader = cluster_member_by_raft(cluster, raft->leader_id);
     struct command *command = malloc(sizeof *command);
     uint64_t asker = 0;
@@ -147,7 +148,7 @@ void admission_request(struct admission *admission, struct net_reply *reply, con
 
 static void admission_accept(const struct admission *admission, struct applicant *applicant)
 {
-    const struct cluster *cluster = &admission->manager->cluster;
+    const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
 
     admission_reply(applicant->reply, &(struct join_answer){ .cluster_id = cluster->cluster_id,
                                                              .raft_id = cluster->raft_id_last,

@@ -59,8 +59,8 @@ void founding_turn(struct founding *founding, int64_t now_us)
     struct member self;
     uint64_t cluster_id;
 
-    if (!founding->identity->founder || founding->manager->cluster.cluster_id != 0 ||
-        !founding->manager->lead.raft.leader || founding->pg_status->state != PG_PRIMARY ||
+    if (!founding->identity->founder || manager_snapshot(founding->manager).cluster->cluster_id != 0 ||
+        !manager_snapshot(founding->manager).raft->leader || founding->pg_status->state != PG_PRIMARY ||
         founding->pg_status->timeline.no == 0 ||
         founding->pg_status->system_identifier != founding->identity->system_identifier ||
         now_us - founding->proposed_at_us < FOUND_EVERY_US)

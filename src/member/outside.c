@@ -1,0 +1,55 @@
+/* outside.c - what the other parts of the daemon read of the manager, and what they ask of it. */
+#include "member/parts.h"
+
+struct manager_snapshot manager_snapshot(const struct manager *manager)
+{
+    return (struct manager_snapshot){
+        .cluster = &manager->cluster,
+        .node = &manager->node,
+        .raft = &manager->lead.raft,
+        .members = &manager->leader_plan.members,
+        .voter = &manager->voter,
+        .report = &manager->report,
+        .started_us = manager->started_us,
+        .leaderless_since_us = manager->lead.leaderless_since_us,
+        .prepare_stop = manager->node_plan.prepare_stop,
+    };
+}
+
+void manager_plan_as_leader(const struct manager *manager, int64_t now_us, struct leader_plan *ret_plan)
+{
+    struct leader_view view = manager->lead;
+
+    if (!view.raft.leader) {
+        view.raft.leader = true;
+        view.leader_since_us = manager->started_us;
+        view.proposed_at_us = 0;
+        view.raft.changing = true; /* the plan needs no membership changes */
+    }
+    leader_decide(&manager->cluster, &view, now_us, ret_plan);
+}
+
+void manager_peer_up(struct manager *manager)
+{
+    manager->reported_at_us = 0;
+}
+
+void manager_await_preparations(struct manager *manager)
+{
+    manager->node.prepares_stop = true;
+}
+
+void manager_prepared(struct manager *manager, const char *refusal, int64_t now_us)
+{
+    node_observe_prepared(&manager->node, &manager->cluster, refusal, now_us);
+}
+
+void manager_restart_server(struct manager *manager, int64_t until_us)
+{
+    node_observe_restart(&manager->node, until_us);
+}
+
+void manager_host_stops(struct manager *manager)
+{
+    node_observe_host_stop(&manager->node);
+}

@@ -1,0 +1,59 @@
+/*
+ * private.h - what a manager consists of. Only the files of this folder may include it (`make layers`). Tests do so to
+ * set up a state, and the simulator's checkers to look inside.
+ */
+#ifndef RAFTMGR_MEMBER_PRIVATE_H
+#define RAFTMGR_MEMBER_PRIVATE_H
+
+#include "member/manager.h"
+
+struct received_report {
+    uint64_t raft_id;
+    struct report report;
+    int64_t at_us; /* receipt; 0: never */
+};
+
+/* Whether this node could stream from each of the others, if that became the primary: upstreams.c. */
+struct upstream_trials {
+    uint32_t index; /* of the member that was tried last, or is being tried */
+    bool trying;
+    uint64_t wanted, begun, done; /* numbers of rounds in which all others are tried at once */
+    uint32_t due;                 /* members that the round has yet to try, as bits by index */
+    int64_t next_at_us;
+    struct upstream_failure {
+        int32_t node_id; /* members move up when another one is removed: the row counts for this node only */
+        uint32_t count;  /* in a row */
+        char reason[TEXT_SIZE];
+    } failures[MEMBERS_MAX]; /* by index of the member */
+};
+
+struct manager {
+    struct ports ports;
+    struct manager_config config;
+    struct cluster cluster;
+    struct node_view node;
+    struct leader_view lead;
+    struct lease_voter voter;
+    struct received_report peers[MEMBERS_MAX];
+    struct node_plan node_plan; /* the newest plans: for status */
+    struct leader_plan leader_plan;
+    struct report report;                /* the newest own report */
+    uint8_t reported[MESSAGE_BYTES_MAX]; /* the newest one sent, without moving figures: shows changes */
+    size_t reported_length;
+    int64_t reported_at_us;
+    char overridden[NAME_SIZE];             /* the setting that another program has changed; "": none */
+    int64_t as_written_us;                  /* when a status query last showed the settings as raftmgr wrote them */
+    char problems[SOURCE_COUNT][TEXT_SIZE]; /* by source; "": none */
+    struct upstream_trials upstreams;
+    uint64_t action_id;
+    int64_t refusal_at_us;            /* last event about a command that may not be proposed; 0: never */
+    int64_t hello_at_us;              /* when HELLO was last proposed */
+    struct lag_holder lag;            /* this server's WAL position, sent with each lease renewal */
+    struct reported_lsn reported_lsn; /* the primary's WAL position, as this voter last received it */
+    int64_t started_us;
+    enum pg_state pg_state; /* last logged */
+    bool lease_logged;
+    bool leaving; /* the daemon ends: the others suspect the primary only after its lease has ended */
+};
+
+#endif
