@@ -71,7 +71,7 @@ def rows(node):
     return node.value("SELECT count(*) FROM public.used")
 
 
-@scenario(durability=())
+@scenario(durability=(), bare="it has an archive and backups of its own")
 def clone_by_command(stage, note):
     """clone_command restores a backup, and restore_command brings the WAL: by rmctl in two attempts, and by the daemon"""
     cluster = ArchivedCluster(stage.new_place(), stage.build, data=3, witnesses=0, debug=stage.debug)
@@ -114,7 +114,7 @@ def clone_by_command(stage, note):
 @scenario(durability=())
 def clone_verified(stage, note):
     """--verify-backup holds a copy to its manifest: a copy with a broken file is refused, and the next one works"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=0)
     first, second = cluster.data_nodes
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])
@@ -136,7 +136,7 @@ def clone_verified(stage, note):
     note("refused, and cloned again")
 
 
-@scenario(durability=())
+@scenario(durability=(), bare="it has an archive and backups of its own")
 def clone_one_source(stage, note):
     """--no-upstream-connection restores a backup without the primary; --without-barman copies the primary alone"""
     cluster = ArchivedCluster(stage.new_place(), stage.build, data=3, witnesses=0, debug=stage.debug)
@@ -183,7 +183,7 @@ path_prefix = {pg}
 INCOMING = "archive_mode = on\narchive_command = 'cp %p {home}/main/incoming/%f'\n"
 
 
-@scenario(durability=(), program="barman")
+@scenario(durability=(), program="barman", bare="it has an archive and backups of its own")
 def clone_from_barman(stage, note):
     """the latest backup of a Barman on the new host becomes a standby"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug)
@@ -238,7 +238,7 @@ pg1-user=postgres
 """
 
 
-@scenario(durability=(), program="pgbackrest")
+@scenario(durability=(), program="pgbackrest", bare="it has an archive and backups of its own")
 def clone_from_pgbackrest(stage, note):
     """the recipe of docs/backups.md for pgBackRest, by rmctl and by the daemon"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug)

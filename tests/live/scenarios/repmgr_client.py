@@ -2,7 +2,7 @@
 
 import time
 
-from cluster import Cluster, repmgr_client
+from cluster import repmgr_client
 from shell import Failure, wait_for
 from trial import scenario
 
@@ -179,7 +179,7 @@ def check_configuration(node):
 @scenario(durability=(), repmgr=True)
 def repmgr_client_reads(stage, note):
     """repmgr's client prints what rmctl prints: on each node, with a dead witness, and after a failover"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, monitoring_history="on",
+    cluster = stage.new_cluster(data=2, witnesses=1, monitoring_history="on",
                       monitor_interval_secs=1)
     cluster.found()
     primary, standby, witness = cluster.nodes

@@ -2,7 +2,6 @@
 
 import os
 
-from cluster import Cluster
 from scenarios.hands import log_lines
 from scenarios.repmgr_client import client
 from shell import Failure, now_us, wait_for, write_file
@@ -178,7 +177,7 @@ def repmgr_standby_follow(trial):
 
 def found_without_checksums(stage):
     """A cluster whose first server is as initdb makes it: without checksums, and wal_log_hints waits for a restart."""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=1)
     first = cluster.nodes[0]
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])

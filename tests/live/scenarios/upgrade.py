@@ -59,7 +59,7 @@ def found_again(cluster, first):
     cluster.wait_settled()
 
 
-@scenario(durability=(), root=True, majors=2)
+@scenario(durability=(), root=True, majors=2, bare="pg_upgrade makes another system, with another archive")
 def major_upgrade(stage, note):
     """pg_upgrade to the next major version of PostgreSQL that is here; a new cluster takes the server over"""
     old, new = choose_majors()
