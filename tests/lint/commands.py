@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 """Runs the scripts of docs/examples/commands as raftmgrd does. The programs that they call are replaced by stubs.
 
-shellcheck looks at them too, if it is there.
+shellcheck looks at them too. Without it, this test counts as skipped.
 """
 
 import os
@@ -61,6 +61,8 @@ def main():
         sys.exit(f"commands: {', '.join(untested)} has no run in tests/lint/commands.py")
     if shutil.which("shellcheck"):
         subprocess.run(["shellcheck", *(os.path.join(EXAMPLES, script) for script in scripts)], check=True)
+    else:
+        print("commands: skipped, shellcheck is missing (make deps). The examples are only run")
     for words, environment, texts, lines in RUNS:
         found = calls(words, environment)
         missing = [text for text in texts if text not in found]

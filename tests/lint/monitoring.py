@@ -40,7 +40,7 @@ def main():
     if unknown:
         sys.exit(f"monitoring: raftmgrd has no metric {', '.join(sorted(unknown))}")
     if not shutil.which("promtool"):
-        print("monitoring: the queries were not checked, because promtool is missing (Debian's package prometheus)")
+        print("monitoring: skipped, promtool is missing (make deps-all). Only the names of the metrics were checked")
         return
     rules = {"groups": [{"name": "queries", "rules": [{"record": f"panel:{number}", "expr": query}
                                                       for number, query in enumerate(dashboard)]}]}

@@ -1,7 +1,8 @@
 /*
  * main.c - runs the unit tests: unit [SUITE...], all suites without an argument.
  *
- * It prints only failures, and the result in the last line. The exit status is 1 if a test failed or no test was run.
+ * It prints only what failed or was skipped, and the result in the last line. The exit status is 1 if a test failed or
+ * no test was run.
  */
 #include "unit.h"
 
@@ -23,6 +24,13 @@ static const struct unit_suite *const suites[] = {
 
 static char directory[] = "/tmp/raftmgr-unit.XXXXXX";
 static const char *running = "no test";
+static const char *skipped_because;
+static unsigned skipped;
+
+void unit_skip(const char *why)
+{
+    skipped_because = why;
+}
 
 const char *unit_path(char *text, size_t size, const char *name)
 {
@@ -61,6 +69,7 @@ static void on_start(const CU_pTest test, const CU_pSuite suite)
 {
     (void)suite;
     running = test->pName;
+    skipped_because = NULL;
 }
 
 static void on_complete(const CU_pTest test, const CU_pSuite suite, const CU_pFailureRecord first)
@@ -68,6 +77,10 @@ static void on_complete(const CU_pTest test, const CU_pSuite suite, const CU_pFa
     for (const CU_FailureRecord *failure = first; failure; failure = failure->pNext)
         printf("%s:%u: %s: %s: %s\n", failure->strFileName, failure->uiLineNumber, suite->pName, test->pName,
                failure->strCondition);
+    if (skipped_because && !first) {
+        printf("%s: %s: skipped, %s\n", suite->pName, test->pName, skipped_because);
+        skipped++;
+    }
     (void)fflush(stdout);
 }
 
@@ -112,6 +125,6 @@ int main(int argc, char *argv[])
     unsigned failed = CU_get_number_of_tests_failed();
 
     CU_cleanup_registry();
-    printf("unit: %u passed, %u failed\n", run - failed, failed);
+    printf("unit: %u passed, %u failed, %u skipped\n", run - failed - skipped, failed, skipped);
     return ran == CUE_SUCCESS && run > 0 && failed == 0 ? 0 : 1;
 }

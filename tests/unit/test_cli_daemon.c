@@ -37,6 +37,7 @@ static void foreign_file(void)
     (void)close(fd);
     if (geteuid() != 0) {
         CU_ASSERT(runs_command_of(file, &err));
+        unit_skip("the refusals need root");
         return;
     }
     /* The file is below a directory that all users can write to, or it belongs to another user. */

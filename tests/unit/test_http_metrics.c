@@ -99,7 +99,7 @@ static void is_accepted_by_promtool(void)
     struct manager *manager = world_be(&world, A);
 
     if (system("command -v promtool >/dev/null") != 0) {
-        printf("left out, because promtool is missing: ");
+        unit_skip("promtool is missing (make deps-all)");
         return;
     }
     agreed_do_fence(&manager->cluster);

@@ -205,8 +205,10 @@ static void count_the_unseen(const char *name, const struct unseen *unseen)
 /* A server with capabilities that this process lacks must not be missed (decision 3). */
 static void counts_a_server_that_it_may_not_inspect(void)
 {
-    if (geteuid() != 0)
-        return; /* it takes a second user */
+    if (geteuid() != 0) {
+        unit_skip("it takes a second user, and so root");
+        return;
+    }
     count_the_unseen("instance-unseen", &(struct unseen){ 0 });
     count_the_unseen("instance-unseen-other", &(struct unseen){ .option = "-D", .value = "/elsewhere" });
     count_the_unseen("instance-unseen-contained", &(struct unseen){ .contained = true });

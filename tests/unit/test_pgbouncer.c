@@ -1,6 +1,6 @@
 /*
  * test_pgbouncer.c - a real PgBouncer is paused, takes another configuration file, and goes on. It also goes on if it
- * cannot load that file, and then this is a problem. Left out where there is no PgBouncer (make deps).
+ * cannot load that file, and then this is a problem. Skipped where there is no PgBouncer (make deps).
  */
 #include "pg/pgbouncer.h"
 
@@ -95,7 +95,7 @@ static void a_pgbouncer_is_paused_and_led(void)
     char other[PATH_SIZE + 32];
 
     if (access(PROGRAM, X_OK) != 0) {
-        printf("left out, because PgBouncer is missing: ");
+        unit_skip("PgBouncer is missing (make deps)");
         return;
     }
     loop_start();

@@ -31,6 +31,14 @@ struct unit_suite {
         .name = (suite_name), .tests = (suite_tests), .count = ARRAY_LEN(suite_tests)                                  \
     }
 
+/* Counts the running test as skipped, unless it fails. A test calls it when it cannot do all its checks here. */
+void unit_skip(const char *why);
+
+#ifdef __clang_analyzer__ /* which cannot see that a fatal assertion ends the test */
+#define CU_assertImplementation(value, line, text, file, function, fatal)                                              \
+    ((fatal) ? ((value) ? (void)0 : __builtin_abort()) : (void)(value))
+#endif
+
 /* A path below this run's own directory for files, emptied at the start and removed at the end of the run. */
 const char *unit_path(char *text, size_t size, const char *name);
 
