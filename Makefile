@@ -53,8 +53,11 @@ LIB_RAFT = $(if $(RAFT_SYSTEM),-lraft,$(RAFT_DIR)/lib/libraft.a)
 SAFETY := $(if $(SANITIZE),-fsanitize=$(SANITIZE) -fno-omit-frame-pointer -fno-sanitize-recover=all,$(HARDEN))
 CFLAGS_ALL = $(CSTD) $(WARN) $(OPT) $(SAFETY) -fPIE -DRAFTMGR_VERSION='"$(VERSION)"' \
 	-Isrc -I$(BUILD)/gen $(RAFT_CFLAGS) $(PKG_CFLAGS) $(CFLAGS)
-PIE := -pie
-LDFLAGS_ALL = $(PIE) $(if $(SANITIZE),-fsanitize=$(SANITIZE),-Wl,-z,relro,-z,now) $(LDFLAGS)
+# AddressSanitizer needs an address range where a kernel may put a position-independent program.
+PIE := $(if $(SANITIZE),-no-pie,-pie)
+# As shared libraries, gcc's sanitizers bear no preloaded library, and only one of them writes its reports to a file.
+SANITIZER_LIBS := -fsanitize=$(SANITIZE) $(if $(findstring clang,$(CC)),,-static-libasan -static-libubsan)
+LDFLAGS_ALL = $(PIE) $(if $(SANITIZE),$(SANITIZER_LIBS),-Wl,-z,relro,-z,now) $(LDFLAGS)
 LIBS_ALL = $(LIB_RAFT) $(LIB_UV) $(LIB_LZ4) $(LIB_TLS) $(LIB_PQ) $(LIB_JSON) $(LIB_HTTP)
 
 # --- what there is to build ------------------------------------------------------------------------------------------
@@ -65,7 +68,8 @@ sources = $(sort $(filter-out $(LEFT_OUT),$(wildcard src/$(1)/*.c src/$(1)/*/*.c
 objects = $(patsubst src/%.c,$(BUILD)/obj/%.o,$(call sources,$(1)))
 tests = $(patsubst tests/%.c,$(BUILD)/test/%.o,$(sort $(wildcard tests/$(1)/*.c)))
 
-BASE := $(call objects,base)
+REPORTS := $(if $(SANITIZE),$(call tests,sanitizers))
+BASE := $(call objects,base) $(REPORTS)
 CORE := $(call objects,core)
 CONSENSUS := $(call objects,consensus)
 NET := $(call objects,net)
@@ -107,9 +111,9 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-all need-deps test test-all check demo bench install uninstall deb tarball test-hosts dist clean help helpers FORCE
-.PHONY: layers circles purity hdr-check man-check references texts format format-check tidy limits examples unit unit-bin sim sim-bin \
+.PHONY: layers circles purity hdr-check man-check references texts format format-check limits examples schemas monitoring commands unit unit-bin sim sim-bin \
 	sim-many sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
-	asan sim-asan clang cover
+	sanitized unit-asan live-asan asan sim-asan clang cover
 
 all: $(BINS) ## build raftmgrd, rmctl and raftmgr-guard into build/bin
 
@@ -159,7 +163,7 @@ $(BUILD)/bin/rmctl: $(CLI_MAIN) $(CLI) $(PG) $(GUARD) $(CORE) $(BASE)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIB_UV) $(LIB_PQ) $(LIB_JSON)
 
 # Static: the guard needs no library while memory is short, and half the memory.
-$(BUILD)/bin/raftmgr-guard: PIE := $(if $(SANITIZE),-pie,-static-pie)
+$(BUILD)/bin/raftmgr-guard: PIE := $(if $(SANITIZE),-no-pie,-static-pie)
 $(BUILD)/bin/raftmgr-guard: $(GUARD_MAIN) $(GUARD) $(BASE)
 	@mkdir -p $(@D)
 	$(call says,LD)
@@ -225,24 +229,18 @@ texts: ## tables of texts, documents and manual pages are plain English
 	@awk -f tests/lint/texts.awk tests/lint/texts.txt $(sort $(wildcard src/*/*.def src/*/*/*.def)) README.md CHANGELOG.md \
 		$(sort $(wildcard docs/*.md docs/internals/*.md docs/reference/*.md)) $(MAN_PAGES)
 
-examples: ## JSON in tests/golden fits its schemas; what is in docs/examples is valid, and its scripts run
+examples: schemas monitoring commands ## JSON in tests/golden fits its schemas; docs/examples is valid, and its scripts run
+
+schemas:
 	@tests/live/schema.py status tests/golden/status/*.json
 	@tests/live/schema.py cluster tests/golden/http/cluster.json
 	@tests/live/schema.py history tests/golden/http/history*.json
-	@tests/lint/monitoring.py
-	@tests/lint/commands.py
+
+monitoring commands:
+	@tests/lint/$@.py
 
 limits: ## files stay readable: lengths of files and lines
 	@awk -f tests/lint/limits.awk $(C_FILES) $(HEADERS)
-
-tidy: limits $(patsubst %,$(BUILD)/lint/%.tidy,$(filter src/%,$(C_FILES))) ## clang-tidy, and lengths of functions
-	@echo "tidy: nothing found"
-
-$(BUILD)/lint/%.c.tidy: %.c .clang-tidy | need-deps $(COMMANDS)
-	@mkdir -p $(@D)
-	@clang-tidy --quiet $< -- $(CFLAGS_ALL) -Werror 2>$@.err || { cat $@.err >&2; exit 1; }
-	@rm -f $@.err
-	@touch $@
 
 # --- unit tests ------------------------------------------------------------------------------------------------------
 
@@ -271,7 +269,7 @@ $(UNIT_DIR)/libraftmgr.a: $(UNIT_DIR)/objects.list $(UNIT_OBJECTS)
 	@rm -f $@
 	@ar rcs $@ $(UNIT_OBJECTS)
 
-$(UNIT_BIN): $(UNIT_DIR)/main.o $(patsubst %,$(BUILD)/test/unit/test_%.o,$(UNIT_NAMES)) $(UNIT_DIR)/libraftmgr.a
+$(UNIT_BIN): $(UNIT_DIR)/main.o $(REPORTS) $(patsubst %,$(BUILD)/test/unit/test_%.o,$(UNIT_NAMES)) $(UNIT_DIR)/libraftmgr.a
 	@mkdir -p $(@D)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ -lcunit $(LIBS_ALL)
@@ -327,7 +325,8 @@ test-matrix: deps ## the short live tests with each PostgreSQL of MAJORS="13 15 
 		"pg$(major)=tools/postgres.sh $(major) && tests/live/run --quick --pg $(major)" \
 		"pg$(major)-slots=tests/live/run --pg $(major) logical-slot")
 
-demo: deps ## a cluster on this machine that loses its primary before your eyes; sets up what it needs
+demo: ## a cluster on this machine that loses its primary before your eyes; sets up what it needs
+	@tools/deps.sh demo
 	+@$(MAKE) $(PARALLEL) all helpers
 	tests/demo/demo
 
@@ -343,7 +342,7 @@ test test-all check clang: export WERROR := -Werror
 LINT_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers unit-bin sim-bin" "purity=$(MAKE) purity" "circles=$(MAKE) circles" \
 	"hdr-check=$(MAKE) $(PARALLEL) hdr-check" "format-check=$(MAKE) format-check" \
 	"limits=$(MAKE) limits" "man-check=$(MAKE) man-check" "references=$(MAKE) references" "texts=$(MAKE) texts" \
-	"examples=$(MAKE) examples"
+	$(foreach goal,schemas monitoring commands $(LINTERS),"$(goal)=$(MAKE) --keep-going $(PARALLEL) $(goal)")
 CORE_STEPS = "unit=$(MAKE) unit" "stories=$(MAKE) stories"
 
 test: deps ## what a change must pass: lint, unit tests, stories, 1000 seeds, planted bugs, the short live tests
@@ -354,13 +353,26 @@ test-all: deps-all ## the same with all live tests
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000 SEED=$(FULL_SEED)" \
 		"plants=$(MAKE) sim-self-test" "live=tests/live/run --jobs $(CLUSTERS)"
 
-check: ## before a commit: lint, tidy, a build with clang, unit tests, stories, 200 seeds
+check: ## before a commit: lint, a build with clang, unit tests, stories, 200 seeds
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=200" \
-		"clang=$(MAKE) $(PARALLEL) clang" "tidy=$(MAKE) $(PARALLEL) tidy"
+		"clang=$(MAKE) $(PARALLEL) clang"
 
-asan: ## unit tests and some seeds with the address and undefined behaviour sanitizers
-	+$(MAKE) $(PARALLEL) BUILD=$(BUILD)/asan SANITIZE=address,undefined OPT="-O1 -g" unit-bin sim-bin
-	LSAN_OPTIONS=suppressions=tests/lint/lsan.supp:print_suppressions=0 $(BUILD)/asan/bin/$(notdir $(UNIT_BIN))
+# Without optimization: it compiles in half the time, and no faulty access is optimized away.
+SANITIZED := $(BUILD)/sanitized
+sanitized:
+	+@$(MAKE) $(PARALLEL) BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g" all helpers unit-bin
+
+unit-asan: sanitized ## the unit tests, or one suite (T=buf), with the address and undefined behaviour sanitizers
+	@tools/sanitized.sh $(SANITIZED) $(notdir $(UNIT_BIN))
+
+# In this failover the guard stops the old primary, which then rejoins. After that the new primary's host is lost.
+live-asan: ## a live failover, or another live test (T=name), with the sanitizers
+	+@$(MAKE) sanitized T=
+	BUILD=$(SANITIZED) tests/live/run $(or $(T),daemon-stopped/quorum)
+
+asan: ## unit tests, a live failover and some seeds with the sanitizers
+	+$(MAKE) unit-asan
+	+$(MAKE) live-asan
 	+$(MAKE) sim-asan N=50
 
 sim-asan: ## search many seeds with the sanitizers (N=200)
@@ -423,7 +435,7 @@ dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 	@echo $(BUILD)/raftmgr-$(VERSION).tar.gz
 
 clean: ## remove what was built, but for the fetched libraft
-	rm -rf $(addprefix $(BUILD)/,obj bin gen test lint log deb asan clang cover) $(wildcard $(BUILD)/raftmgr[-_]*)
+	rm -rf $(addprefix $(BUILD)/,obj bin gen test lint log deb sanitized asan clang cover) $(wildcard $(BUILD)/raftmgr[-_]*)
 
-include tools/docs.mk
+include tools/docs.mk tools/lint.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)

@@ -1,7 +1,8 @@
 #!/bin/sh
-# deps.sh [package|routes] - installs what building and testing needs, with apt, and has libraft built. Quick when nothing is
-# missing. With "package", only what building a package needs. With "routes", only promtool, Barman, Chromium, and the programs
-# by which clients find the primary in a live test: they are large, so only `make test-all` installs them.
+# deps.sh [demo|package|routes] - installs what building and testing needs, with apt, and has libraft built. Quick when nothing
+# is missing. With "demo", only what the demonstration needs. With "package", only what building a package needs. With "routes",
+# only promtool, Barman, Chromium, and the programs by which clients find the primary in a live test: they are large, so only
+# `make test-all` installs them.
 #
 # Debian's server package would create a cluster "main" and start it. A setting forbids that for as long as the
 # installation takes, so that this machine is left with no PostgreSQL server of ours; clusters that exist are not touched.
@@ -13,8 +14,9 @@ CREATECLUSTER=/etc/postgresql-common/createcluster.conf
 RELEASE=$(sed -n 's/^VERSION_ID="\{0,1\}\([0-9]*\).*/\1/p' /etc/os-release)
 BUILD_PACKAGES="gcc make pkg-config libuv1-dev libjansson-dev libssl-dev liblz4-dev libpq-dev libmicrohttpd-dev"
 LIBRAFT_PACKAGES="dpkg-dev autoconf automake libtool ca-certificates debian-archive-keyring"
-TEST_PACKAGES="libcunit1-dev postgresql-common iproute2 nftables procps python3 python3-jsonschema mandoc util-linux curl pgbackrest"
-CHECK_PACKAGES="clang clang-format clang-tidy cppcheck"
+DEMO_PACKAGES="postgresql-common python3 util-linux"
+TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema mandoc curl pgbackrest"
+CHECK_PACKAGES="clang clang-format clang-tidy pylint mypy shellcheck"
 ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java barman chromium chromium-driver"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
@@ -72,7 +74,7 @@ install_server() {
     restore_createcluster
 }
 
-command -v apt-get >/dev/null || die "there is no apt-get: install by hand what docs/testing.md names"
+command -v apt-get >/dev/null || die "there is no apt-get: install by hand what docs/internals/testing.md names"
 restore_createcluster
 
 if [ "${1-}" = routes ]; then
@@ -85,8 +87,12 @@ if [ "${1-}" = routes ]; then
     exec "$HERE/tools/vip-manager.sh"
 fi
 
-wanted="$BUILD_PACKAGES $TEST_PACKAGES $CHECK_PACKAGES"
-[ "${1-}" != package ] || wanted="$BUILD_PACKAGES $DEBIAN_PACKAGES"
+case ${1-} in
+"") wanted="$BUILD_PACKAGES $DEMO_PACKAGES $TEST_PACKAGES $CHECK_PACKAGES" ;;
+demo) wanted="$BUILD_PACKAGES $DEMO_PACKAGES" ;;
+package) wanted="$BUILD_PACKAGES $DEBIAN_PACKAGES" ;;
+*) die "'$1' is none of demo, package and routes" ;;
+esac
 case $RELEASE in
 13) wanted="$wanted libraft-dev" ;;
 *) wanted="$wanted $LIBRAFT_PACKAGES" ;;
@@ -98,6 +104,8 @@ absent=$(missing $wanted)
 if [ "${1-}" != package ]; then
     server=$(server_package)
     [ -z "$server" ] || install_server "$server"
+fi
+if [ -z "${1-}" ]; then
     client=$(client_package)
     [ -z "$client" ] || install "$client"
     install_stopped pgbouncer

@@ -33,6 +33,7 @@ jobs:
           name: log-${{ matrix.debian }}-${{ runner.arch }}
           path: build/log
 
+  # What .ci/run leaves out: seeds with the sanitizers, and a second compiler.
   sanitizers:
     runs-on: ubuntu-24.04
     timeout-minutes: 25
@@ -42,5 +43,5 @@ jobs:
         run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates make
       - uses: actions/checkout@v4
       - run: make deps
-      - run: make asan
-      - run: make clang tidy
+      - run: make sim-asan N=50
+      - run: make clang

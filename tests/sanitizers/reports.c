@@ -1,0 +1,44 @@
+/*
+ * reports.c - linked into every program of a build with sanitizers, so that a test finds the reports of all processes.
+ *
+ * Nobody reads the exit status of a daemon, and the guard has neither an environment nor a standard error. So a
+ * program in DIRECTORY/bin writes its report to DIRECTORY/sanitizers/NAME.PID, if that folder exists.
+ */
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+/* From the interface of the sanitizers, whose headers not every compiler has. */
+const char *__asan_default_options(void);
+const char *__ubsan_default_options(void);
+void __sanitizer_set_report_path(const char *path);
+
+/* A failed assertion is reported, too. */
+const char *__asan_default_options(void)
+{
+    return "handle_abort=1";
+}
+
+const char *__ubsan_default_options(void)
+{
+    return "print_stacktrace=1";
+}
+
+__attribute__((constructor)) static void report_to_files(void)
+{
+    char program[PATH_MAX] = "";
+    char path[PATH_MAX * 2];
+
+    if (readlink("/proc/self/exe", program, sizeof program - 1) < 0)
+        return;
+    char *name = strrchr(program, '/');
+    if (!name)
+        return;
+    *name++ = '\0';
+    size_t length = (size_t)snprintf(path, sizeof path, "%s/../sanitizers/", program);
+    if (access(path, W_OK) != 0)
+        return;
+    (void)snprintf(path + length, sizeof path - length, "%s", name);
+    __sanitizer_set_report_path(path);
+}

@@ -1,0 +1,26 @@
+#!/bin/sh
+# sanitized.sh BUILD PROGRAM [ARGUMENT...] - runs a program of a build with sanitizers. Fails if the program fails, or if any
+# process that it has started from that build writes a report (tests/sanitizers/reports.c).
+#
+# The programs run from a copy that every user can reach, because some tests change their user.
+set -eu
+
+build=$1
+program=$2
+shift 2
+copy=$(mktemp -d)
+trap 'rm -rf "$copy"' EXIT
+trap 'exit 1' INT TERM HUP
+chmod 755 "$copy"
+mkdir -m 1777 "$copy/sanitizers"
+cp -R "$build/bin" "$(dirname "$0")/../tests/lint/lsan.supp" "$copy"
+
+status=0
+LSAN_OPTIONS="suppressions=$copy/lsan.supp:print_suppressions=0" "$copy/bin/$program" "$@" || status=$?
+for report in "$copy"/sanitizers/*; do
+    [ -e "$report" ] || continue
+    echo "a sanitizer has written ${report##*/}:"
+    cat "$report"
+    status=1
+done
+exit "$status"
