@@ -121,8 +121,35 @@ static void tries_leave_the_loop_time(void)
     close_host();
 }
 
+static void a_guard_of_another_release_is_replaced(void)
+{
+    struct fake fake;
+    struct guard earlier = { 0 };
+    struct err err = { 0 };
+    char installed[PATH_SIZE + 16] = "";
+    char copy[FAKE_PATH_SIZE + 16];
+
+    fake_init(&fake, "guardian-renews");
+    open_host(&fake);
+    CU_ASSERT_FATAL(readlink("/proc/self/exe", installed, PATH_SIZE) > 0);
+    memcpy(strrchr(installed, '/'), "/raftmgr-guard", sizeof "/raftmgr-guard");
+    (void)snprintf(copy, sizeof copy, "%s/raftmgr-guard", fake.runtime);
+    fake_copy(installed, copy);
+    CU_ASSERT_EQUAL_FATAL(guard_attach(&earlier, copy, fake.runtime, fake.data, 0, NULL, &err), 0);
+    CU_ASSERT_EQUAL_FATAL(guard_keeper_start(&host.guard_keeper, &err), 0);
+    CU_ASSERT_TRUE(guard_alive(&earlier));
+    (void)guard_keeper_turn(&host.guard_keeper, host.guard_keeper.renew_at_us);
+    CU_ASSERT_TRUE(process_wait(guard_pidfd(&earlier), FAKE_PATIENCE_MS));
+    (void)guard_keeper_turn(&host.guard_keeper, clock_boot_us());
+    CU_ASSERT_TRUE(guard_armed(&host.guard_keeper.guard));
+    CU_ASSERT_FALSE(guard_is_outdated(&host.guard_keeper.guard, installed));
+    guard_forget(&earlier);
+    close_host();
+}
+
 static const struct unit_test tests[] = {
     { "a dead guard is reported at once, its server killed, its descriptor free", a_dead_guard_is_reported_at_once },
+    { "a guard of another release is replaced", a_guard_of_another_release_is_replaced },
     { "a guard that cannot be started leaves the loop time between the tries", tries_leave_the_loop_time },
 };
 const struct unit_suite suite_guard_keeper = UNIT_SUITE("guard_keeper", tests);

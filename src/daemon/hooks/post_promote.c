@@ -15,7 +15,7 @@
 
 #include <stdlib.h>
 
-#include "base/file.h"
+#include "base/state_file.h"
 #include "daemon/common/event_log.h"
 #include "daemon/hooks/hook.h"
 #include "daemon/hooks/shell_variables.h"
@@ -47,7 +47,7 @@ static void post_promote_write(uv_work_t *work)
 {
     struct post_promote_note *note = work->data;
 
-    (void)file_replace(note->path, note->text, strlen(note->text), 0600, &note->err);
+    (void)state_file_write(note->path, note->text, NULL, &note->err);
 }
 
 static void post_promote_written(uv_work_t *work, int status)
@@ -79,7 +79,7 @@ static uint64_t post_promote_read(const char *path)
 {
     AUTO(buf) text = { 0 };
 
-    return file_read_text(path, FILE_BYTES_MAX, &text, NULL) < 0 ? 0 : strtoull((const char *)text.bytes, NULL, 10);
+    return state_file_read(path, &text, NULL) < 0 ? 0 : strtoull((const char *)text.bytes, NULL, 10);
 }
 
 /* -- the command -------------------------------------------------------------------------------------------------- */

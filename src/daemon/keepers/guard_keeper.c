@@ -19,6 +19,8 @@
 #define RETRY_US 2000000 /* pause before the next attempt to start a guard */
 #define STUCK_US 250000  /* a guard that has taken no order, or has not woken, for this long counts as dead */
 #define STUCK_LOOK_US 50000
+#define RENEW_FIRST_US 2000000 /* after a start, the lease comes first */
+#define RENEW_AGAIN_US 10000000
 
 static enum guard_wish guard_keeper_wish(enum guard_mode mode)
 {
@@ -134,27 +136,36 @@ static int guard_keeper_watch(struct guard_keeper *keeper, struct err *err)
     return 0;
 }
 
-static int guard_keeper_attach(struct guard_keeper *keeper, struct err *err)
+/* The guard is installed beside the daemon. */
+static int guard_keeper_find_binary(char binary[PATH_SIZE], struct err *err)
 {
-    char binary[PATH_SIZE];
-    size_t size = sizeof binary;
-    bool taken_over = false;
+    size_t size = PATH_SIZE;
 
-    /* The guard is installed beside the daemon. */
     if (uv_exepath(binary, &size) != 0)
         return err_set(err, ERR_SYSTEM, "could not find the path of this program");
     char *slash = strrchr(binary, '/');
-    if (!slash || (size_t)(slash - binary) + sizeof "/raftmgr-guard" > sizeof binary)
+    if (!slash || (size_t)(slash - binary) + sizeof "/raftmgr-guard" > PATH_SIZE)
         return err_set(err, ERR_CONFIG, "path '%s' is too long", binary);
     memcpy(slash, "/raftmgr-guard", sizeof "/raftmgr-guard");
+    return 0;
+}
+
+static int guard_keeper_attach(struct guard_keeper *keeper, struct err *err)
+{
+    char binary[PATH_SIZE];
+    bool taken_over = false;
+
+    int failed = guard_keeper_find_binary(binary, err);
+    if (failed)
+        return failed;
     /* A replacement uses the cluster's settings, as each order does. */
     const struct cluster *cluster = manager_snapshot(keeper->manager).cluster;
     const struct policy *policy = cluster->cluster_id != 0 ? &cluster->policy : &keeper->settings->policy;
-    int failed =
-        guard_attach(&keeper->guard, binary, keeper->settings->runtime_directory, keeper->settings->data_directory,
-                     (int64_t)policy->guard_kill_time_ms * 1000, &taken_over, err);
+    failed = guard_attach(&keeper->guard, binary, keeper->settings->runtime_directory, keeper->settings->data_directory,
+                          (int64_t)policy->guard_kill_time_ms * 1000, &taken_over, err);
     if (failed)
         return err_wrap(err, "could not start the guard");
+    keeper->renew_at_us = taken_over ? clock_boot_us() + RENEW_FIRST_US : 0;
     /* A new guard gets the last order of the dead one. Until the order is in force, no process enforces the lease. */
     const struct node_view *node = manager_snapshot(keeper->manager).node;
     if (!taken_over && node->guard_mode == WISH_PRIMARY)
@@ -217,6 +228,29 @@ static bool guard_keeper_takes_orders(const struct guard *guard)
     return guard_armed(guard) || (guard_state(guard, &state) && state.stopping);
 }
 
+/* A guard of another release would live as long as PostgreSQL. Returns the time for the next call. */
+static int64_t guard_keeper_renew(struct guard_keeper *keeper, int64_t now_us)
+{
+    char binary[PATH_SIZE];
+    char text[ERR_TEXT_MAX * 2];
+    struct err err = { 0 };
+
+    if (now_us < keeper->renew_at_us)
+        return keeper->renew_at_us;
+    bool due = keeper->renew_at_us != 0;
+    keeper->renew_at_us = 0;
+    if (!due || guard_keeper_find_binary(binary, &err) < 0 || !guard_is_outdated(&keeper->guard, binary))
+        return INT64_MAX;
+    guard_keeper_unwatch(keeper);
+    int failed = guard_renew(&keeper->guard, binary, keeper->settings->runtime_directory, &err);
+    event_log(EVENT_GUARD_RENEWED, "node=%d error=%s", keeper->settings->node_id,
+              log_quoted(text, sizeof text, failed ? err.text : ""));
+    (void)guard_keeper_watch(keeper, NULL); /* without it, the next turn notices a dead guard */
+    if (failed)
+        keeper->renew_at_us = clock_boot_us() + RENEW_AGAIN_US;
+    return now_us;
+}
+
 int64_t guard_keeper_turn(struct guard_keeper *keeper, int64_t now_us)
 {
     const struct node_view *node = manager_snapshot(keeper->manager).node;
@@ -233,7 +267,7 @@ int64_t guard_keeper_turn(struct guard_keeper *keeper, int64_t now_us)
         keeper->stuck_at_us = 0;
         if (!node->guard_alive)
             guard_keeper_tell_manager(keeper);
-        return INT64_MAX;
+        return guard_keeper_renew(keeper, now_us);
     }
     if (keeper->stuck_at_us == 0)
         keeper->stuck_at_us = now_us;
