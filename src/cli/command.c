@@ -34,11 +34,15 @@ static const struct option_row {
 #undef OPTION
 };
 
-/* repmgr's other names of options. */
+/* Other names of options: repmgr's, and those of the first release. */
 static const struct {
     const char *name;
     enum option_id id;
-} option_aliases[] = { { "recovery-conf-only", OPTION_CONF_ONLY } };
+} option_aliases[] = {
+    { "recovery-conf-only", OPTION_CONF_ONLY },
+    { "accept-loss", OPTION_CONFIRM },
+    { "is-off", OPTION_CONFIRM },
+};
 
 /* The tables for getopt_long, made from options.def. */
 struct getopt_tables {

@@ -10,10 +10,12 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "cli/revision.h"
 #include "cli/say.h"
 
 #define CONNECT_WAIT_MS 5000
 #define READ_BYTES 16384
+#define STATUS_VERSION 1 /* of the status object: a higher one has changed the meaning of its keys */
 
 struct line_reader {
     int fd;
@@ -190,6 +192,9 @@ static int read_answer(struct line_reader *reader, json_t **ret_result, char *re
         } else if (json_is_false(ok)) {
             failed = err_set(err, code_of(result_text(line, "code")), "%s", result_text(line, "error"));
             (void)text_copy(ret_hint, HINT_SIZE, result_text(line, "hint"));
+            /* These are the answers to a request, a setting or a value that the daemon does not know. */
+            if (failed == -(int)ERR_USAGE || failed == -(int)ERR_CONFIG)
+                revision_add_hint(result_number(line, "revision", 1), ret_hint);
         } else {
             failed = err_set(err, ERR_INTERNAL, "the local daemon's answer is not understood");
         }
@@ -198,8 +203,8 @@ static int read_answer(struct line_reader *reader, json_t **ret_result, char *re
     }
 }
 
-int control_ask(const char *socket_path, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
-                char *ret_hint, struct err *err)
+static int control_exchange(const char *socket_path, const char *name, json_t *arguments, int wait_ms,
+                            json_t **ret_result, char *ret_hint, struct err *err)
 {
     AUTO(line_reader) reader = { .wait_ms = wait_ms };
     json_t *request = arguments ? arguments : json_object();
@@ -226,6 +231,38 @@ int control_ask(const char *socket_path, const char *name, json_t *arguments, in
                        strcmp(name, "status") ? "look at \"rmctl status\" and at the daemon's log"
                                               : "raftmgrd of this host hangs: look at its process and its log, and ask "
                                                 "on another host");
+    return failed;
+}
+
+/* A daemon passes over arguments that it does not know. So it would do for real what was meant as a dry run. */
+static int control_check_arguments(const char *socket_path, const char *name, json_t *arguments, char *ret_hint,
+                                   struct err *err)
+{
+    AUTO(status) status = { 0 };
+    json_t *result = NULL;
+    const char *argument = "";
+    char what[TEXT_SIZE];
+    int64_t needed = revision_needed(name, arguments, &argument);
+
+    if (needed == 0)
+        return 0;
+    int failed = control_exchange(socket_path, "status", NULL, CONTROL_WAIT_MS, &result, ret_hint, err);
+    status_read(result, &status);
+    json_decref(result);
+    if (failed || revision_of_status(&status) >= needed)
+        return failed;
+    (void)snprintf(what, sizeof what, "'%s' for the request '%s'", argument, name);
+    return revision_refuse(what, ret_hint, err);
+}
+
+int control_ask(const char *socket_path, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
+                char *ret_hint, struct err *err)
+{
+    int failed = control_check_arguments(socket_path, name, arguments, ret_hint, err);
+
+    if (!failed)
+        return control_exchange(socket_path, name, arguments, wait_ms, ret_result, ret_hint, err);
+    json_decref(arguments);
     return failed;
 }
 
@@ -256,14 +293,24 @@ int control_command(struct cli *cli, const char *name, json_t *arguments, int wa
     return failed;
 }
 
+/* Takes the result over. failed: how the request has ended. */
+static int status_take(int failed, json_t *result, struct status *ret_status, char *ret_hint, struct err *err)
+{
+    if (!failed && result_number(result, "version", 0) > STATUS_VERSION) {
+        revision_add_hint(INT64_MAX, ret_hint);
+        failed = err_set(err, ERR_REFUSED, "this rmctl cannot read the status of raftmgrd");
+    }
+    status_read(failed ? NULL : result, ret_status);
+    json_decref(result);
+    return failed;
+}
+
 int status_command(struct cli *cli, struct status *ret_status, struct err *err)
 {
     json_t *result = NULL;
     int failed = control_command(cli, "status", NULL, CONTROL_WAIT_MS, &result, err);
 
-    status_read(result, ret_status);
-    json_decref(result);
-    return failed;
+    return status_take(failed, result, ret_status, cli->hint, err);
 }
 
 int status_ask(const struct cli *cli, struct status *ret_status, char *ret_hint, struct err *err)
@@ -271,9 +318,7 @@ int status_ask(const struct cli *cli, struct status *ret_status, char *ret_hint,
     json_t *result = NULL;
     int failed = control_ask(cli->settings.control_socket, "status", NULL, CONTROL_WAIT_MS, &result, ret_hint, err);
 
-    status_read(result, ret_status);
-    json_decref(result);
-    return failed;
+    return status_take(failed, result, ret_status, ret_hint, err);
 }
 
 const char *result_text(const json_t *object, const char *name)

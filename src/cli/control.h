@@ -10,8 +10,8 @@
 
 #include "cli/command.h"
 #include "cli/replies.h"
+#include "core/control_protocol.h"
 
-#define CONTROL_PROTOCOL 1
 #define CONTROL_LINE_MAX (1024u << 10)
 #define CONTROL_WAIT_MS 15000      /* for the next line, while the daemon works on the request */
 #define CONTROL_WAIT_EXTRA_MS 5000 /* in addition to the daemon's own timeout */
@@ -20,8 +20,8 @@
  * Sends {"command": name, ...arguments} to socket_path, prints the progress lines, and returns the result, which the
  * caller releases with json_decref. Takes ownership of arguments (may be NULL). wait_ms limits the wait for each line.
  * If the daemon refuses, the function returns the daemon's error code. ERR_DAEMON: the daemon cannot be reached.
- * ERR_TIMEOUT: it does not answer. ERR_REFUSED: this user may not connect to it. ret_hint (size HINT_SIZE) says what to
- * do.
+ * ERR_TIMEOUT: it does not answer. ERR_REFUSED: this user may not connect to it, or it is too old for an argument.
+ * ret_hint (size HINT_SIZE) says what to do.
  */
 int control_ask(const char *socket_path, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
                 char *ret_hint, struct err *err);

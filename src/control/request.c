@@ -7,10 +7,10 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "core/control_protocol.h"
 #include "core/log/proposal.h"
 #include "view/overview.h"
 
-#define PROTOCOL 1
 #define TIMEOUT_MS_MIN 1000
 #define TIMEOUT_MS_MAX SWITCHOVER_MS_MAX
 #define SIGN_OF_LIFE_US 8000000 /* less than the 15 s that a client waits for the next line */
@@ -75,8 +75,8 @@ void request_answer(struct request *request, json_t *result)
 void request_fail(struct request *request, const struct err *err, const char *hint)
 {
     enum err_code code = err->code > ERR_OK && err->code < ERR_COUNT ? err->code : ERR_INTERNAL;
-    json_t *line =
-        json_pack("{s:b, s:s, s:o}", "ok", 0, "code", code_names[code], "error", request_text_json(err->text));
+    json_t *line = json_pack("{s:b, s:s, s:o, s:i}", "ok", 0, "code", code_names[code], "error",
+                             request_text_json(err->text), "revision", CONTROL_REVISION);
 
     request->open = false;
     if (hint && hint[0])
@@ -237,13 +237,15 @@ static const struct request_kind *request_find_kind(const struct request_kind *c
 static int request_read(struct request *request, const json_t *line, struct err *err)
 {
     const char *name = json_string_value(json_object_get(line, "command"));
-    int64_t protocol = PROTOCOL;
+    int64_t protocol = CONTROL_PROTOCOL;
 
     int failed = arguments_read_number(line, "protocol", 0, INT32_MAX, &protocol, err);
     if (failed)
         return failed;
-    if (protocol != PROTOCOL)
-        return err_set(err, ERR_USAGE, "protocol %" PRId64 " is not supported, only %d", protocol, PROTOCOL);
+    if (protocol != CONTROL_PROTOCOL)
+        return err_set(err, ERR_USAGE, "protocol %" PRId64 " is not supported, only %d: %s", protocol, CONTROL_PROTOCOL,
+                       protocol > CONTROL_PROTOCOL ? "raftmgrd is older than its client, so restart or upgrade it"
+                                                   : "the client is older than raftmgrd, so upgrade it");
     if (!name)
         return err_set(err, ERR_USAGE, "the request has no command");
     request->kind = request_find_kind(request->control->files, name);

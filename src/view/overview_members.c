@@ -35,6 +35,7 @@ static const char *acting_text(enum act_kind kind)
     }
 }
 
+/* NULL: it runs. */
 static const char *data_state(const struct cluster *cluster, const struct report *report)
 {
     const char *acting = acting_text(report->acting);
@@ -46,7 +47,7 @@ static const char *data_state(const struct cluster *cluster, const struct report
     case PG_PRIMARY:
         if (!report->pg_answering)
             return "not answering";
-        return report->pg_state == PG_STANDBY && cluster_fenced(cluster) ? "fenced" : "running";
+        return report->pg_state == PG_STANDBY && cluster_fenced(cluster) ? "fenced" : NULL;
     case PG_STARTING:
         return "starting";
     case PG_STOPPED:
@@ -65,13 +66,12 @@ static const char *member_state(const struct cluster *cluster, const struct memb
 {
     if (!report)
         return "unreachable";
-    const char *state =
-        member->kind == NODE_WITNESS ? report->hello ? "running" : "starting" : data_state(cluster, report);
-    if (strcmp(state, "running") != 0)
+    const char *state = member->kind == NODE_WITNESS ? report->hello ? NULL : "starting" : data_state(cluster, report);
+    if (state)
         return state;
     if (!member->registered)
         return "not registered";
-    return report->pg_state == PG_STANDBY && member->replication.apply_delay_ms != 0 ? "delayed" : state;
+    return report->pg_state == PG_STANDBY && member->replication.apply_delay_ms != 0 ? "delayed" : "running";
 }
 
 static const char *raft_text(const struct manager *manager, const struct member *member)

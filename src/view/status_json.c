@@ -2,6 +2,7 @@
 #include "view/status_json.h"
 
 #include "base/clock.h"
+#include "core/control_protocol.h"
 #include "view/json_put.h"
 #include "view/overview.h"
 
@@ -324,6 +325,7 @@ json_t *status_json(const struct status_facts *facts)
     overview_make(facts, &overview);
     bool founded = overview.founded;
     json_put_number(status, "version", VERSION_OF_FORMAT);
+    json_put_number(status, "revision", CONTROL_REVISION);
     put_moment(status, "at", facts->wall_us);
     json_put_text(status, "state", standing_name(overview.standing));
     json_put_text(status, "waiting_for", overview.waiting_for);
@@ -341,6 +343,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "guard", founded && facts->settings->node_kind == NODE_DATA ? json_guard(&overview.guard) : NULL);
     json_put(status, "members", json_members(&overview));
     json_put(status, "requirements", json_requirements(&overview));
+    json_put(status, "demands", json_requirements(&overview)); /* their name in the first release */
     json_put(status, "operation", json_operation(&overview.operation));
     json_put(status, "candidates", json_candidates(&overview));
     json_put(status, "survivable", overview.takes_part ? json_survivable(&overview) : NULL);

@@ -127,9 +127,13 @@ static void switches_over(void)
     RMCTL("{\"ok\":false,\"code\":\"REFUSED\",\"error\":\"node2 is away\"}\n", "propose-switchover", "--dry-run");
     SAYS("ERROR: prerequisites for executing STANDBY SWITCHOVER are *not* met: node2 is away\n");
     CU_ASSERT_EQUAL(run.status, 1);
-    RMCTL("{\"ok\":true,\"result\":{\"from\":{\"node_id\":1,\"node_name\":\"node1\"},\"to\":{\"node_id\":2,"
-          "\"node_name\":\"node2\"},\"token\":5,\"timeline\":2,\"outage_ms\":412}}\n",
-          "propose-switchover", "--to-location", "north");
+    rmctl(
+        (const char *const[]){
+            "{\"ok\":true,\"result\":{\"revision\":2}}\n",
+            "{\"ok\":true,\"result\":{\"from\":{\"node_id\":1,\"node_name\":\"node1\"},\"to\":{\"node_id\":2,"
+            "\"node_name\":\"node2\"},\"token\":5,\"timeline\":2,\"outage_ms\":412}}\n",
+            NULL },
+        (const char *const[]){ "propose-switchover", "--to-location", "north", NULL });
     expect_request("{\"command\":\"switchover\",\"protocol\":1,\"to\":\"\",\"to_location\":\"north\",\"dry_run\":false,"
                    "\"ends_pause\":false,\"timeout_ms\":60000}");
     SAYS("NOTICE: node \"node2\" (ID: 2) is primary now: token 5, timeline 2\n");

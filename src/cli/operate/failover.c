@@ -6,8 +6,9 @@ static int failover_request(struct cli *cli, const char *name, const char *code,
 {
     const struct options *options = &cli->options;
     const char *node = options->argument_count > 0 ? options->arguments[0] : "";
-    json_t *arguments =
-        json_pack("{s:s, s:s, s:b}", "node_name", node, "confirm", code ? code : "", "dry_run", options->dry_run);
+    /* A daemon of revision 0 knows the code only as `word`. */
+    json_t *arguments = json_pack("{s:s, s:s, s:s, s:b}", "node_name", node, "confirm", code ? code : "", "word",
+                                  code ? code : "", "dry_run", options->dry_run);
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
@@ -22,7 +23,8 @@ static void failover_print_code(const struct cli *cli, const json_t *result)
     command_path(cli->command, path, sizeof path);
     say(SAY_NOTICE, "nothing was changed");
     say(SAY_HINT, "to confirm, run: %s%s%s --confirm=%s", path, cli->options.argument_count > 0 ? " " : "",
-        cli->options.argument_count > 0 ? cli->options.arguments[0] : "", result_text(result, "confirm"));
+        cli->options.argument_count > 0 ? cli->options.arguments[0] : "",
+        result_text(result, result_has(result, "confirm") ? "confirm" : "word"));
 }
 
 static int run_override(struct cli *cli, const char *name, const char *done, struct err *err)

@@ -235,11 +235,12 @@ static void names_of(const struct status *status, const struct reply_numbers *id
 static void print_synchronous(const struct status *status, const struct page *page)
 {
     char names[1024];
+    const struct status_requirement *newest = status->has_requirements ? status->requirements.at : status->demands.at;
 
-    EACH (requirement, status->requirements) {
+    for (const struct status_requirement *requirement = newest; requirement->given; requirement++) {
         int64_t k = requirement->k;
         const char *state = requirement->in_effect ? "" : "; not in effect yet";
-        const char *label = requirement == status->requirements.at ? "Synchronous standbys: " : "  until now: ";
+        const char *label = requirement == newest ? "Synchronous standbys: " : "  until now: ";
         names_of(status, &requirement->members, names, sizeof names);
         if (k)
             page_put(page, PAGE_PLAIN, label, "%s (%" PRId64 " must confirm each commit%s)", names, k, state);

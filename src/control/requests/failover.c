@@ -27,6 +27,8 @@ struct failover {
 
 static const struct argument failover_arguments[] = {
     { ARGUMENT(failover, node_name, TEXT) },
+    /* The name of `confirm` in the first release. */
+    { .name = "word", .kind = ARGUMENT_TEXT, .offset = offsetof(struct failover, confirm), .size = NAME_SIZE },
     { ARGUMENT(failover, confirm, TEXT) },
     { ARGUMENT(failover, dry_run, FLAG) },
     { .name = NULL },
@@ -322,9 +324,10 @@ static void failover_answer_situation(const struct situation *situation, const c
         if (!situation->plan.ranking.covered)
             situation_loss_text(situation, loss, sizeof loss);
     }
-    json_t *result = json_pack("{s:b, s:I, s:s, s:s, s:i, s:s, s:s}", "open", 1, "token", (json_int_t)cluster->token.no,
-                               "waiting_for", why_text(situation->plan.why), "kept_lsn", end, "kept_timeline",
-                               (int)situation->timeline.no, "loss", loss, "confirm", code);
+    json_t *result =
+        json_pack("{s:b, s:I, s:s, s:s, s:i, s:s, s:s, s:s}", "open", 1, "token", (json_int_t)cluster->token.no,
+                  "waiting_for", why_text(situation->plan.why), "kept_lsn", end, "kept_timeline",
+                  (int)situation->timeline.no, "loss", loss, "confirm", code, "word", code);
     if (result && situation->best)
         (void)json_object_set_new(result, "kept_by", request_node_json(situation->request, situation->best->node_id));
     if (result && situation->target)
