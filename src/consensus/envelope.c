@@ -6,12 +6,12 @@
 
 #define ENTRY_MAGIC 0x31454d52u    /* "RME1" */
 #define SNAPSHOT_MAGIC 0x31534d52u /* "RMS1" */
-#define VERSION 1
+#define VERSION 2
 #define ALIGN 8 /* of libraft's entries */
 
-static void put_header(uint8_t header[ENVELOPE_HEADER_BYTES], uint32_t magic, size_t length)
+static void put_header(uint8_t header[ENVELOPE_HEADER_BYTES], uint32_t magic, const uint8_t *bytes, size_t length)
 {
-    uint32_t fields[3] = { magic, VERSION, (uint32_t)length };
+    uint32_t fields[3] = { magic, length > 0 && bytes[0] > 1 ? VERSION : 1, (uint32_t)length };
 
     for (size_t i = 0; i < ENVELOPE_HEADER_BYTES; i++)
         header[i] = (uint8_t)(fields[i / 4] >> (8 * (i % 4)));
@@ -40,7 +40,7 @@ size_t entry_size(size_t length)
 void entry_encode(uint8_t *to, const uint8_t *bytes, size_t length)
 {
     memset(to, 0, entry_size(length));
-    put_header(to, ENTRY_MAGIC, length);
+    put_header(to, ENTRY_MAGIC, bytes, length);
     if (length > 0)
         memcpy(to + ENVELOPE_HEADER_BYTES, bytes, length);
 }
@@ -76,7 +76,7 @@ int snapshot_encode(struct buf *ret_snapshot, const uint8_t *state, size_t lengt
         free(frame);
         return err_set(err, ERR_INTERNAL, "could not compress a snapshot: %s", LZ4F_getErrorName(written));
     }
-    put_header(header, SNAPSHOT_MAGIC, length);
+    put_header(header, SNAPSHOT_MAGIC, state, length);
     buf_put(ret_snapshot, header, sizeof header);
     buf_put(ret_snapshot, frame, written);
     free(frame);

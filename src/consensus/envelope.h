@@ -4,6 +4,9 @@
  *
  * A log entry: magic, version, length, bytes, zeroes up to a multiple of 8 (libraft requires this). A snapshot: magic,
  * version, length of the state, and the state as one LZ4 frame with a checksum of its content.
+ *
+ * The first of our bytes is their format. Formats up to 1 get version 1, and later ones version 2. The program of
+ * format 0 skips a command that it cannot read, but it stops at an envelope of version 2.
  */
 #ifndef RAFTMGR_CONSENSUS_ENVELOPE_H
 #define RAFTMGR_CONSENSUS_ENVELOPE_H

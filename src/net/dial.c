@@ -116,6 +116,7 @@ static void dial_send_hello(struct conn *conn)
     AUTO(buf) frame;
 
     hello.kind = conn->kind;
+    hello.apart = hello.apart && conn->kind != NET_REQUEST;
     buf_init(&frame, HELLO_BYTES_MAX);
     hello_encode(&frame, &hello, dial->wanted_id);
     assert(!frame.failed);

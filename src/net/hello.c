@@ -7,7 +7,7 @@
 void hello_encode(struct buf *buf, const struct net_hello *hello, uint64_t wanted_id)
 {
     buf_put_u32(buf, HELLO_MAGIC);
-    buf_put_u16(buf, HELLO_VERSION);
+    buf_put_u16(buf, hello->apart ? HELLO_VERSION_APART : HELLO_VERSION);
     buf_put_u8(buf, (uint8_t)hello->kind);
     buf_put_u64(buf, hello->cluster_id);
     buf_put_u32(buf, hello->epoch);
@@ -26,9 +26,12 @@ int hello_decode(struct net_hello *ret_hello, uint64_t *ret_wanted_id, const uin
     if (cursor_u32(&cursor) != HELLO_MAGIC || cursor.failed)
         return err_set(err, ERR_CONFIG, "the other side is not a raftmgrd");
     uint16_t version = cursor_u16(&cursor);
-    if (cursor.failed || version != HELLO_VERSION)
-        return err_set(err, ERR_CONFIG, "the nodes run incompatible versions of raftmgr (protocol %d and %u)",
-                       HELLO_VERSION, version);
+    if (cursor.failed || version < HELLO_VERSION || version > HELLO_VERSION_APART)
+        return err_set(err, ERR_CONFIG,
+                       "the nodes run incompatible versions of raftmgr (protocol %d and %u): upgrade the node that "
+                       "was called",
+                       HELLO_VERSION_APART, version);
+    hello.apart = version == HELLO_VERSION_APART;
     uint8_t kind = cursor_u8(&cursor);
     hello.cluster_id = cursor_u64(&cursor);
     hello.epoch = cursor_u32(&cursor);

@@ -11,7 +11,8 @@
 #include "net/net.h"
 
 #define HELLO_VERSION 1
-#define HELLO_BYTES_MAX 1024 /* of either frame, without its length */
+#define HELLO_VERSION_APART 2 /* the same fields: see net_keep_apart() */
+#define HELLO_BYTES_MAX 1024  /* of either frame, without its length */
 
 /* Appends a hello for the member wanted_id (0: for any member). */
 void hello_encode(struct buf *buf, const struct net_hello *hello, uint64_t wanted_id);

@@ -109,6 +109,7 @@ void net_identify(struct net *net, uint64_t cluster_id, uint32_t epoch, uint64_t
     const struct net_hello *was = &net->self;
 
     (void)text_copy(self.address, sizeof self.address, advertise);
+    self.apart = was->apart;
     bool other = was->cluster_id != cluster_id || was->epoch != epoch || was->raft_id != raft_id;
     bool same = !other && was->start_no == start_no && strcmp(was->address, self.address) == 0;
     net->self = self;
@@ -116,6 +117,16 @@ void net_identify(struct net *net, uint64_t cluster_id, uint32_t epoch, uint64_t
         net_end_old_identity(net);
     if (!same)
         peer_redial_all(net);
+}
+
+void net_keep_apart(struct net *net)
+{
+    net->self.apart = true;
+}
+
+bool net_is_apart(const struct net *net)
+{
+    return net->self.apart;
 }
 
 void net_recall(struct net *net, const char *address, const char *number)

@@ -29,6 +29,7 @@ struct net_hello { /* the identity that a dialler sends */
     uint64_t raft_id;
     uint64_t start_no;
     char address[NET_ADDRESS_MAX];
+    bool apart; /* net_keep_apart() */
 };
 
 /* Either secret_file or all three of cert_file, key_file and ca_file; never both. Borrowed during net_open. */
@@ -84,6 +85,13 @@ void net_close(struct net *net, void (*done)(void *ctx), void *ctx);
 /* Sets the identity in our hellos. If it has changed, outgoing peer connections are made again. */
 void net_identify(struct net *net, uint64_t cluster_id, uint32_t epoch, uint64_t raft_id, uint64_t start_no,
                   const char *advertise);
+
+/*
+ * From now on, members are greeted in a way that the programs of formats 0 and 1 refuse; requests are not. admit() sees
+ * whether a dialler does the same.
+ */
+void net_keep_apart(struct net *net);
+bool net_is_apart(const struct net *net);
 
 /* An earlier start has reached this address at that number. It is tried at once, while the name is looked up. */
 void net_recall(struct net *net, const char *address, const char *number);

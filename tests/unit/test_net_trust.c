@@ -314,7 +314,7 @@ static void settings_are_checked(void)
 
 static void hellos_survive_decoding(void)
 {
-    struct net_hello hello = { NET_PEER, 11, 12, 13, 14, "[::1]:7000" }, back = { 0 };
+    struct net_hello hello = { NET_PEER, 11, 12, 13, 14, "[::1]:7000", false }, back = { 0 };
     uint64_t wanted = 0;
     struct err err;
     AUTO(buf) frame;
@@ -327,7 +327,11 @@ static void hellos_survive_decoding(void)
     CU_ASSERT_STRING_EQUAL(back.address, hello.address);
     for (size_t length = 0; length < frame.length; length++) /* every cut is noticed */
         CU_ASSERT(hello_decode(&back, &wanted, frame.bytes, length, &err) < 0);
+    CU_ASSERT_FALSE(back.apart);
     frame.bytes[4]++; /* the version */
+    CU_ASSERT_EQUAL(hello_decode(&back, &wanted, frame.bytes, frame.length, &err), 0);
+    CU_ASSERT(back.apart);
+    frame.bytes[4]++;
     CU_ASSERT(hello_decode(&back, &wanted, frame.bytes, frame.length, &err) < 0);
     CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "version"));
 }
