@@ -96,7 +96,7 @@ UNIT_BIN := $(BUILD)/bin/unit$(if $(T),-$(T))
 
 # The simulator runs the real core and the files of the daemon that reach the world through its ports alone.
 SIM_BIN := $(BUILD)/bin/raftmgr-sim
-SIM_OBJECTS = $(call tests,sim) $(addprefix $(BUILD)/obj/view/,status.o survivor.o) $(MEMBER) $(CORE) $(BASE)
+SIM_OBJECTS = $(call tests,sim) $(MEMBER) $(CORE) $(BASE)
 
 # Each C file of the live tests, the demonstration and the measurements is a program of its own.
 HELPER_FILES := $(wildcard tests/live/*.c tests/demo/*.c tests/bench/*.c)

@@ -5,15 +5,12 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "control/switchover.h"
 #include "daemon/common/event_log.h"
-#include "view/survivor.h"
+#include "member/sight.h"
 
 #define SYSTEMD_RUNS "/run/systemd/system" /* exists where systemd is the init system: sd_booted(3) */
 #define ASK_MS 1000
-#define STOP_MAX_US 60000000
-#define VOTE_MAX_US 15000000
-#define RELEASE_MAX_US 2000000
-#define LEADERLESS_MAX_US 1000000 /* an election is usually over by then */
 
 static void departure_next(struct departure *departure, enum departure_step step)
 {
@@ -32,8 +29,6 @@ static void departure_finish(struct departure *departure)
 
 static void departure_take_answer(struct departure *departure, bool host_stops)
 {
-    static const char switchover[] = "{\"command\": \"switchover\", \"hurry\": true, \"timeout_ms\": 20000}";
-
     if (departure->step != DEPARTURE_ASK)
         return;
     if (!host_stops) {
@@ -42,7 +37,7 @@ static void departure_take_answer(struct departure *departure, bool host_stops)
     }
     event_log(EVENT_HOST_STOP, "node=%d", departure->settings->node_id);
     bool hands_over = departure->settings->shutdown_switchover &&
-                      request_begin(&departure->request, switchover, strlen(switchover), clock_boot_us(), NULL) == 0;
+                      switchover_begin_in_hurry(&departure->request, SHUTDOWN_SWITCHOVER_MS, clock_boot_us());
     departure_next(departure, hands_over ? DEPARTURE_HAND_OVER : DEPARTURE_STOP);
 }
 
@@ -107,71 +102,21 @@ void departure_begin(struct departure *departure, bool host_stops)
         departure_take_answer(departure, host_stops);
 }
 
-static bool departure_is_primary(const struct departure *departure)
+static bool departure_waits(const struct departure *departure, int64_t now_us)
 {
-    return cluster_is_primary(manager_snapshot(departure->manager).cluster, departure->settings->node_id);
-}
+    const struct sight sight = manager_sight(departure->manager, now_us);
 
-/* All hosts may be shutting down. Then no node takes over, and the server has to stop before its lease ends. */
-static bool departure_is_left_alone(const struct departure *departure, int64_t now_us)
-{
-    int64_t since_us = manager_snapshot(departure->manager).leaderless_since_us;
-
-    return since_us != 0 && now_us - since_us >= LEADERLESS_MAX_US;
+    return shutdown_waits(&sight, departure->step, now_us - departure->since_us);
 }
 
 static void departure_hand_over(struct departure *departure, int64_t now_us)
 {
-    bool waits = departure_is_primary(departure) && !departure_is_left_alone(departure, now_us);
-
-    if (waits)
+    if (departure_waits(departure, now_us))
         request_turn(&departure->request, now_us);
-    if (waits && departure_is_primary(departure) && departure->request.open)
+    if (departure_waits(departure, now_us) && departure->request.open)
         return;
     request_release(&departure->request);
     departure_next(departure, DEPARTURE_STOP);
-}
-
-static void departure_stop(struct departure *departure, int64_t now_us)
-{
-    const struct node_view *node = manager_snapshot(departure->manager).node;
-    bool stopped = node->pg.state == PG_STOPPED || node->pg.state == PG_ABSENT;
-
-    manager_host_stops(departure->manager);
-    if ((stopped && node->acting == ACT_NONE) || now_us - departure->since_us > STOP_MAX_US)
-        departure_next(departure, DEPARTURE_VOTE);
-}
-
-/*
- * The new primary needs a majority for its lease. Of two data nodes only one votes: the new primary gets the vote a
- * moment after the switchover (core/leader/votes.h). If its daemon does not answer, there is nothing to wait for.
- */
-static void departure_vote(struct departure *departure, int64_t now_us)
-{
-    const struct cluster *cluster = manager_snapshot(departure->manager).cluster;
-    const struct status_facts facts = { .manager = departure->manager, .now_us = now_us };
-    bool needed = !departure_is_primary(departure) &&
-                  status_fresh(&facts, cluster_member(cluster, cluster->primary.node_id)) &&
-                  !survivor_others_have_majority(&facts);
-
-    if (!needed || now_us - departure->since_us > VOTE_MAX_US)
-        departure_next(departure, DEPARTURE_RELEASE);
-}
-
-/*
- * While a durability requirement names this node, the primary's commits may wait for it. The daemon reports that the
- * server has stopped, so the requirement changes at once. Without that report it would take failure_timeout.
- */
-static void departure_release(struct departure *departure, int64_t now_us)
-{
-    const struct cluster *cluster = manager_snapshot(departure->manager).cluster;
-    const struct member *self = cluster_member(cluster, departure->settings->node_id);
-
-    if (self && cluster_requires(cluster, self) && !departure_is_primary(departure) &&
-        now_us - departure->since_us < RELEASE_MAX_US)
-        return;
-    guard_keeper_dismiss(departure->guard_keeper);
-    departure_finish(departure);
 }
 
 void departure_turn(struct departure *departure, int64_t now_us)
@@ -179,11 +124,15 @@ void departure_turn(struct departure *departure, int64_t now_us)
     if (departure->step == DEPARTURE_HAND_OVER)
         departure_hand_over(departure, now_us);
     if (departure->step == DEPARTURE_STOP)
-        departure_stop(departure, now_us);
-    if (departure->step == DEPARTURE_VOTE)
-        departure_vote(departure, now_us);
-    if (departure->step == DEPARTURE_RELEASE)
-        departure_release(departure, now_us);
+        manager_host_stops(departure->manager);
+    if (departure->step == DEPARTURE_STOP && !departure_waits(departure, now_us))
+        departure_next(departure, DEPARTURE_VOTE);
+    if (departure->step == DEPARTURE_VOTE && !departure_waits(departure, now_us))
+        departure_next(departure, DEPARTURE_RELEASE);
+    if (departure->step == DEPARTURE_RELEASE && !departure_waits(departure, now_us)) {
+        guard_keeper_dismiss(departure->guard_keeper);
+        departure_finish(departure);
+    }
 }
 
 void departure_close(struct departure *departure)

@@ -12,18 +12,9 @@
 #include <uv.h>
 
 #include "control/request.h"
+#include "core/operate/shutdown.h"
 #include "daemon/common/crank.h"
 #include "daemon/keepers/guard_keeper.h"
-
-enum departure_step {
-    DEPARTURE_NONE,      /* the daemon does not end */
-    DEPARTURE_ASK,       /* asks systemd whether the host shuts down */
-    DEPARTURE_HAND_OVER, /* a switchover makes another node the primary */
-    DEPARTURE_STOP,      /* PostgreSQL is being stopped */
-    DEPARTURE_VOTE,      /* the other nodes get a majority without this one */
-    DEPARTURE_RELEASE,   /* the primary stops waiting for this node's confirmations */
-    DEPARTURE_DONE,
-};
 
 struct departure {
     uv_loop_t *loop;

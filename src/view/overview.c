@@ -1,7 +1,7 @@
 /* overview.c - what this node is, and the cluster's parts. Members and lease: overview_members.c; the operation in
  * progress and the next election: overview_outlook.c. See overview.h. */
 #include "view/overview.h"
-#include "view/survivor.h"
+#include "core/operate/survivor.h"
 
 #include "base/text.h"
 #include "core/assess/sync_set.h"
@@ -47,7 +47,8 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
     for (uint32_t i = 0; i < cluster->member_count; i++)
         missing += overview_is_missing(facts, &cluster->members[i]);
     uint32_t answering = cluster_voters(cluster) - missing;
-    if (survivor_has_majority(facts)) {
+    const struct sight sight = status_sight(facts);
+    if (survivor_has_majority(&sight)) {
         (void)text_print(ret_text, NOTE_SIZE, "a Raft leader: a majority of the members answers, and elects one");
         return;
     }
@@ -267,7 +268,8 @@ static void overview_add_problems(struct overview *overview, const struct leader
     overview_add_waiting_commits(overview, plan);
     if (cluster->pause == PAUSE_ENDING)
         notes_add(problems, "the pause ends as soon as the primary reports that its guard is armed");
-    if (manager_snapshot(facts->manager).node->hello && status_cut_off_us(facts) == 0 && survivor_is_cut_off(facts))
+    const struct sight sight = status_sight(facts);
+    if (sight.node->hello && sight_cut_off_us(&sight) == 0 && survivor_is_cut_off(&sight))
         notes_add(problems, "no majority of the voters answers, so no node may accept writes: bring the missing nodes "
                             "back. If they are lost for good, run \"rmctl standby promote\" on the best node that is "
                             "left");

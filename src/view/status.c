@@ -19,12 +19,19 @@ const struct cluster *status_cluster(const struct status_facts *facts)
     return manager_known_cluster(facts->manager);
 }
 
+struct sight status_sight(const struct status_facts *facts)
+{
+    struct sight sight = manager_sight(facts->manager, facts->now_us);
+
+    sight.in_raft = facts->member;
+    return sight;
+}
+
 int64_t status_cut_off_us(const struct status_facts *facts)
 {
-    int64_t since_us = manager_snapshot(facts->manager).leaderless_since_us;
-    int64_t cut_off_us = since_us != 0 ? facts->now_us - since_us : 0;
+    const struct sight sight = status_sight(facts);
 
-    return facts->member && cut_off_us > assess_current_us(status_cluster(facts)) ? cut_off_us : 0;
+    return sight_cut_off_us(&sight);
 }
 
 const struct report *status_report(const struct status_facts *facts, const struct member *member, int64_t *ret_age_us)
@@ -39,22 +46,12 @@ const struct report *status_fresh(const struct status_facts *facts, const struct
 
 bool status_leased(const struct status_facts *facts, int64_t *ret_left_us)
 {
-    const struct manager *manager = facts->manager;
-    const struct cluster *cluster = status_cluster(facts);
-    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
-    int64_t age_us = 0;
-    int64_t left_us = 0;
-    const struct report *report = primary ? status_report(facts, primary, &age_us) : NULL;
+    const struct sight sight = status_sight(facts);
+    int64_t left_us = sight_lease_left_us(&sight);
 
-    if (primary && primary->raft_id == manager_snapshot(manager).node->raft_id)
-        left_us = lease_valid(&manager_snapshot(manager).node->lease, cluster, facts->now_us)
-                      ? manager_snapshot(manager).node->lease.end_us - facts->now_us
-                      : 0;
-    else if (report && report->lease_valid && token_is(report->token, cluster->primary.token))
-        left_us = report->lease_left_us - age_us;
     if (ret_left_us)
-        *ret_left_us = left_us > 0 ? left_us : 0;
-    return left_us > 0 && !cluster_fenced(cluster);
+        *ret_left_us = left_us;
+    return left_us > 0 && !cluster_fenced(sight.cluster);
 }
 
 void status_http_url(const struct status_facts *facts, const struct member *member, const char *path, char *ret_url,
@@ -71,7 +68,7 @@ void status_http_url(const struct status_facts *facts, const struct member *memb
 
 bool status_refuses_clients(const struct manager *manager)
 {
-    return manager_snapshot(manager).node->in_place || manager_snapshot(manager).node->pg.conf.agent_only;
+    return sight_is_closed(manager_snapshot(manager).node);
 }
 
 bool status_goes_on_paused(const struct manager *manager)
@@ -85,25 +82,13 @@ bool status_goes_on_paused(const struct manager *manager)
            node->pg.conf_present;
 }
 
-static bool status_writable(const struct status_facts *facts)
-{
-    const struct cluster *cluster = status_cluster(facts);
-    const struct report *report = status_fresh(facts, cluster_member(cluster, cluster->primary.node_id));
-
-    if (cluster_is_primary(cluster, manager_snapshot(facts->manager).node->node_id) &&
-        status_refuses_clients(facts->manager))
-        return false;
-    return cluster->primary.phase == PRIMARY_ACTIVE && !cluster_fenced(cluster) && report &&
-           report->pg_state == PG_PRIMARY && report->trouble != TROUBLE_HUNG && report->trouble != TROUBLE_READ_ONLY &&
-           report->trouble != TROUBLE_NO_XIDS && (cluster->pause != PAUSE_OFF || status_leased(facts, NULL));
-}
-
 enum writes status_writes(const struct status_facts *facts)
 {
     const struct cluster *cluster = status_cluster(facts);
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    const struct sight sight = status_sight(facts);
 
-    if (status_writable(facts))
+    if (sight_shows_writes(&sight))
         return WRITES_YES;
     if (status_cut_off_us(facts) != 0 || !manager_snapshot(facts->manager).node->hello)
         return WRITES_UNKNOWN;

@@ -7,7 +7,7 @@
 #ifndef RAFTMGR_VIEW_STATUS_H
 #define RAFTMGR_VIEW_STATUS_H
 
-#include "member/manager.h"
+#include "member/sight.h"
 
 struct status_facts {
     const struct settings *settings;
@@ -31,6 +31,8 @@ struct status_facts {
 const char *status_duration(int64_t us, char *text, size_t size);
 /* The agreed state, or what this node's Raft log says: manager_known_cluster(). */
 const struct cluster *status_cluster(const struct status_facts *facts);
+/* The same facts for the rules of core/operate. */
+struct sight status_sight(const struct status_facts *facts);
 /* How long this node has known no Raft leader, when that is longer than an election takes; 0: it takes part. */
 int64_t status_cut_off_us(const struct status_facts *facts);
 /* The newest report of a member, or this node's own report; NULL: there is none. *ret_age_us counts from receipt. */

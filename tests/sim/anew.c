@@ -10,9 +10,10 @@
 #include "anew.h"
 
 #include "core/epoch.h"
+#include "core/operate/survivor.h"
 #include "fault.h"
 #include "log.h"
-#include "view/survivor.h"
+#include "member/sight.h"
 #include "world.h"
 
 #define FIRST_SEED 90000000u
@@ -168,18 +169,18 @@ static void anew_switch_removed_off(struct world *world, const struct member *na
     anew_hold_host(host);
 }
 
-/* `rmctl standby promote` on this host prints a confirmation code. The facts then say which members answer. */
-static bool anew_may_go_on(struct host *host, struct status_facts *ret_facts)
+/* `rmctl standby promote` on this host prints a confirmation code. The sight then says which members answer. */
+static bool anew_may_go_on(struct host *host, struct sight *ret_sight)
 {
     struct survivor survivor;
 
     if (!anew_is_asked(host))
         return false;
     log_read(host, &host->logged);
-    *ret_facts = (struct status_facts){ .manager = &host->manager, .member = true, .now_us = clock_of(host) };
-    if (!survivor_is_cut_off(ret_facts))
+    *ret_sight = manager_sight(&host->manager, clock_of(host));
+    if (!survivor_is_cut_off(ret_sight))
         return false;
-    enum survivor_obstacle obstacle = survivor_find(ret_facts, &host->seen, &survivor);
+    enum survivor_obstacle obstacle = survivor_find(ret_sight, &host->seen, &survivor);
     if (obstacle != SURVIVOR_MAY_GO_ON)
         world_trace(host, "operator: standby promote is refused, obstacle %d", obstacle);
     if (obstacle == SURVIVOR_MORE_DATA)
@@ -188,30 +189,30 @@ static bool anew_may_go_on(struct host *host, struct status_facts *ret_facts)
 }
 
 /* The operator makes sure that each host is off whose daemon does not answer this one. */
-static void anew_switch_missing_off(struct host *host, const struct status_facts *facts)
+static void anew_switch_missing_off(struct host *host, const struct sight *sight)
 {
-    const struct cluster *cluster = status_cluster(facts);
+    const struct cluster *cluster = sight->cluster;
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         struct host *other = world_host(host->world, cluster->members[i].node_id);
-        if (other != host && other->joined && !other->held && !status_fresh(facts, &cluster->members[i])) {
+        if (other != host && other->joined && !other->held && !sight_recent(sight, &cluster->members[i])) {
             world_trace(other, "operator: is switched off");
             anew_hold_host(other);
         }
     }
 }
 
-static void anew_promote(struct host *host, const struct status_facts *facts)
+static void anew_promote(struct host *host, const struct sight *sight)
 {
     struct world *world = host->world;
 
     if (!world->anew.errs && !misuse_is_under_way(world) && !world->story)
-        anew_switch_missing_off(host, facts);
+        anew_switch_missing_off(host, sight);
     world_trace(host, "operator: standby promote");
     host->kept = host_wal(host);
-    removal_leave_members(host, status_cluster(facts));
+    removal_leave_members(host, sight->cluster);
     /* A paused primary writes without a lease until its new daemon stops it. */
-    if (status_cluster(facts)->pause != PAUSE_OFF)
+    if (sight->cluster->pause != PAUSE_OFF)
         world->check.lease_end_us[host->index] = 0;
     host->epoch = epoch_next(host->epoch, epoch_draw_bits(host->node_id, rand_next(&world->anew.rand)));
     host->alone = true;
@@ -222,11 +223,11 @@ static void anew_promote(struct host *host, const struct status_facts *facts)
 
 bool anew_go_on_alone(struct host *host)
 {
-    struct status_facts facts;
+    struct sight sight;
 
-    if (!host->data || !anew_may_go_on(host, &facts))
+    if (!host->data || !anew_may_go_on(host, &sight))
         return false;
-    anew_promote(host, &facts);
+    anew_promote(host, &sight);
     return true;
 }
 

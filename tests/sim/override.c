@@ -7,6 +7,8 @@
  * members: a written-off member can come back. As with rmctl, overrides refer to what the leader shows, after the old
  * primary has stopped.
  */
+#include "core/operate/situation.h"
+#include "member/sight.h"
 #include "world.h"
 
 #define PATIENCE_US (2 * SEC)
@@ -101,19 +103,36 @@ static void override_cause_fault(struct world *world)
 
 /* -- overrides ---------------------------------------------------------------------------------------------------- */
 
-/* A member that a requirement names and that has not reported. NULL: there is none, or the draw found none. */
-static const struct member *override_find_missing(struct world *world, const struct host *leader)
+/* What `rmctl failover` on this host judges from. */
+struct shown {
+    struct sight sight;
+    struct leader_plan plan;
+    struct situation situation;
+};
+
+/* NULL: no failover waits. The result is valid until the next call. */
+static const struct situation *override_look(const struct host *host)
 {
-    const struct cluster *cluster = &leader->manager.cluster;
+    static struct shown shown; /* large */
+
+    if (!host->manager.node.hello || !situation_is_open(&host->manager.cluster))
+        return NULL;
+    shown.sight = manager_sight(&host->manager, clock_of(host));
+    manager_plan_as_leader(&host->manager, clock_of(host), &shown.plan);
+    shown.situation = situation_find(&shown.sight, &shown.plan);
+    return &shown.situation;
+}
+
+/* A missing member of which nothing is heard, or no end of WAL. NULL: there is none. */
+static const struct member *override_find_missing(struct world *world, const struct situation *situation)
+{
+    const struct cluster *cluster = situation->cluster;
     uint32_t first = (uint32_t)rand_below(&world->rand, cluster->member_count);
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[(first + i) % cluster->member_count];
-        enum verdict verdict = leader->manager.leader_plan.ranking.verdicts[member - cluster->members];
-        bool named = member->node_id == cluster->primary.node_id;
-        for (uint32_t j = 0; j < cluster->requirement_count; j++)
-            named = named || requirement_names(&cluster->requirements[j], member->directory);
-        if (named && member->kind == NODE_DATA && member->directory.no != 0 &&
+        enum verdict verdict = situation->plan->ranking.verdicts[member - cluster->members];
+        if (situation_misses(situation, member) && member->directory.no != 0 &&
             (verdict == VERDICT_SILENT || verdict == VERDICT_NO_DATA))
             return member;
     }
@@ -190,37 +209,42 @@ static bool override_is_wanted(struct world *world, const struct host *leader)
            override_is_outdated(world, leader);
 }
 
+/* Makes the command as `rmctl failover` does. False: it is refused. */
+static bool override_ask(const struct host *host, const struct situation *situation, enum command_kind kind,
+                         const struct member *member, struct command *ret_command)
+{
+    enum override_obstacle obstacle = situation_override(situation, kind, member, ret_command);
+
+    if (obstacle != OVERRIDE_POSSIBLE)
+        world_trace(host, "operator: %s is refused, obstacle %d", command_name(kind), obstacle);
+    return obstacle == OVERRIDE_POSSIBLE;
+}
+
 void words_say(struct host *leader, enum command_kind kind, const struct member *member)
 {
     struct world *world = leader->world;
-    const struct cluster *cluster = &leader->manager.cluster;
-    struct command_override override = { .token = cluster->token, .requirement_version = cluster->requirement_version };
-    int32_t best =
-        ranking_most_advanced(cluster, &leader->manager.leader_plan.members, &override.timeline, &override.position);
+    const struct situation *situation = override_look(leader);
+    struct command command;
 
-    if (best == 0)
+    if (!situation || !override_ask(leader, situation, kind, member, &command))
         return;
-    if (kind == COMMAND_ACCEPT_LOSS)
-        member = cluster_member(cluster, best);
-    override.node_id = member->node_id;
-    override.directory = member->directory;
-    override_note_meaning(world, cluster, kind, &override, best);
-    plant_word(world, &kind, &override);
-    world_trace(leader, "operator: %s n%d, keeps %" PRIX64, command_name(kind), override.node_id, override.position.at);
-    struct command command = { .kind = kind, .override = override };
+    override_note_meaning(world, situation->cluster, kind, &command.override, situation->best->node_id);
+    plant_word(world, &command.kind, &command.override);
+    world_trace(leader, "operator: %s n%d, keeps %" PRIX64, command_name(command.kind), command.override.node_id,
+                command.override.position.at);
     (void)operator_submit(leader, &command);
 }
 
 static void override_decide_data(struct world *world, struct host *leader)
 {
-    const struct member *member = override_find_missing(world, leader);
-    struct timeline timeline;
-    struct lsn end;
-    int32_t best =
-        ranking_most_advanced(&leader->manager.cluster, &leader->manager.leader_plan.members, &timeline, &end);
+    const struct situation *situation = override_look(leader);
 
-    if (best == 0)
+    if (!situation)
         return;
+    const struct member *member = override_find_missing(world, situation);
+    if (!situation->best)
+        return;
+    int32_t best = situation->best->node_id;
     bool all = !member || leader->manager.leader_plan.why == WHY_NO_CANDIDATE || world_permille(world, 350);
     words_say(leader, all ? COMMAND_ACCEPT_LOSS : COMMAND_WRITE_OFF, member);
     /* The most advanced member was just shown to the operator. A failure at this moment is the worst case. */
@@ -231,9 +255,9 @@ static void override_decide_data(struct world *world, struct host *leader)
 void words_say_off(struct host *leader)
 {
     struct world *world = leader->world;
-    const struct cluster *cluster = &leader->manager.cluster;
-    const struct member *member = cluster_member(cluster, cluster->primary.node_id);
-    struct command command = { .kind = COMMAND_HOST_OFF };
+    const struct situation *situation = override_look(leader);
+    const struct member *member = situation ? situation->from : NULL;
+    struct command command;
 
     if (!member)
         return;
@@ -241,7 +265,8 @@ void words_say_off(struct host *leader)
     bool replaced = host->wiped_raft_id == member->raft_id; /* the old machine is gone */
     if (host->up && !replaced && world->plant != PLANT_NOT_OFF)
         return;
-    command.host_off = (struct command_host_off){ member->node_id, cluster->token, member->start_no };
+    if (!override_ask(leader, situation, COMMAND_HOST_OFF, member, &command))
+        return;
     world_trace(leader, "operator: n%d is off", member->node_id);
     (void)operator_submit(leader, &command);
 }

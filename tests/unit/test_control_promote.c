@@ -4,7 +4,7 @@
  */
 #include "control_leads.h"
 
-#include "view/survivor.h"
+#include "core/operate/survivor.h"
 
 static uint32_t begun;
 

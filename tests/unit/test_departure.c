@@ -32,7 +32,7 @@ static void a_primary_without_a_leader_stops(void)
     };
 
     agreed_four(&manager.cluster, 1);
-    settings.node_id = manager.cluster.primary.node_id;
+    manager.node.node_id = settings.node_id = manager.cluster.primary.node_id;
     manager.node.pg.state = PG_PRIMARY;
     departure_turn(&departure, NOW);
     manager.lead.leaderless_since_us = NOW;
@@ -59,6 +59,7 @@ static struct departure open_pair(struct manager *manager, struct crank *crank)
     ACCEPTED(cluster, agreed_switchover(cluster, B));
     ACCEPTED(cluster, agreed_elect_over(cluster, B, REQUIREMENT(1, A)));
     ACCEPTED(cluster, agreed_promoted(cluster));
+    manager->node.node_id = A;
     manager->node.raft_id = cluster_member(cluster, A)->raft_id;
     manager->peers[0] = (struct received_report){ .raft_id = cluster_member(cluster, B)->raft_id, .at_us = NOW };
     manager->lead.raft = (struct raft_status){

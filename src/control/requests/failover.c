@@ -11,7 +11,7 @@
 #include "control/request.h"
 
 #include "base/text.h"
-#include "core/assess/lag_limit.h"
+#include "core/operate/situation.h"
 
 #define LOSS_SIZE (2 * TEXT_SIZE)
 
@@ -34,17 +34,14 @@ static const struct argument failover_arguments[] = {
     { .name = NULL },
 };
 
-/* The failover as it is at this moment. */
-struct situation {
+/* The failover as it is at this moment, and the request that asks. */
+struct inquiry {
     struct request *request;
-    const struct cluster *cluster;
     struct status_facts facts;
+    struct sight sight;
     struct leader_plan plan;
-    const struct member *from;   /* the primary that is replaced */
+    struct situation situation;
     const struct member *target; /* the override's node; NULL: it has none */
-    const struct member *best;   /* the member with the most WAL; NULL: no member has reported */
-    struct timeline timeline;    /* end of WAL of `best`: all WAL up to here is kept */
-    struct lsn lsn;
 };
 
 static const char *lsn_text(struct lsn lsn, char text[32])
@@ -55,43 +52,10 @@ static const char *lsn_text(struct lsn lsn, char text[32])
 
 /* -- missing nodes and possible loss ------------------------------------------------------------------------------ */
 
-/* The member may hold acknowledged commits: a requirement names it, or it is the old primary. */
-static bool situation_needs(const struct situation *situation, const struct member *member)
-{
-    return member == situation->from || cluster_requires(situation->cluster, member);
-}
-
-static bool situation_misses(const struct situation *situation, const struct member *member)
-{
-    enum verdict verdict = situation->plan.ranking.verdicts[member - situation->cluster->members];
-
-    return member->kind == NODE_DATA && situation->plan.ranked && situation_needs(situation, member) &&
-           verdict != VERDICT_READY && verdict != VERDICT_REPLACED && verdict != VERDICT_WINNER &&
-           verdict != VERDICT_BEHIND;
-}
-
-/* The highest position on the old primary's timeline that any member has reported. */
-static struct lsn situation_last_known(const struct situation *situation)
-{
-    const struct cluster *cluster = situation->cluster;
-    struct lsn known = { 0 };
-    int64_t age_us;
-
-    for (uint32_t i = 0; i < cluster->member_count; i++) {
-        const struct member *member = &cluster->members[i];
-        const struct report *report = status_report(&situation->facts, member, &age_us);
-        if (report && token_is(report->reported_lsn.token, cluster->primary.token) &&
-            report->reported_lsn.lsn.at != LAG_BLIND)
-            known = lsn_max(known, report->reported_lsn.lsn);
-        if (report && situation_misses(situation, member) && report->timeline.no == cluster->primary.timeline.no)
-            known = lsn_max(known, report->end);
-    }
-    return known;
-}
-
 /* Describes in one sentence the data that is lost if the missing members never come back. */
-static void situation_loss_text(const struct situation *situation, char *text, size_t size)
+static void inquiry_loss_text(const struct inquiry *inquiry, char *text, size_t size)
 {
+    const struct situation *situation = &inquiry->situation;
     const struct cluster *cluster = situation->cluster;
     const char *name = situation->from ? situation->from->name : "the old primary";
     struct lsn known = situation_last_known(situation);
@@ -101,7 +65,7 @@ static void situation_loss_text(const struct situation *situation, char *text, s
     char last[64] = "";
     int64_t age_us = 0;
 
-    if (situation->from && status_report(&situation->facts, situation->from, &age_us))
+    if (situation->from && status_report(&inquiry->facts, situation->from, &age_us))
         (void)snprintf(last, sizeof last, ", %s ago", status_duration(age_us, ago, sizeof ago));
     lsn_text(situation->lsn, from);
     if (situation->timeline.no != cluster->primary.timeline.no)
@@ -118,12 +82,13 @@ static void situation_loss_text(const struct situation *situation, char *text, s
                        name, from, last[0] ? last + 1 : " before this daemon started");
 }
 
-static void situation_tell_missing(const struct situation *situation, const struct member *member)
+static void inquiry_tell_missing(const struct inquiry *inquiry, const struct member *member)
 {
+    const struct situation *situation = &inquiry->situation;
     const struct cluster *cluster = situation->cluster;
     const char *role = member == situation->from ? "the old primary" : "may hold acknowledged commits";
     int64_t age_us = 0;
-    const struct report *report = status_report(&situation->facts, member, &age_us);
+    const struct report *report = status_report(&inquiry->facts, member, &age_us);
     char ago[48];
     char end[32];
     char last[TEXT_SIZE] = "its WAL position is unknown";
@@ -131,54 +96,54 @@ static void situation_tell_missing(const struct situation *situation, const stru
     if (report && report->end.at != 0)
         (void)snprintf(last, sizeof last, "its WAL reached %s of timeline %" PRIu32 " when last seen",
                        lsn_text(report->end, end), report->timeline.no);
-    if (status_fresh(&situation->facts, member))
-        request_tell(situation->request, "WARNING", "missing: node \"%s\" (ID: %d), %s: its daemon answers, and %s; %s",
+    if (status_fresh(&inquiry->facts, member))
+        request_tell(inquiry->request, "WARNING", "missing: node \"%s\" (ID: %d), %s: its daemon answers, and %s; %s",
                      member->name, member->node_id, role,
-                     verdict_text(situation->plan.ranking.verdicts[member - cluster->members]), last);
+                     verdict_text(inquiry->plan.ranking.verdicts[member - cluster->members]), last);
     else
-        request_tell(situation->request, "WARNING", "missing: node \"%s\" (ID: %d), %s: no report for %s; %s",
+        request_tell(inquiry->request, "WARNING", "missing: node \"%s\" (ID: %d), %s: no report for %s; %s",
                      member->name, member->node_id, role,
                      report ? status_duration(age_us, ago, sizeof ago) : "as long as this daemon runs", last);
 }
 
-static void situation_tell(const struct situation *situation)
+static void inquiry_tell(const struct inquiry *inquiry)
 {
+    const struct situation *situation = &inquiry->situation;
     const struct cluster *cluster = situation->cluster;
-    const struct leader_plan *plan = &situation->plan;
-    int64_t open_us = situation->facts.wall_us - cluster->operation.since_us;
+    const struct leader_plan *plan = &inquiry->plan;
+    int64_t open_us = inquiry->facts.wall_us - cluster->operation.since_us;
     char open[48];
     char end[32];
     char loss[LOSS_SIZE];
 
-    request_tell(situation->request, "INFO", "the failover with token %" PRIu64 " began %s ago: %s%s%s%s",
+    request_tell(inquiry->request, "INFO", "the failover with token %" PRIu64 " began %s ago: %s%s%s%s",
                  cluster->token.no, status_duration(open_us > 0 ? open_us : 0, open, sizeof open), why_text(plan->why),
                  plan->waiting[0] ? " (" : "", plan->waiting, plan->waiting[0] ? ")" : "");
     for (uint32_t i = 0; i < cluster->member_count; i++)
         if (situation_misses(situation, &cluster->members[i]))
-            situation_tell_missing(situation, &cluster->members[i]);
+            inquiry_tell_missing(inquiry, &cluster->members[i]);
     if (!situation->best) {
-        request_tell(situation->request, "INFO", "no member has reported its end of WAL yet");
+        request_tell(inquiry->request, "INFO", "no member has reported its end of WAL yet");
         return;
     }
-    request_tell(situation->request, "INFO",
+    request_tell(inquiry->request, "INFO",
                  "node \"%s\" (ID: %d) has the most WAL of the members that report: %s of timeline %" PRIu32,
                  situation->best->name, situation->best->node_id, lsn_text(situation->lsn, end),
                  situation->timeline.no);
     if (!plan->ranking.covered) {
-        situation_loss_text(situation, loss, sizeof loss);
-        request_tell(situation->request, "WARNING", "lost without the missing nodes: %s", loss);
+        inquiry_loss_text(inquiry, loss, sizeof loss);
+        request_tell(inquiry->request, "WARNING", "lost without the missing nodes: %s", loss);
     }
 }
 
-/* Fills the situation from the current state. False: the request has been answered. */
-static bool situation_read(struct request *request, enum command_kind kind, struct situation *situation)
+/* Fills the inquiry from the current state. False: the request has been answered. */
+static bool inquiry_read(struct request *request, enum command_kind kind, struct inquiry *inquiry)
 {
     const struct failover *failover = request->task;
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
 
-    *situation = (struct situation){ .request = request, .cluster = cluster };
-    situation->from = cluster_member(cluster, cluster->primary.node_id);
-    if (cluster->operation.kind != OPERATION_FAILOVER || !cluster_fenced(cluster)) {
+    *inquiry = (struct inquiry){ .request = request };
+    if (!situation_is_open(cluster)) {
         if (kind == COMMAND_COUNT)
             request_answer(request, json_pack("{s:b}", "open", 0));
         else if (kind == COMMAND_HOST_OFF && cluster->pause == PAUSE_ON)
@@ -190,27 +155,28 @@ static bool situation_read(struct request *request, enum command_kind kind, stru
         return false;
     }
     if (failover->node_name[0]) {
-        situation->target = request_find_node(request, failover->node_name);
-        if (!situation->target) {
+        inquiry->target = request_find_node(request, failover->node_name);
+        if (!inquiry->target) {
             request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the nodes", "there is no node '%s'",
                            failover->node_name);
             return false;
         }
     }
-    request->control->facts(request->control->ctx, request->now_us, &situation->facts);
-    status_plan(&situation->facts, &situation->plan);
-    situation->best = cluster_member(
-        cluster, ranking_most_advanced(cluster, &situation->plan.members, &situation->timeline, &situation->lsn));
+    request->control->facts(request->control->ctx, request->now_us, &inquiry->facts);
+    status_plan(&inquiry->facts, &inquiry->plan);
+    inquiry->sight = status_sight(&inquiry->facts);
+    inquiry->situation = situation_find(&inquiry->sight, &inquiry->plan);
     return true;
 }
 
 /* -- the confirmation code ---------------------------------------------------------------------------------------- */
 
 /* The code is a digest of the override and of the facts that the operator has seen. */
-static void code_make(const struct situation *situation, enum command_kind kind, char code[CONFIRM_SIZE])
+static void code_make(const struct inquiry *inquiry, enum command_kind kind, char code[CONFIRM_SIZE])
 {
+    const struct situation *situation = &inquiry->situation;
     const struct cluster *cluster = situation->cluster;
-    const struct member *target = situation->target;
+    const struct member *target = inquiry->target;
     uint64_t sum = confirm_add(confirm_add(CONFIRM_BEGIN, cluster->cluster_id), (uint64_t)kind);
 
     sum = confirm_add(confirm_add(sum, cluster->token.no), cluster->requirement_version);
@@ -225,151 +191,134 @@ static void code_make(const struct situation *situation, enum command_kind kind,
 
 /* -- which override is possible ----------------------------------------------------------------------------------- */
 
-/* Whether write-off or accept-loss is possible now. False: the request has been refused. */
-static bool override_may_lose(const struct situation *situation, enum command_kind kind)
+static void override_refuse(const struct inquiry *inquiry, enum override_obstacle obstacle)
 {
-    struct request *request = situation->request;
-    const struct member *target = situation->target;
+    struct request *request = inquiry->request;
+    const struct situation *situation = &inquiry->situation;
+    const char *name = inquiry->target ? inquiry->target->name : "";
 
-    if (situation->plan.why == WHY_WRITER_LIVE) {
+    switch (obstacle) {
+    case OVERRIDE_POSSIBLE:
+        break;
+    case OVERRIDE_WRITER:
         request_refuse(request, ERR_REFUSED,
                        situation->cluster->pause != PAUSE_OFF
                            ? "if its host is certainly off, say so: \"rmctl failover host-off\""
                            : "wait until its lease has ended",
                        "the old primary may still accept writes, so the loss is not known yet");
-        return false;
-    }
-    if (situation->plan.ranking.covered) {
+        break;
+    case OVERRIDE_COVERED:
         request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"",
                        "nothing is missing: the members that report have all acknowledged commits");
-        return false;
-    }
-    if (!situation->best) {
+        break;
+    case OVERRIDE_NO_DATA:
         request_refuse(request, ERR_REFUSED, "start raftmgrd on a node that has data",
                        "no member has reported its end of WAL under token %" PRIu64 ": none could become primary",
                        situation->cluster->token.no);
-        return false;
-    }
-    if (kind == COMMAND_WRITE_OFF && !situation_misses(situation, target) && situation_needs(situation, target)) {
-        request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" has reported: it is not missing", target->name);
-        return false;
-    }
-    if (kind == COMMAND_WRITE_OFF && status_fresh(&situation->facts, target))
-        request_tell(request, "WARNING", "the daemon of node \"%s\" answers: it may still report", target->name);
-    return true;
-}
-
-static bool override_may_be_off(const struct situation *situation)
-{
-    struct request *request = situation->request;
-
-    if (situation->target != situation->from) {
-        request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" is not the old primary, \"%s\" is",
-                       situation->target->name, situation->from ? situation->from->name : "");
-        return false;
-    }
-    if (status_fresh(&situation->facts, situation->target)) {
+        break;
+    case OVERRIDE_REPORTED:
+        request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" has reported: it is not missing", name);
+        break;
+    case OVERRIDE_OTHER_HOST:
+        request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" is not the old primary, \"%s\" is", name,
+                       situation->from ? situation->from->name : "");
+        break;
+    case OVERRIDE_HOST_ANSWERS:
         request_refuse(request, ERR_REFUSED, "its PostgreSQL stops automatically; if it does not, switch the host off",
-                       "the daemon of node \"%s\" answers: its host is not off", situation->target->name);
-        return false;
+                       "the daemon of node \"%s\" answers: its host is not off", name);
+        break;
+    case OVERRIDE_NOT_AWAITED:
+        request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "nothing waits for node \"%s\" to stop", name);
+        break;
     }
-    if (situation->plan.why != WHY_WRITER_LIVE) {
-        request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "nothing waits for node \"%s\" to stop",
-                       situation->target->name);
-        return false;
-    }
-    request_tell(
-        request, "WARNING",
-        "if PostgreSQL runs on the host of node \"%s\" after all, there will be two primaries, and what the old "
-        "one acknowledges is lost",
-        situation->target->name);
-    return true;
 }
 
-static void override_make_command(const struct situation *situation, enum command_kind kind, struct command *command)
+/* False: the request has been refused. */
+static bool override_make_command(const struct inquiry *inquiry, enum command_kind kind, struct command *command)
 {
-    const struct cluster *cluster = situation->cluster;
-    const struct member *about = kind == COMMAND_ACCEPT_LOSS ? situation->best : situation->target;
+    const struct situation *situation = &inquiry->situation;
+    const struct member *target = inquiry->target;
+    enum override_obstacle obstacle = situation_override(situation, kind, target, command);
     char end[32];
     char loss[LOSS_SIZE];
 
-    memset(command, 0, sizeof *command);
-    command->kind = kind;
-    if (kind == COMMAND_HOST_OFF) {
-        command->host_off = (struct command_host_off){ about->node_id, cluster->token, about->start_no };
-        return;
+    if (obstacle != OVERRIDE_POSSIBLE) {
+        override_refuse(inquiry, obstacle);
+        return false;
     }
-    struct command_override *override = &command->override;
-    override->node_id = about->node_id;
-    override->directory = about->directory;
-    override->token = cluster->token;
-    override->requirement_version = cluster->requirement_version;
-    override->timeline = situation->timeline;
-    override->position = situation->lsn;
-    situation_loss_text(situation, loss, sizeof loss);
-    (void)text_print(override->loss, sizeof override->loss, "kept to %s by %s; lost: %s", lsn_text(situation->lsn, end),
-                     situation->best->name, loss);
+    if (kind == COMMAND_HOST_OFF) {
+        request_tell(inquiry->request, "WARNING",
+                     "if PostgreSQL runs on the host of node \"%s\" after all, there will be two primaries, and what "
+                     "the old one acknowledges is lost",
+                     target->name);
+        return true;
+    }
+    if (kind == COMMAND_WRITE_OFF && sight_recent(&inquiry->sight, target))
+        request_tell(inquiry->request, "WARNING", "the daemon of node \"%s\" answers: it may still report",
+                     target->name);
+    inquiry_loss_text(inquiry, loss, sizeof loss);
+    (void)text_print(command->override.loss, sizeof command->override.loss, "kept to %s by %s; lost: %s",
+                     lsn_text(situation->lsn, end), situation->best->name, loss);
+    return true;
 }
 
 /* -- the requests ------------------------------------------------------------------------------------------------- */
 
-static void failover_answer_situation(const struct situation *situation, const char *code)
+static void failover_answer_situation(const struct inquiry *inquiry, const char *code)
 {
+    const struct situation *situation = &inquiry->situation;
     const struct cluster *cluster = situation->cluster;
     char end[32] = "";
     char loss[LOSS_SIZE] = "";
 
     if (situation->best) {
         lsn_text(situation->lsn, end);
-        if (!situation->plan.ranking.covered)
-            situation_loss_text(situation, loss, sizeof loss);
+        if (!inquiry->plan.ranking.covered)
+            inquiry_loss_text(inquiry, loss, sizeof loss);
     }
     json_t *result =
         json_pack("{s:b, s:I, s:s, s:s, s:i, s:s, s:s, s:s}", "open", 1, "token", (json_int_t)cluster->token.no,
-                  "waiting_for", why_text(situation->plan.why), "kept_lsn", end, "kept_timeline",
+                  "waiting_for", why_text(inquiry->plan.why), "kept_lsn", end, "kept_timeline",
                   (int)situation->timeline.no, "loss", loss, "confirm", code, "word", code);
     if (result && situation->best)
-        (void)json_object_set_new(result, "kept_by", request_node_json(situation->request, situation->best->node_id));
-    if (result && situation->target)
-        (void)json_object_set_new(result, "node", request_node_json(situation->request, situation->target->node_id));
-    request_answer(situation->request, result);
+        (void)json_object_set_new(result, "kept_by", request_node_json(inquiry->request, situation->best->node_id));
+    if (result && inquiry->target)
+        (void)json_object_set_new(result, "node", request_node_json(inquiry->request, inquiry->target->node_id));
+    request_answer(inquiry->request, result);
 }
 
 static void failover_status_step(struct request *request)
 {
-    struct situation situation;
+    struct inquiry inquiry;
 
-    if (!request_knows_cluster(request) || !situation_read(request, COMMAND_COUNT, &situation))
+    if (!request_knows_cluster(request) || !inquiry_read(request, COMMAND_COUNT, &inquiry))
         return;
-    situation_tell(&situation);
-    failover_answer_situation(&situation, "");
+    inquiry_tell(&inquiry);
+    failover_answer_situation(&inquiry, "");
 }
 
 /* Reports the situation, and compares it with the situation that the operator has confirmed. */
 static void failover_consider(struct request *request, enum command_kind kind)
 {
     struct failover *failover = request->task;
-    struct situation situation;
+    struct inquiry inquiry;
     char code[CONFIRM_SIZE];
 
-    if (!situation_read(request, kind, &situation))
+    if (!inquiry_read(request, kind, &inquiry))
         return;
-    situation_tell(&situation);
-    if (kind == COMMAND_HOST_OFF ? !override_may_be_off(&situation) : !override_may_lose(&situation, kind))
+    inquiry_tell(&inquiry);
+    if (!override_make_command(&inquiry, kind, &failover->command) || !request_try(request, &failover->command))
         return;
-    override_make_command(&situation, kind, &failover->command);
-    if (!request_try(request, &failover->command))
-        return;
-    code_make(&situation, kind, code);
+    code_make(&inquiry, kind, code);
     if (!failover->confirm[0] || failover->dry_run) {
-        failover_answer_situation(&situation, code);
+        failover_answer_situation(&inquiry, code);
     } else if (strcmp(failover->confirm, code) != 0) {
         request_refuse(request, ERR_STALE, "run it without --confirm, and read what it says now",
                        "the situation has changed: the confirmation code '%s' belongs to another one",
                        failover->confirm);
     } else {
-        failover->token = situation.cluster->token;
-        failover->records_before = situation.cluster->record_count;
+        failover->token = inquiry.situation.cluster->token;
+        failover->records_before = inquiry.situation.cluster->record_count;
         failover->confirmed = true;
     }
 }

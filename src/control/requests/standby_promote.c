@@ -10,7 +10,7 @@
 #include "control/request.h"
 
 #include "base/text.h"
-#include "view/survivor.h"
+#include "core/operate/survivor.h"
 
 struct standby_promote {
     char confirm[NAME_SIZE]; /* the confirmation code; "": not given */
@@ -173,11 +173,11 @@ static void promote_tell(struct request *request, const struct status_facts *fac
     request_tell(request, "INFO",
                  "keep raftmgrd off on a host that comes back until it can reach this node: \"systemctl disable "
                  "raftmgrd\"; then run \"rmctl standby register --force\" there");
-    if (survivor->timeline.no == 0)
+    if (survivor->wal.timeline.no == 0)
         request_tell(request, "WARNING",
                      "where the data of this node ends is not known, because its PostgreSQL takes no login: later "
                      "commits are lost, also if clients were told that they succeeded");
-    else if (survivor->was_primary)
+    else if (survivor->wal.wrote)
         request_tell(request, "WARNING",
                      "this node was the primary, and keeps all that it wrote. If a missing node took over from it, the "
                      "later commits are lost, also if clients were told that they succeeded");
@@ -185,7 +185,7 @@ static void promote_tell(struct request *request, const struct status_facts *fac
         request_tell(request, "WARNING",
                      "the data of this node ends at %" PRIX64 "/%" PRIX64 " of timeline %" PRIu32
                      ": later commits are lost, also if clients were told that they succeeded",
-                     survivor->end.at >> 32, survivor->end.at & UINT32_MAX, survivor->timeline.no);
+                     survivor->wal.end.at >> 32, survivor->wal.end.at & UINT32_MAX, survivor->wal.timeline.no);
 }
 
 /* The situation that the operator has read: which members answer, and where the data of this node ends. */
@@ -198,20 +198,21 @@ static uint64_t promote_digest(const struct status_facts *facts, const struct pg
     for (uint32_t i = 0; i < cluster->member_count; i++)
         if (&cluster->members[i] != survivor->self && status_fresh(facts, &cluster->members[i]))
             sum = confirm_add(sum, (uint64_t)cluster->members[i].node_id);
-    sum = confirm_add(confirm_add(confirm_add(sum, cluster->cluster_id), cluster->epoch), survivor->timeline.no);
+    sum = confirm_add(confirm_add(confirm_add(sum, cluster->cluster_id), cluster->epoch), survivor->wal.timeline.no);
     /* A primary of a paused cluster still writes: it loses nothing, and its end moves on. */
-    return confirm_add(sum, pg->state == PG_PRIMARY ? 0 : survivor->end.at);
+    return confirm_add(sum, pg->state == PG_PRIMARY ? 0 : survivor->wal.end.at);
 }
 
 static void promote_alone(struct request *request, const struct status_facts *facts)
 {
     const struct standby_promote *task = request->task;
     const struct pg_status *pg = request->control->pg_status;
+    const struct sight sight = status_sight(facts);
     struct survivor survivor;
     struct err err = { 0 };
     char code[CONFIRM_SIZE];
 
-    enum survivor_obstacle obstacle = survivor_find(facts, pg, &survivor);
+    enum survivor_obstacle obstacle = survivor_find(&sight, pg, &survivor);
     if (!promote_may_go_on(request, &survivor, obstacle))
         return;
     confirm_text(promote_digest(facts, pg, &survivor), code);
@@ -237,7 +238,8 @@ static void standby_promote_step(struct request *request)
         return;
     }
     request->control->facts(request->control->ctx, request->now_us, &facts);
-    if (survivor_is_cut_off(&facts))
+    const struct sight sight = status_sight(&facts);
+    if (survivor_is_cut_off(&sight))
         promote_alone(request, &facts);
     else
         promote_by_majority(request, &facts);

@@ -2,6 +2,7 @@
 #include "core/assess/ranking.h"
 
 #include "core/history.h"
+#include "core/wal_held.h"
 
 /* The WAL that this member reported is the cluster's own. Its history comes from a separate status query, which may be
  * newer, so the history counts only if it is of the same timeline. */
@@ -38,16 +39,10 @@ static enum verdict judge_report(const struct cluster *cluster, const struct ass
     return VERDICT_READY;
 }
 
-static bool holds_more(const struct fence_report *left, const struct fence_report *right)
+static int compare_wal(const struct fence_report *left, const struct fence_report *right)
 {
-    if (left->timeline.no != right->timeline.no)
-        return left->timeline.no > right->timeline.no;
-    return lsn_cmp(left->end, right->end) > 0;
-}
-
-static bool holds_same(const struct fence_report *left, const struct fence_report *right)
-{
-    return left->timeline.no == right->timeline.no && lsn_cmp(left->end, right->end) == 0;
+    return wal_held_cmp((struct wal_held){ .timeline = left->timeline, .end = left->end },
+                        (struct wal_held){ .timeline = right->timeline, .end = right->end });
 }
 
 /* The members in the ranking meet all requirements. First puts the members with the verdict `added` into the ranking.
@@ -143,7 +138,7 @@ static int find_furthest(const struct cluster *cluster, const struct assessment 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (verdicts[i] != VERDICT_READY)
             continue;
-        if (furthest < 0 || holds_more(&assessment->members[i].fence, &assessment->members[furthest].fence))
+        if (furthest < 0 || compare_wal(&assessment->members[i].fence, &assessment->members[furthest].fence) > 0)
             furthest = (int)i;
     }
     return furthest;
@@ -183,7 +178,7 @@ static enum verdict may_lead(const struct cluster *cluster, const struct assesse
     /* The replaced primary may go on as primary, even with priority 0 or manual failover. */
     if (permitted != VERDICT_READY && (!row->primary || permitted == VERDICT_UNREGISTERED))
         return permitted;
-    if (!holds_same(&row->fence, furthest))
+    if (compare_wal(&row->fence, furthest) != 0)
         return VERDICT_BEHIND;
     return lags_too_far(cluster, row, async_lsn) ? VERDICT_LAG_LIMIT : VERDICT_READY;
 }

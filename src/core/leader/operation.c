@@ -7,6 +7,7 @@
 #include "core/leader/leader.h"
 
 #include "core/assess/lag_limit.h"
+#include "core/assess/writer.h"
 #include "core/history.h"
 
 #define FETCH_PATIENCE_US 60000000
@@ -19,45 +20,19 @@
 #define LOCATION_FIRST_US 1000000      /* for standbys at the old primary's location, before one elsewhere is elected */
 #define LOCATION_LAG_BYTES (16u << 20) /* such a standby copies this in less time */
 
-/* A majority of the voters has reported, after applying the fence, that all its grants have ended. */
-static bool grants_over(const struct leader_turn *turn)
-{
-    uint32_t over = 0;
-
-    for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
-        const struct report *report = turn->plan->members.members[i].report;
-        over += turn->cluster->members[i].voter && report && report->hello && report->fence.grants_over &&
-                token_is(report->fence.token, turn->cluster->token) && token_is(report->token, turn->cluster->token);
-    }
-    return over >= cluster_majority(turn->cluster);
-}
-
+/*
+ * With fence_wait = none, the fenced standbys keep the old primary's commits from being acknowledged. After an
+ * override, some standbys are no longer required and may not be fenced. Then the leader waits for the end of the lease.
+ */
 static bool writer_over(const struct leader_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
     const struct overrides *words = &cluster->operation.overrides;
-    const struct report *old = leader_report(turn, cluster->primary.node_id);
+    bool unwaited = cluster->policy.fence_wait == FENCE_WAIT_NONE && cluster->pause == PAUSE_OFF;
 
-    if (old && old->fence.stopped && token_is(old->fence.token, cluster->token))
+    if (unwaited && !cluster_is_async(cluster) && !words->accepted && !words->written_off)
         return true;
-    /*
-     * The override for a host that is off counts only while its daemon does not report. A running daemon stops
-     * PostgreSQL itself.
-     */
-    if (words->host_off && !old)
-        return true;
-    /* A pause is a lease without end: only the old primary's own report or an operator's override ends it (R17). */
-    if (cluster->pause != PAUSE_OFF)
-        return false;
-    /*
-     * With fence_wait = none, the fenced standbys keep the old primary's commits from being acknowledged. After an
-     * override, some standbys are no longer required and may not be fenced. Then the leader waits for the end of the
-     * lease.
-     */
-    if (cluster->policy.fence_wait == FENCE_WAIT_NONE && !cluster_is_async(cluster) && !words->accepted &&
-        !words->written_off)
-        return true;
-    return grants_over(turn);
+    return writer_has_stopped(cluster, &turn->plan->members);
 }
 
 /*

@@ -19,6 +19,7 @@
  * A directory that no member has any more is removed in the same way, because its data does not exist any more.
  */
 #include "core/log/rules.h"
+#include "core/wal_held.h"
 
 static enum apply_result override_check_open(const struct cluster *cluster, struct token token, char *reason)
 {
@@ -224,9 +225,8 @@ bool overrides_keep_more(const struct cluster *cluster, struct timeline timeline
 {
     const struct overrides *words = &cluster->operation.overrides;
 
-    if (timeline.no != words->timeline.no)
-        return timeline.no < words->timeline.no;
-    return lsn_cmp(lsn, words->lsn) < 0;
+    return wal_held_cmp((struct wal_held){ .timeline = words->timeline, .end = words->lsn },
+                        (struct wal_held){ .timeline = timeline, .end = lsn }) > 0;
 }
 
 struct overrides overrides_kept(const struct cluster *cluster)

@@ -3,10 +3,11 @@
  *
  * `rmctl standby promote` asks this, and tells the operator the rest: which servers must be off, and what may be lost.
  */
-#ifndef RAFTMGR_VIEW_SURVIVOR_H
-#define RAFTMGR_VIEW_SURVIVOR_H
+#ifndef RAFTMGR_CORE_OPERATE_SURVIVOR_H
+#define RAFTMGR_CORE_OPERATE_SURVIVOR_H
 
-#include "view/status.h"
+#include "core/operate/sight.h"
+#include "core/wal_held.h"
 
 enum survivor_obstacle {
     SURVIVOR_MAY_GO_ON,
@@ -26,21 +27,16 @@ struct survivor {
     const struct cluster *cluster; /* as far as this node knows it */
     const struct member *self;
     const struct member *other; /* the member that the obstacle is about; NULL: this node */
-    struct timeline timeline;   /* end of this node's WAL; 0: not known, because its server takes no login */
-    struct lsn end;
-    bool was_primary; /* its server wrote this timeline, so `end` may be less than what it has */
+    struct wal_held wal;        /* of this node; timeline 0: not known, because its server takes no login */
 };
 
 /* Enough voters answer for a Raft leader and for a lease. */
-bool survivor_has_majority(const struct status_facts *facts);
-/* The same without this node: its host may go away. */
-bool survivor_others_have_majority(const struct status_facts *facts);
+bool survivor_has_majority(const struct sight *sight);
 /* No majority of the voters answers, so the cluster elects no Raft leader, or gives no lease to a primary. */
-bool survivor_is_cut_off(const struct status_facts *facts);
+bool survivor_is_cut_off(const struct sight *sight);
 /* The member may have more data than its report shows. */
 bool survivor_shows_too_little(const struct report *report);
 /* `pg` is the newest status of this node's server. ret->self is NULL if the agreed state does not name this node. */
-enum survivor_obstacle survivor_find(const struct status_facts *facts, const struct pg_status *pg,
-                                     struct survivor *ret);
+enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_status *pg, struct survivor *ret);
 
 #endif

@@ -1,0 +1,17 @@
+/* switchover.h - what others need of the request in requests/switchover.c, and its words for the conditions. */
+#ifndef RAFTMGR_CONTROL_SWITCHOVER_H
+#define RAFTMGR_CONTROL_SWITCHOVER_H
+
+#include "control/request.h"
+#include "core/operate/conditions.h"
+
+/*
+ * Begins a switchover to the best standby, for a host that shuts down: the last trial connections count. The caller has
+ * set `control` and `send`. False: there is no memory for it.
+ */
+bool switchover_begin_in_hurry(struct request *request, int64_t timeout_ms, int64_t now_us);
+
+/* Tells the client each condition, and whether it is met. */
+void switchover_tell_conditions(struct request *request, const struct conditions *conditions);
+
+#endif

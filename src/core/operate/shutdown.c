@@ -1,0 +1,52 @@
+/* shutdown.c - see shutdown.h. */
+#include "core/operate/shutdown.h"
+
+#define STOP_MAX_US 60000000
+#define VOTE_MAX_US 15000000
+#define RELEASE_MAX_US 2000000
+#define LEADERLESS_MAX_US 1000000 /* an election is usually over by then */
+
+static bool shutdown_is_primary(const struct sight *sight)
+{
+    return cluster_is_primary(sight->applied, sight->node->node_id);
+}
+
+static bool shutdown_has_stopped(const struct node_view *node)
+{
+    return (node->pg.state == PG_STOPPED || node->pg.state == PG_ABSENT) && node->acting == ACT_NONE;
+}
+
+/*
+ * The new primary needs a majority for its lease. Of two data nodes only one votes: the new primary gets the vote a
+ * moment after the switchover (core/leader/votes.h). If its daemon does not answer, there is nothing to wait for.
+ */
+static bool shutdown_needs_vote(const struct sight *sight)
+{
+    const struct member *primary = cluster_member(sight->applied, sight->applied->primary.node_id);
+
+    return !shutdown_is_primary(sight) && sight_recent(sight, primary) && !sight_shows_majority(sight, false);
+}
+
+/*
+ * While a durability requirement names this node, the primary's commits may wait for it. The daemon reports that the
+ * server has stopped, so the requirement changes at once. Without that report it would take failure_timeout.
+ */
+static bool shutdown_is_required(const struct sight *sight)
+{
+    const struct member *self = cluster_member(sight->applied, sight->node->node_id);
+
+    return self && cluster_requires(sight->applied, self) && !shutdown_is_primary(sight);
+}
+
+bool shutdown_waits(const struct sight *sight, enum departure_step step, int64_t waited_us)
+{
+    assert(step >= DEPARTURE_HAND_OVER && step <= DEPARTURE_RELEASE);
+    /* All hosts may be shutting down. Then no node takes over, and the server has to stop before its lease ends. */
+    if (step == DEPARTURE_HAND_OVER)
+        return shutdown_is_primary(sight) && sight_leaderless_us(sight) < LEADERLESS_MAX_US;
+    if (step == DEPARTURE_STOP)
+        return !shutdown_has_stopped(sight->node) && waited_us <= STOP_MAX_US;
+    if (step == DEPARTURE_VOTE)
+        return shutdown_needs_vote(sight) && waited_us <= VOTE_MAX_US;
+    return shutdown_is_required(sight) && waited_us < RELEASE_MAX_US;
+}

@@ -1,0 +1,99 @@
+/* survivor.c - see survivor.h. */
+#include "core/operate/survivor.h"
+
+#define ELECTION_MAX_US 30000000 /* a majority that can elect a Raft leader has done so by then */
+
+/* The newest log may name other voters than this node's. So a majority that elects no leader for long is none. */
+bool survivor_has_majority(const struct sight *sight)
+{
+    return sight_cut_off_us(sight) <= ELECTION_MAX_US && sight_shows_majority(sight, true);
+}
+
+bool survivor_is_cut_off(const struct sight *sight)
+{
+    if (sight_cut_off_us(sight) != 0)
+        return true;
+    /* The Raft group can have a leader although the voters of the members table are gone. */
+    return sight->in_raft && sight->cluster->cluster_id != 0 && !sight_shows_writes(sight) &&
+           !survivor_has_majority(sight);
+}
+
+/* Only data that could go on itself counts. Otherwise two nodes could name each other. */
+static bool survivor_has_less(const struct survivor *survivor, const struct member *other, const struct report *report)
+{
+    bool foreign = report->system_identifier != 0 && report->system_identifier != survivor->cluster->system_identifier;
+    bool stored = report->stored.timeline.no != 0;
+    const struct wal_held wal = { .timeline = stored ? report->stored.timeline : report->timeline,
+                                  .end = stored ? report->stored.end : report->end,
+                                  .wrote = report->pg_was_primary };
+
+    if (!other->registered || report->pg_state == PG_ABSENT || report->pg_needs_wal || foreign)
+        return false;
+    return wal_held_cmp(wal, survivor->wal) > 0;
+}
+
+bool survivor_shows_too_little(const struct report *report)
+{
+    if (report->pg_was_primary || report->pg_needs_wal)
+        return false;
+    if (report->pg_state == PG_STOPPED)
+        return report->stored.timeline.no == 0;
+    return report->pg_state != PG_ABSENT && (report->pg_state != PG_STANDBY || report->pg_from_files);
+}
+
+/* During a pause no guard ends the sessions that outlive a primary's postmaster. */
+static bool survivor_sees_writer(const struct report *report)
+{
+    return report->pg_state == PG_PRIMARY || report->lease_valid ||
+           (report->pg_state == PG_ORPHANS && report->pg_was_primary);
+}
+
+/* Compares this node with the members that answer. */
+static enum survivor_obstacle survivor_compare(const struct sight *sight, struct survivor *survivor)
+{
+    const struct cluster *cluster = survivor->cluster;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        const struct report *report = member == survivor->self ? NULL : sight_recent(sight, member);
+        if (!report || member->kind != NODE_DATA)
+            continue;
+        survivor->other = member;
+        if (report->stored.reading)
+            return SURVIVOR_READING;
+        if (survivor_has_less(survivor, member, report))
+            return SURVIVOR_MORE_DATA;
+        if (survivor_sees_writer(report))
+            return SURVIVOR_WRITER;
+    }
+    survivor->other = NULL;
+    return survivor_has_majority(sight) ? SURVIVOR_MAJORITY : SURVIVOR_MAY_GO_ON;
+}
+
+enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_status *pg, struct survivor *ret)
+{
+    const struct cluster *cluster = sight->cluster;
+    bool stored = pg->stored.timeline.no != 0;
+
+    *ret = (struct survivor){ .cluster = cluster,
+                              .self = cluster_member_by_raft(cluster, sight->node->raft_id),
+                              .wal = { .timeline = stored ? pg->stored.timeline : pg->timeline,
+                                       .end = stored ? pg->stored.end : pg->end,
+                                       .wrote = pg->was_primary && !pg->unstarted_copy } };
+    if (!ret->self || !ret->self->registered)
+        return SURVIVOR_UNREGISTERED;
+    if (ret->self->kind == NODE_WITNESS)
+        return SURVIVOR_WITNESS;
+    if (node_acts(sight->node, ACT_REWIND) || node_acts(sight->node, ACT_CLONE))
+        return SURVIVOR_COPYING;
+    if (pg->state == PG_ABSENT) /* the status still shows the data that was there */
+        return SURVIVOR_NO_DATA;
+    /* A server that takes no login has data, too. It is stopped after the new beginning, and then read from disk. */
+    if (pg->system_identifier != cluster->system_identifier || (pg->timeline.no == 0 && !pg->from_files))
+        return SURVIVOR_NO_DATA;
+    if (pg->needs_wal)
+        return SURVIVOR_UNFINISHED;
+    if (pg->receiver_streaming || sight->node->acting == ACT_RECEIVE)
+        return SURVIVOR_RECEIVES;
+    return pg->stored.reading ? SURVIVOR_READING : survivor_compare(sight, ret);
+}
