@@ -3,12 +3,31 @@
 
 #include "base/text.h"
 
+#define PLACES_RESERVED (MEMBERS_MAX + PROBLEM_KINDS)
+_Static_assert(PROBLEMS_MAX - PLACES_RESERVED >= 16, "most problems must be listed: raise PROBLEMS_MAX");
+
+/* PROBLEM_LOGIN is none: a failover needs no login. */
+static bool problem_is_obstacle(enum problem_kind kind)
+{
+    return kind == PROBLEM_SETTINGS || kind == PROBLEM_REPLAY_PAUSED || kind == PROBLEM_PARAMETERS ||
+           kind == PROBLEM_FILES;
+}
+
+bool problem_decides(enum problem_kind kind)
+{
+    return problem_is_obstacle(kind) || kind == PROBLEM_UPSTREAM || kind == PROBLEM_POOLER || kind == PROBLEM_ARCHIVE ||
+           kind == PROBLEM_ROOM;
+}
+
 void problems_add(struct problems *problems, enum problem_kind kind, const char *format, ...)
 {
+    bool reserved = kind == PROBLEM_UPSTREAM || !problems_find(problems, kind);
     va_list args;
 
-    if (problems->count == PROBLEMS_MAX)
+    if (problems->count >= (reserved ? PROBLEMS_MAX : PROBLEMS_MAX - PLACES_RESERVED)) {
+        problems->unlisted++;
         return;
+    }
     struct problem *problem = &problems->list[problems->count++];
     problem->kind = kind;
     problem->node_id = 0;
@@ -19,25 +38,9 @@ void problems_add(struct problems *problems, enum problem_kind kind, const char 
 
 const struct problem *problems_obstacle(const struct problems *problems)
 {
-    for (uint32_t i = 0; i < problems->count; i++) {
-        switch (problems->list[i].kind) {
-        case PROBLEM_SETTINGS:
-        case PROBLEM_REPLAY_PAUSED:
-        case PROBLEM_PARAMETERS:
-        case PROBLEM_FILES:
+    for (uint32_t i = 0; i < problems->count; i++)
+        if (problem_is_obstacle(problems->list[i].kind))
             return &problems->list[i];
-        case PROBLEM_OTHER:
-        case PROBLEM_LOGIN: /* a failover needs no login */
-        case PROBLEM_NO_REWIND:
-        case PROBLEM_RESTART:
-        case PROBLEM_SETTINGS_KEPT:
-        case PROBLEM_UPSTREAM:
-        case PROBLEM_POOLER:
-        case PROBLEM_ARCHIVE:
-        case PROBLEM_ROOM:
-            break;
-        }
-    }
     return NULL;
 }
 

@@ -1,7 +1,7 @@
 /*
  * problems.h - what a person should repair about a member, although its PostgreSQL may still run.
  *
- * A member reports a short list of them. The kind tells what a problem means for a failover, so that `rmctl status` can
+ * A member reports a list of them. The kind tells what a problem means for a failover, so that `rmctl status` can
  * warn before anything fails.
  */
 #ifndef RAFTMGR_CORE_PROBLEMS_H
@@ -9,7 +9,7 @@
 
 #include "core/types.h"
 
-#define PROBLEMS_MAX 6
+#define PROBLEMS_MAX 64
 
 /* The numbers are part of the messages between members. */
 enum problem_kind {
@@ -26,6 +26,8 @@ enum problem_kind {
     PROBLEM_FILES = 10,        /* PostgreSQL cannot read a file that each new connection needs */
     PROBLEM_ARCHIVE = 11, /* primary: archive_command does not return, so PostgreSQL could not stop in good order */
     PROBLEM_ROOM = 12,    /* standby: as the primary it would have too few slots or walsenders for the others */
+    /* Format 2. Older members see these as PROBLEM_OTHER. */
+    PROBLEM_KINDS
 };
 
 struct problem {
@@ -36,11 +38,17 @@ struct problem {
 
 struct problems {
     uint32_t count;
+    uint32_t unlisted; /* further ones, for which there was no room */
     struct problem list[PROBLEMS_MAX];
 };
 
-/* Appends a problem. A full list stays as it is, so the most important ones come first. */
+/*
+ * Appends a problem. Decisions ask for the first problem of a kind, and for each refused upstream: these always have a
+ * place. Others are only counted when the list is nearly full.
+ */
 void problems_add(struct problems *problems, enum problem_kind kind, const char *format, ...) PRINTF_LIKE(3, 4);
+/* A failover, or a check of a switchover, depends on problems of this kind. */
+bool problem_decides(enum problem_kind kind);
 
 /* The first problem that would keep this standby from becoming primary, or delay it for long; NULL: there is none. */
 const struct problem *problems_obstacle(const struct problems *problems);

@@ -11,6 +11,7 @@
 
 #include "core/instance.h"
 #include "core/problems.h"
+#include "core/releases.h"
 
 /* How far a member has come under a FENCE that it has applied (R4, R5). */
 struct fence_report {
@@ -127,12 +128,22 @@ struct report {
     int64_t server_started_us; /* wall clock of its host: tells one start of the server from another; 0: unknown */
     enum act_kind acting;      /* the action that runs on its PostgreSQL */
     char waiting[TEXT_SIZE];   /* what the node waits for, for people */
-    struct problems problems;
     int32_t daemon_pid;
     struct reach reach;
     uint64_t trials_wanted; /* the newest round of trial connections that a switchover has asked for, */
     uint64_t trials_done;   /* and the newest one that `problems` shows (member/upstreams.c) */
+
+    /* Format 2: zero in the reports of older programs. */
+    struct release release;
+
+    struct problems problems; /* the last field: see report_size() */
 };
+
+/* How many bytes of a report are in use. Most of the list of problems is not, and is neither cleared nor copied. */
+static inline size_t report_size(const struct report *report)
+{
+    return offsetof(struct report, problems.list) + report->problems.count * sizeof report->problems.list[0];
+}
 
 /* The standby gets new WAL: by its server, or by raftmgrd in place of a delayed one. */
 static inline bool report_receives(const struct report *report)
@@ -158,10 +169,18 @@ struct lease_reply {
     struct token token; /* the voter's current token */
 };
 
-enum message_kind { MESSAGE_REPORT = 1, MESSAGE_LEASE_ASK = 2, MESSAGE_LEASE_REPLY = 3, MESSAGE_FORWARD = 4 };
+enum message_kind {
+    MESSAGE_REPORT = 1,
+    MESSAGE_LEASE_ASK = 2,
+    MESSAGE_LEASE_REPLY = 3,
+    MESSAGE_FORWARD = 4,
+    /* Goes before each report of format 1, which cannot name its program. Version 0.1.0 drops it without a word. */
+    MESSAGE_RELEASE = 5,
+};
 
 struct message {
     enum message_kind kind;
+    uint32_t format; /* in which it is written */
     union {
         struct report report;
         struct lease_ask ask;
@@ -170,6 +189,10 @@ struct message {
             uint32_t length; /* an encoded command, to be proposed by the leader as it is */
             uint8_t bytes[8192];
         } forward;
+        struct {
+            uint64_t start_no;
+            struct release release;
+        } named;
     };
 };
 

@@ -12,6 +12,7 @@
 #include "core/log/apply.h"
 #include "core/log/check.h"
 #include "core/log/codec.h"
+#include "core/log/proposal.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -56,6 +57,7 @@ void manager_init(struct manager *manager, const struct manager_config *config, 
     manager->node.guard_mode = WISH_LEAVE;
     manager->lead.node_id = config->self.node_id;
     manager->lead.raft_id = config->self.raft_id;
+    manager->lead.releases.own = config->release.format_max != 0 ? config->release : release_this;
     lease_voter_init(&manager->voter, config->now_us);
 }
 
@@ -66,6 +68,10 @@ void manager_sign(struct manager *manager, struct command *command)
     command->raft_id = manager->node.raft_id;
     command->start_no = manager->node.start_no;
     command->wall_us = manager->ports.wall_us(manager->ports.ctx);
+    if (command->kind == COMMAND_FOUND)
+        command->format = manager->lead.releases.own.format_max;
+    else if (command->kind != COMMAND_FORMAT)
+        command->format = manager->cluster.format;
 }
 
 int manager_submit(struct manager *manager, struct command *command, int64_t now_us, struct err *err)
@@ -75,6 +81,9 @@ int manager_submit(struct manager *manager, struct command *command, int64_t now
 
     buf_init(&bytes, COMMAND_BYTES_MAX);
     manager_sign(manager, command);
+    int failed = proposal_check_format(&manager->cluster, command, err);
+    if (failed)
+        return failed;
     command_encode(command, &bytes);
     if (bytes.failed)
         return err_set(err, ERR_TOO_BIG, "a command of kind %s does not fit", command_name(command->kind));
@@ -89,7 +98,7 @@ int manager_submit(struct manager *manager, struct command *command, int64_t now
         return err_set(err, ERR_NOT_LEADER, "no Raft leader is known");
     message.forward.length = (uint32_t)bytes.length;
     memcpy(message.forward.bytes, bytes.bytes, bytes.length);
-    manager->ports.send(manager->ports.ctx, leader, &message);
+    manager_send(manager, leader, &message);
     return 0;
 }
 
@@ -160,7 +169,7 @@ static void ask_lease(struct manager *manager, int64_t now_us)
         if (cluster->members[i].raft_id == node->raft_id)
             manager_answer_lease(manager, node->raft_id, &message.ask, now_us);
         else
-            manager->ports.send(manager->ports.ctx, cluster->members[i].raft_id, &message);
+            manager_send(manager, cluster->members[i].raft_id, &message);
     }
 }
 
@@ -320,10 +329,11 @@ int manager_apply(struct manager *manager, const uint8_t *bytes, size_t length, 
     struct command command;
     char reason[TEXT_SIZE] = "";
     struct err unread = { 0 };
+    const struct release *own = &manager->lead.releases.own;
+    uint32_t format = format_of(bytes, length);
 
-    if (command_decode(bytes, length, &command, &unread) < 0)
-        return err_set(err, ERR_STALE, "a command needs a later version of raftmgr: upgrade this node (%s)",
-                       unread.text);
+    if (format > own->format_max || command_decode(bytes, length, &command, &unread) < 0)
+        return release_refuse(own, "a command", format, unread.text, err);
     enum apply_result result = cluster_apply(&manager->cluster, &command, reason);
     note_result(manager, &command, result);
     if (result == APPLY_OK) {
@@ -350,10 +360,12 @@ int manager_restore(struct manager *manager, const uint8_t *bytes, size_t length
     struct cluster cluster;
     struct err unread = { 0 };
     const char *broken = NULL;
+    const struct release *own = &manager->lead.releases.own;
+    uint32_t format = format_of(bytes, length);
 
-    if (cluster_decode(bytes, length, &cluster, &unread) < 0 || (broken = cluster_check(&cluster)))
-        return err_set(err, ERR_STALE, "the agreed state needs a later version of raftmgr: upgrade this node (%s)",
-                       broken ? broken : unread.text);
+    if (format > own->format_max || cluster_decode(bytes, length, &cluster, &unread) < 0 ||
+        (broken = cluster_check(&cluster)))
+        return release_refuse(own, "the agreed state", format, broken ? broken : unread.text, err);
     manager->cluster = cluster;
     state_moved(manager, COMMAND_COUNT, now_us);
     return 0;

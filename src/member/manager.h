@@ -22,6 +22,7 @@ struct manager_config {
     uint32_t epoch;                /* of the cluster, as this daemon knows it from its own files (R18) */
     bool removed;                  /* the cluster has removed this member: only its server is cared for */
     const struct cluster *logged;  /* what the Raft log said at the start, agreed or not; NULL: not known */
+    struct release release;        /* zero: this one. Tests play an older release */
     int64_t now_us;
 };
 
@@ -35,6 +36,7 @@ struct manager_snapshot {
     const struct raft_status *raft;
     const struct assessment *members; /* as of the last turn */
     const struct lease_voter *voter;
+    const struct releases *releases;
     const struct report *report; /* the newest own report */
     int64_t started_us;
     int64_t leaderless_since_us; /* 0: a Raft leader is known */

@@ -9,6 +9,7 @@ struct manager_snapshot manager_snapshot(const struct manager *manager)
         .raft = &manager->lead.raft,
         .members = &manager->leader_plan.members,
         .voter = &manager->voter,
+        .releases = &manager->lead.releases,
         .report = &manager->report,
         .started_us = manager->started_us,
         .leaderless_since_us = manager->lead.leaderless_since_us,

@@ -8,6 +8,10 @@
 void manager_event(struct manager *manager, enum event event, const char *format, ...) PRINTF_LIKE(3, 4);
 /* Names this member and its start as the proposer (R35). */
 void manager_sign(struct manager *manager, struct command *command);
+/* Sends a message in the newest format that this member and that one are known to have. */
+void manager_send(struct manager *manager, uint64_t raft_id, struct message *message);
+/* Notes what a message, or a forwarded command, shows of the program that its sender runs. */
+void manager_note_release(struct manager *manager, uint64_t raft_id, uint64_t start_no, const struct release *release);
 /* The sender is a member, and does not claim to be another member. */
 bool manager_believes(const struct manager *manager, uint64_t from_raft_id, const struct message *message);
 /* The leader may put this command into the log. Otherwise an event says why not. */

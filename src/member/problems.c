@@ -119,7 +119,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     const struct pg_status *pg = &manager->node.pg;
     struct problems *problems = ret_problems;
 
-    problems->count = 0;
+    problems->count = problems->unlisted = 0;
     if (pg->state == PG_STOPPED && manager->node.stopped_for_lease &&
         cluster_is_primary(&manager->cluster, manager->node.node_id))
         problems_add(problems, PROBLEM_OTHER,

@@ -62,7 +62,7 @@ static void take_report(struct manager *manager, uint64_t from_raft_id, const st
         return;
     report_note_stream(manager, peer, report);
     peer->raft_id = from_raft_id;
-    peer->report = *report;
+    memcpy(&peer->report, report, report_size(report));
     peer->at_us = now_us;
     if (report->trials_wanted > manager->upstreams.wanted)
         manager->upstreams.wanted = report->trials_wanted;
@@ -84,17 +84,20 @@ void manager_answer_lease(struct manager *manager, uint64_t from_raft_id, const 
     if (from_raft_id == manager->node.raft_id)
         lease_take(&manager->node.lease, &manager->cluster, manager->node.start_no, &message.reply);
     else
-        manager->ports.send(manager->ports.ctx, from_raft_id, &message);
+        manager_send(manager, from_raft_id, &message);
 }
 
 static void take_forward(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us)
 {
     struct command command;
 
-    if (manager->lead.raft.leader &&
-        command_decode(message->forward.bytes, message->forward.length, &command, NULL) == 0 &&
-        manager_may_propose(manager, &command, from_raft_id, now_us))
-        manager->ports.propose(manager->ports.ctx, message->forward.bytes, message->forward.length, 0);
+    if (!manager->lead.raft.leader ||
+        command_decode(message->forward.bytes, message->forward.length, &command, NULL) < 0 ||
+        !manager_may_propose(manager, &command, from_raft_id, now_us))
+        return;
+    /* This may be the HELLO of an older program, before its first report. */
+    manager_note_release(manager, from_raft_id, command.start_no, NULL);
+    manager->ports.propose(manager->ports.ctx, message->forward.bytes, message->forward.length, 0);
 }
 
 void manager_message(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us)
@@ -103,7 +106,12 @@ void manager_message(struct manager *manager, uint64_t from_raft_id, const struc
         return;
     switch (message->kind) {
     case MESSAGE_REPORT:
+        manager_note_release(manager, from_raft_id, message->report.start_no,
+                             message->format >= 2 ? &message->report.release : NULL);
         take_report(manager, from_raft_id, &message->report, now_us);
+        break;
+    case MESSAGE_RELEASE:
+        manager_note_release(manager, from_raft_id, message->named.start_no, &message->named.release);
         break;
     case MESSAGE_LEASE_ASK:
         manager_answer_lease(manager, from_raft_id, &message->ask, now_us);
@@ -295,7 +303,8 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     const struct node_view *node = &manager->node;
     struct report *report = &manager->report;
 
-    memset(report, 0, sizeof *report);
+    memset(report, 0, offsetof(struct report, problems.list));
+    report->release = manager->lead.releases.own;
     report->node_id = node->node_id;
     report->raft_id = node->raft_id;
     report->start_no = node->start_no;
@@ -335,7 +344,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
 /* Copies the report without the figures that always move. A change of any other part is sent at once. */
 static void report_copy_essence(const struct report *report, struct report *ret_essence)
 {
-    *ret_essence = *report;
+    memcpy(ret_essence, report, report_size(report));
     ret_essence->lease_left_us = 0;
     ret_essence->reported_lsn.round = 0;
     ret_essence->reported_lsn.lsn = (struct lsn){ 0 };
@@ -366,6 +375,7 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us)
         return now_us + 1000000;
     manager_build_report(manager, now_us);
     message.kind = MESSAGE_REPORT;
+    message.format = FORMAT_NEWEST;
     report_copy_essence(&manager->report, &message.report);
     /* A switchover waits for the target's end of WAL, so a change of it is sent at once. */
     if (cluster->operation.kind == OPERATION_SWITCHOVER)
@@ -379,9 +389,9 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us)
     memcpy(manager->reported, now.bytes, now.length);
     manager->reported_length = now.length;
     manager->reported_at_us = now_us;
-    message.report = manager->report;
+    memcpy(&message.report, &manager->report, report_size(&manager->report));
     for (uint32_t i = 0; i < cluster->member_count; i++)
         if (cluster->members[i].raft_id != manager->node.raft_id)
-            manager->ports.send(manager->ports.ctx, cluster->members[i].raft_id, &message);
+            manager_send(manager, cluster->members[i].raft_id, &message);
     return now_us + every_us;
 }

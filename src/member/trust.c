@@ -55,8 +55,9 @@ bool manager_expels(const struct manager *manager, uint64_t raft_id)
 
 bool manager_believes(const struct manager *manager, uint64_t from_raft_id, const struct message *message)
 {
-    const struct cluster *cluster =
-        message->kind == MESSAGE_REPORT ? manager_known_cluster(manager) : &manager->cluster;
+    const struct cluster *cluster = message->kind == MESSAGE_REPORT || message->kind == MESSAGE_RELEASE
+                                        ? manager_known_cluster(manager)
+                                        : &manager->cluster;
     const struct member *sender = cluster_member_by_raft(cluster, from_raft_id);
 
     if (!sender)
@@ -68,6 +69,8 @@ bool manager_believes(const struct manager *manager, uint64_t from_raft_id, cons
         return message->ask.node_id == sender->node_id;
     case MESSAGE_LEASE_REPLY:
         return message->reply.node_id == sender->node_id;
+    case MESSAGE_RELEASE:
+        return true;
     case MESSAGE_FORWARD:
         return true; /* manager_may_propose() looks into the command */
     }
@@ -92,6 +95,8 @@ bool manager_may_propose(struct manager *manager, const struct command *command,
 
     if (command->kind == COMMAND_BEGIN_ANEW && !leads_alone(manager, proposer_raft_id))
         (void)err_set(&err, ERR_REFUSED, "only a member that is its group's only voter begins the cluster anew");
+    else if (command->kind == COMMAND_FORMAT && proposer_raft_id != manager->node.raft_id)
+        (void)err_set(&err, ERR_REFUSED, "only the Raft leader raises the format");
     else if (proposal_check(&manager->cluster, command, proposer_raft_id, &err) == 0)
         return true;
     if (manager->refusal_at_us == 0 || now_us - manager->refusal_at_us >= REFUSAL_EVERY_US) {

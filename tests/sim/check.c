@@ -111,6 +111,7 @@ static void on_commit(struct host *host, const struct command *command)
         check_fail(world, "CALM", "a healthy cluster replaces its primary: %s", command->fence.reason);
     check->commands[command->kind]++;
     override_committed(world, command);
+    versions_committed(world, command);
     if (command->kind == COMMAND_BEGIN_ANEW)
         anew_committed(world);
     if (command->kind == COMMAND_ELECT || command->kind == COMMAND_FOUND)

@@ -14,6 +14,7 @@
  *   CALM    a healthy cluster replaces its primary
  *   CLAIM   "one more failure: survivable" was not true (claim.c)
  *   STATE   two nodes differ after the same entry
+ *   FORMAT  a newer format is written before every member can read it (versions.c)
  *   RAFT    the simulator's own small Raft is wrong
  *   CIRCLE  time stands still
  */

@@ -285,6 +285,7 @@ void host_daemon_start(struct host *host)
     host_describe_member(host, &config.self);
     config.now_us = clock_of(host);
     config.removed = host->removed;
+    config.release = versions_start(host);
     world_trace(host, "daemon starts, life %" PRIu64, host->start_no);
     manager_init(&host->manager, &config, &ports);
     host->guard.fast_us = 0; /* as guard_attach() does */

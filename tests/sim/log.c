@@ -171,7 +171,7 @@ static void log_restore_snapshot(struct host *host)
 
     if (manager_restore(&host->manager, host->world->store + snapshot->at, snapshot->length, clock_of(host), &err) <
         0) {
-        check_fail(host->world, "STATE", "n%u cannot read a snapshot: %s", host->index + 1, err.text);
+        versions_stop(host, err.text);
         return;
     }
     check_restored(host, snapshot->index);
@@ -191,7 +191,8 @@ static void take_snapshot(struct host *host)
     uint64_t keep_from = raft->applied - KEPT_BEHIND_SNAPSHOT + 1;
     static struct buf buf; /* kept between snapshots */
 
-    if (raft->applied - raft->snapshot.index < world->profile.snapshot_every || raft->applied < KEPT_BEHIND_SNAPSHOT)
+    if (raft->applied - raft->snapshot.index < world->profile.snapshot_every || raft->applied < KEPT_BEHIND_SNAPSHOT ||
+        world->versions.stopped[host->index])
         return;
     if (buf.max == 0)
         buf_init(&buf, SNAPSHOT_BYTES_MAX);
@@ -238,13 +239,17 @@ static void log_apply_committed(struct host *host)
     struct world *world = host->world;
     bool news = false;
 
-    while (raft->applied < raft->commit && !world->check.failed) {
+    while (raft->applied < raft->commit && !world->check.failed && !world->versions.stopped[host->index]) {
         uint64_t index = ++raft->applied;
         uint32_t number = entry_at(host, index);
         const struct entry *entry = &world->entries[number];
         if (entry->kind == ENTRY_COMMAND) {
             check_before_apply(host, index, number);
-            (void)manager_apply(&host->manager, world->store + entry->at, entry->length, clock_of(host), NULL);
+            struct err err;
+            if (manager_apply(&host->manager, world->store + entry->at, entry->length, clock_of(host), &err) < 0) {
+                versions_stop(host, err.text);
+                return;
+            }
             check_applied(host, index);
             news = true;
         }

@@ -38,7 +38,9 @@ static size_t message_size(const struct message *message)
 {
     switch (message->kind) {
     case MESSAGE_REPORT:
-        return offsetof(struct message, report) + sizeof message->report;
+        return offsetof(struct message, report) + report_size(&message->report);
+    case MESSAGE_RELEASE:
+        return offsetof(struct message, named) + sizeof message->named;
     case MESSAGE_LEASE_ASK:
         return offsetof(struct message, ask) + sizeof message->ask;
     case MESSAGE_LEASE_REPLY:
@@ -125,7 +127,7 @@ void net_arrived(struct host *host, const struct moment *moment)
             /* A real stream is admitted once, here each message is. So a member that is refused for ever is noticed. */
             if (!host->removed && manager_admits_stream(&host->manager, slot->from, clock_of(host)))
                 group_message(host, &slot->raft);
-        } else {
+        } else if (versions_carry(host, &slot->message)) {
             plant_message(host, slot->from, &slot->message);
             manager_message(&host->manager, slot->from, &slot->message, clock_of(host));
             host_turn(host);

@@ -260,6 +260,7 @@ void operator_moment(struct world *world)
         sites_moment(world);
         anew_moment(world);
         misuse_moment(world);
+        versions_moment(world);
     }
     if (!world->complete)
         operator_check_complete(world);

@@ -56,6 +56,10 @@ void plant_before_crank(struct host *host)
             manager->node.directory = host->directory;
         manager->node.mark_unsaved = false;
         break;
+    case PLANT_HASTY_FORMAT:
+        for (uint32_t i = 0; i < MEMBERS_MAX && manager->lead.raft.leader; i++)
+            manager->lead.releases.others[i].release = release_this;
+        break;
     case PLANT_STATE_DIFFERS:
         if (host->index == 1 && host->world->complete && manager->cluster.member_count > 0)
             manager->cluster.members[0].priority = 7;

@@ -212,6 +212,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     check_begin(world);
     anew_draw(world);
     misuse_draw(world);
+    versions_draw(world);
     agenda_clear(&world->agenda);
     world->free_count = SLOTS_MAX;
     for (uint32_t i = 0; i < SLOTS_MAX; i++)
@@ -265,6 +266,8 @@ void world_run(struct world *world, uint64_t seed, int64_t seconds)
     world_settle(world);
     if (!world->check.failed)
         check_end(world);
+    if (!world->check.failed)
+        versions_check_end(world);
     if (!world->check.failed)
         check_claim(world);
 }

@@ -105,6 +105,8 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return agreed_restart_order(cluster, on);
     case COMMAND_PARAMETER:
         return agreed_parameter(cluster, coin ? "work_mem" : "max_connections", on == A ? NULL : "64");
+    case COMMAND_FORMAT:
+        return (struct command){ .kind = kind };
     case COMMAND_HOST_OFF:
     case COMMAND_BEGIN_ANEW: /* it leaves one member: test_cluster_epoch.c */
     case COMMAND_COUNT:

@@ -137,6 +137,7 @@ static inline void fill_primary(struct primary *primary)
 static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
 {
     memset(cluster, 0, sizeof *cluster);
+    cluster->format = FORMAT_OLDEST + number_to(FORMAT_NEWEST - FORMAT_OLDEST);
     FILL4(cluster, cluster_id, system_identifier, epoch, version);
     FILL4(cluster, config_version, policy_version, raft_id_last, lease_max_ms);
     FILL2(cluster, token, requirement_version);

@@ -104,6 +104,7 @@ static inline void fill_command(struct command *command, enum command_kind kind)
 {
     memset(command, 0, sizeof *command);
     command->kind = kind;
+    command->format = command_since(kind) + number_to(FORMAT_NEWEST - command_since(kind));
     FILL2(command, raft_id, start_no);
     FILL(command, wall_us);
     switch (kind) {
@@ -160,6 +161,8 @@ static inline void fill_command(struct command *command, enum command_kind kind)
     case COMMAND_HOST_OFF:
         FILL2(&command->host_off, node_id, token);
         FILL(&command->host_off, start_no);
+        break;
+    case COMMAND_FORMAT:
         break;
     case COMMAND_BEGIN_ANEW:
         FILL2(&command->begin_anew, epoch, directory);

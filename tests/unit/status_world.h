@@ -87,6 +87,7 @@ static inline void world_make(struct world *world)
     struct cluster *cluster = &manager->cluster;
 
     memset(world, 0, sizeof *world);
+    world->manager.lead.releases.own = release_this;
     settings_init(&world->settings);
     world->settings.node_id = W;
     world->settings.node_kind = NODE_WITNESS;

@@ -52,7 +52,21 @@ static void fill_report_flags(struct report *report)
     report->guard_armed = number_to(1);
 }
 
-static void fill_report(struct report *report)
+static void fill_release(struct release *release)
+{
+    release->format_min = number_to(UINT8_MAX);
+    release->format_max = number_to(UINT8_MAX);
+    fill_text(release->version, sizeof release->version);
+}
+
+/* The fields that format 1 lacks. */
+static void fill_report_of_2(struct report *report)
+{
+    fill_release(&report->release);
+    FILL(report, problems.unlisted);
+}
+
+static void fill_report(struct report *report, uint32_t format)
 {
     memset(report, 0, sizeof *report);
     FILL4(report, node_id, raft_id, start_no, applied);
@@ -81,9 +95,9 @@ static void fill_report(struct report *report)
     }
     fill_fence(&report->fence);
     fill_text(report->waiting, sizeof report->waiting);
-    report->problems.count = number_to(PROBLEMS_MAX);
+    report->problems.count = number_to(format >= 2 ? PROBLEMS_MAX : 6);
     for (uint32_t i = 0; i < report->problems.count; i++) {
-        report->problems.list[i].kind = (enum problem_kind)number_to(PROBLEM_ROOM);
+        report->problems.list[i].kind = (enum problem_kind)number_to(format >= 2 ? PROBLEM_KINDS - 1 : PROBLEM_ROOM);
         report->problems.list[i].node_id = (int32_t)number_to(MEMBERS_MAX);
         fill_text(report->problems.list[i].text, sizeof report->problems.list[i].text);
     }
@@ -94,14 +108,20 @@ static void fill_report(struct report *report)
         FILL2(&report->reach.rows[i], node_id, reached);
         report->reach.rows[i].known = number_to(1);
     }
+    if (format >= 2)
+        fill_report_of_2(report);
 }
 
 static void fill_message(struct message *message, enum message_kind kind)
 {
     memset(message, 0, sizeof *message);
     message->kind = kind;
+    message->format = FORMAT_OLDEST + number_to(FORMAT_NEWEST - FORMAT_OLDEST);
     if (kind == MESSAGE_REPORT) {
-        fill_report(&message->report);
+        fill_report(&message->report, message->format);
+    } else if (kind == MESSAGE_RELEASE) {
+        FILL(message, named.start_no);
+        fill_release(&message->named.release);
     } else if (kind == MESSAGE_LEASE_ASK) {
         FILL4(&message->ask, token, node_id, start_no, round);
         FILL2(&message->ask, length_us, lsn);
@@ -223,7 +243,7 @@ static void survive_chance(redo_fn redo)
         size_t length = (size_t)rand_below(&chance, sizeof bytes + 1);
         fill_bytes(bytes, length);
         if (length > 1) {
-            bytes[0] = 1; /* past the version, and often past the kind */
+            bytes[0] = (uint8_t)(1 + i % 2); /* past the format, and often past the kind */
             bytes[1] = (uint8_t)rand_below(&chance, 24);
         }
         (void)accepted(redo, bytes, length);
@@ -277,7 +297,7 @@ static void messages_come_back(void)
         AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
         struct err err;
 
-        fill_message(&message, (enum message_kind)(1 + i % MESSAGE_FORWARD));
+        fill_message(&message, (enum message_kind)(1 + i % MESSAGE_RELEASE));
         message_encode(&message, &bytes);
         CU_ASSERT_FATAL(!bytes.failed);
         memset(&decoded, 0x55, sizeof decoded);
@@ -323,7 +343,7 @@ static void damaged_snapshots_are_refused(void)
 static void damaged_messages_are_refused(void)
 {
     rand_seed(&chance, 6);
-    for (int kind = 1; kind <= MESSAGE_FORWARD; kind++) {
+    for (int kind = 1; kind <= MESSAGE_RELEASE; kind++) {
         struct message message;
         AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
 
@@ -386,7 +406,7 @@ static void other_versions_and_kinds_are_refused(void)
     CU_ASSERT(accepted(redo_command, bytes.bytes, bytes.length));
     for (int version = 0; version < 256; version++) {
         bytes.bytes[0] = (uint8_t)version;
-        CU_ASSERT(accepted(redo_command, bytes.bytes, bytes.length) == (version == 1));
+        CU_ASSERT(accepted(redo_command, bytes.bytes, bytes.length) == (version == 1 || version == 2));
     }
     bytes.bytes[0] = 1;
     uint8_t none[128] = { 1, 0 }, unknown[128] = { 1, COMMAND_COUNT };
@@ -476,9 +496,9 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_call_off), 264);
     CU_ASSERT_EQUAL(sizeof(struct command_connection), 16);
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
-    CU_ASSERT_EQUAL(sizeof(struct command), 2528);
+    CU_ASSERT_EQUAL(sizeof(struct command), 2536);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 3224); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 18584); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

@@ -10,6 +10,8 @@
 #define NUMBER(name, number) _Static_assert((name) == (number), #name " has changed its number")
 
 NUMBER(COMMAND_FOUND, 1);
+NUMBER(COMMAND_FORMAT, 30);
+NUMBER(MESSAGE_RELEASE, 5);
 NUMBER(COMMAND_HELLO, 2);
 NUMBER(COMMAND_JOIN, 3);
 NUMBER(COMMAND_REGISTER, 4);
@@ -88,14 +90,14 @@ NUMBER(ACT_RECEIVE, 13);
 static void commands_begin_alike(void)
 {
     const uint8_t expected[] = {
-        1,                       /* version of the encoding */
+        1,                       /* format */
         16,                      /* RESERVE */
         2,  0, 0, 0, 0, 0, 0, 0, /* raft id of the proposer */
         3,  0, 0, 0, 0, 0, 0, 0, /* its start number */
         4,  0, 0, 0, 0, 0, 0, 0, /* its wall clock */
         5,  0, 0, 0              /* timeline */
     };
-    struct command command = { COMMAND_RESERVE, 2, 3, 4, .reserve = { { 5 } } };
+    struct command command = { COMMAND_RESERVE, 2, 3, 4, .reserve = { { 5 } }, .format = 1 };
     AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
 
     command_encode(&command, &bytes);

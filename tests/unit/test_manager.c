@@ -214,8 +214,12 @@ static void an_unreadable_command_is_not_skipped(void)
     struct cluster before = world.manager.cluster;
     command = agreed_reserve(&before, A, AGREED_TIMELINE + 5);
     command_encode(&command, &bytes);
-    bytes.bytes[1] = 200; /* of a kind that a later version has */
+    bytes.bytes[1] = 200; /* of a kind that its format does not have */
     CU_ASSERT_EQUAL(manager_apply(&world.manager, bytes.bytes, bytes.length, WORLD_NOW_US, &err), -(int)ERR_STALE);
+    CU_ASSERT(strstr(err.text, "is not valid in its format") && !strstr(err.text, "upgrade this node"));
+    bytes.bytes[0] = FORMAT_NEWEST + 1;
+    CU_ASSERT_EQUAL(manager_apply(&world.manager, bytes.bytes, bytes.length, WORLD_NOW_US, &err), -(int)ERR_STALE);
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "this program is older"));
     CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "upgrade this node"));
     CU_ASSERT(memcmp(&before, &world.manager.cluster, sizeof before) == 0);
 }

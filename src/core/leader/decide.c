@@ -7,6 +7,7 @@
  */
 #include "core/assess/sync_set.h"
 #include "core/leader/leader.h"
+#include "core/leader/upgrade.h"
 
 #define PROPOSAL_PATIENCE_US 1000000
 
@@ -355,6 +356,20 @@ static bool lower_lease_max(struct leader_turn *turn)
     return true;
 }
 
+static bool raise_format(struct leader_turn *turn)
+{
+    const struct leader_view *view = turn->view;
+
+    if (turn->cluster->format >= view->releases.own.format_max)
+        return false;
+    uint32_t next = upgrade_assess(turn->cluster, &turn->plan->members, &view->releases, view->raft_id).next;
+    if (next == 0)
+        return false;
+    leader_propose(turn, COMMAND_FORMAT)->format = next;
+    leader_because(turn, WHY_FORMAT, NULL);
+    return true;
+}
+
 /* During a pause the primary is not replaced. If its server has stopped, it may be started in place. */
 static bool paused_restart(struct leader_turn *turn)
 {
@@ -390,12 +405,12 @@ static void leader_idle(struct leader_turn *turn)
     assert(turn->cluster->operation.kind == OPERATION_NONE && !cluster_fenced(turn->cluster));
     if (turn->cluster->pause == PAUSE_ON) {
         if (!paused_restart(turn) && !leader_remove_members(turn) && !leader_keep_members(turn) &&
-            !keep_requirements(turn))
+            !keep_requirements(turn) && !raise_format(turn))
             leader_because(turn, WHY_PAUSED, NULL);
         return;
     }
     if (watch_primary(turn) || leader_remove_members(turn) || leader_keep_members(turn) || lower_lease_max(turn) ||
-        keep_requirements(turn) || hand_over(turn))
+        keep_requirements(turn) || raise_format(turn) || hand_over(turn))
         return;
     leader_because(turn, sign_age_us(turn) > leader_failure_us(turn) / 2 ? WHY_PRIMARY_LATE : WHY_HEALTHY, NULL);
 }

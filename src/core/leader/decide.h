@@ -65,6 +65,7 @@ struct leader_view {
     int32_t node_id;
     uint64_t raft_id;
     bool hello;
+    struct releases releases;
     struct raft_status raft;
     struct peer_report peers[MEMBERS_MAX]; /* by index in cluster->members, its own report included */
     int64_t leader_since_us;               /* 0: does not lead */

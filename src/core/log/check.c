@@ -232,6 +232,7 @@ const char *cluster_check_step(const struct cluster *before, const struct cluste
         { before->raft_id_last, after->raft_id_last },
         { before->requirement_version, after->requirement_version },
         { before->record_count, after->record_count },
+        { before->format, after->format },
     };
 
     if (before->cluster_id != after->cluster_id || before->system_identifier != after->system_identifier)

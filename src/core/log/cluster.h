@@ -6,6 +6,7 @@
 #ifndef RAFTMGR_CORE_LOG_CLUSTER_H
 #define RAFTMGR_CORE_LOG_CLUSTER_H
 
+#include "core/log/format.h"
 #include "core/log/override.h"
 #include "core/log/records.h"
 #include "core/log/requirement.h"
@@ -126,6 +127,7 @@ struct cluster {
     uint64_t cluster_id; /* 0: not founded */
     uint64_t system_identifier;
     uint32_t epoch;
+    uint32_t format;         /* of commands and snapshots, and of the rules (format.h); 0: not founded */
     uint64_t version;        /* counts every applied command, refused ones included */
     uint64_t config_version; /* version of the last change of the voters */
     uint64_t policy_version; /* version of the last change of the policy */

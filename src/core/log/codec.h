@@ -1,8 +1,9 @@
 /*
  * codec.h - commands, snapshots and messages as bytes: versioned, bounded, decoded defensively.
  *
- * Every encoding begins with a version byte. A decoder accepts exactly what the encoder of that version writes, and
- * refuses everything else (unknown kinds, enum values out of range, counts above their maximum, trailing bytes).
+ * Every encoding begins with its format (format.h), which is a field of the value. A decoder accepts exactly what the
+ * encoder writes in that format, and refuses everything else (unknown kinds, enum values out of range, counts above
+ * their maximum, trailing bytes).
  *
  * Kinds, states and phases are written as the numbers of their enumerators. So each of these enumerators has an
  * explicit number, and tests/unit/test_codec_numbers.c checks that it never changes.
@@ -17,7 +18,7 @@
 
 #define COMMAND_BYTES_MAX 8192
 #define SNAPSHOT_BYTES_MAX (256 * 1024)
-#define MESSAGE_BYTES_MAX 16384
+#define MESSAGE_BYTES_MAX 65536
 
 /* Appends the command's bytes to *to (initialised by the caller). */
 void command_encode(const struct command *command, struct buf *to);

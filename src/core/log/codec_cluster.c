@@ -105,7 +105,7 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)
 {
-    struct walk walk = walk_writer(to);
+    struct walk walk = walk_writer(to, cluster->format);
 
     walk_cluster(&walk, (struct cluster *)cluster); /* a writer changes nothing */
 }
@@ -116,6 +116,7 @@ int cluster_decode(const uint8_t *bytes, size_t length, struct cluster *ret_clus
     struct cluster cluster;
 
     memset(&cluster, 0, sizeof cluster);
+    cluster.format = walk.format;
     walk_cluster(&walk, &cluster);
     if (walk_end(&walk, "snapshot", err) < 0)
         return -(int)ERR_CORRUPT;

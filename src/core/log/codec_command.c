@@ -18,7 +18,7 @@ static void walk_command(struct walk *walk, struct command *command)
     walk_u64(walk, &command->raft_id);
     walk_u64(walk, &command->start_no);
     walk_i64(walk, &command->wall_us);
-    if (fields_of[command->kind])
+    if (fields_of[command->kind] && command_since(command->kind) <= walk->format)
         fields_of[command->kind](walk, command);
     else
         walk_fail(walk, "there is no such command");
@@ -26,7 +26,7 @@ static void walk_command(struct walk *walk, struct command *command)
 
 void command_encode(const struct command *command, struct buf *to)
 {
-    struct walk walk = walk_writer(to);
+    struct walk walk = walk_writer(to, command->format);
 
     assert(command->kind < COMMAND_COUNT);
     walk_command(&walk, (struct command *)command); /* a writer changes nothing */
@@ -39,6 +39,7 @@ int command_decode(const uint8_t *bytes, size_t length, struct command *ret_comm
     struct command command;
 
     memset(&command, 0, sizeof command);
+    command.format = walk.format;
     walk_command(&walk, &command);
     if (walk_end(&walk, "command", err) < 0)
         return -(int)ERR_CORRUPT;

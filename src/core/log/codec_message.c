@@ -2,6 +2,8 @@
 #include "core/log/codec.h"
 #include "core/log/codec_walk.h"
 
+#define PROBLEMS_OF_FORMAT_1 6
+
 _Static_assert(sizeof((struct message *)0)->forward.bytes >= COMMAND_BYTES_MAX, "every command must be forwarded");
 _Static_assert(2 * sizeof(struct report) <= MESSAGE_BYTES_MAX && COMMAND_BYTES_MAX + 64 <= MESSAGE_BYTES_MAX,
                "every message must fit");
@@ -74,14 +76,48 @@ static void walk_fence(struct walk *walk, struct fence_report *fence)
     walk_bool(walk, &fence->grants_over);
 }
 
+static void walk_problem(struct walk *walk, struct problem *problem)
+{
+    WALK_GROWN_ENUM(walk, &problem->kind, PROBLEM_ROOM, PROBLEM_OTHER, PROBLEM_KINDS - 1);
+    walk_i32(walk, &problem->node_id);
+    walk_text(walk, problem->text, sizeof problem->text);
+}
+
+/* Format 1 has room for a few problems only. Those on which decisions depend come first. */
+static void walk_few_problems(struct walk *walk, struct problems *problems)
+{
+    uint32_t left = PROBLEMS_OF_FORMAT_1;
+
+    walk_small(walk, &left, PROBLEMS_OF_FORMAT_1);
+    for (uint32_t at = 0; at < 2 * problems->count && left > 0; at++) {
+        struct problem *problem = &problems->list[at % problems->count];
+        if (problem_decides(problem->kind) == (at < problems->count)) {
+            walk_problem(walk, problem);
+            left--;
+        }
+    }
+}
+
 static void walk_problems(struct walk *walk, struct problems *problems)
 {
-    walk_small(walk, &problems->count, PROBLEMS_MAX);
-    for (uint32_t i = 0; i < problems->count; i++) {
-        WALK_ENUM(walk, &problems->list[i].kind, PROBLEM_ROOM);
-        walk_i32(walk, &problems->list[i].node_id);
-        walk_text(walk, problems->list[i].text, sizeof problems->list[i].text);
+    uint32_t max = walk->format >= 2 ? PROBLEMS_MAX : PROBLEMS_OF_FORMAT_1;
+
+    if (walk->to && problems->count > max) {
+        walk_few_problems(walk, problems);
+        return;
     }
+    walk_small(walk, &problems->count, max);
+    for (uint32_t i = 0; i < problems->count; i++)
+        walk_problem(walk, &problems->list[i]);
+    if (walk->format >= 2)
+        walk_u32(walk, &problems->unlisted);
+}
+
+static void walk_release(struct walk *walk, struct release *release)
+{
+    walk_small(walk, &release->format_min, UINT8_MAX);
+    walk_small(walk, &release->format_max, UINT8_MAX);
+    walk_text(walk, release->version, sizeof release->version);
 }
 
 static void walk_reach(struct walk *walk, struct reach *reach)
@@ -124,6 +160,9 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_reach(walk, &report->reach);
     walk_u64(walk, &report->trials_wanted);
     walk_u64(walk, &report->trials_done);
+    if (walk->format < 2)
+        return;
+    walk_release(walk, &report->release);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)
@@ -148,7 +187,7 @@ static void walk_lease_reply(struct walk *walk, struct lease_reply *reply)
 
 static void walk_message(struct walk *walk, struct message *message)
 {
-    WALK_ENUM(walk, &message->kind, MESSAGE_FORWARD);
+    WALK_ENUM(walk, &message->kind, MESSAGE_RELEASE);
     switch (message->kind) {
     case MESSAGE_REPORT:
         walk_report(walk, &message->report);
@@ -162,12 +201,16 @@ static void walk_message(struct walk *walk, struct message *message)
     case MESSAGE_FORWARD:
         walk_bytes(walk, &message->forward.length, message->forward.bytes, sizeof message->forward.bytes);
         break;
+    case MESSAGE_RELEASE:
+        walk_u64(walk, &message->named.start_no);
+        walk_release(walk, &message->named.release);
+        break;
     }
 }
 
 void message_encode(const struct message *message, struct buf *to)
 {
-    struct walk walk = walk_writer(to);
+    struct walk walk = walk_writer(to, message->format);
 
     assert(message->kind >= MESSAGE_REPORT);
     walk_message(&walk, (struct message *)message); /* a writer changes nothing */
@@ -179,6 +222,7 @@ int message_decode(const uint8_t *bytes, size_t length, struct message *ret_mess
     struct message message;
 
     memset(&message, 0, sizeof message);
+    message.format = walk.format;
     walk_message(&walk, &message);
     if (walk_end(&walk, "message", err) < 0)
         return -(int)ERR_CORRUPT;

@@ -1,8 +1,6 @@
 /* codec_walk.c - numbers, texts and the types that several encodings share, as bytes. See codec_walk.h. */
 #include "core/log/codec_walk.h"
 
-#define CODEC_VERSION 1
-
 /* These are written as one byte (walk_small()). */
 _Static_assert(MEMBERS_MAX <= UINT8_MAX && DIRECTORIES_MAX <= UINT8_MAX && KNOWN_TIMELINES_MAX <= UINT8_MAX &&
                    HISTORY_MAX <= UINT8_MAX,
@@ -15,11 +13,12 @@ void walk_fail(struct walk *walk, const char *why)
     walk->from.failed = true;
 }
 
-struct walk walk_writer(struct buf *to)
+struct walk walk_writer(struct buf *to, uint32_t format)
 {
-    struct walk walk = { .to = to };
+    struct walk walk = { .format = format_or_newest(format), .to = to };
 
-    buf_put_u8(to, CODEC_VERSION);
+    assert(walk.format >= FORMAT_OLDEST && walk.format <= FORMAT_NEWEST);
+    buf_put_u8(to, (uint8_t)walk.format);
     return walk;
 }
 
@@ -27,7 +26,8 @@ struct walk walk_reader(const uint8_t *bytes, size_t length)
 {
     struct walk walk = { .from = cursor_of(bytes, length) };
 
-    if (cursor_u8(&walk.from) != CODEC_VERSION)
+    walk.format = cursor_u8(&walk.from);
+    if (walk.format < FORMAT_OLDEST || walk.format > FORMAT_NEWEST)
         walk_fail(&walk, "another version wrote it");
     return walk;
 }

@@ -15,13 +15,14 @@
 #include "core/log/cluster.h"
 
 struct walk {
+    uint32_t format;    /* of the bytes */
     struct buf *to;     /* written to; NULL when reading */
     struct cursor from; /* read from */
     const char *why;    /* reading: the first error, for people */
 };
 
-/* Begins with the version byte: writes it, or reads it and refuses any other. */
-struct walk walk_writer(struct buf *to);
+/* Begins with the format: writes it, or reads it and refuses those that this program does not have. */
+struct walk walk_writer(struct buf *to, uint32_t format);
 struct walk walk_reader(const uint8_t *bytes, size_t length);
 /* Reading: notes that the bytes are invalid, and why. Only the first reason is kept. */
 void walk_fail(struct walk *walk, const char *why);
@@ -45,6 +46,16 @@ void walk_bytes(struct walk *walk, uint32_t *length, uint8_t *bytes, uint32_t ma
         uint32_t number_ = (uint32_t) * (field);                                                                       \
         walk_small(walk, &number_, (uint32_t)(last));                                                                  \
         *(field) = (__typeof__(*(field)))number_;                                                                      \
+    } while (0)
+
+/* An enum whose values above `last_of_1` came with format 2. Format 1 gets `substitute` in their place. */
+#define WALK_GROWN_ENUM(walk, field, last_of_1, substitute, last)                                                      \
+    do {                                                                                                               \
+        uint32_t last_ = (walk)->format >= 2 ? (uint32_t)(last) : (uint32_t)(last_of_1);                               \
+        uint32_t number_ = (uint32_t) * (field) <= last_ ? (uint32_t) * (field) : (uint32_t)(substitute);              \
+        walk_small(walk, &number_, last_);                                                                             \
+        if (!(walk)->to)                                                                                               \
+            *(field) = (__typeof__(*(field)))number_;                                                                  \
     } while (0)
 
 /* Types that occur in more than one encoding. */

@@ -12,6 +12,11 @@ const char *command_name(enum command_kind kind)
     return kind < COMMAND_COUNT && names[kind] ? names[kind] : "unknown";
 }
 
+uint32_t command_since(enum command_kind kind)
+{
+    return kind < COMMAND_FORMAT ? 1 : 2;
+}
+
 int32_t command_about(const struct command *command)
 {
     switch (command->kind) {

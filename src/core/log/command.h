@@ -173,6 +173,7 @@ struct command {
         struct command_connection connection;
         struct command_nominate nominate;
     };
+    uint32_t format; /* in which it is written. FOUND and FORMAT: also the cluster's from now on */
 };
 
 /* The result of a command. Only APPLY_OK has changed the state. */
@@ -185,6 +186,8 @@ enum apply_result {
 
 /* "elect", for example; "unknown" for a number that belongs to no command. */
 const char *command_name(enum command_kind kind);
+/* The oldest format that has this command. */
+uint32_t command_since(enum command_kind kind);
 /* The node id of the member that the command is about, for people; 0: the whole cluster, or the proposer. */
 int32_t command_about(const struct command *command);
 

@@ -86,12 +86,26 @@ static int check_bounds(const struct command *command, struct err *err)
     }
 }
 
+int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err)
+{
+    uint32_t needed = command_since(command->kind) > command->format ? command_since(command->kind) : command->format;
+
+    if (command->kind == COMMAND_FOUND || command->kind == COMMAND_FORMAT ||
+        needed <= format_or_newest(cluster->format))
+        return 0;
+    return err_set(err, ERR_REFUSED,
+                   "this needs format %" PRIu32 ", and the cluster still has format %" PRIu32
+                   ": \"rmctl status\" shows what the upgrade waits for",
+                   needed, cluster->format);
+}
+
 int proposal_check(const struct cluster *cluster, const struct command *command, uint64_t proposer_raft_id,
                    struct err *err)
 {
     if (command->raft_id != proposer_raft_id)
         return err_set(err, ERR_REFUSED, "raft id %" PRIu64 " sent a command in the name of raft id %" PRIu64,
                        proposer_raft_id, command->raft_id);
-    int failed = check_start(cluster, command, err);
+    int failed = proposal_check_format(cluster, command, err);
+    failed = failed ? failed : check_start(cluster, command, err);
     return failed ? failed : check_bounds(command, err);
 }

@@ -21,5 +21,7 @@
  */
 int proposal_check(const struct cluster *cluster, const struct command *command, uint64_t proposer_raft_id,
                    struct err *err);
+/* The part of it that every proposer checks: only FORMAT may be the first entry that an older program cannot read. */
+int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err);
 
 #endif

@@ -50,6 +50,7 @@ enum apply_result rules_found(struct cluster *cluster, const struct command *com
     *cluster = (struct cluster){
         .cluster_id = found->cluster_id,
         .system_identifier = found->system_identifier,
+        .format = format_or_newest(command->format),
         .version = version,
         .config_version = version,
         .policy_version = version,

@@ -25,6 +25,7 @@ static const struct {
     { "listen_addresses", NULL, HOSTS },
     { "port", NULL, HOSTS },
     { "unix_socket_directories", NULL, HOSTS },
+    { "raftmgr.format_max", NULL, "it is no parameter: run \"rmctl config set format_max\"" },
     { "include", NULL, "it is no parameter" },
     { "include_dir", NULL, "it is no parameter" },
     { "include_if_exists", NULL, "it is no parameter" },

@@ -1,0 +1,27 @@
+/*
+ * rules_format.c - FORMAT: all members write a newer format from now on.
+ *
+ * The command is itself written in the new format. An older program cannot read it, and stops there, whatever the rule
+ * would say. So the rule has no condition: the leader checks before it proposes (core/leader/upgrade.h).
+ */
+#include "core/log/rules.h"
+
+void fields_format(struct walk *walk, struct command *command)
+{
+    (void)walk;
+    (void)command;
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): the signature of all rules */
+enum apply_result rules_format(struct cluster *cluster, const struct command *command, char *reason)
+{
+    uint32_t format = format_or_newest(command->format);
+
+    (void)reason;
+    if (format <= cluster->format)
+        return APPLY_NOTHING;
+    cluster->format = format;
+    rules_record(cluster, command, 0, "raftmgr_format",
+                 "all members run a version that has format %" PRIu32 ", and the cluster uses it", format);
+    return APPLY_OK;
+}

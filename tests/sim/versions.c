@@ -1,0 +1,159 @@
+/*
+ * versions.c - see versions.h. The older release is the same manager with the formats of version 0.1.0: it writes
+ * format 1, reads nothing else, and does not name itself. `make test-upgrade` runs the real one.
+ *
+ * The draws of this file have a random source of their own, so older seeds keep their runs.
+ */
+#include "versions.h"
+
+#include "core/leader/upgrade.h"
+#include "core/log/codec.h"
+#include "world.h"
+
+#define FIRST_SEED 150000000u
+#define AGREED_WITHIN_US (10 * SEC)
+
+void versions_draw(struct world *world)
+{
+    struct versions *versions = &world->versions;
+    struct rand *rand = &versions->rand;
+
+    memset(versions, 0, offsetof(struct versions, older_starts));
+    rand_seed(rand, world->seed * 0x9e3779b97f4a7c15u + 23);
+    versions->mixed =
+        world->plant == PLANT_HASTY_FORMAT || (!world->story && world->seed >= FIRST_SEED && rand_below(rand, 3) == 0);
+    if (!versions->mixed)
+        return;
+    for (uint32_t i = 0; i < world->profile.hosts; i++)
+        versions->older[i] = i == 0 || rand_below(rand, 4) != 0;
+    versions->finishes = rand_below(rand, 4) != 0;
+    versions->next_at_us = rand_between(rand, SEC, world->heal_us / 2);
+    if (rand_below(rand, 3) == 0) {
+        versions->hold_from_us = versions->next_at_us;
+        versions->hold_until_us = rand_between(rand, versions->hold_from_us, world->heal_us);
+    }
+}
+
+struct release versions_start(struct host *host)
+{
+    struct versions *versions = &host->world->versions;
+
+    versions->stopped[host->index] = false;
+    if (!versions->older[host->index])
+        return release_this;
+    assert(versions->older_count < VERSIONS_STARTS);
+    versions->older_starts[versions->older_count++] =
+        (struct older_start){ host->epoch, host->raft.raft_id, host->start_no };
+    return release_unnamed;
+}
+
+static void versions_install(struct host *host, bool older)
+{
+    struct world *world = host->world;
+
+    world_trace(host, "operator: installs %s", older ? release_unnamed.version : release_this.version);
+    world->versions.older[host->index] = older;
+    if (!host->daemon_up)
+        return;
+    check_disturbed(world);
+    if (!world->versions.stopped[host->index] && world->now_us >= host->paused_until_us)
+        manager_farewell(&host->manager, clock_of(host));
+    host_daemon_crash(host);
+    world_put(host, AT_DAEMON, rand_between(&world->versions.rand, 5 * MS, 600 * MS), 0, 0);
+}
+
+void versions_stop(struct host *host, const char *error)
+{
+    struct world *world = host->world;
+
+    if (!world->versions.older[host->index])
+        check_fail(world, "STATE", "n%u cannot read its log: %s", host->index + 1, error);
+    world_trace(host, "daemon stops: %s", error);
+    world->versions.stopped[host->index] = true;
+    host->paused_until_us = world->now_us + 2 * SEC; /* the operator comes sooner */
+}
+
+static void versions_keep_hold(struct world *world)
+{
+    const struct versions *versions = &world->versions;
+    struct host *through = operator_through(world, false);
+    bool wanted = world->now_us >= versions->hold_from_us && world->now_us < versions->hold_until_us;
+
+    if (!through || wanted == (upgrade_held_at(&through->manager.cluster) != 0))
+        return;
+    struct command command = {
+        .kind = COMMAND_PARAMETER,
+        .parameter = { { FORMAT_MAX_PARAMETER, "1" }, .remove = !wanted, through->manager.cluster.shared.version },
+    };
+    (void)operator_submit(through, &command);
+}
+
+/* One host after the other, or several at once. While status shows format 1, some of them go back. */
+static void versions_roll(struct world *world)
+{
+    struct versions *versions = &world->versions;
+    struct host *host = &world->hosts[rand_below(&versions->rand, world->profile.hosts)];
+    bool back = world->check.reference.format == 1 && rand_below(&versions->rand, 4) == 0;
+
+    versions->next_at_us = world->now_us + rand_between(&versions->rand, 0, 1500 * MS);
+    if (versions->older[host->index] != back && !host_frozen(host))
+        versions_install(host, back);
+}
+
+void versions_moment(struct world *world)
+{
+    struct versions *versions = &world->versions;
+
+    if (!versions->mixed)
+        return;
+    for (uint32_t i = 0; i < world->profile.hosts; i++) {
+        bool due = versions->stopped[i] || (world->healed && versions->finishes);
+        if (due && versions->older[i] && !host_frozen(&world->hosts[i]))
+            versions_install(&world->hosts[i], false);
+    }
+    versions_keep_hold(world);
+    if (!world->healed && world->now_us >= versions->next_at_us)
+        versions_roll(world);
+}
+
+bool versions_carry(const struct host *to, struct message *message)
+{
+    AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
+
+    if (!to->world->versions.mixed)
+        return true;
+    if (to->manager.lead.releases.own.format_max == 1 && (message->format != 1 || message->kind == MESSAGE_RELEASE))
+        return false;
+    message_encode(message, &bytes);
+    return message_decode(bytes.bytes, bytes.length, message, NULL) == 0;
+}
+
+void versions_committed(struct world *world, const struct command *command)
+{
+    const struct versions *versions = &world->versions;
+    const struct cluster *cluster = &world->check.reference;
+
+    for (uint32_t i = 0; i < versions->older_count && command->kind == COMMAND_FORMAT; i++) {
+        const struct older_start *start = &versions->older_starts[i];
+        const struct member *member = cluster_member_by_raft(cluster, start->raft_id);
+        if (member && start->epoch == cluster->epoch && member->start_no == start->start_no)
+            check_fail(world, "FORMAT", "format %" PRIu32 " is agreed, and the last HELLO of %s is of an older program",
+                       cluster->format, member->name);
+    }
+    if (command->format > cluster->format)
+        check_fail(world, "FORMAT", "%s is written in a format that is not agreed", command_name(command->kind));
+}
+
+void versions_check_end(struct world *world)
+{
+    char why[128];
+
+    if (!world->versions.finishes || world->check.reference.format == FORMAT_NEWEST ||
+        !check_at_rest(world, why, sizeof why))
+        return;
+    for (int64_t until_us = world->now_us + AGREED_WITHIN_US; world->check.reference.format != FORMAT_NEWEST;)
+        if (!world_next(world, until_us)) {
+            check_fail(world, "LIVE", "all members are upgraded, and the new format is not agreed");
+            return;
+        }
+}
