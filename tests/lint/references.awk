@@ -13,8 +13,6 @@
 BEGIN {
     # Files of libraft and PostgreSQL.
     others = " raft.h client.c legacy.c uv_append.c uv_metadata.c syncrep.c timeline.c pg_control.h libpq-fe.h "
-    # The name by which the checkers in tests/sim cite guarantees.md.
-    others = others "safety.md "
 }
 
 function complain(place, what) {

@@ -297,8 +297,8 @@ void check_guard(const struct host *host)
 }
 
 /*
- * After a host thaws, its server may write until the guard runs (docs/safety.md, Assumptions). With fence_wait = none
- * more is allowed.
+ * After a host thaws, its server may write until the guard runs (docs/guarantees.md, Assumptions). With fence_wait =
+ * none more is allowed.
  */
 static bool check_has_just_thawed(const struct host *host)
 {

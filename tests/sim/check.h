@@ -1,6 +1,6 @@
 /*
- * check.h - the guarantees of docs/safety.md as checkers. They see the whole world, true time included, and stop the
- * run at the first violation. The violation is named after the guarantee:
+ * check.h - the guarantees of docs/guarantees.md as checkers. They see the whole world, true time included, and stop
+ * the run at the first violation. The violation is named after the guarantee:
  *
  *   G1      two valid leases at one instant; two writers; a writer past its lease's end
  *   G2      a promotion or start without a committed permission; a token that goes back; a token or timeline used twice
