@@ -77,19 +77,6 @@ static void check_requirements(struct host *host, struct wal commit)
                    host->index + 1, commit.end, world->branches[commit.branch].timeline);
 }
 
-/* A primary that is cut off may still get confirmations from a standby that an operator has written off. */
-static bool written_off_holds(struct world *world, struct wal commit)
-{
-    const struct cluster *reference = &world->check.reference;
-
-    for (uint32_t i = 0; i < reference->member_count; i++) {
-        struct wal wal = host_wal(world_host(world, reference->members[i].node_id));
-        if (reference->members[i].written_off && wal.branch >= 0 && wal_holds(world, wal, commit))
-            return true;
-    }
-    return false;
-}
-
 void check_acked(struct host *host, struct wal commit)
 {
     struct world *world = host->world;
@@ -106,7 +93,7 @@ void check_acked(struct host *host, struct wal commit)
      * An operator gave this commit up with the member, so the loss is not a bug. There need not have been a promotion
      * since: after a frozen host thaws, it may acknowledge commits until its guard runs.
      */
-    if (override_give_up(world, commit) && (present != host || written_off_holds(world, commit)))
+    if (present != host && override_give_up(world, commit))
         return;
     /* After a host thaws, an asynchronous primary may acknowledge commits until its guard runs. */
     if (check->async && present != host)

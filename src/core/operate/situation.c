@@ -2,6 +2,7 @@
 #include "core/operate/situation.h"
 
 #include "core/assess/lag_limit.h"
+#include "core/assess/writer.h"
 
 bool situation_is_open(const struct cluster *cluster)
 {
@@ -59,6 +60,9 @@ static enum override_obstacle situation_may_lose(const struct situation *situati
         return OVERRIDE_WRITER;
     if (situation->plan->ranking.covered)
         return OVERRIDE_COVERED;
+    /* With fence_wait = none the failover does not wait for the lease, but a missing standby may still confirm. */
+    if (!writer_has_stopped(situation->cluster, &situation->plan->members))
+        return OVERRIDE_WRITER;
     if (!situation->best)
         return OVERRIDE_NO_DATA;
     if (kind == COMMAND_WRITE_OFF && !situation_misses(situation, target) && situation_needs(situation, target))

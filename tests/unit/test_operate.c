@@ -1,0 +1,202 @@
+/*
+ * test_operate.c - the rules of core/operate give the right reasons: for overrides, for a switchover and for a host
+ * that shuts down. The cluster has A (primary), B, C and the witness W, and its commits wait for one of B and C.
+ */
+#include "core/operate/conditions.h"
+#include "core/operate/shutdown.h"
+#include "core/operate/situation.h"
+#include "core/wal_held.h"
+
+#include "status_world.h"
+#include "unit.h"
+
+#define SECOND INT64_C(1000000)
+#define SILENT_US (60 * SECOND)
+
+static struct world world;
+
+static const struct member *member_of(int32_t node_id)
+{
+    return cluster_member(&world.manager.cluster, node_id);
+}
+
+static void wal_has_one_order(void)
+{
+    const struct wal_held rising[] = {
+        { .timeline = { 1 }, .end = { 900 } }, { .timeline = { 2 }, .end = { 100 } },
+        { .timeline = { 2 }, .end = { 200 } }, { .timeline = { 2 }, .end = { 50 }, .wrote = true },
+        { .timeline = { 3 }, .end = { 10 } },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rising); i++)
+        for (size_t j = 0; j < ARRAY_LEN(rising); j++) {
+            int order = wal_held_cmp(rising[i], rising[j]);
+            CU_ASSERT((order > 0) == (i > j) && (order < 0) == (i < j));
+        }
+}
+
+/* -- overrides ---------------------------------------------------------------------------------------------------- */
+
+/* A and C are cut off together. B has reported its end of WAL. */
+static void fence(enum fence_wait wait, bool lease_over)
+{
+    world_make(&world);
+    world.manager.cluster.policy.fence_wait = wait;
+    agreed_do_fence(&world.manager.cluster);
+    struct token token = world.manager.cluster.token;
+    /* Three of the four vote. */
+    world.manager.cluster.members[member_of(C) - world.manager.cluster.members].voter = false;
+    (void)world_hear(&world, A, SILENT_US);
+    (void)world_hear(&world, C, SILENT_US);
+    struct report *report = world_hear(&world, B, 0);
+    report->fence = (struct fence_report){ .token = token,
+                                           .data = true,
+                                           .directory = report->directory,
+                                           .timeline = report->timeline,
+                                           .end = { 0x5000100 },
+                                           .grants_over = lease_over };
+    world.manager.node.fence = (struct fence_report){ .token = token, .grants_over = lease_over };
+    world_link(&world);
+}
+
+static enum override_obstacle ask(enum command_kind kind, int32_t node_id, struct command *ret_command)
+{
+    static struct leader_plan plan;
+    const struct sight sight = status_sight(&world.facts);
+
+    status_plan(&world.facts, &plan);
+    const struct situation situation = situation_find(&sight, &plan);
+    return situation_override(&situation, kind, member_of(node_id), ret_command);
+}
+
+/* C still confirms the commits of A, also if the failover itself would not wait for the lease. */
+static void no_loss_is_named_while_the_old_primary_may_acknowledge(void)
+{
+    static struct command command;
+    const enum fence_wait waits[] = { FENCE_WAIT_LEASE, FENCE_WAIT_NONE };
+
+    for (size_t i = 0; i < ARRAY_LEN(waits); i++) {
+        fence(waits[i], false);
+        CU_ASSERT_EQUAL(ask(COMMAND_WRITE_OFF, C, &command), OVERRIDE_WRITER);
+        CU_ASSERT_EQUAL(ask(COMMAND_ACCEPT_LOSS, 0, &command), OVERRIDE_WRITER);
+        fence(waits[i], true);
+        CU_ASSERT_EQUAL(ask(COMMAND_WRITE_OFF, C, &command), OVERRIDE_POSSIBLE);
+        CU_ASSERT(command.override.node_id == C && command.override.position.at == 0x5000100);
+        CU_ASSERT_EQUAL(ask(COMMAND_ACCEPT_LOSS, 0, &command), OVERRIDE_POSSIBLE);
+        CU_ASSERT(command.kind == COMMAND_ACCEPT_LOSS && command.override.node_id == B);
+    }
+}
+
+static void other_overrides_are_refused_with_their_reason(void)
+{
+    static struct command command;
+
+    fence(FENCE_WAIT_LEASE, true);
+    CU_ASSERT_EQUAL(ask(COMMAND_WRITE_OFF, B, &command), OVERRIDE_REPORTED);
+    CU_ASSERT_EQUAL(ask(COMMAND_HOST_OFF, C, &command), OVERRIDE_OTHER_HOST);
+    CU_ASSERT_EQUAL(ask(COMMAND_HOST_OFF, A, &command), OVERRIDE_NOT_AWAITED);
+    world.manager.peers[member_of(B) - world.manager.cluster.members].report.fence.data = false;
+    CU_ASSERT_EQUAL(ask(COMMAND_ACCEPT_LOSS, 0, &command), OVERRIDE_NO_DATA);
+    fence(FENCE_WAIT_LEASE, false);
+    CU_ASSERT_EQUAL(ask(COMMAND_HOST_OFF, A, &command), OVERRIDE_POSSIBLE);
+    CU_ASSERT_EQUAL(command.host_off.start_no, member_of(A)->start_no);
+    (void)world_hear(&world, A, 0);
+    world_link(&world);
+    CU_ASSERT_EQUAL(ask(COMMAND_HOST_OFF, A, &command), OVERRIDE_HOST_ANSWERS);
+}
+
+/* -- switchover --------------------------------------------------------------------------------------------------- */
+
+/* Exactly this condition keeps `to` from becoming primary; CONDITION_KINDS: none does. The world is healthy again. */
+static bool fails_by(int32_t to, enum condition_kind kind)
+{
+    struct conditions conditions;
+    bool found = false;
+
+    world_link(&world);
+    const struct sight sight = status_sight(&world.facts);
+    conditions_check(&sight, member_of(to), false, &conditions);
+    for (uint32_t i = 0; i < conditions.count; i++)
+        found = found || (conditions.list[i].kind == kind && !conditions.list[i].met);
+    world_make(&world);
+    return conditions.failed == found && found == (kind != CONDITION_KINDS);
+}
+
+static void a_switchover_needs_a_sound_cluster_and_primary(void)
+{
+    world_make(&world);
+    CU_ASSERT(fails_by(B, CONDITION_KINDS));
+    world.manager.lead.raft.leader_id = 0;
+    CU_ASSERT(fails_by(B, CONDITION_LEADER));
+    world.manager.cluster.pause = PAUSE_ON;
+    CU_ASSERT(fails_by(B, CONDITION_NO_PAUSE));
+    world_hear(&world, A, 0)->trouble = TROUBLE_HUNG;
+    CU_ASSERT(fails_by(B, CONDITION_WRITES));
+    world_hear(&world, A, 0)->lease_valid = false;
+    CU_ASSERT(fails_by(B, CONDITION_LEASE));
+    world_hear(&world, A, 0)->guard_armed = false;
+    CU_ASSERT(fails_by(B, CONDITION_GUARD));
+    problems_add(&world_hear(&world, A, 0)->problems, PROBLEM_ARCHIVE, "archive_command does not return");
+    CU_ASSERT(fails_by(B, CONDITION_NO_PROBLEM));
+}
+
+static void a_switchover_needs_a_target_that_is_close_behind(void)
+{
+    world_make(&world);
+    CU_ASSERT(fails_by(0, CONDITION_TARGET));
+    CU_ASSERT(fails_by(W, CONDITION_ELIGIBLE));
+    world_hear(&world, B, 0)->hello = false;
+    CU_ASSERT(fails_by(B, CONDITION_REACHABLE));
+    world_hear(&world, B, 0)->pg_answering = false;
+    CU_ASSERT(fails_by(B, CONDITION_STANDBY));
+    world_hear(&world, A, 0)->walsender_count = 0;
+    CU_ASSERT(fails_by(B, CONDITION_STREAMS));
+    world_hear(&world, B, 0)->timeline.no++;
+    CU_ASSERT(fails_by(B, CONDITION_TIMELINE));
+    world_hear(&world, B, 0)->directory.no++;
+    CU_ASSERT(fails_by(B, CONDITION_DIRECTORY));
+    for (uint32_t beyond = 0; beyond <= 1; beyond++) {
+        world_hear(&world, A, 0)->end.at += CONDITION_RECEIVE_BYTES_MAX + beyond;
+        CU_ASSERT(fails_by(B, beyond ? CONDITION_RECEIVED : CONDITION_KINDS));
+        world_hear(&world, B, 0)->replayed.at -= CONDITION_REPLAY_BYTES_MAX + beyond;
+        CU_ASSERT(fails_by(B, beyond ? CONDITION_REPLAYED : CONDITION_KINDS));
+    }
+}
+
+/* -- shutdown ----------------------------------------------------------------------------------------------------- */
+
+static bool waits_in(enum departure_step step, int64_t waited_us)
+{
+    const struct sight sight = status_sight(&world.facts);
+
+    return shutdown_waits(&sight, step, waited_us);
+}
+
+static void each_step_of_a_shutdown_has_an_aim_and_a_limit(void)
+{
+    struct manager *manager = world_be(&world, A);
+
+    CU_ASSERT(waits_in(DEPARTURE_HAND_OVER, 0) && !waits_in(DEPARTURE_RELEASE, 0));
+    manager->lead.leaderless_since_us = WORLD_NOW_US - SECOND;
+    CU_ASSERT_FALSE(waits_in(DEPARTURE_HAND_OVER, 0));
+    manager = world_be(&world, B);
+    CU_ASSERT_FALSE(waits_in(DEPARTURE_HAND_OVER, 0));
+    CU_ASSERT(waits_in(DEPARTURE_STOP, 60 * SECOND) && !waits_in(DEPARTURE_STOP, 61 * SECOND));
+    manager->node.pg.state = PG_STOPPED;
+    manager->node.acting = ACT_START_STANDBY;
+    CU_ASSERT(waits_in(DEPARTURE_STOP, 0));
+    manager->node.acting = ACT_NONE;
+    CU_ASSERT_FALSE(waits_in(DEPARTURE_STOP, 0));
+    CU_ASSERT(waits_in(DEPARTURE_RELEASE, SECOND) && !waits_in(DEPARTURE_RELEASE, 2 * SECOND));
+}
+
+static const struct unit_test tests[] = {
+    { "WAL has one order", wal_has_one_order },
+    { "no loss is named while the old primary may acknowledge",
+      no_loss_is_named_while_the_old_primary_may_acknowledge },
+    { "other overrides are refused with their reason", other_overrides_are_refused_with_their_reason },
+    { "a switchover needs a sound cluster and primary", a_switchover_needs_a_sound_cluster_and_primary },
+    { "a switchover needs a target that is close behind", a_switchover_needs_a_target_that_is_close_behind },
+    { "each step of a shutdown has an aim and a limit", each_step_of_a_shutdown_has_an_aim_and_a_limit },
+};
+const struct unit_suite suite_operate = UNIT_SUITE("operate", tests);
