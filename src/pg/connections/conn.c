@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "pg/connections/conninfo.h"
+#include "pg/connections/refusal.h"
 
 #define PROBLEM_SIZE 512
 #define LAST_MS 100
@@ -167,12 +168,16 @@ static void conn_continue_connecting(struct conn *conn)
         (void)uv_poll_stop(conn->poll);
     PostgresPollingStatusType status = PQconnectPoll(conn->pq);
     if (status == PGRES_POLLING_OK) {
+        (void)PQsetErrorVerbosity(conn->pq, PQERRORS_DEFAULT);
         if (PQsetnonblocking(conn->pq, 1) == 0 && conn_poll_for(conn, UV_READABLE))
             conn_hand_over(conn, CONN_IDLE, false);
         else
             conn_lost(conn);
     } else if (status == PGRES_POLLING_FAILED ||
                !conn_poll_for(conn, status == PGRES_POLLING_READING ? UV_READABLE : UV_WRITABLE)) {
+        char text[PROBLEM_SIZE];
+        refusal_text(PQerrorMessage(conn->pq), PQuser(conn->pq), PQdb(conn->pq), text, sizeof text);
+        conn_keep_problem(conn, text);
         conn_lost(conn);
     }
 }
@@ -274,6 +279,7 @@ static bool conn_start(struct conn *conn, const struct conn_target *target)
     conn->pq = PQconnectStartParams(keys, values, 1);
     if (!conn->pq || PQstatus(conn->pq) == CONNECTION_BAD)
         return false;
+    (void)PQsetErrorVerbosity(conn->pq, PQERRORS_VERBOSE); /* for refusal_text() */
     return conn_poll_for(conn, UV_WRITABLE);
 }
 

@@ -1,4 +1,4 @@
-/* login.c - explains refused logins. See login.h. PostgreSQL's messages are recognised in English only. */
+/* login.c - explains refused logins. See login.h. refusal_text() has put these messages into English. */
 #include "pg/status/login.h"
 
 #include <sys/stat.h>

@@ -1,0 +1,67 @@
+/*
+ * refusal.c - see refusal.h.
+ *
+ * A server refuses a login in its own language: the options of a session apply only after the login. libpq has no
+ * result object for such an error. But its verbose message has two parts that are never translated:
+ *
+ *     connection to server at "db1", port 5432 failed: FATAL:  28000: role "repmgr" is not permitted to log in
+ *     LOCATION:  InitializeSessionUserId, miscinit.c:746
+ */
+#include "pg/connections/refusal.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+#define AFTER_SEVERITY ":  "
+#define LOCATION "LOCATION:  "
+#define CODE_LENGTH 5
+
+/* The SQLSTATE in the line that ends at `end`, or NULL. */
+static const char *refusal_code(const char *line, const char *end)
+{
+    const char *found = strstr(line, AFTER_SEVERITY);
+
+    if (!found || found >= end)
+        return NULL;
+    const char *code = found + strlen(AFTER_SEVERITY);
+    bool is_code = strspn(code, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ") == CODE_LENGTH;
+    return is_code && strncmp(code + CODE_LENGTH, ": ", 2) == 0 ? code : NULL;
+}
+
+/* 28000 is also the code of a missing rule in pg_hba.conf. A role that does not exist has the same code and place, but
+ * only a login without a password gets so far: in English it keeps its own words. */
+static bool refusal_is_no_login(const char *code)
+{
+    const char *location = strstr(code, LOCATION);
+
+    return strncmp(code, "28000", CODE_LENGTH) == 0 && location && !strstr(code, "\" does not exist") &&
+           strncmp(location, LOCATION "InitializeSessionUserId,", strlen(LOCATION "InitializeSessionUserId,")) == 0;
+}
+
+/* 3D000 with a detail is a database whose directory is missing, or that was dropped this very moment. */
+static bool refusal_is_no_database(const char *code, const char *end)
+{
+    return strncmp(code, "3D000", CODE_LENGTH) == 0 && strncmp(end, "\n" LOCATION, strlen("\n" LOCATION)) == 0;
+}
+
+void refusal_text(const char *verbose, const char *user, const char *database, char *text, size_t size)
+{
+    text[0] = '\0';
+    for (const char *line = verbose, *end; *line; line = *end ? end + 1 : end) {
+        end = line + strcspn(line, "\n");
+        if (strncmp(line, LOCATION, strlen(LOCATION)) == 0)
+            continue;
+        const char *code = refusal_code(line, end);
+        const char *rest = code ? code + CODE_LENGTH + 2 : end;
+        int head = (int)((code ? code : end) - line);
+        size_t used = strlen(text);
+        if (code && refusal_is_no_login(code))
+            (void)text_print(text + used, size - used, "%.*srole \"%s\" is not permitted to log in\n", head, line,
+                             user);
+        else if (code && refusal_is_no_database(code, end))
+            (void)text_print(text + used, size - used, "%.*sdatabase \"%s\" does not exist\n", head, line, database);
+        else
+            (void)text_print(text + used, size - used, "%.*s%.*s\n", head, line, (int)(end - rest), rest);
+    }
+}

@@ -1,0 +1,11 @@
+/* refusal.h - why a server has refused a login, whatever its lc_messages is. */
+#ifndef RAFTMGR_PG_CONNECTIONS_REFUSAL_H
+#define RAFTMGR_PG_CONNECTIONS_REFUSAL_H
+
+#include <stddef.h>
+
+/* Turns libpq's message about a failed connection, taken with PQERRORS_VERBOSE, into the ordinary one. A refusal for
+ * which login_explain() knows a remedy gets PostgreSQL's English words. user, database: those of the connection. */
+void refusal_text(const char *verbose, const char *user, const char *database, char *text, size_t size);
+
+#endif
