@@ -9,16 +9,17 @@ static void refusals_become_ordinary_messages(void)
         const char *verbose;
         const char *expected;
     } cases[] = {
-        { "failed: ВАЖНО:  28000: для роли \"u\" вход запрещён\nLOCATION:  InitializeSessionUserId, miscinit.c:746\n",
+        { "failed: ВАЖНО:  28000: для роли \"u\" вход запрещён\n"
+          "LOCATION:  InitializeSessionUserId, miscinit:746\n",
           "failed: ВАЖНО:  role \"u\" is not permitted to log in\n" },
-        { "FATAL:  3D000: Datenbank »d« existiert nicht\nLOCATION:  InitPostgres, postinit.c:945\n",
+        { "FATAL:  3D000: Datenbank »d« existiert nicht\nLOCATION:  InitPostgres, postinit:945\n",
           "FATAL:  database \"d\" does not exist\n" },
-        { "FATAL:  3D000: keine\nDETAIL:  Verzeichnis fehlt\nLOCATION:  InitPostgres, postinit.c:1050\n",
+        { "FATAL:  3D000: keine\nDETAIL:  Verzeichnis fehlt\nLOCATION:  InitPostgres, postinit:1050\n",
           "FATAL:  keine\nDETAIL:  Verzeichnis fehlt\n" },
-        { "FATAL:  28000: role \"u\" does not exist\nLOCATION:  InitializeSessionUserId, miscinit.c:720\n",
+        { "FATAL:  28000: role \"u\" does not exist\nLOCATION:  InitializeSessionUserId, miscinit:720\n",
           "FATAL:  role \"u\" does not exist\n" },
-        { "FATAL:  28P01: Passwort falsch\nLOCATION:  auth_failed, auth.c:334\n"
-          "FATAL:  28000: kein pg_hba.conf-Eintrag\nLOCATION:  ClientAuthentication, auth.c:550\n",
+        { "FATAL:  28P01: Passwort falsch\nLOCATION:  auth_failed, auth:334\n"
+          "FATAL:  28000: kein pg_hba.conf-Eintrag\nLOCATION:  ClientAuthentication, auth:550\n",
           "FATAL:  Passwort falsch\nFATAL:  kein pg_hba.conf-Eintrag\n" },
         { "failed: Connection refused\n\tIs the server running?",
           "failed: Connection refused\n\tIs the server running?\n" },

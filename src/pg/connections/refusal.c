@@ -5,7 +5,7 @@
  * result object for such an error. But its verbose message has two parts that are never translated:
  *
  *     connection to server at "db1", port 5432 failed: FATAL:  28000: role "repmgr" is not permitted to log in
- *     LOCATION:  InitializeSessionUserId, miscinit.c:746
+ *     LOCATION:  InitializeSessionUserId, ...
  */
 #include "pg/connections/refusal.h"
 

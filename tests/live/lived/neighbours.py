@@ -27,7 +27,7 @@ def primary_conninfo(cluster):
     hosts = ",".join(node.host.address for node in cluster.data_nodes)
     ports = ",".join(str(node.pg_port) for node in cluster.data_nodes)
     return (f"host={hosts} port={ports} user=repmgr password={cluster.password} connect_timeout=2 tcp_user_timeout=5000"
-            " keepalives_idle=3 keepalives_interval=1 target_session_attrs=read-write")
+            " application_name=neighbour keepalives_idle=3 keepalives_interval=1 target_session_attrs=read-write")
 
 
 def has_slot(node, name):

@@ -87,7 +87,7 @@ def switchover_not_admitted(trial):
     refused = target.rmctl("propose-switchover", "--to", target.name, check=False, timeout_s=SWITCHOVER_S)
     if refused.returncode == 0 or "could not stream" not in refused.stderr:
         raise Failure(f"the switchover was not refused: {refused.stderr}")
-    named(trial.cluster, trial.primary, f"could not stream from {target.name}", "rejects", deadline_s=TRIED_S)
+    named(trial.cluster, trial.primary, f"could not stream from {target.name}", "pg_hba.conf", deadline_s=TRIED_S)
     trial.no_failover()
     correct()
     target.sql("SELECT pg_reload_conf()")

@@ -10,6 +10,7 @@ from cluster import Cluster, bindirs, server_major
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
 
+WRONG_PASSWORD = ("password authentication failed", "проверку подлинности (по паролю)")  # in both kinds of cluster
 REFUSE_S = 15
 PAUSE_S = 5
 
@@ -177,6 +178,10 @@ def joins_with_wrong_secret(trial):
     turned_away(trial, node, "secret")
 
 
+def wrong_passwords(node):
+    return sum(log_of(node).count(text) for text in WRONG_PASSWORD)
+
+
 @scenario(fresh=True)
 def wrong_password(trial):
     """a returning node's daemon has a wrong password: said, not tried without pause; with the right one it comes back"""
@@ -188,14 +193,14 @@ def wrong_password(trial):
     wait_for("its server", lambda: node.in_recovery() is not None, 30)
     node.stop_daemon()
     node.start_daemon()  # finds a server that it cannot ask
-    wait_for("the status to say why", lambda: "password authentication failed" in
-             trial.cluster.witnesses[0].status_text(), REFUSE_S)
+    wait_for("the status to say why", lambda: any(text in trial.cluster.witnesses[0].status_text()
+                                                  for text in WRONG_PASSWORD), REFUSE_S)
     trial.silence(PAUSE_S)  # at first it may be a matter of a moment
     tries = node.host.count_in("pg.action", "daemon.log")
-    refusals = node.host.count_in("password authentication failed", "log", "postgresql.log")
+    refusals = wrong_passwords(node)
     trial.silence(PAUSE_S)
     tries = node.host.count_in("pg.action", "daemon.log") - tries
-    refusals = node.host.count_in("password authentication failed", "log", "postgresql.log") - refusals
+    refusals = wrong_passwords(node) - refusals
     trial.note(f"{tries} actions, {refusals} refused connections in {PAUSE_S} s")
     if tries > PAUSE_S or refusals > 12 * PAUSE_S:
         raise Failure("what cannot succeed is tried again and again")
@@ -361,7 +366,7 @@ def replaced_host_returns(trial):
     cluster.share_secret_with(new)
     trial.writes_again(deadline_s=30)
     wait_for("the lost standby's slot to be free", lambda: trial.primary.value(
-        "SELECT count(*) FROM pg_replication_slots WHERE active") == "0", 90)
+        "SELECT count(*) FROM pg_replication_slots WHERE active AND slot_name ~ '^repmgr'") == "0", 90)
     cluster.clone(new, trial.primary, "--fast-checkpoint")
     new.start_daemon()
     cluster.wait_control(new)
@@ -381,8 +386,8 @@ def replaced_host_returns(trial):
     if not old.postgres_pids():
         raise Failure("the old server is gone: this proves nothing")
     new.host.cut([node.host for node in cluster.others(new)])
-    wait_for("the old server to be refused", lambda: f'slot "repmgr_slot_{old.number}" does not exist' in log_of(old),
-             REFUSE_S)
+    wait_for("the old server to be refused", lambda: re.search(
+        f'"repmgr_slot_{old.number}"+ (does not exist|не существует)', log_of(old)), REFUSE_S)
     # "startup" is a connection that is about to be refused.
     rows = trial.primary.sql("SELECT client_addr, state FROM pg_stat_replication WHERE state <> 'startup'")
     if old.host.address in [row[0] for row in rows]:

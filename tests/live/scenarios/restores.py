@@ -11,7 +11,7 @@ RECOVERY_S = 30
 COUNT = "SELECT count(*) FROM restored"
 
 
-@scenario(root=True)
+@scenario(root=True, bare="it takes and restores a backup of its own")
 def restored_elsewhere(trial):
     """a base backup is restored on another host: rmctl detach lets it start, and it recovers to a point in time"""
     cluster, primary = trial.cluster, trial.primary
