@@ -1,6 +1,6 @@
 # raftmgr: one Makefile, not recursive. `make help` lists the targets.
 
-VERSION := 0.1.0
+VERSION := 0.2.0
 PREFIX ?= /usr/local
 ifeq ($(origin CC),default)
 CC := gcc
@@ -22,7 +22,7 @@ N ?= 200
 SECONDS_EACH ?= 60
 SEED ?= 1
 # Seeds from this one on have every kind of fault (docs/internals/testing.md).
-FULL_SEED := 122000000
+FULL_SEED := 150000000
 
 # HTTP=no builds without libmicrohttpd. The setting http_listen then only gives a warning.
 HTTP ?= yes

@@ -284,7 +284,8 @@ static void page_put_events(FILE *out, const struct overview *overview)
         (void)fputs("<li>", out);
         page_put_moment(out, overview->history[i]->wall_us);
         (void)fputs("<span>", out);
-        page_put(out, overview->history[i]->text[0] ? overview->history[i]->text : overview->history[i]->event);
+        page_put(out,
+                 overview->history[i]->text[0] ? overview->history[i]->text : record_name(overview->history[i]->kind));
         (void)fputs("</span></li>\n", out);
     }
     (void)fputs("</ol></section>\n", out);

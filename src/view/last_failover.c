@@ -3,8 +3,8 @@
 
 bool record_is_promotion(const struct record *record)
 {
-    return strcmp(record->event, "standby_promote") == 0 || strcmp(record->event, "standby_switchover") == 0 ||
-           strcmp(record->event, "repmgrd_failover_promote") == 0;
+    return record->kind == RECORD_STANDBY_PROMOTE || record->kind == RECORD_STANDBY_SWITCHOVER ||
+           record->kind == RECORD_FAILOVER_PROMOTE;
 }
 
 bool last_failover_find(const struct cluster *cluster, struct last_failover *ret)
@@ -15,9 +15,9 @@ bool last_failover_find(const struct cluster *cluster, struct last_failover *ret
 
     for (uint64_t i = first; i < cluster->record_count; i++) {
         const struct record *record = &cluster->records[i % RECORDS_MAX];
-        if (strcmp(record->event, "raftmgr_fence") == 0 && open.begun_us == 0)
+        if (record->kind == RECORD_FENCE && open.begun_us == 0)
             open.begun_us = record->wall_us; /* another FENCE may follow, if the elected node fails */
-        else if (strcmp(record->event, "raftmgr_elect") == 0)
+        else if (record->kind == RECORD_ELECT)
             open.elected_us = record->wall_us;
         if (!record_is_promotion(record))
             continue;

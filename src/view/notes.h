@@ -4,10 +4,11 @@
 #ifndef RAFTMGR_VIEW_NOTES_H
 #define RAFTMGR_VIEW_NOTES_H
 
-#include "base/base.h"
+#include "core/problems.h"
 
-#define NOTES_SIZE 8192
 #define NOTE_SIZE 512
+#define NOTES_SIZE                                                                                                     \
+    (PROBLEMS_MAX * TEXT_SIZE + 16 * NOTE_SIZE) /* all that a member reports, and all that is said of it */
 
 struct notes {
     uint32_t count;

@@ -307,6 +307,7 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     overview_add_requirements(ret);
     overview_add_operation(ret, &plan);
     overview_add_history(ret);
+    overview_add_upgrade(ret, &plan);
     ret->takes_part = manager_snapshot(facts->manager).node->hello;
     if (!ret->takes_part)
         return;

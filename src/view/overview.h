@@ -12,6 +12,7 @@
 #define RAFTMGR_VIEW_OVERVIEW_H
 
 #include "core/assess/outlook.h"
+#include "core/leader/upgrade.h"
 #include "view/notes.h"
 #include "view/status.h"
 
@@ -98,9 +99,9 @@ struct overview_member {
     bool daemon_ended;       /* it has said so, and PostgreSQL may still run */
     int64_t primary_seen_ms; /* age of its last sign of a healthy primary */
     bool reaches_known;
-    int32_t reaches_from;     /* this member has passed its list on; 0: it came directly */
-    struct node_list reaches; /* the members whose daemon answers it, and whose server accepts connections */
-    const char *daemon_version;
+    int32_t reaches_from;          /* this member has passed its list on; 0: it came directly */
+    struct node_list reaches;      /* the members whose daemon answers it, and whose server accepts connections */
+    const struct release *release; /* of its daemon, as last heard; NULL: not known */
     int64_t lease_left_ms;
     const char *action; /* what its daemon does with its PostgreSQL */
     struct notes problems;
@@ -155,7 +156,9 @@ struct overview {
     bool survives_one_more;
     char survives_why[OUTLOOK_WHY_SIZE]; /* it does not */
     char lost_slot[NAME_SIZE];           /* a logical slot that a failover would lose; "": none */
-    uint32_t history_count;              /* newest first */
+    struct upgrade upgrade;
+    char upgrade_waits_for[NOTE_SIZE]; /* "": no upgrade is under way */
+    uint32_t history_count;            /* newest first */
     const struct record *history[HISTORY_SHOWN];
 };
 
@@ -175,5 +178,7 @@ void overview_add_lease(struct overview *overview);
 /* overview_outlook.c. The plan is what the Raft leader would decide now. */
 void overview_add_operation(struct overview *overview, const struct leader_plan *plan);
 void overview_add_candidates(struct overview *overview, const struct leader_plan *plan);
+/* overview_upgrade.c */
+void overview_add_upgrade(struct overview *overview, const struct leader_plan *plan);
 
 #endif

@@ -131,6 +131,8 @@ static void member_problems(const struct status_facts *facts, const struct membe
         notes_add(list, "%s", trouble_text(report->trouble));
     for (uint32_t i = 0; i < report->problems.count; i++)
         notes_add(list, "%s", report->problems.list[i].text);
+    if (report->problems.unlisted > 0)
+        notes_add(list, "%" PRIu32 " further problems are shown when these are repaired", report->problems.unlisted);
     if (!report->hello)
         return;
     if (report->timeline_unknown)
@@ -278,7 +280,6 @@ static void overview_add_member(struct overview *overview, const struct member *
     row->daemon_ended = row->last && row->last->leaving;
     row->primary_seen_ms =
         row->report && row->report->primary_seen_us >= 0 ? (row->report->primary_seen_us + age_us) / 1000 : NOT_KNOWN;
-    row->daemon_version = member->raft_id == manager_snapshot(facts->manager).node->raft_id ? RAFTMGR_VERSION : NULL;
     row->lease_left_ms = primary && status_leased(facts, &left_us) ? left_us / 1000 : NOT_KNOWN;
     row->action = row->report && row->report->acting != ACT_NONE ? act_name(row->report->acting) : NULL;
     member_problems(facts, member, row->last, age_us, &row->problems);

@@ -145,7 +145,7 @@ static bool is_event_of(const struct pg_schema_event *event, const struct cluste
     const struct record *record = &cluster->records[number % RECORDS_MAX];
 
     return event->node_id == record->node_id && event->at_us == record_time(cluster, number) &&
-           strcmp(event->event, record->event) == 0;
+           strcmp(event->event, record_name(record->kind)) == 0;
 }
 
 /* Number of the first record that `before` does not cover. */
@@ -174,7 +174,7 @@ static void add_events(const struct cluster *cluster, const struct pg_schema *be
         event->node_id = record->node_id;
         event->successful = record->successful;
         event->at_us = record_time(cluster, i);
-        (void)text_copy(event->event, sizeof event->event, record->event);
+        (void)text_copy(event->event, sizeof event->event, record_name(record->kind));
         (void)text_print(event->details, sizeof event->details, "%s", record->text);
     }
 }

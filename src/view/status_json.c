@@ -207,7 +207,8 @@ static json_t *json_member(const struct overview_member *row)
     put_postgres(part, row);
     json_put_number(part, "start_no", row->last ? (int64_t)row->last->start_no : NOT_KNOWN);
     json_put_number(part, "applied_index", row->last ? (int64_t)row->last->applied : NOT_KNOWN);
-    json_put_text(part, "daemon_version", row->daemon_version);
+    json_put_text(part, "daemon_version", row->release ? row->release->version : NULL);
+    json_put_number(part, "format_max", row->release ? (int64_t)row->release->format_max : NOT_KNOWN);
     json_put_number(part, "daemon_pid", row->daemon_pid);
     json_put_flag(part, "daemon_ended", row->daemon_ended);
     json_put_number(part, "primary_seen_ms", row->primary_seen_ms);
@@ -301,7 +302,7 @@ json_t *status_record_json(const struct record *record)
     json_t *part = json_object();
 
     put_moment(part, "at", record->wall_us);
-    json_put_text(part, "event", record->event);
+    json_put_text(part, "event", record_name(record->kind));
     json_put_number(part, "node_id", record->node_id);
     json_put_number(part, "token", (int64_t)record->token.no);
     json_put_text(part, "text", record->text[0] ? record->text : NULL);
@@ -315,6 +316,18 @@ static json_t *json_history(const struct overview *overview)
     for (uint32_t i = 0; i < overview->history_count; i++)
         (void)json_array_append_new(list, status_record_json(overview->history[i]));
     return list;
+}
+
+static json_t *json_format(const struct overview *overview)
+{
+    json_t *part = json_object();
+    uint32_t held_at = upgrade_held_at(overview->cluster);
+
+    json_put_number(part, "agreed", overview->cluster->format);
+    json_put_number(part, "newest", overview->upgrade.wanted);
+    json_put_number(part, "held_at", held_at != 0 ? (int64_t)held_at : NOT_KNOWN);
+    json_put_text(part, "waiting_for", overview->upgrade_waits_for[0] ? overview->upgrade_waits_for : NULL);
+    return part;
 }
 
 json_t *status_json(const struct status_facts *facts)
@@ -336,6 +349,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put_number(status, "seen_by", founded ? facts->settings->node_id : 0);
     put_notes(status, "problems", &overview.problems);
     json_put(status, "cluster", founded ? json_cluster(overview.cluster) : NULL);
+    json_put(status, "format", founded ? json_format(&overview) : NULL);
     json_put(status, "node", json_node(facts));
     json_put(status, "raft", facts->member ? json_raft(&overview.raft) : NULL);
     json_put(status, "primary", json_primary(&overview.primary));

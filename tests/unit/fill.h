@@ -103,14 +103,23 @@ static inline void fill_requirement(struct requirement *requirement, uint32_t di
     fill_bytes(requirement->directories, requirement->count * sizeof requirement->directories[0]);
 }
 
-static inline void fill_record(struct record *record)
+static inline void fill_record(struct record *record, uint32_t format)
 {
     memset(record, 0, sizeof *record);
     FILL2(record, wall_us, node_id);
     FILL(record, token);
     record->successful = number_to(1);
-    fill_text(record->event, sizeof record->event);
+    record->kind = (enum record_kind)(1 + number_to((format >= 2 ? RECORD_KINDS : RECORD_FORMAT) - 2));
+    FILL(record, former_primary);
     fill_text(record->text, sizeof record->text);
+    if (format >= 2)
+        return;
+    if (record->kind == RECORD_STANDBY_SWITCHOVER || record->kind == RECORD_FAILOVER_PROMOTE) {
+        memset(record->text, 0, sizeof record->text);
+        (void)snprintf(record->text, sizeof record->text, "(ID: 1) (ID: %d) marked", record->former_primary);
+    } else {
+        record->former_primary = 0;
+    }
 }
 
 static inline void fill_operation(struct operation *operation)
@@ -167,7 +176,7 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     uint32_t kept = number_to(2 * members_max > RECORDS_MAX ? RECORDS_MAX : 2 * members_max);
     cluster->record_count = kept == RECORDS_MAX ? RECORDS_MAX + rand_below(&chance, 100) : kept;
     for (uint32_t i = 0; i < kept; i++)
-        fill_record(&cluster->records[i]);
+        fill_record(&cluster->records[i], cluster->format);
 }
 
 #endif

@@ -40,7 +40,7 @@ static void the_texts_are_repmgrs(void)
         struct command command = agreed_cleanup(&cluster, cleanups[i].standby_id);
         command.cleanup.keep_days = cleanups[i].keep_days;
         ACCEPTED(&cluster, command);
-        CU_ASSERT_STRING_EQUAL(newest_record(&cluster)->event, "cluster_cleanup");
+        CU_ASSERT_STRING_EQUAL(record_name(newest_record(&cluster)->kind), "cluster_cleanup");
         CU_ASSERT_STRING_EQUAL(newest_record(&cluster)->text, cleanups[i].text);
         CU_ASSERT_EQUAL(newest_record(&cluster)->node_id, A);
     }

@@ -39,7 +39,7 @@ static void a_member_goes_after_its_duties(void)
     ACCEPTED(&cluster, late);
     CU_ASSERT_PTR_NULL(cluster_member(&cluster, B));
     CU_ASSERT(cluster.member_count == 3 && cluster.members[1].node_id == C && cluster.members[2].node_id == W);
-    CU_ASSERT_STRING_EQUAL(cluster.records[(cluster.record_count - 1) % RECORDS_MAX].event, "standby_unregister");
+    CU_ASSERT_EQUAL(cluster.records[(cluster.record_count - 1) % RECORDS_MAX].kind, RECORD_STANDBY_UNREGISTER);
     REFUSED(&cluster, late);
     REFUSED(&cluster, hello);
 }

@@ -39,7 +39,7 @@ static bool last_record_is(const struct cluster *cluster, const char *event, int
 {
     const struct record *record = &cluster->records[(cluster->record_count - 1) % RECORDS_MAX];
 
-    return strcmp(record->event, event) == 0 && record->node_id == node_id;
+    return strcmp(record_name(record->kind), event) == 0 && record->node_id == node_id;
 }
 
 /* Operators hear of a standby that is lost, and of its return. */

@@ -471,8 +471,8 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct requirement), 280);
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
-    CU_ASSERT_EQUAL(sizeof(struct record), 336);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 56304);
+    CU_ASSERT_EQUAL(sizeof(struct record), 296);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 55024);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2424);

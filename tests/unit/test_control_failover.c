@@ -126,7 +126,7 @@ static void a_loss_is_accepted_by_its_code(void)
     CU_ASSERT_EQUAL(served.manager.cluster.operation.overrides.lsn.at, 0x5000100);
     const struct record *record =
         &served.manager.cluster.records[(served.manager.cluster.record_count - 1) % RECORDS_MAX];
-    CU_ASSERT_STRING_EQUAL(record->event, "raftmgr_accept_loss");
+    CU_ASSERT_STRING_EQUAL(record_name(record->kind), "raftmgr_accept_loss");
     CU_ASSERT(strstr(record->text, "kept to 0/5000100 by node2") && strstr(record->text, "72 bytes"));
     say_code(fd, "accept_loss", "", code, "REFUSED");
     CU_ASSERT_EQUAL(proposed, 1);

@@ -46,6 +46,24 @@ static void pauses_once(void)
     close_leads(fd);
 }
 
+static void holds_the_format(void)
+{
+    int fd = open_member();
+
+    say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"1\"}\n");
+    expect(fd, "REFUSED"); /* it has format 2 */
+    served.manager.cluster.format = 1;
+    say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"1x\"}\n");
+    expect(fd, "CONFIG");
+    say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"1\"}\n");
+    expect(fd, "");
+    CU_ASSERT_STRING_EQUAL(served.manager.cluster.shared.text, FORMAT_MAX_PARAMETER "=1\n");
+    say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"none\"}\n");
+    expect(fd, "");
+    CU_ASSERT_STRING_EQUAL(served.manager.cluster.shared.text, "");
+    close_leads(fd);
+}
+
 static void sets_what_is_allowed(void)
 {
     int fd = open_member();
@@ -531,6 +549,7 @@ static void a_switchover_waits_for_a_new_leader(void)
 }
 
 static const struct unit_test tests[] = {
+    { "format_max holds the format", holds_the_format },
     { "pause and unpause propose once, and wait for the state", pauses_once },
     { "settings are proposed when they are allowed and new", sets_what_is_allowed },
     { "settings of a member change for the whole cluster", sets_a_members_settings },

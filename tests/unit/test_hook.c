@@ -38,7 +38,7 @@ static void expect_variables(const struct record *record, const char *details, c
 static void fills_placeholders_in(void)
 {
     struct record record = {
-        .wall_us = 1769862896789000, .node_id = B, .event = "standby_register", .successful = true, .text = "hi"
+        .wall_us = 1769862896789000, .node_id = B, .kind = RECORD_STANDBY_REGISTER, .successful = true, .text = "hi"
     };
 
     agreed_four(&cluster, 1);
@@ -47,20 +47,19 @@ static void fills_placeholders_in(void)
     expect_expansion("%p %c '%a'", &record, "1 \"${RAFTMGR_CONNINFO}\" ''\"${RAFTMGR_NAME}\"''");
     expect_variables(&record, "hi", "host=10.0.0.1", "node1");
     record.successful = false;
-    (void)text_copy(record.event, sizeof record.event, "repmgrd_failover_promote");
-    (void)text_copy(record.text, sizeof record.text,
-                    "node \"node2\" (ID: 2) promoted to primary; old primary \"node7\" (ID: 7) marked as failed");
+    record.kind = RECORD_FAILOVER_PROMOTE;
+    record.former_primary = 7;
     expect_expansion("%s|%p", &record, "0|7");
     expect_variables(&record, record.text, "", "");
-    (void)text_copy(record.event, sizeof record.event, "raftmgr_fence");
+    record = (struct record){ .kind = RECORD_FENCE };
     expect_expansion("|%p|", &record, "||");
-    (void)text_copy(record.event, sizeof record.event, "e;id");
-    expect_expansion("%e", &record, "eid");
+    for (record.kind = 1; record.kind < RECORD_KINDS; record.kind++) /* %e is not quoted */
+        CU_ASSERT(record_name(record.kind)[strspn(record_name(record.kind), "abcdefghijklmnopqrstuvwxyz_")] == '\0');
 }
 
 static void keeps_within_bounds(void)
 {
-    struct record record = { .node_id = 123456789, .event = "e" };
+    struct record record = { .node_id = 123456789 };
     char text[8];
 
     CU_ASSERT(!hook_expand("%n", &cluster, &record, text, sizeof text));
@@ -120,7 +119,7 @@ static void passes_unharmed(const char *shell, const char *template, const char 
         "%d",
         "#",
     };
-    struct record record = { .node_id = B, .event = "standby_register" };
+    struct record record = { .node_id = B, .kind = RECORD_STANDBY_REGISTER };
     char command[HOOK_COMMAND_SIZE], output[2048], expected[2048];
     struct err err = { 0 };
 
@@ -208,7 +207,8 @@ static void record_event(const char *event, int64_t wall_us)
     struct record *record = &leader.manager.cluster.records[leader.manager.cluster.record_count++ % RECORDS_MAX];
 
     *record = (struct record){ .wall_us = wall_us, .node_id = 1, .successful = true };
-    (void)text_copy(record->event, sizeof record->event, event);
+    record->kind = record_kind_by_name(event);
+    CU_ASSERT_FATAL(record->kind != 0);
     (void)text_copy(record->text, sizeof record->text, "it's $(id)");
 }
 
@@ -230,6 +230,8 @@ static void expect_output(const char *path, const char *expected)
     CU_ASSERT_STRING_EQUAL(told, expected);
 }
 
+#define TOLD(event) event " it's $(id)\n"
+
 static void reports_each_record_once_in_order(void)
 {
     char path[256];
@@ -240,33 +242,35 @@ static void reports_each_record_once_in_order(void)
     CU_ASSERT_EQUAL_FATAL(uv_loop_init(&leader.loop), 0);
     (void)unit_path(path, sizeof path, "told");
     (void)snprintf(leader.settings.event_notification_command, sizeof leader.settings.event_notification_command,
-                   "echo %%e '%%d' >>%s; test %%e != b", path);
-    (void)text_copy(leader.settings.event_notifications, sizeof leader.settings.event_notifications, "a,b,c,d");
+                   "echo %%e '%%d' >>%s; test %%e != raftmgr_fence", path);
+    (void)text_copy(leader.settings.event_notifications, sizeof leader.settings.event_notifications,
+                    "raftmgr_join,raftmgr_fence,raftmgr_elect,standby_promote");
     hook = hook_new(&leader.loop, &leader.settings, &leader.manager.cluster, &leader.crank);
 
     hook_turn(hook, leader.manager.lead.raft.leader);
-    record_event("a", clock_wall_us() + 1000000); /* while another leads */
+    record_event("raftmgr_join", clock_wall_us() + 1000000); /* while another leads */
     hook_turn(hook, leader.manager.lead.raft.leader);
-    record_event("c", 1000); /* read from the log of an earlier start */
-    record_event("b", clock_wall_us() + 1000000);
-    record_event("x", clock_wall_us() + 1000000); /* not asked for */
-    record_event("c", clock_wall_us() + 1000000);
+    record_event("raftmgr_elect", 1000); /* read from the log of an earlier start */
+    record_event("raftmgr_fence", clock_wall_us() + 1000000);
+    record_event("repmgrd_pause", clock_wall_us() + 1000000); /* not asked for */
+    record_event("raftmgr_elect", clock_wall_us() + 1000000);
     leader.manager.lead.raft.leader = true;
-    expect_output(path, "b it's $(id)\nc it's $(id)\n");
-    record_event("d", clock_wall_us() + 1000000);
-    expect_output(path, "b it's $(id)\nc it's $(id)\nd it's $(id)\n");
+    expect_output(path, TOLD("raftmgr_fence") TOLD("raftmgr_elect"));
+    record_event("standby_promote", clock_wall_us() + 1000000);
+    expect_output(path, TOLD("raftmgr_fence") TOLD("raftmgr_elect") TOLD("standby_promote"));
     leader.manager.lead.raft.leader = false;
-    record_event("a", clock_wall_us() + 1000000);
+    record_event("raftmgr_join", clock_wall_us() + 1000000);
     hook_turn(hook, leader.manager.lead.raft.leader);
     leader.manager.lead.raft.leader = true;
-    record_event("b", clock_wall_us() + 1000000);
-    expect_output(path, "b it's $(id)\nc it's $(id)\nd it's $(id)\nb it's $(id)\n");
-    record_event("c", clock_wall_us() + 1000000); /* the leadership moves while the first command runs */
-    record_event("d", clock_wall_us() + 1000000);
+    record_event("raftmgr_fence", clock_wall_us() + 1000000);
+    expect_output(path, TOLD("raftmgr_fence") TOLD("raftmgr_elect") TOLD("standby_promote") TOLD("raftmgr_fence"));
+    record_event("raftmgr_elect", clock_wall_us() + 1000000); /* the leadership moves while the first command runs */
+    record_event("standby_promote", clock_wall_us() + 1000000);
     hook_turn(hook, leader.manager.lead.raft.leader);
     leader.manager.lead.raft.leader = false;
-    record_event("a", clock_wall_us() + 1000000); /* the new leader runs it */
-    expect_output(path, "b it's $(id)\nc it's $(id)\nd it's $(id)\nb it's $(id)\nc it's $(id)\nd it's $(id)\n");
+    record_event("raftmgr_join", clock_wall_us() + 1000000); /* the new leader runs it */
+    expect_output(path, TOLD("raftmgr_fence") TOLD("raftmgr_elect") TOLD("standby_promote") TOLD("raftmgr_fence")
+                            TOLD("raftmgr_elect") TOLD("standby_promote"));
     hook_close(hook);
     (void)uv_run(&leader.loop, UV_RUN_DEFAULT);
     CU_ASSERT_EQUAL(uv_loop_close(&leader.loop), 0);

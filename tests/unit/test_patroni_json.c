@@ -91,8 +91,8 @@ static void lists_promotions(void)
     apply_at(agreed_promoted(cluster), WORLD_WALL_US + 72000000);
     compare_with_golden("history", patroni_json_history(&world.facts));
     for (uint32_t i = 0; i < RECORDS_MAX; i++)
-        if (strcmp(cluster->records[i].event, "repmgrd_failover_promote") == 0)
-            cluster->records[i].event[0] = '\0';
+        if (cluster->records[i].kind == RECORD_FAILOVER_PROMOTE)
+            cluster->records[i].kind = 0;
     compare_with_golden("history-old", patroni_json_history(&world.facts)); /* the first record is not kept any more */
 }
 

@@ -22,7 +22,7 @@ static void promote(uint64_t token)
     cluster->token = (struct token){ token };
     cluster->primary =
         (struct primary){ .node_id = B, .phase = PRIMARY_ACTIVE, .token = { token }, .position = { 77 } };
-    *record = (struct record){ .node_id = B, .token = { token }, .event = "repmgrd_failover_promote" };
+    *record = (struct record){ .node_id = B, .token = { token }, .kind = RECORD_FAILOVER_PROMOTE, .former_primary = 3 };
     (void)text_copy(record->text, sizeof record->text, "node \"node2\" (ID: 2) promoted; old primary \"n\" (ID: 3)");
 }
 

@@ -153,7 +153,8 @@ static void add_record(int number)
     struct record *next = &cluster->records[cluster->record_count++ % RECORDS_MAX];
 
     *next = (struct record){ .wall_us = number, .node_id = A, .successful = true };
-    (void)snprintf(next->event, sizeof next->event, "event%d", number);
+    next->kind = RECORD_CONFIG;
+    (void)snprintf(next->text, sizeof next->text, "event%d", number);
 }
 
 /* Every event once, in order, in as many steps as it takes; then nothing changes any more. */
@@ -180,7 +181,7 @@ static void each_event_once(void)
     repmgr_rows_make(&world.manager, &before, WORLD_NOW_US, &after);
     CU_ASSERT(!repmgr_rows_equal(&before, &after));
     CU_ASSERT_EQUAL_FATAL(after.event_count, 1);
-    CU_ASSERT_STRING_EQUAL(after.events[0].event, "event21");
+    CU_ASSERT_STRING_EQUAL(after.events[0].details, "event21");
 
     /* More records than the log's state keeps: only the kept ones are written. */
     before = after;

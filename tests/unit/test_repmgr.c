@@ -6,13 +6,9 @@
  */
 #include "cli/repmgr.h"
 
-#include <glob.h>
-
-#include "base/file.h"
+#include "core/log/records.h"
 #include "core/settings.h"
 #include "unit.h"
-
-#define SOURCE_BYTES_MAX (1u << 20)
 
 static struct cli cli;
 
@@ -156,35 +152,14 @@ static void parameters(void)
 #include "repmgr_surface.def"
 }
 
-/* The commands of the log write the events. */
-static bool event_is_written(const char *name)
-{
-    char quoted[NAME_SIZE + 2];
-    glob_t files;
-    bool found = false;
-
-    (void)snprintf(quoted, sizeof quoted, "\"%s\"", name);
-    CU_ASSERT_EQUAL_FATAL(glob("src/core/log/rules_*.c", 0, NULL, &files), 0);
-    for (size_t i = 0; i < files.gl_pathc && !found; i++) {
-        AUTO(buf) source;
-        struct err err;
-        buf_init(&source, SOURCE_BYTES_MAX);
-        CU_ASSERT_EQUAL_FATAL(file_read(files.gl_pathv[i], &source, &err), 0);
-        buf_put_u8(&source, 0);
-        found = strstr((char *)source.bytes, quoted);
-    }
-    globfree(&files);
-    return found;
-}
-
 static void expect_event(const char *name)
 {
     const struct repmgr_row *row = answer_to(repmgr_events, name);
     bool same = row && (row->answer == REPMGR_SAME || row->answer == REPMGR_BETTER);
 
     if (row)
-        expect(event_is_written(name) == same && (same || row->text[0]), name,
-               "src/cli/repmgr.def and src/core/log/rules_*.c do not agree whether it is written, or it has no text");
+        expect((record_kind_by_name(name) != 0) == same && (same || row->text[0]), name,
+               "src/cli/repmgr.def and src/core/log/records.def do not agree whether it is written, or it has no text");
 }
 
 static void events(void)

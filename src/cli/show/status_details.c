@@ -61,6 +61,8 @@ static void print_raft(const struct status *status, FILE *out)
                 raft->commit_index, raft->applied_index);
     if (status->cluster.given)
         fprintf(out, LABEL "%s\n", "Cluster:", cluster->id);
+    if (status->format.given)
+        fprintf(out, LABEL "%" PRId64 "\n", "Format:", status->format.agreed);
 }
 
 static void print_here(const struct status *status, FILE *out)
@@ -104,11 +106,13 @@ static void put_position(const struct status *status, const struct status_member
     table_put(table, "%s", lease);
     table_put(table, "%s", !member->has_guard_armed ? "" : member->guard_armed ? "armed" : "off");
     table_put(table, "%s", age);
+    table_put(table, "%s", member->daemon_version);
 }
 
 static void print_positions(const struct status *status, FILE *out)
 {
-    static const char *const headings[] = { "ID", "Raft", "Timeline", "LSN", "Lease", "Guard", "Last report", NULL };
+    static const char *const headings[] = { "ID",    "Raft",        "Timeline", "LSN", "Lease",
+                                            "Guard", "Last report", "Version",  NULL };
     AUTO(table) table;
 
     table_init(&table, headings);

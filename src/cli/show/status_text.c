@@ -5,6 +5,7 @@
 #include "cli/show/status_text.h"
 
 #include "base/err.h"
+#include "base/text.h"
 #include "cli/control.h"
 #include "cli/show/status_parts.h"
 #include "cli/table.h"
@@ -249,6 +250,25 @@ static void print_synchronous(const struct status *status, const struct page *pa
     }
 }
 
+/* Only while the members differ, or the format is not the newest. --verbose always shows the versions. */
+static void print_upgrade(const struct status *status, const struct page *page)
+{
+    char versions[2048] = "";
+    size_t used = 0;
+    bool mixed = false;
+
+    EACH (member, status->members) {
+        mixed |= member->has_daemon_version && strcmp(member->daemon_version, status->node.daemon_version) != 0;
+        used += text_print(versions + used, sizeof versions - used, "%s%s %s", used ? ", " : "", member->node_name,
+                           member->has_daemon_version ? member->daemon_version : "(not known)");
+    }
+    if (mixed || status->format.has_waiting_for)
+        page_put(page, PAGE_PLAIN, "Versions: ", "%s", versions);
+    if (status->format.has_waiting_for)
+        page_put(page, PAGE_PLAIN, "Upgrade: ", "the cluster has format %" PRId64 ". Format %" PRId64 " waits for %s",
+                 status->format.agreed, status->format.newest, status->format.waiting_for);
+}
+
 void status_text(const struct status *status, bool verbose, const struct page *page)
 {
     print_verdict(status, page);
@@ -261,6 +281,7 @@ void status_text(const struct status *status, bool verbose, const struct page *p
         print_members(status, page);
         print_synchronous(status, page);
         print_candidates(status, page);
+        print_upgrade(status, page);
     }
     if (verbose)
         status_details(status, page);

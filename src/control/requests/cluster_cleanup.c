@@ -26,7 +26,7 @@ static void cluster_cleanup_step(struct request *request)
     cleanup->begun = true;
     const struct record *record =
         cluster_find_record(manager_snapshot(manager).cluster, manager_snapshot(manager).node->node_id,
-                            "cluster_cleanup", cleanup->record_count);
+                            RECORD_CLUSTER_CLEANUP, cleanup->record_count);
     if (record) {
         request_answer(request, json_pack("{s:s}", "details", record->text));
         return;

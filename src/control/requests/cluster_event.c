@@ -25,7 +25,7 @@ static bool cluster_event_matches(const struct cluster_event *wanted, const stru
 {
     const struct member *named = wanted->node_name[0] ? cluster_member_by_name(cluster, wanted->node_name) : NULL;
 
-    if (wanted->event[0] && strcmp(wanted->event, record->event) != 0)
+    if (wanted->event[0] && strcmp(wanted->event, record_name(record->kind)) != 0)
         return false;
     if (wanted->node_id != 0 && wanted->node_id != record->node_id)
         return false;
@@ -38,7 +38,7 @@ static json_t *cluster_event_json(const struct request *request, const struct re
     json_t *event = request_node_json(request, record->node_id);
 
     clock_wall_text(record->wall_us, at, sizeof at);
-    (void)json_object_set_new(event, "event", json_string(record->event));
+    (void)json_object_set_new(event, "event", json_string(record_name(record->kind)));
     (void)json_object_set_new(event, "successful", json_boolean(record->successful));
     (void)json_object_set_new(event, "timestamp", json_string(at));
     (void)json_object_set_new(event, "at_us", json_integer(record->wall_us));

@@ -2,6 +2,7 @@
 #include "control/request.h"
 
 #include "base/text.h"
+#include "control/format_max.h"
 
 struct config_set {
     char name[NAME_SIZE];
@@ -72,10 +73,16 @@ static void config_set_propose(struct request *request)
 static void config_set_step(struct request *request)
 {
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
-    const struct config_set *set = request->task;
+    struct config_set *set = request->task;
     char differs[TEXT_SIZE];
 
-    if (!request_knows_cluster(request) || (!set->begun && !config_set_begin(request)))
+    if (!request_knows_cluster(request))
+        return;
+    if (text_is_same(set->name, FORMAT_MAX_SETTING)) {
+        format_max_step(request, set->value, set->old[0] ? set->old : format_max_text(cluster, set->old));
+        return;
+    }
+    if (!set->begun && !config_set_begin(request))
         return;
     if (!settings_policy_diff(&cluster->policy, &set->policy, differs, sizeof differs))
         config_set_answer(request);

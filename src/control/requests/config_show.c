@@ -1,6 +1,7 @@
 /* config_show.c - the settings of the cluster and of this node. */
 #include "control/request.h"
 
+#include "control/format_max.h"
 #include "core/member_settings.h"
 
 /*
@@ -33,7 +34,8 @@ static json_t *config_show_shared(const struct shared_parameters *shared)
     struct shared_parameter row;
 
     for (const char *at = shared->text; (at = shared_next(at, &row)) != NULL;)
-        (void)json_object_set_new(object, row.name, request_text_json(row.value));
+        if (strcmp(row.name, FORMAT_MAX_PARAMETER) != 0)
+            (void)json_object_set_new(object, row.name, request_text_json(row.value));
     return object;
 }
 
@@ -57,6 +59,7 @@ static void config_show_step(struct request *request)
         if (strcmp(own, text) != 0)
             (void)json_object_set_new(differs, row->name, json_string(own));
     }
+    (void)json_object_set_new(agreed, FORMAT_MAX_SETTING, json_string(format_max_text(cluster, text)));
     json_t *node = config_show_node(settings, cluster_member(cluster, settings->node_id), differs);
     request_answer(request, json_pack("{s:o, s:o, s:o, s:o}", "cluster", agreed, "file", differs, "node", node,
                                       "postgresql", config_show_shared(&cluster->shared)));

@@ -324,7 +324,7 @@ static void failover_consider(struct request *request, enum command_kind kind)
 }
 
 /* The override is committed when the state has a record of it. */
-static bool failover_is_committed(const struct request *request, const char *event)
+static bool failover_is_committed(const struct request *request, enum record_kind event)
 {
     const struct failover *failover = request->task;
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
@@ -332,14 +332,14 @@ static bool failover_is_committed(const struct request *request, const char *eve
     for (uint64_t i = cluster->record_count; i > failover->records_before && i + RECORDS_MAX > cluster->record_count;
          i--) {
         const struct record *record = &cluster->records[(i - 1) % RECORDS_MAX];
-        if (strcmp(record->event, event) == 0 && token_is(record->token, failover->token) &&
+        if (record->kind == event && token_is(record->token, failover->token) &&
             record->node_id == command_about(&failover->command))
             return true;
     }
     return false;
 }
 
-static void failover_override(struct request *request, enum command_kind kind, const char *event)
+static void failover_override(struct request *request, enum command_kind kind, enum record_kind event)
 {
     struct failover *failover = request->task;
 
@@ -370,19 +370,19 @@ static bool failover_names_node(struct request *request)
 
 static void accept_loss_step(struct request *request)
 {
-    failover_override(request, COMMAND_ACCEPT_LOSS, "raftmgr_accept_loss");
+    failover_override(request, COMMAND_ACCEPT_LOSS, RECORD_ACCEPT_LOSS);
 }
 
 static void write_off_step(struct request *request)
 {
     if (failover_names_node(request))
-        failover_override(request, COMMAND_WRITE_OFF, "raftmgr_write_off");
+        failover_override(request, COMMAND_WRITE_OFF, RECORD_WRITE_OFF);
 }
 
 static void host_off_step(struct request *request)
 {
     if (failover_names_node(request))
-        failover_override(request, COMMAND_HOST_OFF, "raftmgr_host_off");
+        failover_override(request, COMMAND_HOST_OFF, RECORD_HOST_OFF);
 }
 
 #define OVERRIDE .timeout_ms = REQUEST_QUICK_MS, .arguments = failover_arguments, .task_size = sizeof(struct failover)

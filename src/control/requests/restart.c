@@ -132,7 +132,7 @@ static bool restart_order(struct request *request)
                        "PostgreSQL was not restarted, because a failover or switchover began");
         return false;
     }
-    return cluster_find_record(manager_snapshot(manager).cluster, restart->node_id, "raftmgr_restart_order",
+    return cluster_find_record(manager_snapshot(manager).cluster, restart->node_id, RECORD_RESTART_ORDER,
                                restart->order.record_count) ||
            request_propose(request, &command);
 }

@@ -211,14 +211,14 @@ static void switchover_check(struct request *request)
 
 /* The first record of this event since the checks, under the same token; NULL: there is none. */
 static const struct record *switchover_find_record(const struct switchover *switchover, const struct cluster *cluster,
-                                                   const char *event)
+                                                   enum record_kind event)
 {
     uint64_t oldest = cluster->record_count > RECORDS_MAX ? cluster->record_count - RECORDS_MAX : 0;
 
     for (uint64_t i = switchover->record_count > oldest ? switchover->record_count : oldest; i < cluster->record_count;
          i++) {
         const struct record *record = &cluster->records[i % RECORDS_MAX];
-        if (token_is(record->token, switchover->token) && strcmp(record->event, event) == 0)
+        if (token_is(record->token, switchover->token) && record->kind == event)
             return record;
     }
     return NULL;
@@ -229,7 +229,7 @@ static void switchover_propose(struct request *request)
     struct switchover *switchover = request->task;
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     /* The switchover may have ended already, which only the history shows. */
-    const struct record *committed = switchover_find_record(switchover, cluster, "raftmgr_switchover");
+    const struct record *committed = switchover_find_record(switchover, cluster, RECORD_SWITCHOVER);
     int32_t committed_to = committed ? committed->node_id : 0;
 
     if (committed_to == switchover->to_id) {
@@ -286,7 +286,7 @@ static void switchover_run(struct request *request)
     const struct primary *primary = &cluster->primary;
     const struct member *now = cluster_member(cluster, primary->node_id);
     const char *name = now ? now->name : "";
-    const struct record *refused = switchover_find_record(switchover, cluster, "raftmgr_call_off");
+    const struct record *refused = switchover_find_record(switchover, cluster, RECORD_CALL_OFF);
 
     switchover_watch(request);
     if (cluster->operation.kind != OPERATION_NONE || primary->phase != PRIMARY_ACTIVE)

@@ -12,14 +12,14 @@
 /* Events that tell how a node became the primary, and how a server went on in its place. */
 static bool why_is_about_primary(const struct record *record)
 {
-    static const char *const events[] = {
-        "cluster_created",          "raftmgr_fence",   "raftmgr_host_off",   "raftmgr_accept_loss",
-        "raftmgr_write_off",        "raftmgr_elect",   "raftmgr_begin_anew", "standby_switchover",
-        "repmgrd_failover_promote", "standby_promote", "raftmgr_restart",
+    static const enum record_kind events[] = {
+        RECORD_CLUSTER_CREATED,  RECORD_FENCE,           RECORD_HOST_OFF,   RECORD_ACCEPT_LOSS,
+        RECORD_WRITE_OFF,        RECORD_ELECT,           RECORD_BEGIN_ANEW, RECORD_STANDBY_SWITCHOVER,
+        RECORD_FAILOVER_PROMOTE, RECORD_STANDBY_PROMOTE, RECORD_RESTART,
     };
 
     for (size_t i = 0; i < ARRAY_LEN(events); i++)
-        if (strcmp(record->event, events[i]) == 0)
+        if (record->kind == events[i])
             return true;
     return false;
 }

@@ -8,17 +8,30 @@
 
 struct cluster;
 
+enum record_kind {
+#define RECORD(number, kind, name) RECORD_##kind = (number),
+#include "core/log/records.def"
+#undef RECORD
+    RECORD_KINDS /* one above the last number */
+};
+
 struct record {
     int64_t wall_us;
     int32_t node_id;
     struct token token;
-    char event[48]; /* repmgr's event names where it has one */
+    enum record_kind kind;
+    int32_t former_primary; /* STANDBY_SWITCHOVER, FAILOVER_PROMOTE: the node that was replaced; otherwise 0 */
     bool successful;
-    char text[TEXT_SIZE];
+    char text[TEXT_SIZE]; /* for people: no program reads it */
 };
 
-/* The newest event of this name about this node, if it is newer than the first `since` ones; NULL: there is none. */
-const struct record *cluster_find_record(const struct cluster *cluster, int32_t node_id, const char *event,
+/* "standby_promote", for example; "" for a number that belongs to no event. */
+const char *record_name(enum record_kind kind);
+/* The event with this name; 0: there is none. */
+enum record_kind record_kind_by_name(const char *name);
+
+/* The newest event of this kind about this node, if it is newer than the first `since` ones; NULL: there is none. */
+const struct record *cluster_find_record(const struct cluster *cluster, int32_t node_id, enum record_kind kind,
                                          uint64_t since);
 
 #endif

@@ -25,7 +25,7 @@ enum apply_result rules_refuse(char *reason, const char *format, ...)
     return APPLY_REFUSED;
 }
 
-void rules_record(struct cluster *cluster, const struct command *command, int32_t node_id, const char *event,
+void rules_record(struct cluster *cluster, const struct command *command, int32_t node_id, enum record_kind kind,
                   const char *format, ...)
 {
     struct record *record = &cluster->records[cluster->record_count % RECORDS_MAX];
@@ -33,9 +33,15 @@ void rules_record(struct cluster *cluster, const struct command *command, int32_
 
     *record =
         (struct record){ .wall_us = command->wall_us, .node_id = node_id, .token = cluster->token, .successful = true };
-    (void)text_copy(record->event, sizeof record->event, event);
+    record->kind = kind;
     va_start(args, format);
     (void)text_vprint(record->text, sizeof record->text, format, args);
     va_end(args);
     cluster->record_count++;
+}
+
+struct record *rules_last_record(struct cluster *cluster)
+{
+    assert(cluster->record_count > 0);
+    return &cluster->records[(cluster->record_count - 1) % RECORDS_MAX];
 }

@@ -31,8 +31,9 @@ const struct member *rules_find_stuck_removal(const struct cluster *cluster, con
 /* Shared by the rules. */
 struct member *rules_member(struct cluster *cluster, int32_t node_id);
 enum apply_result rules_refuse(char *reason, const char *format, ...) PRINTF_LIKE(2, 3);
-void rules_record(struct cluster *cluster, const struct command *command, int32_t node_id, const char *event,
+void rules_record(struct cluster *cluster, const struct command *command, int32_t node_id, enum record_kind kind,
                   const char *format, ...) PRINTF_LIKE(5, 6);
+struct record *rules_last_record(struct cluster *cluster);
 
 /* rules_timelines.c: the next number above `above` that no other member takes for its first timeline of an epoch. */
 struct timeline rules_own_timeline(uint64_t raft_id, uint32_t above);

@@ -5,8 +5,6 @@
  */
 #include "core/log/rules.h"
 
-#define EVENT_NAME "cluster_cleanup"
-
 void fields_cleanup(struct walk *walk, struct command *command)
 {
     struct command_cleanup *cleanup = &command->cleanup;
@@ -25,13 +23,13 @@ enum apply_result rules_cleanup(struct cluster *cluster, const struct command *c
 
     if (!member)
         return rules_refuse(reason, "raft id %" PRIu64 " is not a member", command->raft_id);
-    if (cluster_find_record(cluster, member->node_id, EVENT_NAME, cleanup->record_count))
+    if (cluster_find_record(cluster, member->node_id, RECORD_CLUSTER_CLEANUP, cleanup->record_count))
         return APPLY_NOTHING; /* a command that was sent twice makes one event */
     if (cleanup->standby_id)
         (void)snprintf(node, sizeof node, " for node %" PRId32, cleanup->standby_id);
     if (cleanup->keep_days)
         (void)snprintf(kept, sizeof kept, "; records newer than %" PRId32 " day(s) retained", cleanup->keep_days);
-    rules_record(cluster, command, member->node_id, EVENT_NAME, "%smonitoring records deleted%s%s",
+    rules_record(cluster, command, member->node_id, RECORD_CLUSTER_CLEANUP, "%smonitoring records deleted%s%s",
                  cleanup->keep_days ? "" : "all ", node, kept);
     return APPLY_OK;
 }

@@ -24,7 +24,7 @@ enum apply_result rules_connection(struct cluster *cluster, const struct command
         return APPLY_NOTHING;
     member->disconnected = connection->disconnected;
     rules_record(cluster, command, cluster->primary.node_id,
-                 member->disconnected ? "child_node_disconnect" : "child_node_reconnect",
+                 member->disconnected ? RECORD_CHILD_NODE_DISCONNECT : RECORD_CHILD_NODE_RECONNECT,
                  "standby node \"%s\" (ID: %d) has %s", member->name, member->node_id,
                  member->disconnected ? "disconnected" : "reconnected");
     return APPLY_OK;

@@ -111,7 +111,7 @@ enum apply_result rules_begin_anew(struct cluster *cluster, const struct command
         .overrides = { .accepted = true },
     };
     (void)text_copy(cluster->operation.reason, sizeof cluster->operation.reason, "the majority was lost for good");
-    rules_record(cluster, command, self->node_id, "raftmgr_begin_anew",
+    rules_record(cluster, command, self->node_id, RECORD_BEGIN_ANEW,
                  "an operator let node \"%s\" (ID: %d) go on alone, because the majority was lost for good", self->name,
                  self->node_id);
     return APPLY_OK;

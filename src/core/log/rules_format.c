@@ -21,7 +21,7 @@ enum apply_result rules_format(struct cluster *cluster, const struct command *co
     if (format <= cluster->format)
         return APPLY_NOTHING;
     cluster->format = format;
-    rules_record(cluster, command, 0, "raftmgr_format",
+    rules_record(cluster, command, 0, RECORD_FORMAT,
                  "all members run a version that has format %" PRIu32 ", and the cluster uses it", format);
     return APPLY_OK;
 }

@@ -89,6 +89,6 @@ enum apply_result rules_member_set(struct cluster *cluster, const struct command
     member_set_copy(member, set);
     member->set_by_operator |= set->which;
     member->set_version = cluster->version;
-    rules_record(cluster, command, member->node_id, "raftmgr_member_set", "%s", set->change);
+    rules_record(cluster, command, member->node_id, RECORD_MEMBER_SET, "%s", set->change);
     return APPLY_OK;
 }

@@ -78,9 +78,9 @@ enum apply_result rules_found(struct cluster *cluster, const struct command *com
         .permitted_at = version,
         .since_us = command->wall_us,
     };
-    rules_record(cluster, command, found->node_id, "cluster_created", "cluster founded by node \"%s\" (ID: %d)",
+    rules_record(cluster, command, found->node_id, RECORD_CLUSTER_CREATED, "cluster founded by node \"%s\" (ID: %d)",
                  found->name, found->node_id);
-    rules_record(cluster, command, found->node_id, "primary_register", "%s", "");
+    rules_record(cluster, command, found->node_id, RECORD_PRIMARY_REGISTER, "%s", "");
     return APPLY_OK;
 }
 
@@ -194,9 +194,8 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
     member_take_profile(member, &join->profile);
     if (member->kind == NODE_WITNESS)
         member->priority = 0;
-    rules_record(cluster, command, member->node_id, "raftmgr_join",
-                 "node \"%s\" (ID: %d) admitted under raft id %" PRIu64, member->name, member->node_id,
-                 member->raft_id);
+    rules_record(cluster, command, member->node_id, RECORD_JOIN, "node \"%s\" (ID: %d) admitted under raft id %" PRIu64,
+                 member->name, member->node_id, member->raft_id);
     return APPLY_OK;
 }
 
@@ -215,7 +214,7 @@ enum apply_result rules_register(struct cluster *cluster, const struct command *
         return APPLY_NOTHING;
     member->registered = true;
     bool witness = member->kind == NODE_WITNESS;
-    rules_record(cluster, command, member->node_id, witness ? "witness_register" : "standby_register",
+    rules_record(cluster, command, member->node_id, witness ? RECORD_WITNESS_REGISTER : RECORD_STANDBY_REGISTER,
                  "%s registration succeeded; upstream node ID is %d", witness ? "witness" : "standby",
                  cluster->primary.node_id);
     return APPLY_OK;
@@ -307,7 +306,7 @@ enum apply_result rules_policy(struct cluster *cluster, const struct command *co
     cluster->policy_version = cluster->version;
     if (next->lease_ttl_ms > cluster->lease_max_ms)
         cluster->lease_max_ms = next->lease_ttl_ms;
-    rules_record(cluster, command, 0, "raftmgr_config", "%s", command->policy.change);
+    rules_record(cluster, command, 0, RECORD_CONFIG, "%s", command->policy.change);
     return APPLY_OK;
 }
 

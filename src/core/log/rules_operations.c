@@ -37,9 +37,8 @@ enum apply_result rules_fence(struct cluster *cluster, const struct command *com
     cluster->operation.overrides = kept;
     (void)text_copy(cluster->operation.reason, sizeof cluster->operation.reason, fence->reason);
     cluster->token.no++;
-    rules_record(cluster, command, from, "raftmgr_fence",
-                 "a failover begins (token %" PRIu64 "); node %d is replaced: %s", cluster->token.no, from,
-                 fence->reason);
+    rules_record(cluster, command, from, RECORD_FENCE, "a failover begins (token %" PRIu64 "); node %d is replaced: %s",
+                 cluster->token.no, from, fence->reason);
     return APPLY_OK;
 }
 
@@ -121,7 +120,7 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
     cluster->requirements[0].version = ++cluster->requirement_version;
     cluster->requirements[0].token = cluster->token;
     cluster->pause = PAUSE_OFF; /* only the old primary's lease had no end, and it is over; the winner's lease ends */
-    rules_record(cluster, command, elect->node_id, "raftmgr_elect",
+    rules_record(cluster, command, elect->node_id, RECORD_ELECT,
                  "node %d elected under token %" PRIu64 " for timeline %" PRIu32, elect->node_id, cluster->token.no,
                  cluster->primary.timeline.no);
     return APPLY_OK;
@@ -152,17 +151,18 @@ enum apply_result rules_promoted(struct cluster *cluster, const struct command *
     const struct member *old = cluster_member(cluster, from);
     const char *old_name = old ? old->name : "";
     if (from == primary->node_id)
-        rules_record(cluster, command, primary->node_id, "standby_promote",
+        rules_record(cluster, command, primary->node_id, RECORD_STANDBY_PROMOTE,
                      "server \"%s\" (ID: %d) is primary again on timeline %" PRIu32, proposer->name, primary->node_id,
                      primary->timeline.no);
     else if (operation->kind == OPERATION_SWITCHOVER)
-        rules_record(cluster, command, primary->node_id, "standby_switchover",
+        rules_record(cluster, command, primary->node_id, RECORD_STANDBY_SWITCHOVER,
                      "node \"%s\" (ID: %d) promoted to primary, node \"%s\" (ID: %d) demoted to standby",
                      proposer->name, primary->node_id, old_name, from);
     else
-        rules_record(cluster, command, primary->node_id, "repmgrd_failover_promote",
+        rules_record(cluster, command, primary->node_id, RECORD_FAILOVER_PROMOTE,
                      "node \"%s\" (ID: %d) promoted to primary; old primary \"%s\" (ID: %d) marked as failed",
                      proposer->name, primary->node_id, old_name, from);
+    rules_last_record(cluster)->former_primary = from != primary->node_id ? from : 0;
     rules_timeline_begins(cluster, primary->timeline, promoted->begin);
     primary->phase = PRIMARY_ACTIVE;
     primary->position = promoted->begin;
@@ -201,7 +201,7 @@ enum apply_result rules_restart(struct cluster *cluster, const struct command *c
     if (restart->permitted_at != primary->permitted_at || restart->start_no != member->start_no)
         return rules_refuse(reason, "the restart was permitted already, or the daemon has restarted since");
     primary->permitted_at = cluster->version;
-    rules_record(cluster, command, member->node_id, "raftmgr_restart",
+    rules_record(cluster, command, member->node_id, RECORD_RESTART,
                  "PostgreSQL on node \"%s\" (ID: %d) is started again: %s", member->name, member->node_id,
                  restart->reason);
     return APPLY_OK;
@@ -237,7 +237,7 @@ enum apply_result rules_switchover(struct cluster *cluster, const struct command
         .since_us = command->wall_us,
         .overrides = overrides_kept(cluster),
     };
-    rules_record(cluster, command, target->node_id, "raftmgr_switchover", "switchover from node %d to node %d begins",
+    rules_record(cluster, command, target->node_id, RECORD_SWITCHOVER, "switchover from node %d to node %d begins",
                  cluster->primary.node_id, target->node_id);
     return APPLY_OK;
 }
@@ -259,9 +259,9 @@ enum apply_result rules_call_off(struct cluster *cluster, const struct command *
         return rules_refuse(reason, "that switchover is not open, or another primary was elected");
     if (!proposer || proposer->node_id != operation->from)
         return rules_refuse(reason, "only the old primary's node can call a switchover off");
-    rules_record(cluster, command, operation->to, "raftmgr_call_off", "switchover from node %d to node %d refused: %s",
+    rules_record(cluster, command, operation->to, RECORD_CALL_OFF, "switchover from node %d to node %d refused: %s",
                  operation->from, operation->to, call_off->reason);
-    cluster->records[(cluster->record_count - 1) % RECORDS_MAX].successful = false;
+    rules_last_record(cluster)->successful = false;
     cluster->operation = (struct operation){ .kind = OPERATION_NONE, .overrides = overrides_kept(cluster) };
     return APPLY_OK;
 }
@@ -287,7 +287,7 @@ enum apply_result rules_pause(struct cluster *cluster, const struct command *com
             return rules_refuse(reason, "another operator has paused or unpaused the cluster at the same time");
         cluster->pause = PAUSE_ON;
         cluster->pause_version = cluster->version;
-        rules_record(cluster, command, 0, "repmgrd_pause", "%s", "automatic failover is paused");
+        rules_record(cluster, command, 0, RECORD_PAUSE, "%s", "automatic failover is paused");
         return APPLY_OK;
     }
     if (wanted->state == PAUSE_ENDING) {
@@ -297,7 +297,7 @@ enum apply_result rules_pause(struct cluster *cluster, const struct command *com
             return rules_refuse(reason, "another operator has paused or unpaused the cluster at the same time");
         cluster->pause = PAUSE_ENDING;
         cluster->pause_version = cluster->version;
-        rules_record(cluster, command, 0, "repmgrd_unpause", "%s", "automatic failover is active again");
+        rules_record(cluster, command, 0, RECORD_UNPAUSE, "%s", "automatic failover is active again");
         return APPLY_OK;
     }
     if (cluster->pause != PAUSE_ENDING)

@@ -140,7 +140,7 @@ enum apply_result rules_write_off(struct cluster *cluster, const struct command 
     cluster->operation.overrides.accepted =
         false; /* it was given in another situation: the remaining directories must report */
     member->written_off = true;
-    rules_record(cluster, command, override->node_id, "raftmgr_write_off",
+    rules_record(cluster, command, override->node_id, RECORD_WRITE_OFF,
                  "the data of node \"%s\" (ID: %d) was given up: %s", member->name, override->node_id, override->loss);
     return APPLY_OK;
 }
@@ -158,7 +158,7 @@ enum apply_result rules_accept_loss(struct cluster *cluster, const struct comman
     override_keep_position(cluster, override);
     cluster->operation.overrides.accepted = true;
     member->written_off = false; /* if no other node is left, the operator names one that was written off before */
-    rules_record(cluster, command, override->node_id, "raftmgr_accept_loss", "%s", override->loss);
+    rules_record(cluster, command, override->node_id, RECORD_ACCEPT_LOSS, "%s", override->loss);
     return APPLY_OK;
 }
 
@@ -184,7 +184,7 @@ enum apply_result rules_host_off(struct cluster *cluster, const struct command *
     if (cluster->operation.overrides.host_off)
         return APPLY_NOTHING;
     cluster->operation.overrides.host_off = true;
-    rules_record(cluster, command, host_off->node_id, "raftmgr_host_off",
+    rules_record(cluster, command, host_off->node_id, RECORD_HOST_OFF,
                  "an operator confirmed that the host of node \"%s\" (ID: %d) is off: the failover with token %" PRIu64
                  " does not wait for its lease",
                  member->name, member->node_id, host_off->token.no);
@@ -209,7 +209,7 @@ enum apply_result rules_nominate(struct cluster *cluster, const struct command *
     if (member->nominated)
         return APPLY_NOTHING;
     member->nominated = true;
-    rules_record(cluster, command, member->node_id, "raftmgr_nominate",
+    rules_record(cluster, command, member->node_id, RECORD_NOMINATE,
                  "an operator lets node \"%s\" (ID: %d) become primary in this failover", member->name,
                  member->node_id);
     return APPLY_OK;

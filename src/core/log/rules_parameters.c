@@ -42,7 +42,7 @@ enum apply_result rules_parameter(struct cluster *cluster, const struct command 
         return rules_refuse(reason, "the parameters of all nodes may have %d bytes together: remove one first",
                             SHARED_BYTES_MAX);
     cluster->shared.version = cluster->version;
-    rules_record(cluster, command, 0, "raftmgr_parameter", "%s: %s -> %s", name, parameter_shown(name, before),
+    rules_record(cluster, command, 0, RECORD_PARAMETER, "%s: %s -> %s", name, parameter_shown(name, before),
                  parameter_shown(name, value));
     return APPLY_OK;
 }

@@ -84,7 +84,7 @@ static enum apply_result removal_finish(struct cluster *cluster, const struct co
         return rules_refuse(reason, "nobody has asked to remove node %d", member->node_id);
     if (member->voter || cluster_requires(cluster, member))
         return rules_refuse(reason, "node %d still has a vote, or may hold acknowledged commits", member->node_id);
-    rules_record(cluster, command, member->node_id, witness ? "witness_unregister" : "standby_unregister",
+    rules_record(cluster, command, member->node_id, witness ? RECORD_WITNESS_UNREGISTER : RECORD_STANDBY_UNREGISTER,
                  "node \"%s\" (ID: %d) removed from the cluster", member->name, member->node_id);
     rules_drop_slot(cluster, member);
     size_t after = (size_t)(&cluster->members[--cluster->member_count] - member);

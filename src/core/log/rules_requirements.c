@@ -40,10 +40,10 @@ static void record_changes(struct cluster *cluster, const struct command *comman
         bool was = member->directory.no != 0 && requirement_names(older, member->directory);
         bool is = member->directory.no != 0 && requirement_names(newer, member->directory);
         if (is && !was)
-            rules_record(cluster, command, member->node_id, "raftmgr_sync_enter",
+            rules_record(cluster, command, member->node_id, RECORD_SYNC_ENTER,
                          "standby \"%s\" (ID: %d) is synchronous now", member->name, member->node_id);
         else if (was && !is)
-            rules_record(cluster, command, member->node_id, "raftmgr_sync_leave",
+            rules_record(cluster, command, member->node_id, RECORD_SYNC_LEAVE,
                          "standby \"%s\" (ID: %d) is not synchronous any more", member->name, member->node_id);
     }
 }

@@ -6,8 +6,6 @@
  */
 #include "core/log/rules.h"
 
-#define EVENT_NAME "raftmgr_restart_order"
-
 void fields_restart_order(struct walk *walk, struct command *command)
 {
     struct command_restart_order *order = &command->restart_order;
@@ -27,9 +25,9 @@ enum apply_result rules_restart_order(struct cluster *cluster, const struct comm
         return rules_refuse(reason, "node %d is not a member with data, or was admitted anew", order->node_id);
     if (!token_is(order->token, cluster->token) || cluster->operation.kind != OPERATION_NONE)
         return rules_refuse(reason, "a failover or switchover has begun");
-    if (cluster_find_record(cluster, order->node_id, EVENT_NAME, order->record_count))
+    if (cluster_find_record(cluster, order->node_id, RECORD_RESTART_ORDER, order->record_count))
         return APPLY_NOTHING; /* a command that was sent twice makes one restart */
-    rules_record(cluster, command, order->node_id, EVENT_NAME,
+    rules_record(cluster, command, order->node_id, RECORD_RESTART_ORDER,
                  "an operator restarts PostgreSQL on node \"%s\" (ID: %d)", member->name, member->node_id);
     return APPLY_OK;
 }

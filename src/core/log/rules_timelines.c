@@ -144,7 +144,7 @@ enum apply_result rules_reserve(struct cluster *cluster, const struct command *c
         rules_fence_survivor(cluster, command, cluster_member(cluster, cluster->primary.node_id));
         return APPLY_OK;
     }
-    rules_record(cluster, command, 0, "raftmgr_foreign_timeline",
+    rules_record(cluster, command, 0, RECORD_FOREIGN_TIMELINE,
                  "timeline %" PRIu32 " was created by hand: its data does not belong to the cluster", timeline.no);
     return APPLY_OK;
 }

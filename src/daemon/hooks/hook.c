@@ -51,9 +51,9 @@ static void hook_run_command(struct hook *hook, const struct record *record)
     char command[HOOK_COMMAND_SIZE];
     struct shell_variables variables = { 0 };
 
-    if (!hook_wanted(settings->event_notifications, record->event))
+    if (!hook_wanted(settings->event_notifications, record_name(record->kind)))
         return;
-    (void)text_copy(hook->event, sizeof hook->event, record->event);
+    (void)text_copy(hook->event, sizeof hook->event, record_name(record->kind));
     if (!hook_expand(settings->event_notification_command, cluster, record, command, sizeof command)) {
         hook_log_failure(hook, "the command is too long");
         return;

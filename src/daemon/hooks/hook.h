@@ -43,9 +43,6 @@ bool hook_wanted(const char *event_notifications, const char *event);
 bool hook_expand(const char *command, const struct cluster *cluster, const struct record *record, char *ret_text,
                  size_t size);
 
-/* The node id of the primary that was replaced by the promotion in this record; 0: it is about something else. */
-int32_t hook_former_primary(const struct record *record);
-
 /* Adds the variables for one record. */
 void hook_variables(const struct cluster *cluster, const struct record *record, struct shell_variables *variables);
 

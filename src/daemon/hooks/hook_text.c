@@ -1,8 +1,6 @@
 /* hook_text.c - event_notification_command with its placeholders filled in. Pure. See hook.h. */
 #include "daemon/hooks/hook.h"
 
-#include <stdlib.h>
-
 #include "base/clock.h"
 #include "core/shell_quotes.h"
 
@@ -29,14 +27,6 @@ static void put_text(struct text *text, const char *from)
         put_byte(text, *from);
 }
 
-/* Writes only the characters of event names, so that a damaged log cannot bring shell syntax into the command. */
-static void put_event(struct text *text, const char *event)
-{
-    for (; *event; event++)
-        if (*event == '_' || (*event >= 'a' && *event <= 'z') || (*event >= '0' && *event <= '9'))
-            put_byte(text, *event);
-}
-
 /* The shell does not interpret the value of a quoted variable, so any text stays one word. */
 static void put_reference(struct text *text, enum shell_quotes quotes, const char *variable)
 {
@@ -56,36 +46,10 @@ static void put_number(struct text *text, int64_t number)
     put_text(text, digits);
 }
 
-static bool is_one_of(const char *event, const char *const *names, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        if (strcmp(event, names[i]) == 0)
-            return true;
-    return false;
-}
-
-int32_t hook_former_primary(const struct record *record)
-{
-    static const char *const replaced[] = { "standby_switchover", "repmgrd_failover_promote" };
-    static const char mark[] = "(ID: ";
-    const char *found = NULL;
-
-    if (!is_one_of(record->event, replaced, ARRAY_LEN(replaced)))
-        return 0;
-    /* Both texts name the former primary last. */
-    for (const char *at = strstr(record->text, mark); at; at = strstr(at + 1, mark))
-        found = at;
-    return found ? (int32_t)strtol(found + sizeof mark - 1, NULL, 10) : 0;
-}
-
 /* The second node of this event: the upstream node or the former primary; 0: none. */
 static int32_t other_node(const struct cluster *cluster, const struct record *record)
 {
-    static const char *const registered[] = { "standby_register", "standby_register_sync", "standby_follow" };
-
-    if (is_one_of(record->event, registered, ARRAY_LEN(registered)))
-        return cluster->primary.node_id;
-    return hook_former_primary(record);
+    return record->kind == RECORD_STANDBY_REGISTER ? cluster->primary.node_id : record->former_primary;
 }
 
 /* Writes the value of a placeholder. False: there is no placeholder with this character. */
@@ -103,7 +67,7 @@ static bool put_placeholder(struct text *text, char what, enum shell_quotes quot
         put_number(text, record->node_id);
         break;
     case 'e':
-        put_event(text, record->event);
+        put_text(text, record_name(record->kind));
         break;
     case 's':
         put_byte(text, record->successful ? '1' : '0');
@@ -153,8 +117,7 @@ bool hook_expand(const char *command, const struct cluster *cluster, const struc
 void hook_variables(const struct cluster *cluster, const struct record *record, struct shell_variables *variables)
 {
     const struct member *member = cluster_member(cluster, other_node(cluster, record));
-    bool registered = strncmp(record->event, "standby_register", sizeof "standby_register" - 1) == 0 ||
-                      strcmp(record->event, "standby_follow") == 0;
+    bool registered = record->kind == RECORD_STANDBY_REGISTER;
 
     shell_variables_add(variables, HOOK_DETAILS "=%s", record->text);
     shell_variables_add_member(variables, "", registered ? member : NULL);

@@ -91,7 +91,7 @@ static const struct record *post_promote_record(const struct cluster *cluster)
 
     for (uint64_t no = cluster->record_count; no > oldest; no--) {
         const struct record *record = &cluster->records[(no - 1) % RECORDS_MAX];
-        if (record->token.no == cluster->primary.token.no && hook_former_primary(record) != 0)
+        if (record->token.no == cluster->primary.token.no && record->former_primary != 0)
             return record;
     }
     return NULL;
@@ -106,8 +106,7 @@ static void post_promote_start(struct post_promote *hook, uint64_t token)
     shell_variables_add(&variables, "RAFTMGR_EVENT=post_promote");
     shell_variables_add(&variables, "RAFTMGR_NODE_ID=%" PRId32, cluster->primary.node_id);
     shell_variables_add_member(&variables, "", cluster_member(cluster, cluster->primary.node_id));
-    shell_variables_add_member(&variables, "OLD_",
-                               record ? cluster_member(cluster, hook_former_primary(record)) : NULL);
+    shell_variables_add_member(&variables, "OLD_", record ? cluster_member(cluster, record->former_primary) : NULL);
     shell_variables_add(&variables, HOOK_DETAILS "=%s", record ? record->text : "");
     shell_variables_add(&variables, "RAFTMGR_TOKEN=%" PRIu64, cluster->primary.token.no);
     hook->running = token;

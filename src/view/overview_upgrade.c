@@ -1,0 +1,60 @@
+/* overview_upgrade.c - which release each member runs, and what an upgrade of the format waits for. */
+#include "view/overview.h"
+
+#include "base/text.h"
+
+/* Appends "BEFORE db2, db3 AFTER" for these members (bits by index), if there are any. */
+static void upgrade_name_members(struct overview *overview, uint32_t members, const char *before, const char *after)
+{
+    char *text = overview->upgrade_waits_for;
+    size_t size = sizeof overview->upgrade_waits_for;
+    size_t used = strlen(text);
+
+    if (members == 0)
+        return;
+    used += text_print(text + used, size - used, "%s%s", used > 0 ? "; " : "", before);
+    for (uint32_t i = 0; i < overview->cluster->member_count; i++)
+        if (members & 1u << i)
+            used += text_print(text + used, size - used, "%s%s", overview->cluster->members[i].name,
+                               members >> i > 1 ? ", " : "");
+    (void)text_print(text + used, size - used, "%s", after);
+}
+
+static void upgrade_add_reasons(struct overview *overview)
+{
+    const struct upgrade *upgrade = &overview->upgrade;
+    char *text = overview->upgrade_waits_for;
+    size_t size = sizeof overview->upgrade_waits_for;
+
+    if (upgrade->held_at != 0 && upgrade->held_at < upgrade->wanted)
+        (void)text_print(text, size,
+                         "\"rmctl config set " FORMAT_MAX_SETTING " none\", after which no host can go back");
+    upgrade_name_members(overview, upgrade->older, "the upgrade of raftmgr on ", "");
+    upgrade_name_members(overview, upgrade->unheard, "a sign of raftmgrd on ",
+                         " (start it, or run \"rmctl member remove\")");
+    if (!text[0])
+        (void)text_copy(text, size,
+                        overview->cluster->operation.kind != OPERATION_NONE ? "the end of the failover or switchover"
+                                                                            : "the Raft leader");
+}
+
+void overview_add_upgrade(struct overview *overview, const struct leader_plan *plan)
+{
+    struct manager_snapshot manager = manager_snapshot(overview->facts->manager);
+
+    for (uint32_t i = 0; i < overview->member_count; i++) {
+        struct overview_member *row = &overview->members[i];
+        const struct known_release *known = releases_find(manager.releases, row->member->raft_id);
+        if (row->member->raft_id == manager.node->raft_id)
+            row->release = &manager.releases->own;
+        else if (known)
+            row->release = &known->release;
+    }
+    /* Before its HELLO is applied, this node may know an older state. */
+    overview->upgrade.wanted = overview->cluster->format;
+    if (!manager.node->hello)
+        return;
+    overview->upgrade = upgrade_assess(overview->cluster, &plan->members, manager.releases, manager.node->raft_id);
+    if (overview->upgrade.wanted > overview->cluster->format)
+        upgrade_add_reasons(overview);
+}
