@@ -258,6 +258,7 @@ static void random_commands_take_nothing_back(void)
         rand_seed(&chance, seed);
         agreed_four(&cluster, (uint32_t)(seed % 3));
         agreed_grow(&cluster, D);
+        cluster.format = seed % 4 == 0 ? FORMAT_NEWEST : FORMAT_OLDEST;
         memset(&past, 0, sizeof past);
         past.owner_of[cluster.token.no] = A;
         past.timeline_last = cluster.timeline_max.no;
