@@ -201,61 +201,63 @@ static void live_call_peers(struct daemon *daemon)
     daemon_wake(daemon);
 }
 
-/* Refuses former members, and nodes of another cluster or another epoch (R18, R19). */
+static struct admit_answer live_judge_peer(const struct daemon *daemon, const struct net_hello *hello)
+{
+    const struct identity *identity = &daemon->identity;
+    const struct admit_call call = {
+        .self = { daemon->consensus ? identity->cluster_id : 0, identity->epoch, identity->raft_id },
+        .caller = { hello->cluster_id, hello->epoch, hello->raft_id },
+        .stream = hello->kind == NET_RAFT,
+    };
+
+    return manager_admit(daemon->manager, &call, clock_boot_us());
+}
+
 static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_reason, size_t size)
 {
     struct daemon *daemon = ctx;
-    const struct cluster *cluster = manager_snapshot(daemon->manager).cluster;
 
     if (hello->kind == NET_REQUEST)
         return true;
-    if (daemon->identity.cluster_id == 0 || !daemon->consensus) {
+    switch (live_judge_peer(daemon, hello).verdict) {
+    case ADMIT_WELCOME:
+        if (addresses_greeted(&daemon->addresses, hello))
+            live_call_peers(daemon);
+        return true;
+    case ADMIT_NO_CLUSTER:
         (void)snprintf(ret_reason, size, "node %d is not a member of a cluster yet", daemon->settings.node_id);
-        return false;
-    }
-    if (hello->cluster_id == daemon->identity.cluster_id && epoch_prevails(daemon->identity.epoch, hello->epoch)) {
+        break;
+    case ADMIT_EPOCH_BEHIND:
         (void)snprintf(ret_reason, size, "the cluster has begun anew without this member (epoch %" PRIu32 ")",
                        epoch_count(daemon->identity.epoch));
-        return false;
-    }
-    if (hello->cluster_id != daemon->identity.cluster_id || hello->epoch != daemon->identity.epoch) {
+        break;
+    case ADMIT_OTHER_CLUSTER:
+    case ADMIT_EPOCH_AHEAD:
         (void)snprintf(ret_reason, size, "node %d belongs to another cluster or epoch", daemon->settings.node_id);
-        return false;
-    }
-    if (hello->kind == NET_RAFT && hello->raft_id > cluster->raft_id_last &&
-        !manager_admits_stream(daemon->manager, hello->raft_id, clock_boot_us())) {
+        break;
+    case ADMIT_NOT_KNOWN_YET:
         (void)snprintf(ret_reason, size,
                        "raft id %" PRIu64 " is not known to node %d yet: the connection is tried again", hello->raft_id,
                        daemon->settings.node_id);
-        return false;
-    }
-    if (cluster->cluster_id != 0 && hello->raft_id <= cluster->raft_id_last &&
-        !cluster_member_by_raft(cluster, hello->raft_id)) {
+        break;
+    case ADMIT_REMOVED:
         (void)snprintf(ret_reason, size,
                        "raft id %" PRIu64 " is not a member any more: to let its node join again, run 'rmctl "
                        "standby register --force' on it",
                        hello->raft_id);
-        return false;
+        break;
     }
-    if (addresses_greeted(&daemon->addresses, hello))
-        live_call_peers(daemon);
-    return true;
+    return false;
 }
 
-/* The node has no place in the Raft group either, so no majority can depend on it. */
 static bool live_expels_peer(void *ctx, const struct net_hello *hello)
 {
     struct daemon *daemon = ctx;
+    struct admit_answer answer = live_judge_peer(daemon, hello);
 
-    if (!daemon->consensus || hello->cluster_id != daemon->identity.cluster_id)
-        return false;
-    /* The roles are reversed. The answer to a call of this node will show whether that epoch has begun. */
-    if (epoch_prevails(hello->epoch, daemon->identity.epoch) && addresses_met(&daemon->addresses, hello))
+    if (answer.verdict == ADMIT_EPOCH_AHEAD && addresses_met(&daemon->addresses, hello))
         live_call_peers(daemon);
-    /* Members of an older epoch were removed together, by BEGIN_ANEW. Of two that began apart, one gives up. */
-    if (epoch_prevails(daemon->identity.epoch, hello->epoch))
-        return manager_snapshot(daemon->manager).cluster->epoch == daemon->identity.epoch;
-    return hello->epoch == daemon->identity.epoch && manager_expels(daemon->manager, hello->raft_id);
+    return answer.expelled;
 }
 
 static void live_expelled(void *ctx)

@@ -13,6 +13,7 @@
 #include "core/log/check.h"
 #include "core/log/codec.h"
 #include "core/log/proposal.h"
+#include "core/node/unguarded.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -252,6 +253,7 @@ static void decide_node(struct manager *manager, int64_t now_us)
     node->grants_end_us = lease_voter_over_at(&manager->voter, &manager->cluster);
     node->holder_guard_us = lease_voter_guard_at(&manager->voter, &manager->cluster);
     node_decide(&manager->cluster, node, now_us, &manager->node_plan);
+    unguarded_decide(manager_known_cluster(manager), node, manager->started_us, now_us, &manager->node_plan);
     if (manager->node_plan.why != before)
         manager_event(manager, EVENT_NODE_WHY, "node=%d why=%s token=%" PRIu64 " text=\"%s\"", node->node_id,
                       why_name(manager->node_plan.why), manager->cluster.token.no, manager->node_plan.waiting);

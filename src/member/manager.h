@@ -9,6 +9,7 @@
 #define RAFTMGR_MEMBER_MANAGER_H
 
 #include "base/err.h"
+#include "core/admit.h"
 #include "core/assess/lag_limit.h"
 #include "core/log/codec.h"
 #include "member/ports.h"
@@ -71,12 +72,8 @@ int manager_restore(struct manager *manager, const uint8_t *bytes, size_t length
 void manager_raft(struct manager *manager, const struct raft_status *seen, int64_t now_us);
 /* How a proposal ended: committed, or refused or unknown. */
 void manager_proposed(struct manager *manager, uint64_t ticket, bool committed, int64_t now_us);
-/*
- * Whether this raft id may open a Raft stream to this member. Members may. A raft id that is newer than all that this
- * member knows also may, while no known leader reports. A member that lags may have to receive the log from a leader
- * that it does not know yet.
- */
-bool manager_admits_stream(const struct manager *manager, uint64_t raft_id, int64_t now_us);
+/* Whether another daemon may connect to this one. */
+struct admit_answer manager_admit(const struct manager *manager, const struct admit_call *call, int64_t now_us);
 /* A message of another daemon. It is dropped if the sender is not a member, or claims to be another member. */
 void manager_message(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us);
 void manager_pg_status(struct manager *manager, const struct pg_status *seen, int64_t now_us);
@@ -108,10 +105,8 @@ int manager_submit(struct manager *manager, struct command *command, int64_t now
 /* Would the state that this member knows accept the command now? 0, or -ERR_REFUSED with the reason for people. */
 int manager_try(const struct manager *manager, const struct command *command, struct err *err);
 
-/* Another member says that this one is no member any more, and that no majority needs it (manager_expels()). */
+/* Another member says that this one is no member any more, and that no majority needs it (admit_peer()). */
 void manager_removed(struct manager *manager);
-/* Whether this raft id was a member, and can never be one again. False while the Raft group may still need it. */
-bool manager_expels(const struct manager *manager, uint64_t raft_id);
 
 /*
  * The daemon is about to end, and PostgreSQL stays. Reports this to the other members, which then count the primary as
@@ -121,8 +116,8 @@ void manager_farewell(struct manager *manager, int64_t now_us);
 
 /*
  * The agreed state. Before this member's own HELLO is applied, this is only what its Raft log says. That log may lack
- * entries, and the other members may not have agreed to its newest ones. So people see this state, and no decision uses
- * it.
+ * entries, and the other members may not have agreed to its newest ones. So people see this state, and it only
+ * decides whether a server without a guard has to stop (core/node/unguarded.h).
  */
 const struct cluster *manager_known_cluster(const struct manager *manager);
 

@@ -24,33 +24,9 @@ static bool hears_leader(const struct manager *manager, int64_t now_us)
     return false;
 }
 
-bool manager_admits_stream(const struct manager *manager, uint64_t raft_id, int64_t now_us)
+struct admit_answer manager_admit(const struct manager *manager, const struct admit_call *call, int64_t now_us)
 {
-    const struct cluster *cluster = &manager->cluster;
-    const struct raft_status *raft = &manager->lead.raft;
-
-    if (cluster->cluster_id == 0 || cluster_member_by_raft(cluster, raft_id))
-        return true;
-    if (raft_id <= cluster->raft_id_last)
-        return false;
-    for (uint32_t i = 0; i < raft->server_count; i++)
-        if (raft->servers[i].raft_id == raft_id)
-            return true;
-    return !raft->leader && !hears_leader(manager, now_us);
-}
-
-/* Raft ids are given out once (R19), so one that is gone from the applied state never comes back. */
-bool manager_expels(const struct manager *manager, uint64_t raft_id)
-{
-    const struct cluster *cluster = &manager->cluster;
-    const struct raft_status *raft = &manager->lead.raft;
-
-    if (cluster->cluster_id == 0 || raft_id > cluster->raft_id_last || cluster_member_by_raft(cluster, raft_id))
-        return false;
-    for (uint32_t i = 0; i < raft->server_count; i++)
-        if (raft->servers[i].raft_id == raft_id)
-            return false;
-    return true;
+    return admit_peer(&manager->cluster, &manager->lead.raft, hears_leader(manager, now_us), call);
 }
 
 bool manager_believes(const struct manager *manager, uint64_t from_raft_id, const struct message *message)

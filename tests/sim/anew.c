@@ -37,7 +37,7 @@ void anew_draw(struct world *world)
 
 void anew_read_log(struct host *host)
 {
-    if (host->world->seed >= FIRST_SEED)
+    if (host->world->seed >= FIRST_SEED || host->world->check.unguarded[host->index])
         log_read(host, &host->logged);
     else
         memset(&host->logged, 0, sizeof host->logged);

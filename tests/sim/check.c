@@ -287,6 +287,8 @@ void check_guard(const struct host *host)
     int64_t lease_us = clock_until(host, host->manager.node.lease.end_us);
     int64_t end_us = check->lease_end_us[host->index];
 
+    if (host->guard.mode == WISH_PRIMARY && left_us > 0)
+        host->world->check.unguarded[host->index] = false;
     /* The manager may have renewed within this turn. */
     if (host->world->now_us + lease_us > end_us)
         end_us = host->world->now_us + lease_us;
@@ -305,6 +307,24 @@ static bool check_has_just_thawed(const struct host *host)
     int64_t grace_us = (int64_t)host->world->profile.policy.guard_kill_time_ms * MS + 100 * MS;
 
     return host->frozen_until_us != 0 && host->world->now_us < host->frozen_until_us + grace_us;
+}
+
+/* After guard and daemon have died together, the server may write until the next daemon has run for lease_ttl. */
+static bool check_is_unguarded(const struct host *host)
+{
+    const struct world *world = host->world;
+    int64_t lease_us = (int64_t)host->logged.policy.lease_ttl_ms * MS;
+    int64_t held_us = host->paused_until_us > host->frozen_until_us ? host->paused_until_us : host->frozen_until_us;
+
+    if (!world->check.unguarded[host->index])
+        return false;
+    return !host->daemon_up || world->now_us < held_us + lease_us ||
+           clock_of(host) < host->manager.started_us + lease_us + lease_us / 2;
+}
+
+static bool check_is_excused(const struct host *host)
+{
+    return check_has_just_thawed(host) || check_is_unguarded(host);
 }
 
 /* -- starts and promotions ---------------------------------------------------------------------------------------- */
@@ -371,7 +391,7 @@ static void check_alone(struct host *host)
     for (uint32_t i = 0; i < world->profile.data && !check_waives_writers(world) && !anew_is_waived(host); i++) {
         const struct host *other = &world->hosts[i];
         if (other != host && other->up && server_writable(other) && !host_frozen(other) && !anew_is_waived(other) &&
-            !check_has_just_thawed(other) && !check_has_just_thawed(host))
+            !check_is_excused(other) && !check_is_excused(host))
             check_fail(world, "G1", "n%u and n%u are writable at once", host->index + 1, i + 1);
     }
 }
@@ -386,8 +406,7 @@ void check_writable(struct host *host)
     /*
      * After a host thaws, its server may open for a moment under an older token. With fence_wait = none any server may.
      */
-    if (host->server.conf.token.no < check->present_token &&
-        (check_has_just_thawed(host) || check_waives_writers(world)))
+    if (host->server.conf.token.no < check->present_token && (check_is_excused(host) || check_waives_writers(world)))
         return;
     check->present = (int32_t)host->index;
     check->present_token = host->server.conf.token.no;
@@ -395,7 +414,7 @@ void check_writable(struct host *host)
     /* A pause is a lease without end. A start that began in one may outlast BEGIN_ANEW, which ends it. */
     bool paused = check->reference.pause != PAUSE_OFF ||
                   (host->guard.mode == WISH_PAUSED && cluster_awaits_first_election(&check->reference));
-    if (check->lease_end_us[host->index] < world->now_us && !check_has_just_thawed(host) && !paused)
+    if (check->lease_end_us[host->index] < world->now_us && !check_is_excused(host) && !paused)
         check_fail(world, "G1", "n%u becomes writable without a lease", host->index + 1);
     check_loss(host);
 }
@@ -410,7 +429,7 @@ void check_wrote(struct host *host)
     if (anew_is_waived(host))
         return;
     check_alone(host);
-    if (check->lease_end_us[host->index] == 0 || paused || check_has_just_thawed(host))
+    if (check->lease_end_us[host->index] == 0 || paused || check_is_excused(host))
         return;
     if (check->lease_end_us[host->index] + SLACK_US < world->now_us)
         check_fail(world, "G1", "n%u writes %" PRId64 " us after its lease's end", host->index + 1,

@@ -12,6 +12,7 @@
  *   G7      PostgreSQL started on an unfinished directory
  *   LIVE    after healing: no primary, a standby that does not stream, an open operation, no acknowledgement
  *   CALM    a healthy cluster replaces its primary
+ *   ROLL    `rmctl restart --all` in a healthy cluster stalls, or takes two servers away at once (planned.c)
  *   CLAIM   "one more failure: survivable" was not true (claim.c)
  *   STATE   two nodes differ after the same entry
  *   FORMAT  a newer format is written before every member can read it (versions.c)
@@ -44,6 +45,7 @@ struct check {
     int64_t lease_end_us[CHECK_HOSTS];   /* true end of the longest it ever had; 0: never any */
     uint64_t token_seen[CHECK_HOSTS];    /* newest token that this node ever applied */
     uint64_t stopped_at[CHECK_HOSTS];    /* version it had applied when its PostgreSQL last ended */
+    bool unguarded[CHECK_HOSTS];         /* guard and daemon died together, and no guard has had a lease since */
     int32_t present;                     /* last host that became writable, under the newest token; -1: none */
     uint64_t present_token;
     int64_t last_ack_us;

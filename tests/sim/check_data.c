@@ -141,14 +141,14 @@ static bool given_up(struct host *host, const struct meant *word, struct wal ack
 }
 
 /*
- * The orderly shutdown of a switchover or of an ordered restart may still show such a commit: docs/guarantees.md,
- * "Known gaps". A primary that is cut off makes it also when the others have begun a failover.
+ * The orderly shutdown of a switchover, an ordered restart or the host may still show such a commit:
+ * docs/guarantees.md, "Known gaps". A primary that is cut off makes it also when the others have begun a failover.
  */
 void check_shown(struct host *host, struct wal commit)
 {
     struct branch *branch = &host->world->branches[commit.branch];
-    bool orderly =
-        host->manager.cluster.operation.kind == OPERATION_SWITCHOVER || host->manager.node.restart == RESTART_STOP;
+    bool orderly = host->manager.cluster.operation.kind == OPERATION_SWITCHOVER ||
+                   host->manager.node.restart == RESTART_STOP || host->manager.node.host_stops;
 
     if (!host->world->check.async && !orderly && commit.end > branch->shown)
         branch->shown = commit.end;

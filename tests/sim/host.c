@@ -235,6 +235,15 @@ static void on_looked(struct host *host)
     host_turn(host);
 }
 
+struct admit_answer host_admit(const struct host *host, const struct host *caller, uint64_t raft_id, bool stream)
+{
+    const struct admit_call call = { .self = { 1, host->epoch, host->raft.raft_id },
+                                     .caller = { 1, caller->epoch, raft_id },
+                                     .stream = stream };
+
+    return manager_admit(&host->manager, &call, clock_of(host));
+}
+
 static void host_describe_member(const struct host *host, struct member *ret_self)
 {
     *ret_self = (struct member){

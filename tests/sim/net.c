@@ -120,12 +120,11 @@ void net_arrived(struct host *host, const struct moment *moment)
     struct slot *slot = &world->slots[number];
     enum traffic traffic = moment->kind == AT_MESSAGE ? TRAFFIC_PEER : TRAFFIC_RAFT;
 
-    /* Members of different epochs do not talk to each other (R18). */
+    /* A real connection is admitted once, here each message is. So a member that is refused for ever is noticed. */
     if (host->up && host->daemon_up && net_open(world, (uint32_t)moment->b, host->index, traffic) &&
-        world->hosts[moment->b].epoch == host->epoch) {
+        host_admit(host, &world->hosts[moment->b], slot->from, traffic == TRAFFIC_RAFT).verdict == ADMIT_WELCOME) {
         if (moment->kind == AT_RAFT) {
-            /* A real stream is admitted once, here each message is. So a member that is refused for ever is noticed. */
-            if (!host->removed && manager_admits_stream(&host->manager, slot->from, clock_of(host)))
+            if (!host->removed)
                 group_message(host, &slot->raft);
         } else if (versions_carry(host, &slot->message)) {
             plant_message(host, slot->from, &slot->message);

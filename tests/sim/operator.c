@@ -185,7 +185,12 @@ static void operator_join_member(struct world *world, struct host *host)
     (void)text_copy(wanted->name, sizeof wanted->name, host->name);
     (void)text_copy(wanted->profile.conninfo, sizeof wanted->profile.conninfo, host->conninfo);
     (void)snprintf(wanted->profile.address, sizeof wanted->profile.address, "%s:7654", host->name);
-    (void)operator_submit(through, &command);
+    const struct admit_desk desk = { .cluster = &through->manager.cluster,
+                                     .members = &through->manager.leader_plan.members };
+    /* Older seeds propose every JOIN, and so keep their runs. */
+    if (world->seed < FIRST_PLANNED_SEED ||
+        admit_join(&desk, wanted, host->life, clock_of(through)).verdict == JOINING_GRANTED)
+        (void)operator_submit(through, &command);
 }
 
 static void operator_register_member(struct world *world, struct host *host)
@@ -261,6 +266,7 @@ void operator_moment(struct world *world)
         anew_moment(world);
         misuse_moment(world);
         versions_moment(world);
+        planned_moment(world);
     }
     if (!world->complete)
         operator_check_complete(world);

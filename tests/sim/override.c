@@ -272,15 +272,19 @@ void words_say_off(struct host *leader)
 }
 
 /*
- * The only voter waits for the other data node, and that one has lost its disk as the elected primary. So no operator
- * has promoted it, and the voter may go on.
+ * The only voter waits for the other data node, and that one has lost its disk. So no operator has promoted it, and the
+ * voter may go on. Until then the node is not admitted again, because the primary has no lease.
  */
 static void override_start_alone(struct world *world, struct host *leader)
 {
     const struct cluster *cluster = &leader->manager.cluster;
     struct command command = { .kind = COMMAND_POLICY, .policy = { cluster->policy, cluster->policy_version, { 0 } } };
 
-    if (!world->healed || leader->manager.leader_plan.why != WHY_ALONE || !override_is_needed(world))
+    if (!world->healed || leader->manager.leader_plan.why != WHY_ALONE)
+        return;
+    const struct member *missing = alone_find_missing(cluster, leader->node_id, leader->manager.lead.peers);
+    bool lost = world->seed >= FIRST_PLANNED_SEED && missing && override_data_is_lost(world, missing->node_id);
+    if (!lost && !override_is_needed(world))
         return;
     world_trace(leader, "operator: start_alone = yes");
     command.policy.policy.start_alone = START_ALONE_YES;

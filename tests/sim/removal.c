@@ -2,20 +2,11 @@
  * removal.c - an operator removes members at random moments, whether they are up or down, and lets them join again some
  * time later. One seed in five has such an operator. Members of an older epoch are removed members, too.
  */
-#include "core/epoch.h"
 #include "fault.h"
 #include "world.h"
 
 #define REMOVALS_EVERY 5
 #define BACK_AFTER_US (18 * SEC) /* after all repairs, at the latest: the run must end with all members */
-
-/* The same as live_expels_peer(): a new epoch begins without the members of the older one. */
-static bool removal_expels(const struct host *other, const struct host *host)
-{
-    if (epoch_prevails(other->epoch, host->epoch))
-        return other->manager.cluster.epoch == other->epoch;
-    return other->epoch == host->epoch && manager_expels(&other->manager, host->raft.raft_id);
-}
 
 /* All other members that the host knows are off for good. */
 static bool removal_is_deserted(const struct host *host, const struct cluster *cluster)
@@ -56,7 +47,8 @@ static bool removal_is_told(const struct host *host)
         const struct host *other = &world->hosts[i];
         if (other != host && other->daemon_up && !other->removed && !host_frozen(other) &&
             net_open(world, host->index, i, TRAFFIC_PEER) && net_open(world, i, host->index, TRAFFIC_PEER) &&
-            (removal_calls(host, other) || removal_calls(other, host)) && removal_expels(other, host))
+            (removal_calls(host, other) || removal_calls(other, host)) &&
+            host_admit(other, host, host->raft.raft_id, false).expelled)
             return true;
     }
     return false;

@@ -3,6 +3,7 @@
 #include "story.h"
 
 #define FOR_EVER (INT64_MAX / 2)
+#define SWITCHOVER_MS 13333 /* 10 s, and the reserve for a return to the old primary */
 
 typedef bool (*happening)(struct story *story, struct host *node);
 
@@ -195,13 +196,29 @@ static bool happen_stop_refused(struct story *story, struct host *node)
 static bool happen_switchover(struct story *story, struct host *node)
 {
     struct host *through = operator_through(story->world, false);
-    struct command command = { .kind = COMMAND_SWITCHOVER,
-                               .switchover = { .node_id = node->node_id, .timeout_ms = 10000 } };
 
-    if (!through)
+    return through && planned_switchover(through, node->node_id, SWITCHOVER_MS);
+}
+
+static bool happen_shut_down(struct story *story, struct host *node)
+{
+    (void)story;
+    return planned_shut_down(node);
+}
+
+static bool happen_all_restarted(struct story *story, struct host *node)
+{
+    (void)story;
+    return planned_restart_all(node);
+}
+
+static bool happen_both_die(struct story *story, struct host *node)
+{
+    (void)story;
+    if (!node->daemon_up)
         return false;
-    command.switchover.token = through->manager.cluster.primary.token;
-    return operator_submit(through, &command);
+    planned_kill_both(node);
+    return true;
 }
 
 static bool happen_loss_accepted(struct story *story, struct host *node)
@@ -282,6 +299,7 @@ static const struct {
 } happenings[] = {
     { "PostgreSQL on NODE crashes", happen_crash },
     { "raftmgrd on NODE dies", happen_daemon_dies },
+    { "raftmgrd and the guard on NODE die", happen_both_die },
     { "raftmgrd on NODE starts again", happen_daemon_starts },
     { "the host of NODE loses power", happen_power_off },
     { "the host of NODE has power again", happen_power_on },
@@ -301,6 +319,8 @@ static const struct {
     { "PostgreSQL on NODE refuses all logins from now on", happen_closed },
     { "the operator stops PostgreSQL on NODE", happen_stopped },
     { "the operator restarts PostgreSQL on NODE", happen_restarted },
+    { "the operator shuts the host of NODE down", happen_shut_down },
+    { "the operator runs restart --all on NODE", happen_all_restarted },
     { "the operator switches over to NODE", happen_switchover },
     { "pre_demote fails on NODE from now on", happen_stop_refused },
     { "pre_demote succeeds on NODE again", happen_stop_refused },

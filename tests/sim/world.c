@@ -50,6 +50,7 @@ static const struct {
     [AT_OPERATOR] = { SCOPE_WORLD, NULL },
     [AT_FAULT] = { SCOPE_WORLD, NULL },
     [AT_HEAL] = { SCOPE_WORLD, NULL },
+    [AT_PLANNED] = { SCOPE_WORLD, NULL },
     [AT_GREETED] = { SCOPE_DAEMON, host_moment },
 };
 
@@ -213,6 +214,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     anew_draw(world);
     misuse_draw(world);
     versions_draw(world);
+    planned_draw(world);
     agenda_clear(&world->agenda);
     world->free_count = SLOTS_MAX;
     for (uint32_t i = 0; i < SLOTS_MAX; i++)
@@ -238,6 +240,8 @@ bool world_next(struct world *world, int64_t until_us)
         operator_moment(world);
     else if (moment.kind == AT_FAULT)
         fault_moment(world, &moment);
+    else if (moment.kind == AT_PLANNED)
+        planned_step(world);
     else if (moment.kind == AT_HEAL)
         fault_heal(world);
     else

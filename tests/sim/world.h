@@ -15,6 +15,7 @@
 #include "misuse.h"
 #include "net.h"
 #include "override.h"
+#include "planned.h"
 #include "plant.h"
 #include "profile.h"
 #include "server.h"
@@ -124,6 +125,7 @@ struct world {
     struct override_said overrides;
     struct anew anew;
     struct misuse misuse;
+    struct planned planned;
     struct versions versions;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
@@ -156,6 +158,8 @@ void picture(const struct world *world);
 
 /* host.c: the daemon, its ports, the guard */
 void host_turn(struct host *host);
+/* What its daemon answers to a connection of the caller, which has this raft id. */
+struct admit_answer host_admit(const struct host *host, const struct host *caller, uint64_t raft_id, bool stream);
 void host_daemon_start(struct host *host);
 void host_daemon_crash(struct host *host);
 void host_power_off(struct host *host);

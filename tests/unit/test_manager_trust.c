@@ -166,6 +166,23 @@ static void the_leader_checks_each_proposal(void)
     CU_ASSERT_EQUAL(here.proposals, 1);
 }
 
+static struct admit_answer call_from(const struct manager *manager, uint64_t raft_id, int64_t now_us)
+{
+    const struct admit_call call = { .self = { .cluster_id = 1 }, .caller = { 1, 0, raft_id }, .stream = true };
+
+    return manager_admit(manager, &call, now_us);
+}
+
+static bool admits_stream(const struct manager *manager, uint64_t raft_id, int64_t now_us)
+{
+    return call_from(manager, raft_id, now_us).verdict == ADMIT_WELCOME;
+}
+
+static bool expels(const struct manager *manager, uint64_t raft_id)
+{
+    return call_from(manager, raft_id, WORLD_NOW_US).expelled;
+}
+
 /*
  * A lagging member does not know the members that were admitted since. One of them may be the leader, and the only
  * source of the log.
@@ -179,30 +196,30 @@ static void a_raft_stream_is_for_members(void)
 
     make_world(&world, &here);
     newer = manager->cluster.raft_id_last + 1;
-    CU_ASSERT(manager_admits_stream(manager, raft_id_of(&world, B), WORLD_NOW_US));
+    CU_ASSERT(admits_stream(manager, raft_id_of(&world, B), WORLD_NOW_US));
     manager->cluster.members[3].raft_id = newer - 1;
     manager->cluster.members[2].raft_id = 0; /* C was admitted anew elsewhere, or is gone */
-    CU_ASSERT_FALSE(manager_admits_stream(manager, 3, WORLD_NOW_US));
+    CU_ASSERT_FALSE(admits_stream(manager, 3, WORLD_NOW_US));
 
     /* No leader is known, so the new member may be the leader. */
-    CU_ASSERT(manager_admits_stream(manager, newer, WORLD_NOW_US));
+    CU_ASSERT(admits_stream(manager, newer, WORLD_NOW_US));
     manager->peers[1].report.leads = true;
     manager->peers[1].at_us = WORLD_NOW_US;
-    CU_ASSERT_FALSE(manager_admits_stream(manager, newer, WORLD_NOW_US));
-    CU_ASSERT_FALSE(manager_admits_stream(manager, 99, WORLD_NOW_US));
+    CU_ASSERT_FALSE(admits_stream(manager, newer, WORLD_NOW_US));
+    CU_ASSERT_FALSE(admits_stream(manager, 99, WORLD_NOW_US));
     /* The log names it already, though the admission is not applied yet. */
     manager->lead.raft.servers[manager->lead.raft.server_count++].raft_id = newer;
-    CU_ASSERT(manager_admits_stream(manager, newer, WORLD_NOW_US));
+    CU_ASSERT(admits_stream(manager, newer, WORLD_NOW_US));
     manager->lead.raft.server_count--;
     /* The leader fell silent. */
-    CU_ASSERT(manager_admits_stream(manager, newer, WORLD_NOW_US + 60000000));
+    CU_ASSERT(admits_stream(manager, newer, WORLD_NOW_US + 60000000));
     /* A leader has applied every admission. */
     manager->lead.raft.leader = true;
-    CU_ASSERT_FALSE(manager_admits_stream(manager, newer, WORLD_NOW_US + 60000000));
+    CU_ASSERT_FALSE(admits_stream(manager, newer, WORLD_NOW_US + 60000000));
 
     /* A daemon that was just admitted does not know any member. */
     manager->cluster = (struct cluster){ 0 };
-    CU_ASSERT(manager_admits_stream(manager, 1, WORLD_NOW_US));
+    CU_ASSERT(admits_stream(manager, 1, WORLD_NOW_US));
 }
 
 /* A removed daemon ends its part in Raft when it is told. So it is told only when no majority needs it (R42). */
@@ -215,16 +232,16 @@ static void a_removed_member_is_told_in_time(void)
 
     make_world(&world, &here);
     uint64_t gone = raft_id_of(&world, C);
-    CU_ASSERT_FALSE(manager_expels(manager, gone));
+    CU_ASSERT_FALSE(expels(manager, gone));
     manager->cluster.members[2].raft_id = ++manager->cluster.raft_id_last;
     raft->servers[0].raft_id = gone;
     raft->server_count = 1;
-    CU_ASSERT_FALSE(manager_expels(manager, gone));
+    CU_ASSERT_FALSE(expels(manager, gone));
     raft->server_count = 0;
-    CU_ASSERT_TRUE(manager_expels(manager, gone));
-    CU_ASSERT_FALSE(manager_expels(manager, manager->cluster.raft_id_last + 1)); /* it may just have been admitted */
+    CU_ASSERT_TRUE(expels(manager, gone));
+    CU_ASSERT_FALSE(expels(manager, manager->cluster.raft_id_last + 1)); /* it may just have been admitted */
     manager->cluster = (struct cluster){ 0 };
-    CU_ASSERT_FALSE(manager_expels(manager, gone));
+    CU_ASSERT_FALSE(expels(manager, gone));
 }
 
 static const struct unit_test tests[] = {

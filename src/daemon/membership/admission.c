@@ -38,54 +38,51 @@ static bool admission_is_acceptable(const struct admission *admission, const str
     return false;
 }
 
-/* Raft knows a member by the address of its admission, so no other node can be admitted at that address. */
-static bool admission_is_address_free(const struct admission *admission, const struct command_join *wanted,
-                                      char *reason)
+static struct admit_entry admission_decide(const struct admission *admission, const struct command_join *wanted,
+                                           uint64_t asker, int64_t now_us)
 {
-    const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
+    const struct manager_snapshot seen = manager_snapshot(admission->manager);
+    struct admit_desk desk = { .cluster = seen.cluster, .members = seen.members };
     struct consensus_status status = { 0 };
 
     if (*admission->consensus)
         consensus_status(*admission->consensus, &status);
-    for (unsigned i = 0; i < status.member_count; i++) {
-        const struct member *other = cluster_member_by_raft(cluster, status.members[i].id);
-        if (!other || other->node_id == wanted->node_id ||
-            strcmp(status.members[i].address, wanted->profile.address) != 0)
-            continue;
+    for (unsigned i = 0; i < status.member_count && i < MEMBERS_MAX; i++)
+        desk.servers[desk.server_count++] = (struct admit_server){ status.members[i].id, status.members[i].address };
+    for (unsigned i = 0; i < APPLICANTS_MAX; i++) {
+        const struct applicant *one = &admission->applicants[i];
+        desk.holds[i] = (struct admit_hold){ one->node_id, one->asker, one->reply != NULL, one->until_us };
+    }
+    return admit_join(&desk, wanted, asker, now_us);
+}
+
+static void admission_explain(struct admit_entry entry, const struct command_join *wanted, char *reason)
+{
+    switch (entry.verdict) {
+    case JOINING_GRANTED:
+        break;
+    case JOINING_UNDER_WAY:
+        (void)snprintf(reason, TEXT_SIZE, "node %d is joining already: try again", wanted->node_id);
+        break;
+    case JOINING_TWIN:
+        (void)snprintf(reason, TEXT_SIZE,
+                       "another daemon with node id %d has joined a moment ago: if you have just restarted this "
+                       "one, try again; otherwise two hosts have the same node_id",
+                       wanted->node_id);
+        break;
+    case JOINING_CROWDED:
+        (void)snprintf(reason, TEXT_SIZE, "too many nodes are joining at the same time: try again");
+        break;
+    case JOINING_UNSETTLED:
+        (void)snprintf(reason, TEXT_SIZE, "the last change of the cluster is not finished yet: try again");
+        break;
+    case JOINING_ADDRESS_TAKEN:
         (void)snprintf(
             reason, TEXT_SIZE,
             "node %d was admitted at '%s', and is known by that in the Raft group: set another peer_advertise",
-            other->node_id, wanted->profile.address);
-        return false;
+            entry.other, wanted->profile.address);
+        break;
     }
-    return true;
-}
-
-/* The entry for the admission of this node id; NULL with a reason: it cannot be admitted now. */
-static struct applicant *admission_find_applicant(struct admission *admission, int32_t node_id, uint64_t asker,
-                                                  int64_t now_us, char *reason)
-{
-    struct applicant *free_one = NULL;
-
-    reason[0] = '\0';
-    for (struct applicant *one = admission->applicants; one < admission->applicants + APPLICANTS_MAX; one++) {
-        bool held = one->reply || (now_us < one->until_us &&
-                                   cluster_member(manager_snapshot(admission->manager).cluster, one->node_id));
-        if (held && one->node_id == node_id && one->reply)
-            (void)snprintf(reason, TEXT_SIZE, "node %d is joining already: try again", node_id);
-        else if (held && one->node_id == node_id && one->asker != asker)
-            (void)snprintf(reason, TEXT_SIZE,
-                           "another daemon with node id %d has joined a moment ago: if you have just restarted this "
-                           "one, try again; otherwise two hosts have the same node_id",
-                           node_id);
-        else if (held && one->node_id == node_id)
-            return one;
-        else if (!held && !free_one)
-            free_one = one;
-    }
-    if (!reason[0] && !free_one)
-        (void)snprintf(reason, TEXT_SIZE, "too many nodes are joining at the same time: try again");
-    return reason[0] ? NULL : free_one;
 }
 
 static void admission_admit(struct admission *admission, struct net_reply *reply, struct command *command,
@@ -94,16 +91,12 @@ static void admission_admit(struct admission *admission, struct net_reply *reply
     struct manager *manager = admission->manager;
     char reason[TEXT_SIZE] = "";
     int64_t now_us = clock_boot_us();
-    struct applicant *applicant = admission_find_applicant(admission, command->join.node_id, asker, now_us, reason);
+    struct admit_entry entry = admission_decide(admission, &command->join, asker, now_us);
+    struct applicant *applicant = &admission->applicants[entry.hold];
 
     command->join.config_version = manager_snapshot(manager).cluster->config_version;
-    if (!applicant) {
-        admission_refuse(reply, reason);
-    } else if (command->join.force &&
-               !leader_voters_settled(manager_snapshot(manager).cluster, manager_snapshot(manager).members)) {
-        admission_refuse(reply, "the last change of the cluster is not finished yet: try again");
-    } else if (!admission_is_address_free(admission, &command->join, reason) ||
-               !admission_is_acceptable(admission, command, reason)) {
+    admission_explain(entry, &command->join, reason);
+    if (entry.verdict != JOINING_GRANTED || !admission_is_acceptable(admission, command, reason)) {
         admission_refuse(reply, reason);
     } else {
         /* Recorded before the proposal, because the command may be applied at once. */

@@ -9,8 +9,6 @@
 #include "member/manager.h"
 #include "net/net.h"
 
-#define APPLICANTS_MAX 8
-
 /* A node that asked this member for admission. */
 struct applicant {
     int32_t node_id;         /* 0: the entry is free */

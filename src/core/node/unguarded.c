@@ -1,0 +1,28 @@
+/* unguarded.c - see unguarded.h. */
+#include "core/node/unguarded.h"
+
+#include "core/node/node.h"
+
+/* A server without raftmgr's settings is not managed yet, and needs no lease. */
+static bool unguarded_may_write(const struct pg_status *pg)
+{
+    return pg->conf_present && (pg->state == PG_PRIMARY || (pg->state == PG_ORPHANS && pg->was_primary));
+}
+
+void unguarded_decide(const struct cluster *logged, const struct node_view *view, int64_t started_us, int64_t now_us,
+                      struct node_plan *plan)
+{
+    struct node_turn turn = { .cluster = logged, .view = view, .now_us = now_us, .plan = plan };
+    bool guarded = view->guard_mode == WISH_PRIMARY || view->guard_mode == WISH_PAUSED;
+    bool needs_lease = logged->cluster_id != 0 && logged->pause != PAUSE_ON;
+
+    if (view->hello || view->removed || guarded || !needs_lease || !unguarded_may_write(&view->pg))
+        return;
+    int64_t stop_at_us = started_us + ((int64_t)logged->policy.lease_ttl_ms - logged->policy.guard_kill_time_ms) * 1000;
+    if (now_us >= stop_at_us) {
+        node_kill(&turn, WHY_PRIMARY_NO_LEASE);
+        node_pace_action(&turn);
+    } else if (stop_at_us < plan->wake_at_us) {
+        plan->wake_at_us = stop_at_us;
+    }
+}

@@ -1,0 +1,84 @@
+/* test_admit.c - which daemon may connect, which one is told to give up, and which node may join. */
+#include "core/admit.h"
+
+#include "agreed_steps.h"
+#include "core/epoch.h"
+#include "unit.h"
+
+#define NOW INT64_C(100000000)
+
+static struct cluster cluster;
+
+static void of_two_epochs_one_gives_way(void)
+{
+    const uint32_t first = epoch_next(0, 5);
+    const uint32_t second = epoch_next(0, 9);
+    const struct raft_status raft = { 0 };
+    const struct {
+        struct admit_party self, caller;
+        uint32_t applied; /* the epoch of the state */
+        struct admit_answer answer;
+    } rows[] = {
+        { { 7, first, 1 }, { 7, first, 2 }, first, { ADMIT_WELCOME, false } },
+        { { 0, 0, 0 }, { 7, 0, 2 }, 0, { ADMIT_NO_CLUSTER, false } },
+        { { 7, first, 1 }, { 8, 0, 2 }, first, { ADMIT_OTHER_CLUSTER, false } },
+        { { 7, first, 1 }, { 7, 0, 2 }, first, { ADMIT_EPOCH_BEHIND, true } },
+        { { 7, first, 1 }, { 7, 0, 2 }, 0, { ADMIT_EPOCH_BEHIND, false } }, /* it has not begun yet */
+        { { 7, second, 1 }, { 7, first, 2 }, second, { ADMIT_EPOCH_BEHIND, true } },
+        { { 7, first, 2 }, { 7, second, 1 }, first, { ADMIT_EPOCH_AHEAD, false } },
+    };
+
+    agreed_four(&cluster, 1);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        const struct admit_call call = { .self = rows[i].self, .caller = rows[i].caller };
+        cluster.epoch = rows[i].applied;
+        struct admit_answer answer = admit_peer(&cluster, &raft, true, &call);
+        CU_ASSERT_EQUAL(answer.verdict, rows[i].answer.verdict);
+        CU_ASSERT_EQUAL(answer.expelled, rows[i].answer.expelled);
+    }
+}
+
+static void an_unknown_member_sends_messages_before_it_may_stream(void)
+{
+    const struct raft_status raft = { 0 };
+    struct admit_call call = { .self = { 7, 0, 1 }, .caller = { 7, 0, 99 } };
+
+    agreed_four(&cluster, 1);
+    CU_ASSERT_EQUAL(admit_peer(&cluster, &raft, true, &call).verdict, ADMIT_WELCOME);
+    call.stream = true;
+    CU_ASSERT_EQUAL(admit_peer(&cluster, &raft, true, &call).verdict, ADMIT_NOT_KNOWN_YET);
+    CU_ASSERT_EQUAL(admit_peer(&cluster, &raft, false, &call).verdict, ADMIT_WELCOME);
+}
+
+static void a_node_id_and_an_address_have_one_owner(void)
+{
+    static const struct peer_report silent[MEMBERS_MAX];
+    static struct assessment members;
+    static struct command_join wanted = { .node_id = B, .profile = { .address = "one:7654" } };
+    struct admit_desk desk = { .cluster = &cluster, .members = &members };
+
+    agreed_four(&cluster, 1);
+    assess(&cluster, silent, &members);
+    desk.holds[2] = (struct admit_hold){ .node_id = B, .asker = 5, .waits = true, .until_us = NOW + 1 };
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).verdict, JOINING_UNDER_WAY);
+    desk.holds[2].waits = false;
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).hold, 2);
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 6, NOW).verdict, JOINING_TWIN);
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 6, NOW + 1).verdict, JOINING_GRANTED);
+    desk.servers[desk.server_count++] = (struct admit_server){ cluster_member(&cluster, B)->raft_id, "one:7654" };
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).verdict, JOINING_GRANTED);
+    desk.servers[0].raft_id = cluster_member(&cluster, C)->raft_id;
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).other, C);
+    wanted.force = true;
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).verdict, JOINING_UNSETTLED);
+    for (int32_t i = 0; i < APPLICANTS_MAX; i++)
+        desk.holds[i] = (struct admit_hold){ .node_id = 100 + i, .waits = true };
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).verdict, JOINING_CROWDED);
+}
+
+static const struct unit_test tests[] = {
+    { "of two epochs one gives way", of_two_epochs_one_gives_way },
+    { "an unknown member sends messages before it may stream", an_unknown_member_sends_messages_before_it_may_stream },
+    { "a node id and an address have one owner", a_node_id_and_an_address_have_one_owner },
+};
+const struct unit_suite suite_admit = UNIT_SUITE("admit", tests);
