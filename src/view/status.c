@@ -82,6 +82,15 @@ bool status_goes_on_paused(const struct manager *manager)
            node->pg.conf_present;
 }
 
+/* Another member leads Raft and answers. It would begin a failover if it missed the primary too. */
+static bool status_leader_judges(const struct status_facts *facts)
+{
+    const struct manager_snapshot seen = manager_snapshot(facts->manager);
+    const struct member *leader = cluster_member_by_raft(status_cluster(facts), seen.raft->leader_id);
+
+    return seen.raft->leader_id != seen.node->raft_id && status_fresh(facts, leader) != NULL;
+}
+
 enum writes status_writes(const struct status_facts *facts)
 {
     const struct cluster *cluster = status_cluster(facts);
@@ -93,7 +102,7 @@ enum writes status_writes(const struct status_facts *facts)
     if (status_cut_off_us(facts) != 0 || !manager_snapshot(facts->manager).node->hello)
         return WRITES_UNKNOWN;
     bool silent = cluster->primary.phase == PRIMARY_ACTIVE && !cluster_fenced(cluster) && !status_fresh(facts, primary);
-    return cluster->pause != PAUSE_OFF && silent ? WRITES_UNKNOWN : WRITES_NO;
+    return silent && (cluster->pause != PAUSE_OFF || status_leader_judges(facts)) ? WRITES_UNKNOWN : WRITES_NO;
 }
 
 void status_plan(const struct status_facts *facts, struct leader_plan *ret_plan)

@@ -63,7 +63,8 @@ bool status_goes_on_paused(const struct manager *manager);
 enum writes { WRITES_NO, WRITES_YES, WRITES_UNKNOWN };
 /*
  * Whether the cluster accepts writes. A node that is cut off does not know it. Nobody knows it while failover is paused
- * and the primary's daemon does not answer, because its PostgreSQL then goes on.
+ * and the primary's daemon does not answer, because its PostgreSQL then goes on. Nor does a node know it that has lost
+ * only its own link to the primary.
  */
 enum writes status_writes(const struct status_facts *facts);
 /* What the Raft leader would decide, as computed from this node's view. */

@@ -136,6 +136,17 @@ static void paused(void)
     json_decref(status);
 }
 
+static void primary_out_of_reach(void)
+{
+    json_t *status = read_golden_status("healthy");
+
+    (void)json_object_set_new(status, "writable", json_null());
+    char *text = rendered_with(status, false, false);
+    CU_ASSERT_PTR_EQUAL(strstr(text, "This node does not reach the primary, node1."), text);
+    free(text);
+    json_decref(status);
+}
+
 /* No line is longer than 80 columns for any text, unless it is a single long word. */
 static void fits_the_terminal(void)
 {
@@ -247,6 +258,7 @@ static const struct unit_test tests[] = {
     { "missing fields and fields of another type do not stop the output", anything_missing },
     { "25 for a problem or a lost member of a cluster that writes", exit_status },
     { "a pause is shouted", paused },
+    { "a node that does not reach the primary says so", primary_out_of_reach },
     { "a durability requirement that changes", changing_requirement },
     { "no line is longer than 80 columns", fits_the_terminal },
     { "colour is asked for, and ends with its line", colours_end },

@@ -154,6 +154,21 @@ static void a_closed_server_is_no_primary(void)
     CU_ASSERT_EQUAL(status_writes(&world.facts), WRITES_YES);
 }
 
+/* Only the link between this node and the primary may be broken: the Raft leader knows more. */
+static void a_silent_primary_may_still_write(void)
+{
+    const int64_t long_ago_us = 30000000;
+    struct manager *manager = world_be(&world, C);
+
+    (void)world_hear(&world, A, long_ago_us);
+    world_link(&world);
+    CU_ASSERT_EQUAL(status_writes(&world.facts), WRITES_UNKNOWN);
+    manager->lead.raft.leader_id = manager->node.raft_id;
+    CU_ASSERT_EQUAL(status_writes(&world.facts), WRITES_NO);
+    manager->lead.raft.leader_id = cluster_member(&manager->cluster, A)->raft_id;
+    CU_ASSERT_EQUAL(status_writes(&world.facts), WRITES_NO);
+}
+
 /* In a pause the primary goes on without a majority, and its restarted daemon cannot commit HELLO. */
 static void a_pause_needs_no_hello(void)
 {
@@ -231,6 +246,7 @@ static const struct unit_test tests[] = {
     { "readiness may count received WAL instead of replayed WAL", readiness_may_ignore_replay },
     { "a primary is one only while its lease is valid and it can write", only_a_lease_makes_a_primary },
     { "a server that refuses clients is no primary", a_closed_server_is_no_primary },
+    { "a primary that only this node misses may still write", a_silent_primary_may_still_write },
     { "in a pause, a primary needs no HELLO", a_pause_needs_no_hello },
     { "a standby's state and lag are known", knows_a_standby },
     { "a failover leaves standbys their lag", a_failover_leaves_standbys_their_lag },

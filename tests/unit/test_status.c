@@ -164,8 +164,8 @@ static void an_old_report_means_unreachable(void)
     json_t *status = status_json(&world.facts);
     const json_t *a = of_node(at(status, "members"), A);
 
-    CU_ASSERT(!is_true(status, "writable")); /* its lease was 3.5 s */
-    CU_ASSERT(!is_true(at(status, "lease"), "valid"));
+    CU_ASSERT(json_is_null(json_object_get(status, "writable"))); /* the Raft leader may still hear it */
+    CU_ASSERT(!is_true(at(status, "lease"), "valid"));            /* it was 3.5 s */
     CU_ASSERT(!is_true(a, "reachable"));
     CU_ASSERT_STRING_EQUAL(text(a, "state"), "unreachable");
     CU_ASSERT_STRING_EQUAL(text(a, "pg"), "unknown");

@@ -26,6 +26,7 @@ const char *status_node_name(const struct status *status, int64_t node_id, char 
 static void print_unknown(const struct status *status, const struct page *page)
 {
     char name[NODE_TEXT_SIZE];
+    char leader[NODE_TEXT_SIZE];
     char age[48];
     int64_t primary = status->primary.node_id;
     bool cut_off = status->has_cut_off_ms;
@@ -43,6 +44,11 @@ static void print_unknown(const struct status *status, const struct page *page)
     else if (cut_off)
         page_put(page, PAGE_BAD, "", "This node has been cut off from the cluster for %s. Other nodes may know more.",
                  age);
+    else if (!status->paused)
+        page_put(page, PAGE_WARNING, "",
+                 "This node does not reach the primary, %s. No failover has begun, so it may accept writes: run "
+                 "\"rmctl status\" on %s, the Raft leader.",
+                 name, status_node_name(status, status->raft.leader, leader));
     else
         page_put(page, PAGE_WARNING, "",
                  "The primary's raftmgrd does not answer. Its PostgreSQL may go on, because failover is paused: start "
