@@ -230,6 +230,11 @@ class Node:
     def value(self, query, **kwargs):
         return self.sql(query, **kwargs)[0][0]
 
+    def pass_wal(self, megabytes):
+        """Lets a primary leave so much WAL behind, whatever the size of its segments is."""
+        self.sql("SELECT pg_logical_emit_message(false, 'live', 'x'), pg_switch_wal() FROM pg_control_init(),"
+                 f" generate_series(1, greatest(1, {megabytes} * 1048576 / bytes_per_wal_segment))", timeout_s=60)
+
     def in_recovery(self, database="repmgr"):
         """True for a standby, False for a primary, None when the server does not answer."""
         try:

@@ -135,7 +135,7 @@ def lose_slot(trial, node):
     trial.primary.sql("ALTER SYSTEM SET max_slot_wal_keep_size = '16MB'")
     trial.primary.sql("SELECT pg_reload_conf()")
     for _ in range(3):
-        trial.primary.sql("SELECT pg_switch_wal()")
+        trial.primary.pass_wal(16)
         trial.writes_again()
         trial.primary.sql("CHECKPOINT")
     if trial.primary.sql(slot) == kept:

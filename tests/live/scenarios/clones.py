@@ -87,7 +87,9 @@ def killed_alone(cluster, programs, node, source):
     said = text_of(node, "killed.log")
     if rmctl.returncode != BACKUP_FAILED or said.count("ERROR:") != 1 or "killed by signal 9" not in said:
         raise Failure(f"rmctl ended with {rmctl.returncode}: {said}")
-    if f'HINT: "{node.data}" holds what was copied: the next clone removes it' not in said:
+    hint = "the next clone removes what was copied" if cluster.lived_in else \
+        f'"{node.data}" holds what was copied: the next clone removes it'
+    if f"HINT: {hint}" not in said:
         raise Failure(f"rmctl does not say what to do with what is left: {said}")
     if source.value("SELECT count(*) FROM pg_replication_slots WHERE slot_name ~ '^repmgr'") != "0":
         raise Failure("the slot of a clone that failed is left")
