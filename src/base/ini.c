@@ -2,6 +2,7 @@
 #include "base/ini.h"
 
 #include "base/file.h"
+#include "base/ini_tidy.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -106,7 +107,7 @@ static int read_quoted(struct line *line, char *value, struct err *err)
         if (!c)
             return line_set_error(line, err, "a value cannot contain a zero byte");
         if (length + 1 == INI_VALUE_SIZE)
-            return line_set_error(line, err, "the value is too long");
+            return line_set_error(line, err, "the value is too long: the limit is 4095 bytes");
         value[length++] = c;
     }
     value[length] = '\0';
@@ -121,7 +122,7 @@ static int read_word(struct line *line, char *value, struct err *err)
         if (*line->at == '\'')
             return line_set_error(line, err, "the value contains a quote: put the whole value in single quotes");
         if (length + 1 == INI_VALUE_SIZE)
-            return line_set_error(line, err, "the value is too long");
+            return line_set_error(line, err, "the value is too long: the limit is 4095 bytes");
         value[length++] = *line->at++;
     }
     value[length] = '\0';
@@ -182,7 +183,9 @@ int ini_parse(const char *text, size_t length, const char *file, ini_accept *acc
 struct loader {
     ini_accept *accept;
     void *context;
+    bool literal;
     unsigned depth;
+    unsigned files; /* opened so far */
 };
 
 static int ini_load_file(struct loader *loader, const char *path, struct err *err);
@@ -238,31 +241,52 @@ static int ini_take_entry(void *context, const struct ini_entry *entry, struct e
 
     if (!optional && !directory && strcmp(entry->name, "include") != 0)
         return loader->accept(loader->context, entry, err);
+    if (loader->depth == INI_DEPTH_MAX)
+        return err_set(err, ERR_CONFIG, "%s:%u: more than %d files include each other", entry->file, entry->line,
+                       INI_DEPTH_MAX);
     int failed = ini_resolve_path(entry, path, err);
     if (!failed && optional && !file_exists(path))
         return 0;
     if (!failed)
         failed = directory ? ini_load_directory(loader, path, err) : ini_load_file(loader, path, err);
-    return failed ? err_wrap(err, "%s:%u: %s", entry->file, entry->line, entry->name) : 0;
+    /* Only the outermost include is named, so that a long chain leaves room for the cause. */
+    if (failed && (loader->depth == 1 || failed != -(int)ERR_CONFIG))
+        return err_wrap(err, "%s:%u: %s", entry->file, entry->line, entry->name);
+    return failed;
+}
+
+static const char *ini_text_of(const struct buf *text)
+{
+    return text->bytes ? (const char *)text->bytes : "";
 }
 
 static int ini_load_file(struct loader *loader, const char *path, struct err *err)
 {
     AUTO(buf) text;
-    struct loader deeper = { .accept = loader->accept, .context = loader->context, .depth = loader->depth + 1 };
+    AUTO(buf) tidy;
 
     buf_init(&text, INI_BYTES_MAX);
-    if (deeper.depth > INI_DEPTH_MAX)
-        return err_set(err, ERR_CONFIG, "more than %d files include each other: '%s'", INI_DEPTH_MAX, path);
+    buf_init(&tidy, 2 * INI_BYTES_MAX + 2);
+    if (++loader->files > INI_FILES_MAX)
+        return err_set(err, ERR_CONFIG, "more than %d files are included: '%s'", INI_FILES_MAX, path);
     int failed = file_read(path, &text, err);
+    if (!failed && !loader->literal)
+        failed = ini_tidy(ini_text_of(&text), text.length, path, &tidy, err);
     if (failed)
         return failed;
-    return ini_parse(text.bytes ? (const char *)text.bytes : "", text.length, path, ini_take_entry, &deeper, err);
+    const struct buf *plain = loader->literal ? &text : &tidy;
+    loader->depth++;
+    failed = ini_parse(ini_text_of(plain), plain->length, path, ini_take_entry, loader, err);
+    loader->depth--;
+    return failed;
 }
 
 int ini_load(const char *path, ini_accept *accept, void *context, struct err *err)
 {
-    struct loader loader = { .accept = accept, .context = context, .depth = 0 };
+    return ini_load_file(&(struct loader){ .accept = accept, .context = context }, path, err);
+}
 
-    return ini_load_file(&loader, path, err);
+int ini_load_literally(const char *path, ini_accept *accept, void *context, struct err *err)
+{
+    return ini_load_file(&(struct loader){ .accept = accept, .context = context, .literal = true }, path, err);
 }

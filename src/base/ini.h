@@ -13,7 +13,8 @@
 #define INI_BYTES_MAX (1024u << 10) /* of one file */
 #define INI_NAME_SIZE 128
 #define INI_VALUE_SIZE 4096
-#define INI_DEPTH_MAX 10 /* files that include each other */
+#define INI_DEPTH_MAX 10   /* files that include each other */
+#define INI_FILES_MAX 4096 /* that one reading opens */
 
 /* One `name = value`; everything borrowed until the call returns. */
 struct ini_entry {
@@ -29,8 +30,11 @@ typedef int ini_accept(void *context, const struct ini_entry *entry, struct err 
 /* Reads text; include lines are passed on like any other line. Pure. ERR_CONFIG "file:line: what is wrong". */
 int ini_parse(const char *text, size_t length, const char *file, ini_accept *accept, void *context, struct err *err);
 
-/* Reads a file and those that it includes, in the order of the lines. ERR_CONFIG (as above, a loop of includes, an
- * unreadable include), ERR_NOT_FOUND if path does not exist, ERR_SYSTEM if it cannot be read. */
+/* Reads a file and those that it includes, in the order of the lines, as they are meant (ini_tidy.h). ERR_CONFIG (as
+ * above, a loop of includes, an unreadable include), ERR_NOT_FOUND if path does not exist, ERR_SYSTEM if it cannot be
+ * read. */
 int ini_load(const char *path, ini_accept *accept, void *context, struct err *err);
+/* The same with the syntax above alone: a value without single quotes takes any character. */
+int ini_load_literally(const char *path, ini_accept *accept, void *context, struct err *err);
 
 #endif

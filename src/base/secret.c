@@ -62,7 +62,7 @@ int secret_create(const char *path, struct err *err)
 }
 
 /* Checks that an open file may hold a secret. closed_to: the bits of its mode that are forbidden. */
-static int check_file(int fd, const char *what, const char *path, mode_t closed_to, struct err *err)
+static int check_file(int fd, const char *what, const char *path, mode_t closed_to, uid_t user, struct err *err)
 {
     struct stat found;
 
@@ -73,26 +73,36 @@ static int check_file(int fd, const char *what, const char *path, mode_t closed_
     if (found.st_mode & (found.st_uid == 0 ? closed_to : 077))
         return err_set(err, ERR_CONFIG, "other users can read %s '%s' (mode %04o); run: chmod 600 '%s'", what, path,
                        (unsigned)found.st_mode & 07777, path);
-    if (found.st_uid != geteuid() && found.st_uid != 0)
-        return err_set(err, ERR_CONFIG, "%s '%s' belongs to user %u: it must belong to this user (%u) or to root", what,
-                       path, (unsigned)found.st_uid, (unsigned)geteuid());
+    if (found.st_uid != user && found.st_uid != 0)
+        return err_set(err, ERR_CONFIG,
+                       "%s '%s' belongs to user %u: it must belong to the user of raftmgrd (%u) or to root", what, path,
+                       (unsigned)found.st_uid, (unsigned)user);
     return 0;
 }
 
-int secret_check_key(const char *path, struct err *err)
+int secret_check_key_for(const char *path, uid_t user, struct err *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
     if (fd < 0)
         return err_set_errno(err, errno, "could not open private key '%s'", path);
-    int failed = check_file(fd, "private key", path, 037, err);
+    int failed = check_file(fd, "private key", path, 037, user, err);
     (void)close(fd);
     return failed;
+}
+
+int secret_check_key(const char *path, struct err *err)
+{
+    return secret_check_key_for(path, geteuid(), err);
 }
 
 /* Removes blanks from both ends, checks the rest and copies it. */
 static int take_text(const char *bytes, size_t length, const char *path, char *ret_text, struct err *err)
 {
+    if (length >= 3 && !memcmp(bytes, "\xef\xbb\xbf", 3)) { /* an editor's mark of UTF-8 */
+        bytes += 3;
+        length -= 3;
+    }
     while (length > 0 && isspace((unsigned char)bytes[length - 1]))
         length--;
     while (length > 0 && isspace((unsigned char)*bytes)) {
@@ -112,7 +122,7 @@ static int take_text(const char *bytes, size_t length, const char *path, char *r
     return 0;
 }
 
-int secret_read(const char *path, char *ret_text, struct err *err)
+static int secret_read_for(const char *path, uid_t user, char *ret_text, struct err *err)
 {
     char bytes[2 * SECRET_TEXT_MAX];
     size_t length = 0;
@@ -125,7 +135,7 @@ int secret_read(const char *path, char *ret_text, struct err *err)
             err->code = ERR_CONFIG;
         return -(int)ERR_CONFIG;
     }
-    int failed = check_file(fd, "secret", path, 077, err);
+    int failed = check_file(fd, "secret", path, 077, user, err);
     while (!failed && length < sizeof bytes) {
         ssize_t got = read(fd, bytes + length, sizeof bytes - length);
         if (got < 0 && errno == EINTR)
@@ -140,5 +150,19 @@ int secret_read(const char *path, char *ret_text, struct err *err)
     if (!failed)
         failed = take_text(bytes, length, path, ret_text, err);
     secret_wipe(bytes, sizeof bytes);
+    return failed;
+}
+
+int secret_read(const char *path, char *ret_text, struct err *err)
+{
+    return secret_read_for(path, geteuid(), ret_text, err);
+}
+
+int secret_check_for(const char *path, uid_t user, struct err *err)
+{
+    char text[SECRET_TEXT_MAX];
+    int failed = secret_read_for(path, user, text, err);
+
+    secret_wipe(text, sizeof text);
     return failed;
 }

@@ -7,6 +7,8 @@
 #ifndef RAFTMGR_SECRET_H
 #define RAFTMGR_SECRET_H
 
+#include <sys/types.h>
+
 #include "base/err.h"
 
 #define SECRET_TEXT_MIN 32  /* characters: 128 bits where they are hexadecimal */
@@ -22,6 +24,10 @@ int secret_read(const char *path, char *ret_text, struct err *err);
 /* Checks the file of a TLS private key in the same way. But if root owns it, its group may read it, as with
  * PostgreSQL (ssl-cert). ERR_CONFIG, or ERR_SYSTEM when it cannot be opened. */
 int secret_check_key(const char *path, struct err *err);
+
+/* Whether these two would succeed for this user, who need not be ours. */
+int secret_check_for(const char *path, uid_t user, struct err *err);
+int secret_check_key_for(const char *path, uid_t user, struct err *err);
 
 /* Overwrites the text. The compiler cannot remove this step. */
 void secret_wipe(char *text, size_t size);

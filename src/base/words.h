@@ -9,8 +9,8 @@
 
 #include "base/err.h"
 
-#define WORDS_MAX 64
-#define WORDS_BYTES_MAX 4096
+#define WORDS_MAX 128
+#define WORDS_BYTES_MAX 12288
 
 struct words {
     char text[WORDS_BYTES_MAX];

@@ -7,6 +7,7 @@
 #include "cli/old_path.h"
 #include "cli/repmgr.h"
 #include "cli/say.h"
+#include "pg/node_config.h"
 
 #include <unistd.h>
 
@@ -43,10 +44,13 @@ static int find_config(struct cli *cli, const char *path, struct err *err)
                        search[2]);
     }
     /* Absolute, because messages show the path, and the user may be in another directory. */
-    char *resolved = realpath(path, NULL);
-    if (!resolved)
+    int failed = node_config_path(path, cli->config_given, err);
+    if (failed)
+        return failed;
+    if (access(path, F_OK) < 0)
         return err_set(err, ERR_CONFIG, "configuration file '%s' cannot be found: %s", path, strerror(errno));
-    bool fits = text_copy(cli->config_path, sizeof cli->config_path, resolved);
+    char *resolved = realpath(path, NULL); /* a pipe has no such path */
+    bool fits = text_copy(cli->config_path, sizeof cli->config_path, resolved ? resolved : cli->config_given);
     free(resolved);
     return fits ? 0 : err_set(err, ERR_CONFIG, "the path of configuration file '%s' is too long", path);
 }
@@ -69,12 +73,13 @@ int cli_load_settings(struct cli *cli, struct err *err)
     struct settings_reader *reader = malloc(sizeof *reader);
     if (!reader)
         return err_set(err, ERR_MEMORY, "out of memory");
-    settings_begin(reader, &cli->settings);
-    failed = ini_load(cli->config_path, settings_accept, reader, err);
-    if (!failed)
-        failed = settings_finish(reader, err);
-    if (!failed || reader->error_count > 1)
+    failed = node_config_read(cli->config_given, &cli->settings, reader, err);
+    if (failed && node_config_read_literally(cli->config_given, &cli->settings)) {
+        say(SAY_WARNING, "the configuration is taken literally, and may be misread: %s", err->text);
+        failed = 0;
+    } else if (!failed || reader->error_count > 1) {
         print_notes(reader, cli->config_path);
+    }
     free(reader);
     if (failed && access(cli->config_path, R_OK) < 0 && errno == EACCES) {
         err->code = ERR_CONFIG;

@@ -67,10 +67,11 @@ struct cli {
     const struct command *command;
     option_set ignored; /* options of other commands, which repmgr passes over with a warning */
     struct settings settings;
-    char config_path[PATH_SIZE]; /* path of the configuration file */
-    bool as_repmgr;              /* the program was called as repmgr */
-    bool members_follow;         /* rmctl migrate knows of nodes that will join later */
-    char hint[HINT_SIZE];        /* advice, printed after an error */
+    char config_path[PATH_SIZE];  /* of the configuration file, without links */
+    char config_given[PATH_SIZE]; /* the same with its links: by this path it is read */
+    bool as_repmgr;               /* the program was called as repmgr */
+    bool members_follow;          /* rmctl migrate knows of nodes that will join later */
+    char hint[HINT_SIZE];         /* advice, printed after an error */
 };
 
 struct command {

@@ -34,6 +34,12 @@ static int old_path_accept(void *context, const struct ini_entry *entry, struct 
     return 0;
 }
 
+static void old_path_read(const char *path, struct old_path_file *ret)
+{
+    if (ini_load(path, old_path_accept, ret, NULL) < 0)
+        (void)ini_load_literally(path, old_path_accept, ret, NULL);
+}
+
 /* `rmctl migrate` has made the raftmgr.conf from the file with this path, which may be gone. */
 static bool old_path_is_source(const char *path, const char *raftmgrs)
 {
@@ -56,8 +62,8 @@ static bool old_path_is_of_node(const char *path, bool named, const char *raftmg
 
     if (!file_exists(raftmgrs))
         return false;
-    (void)ini_load(path, old_path_accept, &old, NULL);
-    (void)ini_load(raftmgrs, old_path_accept, &new, NULL);
+    old_path_read(path, &old);
+    old_path_read(raftmgrs, &new);
     if (old.node_id && new.node_id)
         return old.node_id == new.node_id && (named || !old.raftmgrs);
     return named || old_path_is_source(path, raftmgrs);
@@ -88,6 +94,6 @@ bool old_path_stands_alone(const char *path)
     struct old_path_file file = { 0 };
     char other[PATH_SIZE];
 
-    (void)ini_load(path, old_path_accept, &file, NULL);
+    old_path_read(path, &file);
     return strstr(name, "repmgr") && file.node_id != 0 && !file.raftmgrs && old_path_replace(path, other) == path;
 }

@@ -36,6 +36,8 @@ int member_settings_read(const char *name, const char *value, struct command_mem
     if (ret->which == 0)
         return err_set(err, ERR_REFUSED, "'%s' can only be changed in the raftmgr.conf of the node", name);
     int failed = settings_put(&settings, row, value, err);
+    if (!failed)
+        failed = settings_doubt(row, value, err);
     if (failed)
         return failed;
     ret->priority = settings.priority;

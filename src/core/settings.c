@@ -11,22 +11,6 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-enum setting_type {
-    TYPE_INT,      /* int32_t */
-    TYPE_COUNT,    /* uint32_t */
-    TYPE_DURATION, /* uint32_t, milliseconds */
-    TYPE_SIZE,     /* uint64_t, bytes */
-    TYPE_CHOICE,   /* uint32_t, index of the word */
-    TYPE_NAME,     /* texts from here on; bounds are their lengths */
-    TYPE_TEXT,
-    TYPE_PATH,         /* absolute */
-    TYPE_ADDRESS,      /* host:port */
-    TYPE_HTTP_ADDRESS, /* the same, with another default port */
-    TYPE_ADDRESSES,    /* a list of them */
-    TYPE_LINES,        /* each setting adds one, from here on */
-    TYPE_MAPPINGS,     /* OLD=NEW, absolute paths */
-};
-
 enum { IS_RESTART = false, IS_RELOAD = true };
 
 static const struct setting rows[] = {
@@ -301,17 +285,18 @@ static int settings_add_line(const struct setting *row, char *field, const char 
     if (!text_is_line(value))
         return err_set(err, ERR_CONFIG, "%s must have no line breaks or escape characters", row->name);
     if (used + 1 + strlen(value) > (uint64_t)row->max)
-        return err_set(err, ERR_CONFIG, "all %s together are longer than %" PRId64 " characters", row->name, row->max);
-    (void)snprintf(field + used, CONNINFO_SIZE - used, "%s%s", used ? "\n" : "", value);
+        return err_set(err, ERR_CONFIG, "all %s together are longer than %" PRId64 " bytes", row->name, row->max);
+    (void)snprintf(field + used, row->size - used, "%s%s", used ? "\n" : "", value);
     return 0;
 }
 
 static int put_text(const struct setting *row, char *field, const char *value, struct err *err)
 {
     size_t length = strlen(value);
+    int64_t most = row->max < CONNINFO_SIZE ? row->max : CONNINFO_SIZE - 1; /* of one line, where there are several */
 
-    if (length > (uint64_t)row->max)
-        return err_set(err, ERR_CONFIG, "%s is longer than %" PRId64 " characters", row->name, row->max);
+    if (length > (uint64_t)most)
+        return err_set(err, ERR_CONFIG, "%s is longer than %" PRId64 " bytes: it has %zu", row->name, most, length);
     if (length < (uint64_t)row->min)
         return err_set(err, ERR_CONFIG, "%s must not be empty", row->name);
     if (row->type == TYPE_PATH && length && value[0] != '/')
@@ -466,16 +451,26 @@ const char *settings_heading(size_t index)
 static void settings_add_note(struct settings_reader *reader, enum note_level level, const char *format, ...)
     PRINTF_LIKE(3, 4);
 
-/* Errors matter most: if there is no room left, an error replaces the last note, and other notes are dropped. */
+/* If there is no room left, a note replaces the newest of the least important ones. The last place is kept free for
+ * the number of those that were left out. */
 static void settings_add_note(struct settings_reader *reader, enum note_level level, const char *format, ...)
 {
+    static const int weights[] = { [NOTE_ERROR] = 3, [NOTE_LOST] = 2, [NOTE_WARNING] = 1, [NOTE_NOTICE] = 0 };
+    struct settings_note *added = &reader->notes[reader->note_count];
     va_list args;
 
     reader->error_count += level == NOTE_ERROR;
-    if (reader->note_count == SETTINGS_NOTES_MAX && level != NOTE_ERROR)
-        return;
-    reader->note_count -= reader->note_count == SETTINGS_NOTES_MAX;
-    struct settings_note *added = &reader->notes[reader->note_count++];
+    if (reader->note_count + 1 < SETTINGS_NOTES_MAX) {
+        reader->note_count++;
+    } else {
+        struct settings_note *least = added = &reader->notes[SETTINGS_NOTES_MAX - 2];
+        for (uint32_t i = SETTINGS_NOTES_MAX - 2; i-- > 0;)
+            least = weights[reader->notes[i].level] < weights[least->level] ? &reader->notes[i] : least;
+        reader->left_out++;
+        if (weights[least->level] >= weights[level])
+            return;
+        memmove(least, least + 1, (size_t)(added - least) * sizeof *least);
+    }
     added->level = level;
     va_start(args, format);
     (void)text_vprint(added->text, sizeof added->text, format, args);
@@ -488,6 +483,8 @@ void settings_begin(struct settings_reader *reader, struct settings *settings)
     reader->settings = settings;
     reader->error_count = 0;
     reader->note_count = 0;
+    reader->left_out = 0;
+    reader->literal = false;
 }
 
 /* Adds a note about a name that is not a setting of raftmgr. */
@@ -520,7 +517,8 @@ int settings_accept(void *context, const struct ini_entry *entry, struct err *er
     (void)err;
     if (!row)
         settings_note_unknown(reader, entry);
-    else if (settings_put(reader->settings, row, entry->value, &problem) < 0)
+    else if (settings_put(reader->settings, row, entry->value, &problem) < 0 ||
+             (!reader->literal && settings_doubt(row, entry->value, &problem) < 0))
         settings_add_note(reader, NOTE_ERROR, "%s:%u: %s", entry->file, entry->line, problem.text);
     return 0;
 }
@@ -542,6 +540,11 @@ int settings_finish(struct settings_reader *reader, struct err *err)
         settings_add_note(
             reader, NOTE_WARNING,
             "clones from Barman are refused while waldir or tablespace_mapping is set: use clone_command");
+    if (reader->left_out) {
+        struct settings_note *last = &reader->notes[reader->note_count++];
+        last->level = NOTE_WARNING;
+        (void)text_print(last->text, sizeof last->text, "%u more remarks on this file are not shown", reader->left_out);
+    }
     if (!reader->error_count)
         return 0;
     for (uint32_t i = reader->note_count; i-- > 0;)

@@ -22,7 +22,7 @@
 #define PEER_PORT_DEFAULT 7654
 #define HTTP_PORT_DEFAULT 8008 /* Patroni's */
 #define SETTINGS_NOTES_MAX 96
-#define SETTING_TEXT_SIZE CONNINFO_SIZE /* any value as text fits */
+#define SETTING_TEXT_SIZE 4096 /* any value as text fits */
 
 enum status_access { STATUS_OWNER, STATUS_EVERYONE };
 enum rejoin { REJOIN_FOLLOW, REJOIN_REWIND, REJOIN_CLONE };
@@ -41,12 +41,28 @@ struct settings {
 #define SETTING_FIELD_ADDRESS(name) char name[ADDRESS_SIZE];
 #define SETTING_FIELD_HTTP_ADDRESS(name) char name[ADDRESS_SIZE];
 #define SETTING_FIELD_ADDRESSES(name) char name[CONNINFO_SIZE];
-#define SETTING_FIELD_MAPPINGS(name) char name[CONNINFO_SIZE]; /* OLD=NEW, one a line */
-#define SETTING_FIELD_LINES(name) char name[CONNINFO_SIZE];    /* one a line */
+#define SETTING_FIELD_MAPPINGS(name) char name[SETTING_TEXT_SIZE]; /* OLD=NEW, one a line */
+#define SETTING_FIELD_LINES(name) char name[CONNINFO_SIZE];        /* one a line */
 #define SETTING(name, type, fallback, min, max, reload, text) SETTING_FIELD_##type(name)
 #define CHOICE(name, fallback, words, reload, text) uint32_t name;
 #include "core/settings.def"
     struct policy policy;
+};
+
+enum setting_type {
+    TYPE_INT,      /* int32_t */
+    TYPE_COUNT,    /* uint32_t */
+    TYPE_DURATION, /* uint32_t, milliseconds */
+    TYPE_SIZE,     /* uint64_t, bytes */
+    TYPE_CHOICE,   /* uint32_t, index of the word */
+    TYPE_NAME,     /* texts from here on; bounds are their lengths */
+    TYPE_TEXT,
+    TYPE_PATH,         /* absolute */
+    TYPE_ADDRESS,      /* host:port */
+    TYPE_HTTP_ADDRESS, /* the same, with another default port */
+    TYPE_ADDRESSES,    /* a list of them */
+    TYPE_LINES,        /* each setting adds one, from here on */
+    TYPE_MAPPINGS,     /* OLD=NEW, absolute paths */
 };
 
 enum setting_scope { SCOPE_NODE, SCOPE_CLUSTER };
@@ -60,7 +76,7 @@ struct setting {
     int64_t min, max;
     size_t offset; /* in struct settings */
     size_t size;   /* of the field there */
-    uint8_t type;  /* known to settings.c alone */
+    uint8_t type;  /* enum setting_type */
     uint8_t scope; /* enum setting_scope */
     bool reload;   /* node scope: SIGHUP puts a change into effect; false: a restart is needed */
 };
@@ -80,7 +96,9 @@ struct settings_note {
 struct settings_reader {
     struct settings *settings;
     uint32_t error_count;
-    uint32_t note_count; /* notes that do not fit are dropped; error_count still counts errors */
+    uint32_t note_count;
+    uint32_t left_out; /* notes that did not fit: the last note says so */
+    bool literal;      /* settings_doubt() is not asked */
     struct settings_note notes[SETTINGS_NOTES_MAX];
 };
 
@@ -98,6 +116,8 @@ int settings_finish(struct settings_reader *reader, struct err *err);
 
 /* Takes one value from text. Checks its bounds, but not its relations to other settings. ERR_CONFIG. */
 int settings_put(struct settings *settings, const struct setting *row, const char *value, struct err *err);
+/* Refuses a value that settings_put() takes, and that is hardly what its writer means. ERR_CONFIG. */
+int settings_doubt(const struct setting *row, const char *value, struct err *err);
 /* Checks the bounds of a present value; only for numbers and choices. ERR_CONFIG. */
 int settings_within(const struct settings *settings, const struct setting *row, struct err *err);
 /* Derives peer_advertise and control_socket from other settings, where they are not set. */

@@ -26,9 +26,11 @@ static void settings_derive_server_log(struct settings *settings)
     if (strncmp(settings->config_directory, clusters, strlen(clusters)) != 0)
         return;
     const char *name = strchr(version, '/');
-    if (name && name[1] && !strchr(name + 1, '/'))
-        (void)snprintf(settings->server_log_file, sizeof settings->server_log_file,
-                       "/var/log/postgresql/postgresql-%.*s-%.64s.log", (int)(name - version), version, name + 1);
+    size_t length = name ? strcspn(name + 1, "/") : 0;
+    if (length > 0 && name[1 + length + strspn(name + 1 + length, "/")] == '\0')
+        (void)text_print(settings->server_log_file, sizeof settings->server_log_file,
+                         "/var/log/postgresql/postgresql-%.*s-%.*s.log", (int)(name - version), version, (int)length,
+                         name + 1);
 }
 
 void settings_derive(struct settings *settings)
@@ -79,7 +81,12 @@ static bool has_password(const char *conninfo)
     const char *colon = user ? strchr(user + 3, ':') : NULL;
     const char *at = user ? user + 3 + strcspn(user + 3, "@/?") : NULL;
 
-    return strstr(conninfo, "password") || (colon && *at == '@' && colon < at);
+    for (const char *word = conninfo; (word = strstr(word, "password"));) {
+        word += strlen("password");
+        if (word[strspn(word, " \t")] == '=')
+            return true;
+    }
+    return colon && *at == '@' && colon < at;
 }
 
 /* The value that begins here, in quotes or not, contains a comma. */

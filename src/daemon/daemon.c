@@ -5,6 +5,7 @@
 #include "base/rand.h"
 #include "core/member_settings.h"
 #include "daemon/common/event_log.h"
+#include "daemon/common/manager_begin.h"
 #include "daemon/membership/new_epoch.h"
 #include "daemon/restart.h"
 #include "daemon/run.h"
@@ -280,7 +281,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
                 return failed;
         }
     }
-    manager_init(daemon->manager, &config, &ports);
+    manager_begin(daemon->manager, &config, &ports);
     net_identify(daemon->net, daemon->identity.cluster_id, daemon->identity.epoch, daemon->identity.raft_id,
                  daemon->identity.start_no, daemon->settings.peer_advertise);
     int failed = data && !guard_alive(&daemon->guard_keeper.guard) ? guard_keeper_start(&daemon->guard_keeper, err) : 0;

@@ -1,12 +1,14 @@
 /* main.c - raftmgrd: command line, configuration file, signals, the loop. */
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "daemon/common/event_log.h"
 #include "daemon/notify.h"
 #include "daemon/restart.h"
 #include "daemon/run.h"
 #include "guard/launch.h"
 #include "pg/connections/required_files.h"
+#include "pg/node_config.h"
 
 #include <getopt.h>
 #include <signal.h>
@@ -36,11 +38,28 @@ static void main_print_usage(FILE *to)
 /* What the last reading of the configuration file has found. Too large for the stack. */
 static struct settings_reader file_reader;
 
-static int read_settings(const char *path, struct settings *settings, struct err *err)
+/* The settings in force are from a file with an error, which was read literally. */
+static bool reads_literally;
+
+/*
+ * An error of the file is a problem in the status: the daemon goes on with what the operator may not have meant, or
+ * would not start again. A running daemon that has read its file as it was meant never begins to read it literally.
+ */
+static int read_settings(struct daemon *daemon, bool starts, struct settings *settings, struct err *err)
 {
-    settings_begin(&file_reader, settings);
-    int failed = ini_load(path, settings_accept, &file_reader, err);
-    return failed ? failed : settings_finish(&file_reader, err);
+    char text[TEXT_SIZE] = "";
+    int failed = node_config_read(daemon->config_path, settings, &file_reader, err);
+    bool literal = failed && (starts || reads_literally) && node_config_read_literally(daemon->config_path, settings);
+
+    if (failed)
+        (void)text_print(text, sizeof text, "its configuration is %s (\"rmctl config check\"): %s",
+                         literal ? "taken literally, and may be misread" : "not loaded until you correct it",
+                         err->text);
+    manager_problem(daemon->manager, SOURCE_CONFIG, text);
+    if (failed && !literal)
+        return failed;
+    reads_literally = literal;
+    return 0;
 }
 
 /* Prints the notes on stderr, but none that is less important than this level. */
@@ -88,8 +107,9 @@ static void main_reload_settings(struct daemon *daemon)
 
     if (!fresh)
         return;
-    if (read_settings(daemon->config_path, fresh, &err) < 0 || use_log(fresh, &err) < 0) {
+    if (read_settings(daemon, false, fresh, &err) < 0 || use_log(fresh, &err) < 0) {
         event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(text, sizeof text, err.text));
+        daemon_wake(daemon);
         free(fresh);
         return;
     }
@@ -170,7 +190,7 @@ static const struct option long_options[] = {
     { "config-file", required_argument, NULL, 'f' },
     { "check-config", no_argument, NULL, 'c' },
     { "version", no_argument, NULL, 'V' },
-    { "help", no_argument, NULL, '?' },
+    { "help", no_argument, NULL, 'h' },
     { NULL, 0, NULL, 0 },
 };
 
@@ -179,7 +199,8 @@ static int read_arguments(int argc, char **argv, const char **ret_path, bool *re
 {
     int option;
 
-    while ((option = getopt_long(argc, argv, "f:V?", long_options, NULL)) != -1) {
+    opterr = 0;
+    while ((option = getopt_long(argc, argv, "f:V", long_options, NULL)) != -1) {
         switch (option) {
         case 'f':
             *ret_path = optarg;
@@ -191,8 +212,14 @@ static int read_arguments(int argc, char **argv, const char **ret_path, bool *re
             (void)printf("raftmgrd %s\n", RAFTMGR_VERSION);
             return 0;
         default:
-            main_print_usage(optopt ? stderr : stdout);
-            return optopt ? err_exit_status(ERR_USAGE) : 0;
+            /* getopt knows no option -?, and reports it as an unknown one. */
+            if (option == 'h' || optopt == '?') {
+                main_print_usage(stdout);
+                return 0;
+            }
+            (void)fprintf(stderr, "ERROR: an option is unknown, or lacks its value: %s\n", argv[optind - 1]);
+            main_print_usage(stderr);
+            return err_exit_status(ERR_USAGE);
         }
     }
     if (!*ret_path || optind < argc) {
@@ -200,6 +227,29 @@ static int read_arguments(int argc, char **argv, const char **ret_path, bool *re
         return err_exit_status(ERR_USAGE);
     }
     return -1;
+}
+
+/* Prints what is wrong. check: also what would only stop the daemon later, or keep it from its PostgreSQL. */
+static int main_load_settings(struct daemon *daemon, const char *path, bool check, struct err *err)
+{
+    int failed = node_config_path(path, daemon->config_path, err);
+
+    if (!failed)
+        failed = read_settings(daemon, true, &daemon->settings, err);
+    print_notes(check || failed ? NOTE_NOTICE : NOTE_LOST);
+    if ((failed || reads_literally) && !file_reader.error_count)
+        (void)fprintf(stderr, "ERROR: %s\n", err->text);
+    if (failed)
+        return failed;
+    if (reads_literally)
+        (void)fputs("WARNING: this node is a member, so raftmgrd starts all the same, and takes the file literally\n",
+                    stderr);
+    failed =
+        check ? node_config_check_files(&daemon->settings, err) : required_files_of_members(&daemon->settings, err);
+    /* A member still votes while PostgreSQL cannot be reached. */
+    if (failed || (!check && required_files_of_conninfo(&daemon->settings, err) < 0))
+        (void)fprintf(stderr, "ERROR: %s\n", err->text);
+    return failed;
 }
 
 int main(int argc, char **argv)
@@ -215,25 +265,12 @@ int main(int argc, char **argv)
     int status = read_arguments(argc, argv, &path, &check);
     if (status >= 0)
         return status;
-    char *absolute = realpath(path, NULL);
-    (void)text_copy(daemon.config_path, sizeof daemon.config_path, absolute ? absolute : path);
-    free(absolute);
-    int failed = read_settings(path, &daemon.settings, &err);
-    print_notes(check || failed ? NOTE_NOTICE : NOTE_LOST);
-    if (failed && !file_reader.error_count)
-        (void)fprintf(stderr, "ERROR: %s\n", err.text);
+    int failed = main_load_settings(&daemon, path, check, &err);
     if (failed)
         return err_exit_status(err.code);
-    failed = required_files_of_members(&daemon.settings, &err);
-    bool unreachable = !failed && required_files_of_conninfo(&daemon.settings, &err) < 0;
-    if (failed || unreachable)
-        (void)fprintf(stderr, "ERROR: %s\n", err.text);
-    /* A member still votes while PostgreSQL cannot be reached. */
-    if (failed || (unreachable && check))
-        return err_exit_status(err.code);
     if (check) {
-        (void)printf("%s: the configuration of node '%s' (ID: %d) is valid\n", path, daemon.settings.node_name,
-                     daemon.settings.node_id);
+        (void)printf("%s: the configuration of node '%s' (ID: %d) %s\n", path, daemon.settings.node_name,
+                     daemon.settings.node_id, reads_literally ? "has an error, and can be started" : "is valid");
         return 0;
     }
     if (geteuid() == 0 && daemon.settings.node_kind == NODE_DATA) {

@@ -19,6 +19,7 @@ static bool runs_command_of(const char *file, struct err *err)
     memset(&cli, 0, sizeof cli);
     cli.options.no_wait = true;
     (void)text_copy(cli.config_path, sizeof cli.config_path, file);
+    (void)text_copy(cli.config_given, sizeof cli.config_given, file);
     (void)unit_path(cli.settings.control_socket, sizeof cli.settings.control_socket, "no.sock");
     (void)snprintf(cli.settings.repmgrd_service_start_command, sizeof cli.settings.repmgrd_service_start_command,
                    "touch '%.500s'", marker);
@@ -55,6 +56,7 @@ static void service_of_another(void)
     memset(&cli, 0, sizeof cli);
     cli.options.dry_run = true;
     (void)text_copy(cli.config_path, sizeof cli.config_path, "/etc/other/raftmgr.conf");
+    (void)text_copy(cli.config_given, sizeof cli.config_given, "/etc/other/raftmgr.conf");
     (void)unit_path(cli.settings.control_socket, sizeof cli.settings.control_socket, "no.sock");
     CU_ASSERT_EQUAL(run_daemon_start(&cli, &err), -(int)ERR_REFUSED);
 }
@@ -81,6 +83,7 @@ static void start_of_repmgrd(void)
         memset(&cli, 0, sizeof cli);
         cli.options.dry_run = true;
         (void)text_copy(cli.config_path, sizeof cli.config_path, "/etc/other/raftmgr.conf");
+        (void)text_copy(cli.config_given, sizeof cli.config_given, "/etc/other/raftmgr.conf");
         (void)unit_path(cli.settings.control_socket, sizeof cli.settings.control_socket, "no.sock");
         (void)text_copy(cli.settings.repmgrd_service_start_command, CONNINFO_SIZE, cases[i].command);
         int failed = run_daemon_start(&cli, &err);
@@ -127,6 +130,7 @@ static void stop_after_a_switchover(void)
 
     memset(&cli, 0, sizeof cli);
     (void)text_copy(cli.config_path, sizeof cli.config_path, "/etc/raftmgr/raftmgr.conf");
+    (void)text_copy(cli.config_given, sizeof cli.config_given, "/etc/raftmgr/raftmgr.conf");
     CU_ASSERT(user != 0 || daemon_check_stop(&cli, &err) == 0);
     CU_ASSERT_EQUAL_FATAL(seteuid(user ? user : 65534), 0);
     CU_ASSERT_EQUAL(daemon_check_stop(&cli, &err), -(int)ERR_REFUSED);

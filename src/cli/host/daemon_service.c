@@ -116,7 +116,7 @@ static int daemon_choose_command(struct cli *cli, bool up, const char **ret_comm
         return err_set(err, ERR_REFUSED, "'%s' is not the configuration of the service raftmgrd", cli->config_path);
     }
     *ret_command = configured;
-    if (geteuid() != 0 || daemon_only_root_writes(cli->config_path))
+    if (geteuid() != 0 || (daemon_only_root_writes(cli->config_path) && daemon_only_root_writes(cli->config_given)))
         return 0;
     (void)snprintf(cli->hint, sizeof cli->hint,
                    "run rmctl as the user of raftmgrd, or let only root write this file and its directories");

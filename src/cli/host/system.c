@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <grp.h>
+#include <limits.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -104,7 +105,10 @@ int system_control(const char *verb, const char *unit, struct err *err)
 
 bool system_has_service(const char *config_path)
 {
-    return !strcmp(config_path, SYSTEM_SERVICE_CONFIG);
+    char target[PATH_MAX];
+
+    return !strcmp(config_path, realpath(SYSTEM_SERVICE_CONFIG, target) ? target : SYSTEM_SERVICE_CONFIG) ||
+           !strcmp(config_path, SYSTEM_SERVICE_CONFIG);
 }
 
 bool system_start_daemon(const char *config_path)

@@ -1,7 +1,8 @@
 /* config_check.c - rmctl config check: errors of a configuration file, and what becomes of repmgr's parameters. */
 #include "cli/repmgr.h"
 #include "cli/setup/migrate.h"
-#include "pg/connections/required_files.h"
+#include "pg/connections/conninfo.h"
+#include "pg/node_config.h"
 
 /* What a raftmgr.conf needs and a repmgr.conf cannot have. Returns true if the file looks like a repmgr.conf. */
 static bool complete_repmgrs_file(struct settings *settings)
@@ -53,40 +54,79 @@ static void print_lost_events(const char *events)
         printf("%s  %s\n", heading, text);
 }
 
+struct config_check {
+    struct settings_reader reader;
+    /* A log_file with a relative path is an error only in a raftmgr.conf, which the whole file has to show. */
+    struct ini_entry log_file;
+    char log_file_in[PATH_SIZE];
+    bool repmgrs;
+    struct err problem; /* that no note has: of conninfo, or of a file of this host */
+};
+
+static int config_check_accept(void *context, const struct ini_entry *entry, struct err *err)
+{
+    struct config_check *check = context;
+    char *log_file = check->reader.settings->log_file;
+
+    if (strcmp(entry->name, "log_file") != 0 || entry->value[0] == '/' || !entry->value[0])
+        return settings_accept(&check->reader, entry, err);
+    (void)text_copy(log_file, PATH_SIZE, entry->value);
+    (void)text_copy(check->log_file_in, sizeof check->log_file_in, entry->file);
+    check->log_file = (struct ini_entry){ "log_file", log_file, check->log_file_in, entry->line };
+    return 0;
+}
+
+/* Returns the verdict. *ret_well: it is a good one. */
+static const char *config_check_judge(struct cli *cli, struct config_check *check, bool *ret_well)
+{
+    static struct settings literal;
+    struct conninfo_facts facts;
+    struct err noted;
+
+    check->repmgrs = complete_repmgrs_file(&cli->settings);
+    if (!check->repmgrs && check->log_file.name)
+        (void)settings_accept(&check->reader, &check->log_file, &noted);
+    int failed = settings_finish(&check->reader, &noted);
+    *ret_well = false;
+    if (failed && node_config_read_literally(cli->config_given, &literal))
+        return "this configuration has an error. A member's raftmgrd starts with it all the same, and may misread it";
+    if (failed || (check->repmgrs && conninfo_read(cli->settings.conninfo, &facts, &check->problem) < 0))
+        return "raftmgrd refuses this configuration";
+    if (!check->repmgrs && node_config_check_files(&cli->settings, &check->problem) < 0)
+        return "raftmgrd cannot work with this configuration on this host";
+    *ret_well = true;
+    return check->repmgrs
+               ? "this repmgr.conf can be used: \"rmctl migrate\" makes a raftmgr.conf of it, and adds what is missing"
+               : "this configuration is valid";
+}
+
 int run_config_check(struct cli *cli, struct err *err)
 {
-    static struct settings_reader reader; /* too large for the stack */
+    static struct config_check check; /* too large for the stack */
+    const struct settings_reader *reader = &check.reader;
+    bool well;
 
     if (cli->options.argument_count > 0)
         cli->options.config_file = cli->options.arguments[0];
     int failed = cli_find_config(cli, err);
     if (failed)
         return failed;
-    settings_begin(&reader, &cli->settings);
-    failed = ini_load(cli->config_path, settings_accept, &reader, err);
+    settings_begin(&check.reader, &cli->settings);
+    failed = ini_load(cli->config_given, config_check_accept, &check, err);
     if (failed)
         return failed;
-    bool repmgrs = complete_repmgrs_file(&cli->settings);
-    failed = settings_finish(&reader, err);
-    bool incomplete =
-        !failed && !repmgrs &&
-        (required_files_of_members(&cli->settings, err) < 0 || required_files_of_conninfo(&cli->settings, err) < 0);
-    printf("%s: %s\n", cli->config_path,
-           failed       ? "raftmgrd refuses this configuration"
-           : incomplete ? "raftmgrd cannot work with this configuration on this host"
-           : repmgrs
-               ? "this repmgr.conf can be used: \"rmctl migrate\" makes a raftmgr.conf of it, and adds what is missing"
-               : "this configuration is valid");
-    print_level(&reader, NOTE_ERROR, "Errors");
-    if (incomplete)
-        printf("\nErrors:\n  %s\n", err->text);
-    print_level(&reader, NOTE_LOST, "repmgr does something with these values, and raftmgr does not");
+    const char *verdict = config_check_judge(cli, &check, &well);
+    printf("%s: %s\n", cli->config_path, verdict);
+    print_level(reader, NOTE_ERROR, "Errors");
+    if (check.problem.code != ERR_OK)
+        printf("%s  %s\n", reader->error_count ? "" : "\nErrors:\n", check.problem.text);
+    print_level(reader, NOTE_LOST, "repmgr does something with these values, and raftmgr does not");
     print_lost_events(cli->settings.event_notifications);
-    if (repmgrs) {
+    if (check.repmgrs) {
         print_reasons(&cli->settings, "\nNot taken over by \"rmctl migrate\":\n", migrate_leaves_behind);
         print_reasons(&cli->settings, "\nDifferent in raftmgr:\n", migrate_difference);
     }
-    print_level(&reader, NOTE_WARNING, "Warnings");
-    print_level(&reader, NOTE_NOTICE, "Not needed any more");
-    return failed || incomplete ? err_exit_status(ERR_CONFIG) : 0;
+    print_level(reader, NOTE_WARNING, "Warnings");
+    print_level(reader, NOTE_NOTICE, "Not needed any more");
+    return well ? 0 : err_exit_status(ERR_CONFIG);
 }

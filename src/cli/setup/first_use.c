@@ -76,7 +76,7 @@ static int first_use_run(struct migration *migration, struct err *err)
     bool root = geteuid() == 0;
 
     int failed = cli_find_config(cli, err);
-    (void)text_copy(migration->source, sizeof migration->source, cli->config_path);
+    (void)text_copy(migration->source, sizeof migration->source, cli->config_given);
     (void)text_copy(migration->target, sizeof migration->target, SYSTEM_SERVICE_CONFIG);
     (void)text_copy(migration->secret, sizeof migration->secret, SYSTEM_CONFIG_DIRECTORY "/secret");
     if (!failed && root)
@@ -90,6 +90,7 @@ static int first_use_run(struct migration *migration, struct err *err)
     if (failed)
         return failed;
     cli->settings = migration->written;
+    (void)text_copy(cli->config_given, sizeof cli->config_given, migration->target);
     (void)text_copy(cli->config_path, sizeof cli->config_path, migration->target);
     if (cli->options.dry_run)
         say(SAY_INFO, "would write '%s'", migration->target);

@@ -19,6 +19,7 @@
 #include "cli/control.h"
 #include "cli/say.h"
 #include "cli/setup/register.h"
+#include "pg/node_config.h"
 
 #define END_TRIES 100 /* for the end of repmgrd */
 #define END_PAUSE_MS 100
@@ -42,14 +43,15 @@ static int migrate_find_files(struct migration *migration, struct err *err)
     char *resolved = realpath(source, NULL);
     if (!resolved)
         return err_set_errno(err, errno, "could not find '%s'", source);
-    bool fits = text_copy(migration->source, sizeof migration->source, resolved);
+    bool same = !strcmp(resolved, target);
+    bool fits = node_config_path(source, migration->source, err) == 0;
     free(resolved);
     const char *slash = strrchr(target, '/');
     int directory = slash ? (int)(slash - target) : 1;
     fits = fits && text_copy(migration->target, sizeof migration->target, target) &&
            snprintf(migration->secret, sizeof migration->secret, "%.*s/secret", directory, slash ? target : ".") <
                (int)sizeof migration->secret;
-    if (fits && !strcmp(migration->source, migration->target))
+    if (fits && (same || !strcmp(migration->source, migration->target)))
         return err_set(err, ERR_USAGE, "-f names the new raftmgr.conf: give '%s' without -f", target);
     if (fits && target[0] == '/')
         return 0;

@@ -88,7 +88,7 @@ static int migrate_accept(void *context, const struct ini_entry *entry, struct e
     }
     if (entry->value[0] && migrate_difference(entry->name))
         say(SAY_WARNING, "%s: %s", entry->name, migrate_difference(entry->name));
-    return settings_accept(&reader->settings, entry, err);
+    return migrate_leaves_behind(entry->name) ? 0 : settings_accept(&reader->settings, entry, err);
 }
 
 /* Commands in repmgr.conf may contain passwords. So raftmgr.conf lets only the same users read it. */
@@ -124,6 +124,8 @@ int migrate_read_config(struct migration *migration, struct err *err)
     for (uint32_t i = 0; i < reader->settings.note_count && !failed; i++)
         if (reader->settings.notes[i].level == NOTE_ERROR)
             failed = err_set(err, ERR_CONFIG, "%s", reader->settings.notes[i].text);
+        else if (reader->settings.notes[i].level == NOTE_WARNING)
+            say(SAY_WARNING, "%s", reader->settings.notes[i].text);
     migrate_warn_of_events(migration->settings.event_notifications);
     free(reader);
     return failed;

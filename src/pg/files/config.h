@@ -6,11 +6,11 @@
 
 /* How this node is cloned, by raftmgrd as by rmctl. */
 struct clone_config {
-    char waldir[PATH_SIZE];                 /* empty: pg_wal is in the data directory */
-    char tablespace_mapping[CONNINFO_SIZE]; /* OLD=NEW, one a line */
-    char basebackup_options[CONNINFO_SIZE]; /* more options for pg_basebackup, as words of a shell */
-    char command[CONNINFO_SIZE];            /* in place of pg_basebackup; empty: none */
-    char barman_host[CONNINFO_SIZE];        /* likewise: the copy comes from Barman */
+    char waldir[PATH_SIZE];                     /* empty: pg_wal is in the data directory */
+    char tablespace_mapping[SETTING_TEXT_SIZE]; /* OLD=NEW, one a line */
+    char basebackup_options[CONNINFO_SIZE];     /* more options for pg_basebackup, as words of a shell */
+    char command[CONNINFO_SIZE];                /* in place of pg_basebackup; empty: none */
+    char barman_host[CONNINFO_SIZE];            /* likewise: the copy comes from Barman */
     char barman_server[NAME_SIZE];
     char barman_config[PATH_SIZE];
     char ssh_options[CONNINFO_SIZE]; /* to reach barman_host, as words of a shell */

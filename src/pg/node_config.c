@@ -1,0 +1,71 @@
+/* node_config.c - see node_config.h. */
+#include "pg/node_config.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/secret.h"
+#include "pg/connections/required_files.h"
+
+int node_config_path(const char *given, char *ret_path, struct err *err)
+{
+    ret_path[0] = '\0';
+    if (given[0] != '/' && !getcwd(ret_path, PATH_SIZE))
+        return err_set(err, ERR_CONFIG, "configuration file '%s' cannot be found: %s", given, strerror(errno));
+    while (given[0] == '.' && given[1] == '/')
+        given += 1 + strspn(given + 1, "/");
+    bool fits = strlen(ret_path) <= 1 || text_append(ret_path, PATH_SIZE, "/");
+    if (!fits || !text_append(ret_path, PATH_SIZE, given))
+        return err_set(err, ERR_CONFIG, "the path of configuration file '%s' is too long", given);
+    return 0;
+}
+
+int node_config_read(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err)
+{
+    settings_begin(reader, ret);
+    int failed = ini_load(path, settings_accept, reader, err);
+    return failed ? failed : settings_finish(reader, err);
+}
+
+bool node_config_read_literally(const char *path, struct settings *ret)
+{
+    struct settings_reader *reader = malloc(sizeof *reader);
+    char member[PATH_SIZE + 16];
+    struct err err;
+
+    if (!reader)
+        return false;
+    settings_begin(reader, ret);
+    reader->literal = true;
+    bool read = ini_load_literally(path, settings_accept, reader, &err) == 0 && settings_finish(reader, &err) == 0;
+    free(reader);
+    (void)snprintf(member, sizeof member, "%s/member", ret->state_directory);
+    return read && (access(member, F_OK) == 0 || errno == EACCES);
+}
+
+/* raftmgrd's user owns the state directory. Before there is one, it is taken to be the owner of the file. */
+static int node_config_check_secret(const struct settings *settings, const char *path,
+                                    int (*check)(const char *path, uid_t user, struct err *err), struct err *err)
+{
+    struct stat found;
+
+    if (!path[0])
+        return 0;
+    bool known = stat(settings->state_directory, &found) == 0 && found.st_uid != 0;
+    if (access(path, R_OK) < 0 && !(known && found.st_uid == geteuid()))
+        return 0;
+    return check(path, known || stat(path, &found) == 0 ? found.st_uid : geteuid(), err);
+}
+
+int node_config_check_files(const struct settings *settings, struct err *err)
+{
+    int failed = required_files_of_members(settings, err);
+
+    if (!failed)
+        failed = node_config_check_secret(settings, settings->secret_file, secret_check_for, err);
+    if (!failed)
+        failed = node_config_check_secret(settings, settings->tls_key_file, secret_check_key_for, err);
+    return failed ? failed : required_files_of_conninfo(settings, err);
+}

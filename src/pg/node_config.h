@@ -1,0 +1,25 @@
+/* node_config.h - reads and checks this node's raftmgr.conf, in the same way for raftmgrd and for rmctl. */
+#ifndef RAFTMGR_PG_NODE_CONFIG_H
+#define RAFTMGR_PG_NODE_CONFIG_H
+
+#include "core/settings.h"
+
+/* The path as it was given, made absolute. Links stay, so that each reading follows them anew, and included files are
+ * looked for beside the link. Size PATH_SIZE. ERR_CONFIG. */
+int node_config_path(const char *given, char *ret_path, struct err *err);
+
+/* Reads the file as it is meant (base/ini_tidy.h, settings_doubt()). reader gets the notes. */
+int node_config_read(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err);
+
+/*
+ * For a file that node_config_read() refuses: reads it character by character, as the first releases do. True: that
+ * works, and the node is a member, or this user cannot know. Such a file may have started this daemon before, and an
+ * upgrade must not take a member away. The caller tells the operator of the error.
+ */
+bool node_config_read_literally(const char *path, struct settings *ret);
+
+/* What raftmgrd would miss or refuse on this host: the secret, certificates, conninfo and its files. ERR_CONFIG. What
+ * this user may not read passes, unless the user owns the state directory. */
+int node_config_check_files(const struct settings *settings, struct err *err);
+
+#endif
