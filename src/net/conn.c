@@ -5,9 +5,11 @@
 
 #include <errno.h>
 #include <openssl/err.h>
+#include <poll.h>
 #include <stdlib.h>
 
 #define FRAME_HEADER_BYTES 4
+#define WAITING_READS_MAX 64
 #define OUT_KEEP_BYTES 4096 /* the largest buffer that an idle connection keeps */
 
 static const struct conn_ops *current_ops(const struct conn *conn)
@@ -110,6 +112,17 @@ void conn_close_from(struct net *net, uint64_t raft_id)
         next = conn->next;
         if (conn->inbound && conn->phase == CONN_UP && conn->kind != NET_REQUEST && conn->peer_id == raft_id)
             conn_close(conn, ERR_CANCELED, "the node is not a member any more");
+    }
+}
+
+void conn_close_to(struct net *net, uint64_t raft_id, const struct conn *kept)
+{
+    struct conn *next;
+
+    for (struct conn *conn = net->conns; conn; conn = next) {
+        next = conn->next;
+        if (conn != kept && !conn->inbound && conn->kind != NET_REQUEST && conn->peer_id == raft_id)
+            conn_close(conn, ERR_STALE, "the connection has stalled, and a new one works");
     }
 }
 
@@ -281,17 +294,29 @@ static void conn_take_bytes(struct conn *conn, const uint8_t *bytes, size_t leng
 
 static void conn_read_all(struct conn *conn)
 {
+    uint8_t chunk[CONN_CHUNK_BYTES];
+
     do {
         ERR_clear_error();
-        int got = SSL_read(conn->ssl, conn->net->chunk, sizeof conn->net->chunk);
+        int got = SSL_read(conn->ssl, chunk, sizeof chunk);
         if (got <= 0) {
             (void)conn_is_retryable(conn, got);
             return;
         }
-        conn_take_bytes(conn, conn->net->chunk, (size_t)got);
+        conn_take_bytes(conn, chunk, (size_t)got);
         /* The loop reports bytes that are still in the kernel. It does not know about bytes that TLS has already
          * read. */
     } while (conn->phase != CONN_DOWN && !conn->held_up && SSL_has_pending(conn->ssl));
+}
+
+void conn_read_waiting(struct conn *conn)
+{
+    for (int i = 0; i < WAITING_READS_MAX && conn_is_up(conn); i++) {
+        struct pollfd socket = { .fd = conn->watch->fd, .events = POLLIN };
+        if (poll(&socket, 1, 0) <= 0)
+            return;
+        conn_read_all(conn);
+    }
 }
 
 void conn_hold(struct conn *conn, bool held_up)

@@ -87,6 +87,9 @@ size_t conn_unsent(const struct conn *conn);
 /* Stops reading, or continues. When it continues, it also delivers the bytes that TLS has already read. */
 void conn_hold(struct conn *conn, bool held_up);
 
+/* Delivers what has arrived, without the loop. May be called while another connection delivers. */
+void conn_read_waiting(struct conn *conn);
+
 static inline bool conn_is_up(const struct conn *conn)
 {
     return conn && conn->phase == CONN_UP;
@@ -100,6 +103,8 @@ void conn_close(struct conn *conn, enum err_code code, const char *reason);
 void conn_displace(struct conn *conn);
 /* Ends the inbound connections of this member, except its requests. */
 void conn_close_from(struct net *net, uint64_t raft_id);
+/* Ends the outgoing connections to this member, except its requests and `kept`. */
+void conn_close_to(struct net *net, uint64_t raft_id, const struct conn *kept);
 /* Ends the connection when all queued bytes were sent, or at the deadline. */
 void conn_close_when_drained(struct conn *conn);
 

@@ -106,6 +106,10 @@ void net_peer_drop(struct net *net, uint64_t raft_id);
  * would exceed NET_QUEUE_BYTES_MAX. Length at most NET_MESSAGE_BYTES_MAX. */
 void net_send(struct net *net, uint64_t raft_id, const uint8_t *bytes, size_t length);
 
+/* Delivers the messages that have arrived, before it returns. For a caller that holds the loop up, also in a callback
+ * other than peer_message. */
+void net_receive_messages(struct net *net);
+
 /*
  * Opens a raft stream to the member raft_id. Another member at this address refuses it. done is called exactly once,
  * later, within 2 s: with fd >= 0 after the acceptor has agreed, else with -1. done takes fd.

@@ -1,19 +1,32 @@
-/* peer.c - keeps one outgoing connection to each peer, and sends and receives messages. See net.h. */
+/*
+ * peer.c - keeps one outgoing connection to each peer, and sends and receives messages. See net.h.
+ *
+ * A firewall that loses its state drops the packets of open connections without a sign, and lets new ones pass. TCP
+ * gives up later than a lease ends. So a second connection is dialled as soon as the first one stalls. It replaces the
+ * first only when it is up: a network that is merely slow loses nothing by the attempt.
+ */
 #include "net/address.h"
 #include "net/private.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 
 #define RETRY_MIN_MS 100
 #define RETRY_MAX_MS 1000
 #define STABLE_MS 1000 /* a connection that was up for this long resets the retry delay */
+#define STALL_MS 220   /* beyond some round trips: TCP may delay an acknowledgement for 200 ms */
+#define STALL_ROUND_TRIPS 3
 
 struct peer {
     struct net *net;
     struct peer *next;
     uint64_t raft_id;
     char address[NET_ADDRESS_MAX];
-    struct conn *conn; /* NULL: waiting for the timer */
+    struct conn *conn;   /* NULL: waiting for the timer */
+    struct conn *spare;  /* is being dialled, because conn stalls; NULL: none */
+    uint64_t owed_since; /* uv_now() of a message after which the peer's host has acknowledged nothing */
     uv_timer_t timer;
     unsigned retry_ms;
     uint64_t up_at; /* uv_now(); 0: it is not up */
@@ -57,6 +70,13 @@ static void peer_up(struct conn *conn)
 
     if (!peer)
         return;
+    if (conn == peer->spare) {
+        /* The Raft stream has the same way. An idle one would show that only in the next election. */
+        conn_close_to(conn->net, peer->raft_id, conn);
+        peer->conn->owner = NULL;
+        peer->conn = conn;
+        peer->spare = NULL;
+    }
     peer->up_at = uv_now(conn->net->loop);
     peer->told_up = true;
     peer->told_reason[0] = '\0';
@@ -72,7 +92,12 @@ static void peer_down(struct conn *conn)
 
     if (!peer)
         return;
-    peer->conn = NULL;
+    struct conn *other = conn == peer->spare ? peer->conn : peer->spare;
+    peer->conn = other;
+    peer->spare = NULL;
+    peer->owed_since = now;
+    if (other)
+        return;
     if (peer->up_at && now - peer->up_at >= STABLE_MS)
         peer->retry_ms = RETRY_MIN_MS;
     peer->up_at = 0;
@@ -97,6 +122,18 @@ static void peer_dial(struct peer *peer)
     peer->conn = dial(peer->net, NET_PEER, peer->raft_id, peer->address, &outgoing_ops, peer_up, peer);
 }
 
+/* Ends the outgoing connection. Its end makes the next attempt. */
+static void peer_hang_up(struct peer *peer, enum err_code code, const char *reason)
+{
+    if (peer->spare) {
+        peer->spare->owner = NULL;
+        conn_close(peer->spare, code, reason);
+        peer->spare = NULL;
+    }
+    if (peer->conn)
+        conn_close(peer->conn, code, reason);
+}
+
 void net_peer_set(struct net *net, uint64_t raft_id, const char *address)
 {
     struct peer *peer = peer_find(net, raft_id);
@@ -116,7 +153,7 @@ void net_peer_set(struct net *net, uint64_t raft_id, const char *address)
     (void)text_copy(peer->address, sizeof peer->address, address);
     peer->retry_ms = RETRY_MIN_MS;
     if (peer->conn)
-        conn_close(peer->conn, ERR_STALE, "the address has changed");
+        peer_hang_up(peer, ERR_STALE, "the address has changed");
     else
         (void)uv_timer_start(&peer->timer, peer_retry, 0, 0);
 }
@@ -141,10 +178,9 @@ void net_peer_drop(struct net *net, uint64_t raft_id)
         return;
     *link = peer->next;
     conn_close_from(net, raft_id);
-    if (peer->conn) {
+    if (peer->conn)
         peer->conn->owner = NULL;
-        conn_close(peer->conn, ERR_CANCELED, "the node is not a member any more");
-    }
+    peer_hang_up(peer, ERR_CANCELED, "the node is not a member any more");
     uv_close((uv_handle_t *)&peer->timer, peer_free);
 }
 
@@ -158,18 +194,52 @@ void peer_redial_all(struct net *net)
 {
     for (struct peer *peer = net->peers; peer; peer = peer->next) {
         peer->retry_ms = RETRY_MIN_MS;
-        if (peer->conn)
-            conn_close(peer->conn, ERR_STALE, "this node's identity has changed");
+        peer_hang_up(peer, ERR_STALE, "this node's identity has changed");
     }
+}
+
+/* Call before a message is sent. The kernel acknowledges, so a daemon that is only busy does not stall. */
+static bool peer_stalls(struct peer *peer)
+{
+    uint64_t now = uv_now(peer->net->loop);
+    struct tcp_info info;
+    socklen_t length = sizeof info;
+    int unacknowledged = 0;
+
+    if (ioctl(peer->conn->watch->fd, TIOCOUTQ, &unacknowledged) < 0 || unacknowledged == 0 ||
+        getsockopt(peer->conn->watch->fd, IPPROTO_TCP, TCP_INFO, &info, &length) < 0) {
+        peer->owed_since = now;
+        return false;
+    }
+    if (info.tcpi_last_ack_recv < now - peer->owed_since)
+        peer->owed_since = now - info.tcpi_last_ack_recv;
+    return now - peer->owed_since >= STALL_MS + STALL_ROUND_TRIPS * (uint64_t)info.tcpi_rtt / 1000;
 }
 
 void net_send(struct net *net, uint64_t raft_id, const uint8_t *bytes, size_t length)
 {
-    const struct peer *peer = peer_find(net, raft_id);
+    struct peer *peer = peer_find(net, raft_id);
 
     assert(length <= NET_MESSAGE_BYTES_MAX);
-    if (peer && conn_is_up(peer->conn) && conn_unsent(peer->conn) + length <= NET_QUEUE_BYTES_MAX)
+    if (!peer || !conn_is_up(peer->conn))
+        return;
+    if (!peer->spare && peer_stalls(peer))
+        peer->spare = dial(net, NET_PEER, raft_id, peer->address, &outgoing_ops, peer_up, peer);
+    if (conn_unsent(peer->conn) + length <= NET_QUEUE_BYTES_MAX)
         conn_send_frame(peer->conn, bytes, length);
+}
+
+void net_receive_messages(struct net *net)
+{
+    struct conn *next;
+
+    uv_update_time(net->loop);
+    /* A connection that ends meanwhile leaves the list, and keeps its memory until the loop runs. */
+    for (struct conn *conn = net->conns; conn; conn = next) {
+        next = conn->next;
+        if (conn->inbound && conn->kind == NET_PEER && conn_is_up(conn))
+            conn_read_waiting(conn);
+    }
 }
 
 static void peer_receive_message(struct conn *conn, const uint8_t *bytes, size_t length)
@@ -186,4 +256,8 @@ void peer_accepted(struct conn *conn)
     conn_displace(conn);
     conn->ops = &incoming_ops;
     conn_set_up(conn);
+    /* Its daemon has just started, and waits for answers: they take the outgoing connection. */
+    struct peer *peer = peer_find(conn->net, conn->peer_id);
+    if (peer && !peer->conn)
+        (void)uv_timer_start(&peer->timer, peer_retry, 0, 0);
 }

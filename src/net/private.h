@@ -28,7 +28,6 @@ struct net {
     bool closing;
     void (*done)(void *ctx);
     void *done_ctx;
-    uint8_t chunk[CONN_CHUNK_BYTES]; /* buffer for reads; used within one callback only */
 };
 
 /* Count our uv handles: call the first when a handle is made, and the second in its close callback. */

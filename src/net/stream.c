@@ -77,8 +77,8 @@ static void stream_push_stash(struct stream *stream)
 /* Copies bytes from raft to TLS. */
 static void stream_pull(struct stream *stream)
 {
-    struct net *net = stream->conn->net;
-    ssize_t got = recv(stream->inner->fd, net->chunk, sizeof net->chunk, 0);
+    uint8_t chunk[CONN_CHUNK_BYTES];
+    ssize_t got = recv(stream->inner->fd, chunk, sizeof chunk, 0);
 
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
         return;
@@ -86,7 +86,7 @@ static void stream_pull(struct stream *stream)
         conn_close(stream->conn, ERR_SYSTEM, "raft has closed the stream");
         return;
     }
-    conn_send_bytes(stream->conn, net->chunk, (size_t)got);
+    conn_send_bytes(stream->conn, chunk, (size_t)got);
     if (conn_is_up(stream->conn))
         stream_update_inner(stream);
 }

@@ -136,8 +136,8 @@ void addresses_agreed(struct addresses *addresses, const struct cluster *cluster
         (void)text_copy(next.known[i].address, sizeof next.known[i].address, member->address);
         if (known && strcmp(known->address, member->address) == 0)
             (void)text_copy(next.known[i].number, sizeof next.known[i].number, known->number);
-        changed =
-            changed || !known || known->start_no != member->start_no || strcmp(known->address, member->address) != 0;
+        /* Not for a new start alone: the primary's new daemon waits for its lease just then. */
+        changed = changed || !known || strcmp(known->address, member->address) != 0;
     }
     addresses_keep_others(&next, addresses, cluster);
     changed = changed || next.count != addresses->count;
