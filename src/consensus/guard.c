@@ -14,6 +14,8 @@
 #include <stdlib.h>
 #include <sys/statvfs.h>
 
+#include "base/blocking.h"
+
 #define LOOK_MS 500
 #define WRITE_SLOW_MS 3000    /* a longer write is reported as a problem */
 #define APPLY_WEDGED_MS 10000 /* an entry is committed but not applied, and no write is pending */
@@ -32,13 +34,34 @@
 
 #define OF_IO(pointer) ((struct consensus *)(void *)((char *)(pointer)-offsetof(struct consensus, io)))
 
+/* libraft syncs term and vote in the caller's thread. */
+struct ballot {
+    struct raft_io *io;
+    int (*write)(struct raft_io *io, unsigned long long value);
+    unsigned long long value;
+    int failed;
+};
+
+static void ballot_work(void *argument)
+{
+    struct ballot *ballot = argument;
+
+    ballot->failed = ballot->write(ballot->io, ballot->value);
+}
+
+static int ballot_write(struct ballot ballot)
+{
+    blocking_call(ballot_work, &ballot);
+    return ballot.failed;
+}
+
 static int set_term(struct raft_io *io, raft_term term)
 {
     struct consensus *consensus = OF_IO(io);
 
     /* Returns success also after a failure: an error makes libraft abort, and it is enough that this node sends
      * nothing. */
-    if (!consensus->down && consensus->io_of_uv.set_term(io, term))
+    if (!consensus->down && ballot_write((struct ballot){ io, consensus->io_of_uv.set_term, term, 0 }))
         consensus_down(consensus, "could not write the raft term: %s", io->errmsg);
     return 0;
 }
@@ -47,7 +70,7 @@ static int set_vote(struct raft_io *io, raft_id id)
 {
     struct consensus *consensus = OF_IO(io);
 
-    if (!consensus->down && consensus->io_of_uv.set_vote(io, id))
+    if (!consensus->down && ballot_write((struct ballot){ io, consensus->io_of_uv.set_vote, id, 0 }))
         consensus_down(consensus, "could not write the raft vote: %s", io->errmsg);
     return 0;
 }

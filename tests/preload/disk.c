@@ -4,6 +4,9 @@
  * RAFTMGR_LIVE_DISK names a file. As long as a test holds a lock on that file, PostgreSQL's writes and syncs do not
  * return. The caller waits as it would for a dead disk: it uses no processor time, ps shows it in uninterruptible sleep
  * (D), and SIGQUIT has no effect. SIGKILL still ends it, which a real disk may prevent.
+ *
+ * While a file of that name with ".slow" exists, each sync of raftmgrd takes as many milliseconds as the file has
+ * bytes.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -11,11 +14,13 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/base.h"
 
 static const char *disk; /* NULL: this program is no PostgreSQL server */
+static char slow[4096];  /* "": it is no raftmgrd */
 
 __attribute__((constructor)) static void disk_find(void)
 {
@@ -28,6 +33,8 @@ __attribute__((constructor)) static void disk_find(void)
     const char *slash = strrchr(program, '/');
     if (slash && strcmp(slash, "/postgres") == 0 && text_copy(path, sizeof path, name))
         disk = path;
+    if (slash && strcmp(slash, "/raftmgrd") == 0)
+        (void)snprintf(slow, sizeof slow, "%s.slow", name);
 }
 
 /* A process that waits for a child of vfork() is in uninterruptible sleep. */
@@ -56,6 +63,17 @@ static void disk_wait(void)
     errno = error;
 }
 
+static void disk_sync(void)
+{
+    int error = errno;
+    struct stat found;
+
+    if (slow[0] && stat(slow, &found) == 0)
+        (void)usleep((useconds_t)found.st_size * 1000);
+    errno = error;
+    disk_wait();
+}
+
 static void *disk_next(const char *name)
 {
     void *found = dlsym(RTLD_NEXT, name);
@@ -65,18 +83,18 @@ static void *disk_next(const char *name)
     return found;
 }
 
-#define DISK_CALL(type, name, parameters, arguments)                                                                   \
+#define DISK_CALL(wait, type, name, parameters, arguments)                                                             \
     __attribute__((visibility("default"))) type name parameters;                                                       \
     type name parameters                                                                                               \
     {                                                                                                                  \
         static type(*next) parameters;                                                                                 \
         if (!next)                                                                                                     \
             *(void **)&next = disk_next(#name);                                                                        \
-        disk_wait();                                                                                                   \
+        wait();                                                                                                        \
         return next arguments;                                                                                         \
     }
 
-DISK_CALL(int, fsync, (int fd), (fd))
-DISK_CALL(int, fdatasync, (int fd), (fd))
-DISK_CALL(ssize_t, pwrite, (int fd, const void *bytes, size_t count, off_t at), (fd, bytes, count, at))
-DISK_CALL(ssize_t, pwrite64, (int fd, const void *bytes, size_t count, off64_t at), (fd, bytes, count, at))
+DISK_CALL(disk_sync, int, fsync, (int fd), (fd))
+DISK_CALL(disk_sync, int, fdatasync, (int fd), (fd))
+DISK_CALL(disk_wait, ssize_t, pwrite, (int fd, const void *bytes, size_t count, off_t at), (fd, bytes, count, at))
+DISK_CALL(disk_wait, ssize_t, pwrite64, (int fd, const void *bytes, size_t count, off64_t at), (fd, bytes, count, at))
