@@ -34,24 +34,36 @@ struct lease_reply lease_voter_answer(struct lease_voter *voter, const struct cl
         .token = cluster->token,
     };
 
+    if (reply.granted)
+        voter->granted_at_us = now_us;
     if (reply.granted && now_us + ask->length_us > voter->granted_until_us)
         voter->granted_until_us = now_us + ask->length_us;
     return reply;
 }
 
+/* The end of the grants that this voter remembers. */
+static int64_t granted_end_us(const struct lease_voter *voter, const struct cluster *cluster)
+{
+    int64_t latest_us = voter->granted_at_us + (int64_t)cluster->lease_max_ms * 1000;
+
+    return voter->granted_until_us < latest_us ? voter->granted_until_us : latest_us;
+}
+
 int64_t lease_voter_over_at(const struct lease_voter *voter, const struct cluster *cluster)
 {
     int64_t forgotten_us = voter->start_us + (int64_t)cluster->lease_max_ms * 1000;
+    int64_t end_us = granted_end_us(voter, cluster);
 
-    return voter->granted_until_us > forgotten_us ? voter->granted_until_us : forgotten_us;
+    return end_us > forgotten_us ? end_us : forgotten_us;
 }
 
 int64_t lease_voter_guard_at(const struct lease_voter *voter, const struct cluster *cluster)
 {
     int64_t before_us =
         (int64_t)cluster->lease_max_ms * 1000 / LEASE_DRIFT + (int64_t)cluster->policy.guard_kill_time_ms * 1000;
+    int64_t end_us = granted_end_us(voter, cluster);
 
-    return voter->granted_until_us > before_us ? voter->granted_until_us - before_us : 0;
+    return end_us > before_us ? end_us - before_us : 0;
 }
 
 bool lease_voter_over(const struct lease_voter *voter, const struct cluster *cluster, int64_t now_us)
@@ -66,11 +78,16 @@ void lease_drop(struct lease_holder *holder)
     *holder = (struct lease_holder){ .round = round };
 }
 
+static int64_t lease_length_us(const struct lease_holder *holder, const struct cluster *cluster)
+{
+    return holder->wanted_us != 0 ? holder->wanted_us : (int64_t)cluster->policy.lease_ttl_ms * 1000;
+}
+
 /* The open renewal was begun under this token, by these voters, and by these settings. */
 static bool lease_is_current(const struct lease_holder *holder, const struct cluster *cluster)
 {
     return token_is(holder->token, cluster->token) && holder->config_version == cluster->config_version &&
-           holder->length_us == (int64_t)cluster->policy.lease_ttl_ms * 1000 &&
+           holder->length_us == lease_length_us(holder, cluster) &&
            holder->kill_time_us == (int64_t)cluster->policy.guard_kill_time_ms * 1000;
 }
 
@@ -98,7 +115,7 @@ static void lease_begin(struct lease_holder *holder, const struct cluster *clust
 {
     holder->round++;
     holder->sent_us = now_us;
-    holder->length_us = (int64_t)cluster->policy.lease_ttl_ms * 1000;
+    holder->length_us = lease_length_us(holder, cluster);
     holder->kill_time_us = (int64_t)cluster->policy.guard_kill_time_ms * 1000;
     holder->config_version = cluster->config_version;
     holder->grant_count = 0;

@@ -10,7 +10,8 @@
  * A majority that reports "my grants have ended" contains at least one of these voters (R11, R12, R24).
  *
  * A grant is not written to disk, so a voter forgets it when it restarts. A restarted voter therefore counts as if it
- * had granted a lease of lease_max at its start.
+ * had granted a lease of lease_max at its start. lease_max falls only when no longer lease is in force, so no grant
+ * counts for longer than that either.
  */
 #ifndef RAFTMGR_LEASE_H
 #define RAFTMGR_LEASE_H
@@ -26,6 +27,7 @@
 struct lease_voter {
     int64_t start_us;         /* when this daemon started */
     int64_t granted_until_us; /* latest end of all grants since this start; 0: none */
+    int64_t granted_at_us;    /* its newest grant */
 };
 
 void lease_voter_init(struct lease_voter *voter, int64_t now_us);
@@ -61,6 +63,7 @@ struct lease_holder {
     int64_t sent_us;         /* when the open renewal was sent first: the lease counts from then */
     int64_t repeated_us;     /* and when it was sent last */
     int64_t length_us;       /* of the open renewal */
+    int64_t wanted_us;       /* of the next renewals, where that is not lease_ttl (node/leave.h); otherwise 0 */
     int64_t kill_time_us;    /* guard_kill_time when it was begun */
     uint64_t config_version; /* the voters whose grants count for the open renewal */
     uint32_t grant_count;

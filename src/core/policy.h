@@ -7,6 +7,8 @@
 
 #include "base/base.h"
 
+#define LEASE_MS_MAX 120000 /* the upper bound of lease_ttl, and of the long lease of a daemon that ends */
+
 enum durability { DURABILITY_ASYNC = 0, DURABILITY_QUORUM = 1, DURABILITY_STRICT = 2 };
 enum start_alone { START_ALONE_ASK = 0, START_ALONE_YES = 1 };
 enum synchronous_locations { SYNCHRONOUS_ANY = 0, SYNCHRONOUS_OTHER = 1 };

@@ -322,7 +322,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->lease_valid = lease_valid(&node->lease, &manager->cluster, now_us);
     report->lease_left_us = report->lease_valid ? node->lease.end_us - now_us : 0;
     report->guard_armed = node->guard_alive && node->guard_mode == WISH_PRIMARY && node->guard_kill_at_us > now_us;
-    report->lease_length_us = node->lease.held_length_us;
+    report->lease_length_us = leave_reported_length_us(node);
     report->lease_config = node->lease.held_config;
     report->requirement_settled = node->sync.settled;
     report->leaving = manager->leaving;

@@ -44,6 +44,15 @@ static inline struct command any_override(struct rand *chance, const struct clus
     return command;
 }
 
+/* The primary may both raise and lower it. */
+static inline struct command any_lease_max(const struct cluster *cluster, uint32_t lease_ms)
+{
+    struct command command = agreed_by(cluster, cluster->primary.node_id, COMMAND_LEASE_MAX);
+
+    command.lease_max = (struct command_lease_max){ lease_ms, cluster->policy_version };
+    return command;
+}
+
 /* The fields fit the present state, though it may be the wrong time for the command. */
 static inline struct command any_fields(struct rand *chance, const struct cluster *cluster, enum command_kind kind,
                                         int32_t on)
@@ -67,7 +76,7 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
     case COMMAND_POLICY:
         return agreed_lease(cluster, lease_ms);
     case COMMAND_LEASE_MAX:
-        return agreed_lease_max(cluster, lease_ms);
+        return any_lease_max(cluster, lease_ms);
     case COMMAND_FENCE:
         return agreed_fence(cluster);
     case COMMAND_ELECT:

@@ -32,7 +32,7 @@ static void lease_max_goes_up_at_once_and_down_late(void)
     REFUSED(&cluster, agreed_lease_max(&cluster, 5000)); /* below the one in force */
     ACCEPTED(&cluster, agreed_lease_max(&cluster, 6000));
     CU_ASSERT(cluster.lease_max_ms == 6000);
-    NOTHING(&cluster, agreed_lease_max(&cluster, 7000)); /* it never raises */
+    REFUSED(&cluster, agreed_lease_max(&cluster, 7000)); /* only the primary raises it */
 }
 
 /* The primary renewed by the shorter length. Meanwhile the setting was raised and lowered again. */

@@ -249,9 +249,16 @@ static bool watch_primary(struct leader_turn *turn)
     turn->plan->wake_at_us = turn->now_us + leader_failure_us(turn) - sign_us;
 
     /*
-     * The primary's daemon has announced that it ends, and its lease is still valid. The leader waits for its return.
+     * The primary's daemon has announced that it ends, and its lease is still valid. The leader waits for its return,
+     * unless the server has gone too. Then the failover can end as soon as the daemon is back, or an operator says that
+     * the host is off.
      */
-    if (view->primary_seen_us > turn->now_us)
+    if (view->lost_since_us != 0 && turn->now_us - view->lost_since_us >= leader_failure_us(turn) &&
+        primary_is_replaceable(turn)) {
+        leader_fence(turn, WHY_SUSPECT_SILENT, "its raftmgrd is stopped, and its standbys have lost its PostgreSQL");
+        return true;
+    }
+    if (view->primary_seen_us > turn->now_us || view->away_until_us > turn->now_us)
         return false;
     bool own = turn->cluster->primary.node_id == view->node_id;
     int64_t silent_us = primary_silent_us(turn);

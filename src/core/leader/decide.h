@@ -70,7 +70,9 @@ struct leader_view {
     struct peer_report peers[MEMBERS_MAX]; /* by index in cluster->members, its own report included */
     int64_t leader_since_us;               /* 0: does not lead */
     int64_t leaderless_since_us;           /* since when this node knows no Raft leader; 0: it knows one */
-    int64_t primary_seen_us;      /* newest sign of a healthy primary at this node, such as a renewal; 0: never */
+    int64_t primary_seen_us; /* newest sign of a healthy primary at this node, such as a renewal; 0: never */
+    int64_t away_until_us;   /* the primary's daemon has ended in good order, with a lease until then; 0: it has not */
+    int64_t lost_since_us;   /* since when its standbys have lost its server meanwhile; 0: they have not */
     int64_t operation_since_us;   /* when the operation's present step was first seen */
     int64_t writer_over_since_us; /* since when the replaced primary surely writes nothing more; 0: it may write */
     struct token operation_token; /* this and the next two identify the step */

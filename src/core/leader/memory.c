@@ -34,6 +34,8 @@ void leader_observe_state(struct leader_view *view, const struct cluster *cluste
     /* A permission to start counts as a sign of life: the primary gets its time before it is suspected again. */
     if (kind == COMMAND_PROMOTED || kind == COMMAND_FOUND)
         view->primary_seen_us = now_us;
+    if (kind == COMMAND_FENCE)
+        view->away_until_us = 0;
     if (kind == COMMAND_RESTART)
         view->primary_seen_us = now_us + (int64_t)cluster->policy.primary_start_timeout_ms * 1000;
 }
@@ -62,11 +64,34 @@ void leader_observe_report(struct leader_view *view, const struct cluster *clust
      * lease ends.
      */
     int64_t seen_us = now_us + report->lease_left_us - assess_current_us(cluster);
-    bool away = report->leaving && report->lease_valid && token_is(report->token, cluster->token) &&
-                cluster_is_primary(cluster, report->node_id);
 
-    if (away && seen_us > view->primary_seen_us)
+    if (!report->lease_valid || !token_is(report->token, cluster->token) ||
+        !cluster_is_primary(cluster, report->node_id))
+        return;
+    if (report->leaving && seen_us > view->primary_seen_us)
         view->primary_seen_us = seen_us;
+    /* The next daemon has a lease of its own, so the time that was left to it counts no more. */
+    if (!report->leaving && view->away_until_us != 0 && view->primary_seen_us > now_us)
+        view->primary_seen_us = now_us;
+    view->away_until_us = report->leaving ? now_us + report->lease_left_us : 0;
+}
+
+/* The daemon of the primary is away. Standbys streamed when it ended, and each of them says that it does not any more.
+ */
+static bool observed_loss(const struct leader_view *view, const struct cluster *cluster, const struct report *primary)
+{
+    uint32_t lost = 0;
+
+    for (uint32_t i = 0; primary && primary->leaving && i < primary->walsender_count; i++) {
+        const struct member *member = cluster_member(cluster, primary->walsenders[i].node_id);
+        if (!member || !primary->walsenders[i].streaming)
+            continue;
+        const struct report *own = assess_current(cluster, member, &view->peers[member - cluster->members]);
+        if (!own || own->pg_state != PG_STANDBY || !own->pg_answering || report_receives(own))
+            return false;
+        lost++;
+    }
+    return lost > 0;
 }
 
 /*
@@ -246,6 +271,10 @@ void leader_observe_turn(struct leader_view *view, const struct cluster *cluster
         observe_progress(view, cluster, view->peers[i].report, now_us);
         observe_walsenders(view, cluster, view->peers[i].report, now_us);
         observe_winner(view, view->peers[i].report, now_us);
+        if (!observed_loss(view, cluster, view->peers[i].report))
+            view->lost_since_us = 0;
+        else if (view->lost_since_us == 0)
+            view->lost_since_us = now_us;
     }
 }
 

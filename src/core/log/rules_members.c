@@ -316,10 +316,27 @@ void fields_lease_max(struct walk *walk, struct command *command)
     walk_u64(walk, &command->lease_max.policy_version);
 }
 
+/* The primary's daemon ends (node/leave.h). The new policy_version makes every earlier wish to lower lease_max void. */
+static enum apply_result raise_lease_max(struct cluster *cluster, const struct command *command, char *reason)
+{
+    const struct member *proposer = cluster_member_by_raft(cluster, command->raft_id);
+    uint32_t lease_max_ms = command->lease_max.lease_max_ms;
+
+    if (!cluster_is_primary(cluster, proposer->node_id) || cluster->operation.kind != OPERATION_NONE ||
+        command->lease_max.policy_version != cluster->policy_version || lease_max_ms > LEASE_MS_MAX)
+        return rules_refuse(reason, "only the primary of a cluster at rest gets a longer lease");
+    if (lease_max_ms > cluster->lease_max_ms)
+        cluster->lease_max_ms = lease_max_ms;
+    cluster->policy_version = cluster->version;
+    return APPLY_OK;
+}
+
 enum apply_result rules_lease_max(struct cluster *cluster, const struct command *command, char *reason)
 {
     uint32_t lease_max_ms = command->lease_max.lease_max_ms;
 
+    if (cluster->format >= 2 && lease_max_ms > cluster->policy.lease_ttl_ms)
+        return raise_lease_max(cluster, command, reason);
     if (lease_max_ms >= cluster->lease_max_ms)
         return APPLY_NOTHING;
     if (cluster->operation.kind != OPERATION_NONE || lease_max_ms < cluster->policy.lease_ttl_ms ||

@@ -349,7 +349,8 @@ static void decide_smart_stop(struct node_turn *turn)
         return;
     turn->plan->forget_directory = false;
     node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = STOP_TIMEOUT_US;
-    node_because(turn, WHY_STOPPED_BY_HAND, NULL);
+    bool by_guard = view->guard_due_us != 0 || node_guard_is_due(view, turn->cluster, turn->now_us);
+    node_because(turn, by_guard ? WHY_PRIMARY_NO_LEASE : WHY_STOPPED_BY_HAND, NULL);
 }
 
 static void decide_server(struct node_turn *turn)
@@ -364,6 +365,7 @@ static void decide_server(struct node_turn *turn)
     else if (turn->view->restart == RESTART_CHECKPOINT || turn->view->restart == RESTART_STOP)
         decide_restart(turn);
     decide_smart_stop(turn);
+    node_leave(turn);
 }
 
 /*

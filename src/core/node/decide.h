@@ -11,6 +11,7 @@
 #include "core/assess/sync_set.h"
 #include "core/lease.h"
 #include "core/log/command.h"
+#include "core/node/leave.h"
 #include "core/node/repair.h"
 #include "core/report.h"
 #include "core/settings.h"
@@ -61,6 +62,8 @@ struct node_view {
     bool mark_unsaved;             /* DIRECTORY_UNPERMITTED is not durable yet */
     struct directory_id reworked;  /* the identity that the newest rewind or clone removed; 0: none of this cluster's */
     struct lease_holder lease;
+    struct leave leave;
+    int64_t guard_due_us;    /* when the guard may last have been stopping the running server; 0: it was not */
     int64_t grants_end_us;   /* when all grants of this voter have ended (lease_voter_over_at()) */
     int64_t holder_guard_us; /* when the lease holder's guard stops its server (lease_voter_guard_at()) */
     bool guard_alive;
@@ -133,6 +136,7 @@ struct node_plan {
     bool cancel;             /* cancel the running action first */
     bool prepare_stop;       /* the server stops for a switchover as soon as node_observe_prepared() is called */
     bool lease;              /* keep a lease */
+    int64_t lease_us;        /* of this length; 0: lease_ttl */
     bool healthy; /* its PostgreSQL serves as primary, or will in a moment: lease renewals are its signs of life */
     enum guard_wish guard;
     int64_t guard_kill_at_us;
@@ -158,6 +162,11 @@ void node_decide(const struct cluster *cluster, const struct node_view *view, in
  */
 bool node_order_guard(const struct cluster *cluster, const struct node_view *view, int64_t now_us,
                       struct node_plan *plan);
+
+/* The daemon waits for its disk, so this plan is its last for now. May it still renew the lease and move the deadline?
+ */
+bool node_keeps_lease(const struct cluster *cluster, const struct node_view *view, const struct node_plan *plan,
+                      int64_t now_us);
 
 /* The data directory is another PostgreSQL system's, so none of its WAL is this cluster's. */
 bool node_other_system(const struct cluster *cluster, const struct pg_status *pg);

@@ -163,6 +163,8 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     else if (!runs || anew)
         view->pg_started_standby = false;
     observe_upstream(view, seen, now_us);
+    if (!seen->stopping && seen->at_us > view->guard_due_us)
+        view->guard_due_us = 0;
     if (seen->wal_gone && !seen->conf.cascaded)
         view->wal_gone_under = cluster->primary.token;
     else if (seen->receiver_streaming)
@@ -203,6 +205,9 @@ void node_observe_plan(struct node_view *view, const struct cluster *cluster, co
                        int64_t now_us)
 {
     view->fence = plan->fence;
+    view->lease.wanted_us = plan->lease_us;
+    if (node_guard_is_due(view, cluster, now_us))
+        view->guard_due_us = now_us;
     if (plan->prepare_stop && view->preparing_for != cluster->operation.at) {
         view->preparing_for = cluster->operation.at;
         view->preparing_since_us = now_us;

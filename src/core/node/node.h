@@ -75,6 +75,11 @@ bool node_restart_for_parameters(struct node_turn *turn);
 /* Why the running server should be replaced, if it should. */
 enum trouble node_trouble(const struct node_turn *turn);
 
+/* The proposals and the lease of a primary whose daemon ends, or has been away (leave.h). */
+void node_leave(struct node_turn *turn);
+/* The guard's time to stop the server has come, its fast shutdown included. */
+bool node_guard_is_due(const struct node_view *view, const struct cluster *cluster, int64_t now_us);
+
 /* One action runs at a time. An urgent action cancels the running one, and any other action waits for it. */
 void node_pace_action(struct node_turn *turn);
 /* Takes the proposals out of the plan, if the last ones are too recent. */

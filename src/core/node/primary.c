@@ -204,6 +204,19 @@ void node_elected(struct node_turn *turn)
     }
 }
 
+bool node_guard_is_due(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
+{
+    return view->guard_mode == WISH_PRIMARY &&
+           now_us >= view->guard_kill_at_us - (int64_t)cluster->policy.guard_kill_time_ms * 1000 / 2;
+}
+
+bool node_keeps_lease(const struct cluster *cluster, const struct node_view *view, const struct node_plan *plan,
+                      int64_t now_us)
+{
+    return plan->lease && cluster_is_primary(cluster, view->node_id) && lease_valid(&view->lease, cluster, now_us) &&
+           view->guard_alive && view->guard_mode == WISH_PRIMARY && view->guard_kill_at_us > now_us;
+}
+
 bool node_lease_missed(const struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
