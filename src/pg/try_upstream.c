@@ -42,13 +42,16 @@ void pg_try_upstream(struct pg *pg, const char *conninfo)
     };
     char program[PROGRAM_PATH_SIZE];
     char password[CONNINFO_ENV_SIZE] = "";
+    char other[CONNINFO_SIZE];
     AUTO(buf) upstream;
     AUTO(buf) target;
 
     assert(!pg->upstream_trial);
     buf_init(&upstream, SETTINGS_CONNINFO_MAX);
     buf_init(&target, SETTINGS_CONNINFO_MAX);
-    int failed = conninfo_change(conninfo, pairs, ARRAY_LEN(pairs), &upstream, NULL);
+    (void)text_copy(other, sizeof other, conninfo);
+    conninfo_take_own_files(other, pg->config.conninfo);
+    int failed = conninfo_change(other, pairs, ARRAY_LEN(pairs), &upstream, NULL);
     buf_put_u8(&upstream, 0);
     if (!failed)
         failed = conninfo_for_program((const char *)upstream.bytes, pg->config.replication_user, pg->config.passfile,

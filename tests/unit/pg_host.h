@@ -18,8 +18,6 @@ static const char host_pg_ctl[] = "#!/bin/sh\necho 'pg_ctl (PostgreSQL) 15.1'\n"
 /* Answers to -C: the last argument is the setting's name. */
 static const char host_postgres[] = "#!/bin/sh\n"
                                     "case \"$6\" in\n"
-                                    "ssl_crl_file) echo revoked.crl ;;\n"
-                                    "log_directory) echo log ;;\n"
                                     "hba_file) echo $$ >\"$2/pid\"; exec sleep 60 ;;\n"
                                     "esac\n";
 static const char host_controldata[] = "#!/bin/sh\n"

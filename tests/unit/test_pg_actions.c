@@ -76,6 +76,7 @@ static void rewind_with_list_of(off_t length)
     host_make_data();
     host_make_directory("data/log");
     host_put("data/log/a.log", "why it failed");
+    host_put("data/postgresql.conf", "ssl_crl_file = revoked.crl\n");
     host_put_zeros("data/revoked.crl", length);
     struct pg *pg = host_open();
     host_run(pg, &action);

@@ -1,96 +1,165 @@
-/* test_pg_preserve_files.c - the node's own log and TLS files outlive what pg_rewind does to a data directory. */
-#include "unit.h"
+/* test_pg_preserve_files.c - the node's own files outlive what pg_rewind and a clone do to a data directory. */
+#include "pg_host.h"
 
-#include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
+#include "pg/files/own_files.h"
 
-#include "base/file.h"
-#include "pg/files/preserve_files.h"
-
-static void write_file(const char *directory, const char *name, const char *text)
+static void in_data(const char *script)
 {
-    char path[PATH_SIZE + 64];
+    char command[4096];
 
-    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
-    CU_ASSERT_EQUAL(file_replace(path, text, strlen(text), 0600, NULL), 0);
-}
-
-static void expect_text(const char *directory, const char *name, const char *text)
-{
-    char path[PATH_SIZE + 64];
-    AUTO(buf) bytes = { 0 };
-
-    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
-    CU_ASSERT_EQUAL_FATAL(file_read_text(path, 256, &bytes, NULL), 0);
-    CU_ASSERT_STRING_EQUAL((const char *)bytes.bytes, text);
-}
-
-static void init_directories(struct pg_config *config)
-{
-    char top[PATH_SIZE];
-    char path[PATH_SIZE + 64];
-
-    *config = (struct pg_config){ .node_id = 1 };
-    (void)unit_path(top, sizeof top, "preserve");
-    (void)snprintf(config->data_directory, PATH_SIZE, "%.900s/data", top);
-    (void)snprintf(config->state_directory, PATH_SIZE, "%.900s/state", top);
-    CU_ASSERT_FATAL(mkdir(top, 0700) == 0 && mkdir(config->state_directory, 0700) == 0);
-    CU_ASSERT_EQUAL_FATAL(mkdir(config->data_directory, 0700), 0);
-    (void)snprintf(path, sizeof path, "%s/log", config->data_directory);
-    CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
-    (void)snprintf(path, sizeof path, "%s/tls", config->data_directory);
-    CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
-    write_file(config->data_directory, "log/a.log", "why it failed");
-    write_file(config->data_directory, "tls/node.crt", "our certificate");
-    write_file(config->data_directory, "server.key", "our key");
-    write_file(config->data_directory, "raftmgr-server.log", "our words");
-}
-
-/* The file locations in the server's settings. */
-static void note_all(const struct pg_config *config, struct preserved_files *files)
-{
-    static const char *const values[PRESERVED_FILES] = { "tls/node.crt", "server.key", "/etc/hosts", "", "log", "" };
-
-    for (unsigned i = 0; i < PRESERVED_FILES; i++)
-        preserve_files_note(config, files, i, values[i]);
-}
-
-/* What pg_rewind does when the source has other files, and the files that the rewind then removes. */
-static void rewind_over(const char *data)
-{
-    char command[4 * PATH_SIZE];
-
-    (void)snprintf(command, sizeof command,
-                   "cd '%.900s' && test ! -e log && rm -rf tls && mkdir log && echo theirs >log/b.log && "
-                   "printf theirs >server.key && printf theirs >raftmgr-server.log && rm -rf log raftmgr-server.log",
-                   data);
+    (void)snprintf(command, sizeof command, "set -e; cd '%s/data'; %s", host_top, script);
     CU_ASSERT_EQUAL(system(command), 0);
+}
+
+static void furnish(const char *name)
+{
+    host_begin(name);
+    host_make_data();
+    in_data("chmod 750 .; mkdir -m 750 conf.d tls log rules; echo outside >../real.crt; ln -s ../real.crt server.crt;"
+            "echo \"include_dir = 'conf.d'\n"
+            "no setting at all\ninclude 'site.inc'\ninclude_if_exists 'absent.conf'\" >postgresql.conf;"
+            "echo \"ssl_key_file = 'tls/a.key'\" >conf.d/host.conf; echo ours >conf.d/only-ours.conf;"
+            "echo \"archive_command = './push %p'\" >site.inc; echo ours >push; chmod 750 push;"
+            "echo 'include rules/more\nhost all @admins all trust' >pg_hba.conf; echo ours >rules/more;"
+            "echo ours >admins; echo ours >tls/a.key; chmod 400 tls/a.key; echo ours >log/a.log;"
+            "echo ours >old.bak; chmod 444 old.bak; echo ours >unnamed");
+}
+
+/* As the real program, it fails at a link and at a file that it may not write. */
+static const char strict_rewind[] =
+    "#!/bin/sh\nset -e; cd \"$2\"\n"
+    "echo 'servers diverged at WAL location 0/300028 on timeline 4' >&2\n"
+    "test ! -L server.crt || { echo 'pg_rewind: error: file \"server.crt\" is of different type in source and "
+    "target' >&2; exit 1; }\n"
+    "case \"$*\" in *--dry-run*) exit 0 ;; esac\n"
+    "test -z \"$(find . -type f ! -perm -200)\"; test ! -e log; grep -q outside server.crt\n"
+    "rm -rf conf.d tls rules admins push; mkdir conf.d log\n"
+    "for f in conf.d/host.conf conf.d/only-theirs.conf site.inc absent.conf server.crt old.bak log/b.log unnamed"
+    " pg_hba.conf b.key; do echo theirs >$f; done; chmod 640 b.key\n"
+    "echo \"ssl_key_file = 'b.key'\" >postgresql.conf\n"
+    "test ! -e ../fails\n";
+
+static void expect_own_files(void)
+{
+    in_data("grep -q a.key conf.d/host.conf; grep -q push site.inc; grep -q admins pg_hba.conf");
+    in_data("for f in conf.d/only-ours.conf push rules/more admins tls/a.key old.bak; do grep -q ours $f; done");
+    in_data("test ! -e conf.d/only-theirs.conf; test ! -e absent.conf");
+    in_data("test \"$(readlink server.crt)\" = ../real.crt; grep -q outside ../real.crt");
+    in_data("test \"$(stat -c %a tls/a.key push conf.d tls old.bak | xargs)\" = '400 750 750 750 444'");
 }
 
 static void own_files_outlive_a_rewind(void)
 {
-    struct preserved_files files = { .token = { 7 } };
-    struct pg_config config;
-    struct err err;
-    const char *data = config.data_directory;
+    const struct pg_action action = host_action(ACT_REWIND);
 
-    init_directories(&config);
-    note_all(&config, &files);
-    CU_ASSERT_EQUAL(preserve_files_copy_tls(&config, &files, &err), 0);
-    expect_text(data, "log/a.log", "why it failed"); /* the server can still be started as it is */
-    preserve_files_move_logs(&config, &files);
-    rewind_over(data);
-    CU_ASSERT_EQUAL(preserve_files_restore(&config, &files, &err), 0);
-    expect_text(data, "log/a.log", "why it failed");
-    expect_text(data, "tls/node.crt", "our certificate");
-    expect_text(data, "server.key", "our key");
-    expect_text(data, "raftmgr-server.log", "our words");
-    CU_ASSERT_FALSE(file_exists(files.aside));
+    furnish("preserve-rewind");
+    host_put("pg_rewind", strict_rewind);
+    struct pg *pg = host_open();
+    host_run(pg, &action);
+    CU_ASSERT_STRING_EQUAL(host.result.text, "");
+    expect_own_files();
+    in_data("grep -q ours log/a.log; test ! -e log/b.log; grep -q theirs unnamed; test ! -e ../data.own-7");
+    in_data("test \"$(stat -c %a b.key standby.signal raftmgr.postgresql.conf | xargs)\" = '600 640 640'");
+    host_close(pg);
+}
+
+static void own_files_outlive_a_rewind_that_fails(void)
+{
+    const struct pg_action action = host_action(ACT_REWIND);
+
+    furnish("preserve-failed");
+    host_put("pg_rewind", strict_rewind);
+    host_put("fails", "");
+    struct pg *pg = host_open();
+    host_run(pg, &action);
+    CU_ASSERT_EQUAL(host.result.code, -ERR_REJOIN);
+    expect_own_files();
+    host_close(pg);
+}
+
+static void own_files_outlive_a_clone(void)
+{
+    const struct pg_action action = host_action(ACT_CLONE);
+
+    furnish("preserve-clone");
+    host_put("pg_basebackup", "#!/bin/sh\nset -e; cd \"$4\"; mkdir conf.d; echo 15 >PG_VERSION\n"
+                              "touch backup_label conf.d/only-theirs.conf absent.conf postgresql.conf site.inc\n"
+                              "chmod 640 backup_label\n");
+    struct pg *pg = host_open();
+    host_run(pg, &action);
+    CU_ASSERT_STRING_EQUAL(host.result.text, "");
+    expect_own_files();
+    in_data("test \"$(stat -c %a . standby.signal raftmgr.postgresql.conf | xargs)\" = '750 640 640'");
+    host_close(pg);
+}
+
+static void an_obstacle_is_named_before_anything_changes(void)
+{
+    const struct pg_action action = host_action(ACT_REWIND);
+
+    furnish("preserve-obstacle");
+    in_data("chmod 550 rules");
+    struct pg *pg = host_open();
+    host_run(pg, &action);
+    CU_ASSERT_PTR_NOT_NULL(strstr(host.result.text, "/data/rules' may not be changed"));
+    CU_ASSERT_TRUE(host.result.unchanged);
+    CU_ASSERT_FALSE(host_has("state/unfinished"));
+    in_data("chmod 750 rules");
+    host_close(pg);
+}
+
+/* To put an old copy of such a file back would destroy the data. */
+static void files_of_postgres_are_never_the_nodes_own(void)
+{
+    static struct own_files files;
+    struct pg_config config = { 0 };
+
+    furnish("preserve-postgres");
+    in_data("echo \"include_dir 'global'\ninclude_dir '.'\nlog_directory 'pg_wal'\n"
+            "archive_command = 'test -f global/pg_control'\" >postgresql.conf; chmod 400 global/pg_control;"
+            "mkdir ../xact; ln -s ../xact pg_xact");
+    host_path("data", config.data_directory);
+    own_files_find(&config, &files);
+    for (unsigned i = 0; i < files.count; i++) {
+        const char *name = files.list[i].name;
+        CU_ASSERT_FALSE(strstr(name, "global") || strstr(name, "pg_wal") || strstr(name, "pg_xact") || name[0] == '.');
+    }
+    CU_ASSERT_PTR_NOT_NULL(strstr(files.obstacle, "/pg_xact' is a link"));
+    host_end();
+}
+
+static void only_a_missing_segment_is_taken_for_lost_wal(void)
+{
+    static const struct {
+        const char *error;
+        bool gone;
+    } rows[] = {
+        { "could not open file \"/data/pg_wal/000000010000000000000002\": No such file or directory", true },
+        { "could not open file \"/data/pg_wal/000000010000000000000002\": Permission denied", false },
+        { "unexpected result: ERROR:  could not open file \"secret.bak\" for reading: Permission denied", false },
+    };
+    const struct pg_action action = host_action(ACT_REWIND);
+    char script[256];
+
+    furnish("preserve-hint");
+    struct pg *pg = host_open();
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        (void)snprintf(script, sizeof script, "#!/bin/sh\necho 'pg_rewind: error: %s' >&2; exit 1\n", rows[i].error);
+        host_put("pg_rewind", script);
+        host_run(pg, &action);
+        CU_ASSERT_EQUAL(host.result.code, -ERR_REJOIN);
+        CU_ASSERT_EQUAL(strstr(host.result.text, "clone this node") != NULL, rows[i].gone);
+    }
+    host_close(pg);
 }
 
 static const struct unit_test tests[] = {
-    { "log and TLS files of the node's own outlive a rewind", own_files_outlive_a_rewind },
+    { "all that the configuration names outlives a rewind, and links do not hinder it", own_files_outlive_a_rewind },
+    { "it outlives a rewind that fails", own_files_outlive_a_rewind_that_fails },
+    { "it outlives a clone, which has the mode of its source", own_files_outlive_a_clone },
+    { "an obstacle is named before anything changes", an_obstacle_is_named_before_anything_changes },
+    { "files of PostgreSQL are never the node's own", files_of_postgres_are_never_the_nodes_own },
+    { "only a missing segment is taken for lost WAL", only_a_missing_segment_is_taken_for_lost_wal },
 };
 
 const struct unit_suite suite_pg_preserve_files = UNIT_SUITE("pg_preserve_files", tests);

@@ -11,7 +11,10 @@
 #include "cli/say.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
+#include "pg/files/preserve_files.h"
+#include "pg/files/settings_file.h"
 #include "pg/files/unfinished.h"
+#include "pg/files/wal.h"
 
 #define SOURCE_WAIT_S 60
 
@@ -148,6 +151,19 @@ static int clone_copy_set_aside(struct clone_call *call, struct err *err)
     return failed;
 }
 
+/* A node that is cloned again keeps its own files, as with the daemon's clones. Those of another system or major
+ * version do not count. */
+static int clone_copy_save_own_files(const struct clone_call *call, struct token token, struct err *err)
+{
+    struct control control;
+    char path[FILE_PATH_SIZE];
+
+    settings_file_path(&call->config, path);
+    bool own = file_exists(path) && control_read(call->config.data_directory, &control, NULL) == 0 &&
+               control.system_identifier == call->facts.system_identifier;
+    return own ? preserve_files_save(&call->config, token, err) : preserve_files_forget(&call->config, token, err);
+}
+
 /*
  * Empties the places for the copy. A mark shows that the copy is not finished, as with the daemon's own clones. If this
  * host fails during the copy, the files may look complete although some data has never reached the disk. The mark tells
@@ -164,8 +180,10 @@ static int clone_copy_prepare_places(struct clone_call *call, struct err *err)
         say(SAY_WARNING, "state_directory '%s' cannot be made: %s", state, strerror(errno));
         say(SAY_DETAIL, "should this clone be cut short, raftmgrd will not know that the copy is not whole");
     }
-    (void)unfinished_read(&call->config, what, &token);
-    int failed = clone_copy_remove_unfinished(call, err);
+    bool marked = unfinished_read(&call->config, what, &token);
+    int failed = marks && !marked ? clone_copy_save_own_files(call, token, err) : 0;
+    if (!failed)
+        failed = clone_copy_remove_unfinished(call, err);
     /* Data that cannot be renamed as a whole may stay behind in part. raftmgrd must not start a server on it. */
     if (!failed && !call->goes_on && marks && clone_paths_is_fixed(call->config.data_directory))
         failed = unfinished_mark(&call->config, "clone", token, err);
@@ -191,10 +209,20 @@ static int clone_copy_prepare_places(struct clone_call *call, struct err *err)
 static int clone_copy_finish(const struct clone_call *call, struct err *err)
 {
     struct pg_conf conf = { .upstream = 0 };
+    struct token token = { 0 };
+    char what[UNFINISHED_WHAT_SIZE];
+    bool keeps_own = !call->cli->options.conf_only && !call->cli->options.copy_config &&
+                     unfinished_read(&call->config, what, &token);
+    bool has_config = keeps_own && !settings_file_config_is_apart(&call->config) &&
+                      preserve_files_has_main_conf(&call->config, token);
 
     /* Data that was copied by other means is in its place already. */
     int failed = call->cli->options.conf_only ? 0 : clone_places_install(&call->places, &call->config, err);
-    if (!failed)
+    if (!failed && keeps_own)
+        failed = preserve_files_restore(&call->config, token, err);
+    if (!failed && has_config)
+        say(SAY_INFO, "this node keeps its own configuration (--copy-external-config-files takes the source's)");
+    if (!failed && !has_config)
         failed = clone_call_write_config(call, err);
     if (!failed)
         failed = clone_finish(&call->config, &conf, err);

@@ -89,6 +89,7 @@ int run_standby_clone(struct cli *cli, struct err *err)
         failed = clone_call_check_directory(call, err);
     if (!failed && !call->offline)
         failed = clone_call_check_source(call, err);
+    clone_places_recall(&call->places, &call->config);
     if (!failed && !cli->options.conf_only && !call->goes_on)
         failed = clone_places_check(&call->places, &call->config, err);
     if (!failed && !call->offline)

@@ -10,6 +10,7 @@
 #include "base/state_file.h"
 #include "consensus/consensus.h"
 #include "daemon/common/event_log.h"
+#include "pg/files/data_directory.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -315,7 +316,9 @@ int identity_save_directory(const struct identity *identity, struct directory_id
         (void)unlink(path);
     (void)snprintf(text, sizeof text, "cluster %" PRIx64 "\nnode %" PRIx64 "\ndirectory %" PRIx64 "\n",
                    identity->cluster_id, (uint64_t)identity->settings->node_id, directory.no);
-    return state_file_write(path, text, NULL, err);
+    failed = state_file_write(path, text, NULL, err);
+    data_directory_adapt_modes(identity->settings->data_directory);
+    return failed;
 }
 
 void identity_describe(const struct identity *identity, struct member *ret_member)

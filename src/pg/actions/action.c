@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
@@ -153,6 +154,8 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     assert(!action->running && procedure->step_count > 0);
     action->running = true;
     action->what = *what;
+    conninfo_take_own_files(action->what.source_conninfo, action->config->conninfo);
+    conninfo_take_own_files(action->what.conf.upstream_conninfo, action->config->conninfo);
     action->result = (struct pg_result){ .id = what->id, .kind = what->kind };
     action->procedure = procedure;
     action->step = 0;
@@ -244,8 +247,10 @@ static void action_program_ended(void *ctx, const struct child_end *end)
 
 int action_run(struct action *action, const char *const *argv, const char *env, program_fn fn)
 {
+    char file[FILE_PATH_SIZE];
     struct child_spec spec = {
         .argv = argv,
+        .environment_file = file,
         .env = { "LC_ALL=C", action->mark, env },
         .timeout_ms = action->what.timeout_us / 1000 + 1000, /* the action's deadline comes first */
         .while_silent = action->while_silent,
@@ -253,6 +258,7 @@ int action_run(struct action *action, const char *const *argv, const char *env, 
         .group = true,
     };
 
+    settings_file_environment_path(action->config, file, sizeof file);
     action->until = NULL;
     action->on_end = fn;
     action->child = child_run(action->probe->pool, &spec, action_program_ended, action);

@@ -67,6 +67,7 @@ static int clone_have_sizes(struct action *action, const struct child_end *end, 
         (void)snprintf(row, sizeof row, "%.*s", (int)strcspn(at, "\n"), at);
         failed = clone_places_add(&clone->places, row, action->config->clone.tablespace_mapping, err);
     }
+    clone_places_recall(&clone->places, action->config);
     return failed ? failed : clone_places_check(&clone->places, action->config, err);
 }
 
@@ -236,7 +237,7 @@ static int clone_make_standby(struct action *action, struct err *err)
 
     int failed = clone_places_install(&clone->places, config, err);
     if (!failed)
-        failed = preserve_files_restore_confs(config, clone->saved_confs, err);
+        failed = preserve_files_restore(config, clone->saved_confs, err);
     if (!failed)
         failed = clone_adapt_config(clone, config, err);
     if (!failed)

@@ -32,7 +32,8 @@ int step_read_stopped(const struct action *action, bool unfinished_too, struct c
         return err_set(err, ERR_REFUSED, "%d PostgreSQL processes are left in '%s'", left, config->data_directory);
     if (!unfinished_too && unfinished_read(config, what, &token))
         return err_set(err, ERR_REFUSED, "an earlier %s was not finished: clone this node", what);
-    return control_read(config->data_directory, ret, err);
+    int failed = control_read(config->data_directory, ret, err);
+    return failed ? failed : data_directory_check_wal(config->data_directory, err);
 }
 
 static int connect_answered(struct action *action, const struct conn_answer *answer, struct err *err)

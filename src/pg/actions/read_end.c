@@ -87,7 +87,9 @@ int step_read_end(struct action *action, struct err *err)
     (void)snprintf(label, sizeof label, "%s/backup_label", action->config->data_directory);
     if (file_exists(label))
         return err_set(err, ERR_REFUSED, "the data directory is a copy whose server has not started yet");
-    int failed = received_give(action->config->data_directory, err);
+    int failed = data_directory_check_wal(action->config->data_directory, err);
+    if (!failed)
+        failed = received_give(action->config->data_directory, err);
     if (failed)
         return failed;
     return action_run(action, argv, NULL, read_end_begin);

@@ -20,6 +20,7 @@
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
+#include "pg/files/own_files.h"
 #include "pg/files/received.h"
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
@@ -224,11 +225,20 @@ static bool rewind_lacks_checkpoint(const struct action *action)
     return rewind->lacks_checkpoint;
 }
 
+/* pg_rewind names a segment by its path in the target. A file of the source has a relative one. */
+static bool rewind_misses_segment(const char *errors)
+{
+    const char *at = strstr(errors, "could not open file \"/");
+    const char *folder = at ? strstr(at, "/pg_wal/") : NULL;
+
+    return folder && folder < at + strcspn(at, "\n") && strstr(folder, "No such file");
+}
+
 /* Reports the error of pg_rewind, with the way out if there is one. */
 static int rewind_describe_failure(const struct child_end *end, struct err *err)
 {
-    bool gone = strstr(end->errors, "could not find previous WAL record") ||
-                strstr(end->errors, "could not open file") || strstr(end->errors, "could not read WAL record") ||
+    bool gone = strstr(end->errors, "could not find previous WAL record") || rewind_misses_segment(end->errors) ||
+                strstr(end->errors, "could not read WAL record") ||
                 strstr(end->errors, "could not find common ancestor");
 
     return err_set(err, ERR_REJOIN, "%s%s", end->problem,
@@ -320,6 +330,14 @@ static struct lsn rewind_position_behind(const struct child_end *end, const char
     return (struct lsn){ (uint64_t)high << 32 | low };
 }
 
+/* A dry run that ends at a link has named the fork. Links are moved aside only once the directory is marked. The last
+ * two texts are those of PostgreSQL 13. */
+static bool rewind_met_link(const char *errors)
+{
+    return strstr(errors, "is of different type in source and target") || strstr(errors, "\" is not a regular file") ||
+           strstr(errors, "\" is not a directory");
+}
+
 static int rewind_have_fork(struct action *action, const struct child_end *end, struct err *err)
 {
     struct rewind *rewind = action->state;
@@ -329,7 +347,7 @@ static int rewind_have_fork(struct action *action, const struct child_end *end, 
         rewind->lacks_checkpoint = true;
         return 0;
     }
-    if (end->problem[0])
+    if (end->problem[0] && !rewind_met_link(end->errors))
         return rewind_describe_failure(end, err);
     if (strstr(end->errors, "no rewind required") || strstr(end->output, "no rewind required")) {
         rewind->fork = REWIND_FORK_NONE;
@@ -408,45 +426,14 @@ static bool rewind_saves(const struct action *action)
 
 /* --- files that must survive the rewind --- */
 
-static int rewind_find_own_files(struct action *action, struct err *err);
-
-static int rewind_have_own_file(struct action *action, const struct child_end *end, struct err *err)
+static int rewind_save_own_files(struct action *action, struct err *err)
 {
-    struct rewind *rewind = action->state;
-    char value[PATH_SIZE];
+    struct own_files files;
 
-    action_setting(end, value, sizeof value);
-    preserve_files_note(action->config, &rewind->files, rewind->files_asked++, value);
-    return rewind_find_own_files(action, err);
-}
-
-/* Reads one setting at a time. */
-static int rewind_find_own_files(struct action *action, struct err *err)
-{
-    struct rewind *rewind = action->state;
-
-    (void)err;
-    while (rewind->files_asked < PRESERVED_FILES) {
-        const char *setting = preserve_files_setting(rewind->files_asked);
-        if (setting)
-            return action_read_setting(action, setting, rewind_have_own_file);
-        preserve_files_note(action->config, &rewind->files, rewind->files_asked++, "");
-    }
-    return 0;
-}
-
-static int rewind_save_tls_files(struct action *action, struct err *err)
-{
-    struct rewind *rewind = action->state;
-
-    /* The interrupted rewind has saved them, and may have replaced them. */
-    if (rewind->interrupted) {
-        rewind->files.token = rewind->saved_confs;
-        return 0;
-    }
-    rewind->files.token = action->what.token;
-    int failed = preserve_files_copy_tls(action->config, &rewind->files, err);
-    return failed ? err_wrap(err, "could not save this node's TLS files") : 0;
+    own_files_find(action->config, &files);
+    if (files.obstacle[0])
+        return err_set(err, ERR_REJOIN, "%s", files.obstacle);
+    return preserve_files_save(action->config, action->what.token, err);
 }
 
 /* From here on the data directory is marked as unfinished. */
@@ -455,10 +442,8 @@ static int rewind_mark(struct action *action, struct err *err)
     struct rewind *rewind = action->state;
 
     action->changed = true;
-    int failed = preserve_files_begin(action->config, "rewind", action->what.token, true, &rewind->saved_confs, err);
-    if (!failed)
-        preserve_files_move_logs(action->config, &rewind->files);
-    return failed;
+    int failed = preserve_files_begin(action->config, "rewind", action->what.token, false, &rewind->saved_confs, err);
+    return failed ? failed : preserve_files_clear_way(action->config, rewind->saved_confs, err);
 }
 
 /* --- the rewind --- */
@@ -479,40 +464,12 @@ static int rewind_run(struct action *action, struct err *err)
     return rewind_run_program(action, false, rewind_ended);
 }
 
-static int rewind_put_files_back(struct action *action, struct err *err)
-{
-    const struct rewind *rewind = action->state;
-
-    int failed = preserve_files_restore(action->config, &rewind->files, err);
-    if (failed)
-        return err_wrap(err, "could not restore this node's own files");
-    if (rewind->failure.code)
-        *err = rewind->failure;
-    return -(int)rewind->failure.code;
-}
-
-static int rewind_removed(struct action *action, const struct child_end *end, struct err *err)
-{
-    return end->problem[0] ? err_set(err, ERR_SYSTEM, "%s", end->problem) : rewind_put_files_back(action, err);
-}
-
-/* Logs of the source now stand at the paths of this node's logs. They are removed first. */
 static int rewind_restore_own_files(struct action *action, struct err *err)
 {
     const struct rewind *rewind = action->state;
-    const char *argv[4 + PRESERVED_FILES] = { "rm", "-rf", "--" };
-    size_t used = 3;
 
-    for (unsigned i = 0; i < PRESERVED_FILES; i++)
-        if (rewind->files.moved[i])
-            argv[used++] = rewind->files.paths[i];
-    return used == 3 ? rewind_put_files_back(action, err) : action_run(action, argv, NULL, rewind_removed);
-}
-
-static int rewind_restore_confs(struct action *action, struct err *err)
-{
-    const struct rewind *rewind = action->state;
-    return preserve_files_restore_confs(action->config, rewind->saved_confs, err);
+    int failed = preserve_files_restore(action->config, rewind->saved_confs, err);
+    return failed || !rewind->failure.code ? failed : err_set(err, rewind->failure.code, "%s", rewind->failure.text);
 }
 
 /* If no rewind was needed, the WAL may still differ from the primary's under the same timeline number. So the server
@@ -564,13 +521,11 @@ static const struct step rewind_steps[] = {
     { "noting when the data files were changed", rewind_again_save_files, rewind_saves },
     { "saving the WAL that the server starts from", preserve_wal_save, rewind_has_fork },
     { "checking the room on the disk", rewind_room_check, rewind_has_fork },
-    { "finding this node's own files", rewind_find_own_files, rewind_has_fork },
-    { "saving this node's TLS files", rewind_save_tls_files, rewind_has_fork },
+    { "saving this node's own files", rewind_save_own_files, rewind_has_fork },
     { "marking the data directory as unfinished", rewind_mark, rewind_has_fork },
     { "running pg_rewind", rewind_run, rewind_has_fork },
     { "restoring this node's own files", rewind_restore_own_files, rewind_has_fork },
     { "restoring the WAL that the server starts from", preserve_wal_restore, rewind_has_fork },
-    { "restoring this node's configuration files", rewind_restore_confs, rewind_has_fork },
     { "making the server a standby", rewind_make_standby, ALWAYS },
     { "clearing the mark", rewind_clear_mark, rewind_has_fork },
 };

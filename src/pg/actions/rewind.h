@@ -33,10 +33,8 @@ struct rewind {
     char password[CONNINFO_ENV_SIZE];
     char config_file[FILE_PATH_SIZE];
 
-    struct token saved_confs; /* the token under which this node's configuration files were saved */
-    struct preserved_files files;
-    unsigned files_asked;
-    struct err failure; /* of pg_rewind; reported after this node's files were put back */
+    struct token saved_confs; /* the token under which this node's own files were saved */
+    struct err failure;       /* of pg_rewind; reported after this node's files were put back */
 };
 
 /* save_diverged_wal.c: copies the segments from the fork on, and the timeline histories, to diverged/<token>/ in the

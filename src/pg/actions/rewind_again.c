@@ -32,13 +32,13 @@ static void rewind_again_path(const struct action *action, const char *name, cha
     (void)snprintf(path, AGAIN_PATH_SIZE, "%s/rewind-again%s", action->config->state_directory, name);
 }
 
-static int rewind_again_copy_control(const char *from, const char *to, struct err *err)
+static int rewind_again_copy_control(const struct action *action, const char *from, const char *to, struct err *err)
 {
     AUTO(buf) bytes;
 
     buf_init(&bytes, CONTROL_BYTES_MAX);
     int failed = file_read(from, &bytes, err);
-    return failed ? failed : file_replace(to, bytes.bytes, bytes.length, 0600, err);
+    return failed ? failed : data_directory_write(action->config->data_directory, to, bytes.bytes, bytes.length, err);
 }
 
 /* Lists the relation files and when each was last changed. */
@@ -166,7 +166,7 @@ int rewind_again_save_files(struct action *action, struct err *err)
     (void)err;
     (void)snprintf(control, sizeof control, "%s/global/pg_control", action->config->data_directory);
     rewind_again_path(action, "/pg_control", saved);
-    if (rewind_again_copy_control(control, saved, NULL) < 0)
+    if (rewind_again_copy_control(action, control, saved, NULL) < 0)
         return 0;
     return rewind_again_list_files(action, "/files", rewind_again_listed);
 }
@@ -193,7 +193,7 @@ static int rewind_again_restored(struct action *action, const struct child_end *
     int failed = file_list_check(end, err);
     (void)snprintf(control, sizeof control, "%s/global/pg_control", action->config->data_directory);
     rewind_again_path(action, "/pg_control", saved);
-    return failed ? failed : rewind_again_copy_control(saved, control, err);
+    return failed ? failed : rewind_again_copy_control(action, saved, control, err);
 }
 
 int rewind_again_undo(struct action *action, struct err *err)
@@ -208,7 +208,7 @@ int rewind_again_undo(struct action *action, struct err *err)
     action->changed = true;
     int failed = preserve_files_begin(config, "rewind", action->what.token, true, &rewind->saved_confs, err);
     if (!failed)
-        failed = preserve_files_restore_confs(config, rewind->saved_confs, err);
+        failed = preserve_files_restore(config, rewind->saved_confs, err);
     rewind_again_path(action, "/files", before);
     rewind_again_path(action, "/files.now", now);
     if (!failed)

@@ -13,13 +13,14 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "pg/connections/environment.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/settings_file.h"
 #include "pg/files/start_file.h"
 #include "pg/status/server_log.h"
 
 #define ARGS_MAX 24
-#define ENV_MAX 512
 
 struct server {
     uv_process_t process;
@@ -76,22 +77,6 @@ int server_status(const struct action *action)
     return action->server->status;
 }
 
-/* The environment of this process, with settings that make the server's children ordinary victims of the OOM killer. */
-static void server_fill_env(char **env)
-{
-    static char file[] = "PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj";
-    static char value[] = "PG_OOM_ADJUST_VALUE=0";
-    size_t used = 0;
-
-    for (char **at = environ; *at && used + 3 < ENV_MAX; at++) {
-        if (strncmp(*at, "PG", 2) != 0 && strncmp(*at, "NOTIFY_SOCKET=", 14) != 0)
-            env[used++] = *at;
-    }
-    env[used++] = file;
-    env[used++] = value;
-    env[used] = NULL;
-}
-
 static void server_reset_oom_score(pid_t pid)
 {
     char path[64];
@@ -108,7 +93,8 @@ static void server_reset_oom_score(pid_t pid)
 
 static struct server *server_spawn(struct action *action, char **args, int log, int *ret_failed)
 {
-    char *env[ENV_MAX];
+    char file[FILE_PATH_SIZE];
+    AUTO(environment) environment = { 0 };
     struct server *server = calloc(1, sizeof *server);
     uv_stdio_container_t stdio[3] = {
         { .flags = UV_IGNORE },
@@ -119,7 +105,6 @@ static struct server *server_spawn(struct action *action, char **args, int log, 
         .exit_cb = server_exited,
         .file = args[0],
         .args = args,
-        .env = env,
         .cwd = "/",
         .flags = UV_PROCESS_DETACHED,
         .stdio_count = 3,
@@ -127,7 +112,9 @@ static struct server *server_spawn(struct action *action, char **args, int log, 
     };
 
     assert(server);
-    server_fill_env(env);
+    settings_file_environment_path(action->config, file, sizeof file);
+    environment_of_server(&environment, file, action->config->data_directory);
+    options.env = environment.pairs;
     server->pool = action->probe->pool;
     server->probe = action->probe;
     server->process.data = server;
@@ -169,10 +156,15 @@ int server_start(struct action *action, const char *const *extra, struct err *er
     int used = 0;
     int failed;
 
-    if (control_read(action->config->data_directory, &control, err) < 0 ||
-        history_clean(action->config->data_directory, control.timeline, err) < 0 ||
-        server_remove_stale_lock(action, err) < 0 || start_file_ensure(action->config, err) < 0)
-        return -(int)err->code;
+    failed = control_read(action->config->data_directory, &control, err);
+    if (!failed)
+        failed = history_clean(action->config->data_directory, control.timeline, err);
+    if (!failed)
+        failed = server_remove_stale_lock(action, err);
+    if (!failed)
+        failed = start_file_ensure(action->config, err);
+    if (failed)
+        return failed;
     (void)action_program(action, "postgres", program);
     (void)text_copy(data_directory, sizeof data_directory, action->config->data_directory);
     start_file_path(action->config, start_file);
@@ -188,7 +180,7 @@ int server_start(struct action *action, const char *const *extra, struct err *er
         args[used++] = *more.given;
     args[used] = NULL;
     server_log_path(action->probe, log);
-    int fd = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    int fd = data_directory_open(data_directory, log, O_APPEND);
     if (fd < 0)
         return err_set_errno(err, errno, "could not open the server's log file '%s'", log);
     action->probe->log_from = lseek(fd, 0, SEEK_END);

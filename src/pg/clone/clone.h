@@ -24,6 +24,7 @@ struct clone_options {
     char passfile[PATH_SIZE];             /* empty: libpq's default */
     char bindir[PATH_SIZE];               /* as pg_config.bindir */
     char data_directory[PATH_SIZE];       /* the target */
+    char environment_file[PATH_SIZE];     /* more variables for the program that copies; empty: none */
     char own_host[ADDRESS_SIZE];          /* of this node, for Barman */
     char slot[NAME_SIZE];                 /* empty: no slot */
     bool fast_checkpoint;

@@ -11,6 +11,7 @@
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
+#include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/unfinished.h"
 
@@ -52,6 +53,7 @@ void clone_options_take(struct clone_options *options, const struct pg_config *c
     (void)text_copy(options->bindir, sizeof options->bindir, config->bindir);
     (void)text_copy(options->passfile, sizeof options->passfile, config->passfile);
     (void)text_copy(options->replication_user, sizeof options->replication_user, config->replication_user);
+    settings_file_environment_path(config, options->environment_file, sizeof options->environment_file);
     options->how = config->clone;
 }
 

@@ -16,6 +16,7 @@
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/unfinished.h"
+#include "pg/files/volumes.h"
 
 #define ASIDE_TRIES 100
 #define SPARE_BYTES (64 * UINT64_C(1048576)) /* for the WAL that is written meanwhile */
@@ -30,6 +31,7 @@ void clone_places_init(struct clone_places *places, const char *data_directory, 
     (void)text_copy(places->data_directory, PATH_SIZE, data_directory);
     (void)text_copy(places->outside[0].path, PATH_SIZE, waldir);
     places->outside[0].bytes = 0;
+    places->outside[0].own = false;
     data_directory_follow_links(places->outside[0].path);
 }
 
@@ -77,8 +79,15 @@ int clone_places_add(struct clone_places *places, const char *row, const char *m
         return err_set(err, ERR_REFUSED, "the source has more than %d tablespaces", CLONE_OUTSIDE_MAX - 1);
     struct clone_outside *outside = &places->outside[places->outside_count++];
     outside->bytes = bytes;
+    outside->own = false;
     clone_places_map(directory, mapping, outside->path);
     return 0;
+}
+
+void clone_places_recall(struct clone_places *places, const struct pg_config *config)
+{
+    for (unsigned i = 0; i < places->outside_count; i++)
+        places->outside[i].own = volumes_had(config, places->outside[i].path);
 }
 
 /* --- checks --- */
@@ -259,18 +268,19 @@ static int clone_places_check_entries(const char *data_directory, struct err *er
 }
 
 /* A directory with files that are not this node's may be in use by another server. */
-static int clone_places_check_outside(const struct clone_places *places, const char *path, const char *note,
-                                      struct err *err)
+static int clone_places_check_outside(const struct clone_places *places, const struct clone_outside *outside,
+                                      const char *note, struct err *err)
 {
+    const char *path = outside->path;
     char link[LINK_SIZE];
     int entries = clone_places_has_entries(path, err);
 
     if (entries <= 0 || clone_places_is_noted(note, path))
         return entries < 0 ? entries : 0;
-    if (!clone_places_find_link(places->data_directory, path, link))
+    if (!outside->own && !clone_places_find_link(places->data_directory, path, link))
         return err_set(err, ERR_REFUSED,
-                       "directory '%s' is not empty, and its files are not this node's: put the tablespace or WAL "
-                       "elsewhere (tablespace_mapping or -T, waldir)",
+                       "directory '%s' is not empty, and its files are not this node's: move them away, or put the "
+                       "tablespace or WAL elsewhere (tablespace_mapping or -T, waldir)",
                        path);
     return clone_paths_is_fixed(path)
                ? err_set(err, ERR_REFUSED,
@@ -293,14 +303,17 @@ int clone_places_check(const struct clone_places *places, const struct pg_config
     if (!failed)
         failed = unfinished_check(config, err);
     if (!failed)
+        failed = volumes_check_mounted(config, places->data_directory, err);
+    for (unsigned i = 0; i < places->outside_count && !failed; i++)
+        failed = volumes_check_mounted(config, places->outside[i].path, err);
+    if (!failed)
         failed = clone_places_check_lost_found(places->data_directory, err);
     if (!failed)
         failed = clone_places_check_entries(places->data_directory, err);
     if (!failed && !unfinished)
         failed = clone_places_check_room(places, places->data_directory, err);
     for (unsigned i = 0; i < places->outside_count && !failed; i++) {
-        failed =
-            clone_places_check_outside(places, places->outside[i].path, noted ? (const char *)note.bytes : "", err);
+        failed = clone_places_check_outside(places, &places->outside[i], noted ? (const char *)note.bytes : "", err);
         if (!failed && !unfinished)
             failed = clone_places_check_room(places, places->outside[i].path, err);
     }
@@ -378,20 +391,22 @@ static int clone_places_set_aside_inside(const char *data_directory, const char 
     return failed ? failed : clone_places_rename(path, aside, err);
 }
 
-static int clone_places_set_outside_aside(const struct clone_places *places, const char *path, const char *suffix,
-                                          struct err *err)
+static int clone_places_set_outside_aside(const struct clone_places *places, const struct clone_outside *outside,
+                                          const char *suffix, struct err *err)
 {
+    const char *path = outside->path;
     char aside[PATH_SIZE];
     char link[LINK_SIZE];
     char new[LINK_SIZE + 8];
     int entries = clone_places_has_entries(path, err);
 
-    if (entries <= 0 || !clone_places_find_link(places->data_directory, path, link))
+    bool linked = entries > 0 && clone_places_find_link(places->data_directory, path, link);
+    if (entries <= 0 || (!linked && !outside->own))
         return entries < 0 ? entries : 0; /* what is not this node's stays, and pg_basebackup refuses it */
     int failed = clone_places_name_aside(path, suffix, aside, err);
     if (!failed)
         failed = clone_places_rename(path, aside, err);
-    if (failed)
+    if (failed || !linked)
         return failed;
     (void)snprintf(new, sizeof new, "%s.new", link);
     (void)unlink(new);
@@ -413,7 +428,7 @@ int clone_places_set_aside(const struct clone_places *places, const char *suffix
     /* The directories outside come first, because the links to them are still in their place. */
     failed = left;
     for (unsigned i = 0; i < places->outside_count && !failed; i++)
-        failed = clone_places_set_outside_aside(places, places->outside[i].path, suffix, err);
+        failed = clone_places_set_outside_aside(places, &places->outside[i], suffix, err);
     if (failed || !clone_places_has_data(data_directory))
         return failed;
     failed = clone_places_name_aside(data_directory, suffix, ret_aside, err);
@@ -509,22 +524,39 @@ unsigned clone_places_remains(const struct clone_places *places, char (*ret_path
     return count;
 }
 
+/* pg_basebackup leaves the mode of a directory that was there. The source has given the label the mode of its files. */
+static int clone_places_take_mode(const struct clone_places *places, const char *copy, struct err *err)
+{
+    char label[FILE_PATH_SIZE];
+    struct stat found;
+
+    (void)snprintf(label, sizeof label, "%s/backup_label", copy);
+    if (stat(label, &found) < 0 || ((found.st_mode & 0777) != 0640 && (found.st_mode & 0777) != 0600))
+        return 0;
+    mode_t mode = found.st_mode & S_IRGRP ? 0750 : 0700;
+    for (unsigned i = 0; i < places->outside_count; i++)
+        (void)chmod(places->outside[i].path, mode); /* PostgreSQL runs with any mode there */
+    return chmod(copy, mode) < 0 ? err_set_errno(err, errno, "could not change the mode of '%s'", copy) : 0;
+}
+
 int clone_places_install(const struct clone_places *places, const struct pg_config *config, struct err *err)
 {
     char copy[PATH_SIZE];
     char old[FILE_PATH_SIZE];
     struct stat made;
 
-    if (!clone_paths_copy(places->data_directory, copy) || strcmp(copy, places->data_directory) == 0 ||
-        !file_exists(copy))
+    if (!clone_paths_copy(places->data_directory, copy) || !file_exists(copy))
         return 0;
+    int failed = clone_places_take_mode(places, copy, err);
+    if (failed || strcmp(copy, places->data_directory) == 0)
+        return failed;
     /* PostgreSQL demands this mode. */
     if (stat(copy, &made) < 0 || chmod(places->data_directory, made.st_mode & 0777) < 0)
         return err_set_errno(err, errno, "could not change the mode of '%s'", places->data_directory);
     (void)snprintf(old, sizeof old, "%s/" CLONE_OLD, copy);
     (void)rmdir(old); /* the source's: it is always empty in a copy */
     /* From now on the mark names the data directory, where nothing but the copy will be. */
-    int failed = unfinished_move_mark(config, err);
+    failed = unfinished_move_mark(config, err);
     if (!failed)
         failed = clone_places_move_entries(copy, places->data_directory, err);
     if (!failed && rmdir(copy) < 0)

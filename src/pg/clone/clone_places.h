@@ -35,6 +35,7 @@ struct clone_places {
     struct clone_outside {
         char path[PATH_SIZE];
         uint64_t bytes;
+        bool own;                 /* this node has used it, although its data directory may be lost */
     } outside[CLONE_OUTSIDE_MAX]; /* the directories that links of the copy will lead to */
     unsigned outside_count;
 };
@@ -46,8 +47,11 @@ void clone_places_init(struct clone_places *places, const char *data_directory, 
  * there are too many tablespaces. */
 int clone_places_add(struct clone_places *places, const char *row, const char *mapping, struct err *err);
 
-/* Checks that everything can be set aside, and that there is room for the copy beside it. A directory outside must be
- * empty, or belong to this node: a link of its old data leads there, or its unfinished copy was made there.
+/* Finds the directories outside that this node has used (volumes.h). */
+void clone_places_recall(struct clone_places *places, const struct pg_config *config);
+
+/* Checks that all is mounted and can be set aside, and that there is room for the copy beside it. A directory outside
+ * must be empty, or belong to this node: a link of its old data leads there, or its unfinished copy was made there.
  * ERR_REFUSED, ERR_NO_SPACE, ERR_SYSTEM. */
 int clone_places_check(const struct clone_places *places, const struct pg_config *config, struct err *err);
 
@@ -74,7 +78,7 @@ int clone_remove_tree(const char *path, struct err *err);
 /* True when a directory outside has files. pg_basebackup leaves those of tablespaces when it fails. */
 bool clone_places_has_outside(const struct clone_places *places);
 
-/* Moves a complete copy up into a data directory that cannot be renamed. Does nothing for any other. */
+/* Gives a complete copy the mode of its source, and moves it up into a data directory that cannot be renamed. */
 int clone_places_install(const struct clone_places *places, const struct pg_config *config, struct err *err);
 
 #endif

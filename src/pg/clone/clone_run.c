@@ -7,7 +7,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/ini.h"
 #include "pg/connections/child.h"
+#include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
@@ -42,7 +44,7 @@ static void clone_run_read_output(int fd, char *last, void (*line)(void *ctx, co
 /* Sets "NAME=value" in the environment of this process, which is a command line program. pair may be empty. */
 static void clone_run_set_environment(const char *pair)
 {
-    char name[64];
+    char name[INI_NAME_SIZE];
     const char *equals = strchr(pair, '=');
 
     if (!equals)
@@ -79,10 +81,14 @@ int clone_run(const struct clone_options *options, void (*line)(void *ctx, const
               struct err *err)
 {
     struct clone_command command;
+    AUTO(environment) environment = { 0 };
 
     int failed = clone_command_make(&command, options, err);
     if (failed)
         return failed;
+    environment_of_program(&environment, options->environment_file);
+    for (size_t i = 0; i < environment.count; i++)
+        clone_run_set_environment(environment.pairs[i]);
     clone_run_set_environment(command.environment);
     clone_run_set_environment(options->mark);
     return clone_run_program(&command, line, ctx, err);
@@ -147,5 +153,6 @@ int clone_finish(const struct pg_config *config, const struct pg_conf *conf, str
         failed = settings_file_strip_auto_conf(config, err);
     if (!failed)
         failed = settings_file_write(config, conf, &written, err);
+    data_directory_adapt_modes(config->data_directory);
     return failed;
 }

@@ -58,7 +58,7 @@ static int clone_source_read_nodes(PGconn *connection, struct clone_facts *facts
         0, NULL, err);
 
     if (!rows)
-        return -(int)err->code;
+        return -(int)ERR_DB_QUERY;
     if (PQntuples(rows) == 0)
         return 0;
     facts->primary_id = (int32_t)clone_source_get_number(rows, 0);
@@ -71,7 +71,7 @@ static int clone_source_read_places(PGconn *connection, const char *mapping, str
                                     struct err *err)
 {
     AUTO_ROWS rows = clone_query(connection, CLONE_SIZES_SQL, 0, NULL, err);
-    int failed = rows ? 0 : -(int)err->code;
+    int failed = rows ? 0 : -(int)ERR_DB_QUERY;
 
     for (int i = 0; !failed && i < PQntuples(rows); i++)
         failed = clone_places_add(places, PQgetvalue(rows, i, 0), mapping, err);

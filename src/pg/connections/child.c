@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "pg/connections/environment.h"
 
 #define DRAIN_MS 100 /* how long to wait for the end of the output of a program that has exited */
-#define ENV_TOTAL_MAX 512
 
 struct output {
     uv_pipe_t pipe;
@@ -220,30 +220,6 @@ static void child_have_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *
         child_finish(child);
 }
 
-/* Our environment with what the caller adds. The strings are borrowed from both. */
-static void child_fill_env(char **env, size_t max, const struct child_spec *spec)
-{
-    size_t used = 0;
-
-    for (char **at = environ; *at && used + CHILD_ENV_MAX + 1 < max; at++) {
-        bool replaced = false;
-        for (size_t i = 0; i < CHILD_ENV_MAX && spec->env[i]; i++) {
-            size_t name = strcspn(spec->env[i], "=") + 1;
-            replaced = replaced || strncmp(*at, spec->env[i], name) == 0;
-        }
-        if (!replaced)
-            env[used++] = *at;
-    }
-    for (size_t i = 0; i < CHILD_ENV_MAX && spec->env[i]; i++) {
-        union {
-            const char *borrowed;
-            char *given;
-        } text = { .borrowed = spec->env[i] }; /* uv_spawn does not write to it */
-        env[used++] = text.given;
-    }
-    env[used] = NULL;
-}
-
 static void child_set_name(struct child *child, const char *path)
 {
     const char *slash = strrchr(path, '/');
@@ -270,7 +246,7 @@ static void child_init(struct child *child, struct pool *pool, const struct chil
 struct child *child_run(struct pool *pool, const struct child_spec *spec, child_done_fn done, void *ctx)
 {
     struct child *child = calloc(1, sizeof *child);
-    char *env[ENV_TOTAL_MAX];
+    AUTO(environment) environment = { 0 };
     union {
         const char *const *borrowed;
         char **given;
@@ -281,7 +257,9 @@ struct child *child_run(struct pool *pool, const struct child_spec *spec, child_
     child_init(child, pool, spec);
     child->done = done;
     child->ctx = ctx;
-    child_fill_env(env, ARRAY_LEN(env), spec);
+    environment_of_program(&environment, spec->environment_file);
+    for (size_t i = 0; i < CHILD_ENV_MAX && spec->env[i]; i++)
+        environment_put(&environment, spec->env[i]);
     for (int i = 1; i < 3; i++) {
         stdio[i].flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE;
         stdio[i].data.stream = (uv_stream_t *)(i == 1 ? &child->output.pipe : &child->errors.pipe);
@@ -290,7 +268,7 @@ struct child *child_run(struct pool *pool, const struct child_spec *spec, child_
         .exit_cb = child_exited,
         .file = spec->argv[0],
         .args = argv.given,
-        .env = env,
+        .env = environment.pairs,
         .flags = UV_PROCESS_DETACHED,
         .stdio_count = 3,
         .stdio = stdio,

@@ -17,6 +17,7 @@ struct child;
 struct child_spec {
     const char *const *argv;        /* NULL-terminated; argv[0] is the program's path, or a name for PATH */
     const char *env[CHILD_ENV_MAX]; /* "NAME=value", added to the environment of this process; unused ones NULL */
+    const char *environment_file;   /* more variables (environment.h); NULL: none */
     int64_t timeout_ms;
     bool while_silent; /* timeout_ms counts from its last output */
     const char *until; /* borrowed until its end: once it has written this, it is killed, as if it had exited with 0 */

@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <libpq-fe.h>
+#include <unistd.h>
 
 static PQconninfoOption *conninfo_parse(const char *conninfo, struct err *err)
 {
@@ -131,6 +132,45 @@ int conninfo_to_server(const char *conninfo, const char *server, char *ret_text,
         return failed ? failed : err_set(err, ERR_CONFIG, "the connection string is too long");
     (void)text_copy(ret_text, CONNINFO_SIZE, (const char *)text.bytes);
     return 0;
+}
+
+const char *const conninfo_file_keys[] = { "sslcert", "sslkey", "sslrootcert", "sslcrl", "sslcrldir", NULL };
+
+void conninfo_value(const char *conninfo, const char *key, char *ret, size_t size)
+{
+    PQconninfoOption *options = conninfo_parse(conninfo, NULL);
+
+    ret[0] = '\0';
+    for (const PQconninfoOption *at = options; at && at->keyword; at++)
+        if (at->val)
+            conninfo_take(ret, size, at, key);
+    PQconninfoFree(options);
+}
+
+/* A path of the other node stays only if this node names none, and has a file there too. */
+static void conninfo_take_own(char *other, const char *own, const char *key)
+{
+    char ours[CONNINFO_SIZE];
+    char theirs[CONNINFO_SIZE];
+    const struct conninfo_pair pair = { key, ours };
+    AUTO(buf) text;
+
+    buf_init(&text, CONNINFO_SIZE - 1);
+    conninfo_value(own, key, ours, sizeof ours);
+    conninfo_value(other, key, theirs, sizeof theirs);
+    if (strcmp(ours, theirs) == 0 || (!ours[0] && (theirs[0] != '/' || access(theirs, F_OK) == 0)))
+        return;
+    if (conninfo_change(other, &pair, 1, &text, NULL) == 0 && text.length > 0)
+        (void)snprintf(other, CONNINFO_SIZE, "%.*s", (int)text.length, (const char *)text.bytes);
+}
+
+void conninfo_take_own_files(char *other, const char *own)
+{
+    if (!other[0])
+        return;
+    for (const char *const *key = conninfo_file_keys; *key; key++)
+        conninfo_take_own(other, own, *key);
+    conninfo_take_own(other, own, "sslpassword"); /* of the key */
 }
 
 int conninfo_for_upstream(const char *conninfo, const char *node_name, const char *replication_user,

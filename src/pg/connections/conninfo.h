@@ -41,6 +41,13 @@ int conninfo_change(const char *conninfo, const struct conninfo_pair *pairs, siz
  * database where conninfo has none. Nothing else in another node's conninfo counts. Size CONNINFO_SIZE. */
 int conninfo_to_server(const char *conninfo, const char *server, char *ret_text, struct err *err);
 
+/* The keys that name a file of the host that connects; NULL-terminated. */
+extern const char *const conninfo_file_keys[];
+/* The value of a key; empty: there is none. */
+void conninfo_value(const char *conninfo, const char *key, char *ret, size_t size);
+/* Puts the files that this node's conninfo names into another node's. Size CONNINFO_SIZE. */
+void conninfo_take_own_files(char *other, const char *own);
+
 /* primary_conninfo towards an upstream: its conninfo with this node's name as application_name, the replication user
  * and passfile of this node, and timeouts that show a dead peer within seconds. dbname is left out, except for servers
  * that copy logical slots over that connection string (sync_replication_slots, from CONNINFO_DBNAME_MAJOR on); WAL

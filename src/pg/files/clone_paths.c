@@ -10,7 +10,7 @@
 #define UNFINISHED "raftmgr.unfinished"
 
 /* A bind mount has the device number of its parent, so the kernel is asked for the root of a mount. */
-static bool clone_paths_is_mount_point(const char *directory)
+bool clone_paths_is_mount_point(const char *directory)
 {
     struct statx found;
 

@@ -15,6 +15,7 @@
 #define CLONE_OLD "raftmgr.old"
 #define CLONE_OLD_PREFIX "pgsql_tmp."
 
+bool clone_paths_is_mount_point(const char *directory);
 /* True for an existing directory that cannot be renamed. */
 bool clone_paths_is_fixed(const char *directory);
 

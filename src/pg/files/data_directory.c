@@ -1,7 +1,16 @@
-/* data_directory.c - follows the links that lead to the data directory. See data_directory.h. */
+/* data_directory.c - follows the links that lead to the data directory, and gives files its modes. See
+ * data_directory.h. */
 #include "pg/files/data_directory.h"
 
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#include "base/file.h"
 
 #define LINKS_MAX 40 /* the kernel's own limit */
 
@@ -32,4 +41,106 @@ void data_directory_follow_links(char *data_directory)
             return;
         (void)text_copy(data_directory, PATH_SIZE, path);
     }
+}
+
+bool data_directory_resolve(const char *path, char *ret_real)
+{
+    char above[PATH_MAX];
+
+    if (path[0] != '/' || !text_copy(above, sizeof above, path))
+        return false;
+    data_directory_strip_end(above);
+    size_t length = strlen(above);
+    for (char *slash = strrchr(above, '/'); slash; slash = strrchr(above, '/')) {
+        const char *rest = path + (slash - above);
+        if (strcmp(slash, "/..") == 0)
+            return realpath(path, ret_real) != NULL;
+        *slash = '\0';
+        if (!realpath(above[0] ? above : "/", ret_real))
+            continue;
+        size_t used = ret_real[1] ? strlen(ret_real) : 0;
+        return snprintf(ret_real + used, PATH_MAX - used, "%.*s", (int)(path + length - rest), rest) <
+               (int)(PATH_MAX - used);
+    }
+    return false;
+}
+
+/* --- modes --- */
+
+unsigned data_directory_file_mode(const char *data_directory)
+{
+    struct stat found;
+
+    return stat(data_directory, &found) == 0 && (found.st_mode & 0777) == 0750 ? 0640 : 0600;
+}
+
+int data_directory_write(const char *data_directory, const char *path, const void *bytes, size_t length,
+                         struct err *err)
+{
+    return file_replace(path, bytes, length, data_directory_file_mode(data_directory), err);
+}
+
+int data_directory_open(const char *data_directory, const char *path, int flags)
+{
+    bool made = !file_exists(path);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | flags, 0600);
+
+    if (fd >= 0 && made)
+        (void)fchmod(fd, data_directory_file_mode(data_directory)); /* whatever the umask is */
+    return fd;
+}
+
+int data_directory_make(const char *data_directory, const char *path, struct err *err)
+{
+    bool made = !file_exists(path);
+    int failed = file_make_directory(path, 0700, err);
+
+    if (!failed && made && (data_directory_file_mode(data_directory) & S_IRGRP))
+        (void)chmod(path, 0750);
+    return failed;
+}
+
+void data_directory_adapt_modes(const char *data_directory)
+{
+    struct dirent *entry;
+    struct stat found;
+    DIR *directory = data_directory_file_mode(data_directory) & S_IRGRP ? opendir(data_directory) : NULL;
+
+    while (directory && (entry = readdir(directory)) != NULL) {
+        const char *name = entry->d_name;
+        bool ours = (strncmp(name, "raftmgr.", strlen("raftmgr.")) == 0 && strstr(name, ".conf") &&
+                     strcmp(name, "raftmgr.conf") != 0) ||
+                    strcmp(name, "raftmgr.id") == 0 || strcmp(name, "raftmgr-server.log") == 0 ||
+                    strcmp(name, "standby.signal") == 0;
+        if (ours && fstatat(dirfd(directory), name, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
+            found.st_mode == (S_IFREG | 0600))
+            (void)fchmodat(dirfd(directory), name, 0640, 0);
+    }
+    if (directory)
+        (void)closedir(directory);
+}
+
+/* --- WAL --- */
+
+int data_directory_check_wal(const char *data_directory, struct err *err)
+{
+    char link[FILE_PATH_SIZE];
+    char folder[PATH_SIZE];
+    struct dirent *entry;
+    bool empty = true;
+
+    (void)snprintf(link, sizeof link, "%s/pg_wal", data_directory);
+    (void)text_copy(folder, sizeof folder, link);
+    data_directory_follow_links(folder);
+    DIR *directory = opendir(link);
+    if (!directory)
+        return err_set_errno(err, errno, "could not open the WAL folder '%s' (is its disk mounted?)", folder);
+    while (empty && (entry = readdir(directory)) != NULL)
+        empty = entry->d_name[0] == '.' || strcmp(entry->d_name, "lost+found") == 0;
+    (void)closedir(directory);
+    bool linked = strcmp(link, folder) != 0;
+    (void)snprintf(link, sizeof link, "%s/backup_label", data_directory); /* a restore has no WAL yet */
+    return empty && linked && !file_exists(link)
+               ? err_set(err, ERR_SYSTEM, "the WAL folder '%s' is empty (is its disk mounted?)", folder)
+               : 0;
 }

@@ -40,7 +40,7 @@ int detached_write(const char *data_directory, bool standby, struct err *err)
         detached_keep_setting((const char *)old.bytes, "primary_conninfo", &text);
         detached_keep_setting((const char *)old.bytes, "primary_slot_name", &text);
     }
-    failed = file_replace(path, text.bytes, text.length, 0600, err);
+    failed = data_directory_write(data_directory, path, text.bytes, text.length, err);
     if (!failed && !standby) { /* recovery.signal stays: it asks for a recovery to a point in time */
         (void)snprintf(path, sizeof path, "%s/standby.signal", data_directory);
         failed = file_remove(path, err);

@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
+#include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
 
 #define CONTINUES_MAJOR 14 /* the first version in which a backslash joins lines */
@@ -210,7 +211,7 @@ static int hba_write(struct hba *hba, bool agent_only, struct err *err)
     buf_init(&text, SETTINGS_BYTES_MAX);
     hba_path(hba->config, ours);
     int failed = hba_render(hba, agent_only, &text, err);
-    return failed ? failed : file_replace(ours, text.bytes, text.length, 0600, err);
+    return failed ? failed : data_directory_write(hba->config->data_directory, ours, text.bytes, text.length, err);
 }
 
 static void hba_fill_args(const struct hba *hba, struct hba_args *ret)
@@ -239,7 +240,7 @@ static void hba_accepted_path(const struct pg_config *config, char *path)
                    config->node_id);
 }
 
-static int hba_replace_if_changed(const char *path, const struct buf *text, struct err *err)
+static int hba_replace_if_changed(const struct hba *hba, const char *path, const struct buf *text, struct err *err)
 {
     AUTO(buf) now;
 
@@ -247,7 +248,7 @@ static int hba_replace_if_changed(const char *path, const struct buf *text, stru
     if (file_read(path, &now, NULL) == 0 && now.length == text->length &&
         memcmp(now.bytes, text->bytes, now.length) == 0)
         return 0;
-    return file_replace(path, text->bytes, text->length, 0600, err);
+    return data_directory_write(hba->config->data_directory, path, text->bytes, text->length, err);
 }
 
 int hba_save_accepted(struct hba *hba, const char *file, struct err *err)
@@ -261,7 +262,7 @@ int hba_save_accepted(struct hba *hba, const char *file, struct err *err)
     if (!name || strcmp(name + 1, HBA_FILE) != 0) /* else the server uses raftmgr's file */
         (void)text_copy(hba->operators_file, sizeof hba->operators_file, file);
     int failed = hba_render(hba, false, &text, err);
-    return failed ? failed : hba_replace_if_changed(path, &text, err);
+    return failed ? failed : hba_replace_if_changed(hba, path, &text, err);
 }
 
 int hba_prepare_accepted(struct hba *hba, struct hba_args *ret, struct err *err)
@@ -275,7 +276,7 @@ int hba_prepare_accepted(struct hba *hba, struct hba_args *ret, struct err *err)
     hba_path(hba->config, ours);
     int failed = file_read(path, &text, err);
     if (!failed)
-        failed = file_replace(ours, text.bytes, text.length, 0600, err);
+        failed = data_directory_write(hba->config->data_directory, ours, text.bytes, text.length, err);
     if (!failed)
         hba_fill_args(hba, ret);
     return failed;
@@ -324,5 +325,5 @@ bool hba_renew(struct hba *hba, pid_t postmaster, bool agent_only)
     if (file_read(ours, &now, NULL) == 0 && now.length == wanted.length &&
         memcmp(now.bytes, wanted.bytes, now.length) == 0)
         return false;
-    return file_replace(ours, wanted.bytes, wanted.length, 0600, NULL) == 0;
+    return data_directory_write(hba->config->data_directory, ours, wanted.bytes, wanted.length, NULL) == 0;
 }

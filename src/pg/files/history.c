@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/file.h"
 #include "core/history.h"
+#include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
 
 #define HISTORY_PATH_SIZE (PATH_SIZE + 64)
@@ -88,7 +89,7 @@ int history_reserve(const char *data_directory, struct timeline own, struct time
         history_path(data_directory, (struct timeline){ no }, path);
         if (first[0] && link(first, path) == 0)
             continue;
-        int failed = file_replace(path, RESERVED_TEXT, strlen(RESERVED_TEXT), 0600, err);
+        int failed = data_directory_write(data_directory, path, RESERVED_TEXT, strlen(RESERVED_TEXT), err);
         if (failed)
             return failed;
         (void)text_copy(first, sizeof first, path);
@@ -175,7 +176,7 @@ void history_offer(const char *data_directory, struct timeline timeline)
     char path[HISTORY_PATH_SIZE];
 
     history_status_path(data_directory, timeline, "ready", path);
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    int fd = data_directory_open(data_directory, path, 0);
     if (fd >= 0)
         (void)close(fd);
 }

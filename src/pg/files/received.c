@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "pg/files/data_directory.h"
 
 #define RECEIVED_DIRECTORY "raftmgr-received"
 #define UNFINISHED ".partial" /* pg_receivewal's suffix */
@@ -121,7 +122,7 @@ int received_begin(const char *data_directory, struct timeline timeline, struct 
     char unfinished[FILE_PATH_SIZE + UNFINISHED_NAME_SIZE];
 
     received_path(data_directory, path);
-    int failed = file_make_directory(path, 0700, err);
+    int failed = data_directory_make(data_directory, path, err);
     if (failed)
         return failed;
     received_remove_files(path);
@@ -132,7 +133,7 @@ int received_begin(const char *data_directory, struct timeline timeline, struct 
         return 0;
     if (errno != ENOENT)
         return err_set_errno(err, errno, "could not link file '%s'", own);
-    int fd = open(unfinished, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    int fd = data_directory_open(data_directory, unfinished, 0);
     if (fd < 0)
         return err_set_errno(err, errno, "could not create file '%s'", unfinished);
     (void)close(fd);

@@ -48,6 +48,13 @@ void settings_file_main_path(const struct pg_config *config, char *path)
                    settings_file_config_is_apart(config) ? config->config_directory : config->data_directory);
 }
 
+void settings_file_environment_path(const struct pg_config *config, char *path, size_t size)
+{
+    (void)text_copy(path, size,
+                    settings_file_config_is_apart(config) ? config->config_directory : config->data_directory);
+    (void)text_append(path, size, "/environment");
+}
+
 int settings_file_replace(const char *path, const struct buf *text, struct err *err)
 {
     char real[PATH_MAX];
@@ -102,7 +109,7 @@ int settings_file_add_stand_in(const struct pg_config *config, struct err *err)
     buf_put(&text, "\n", 1);
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", main_conf);
-    return file_replace(path, text.bytes, text.length, 0600, err);
+    return data_directory_write(config->data_directory, path, text.bytes, text.length, err);
 }
 
 int settings_file_remove_stand_in(const struct pg_config *config, struct err *err)
@@ -150,7 +157,7 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
     settings_file_path(config, path);
     int failed = settings_file_write_latch(config, err);
     if (!failed)
-        failed = file_replace(path, text.bytes, text.length, 0600, err);
+        failed = data_directory_write(config->data_directory, path, text.bytes, text.length, err);
     if (!failed)
         failed = settings_file_write_include(config, err);
     if (!failed)

@@ -48,7 +48,9 @@ int settings_file_replace(const char *path, const struct buf *text, struct err *
 void settings_file_path(const struct pg_config *config, char *path);
 /* The path of postgresql.conf. Size FILE_PATH_SIZE. */
 void settings_file_main_path(const struct pg_config *config, char *path);
-/* That file is outside the data directory, as on Debian. */
+/* The path of the file "environment" beside it (environment.h). */
+void settings_file_environment_path(const struct pg_config *config, char *path, size_t size);
+/* postgresql.conf is outside the data directory, as on Debian. */
 bool settings_file_config_is_apart(const struct pg_config *config);
 
 /* Before PostgreSQL 15, pg_rewind looks for postgresql.conf, and so for restore_command, in the data directory alone.

@@ -92,7 +92,7 @@ static int shared_file_replace(const struct pg_config *config, const struct shar
     if (same && !again)
         return 0;
     if (!same)
-        failed = file_replace(path, new.bytes, new.length - 1, 0600, err);
+        failed = data_directory_write(config->data_directory, path, new.bytes, new.length - 1, err);
     if (!failed)
         failed = settings_file_write_include(config, err);
     *ret_changed = !failed;

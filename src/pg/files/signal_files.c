@@ -25,7 +25,7 @@ int signal_files_make_standby(const char *data_directory, struct err *err)
 
     (void)snprintf(path, sizeof path, "%s/standby.signal", data_directory);
     if (!file_exists(path)) {
-        int failed = file_replace(path, "", 0, 0600, err);
+        int failed = data_directory_write(data_directory, path, "", 0, err);
         if (failed)
             return failed;
     }

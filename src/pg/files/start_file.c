@@ -74,7 +74,7 @@ int start_file_write(const struct pg_config *config, bool accepted, struct err *
     start_file_put(&text, "\ninclude '" SETTINGS_FILE "'\n");
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", main_conf);
-    return file_replace(path, text.bytes, text.length, 0600, err);
+    return data_directory_write(config->data_directory, path, text.bytes, text.length, err);
 }
 
 int start_file_find_main(const char *start_file, char *ret_path, struct err *err)
@@ -156,5 +156,5 @@ int start_file_save_accepted(const struct pg_config *config, const char *lines, 
     if (file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) == 0 &&
         strcmp((const char *)old.bytes, (const char *)text.bytes) == 0)
         return 0;
-    return file_replace(path, text.bytes, text.length - 1, 0600, err);
+    return data_directory_write(config->data_directory, path, text.bytes, text.length - 1, err);
 }

@@ -170,7 +170,7 @@ int wal_segment_bytes(const char *data_directory, uint64_t *ret, struct err *err
     DIR *directory = wal_open_directory(data_directory, err);
 
     if (!directory)
-        return -(int)err->code;
+        return -(int)ERR_SYSTEM;
     while ((entry = readdir(directory)) != NULL) {
         if (wal_name_parse(entry->d_name, &timeline, &high, &low) &&
             fstatat(dirfd(directory), entry->d_name, &file, 0) == 0 && file.st_size >= 1024 * 1024 &&

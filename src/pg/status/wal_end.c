@@ -146,6 +146,8 @@ static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, s
     char first[WAL_NAME_SIZE];
     char last[WAL_NAME_SIZE];
 
+    if (data_directory_check_wal(probe->config->data_directory, NULL) < 0)
+        return; /* WAL that cannot be seen has no known end */
     run->timeline = timeline;
     run->from = from;
     run->till = wal_end_last_segment(probe, timeline, from);

@@ -1,0 +1,221 @@
+/* named_paths.c - walks the configuration files. See named_paths.h. */
+#include "pg/files/named_paths.h"
+
+#include <glob.h>
+#include <limits.h>
+#include <sys/stat.h>
+
+#include "base/file.h"
+#include "base/ini.h"
+#include "base/text.h"
+#include "pg/connections/conninfo.h"
+#include "pg/files/hba.h"
+#include "pg/files/settings_file.h"
+#include "pg/files/settings_text.h"
+
+#define FILES_MAX 1000 /* that are read: files may include each other in a circle */
+#define BETWEEN_WORDS " \t\"';&|<>()="
+
+struct walk {
+    const struct pg_config *config;
+    named_path_fn *visit;
+    void *context;
+    unsigned files;
+};
+
+/* A file that is being read. */
+struct reading {
+    struct walk *walk;
+    const char *path;
+    bool rules; /* it has the syntax of pg_hba.conf */
+    unsigned depth;
+};
+
+/* A relative value begins at the data directory. */
+static const struct {
+    const char *name;
+    const char *by_default;
+    bool rules;
+} file_settings[] = {
+    { "hba_file", "", true },
+    { "ident_file", "", true },
+    { "krb_server_keyfile", "", false },
+    { "log_directory", "log", false },
+    { "ssl_ca_file", "", false },
+    { "ssl_cert_file", "server.crt", false },
+    { "ssl_crl_dir", "", false },
+    { "ssl_crl_file", "", false },
+    { "ssl_dh_params_file", "", false },
+    { "ssl_key_file", "server.key", false },
+};
+
+static void named_paths_read(const struct reading *from, const char *path, bool rules);
+
+static void named_paths_in_data(const struct walk *walk, const char *value, char *ret_path)
+{
+    bool absolute = value[0] == '/';
+
+    (void)snprintf(ret_path, PATH_MAX, "%s%s%.2048s", absolute ? "" : walk->config->data_directory, absolute ? "" : "/",
+                   value);
+}
+
+static void named_paths_beside(const char *file, const char *value, char *ret_path)
+{
+    int directory = value[0] == '/' ? 0 : (int)(strrchr(file, '/') + 1 - file);
+
+    (void)snprintf(ret_path, PATH_MAX, "%.*s%.2048s", directory, file, value);
+}
+
+static void named_paths_include(const struct reading *reading, const char *how, const char *value)
+{
+    char path[PATH_MAX];
+    char pattern[PATH_MAX + 8];
+    glob_t found = { 0 };
+
+    named_paths_beside(reading->path, value, path);
+    reading->walk->visit(reading->walk->context, how, path);
+    if (!text_is_same(how, "include_dir")) {
+        named_paths_read(reading, path, reading->rules);
+        return;
+    }
+    (void)snprintf(pattern, sizeof pattern, "%s/*.conf", path);
+    if (glob(pattern, GLOB_NOESCAPE, NULL, &found) == 0)
+        for (size_t i = 0; i < found.gl_pathc; i++)
+            named_paths_include(reading, "include", found.gl_pathv[i]);
+    globfree(&found);
+}
+
+static bool named_paths_is_include(const char *word)
+{
+    return text_is_same(word, "include") || text_is_same(word, "include_if_exists") ||
+           text_is_same(word, "include_dir");
+}
+
+/* The server runs a command in the data directory. Each word that is the path of a file counts. */
+static void named_paths_of_command(const struct walk *walk, const char *setting, const char *command)
+{
+    char word[PATH_SIZE];
+    char path[PATH_MAX];
+    struct stat found;
+
+    for (const char *at = command; *(at += strspn(at, BETWEEN_WORDS)); at += strcspn(at, BETWEEN_WORDS)) {
+        (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(at, BETWEEN_WORDS), at);
+        named_paths_in_data(walk, word, path);
+        if (stat(path, &found) == 0 && S_ISREG(found.st_mode))
+            walk->visit(walk->context, setting, path);
+    }
+}
+
+static int named_paths_of_setting(void *context, const struct ini_entry *entry, struct err *err)
+{
+    const struct reading *reading = context;
+    const char *end = strrchr(entry->name, '_');
+    char path[PATH_MAX];
+
+    (void)err;
+    if (!entry->value[0])
+        return 0;
+    if (named_paths_is_include(entry->name))
+        named_paths_include(reading, entry->name, entry->value);
+    if (end && text_is_same(end, "_command"))
+        named_paths_of_command(reading->walk, entry->name, entry->value);
+    for (size_t i = 0; i < ARRAY_LEN(file_settings); i++) {
+        if (!text_is_same(entry->name, file_settings[i].name))
+            continue;
+        named_paths_in_data(reading->walk, entry->value, path);
+        reading->walk->visit(reading->walk->context, file_settings[i].name, path);
+        if (file_settings[i].rules)
+            named_paths_read(reading, path, true);
+    }
+    return 0;
+}
+
+static void named_paths_unquote(char *word)
+{
+    char *to = word;
+
+    for (; *word; word++)
+        if (*word != '"')
+            *to++ = *word;
+    *to = '\0';
+}
+
+/* A rule includes files, or takes lists of names from them ("@admins"). */
+static void named_paths_of_rule(const struct reading *reading, const char *at, const char *end)
+{
+    char first[HBA_FIELD_MAX] = "";
+    char field[HBA_FIELD_MAX];
+
+    while (hba_field(&at, end, field)) {
+        char *rest = NULL;
+        named_paths_unquote(field);
+        if (named_paths_is_include(first)) {
+            named_paths_include(reading, first, field);
+            return;
+        }
+        if (!first[0])
+            (void)text_copy(first, sizeof first, field);
+        for (char *item = strtok_r(field, ",", &rest); item; item = strtok_r(NULL, ",", &rest))
+            if (item[0] == '@' && item[1])
+                named_paths_include(reading, "include", item + 1);
+    }
+}
+
+static void named_paths_read(const struct reading *from, const char *path, bool rules)
+{
+    struct reading reading = { from->walk, path, rules, from->depth + 1 };
+    struct stat found;
+    AUTO(buf) text = { 0 };
+
+    if (reading.depth > INI_DEPTH_MAX + 1 || ++reading.walk->files > FILES_MAX || stat(path, &found) < 0 ||
+        !S_ISREG(found.st_mode) || file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) < 0)
+        return;
+    for (const char *at = (const char *)text.bytes; *at; at += *at == '\n') {
+        size_t length = strcspn(at, "\n");
+        if (rules)
+            named_paths_of_rule(&reading, at, at + length);
+        else
+            (void)ini_parse(at, length, path, named_paths_of_setting, &reading, NULL);
+        at += length;
+    }
+}
+
+static void named_paths_of_raftmgr(const struct walk *walk)
+{
+    const struct pg_config *config = walk->config;
+    char path[PATH_SIZE];
+
+    if (config->passfile[0] == '/')
+        walk->visit(walk->context, "passfile", config->passfile);
+    for (const char *const *key = conninfo_file_keys; *key; key++) {
+        conninfo_value(config->conninfo, *key, path, sizeof path);
+        if (path[0] == '/')
+            walk->visit(walk->context, *key, path);
+    }
+    named_paths_of_command(walk, "restore_command", config->restore_command);
+    named_paths_of_command(walk, "archive_cleanup_command", config->archive_cleanup_command);
+    settings_file_environment_path(config, path, sizeof path);
+    walk->visit(walk->context, "environment", path);
+}
+
+void named_paths_visit(const struct pg_config *config, named_path_fn *visit, void *context)
+{
+    struct walk walk = { config, visit, context, 0 };
+    char main_conf[FILE_PATH_SIZE];
+    char path[PATH_MAX];
+    const struct reading settings = { &walk, main_conf, false, 0 };
+    const struct reading rules = { &walk, main_conf, true, 0 };
+
+    for (size_t i = 0; i < ARRAY_LEN(file_settings); i++) {
+        named_paths_in_data(&walk, file_settings[i].by_default, path);
+        if (file_settings[i].by_default[0])
+            visit(context, file_settings[i].name, path);
+    }
+    named_paths_of_raftmgr(&walk);
+    settings_file_main_path(config, main_conf);
+    named_paths_include(&rules, "include", "pg_hba.conf");
+    named_paths_include(&rules, "include", "pg_ident.conf");
+    named_paths_include(&settings, "include", main_conf);
+    named_paths_in_data(&walk, "postgresql.auto.conf", path);
+    named_paths_read(&settings, path, false);
+}

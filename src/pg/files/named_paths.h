@@ -1,0 +1,19 @@
+/*
+ * named_paths.h - the files and directories that this node's configuration names.
+ *
+ * The files are read here and not by PostgreSQL, which names no empty file and no directory, and stops at an error. A
+ * line that cannot be read is passed over.
+ */
+#ifndef RAFTMGR_PG_FILES_NAMED_PATHS_H
+#define RAFTMGR_PG_FILES_NAMED_PATHS_H
+
+#include "pg/files/config.h"
+
+/* Gets an absolute path, at which nothing need exist, and the setting or directive that names it. */
+typedef void named_path_fn(void *context, const char *setting, const char *path);
+
+/* Visits what is included by postgresql.conf, pg_hba.conf and pg_ident.conf, the files for TLS, log_directory, scripts
+ * of commands, and the files of raftmgr.conf. Defaults come first, and the value in effect comes last. */
+void named_paths_visit(const struct pg_config *config, named_path_fn *visit, void *context);
+
+#endif

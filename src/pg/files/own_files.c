@@ -1,0 +1,190 @@
+/* own_files.c - see own_files.h. */
+#include "pg/files/own_files.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "pg/files/clone_paths.h"
+#include "pg/files/data_directory.h"
+#include "pg/files/file_tree.h"
+#include "pg/files/named_paths.h"
+
+#define ENTRIES_MAX 20000 /* that are looked at: the loop waits meanwhile */
+
+struct search {
+    struct own_files *files;
+    char data[PATH_MAX]; /* without links */
+    char log_directory[OWN_NAME_SIZE];
+    unsigned entries;
+};
+
+/* Entries of a data directory that have to be the source's. */
+static const char *const postgres_entries[] = {
+    "PG_VERSION",     "backup_label",   "base",        "global",    "pg_commit_ts",   "pg_dynshmem", "pg_logical",
+    "pg_multixact",   "pg_notify",      "pg_replslot", "pg_serial", "pg_snapshots",   "pg_stat",     "pg_subtrans",
+    "pg_tblspc",      "pg_twophase",    "pg_wal",      "pg_xact",   "postmaster.pid", "raftmgr.id",  "recovery.signal",
+    "standby.signal", "tablespace_map",
+};
+
+static bool own_files_is_of_postgres(const char *name)
+{
+    size_t length = strcspn(name, "/");
+
+    for (size_t i = 0; i < ARRAY_LEN(postgres_entries); i++)
+        if (strlen(postgres_entries[i]) == length && strncmp(name, postgres_entries[i], length) == 0)
+            return true;
+    return false;
+}
+
+static struct own_file *own_files_add(struct own_files *files, const char *name, enum own_kind kind)
+{
+    for (unsigned i = 0; i < files->count; i++)
+        if (files->list[i].kind == kind && strcmp(files->list[i].name, name) == 0)
+            return &files->list[i];
+    if (files->count == OWN_FILES_MAX || strlen(name) >= OWN_NAME_SIZE || strchr(name, '\n')) {
+        (void)text_print(files->obstacle, sizeof files->obstacle,
+                         "its data directory has too many own files, or one with an unfit name: move '%s' out", name);
+        return NULL;
+    }
+    struct own_file *file = &files->list[files->count++];
+    *file = (struct own_file){ .kind = kind };
+    (void)text_copy(file->name, sizeof file->name, name);
+    return file;
+}
+
+/* The name of a path below the data directory. NULL: it lies elsewhere, or is PostgreSQL's. */
+static const char *own_files_name(const struct search *search, const char *real)
+{
+    size_t length = strlen(search->data);
+    bool inside = strncmp(real, search->data, length) == 0 && real[length] == '/' && real[length + 1];
+
+    return inside && !own_files_is_of_postgres(real + length + 1) ? real + length + 1 : NULL;
+}
+
+static void own_files_take_setting(struct own_files *files, struct own_file *file, const char *setting)
+{
+    for (unsigned i = 0; i < files->count; i++)
+        if (strcmp(files->list[i].setting, setting) == 0)
+            files->list[i].setting[0] = '\0';
+    if (file)
+        (void)text_copy(file->setting, sizeof file->setting, setting);
+}
+
+static void own_files_named(void *context, const char *setting, const char *path)
+{
+    struct search *search = context;
+    char real[PATH_MAX];
+    const char *name = data_directory_resolve(path, real) ? own_files_name(search, real) : NULL;
+
+    if (strcmp(setting, "log_directory") == 0) {
+        (void)text_copy(search->log_directory, sizeof search->log_directory, name ? name : "");
+        return;
+    }
+    if (name && strncmp(name, "raftmgr.", strlen("raftmgr.")) == 0)
+        return; /* kept with all *.conf files, and written anew where it is missing */
+    own_files_take_setting(search->files, name ? own_files_add(search->files, name, OWN_NAMED) : NULL, setting);
+    name = realpath(path, real) ? own_files_name(search, real) : NULL; /* the end of a link */
+    if (name)
+        (void)own_files_add(search->files, name, OWN_NAMED);
+}
+
+bool own_files_can_copy(const char *path)
+{
+    struct stat found;
+
+    return lstat(path, &found) == 0 &&
+           (S_ISLNK(found.st_mode) || (found.st_size < FILE_TREE_BYTES_MAX && access(path, R_OK) == 0));
+}
+
+static void own_files_note(char *text, const char *path, const char *what)
+{
+    if (!text[0])
+        (void)text_print(text, TEXT_SIZE, "'%s' %s", path, what);
+}
+
+static void own_files_scan(struct search *search, const char *path);
+
+static void own_files_look_at_directory(struct search *search, const char *path, const struct stat *found)
+{
+    bool open =
+        found->st_uid == geteuid() ? (found->st_mode & S_IRWXU) == S_IRWXU : access(path, R_OK | W_OK | X_OK) == 0;
+
+    if (open)
+        own_files_scan(search, path);
+    else
+        own_files_note(search->files->obstacle, path,
+                       "may not be changed by PostgreSQL's user: give it to that user, or move it out");
+}
+
+static void own_files_look_at(struct search *search, const char *path)
+{
+    struct own_files *files = search->files;
+    const char *name = path + strlen(search->data) + 1;
+    struct stat found;
+
+    if (lstat(path, &found) < 0 || (clone_paths_is_foreign(name) && strcmp(name, "lost+found") != 0))
+        return;
+    if (own_files_is_of_postgres(name)) {
+        if (S_ISLNK(found.st_mode) && strcmp(name, "pg_wal") != 0)
+            own_files_note(files->obstacle, path, "is a link: put its target in its place");
+        return;
+    }
+    if ((S_ISREG(found.st_mode) || S_ISDIR(found.st_mode)) && access(path, R_OK) < 0)
+        own_files_note(files->unreadable, path, "may not be read by PostgreSQL's user: allow that, or move it out");
+    if (strcmp(name, search->log_directory) == 0 && !S_ISLNK(found.st_mode))
+        return;
+    if (S_ISDIR(found.st_mode))
+        own_files_look_at_directory(search, path, &found);
+    bool locked = S_ISREG(found.st_mode) && (found.st_uid != geteuid() || !(found.st_mode & S_IWUSR));
+    if (!locked && !S_ISLNK(found.st_mode))
+        return;
+    (void)own_files_add(files, name, OWN_HINDRANCE);
+    if (!own_files_can_copy(path) && clone_paths_is_fixed(search->data))
+        own_files_note(files->obstacle, path, "can neither be written nor set aside by PostgreSQL's user: move it out");
+}
+
+static void own_files_scan(struct search *search, const char *path)
+{
+    char inner[PATH_MAX];
+    struct dirent *entry;
+    DIR *directory = opendir(path);
+
+    if (!directory)
+        return;
+    while (search->entries++ < ENTRIES_MAX && (entry = readdir(directory)) != NULL)
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+            snprintf(inner, sizeof inner, "%s/%s", path, entry->d_name) < PATH_MAX)
+            own_files_look_at(search, inner);
+    (void)closedir(directory);
+}
+
+static void own_files_add_log(struct search *search, const char *path)
+{
+    char real[PATH_MAX];
+    struct stat found;
+    const char *name = data_directory_resolve(path, real) ? own_files_name(search, real) : NULL;
+
+    if (name && lstat(real, &found) == 0 && !S_ISLNK(found.st_mode))
+        (void)own_files_add(search->files, name, OWN_LOG);
+}
+
+void own_files_find(const struct pg_config *config, struct own_files *ret)
+{
+    struct search search = { .files = ret };
+    char path[FILE_PATH_SIZE + OWN_NAME_SIZE];
+
+    ret->count = 0;
+    ret->obstacle[0] = ret->unreadable[0] = '\0';
+    if (!realpath(config->data_directory, search.data))
+        return;
+    named_paths_visit(config, own_files_named, &search);
+    own_files_scan(&search, search.data);
+    (void)snprintf(path, sizeof path, "%s/%s", config->data_directory, search.log_directory);
+    own_files_add_log(&search, path);
+    (void)snprintf(path, sizeof path, "%s/raftmgr-server.log", config->data_directory);
+    own_files_add_log(&search, config->log_file[0] ? config->log_file : path);
+}

@@ -1,0 +1,156 @@
+/* volumes.c - see volumes.h. */
+#include "pg/files/volumes.h"
+
+#include <glob.h>
+#include <limits.h>
+#include <mntent.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/state_file.h"
+#include "pg/files/clone_paths.h"
+#include "pg/files/data_directory.h"
+
+#define NOTE_BYTES_MAX 32768
+#define LINE_SIZE (PATH_MAX + 64)
+#define MOUNT "mount "
+
+static void volumes_path(const struct pg_config *config, char *path)
+{
+    (void)snprintf(path, FILE_PATH_SIZE, "%s/volumes", config->state_directory);
+}
+
+/* A kernel before 5.8 shows a mount point by its device alone. */
+static bool volumes_is_mounted(const char *directory)
+{
+    char parent[PATH_MAX + 4];
+    struct stat own;
+    struct stat above;
+
+    (void)snprintf(parent, sizeof parent, "%s/..", directory);
+    return clone_paths_is_mount_point(directory) ||
+           (stat(directory, &own) == 0 && stat(parent, &above) == 0 && own.st_dev != above.st_dev);
+}
+
+/* The number of the inode tells the directory from a later one with the same path. */
+static bool volumes_outer_line(const char *directory, char *ret_line)
+{
+    char real[PATH_MAX];
+    struct stat found;
+
+    if (!realpath(directory, real) || stat(real, &found) < 0)
+        return false;
+    (void)snprintf(ret_line, LINE_SIZE, "outer %" PRIu64 " %s\n", (uint64_t)found.st_ino, real);
+    return true;
+}
+
+static void volumes_put_mount(struct buf *note, const char *directory)
+{
+    char real[PATH_MAX];
+
+    if (!realpath(directory, real))
+        return;
+    while (real[0] && !volumes_is_mounted(real))
+        *strrchr(real, '/') = '\0';
+    if (!real[0])
+        return;
+    buf_put(note, MOUNT, strlen(MOUNT));
+    buf_put(note, real, strlen(real));
+    buf_put(note, "\n", 1);
+}
+
+static void volumes_put_outer(struct buf *note, const char *link)
+{
+    char line[LINE_SIZE];
+    struct stat found;
+
+    if (lstat(link, &found) < 0 || !S_ISLNK(found.st_mode) || !volumes_outer_line(link, line))
+        return;
+    buf_put(note, line, strlen(line));
+    volumes_put_mount(note, link);
+}
+
+int volumes_note(const struct pg_config *config, struct err *err)
+{
+    char path[FILE_PATH_SIZE];
+    glob_t spaces = { 0 };
+    AUTO(buf) old = { 0 };
+    AUTO(buf) note;
+
+    buf_init(&note, NOTE_BYTES_MAX);
+    volumes_put_mount(&note, config->data_directory);
+    (void)snprintf(path, sizeof path, "%s/pg_wal", config->data_directory);
+    volumes_put_outer(&note, path);
+    (void)snprintf(path, sizeof path, "%s/pg_tblspc/*", config->data_directory);
+    if (glob(path, GLOB_NOESCAPE, NULL, &spaces) == 0)
+        for (size_t i = 0; i < spaces.gl_pathc; i++)
+            volumes_put_outer(&note, spaces.gl_pathv[i]);
+    globfree(&spaces);
+    buf_put_u8(&note, 0);
+    volumes_path(config, path);
+    if (note.failed)
+        return err_set(err, ERR_TOO_BIG, "file '%s' would be too large", path);
+    size_t length = note.length - 1;
+    if (state_file_read(path, &old, NULL) == 0 &&
+        strncmp((const char *)old.bytes, (const char *)note.bytes, length) == 0 &&
+        strcmp((const char *)old.bytes + length, STATE_FILE_VERSION_LINE) == 0)
+        return 0;
+    return state_file_write(path, (const char *)note.bytes, "mount outer", err);
+}
+
+bool volumes_had(const struct pg_config *config, const char *directory)
+{
+    char path[FILE_PATH_SIZE];
+    char line[LINE_SIZE];
+    AUTO(buf) note = { 0 };
+
+    volumes_path(config, path);
+    return volumes_outer_line(directory, line) && state_file_read(path, &note, NULL) == 0 &&
+           strstr((const char *)note.bytes, line) != NULL;
+}
+
+static bool volumes_is_missing_above(const char *mount, const char *real)
+{
+    size_t length = strlen(mount);
+
+    return length > 1 && strncmp(real, mount, length) == 0 && (real[length] == '/' || real[length] == '\0') &&
+           !volumes_is_mounted(mount);
+}
+
+static int volumes_refuse(const char *mount, const char *file, struct err *err)
+{
+    return err_set(err, ERR_REFUSED, "no file system is mounted at '%s': mount it, or remove its line from '%s'", mount,
+                   file);
+}
+
+static int volumes_check_fstab(const char *real, struct err *err)
+{
+    const struct mntent *entry;
+    int failed = 0;
+    FILE *table = setmntent(_PATH_MNTTAB, "re");
+
+    if (!table)
+        return 0;
+    while (!failed && (entry = getmntent(table)) != NULL)
+        if (volumes_is_missing_above(entry->mnt_dir, real))
+            failed = volumes_refuse(entry->mnt_dir, _PATH_MNTTAB, err);
+    (void)endmntent(table);
+    return failed;
+}
+
+int volumes_check_mounted(const struct pg_config *config, const char *directory, struct err *err)
+{
+    char path[FILE_PATH_SIZE];
+    char real[PATH_MAX];
+    char *rest = NULL;
+    AUTO(buf) note = { 0 };
+
+    if (!data_directory_resolve(directory, real))
+        return 0;
+    volumes_path(config, path);
+    char *line = state_file_read(path, &note, NULL) == 0 ? strtok_r((char *)note.bytes, "\n", &rest) : NULL;
+    for (; line; line = strtok_r(NULL, "\n", &rest))
+        if (strncmp(line, MOUNT, strlen(MOUNT)) == 0 && volumes_is_missing_above(line + strlen(MOUNT), real))
+            return volumes_refuse(line + strlen(MOUNT), path, err);
+    return volumes_check_fstab(real, err);
+}
