@@ -32,7 +32,8 @@ static void departure_take_answer(struct departure *departure, bool host_stops)
     if (departure->step != DEPARTURE_ASK)
         return;
     if (!host_stops) {
-        departure_finish(departure);
+        manager_leave(departure->manager, departure->settings->daemon_restart_time, clock_boot_us());
+        departure_next(departure, DEPARTURE_LEASE);
         return;
     }
     event_log(EVENT_HOST_STOP, "node=%d", departure->settings->node_id);
@@ -121,6 +122,8 @@ static void departure_hand_over(struct departure *departure, int64_t now_us)
 
 void departure_turn(struct departure *departure, int64_t now_us)
 {
+    if (departure->step == DEPARTURE_LEASE && manager_may_end(departure->manager, now_us))
+        departure_finish(departure);
     if (departure->step == DEPARTURE_HAND_OVER)
         departure_hand_over(departure, now_us);
     if (departure->step == DEPARTURE_STOP)

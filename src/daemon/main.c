@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "daemon/common/event_log.h"
+#include "daemon/disk_calls.h"
 #include "daemon/notify.h"
 #include "daemon/restart.h"
 #include "daemon/run.h"
@@ -171,6 +172,7 @@ static int main_run_daemon(struct daemon *daemon, char *const *argv)
     event_log(EVENT_DAEMON_START, "node=%d name=\"%s\" version=%s", daemon->settings.node_id,
               daemon->settings.node_name, RAFTMGR_VERSION);
     control_live(daemon, &daemon->control);
+    disk_calls_begin(daemon);
     if (daemon_open(daemon, &err) < 0) {
         daemon->again = restart_after_start(daemon->restart_count, err.code);
         daemon_fail(daemon, &err);

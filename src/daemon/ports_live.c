@@ -12,6 +12,7 @@
 #include "core/log/apply.h"
 #include "core/log/codec.h"
 #include "daemon/common/event_log.h"
+#include "daemon/disk_calls.h"
 
 #include <stdlib.h>
 
@@ -276,6 +277,9 @@ static void peer_message(void *ctx, const struct net_hello *from, const uint8_t 
     struct message message;
 
     if (daemon->closing || !daemon->consensus || message_decode(bytes, length, &message, NULL) < 0)
+        return;
+    /* libraft may be the one that waits. The proposer asks again. */
+    if (disk_calls_are_waiting() && message.kind == MESSAGE_FORWARD)
         return;
     manager_message(daemon->manager, from->raft_id, &message, clock_boot_us());
     daemon_wake(daemon);

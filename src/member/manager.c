@@ -19,6 +19,7 @@
 #include <stdlib.h>
 
 #define HELLO_EVERY_US 300000
+#define KEEP_UP_MAX_US INT64_C(12000000) /* after the last turn: then a daemon that only waits falls silent */
 #define QUERY_EVERY_US 10000
 #define RESTART_ORDER_US INT64_C(60000000) /* as long as `rmctl restart` waits */
 
@@ -274,6 +275,7 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
 {
     int64_t wake_at_us;
 
+    manager->turned_at_us = now_us;
     say_hello(manager, now_us);
     decide_node(manager, now_us);
     manager_decide_lead(manager, now_us);
@@ -290,6 +292,20 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
     if (!manager->node.hello && now_us + HELLO_EVERY_US < wake_at_us)
         wake_at_us = now_us + HELLO_EVERY_US;
     return wake_at_us > now_us ? wake_at_us : now_us + 1000;
+}
+
+void manager_keep_up(struct manager *manager, int64_t now_us)
+{
+    struct node_plan *plan = &manager->node_plan;
+
+    if (now_us - manager->turned_at_us > KEEP_UP_MAX_US)
+        return;
+    if (node_keeps_lease(&manager->cluster, &manager->node, plan, now_us)) {
+        keep_lease(manager, now_us);
+        plan->guard = WISH_LEAVE; /* the deadline follows the lease */
+        set_guard(manager, now_us);
+    }
+    (void)manager_send_report(manager, now_us);
 }
 
 /* -- what happened ------------------------------------------------------------------------------------------------ */
@@ -344,6 +360,7 @@ int manager_apply(struct manager *manager, const uint8_t *bytes, size_t length, 
                       command_name(command.kind), command.raft_id, command_about(&command), manager->cluster.token.no,
                       manager->cluster.version);
         state_moved(manager, command.kind, now_us);
+        leave_observe(&manager->node, &manager->cluster, &command);
         note_vote(manager, &command);
         obey_restart_order(manager, &command, now_us);
     } else {
@@ -370,6 +387,7 @@ int manager_restore(struct manager *manager, const uint8_t *bytes, size_t length
         return release_refuse(own, "the agreed state", format, broken ? broken : unread.text, err);
     manager->cluster = cluster;
     state_moved(manager, COMMAND_COUNT, now_us);
+    leave_observe(&manager->node, &manager->cluster, NULL);
     return 0;
 }
 

@@ -108,6 +108,10 @@ int manager_try(const struct manager *manager, const struct command *command, st
 /* Another member says that this one is no member any more, and that no majority needs it (admit_peer()). */
 void manager_removed(struct manager *manager);
 
+/* The daemon has been told to end, and the next one may take restart_ms to begin. The primary takes a long lease. */
+void manager_leave(struct manager *manager, uint32_t restart_ms, int64_t now_us);
+/* After manager_leave(): nothing is left to wait for. */
+bool manager_may_end(const struct manager *manager, int64_t now_us);
 /*
  * The daemon is about to end, and PostgreSQL stays. Reports this to the other members, which then count the primary as
  * healthy until its lease ends. manager_turn() must not be called afterwards.
@@ -137,6 +141,11 @@ bool manager_serves_writes(const struct manager *manager, int64_t now_us);
 /* What the Raft leader would decide. That depends on state and reports alone, so each member can compute it. */
 void manager_plan_as_leader(const struct manager *manager, int64_t now_us, struct leader_plan *ret_plan);
 
+/*
+ * In place of a turn, while the daemon waits for its disk: renews the lease and reports, as the last turn has decided.
+ * It may be called from within a port. It uses only the ports send, guard and event.
+ */
+void manager_keep_up(struct manager *manager, int64_t now_us);
 /* Decides and acts. Returns when it wants to be called again at the latest (CLOCK_BOOTTIME, microseconds). */
 int64_t manager_turn(struct manager *manager, int64_t now_us);
 

@@ -33,6 +33,7 @@ void manager_plan_as_leader(const struct manager *manager, int64_t now_us, struc
 void manager_peer_up(struct manager *manager)
 {
     manager->reported_at_us = 0;
+    manager->hello_at_us = 0; /* one that was sent before had no way to the leader */
 }
 
 void manager_await_preparations(struct manager *manager)
@@ -53,4 +54,14 @@ void manager_restart_server(struct manager *manager, int64_t until_us)
 void manager_host_stops(struct manager *manager)
 {
     node_observe_host_stop(&manager->node);
+}
+
+void manager_leave(struct manager *manager, uint32_t restart_ms, int64_t now_us)
+{
+    leave_begin(&manager->node, &manager->cluster, restart_ms, now_us);
+}
+
+bool manager_may_end(const struct manager *manager, int64_t now_us)
+{
+    return leave_is_over(&manager->node, &manager->cluster, now_us);
 }

@@ -51,6 +51,7 @@ struct manager {
     struct lag_holder lag;            /* this server's WAL position, sent with each lease renewal */
     struct reported_lsn reported_lsn; /* the primary's WAL position, as this voter last received it */
     int64_t started_us;
+    int64_t turned_at_us;   /* the newest turn */
     enum pg_state pg_state; /* last logged */
     bool lease_logged;
     bool leaving; /* the daemon ends: the others suspect the primary only after its lease has ended */

@@ -247,6 +247,10 @@ static void check_lease(struct host *host)
     }
     *until_us = world->now_us + clock_until(host, manager->node.lease.end_us);
     check->lease_boot[host->index] = host->boot;
+    /* The daemon before this one had a longer lease. It has ended, now that the guard has this deadline (G1.10). */
+    if (*until_us + SLACK_US < check->lease_end_us[host->index] && host->guard.alive &&
+        host->guard.mode == WISH_PRIMARY && host->guard.kill_at_us <= manager->node.lease.end_us)
+        check->lease_end_us[host->index] = 0;
     /* A renewal: a new end, not the same end computed anew. */
     if (*until_us > check->lease_end_us[host->index] + SLACK_US || check->lease_end_us[host->index] == UNMANAGED_US) {
         check->lease_end_us[host->index] = *until_us;

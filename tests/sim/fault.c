@@ -97,7 +97,7 @@ static struct host *fault_choose_host(struct world *world)
 static bool daemon_may_fail(const struct host *host)
 {
     return host->up && host->daemon_up && (host->guard.alive || !host->data) && !host_frozen(host) &&
-           host->world->now_us >= host->paused_until_us;
+           host->world->now_us >= host->paused_until_us && !host->absence.leaves;
 }
 
 static void crash_daemon(struct host *host)
@@ -107,6 +107,12 @@ static void crash_daemon(struct host *host)
 
     if (!daemon_may_fail(host))
         return;
+    if (absence_drawn(host)) {
+        uint32_t restart_ms = (uint32_t)world_chance(world, 1000, 10000);
+        absence_stop_daemon(host, restart_ms,
+                            fault_draw_end(world, 5 * MS, long_gone ? SEC : 14 * SEC) - world->now_us + 1);
+        return;
+    }
     host_daemon_crash(host);
     world_put(host, AT_DAEMON, fault_draw_end(world, 5 * MS, long_gone ? 10 * SEC : 800 * MS) - world->now_us, 0, 0);
 }
@@ -286,8 +292,11 @@ static void disturb_processes(struct host *host, enum fault fault)
         crash_daemon(host);
         break;
     case FAULT_DAEMON_PAUSE:
-        if (daemon_may_fail(host))
-            host->paused_until_us = fault_draw_end(world, 50 * MS, 8 * SEC);
+        if (!daemon_may_fail(host))
+            break;
+        host->paused_until_us = fault_draw_end(world, 50 * MS, 8 * SEC);
+        if (absence_drawn(host))
+            host->absence.disk_until_us = host->paused_until_us;
         break;
     case FAULT_FREEZE:
         if (daemon_may_fail(host))
@@ -521,6 +530,8 @@ static void fault_cause(struct host *host, enum fault fault)
 /* Rare faults are drawn a second time before they happen. */
 static enum fault fault_draw(struct world *world)
 {
+    if (absence_is_due(world))
+        return world_permille(world, 750) ? FAULT_DAEMON_CRASH : FAULT_DAEMON_PAUSE;
     for (uint32_t tries = 0; tries < 50; tries++) {
         enum fault fault = (enum fault)rand_below(&world->rand, FAULT_COUNT);
         bool rare = fault == FAULT_ALL_POWER || fault == FAULT_PAUSE || fault == FAULT_POLICY || fault == FAULT_HUNG ||

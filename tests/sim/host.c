@@ -172,6 +172,12 @@ void host_turn(struct host *host)
 {
     if (!host->daemon_up || host->world->check.failed)
         return;
+    if (absence_waits_for_disk(host)) {
+        manager_keep_up(&host->manager, clock_of(host));
+        check_cranked(host);
+        set_timer(host, clock_of(host) + 10 * MS);
+        return;
+    }
     plant_before_crank(host);
     int64_t wake_at_us = manager_turn(&host->manager, clock_of(host));
     host->world->check.cranks++;
@@ -184,6 +190,8 @@ static void on_timer(struct host *host, const struct moment *moment)
     if ((int64_t)moment->a != host->timer_at_us)
         return;
     host->timer_at_us = 0;
+    if (absence_ends_daemon(host))
+        return;
     if (clock_of(host) >= host->wake_at_us)
         host_turn(host);
     else
@@ -319,6 +327,7 @@ void host_daemon_crash(struct host *host)
     host->server.session = false;
     host->life++;
     host->paused_until_us = 0;
+    host->absence = (struct absence){ 0 };
     group_close(host);
     act_abandon(host);
 }

@@ -43,6 +43,10 @@ void plant_before_crank(struct host *host)
     case PLANT_VOTER_FORGETS:
         manager->voter.start_us = manager->voter.granted_until_us = clock_of(host) - 3600 * SEC;
         break;
+    case PLANT_LONG_LEASE_FORGOTTEN:
+        if (manager->voter.granted_until_us > manager->voter.granted_at_us + manager->cluster.policy.lease_ttl_ms * MS)
+            manager->voter.granted_until_us = manager->voter.granted_at_us + manager->cluster.policy.lease_ttl_ms * MS;
+        break;
     case PLANT_SHORT_MEMORY:
         if (manager->reported_lsn.lsn.at > 1)
             manager->reported_lsn.lsn.at = 1;

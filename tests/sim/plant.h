@@ -13,6 +13,7 @@
 #define PLANTS                                                                                                         \
     PLANT(LEASE_TOO_LONG, "lease-too-long", "G1", "the holder counts its lease twice as long as granted")              \
     PLANT(VOTER_FORGETS, "voter-forgets", "G1", "a voter says at once that its grants have ended (R12)")               \
+    PLANT(LONG_LEASE_FORGOTTEN, "long-lease-forgotten", "G1", "a voter counts a long lease as one of lease_ttl")       \
     PLANT(NO_GUARD, "no-guard", "G1", "the guard does nothing")                                                        \
     PLANT(STALE_START, "stale-start", "G1 G2", "a restarted daemon acts before its HELLO is applied (R10)")            \
     PLANT(ROGUE_PROMOTE, "rogue-promote", "G2", "a standby promotes that nobody elected")                              \

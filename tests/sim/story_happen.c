@@ -44,6 +44,15 @@ static bool happen_daemon_dies(struct story *story, struct host *node)
     return true;
 }
 
+static bool happen_daemon_stopped(struct story *story, struct host *node)
+{
+    (void)story;
+    if (!node->daemon_up)
+        return false;
+    absence_stop_daemon(node, 10000, 0);
+    return true;
+}
+
 static bool happen_daemon_starts(struct story *story, struct host *node)
 {
     (void)story;
@@ -300,6 +309,7 @@ static const struct {
     { "PostgreSQL on NODE crashes", happen_crash },
     { "raftmgrd on NODE dies", happen_daemon_dies },
     { "raftmgrd and the guard on NODE die", happen_both_die },
+    { "raftmgrd on NODE is stopped", happen_daemon_stopped },
     { "raftmgrd on NODE starts again", happen_daemon_starts },
     { "the host of NODE loses power", happen_power_off },
     { "the host of NODE has power again", happen_power_on },

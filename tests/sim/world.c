@@ -174,7 +174,7 @@ static void let_happen(struct world *world, const struct moment *moment)
     if (scope == SCOPE_HOST && moment->life != host->boot)
         return;
     int64_t stopped_us = scope == SCOPE_WORLD ? 0 : host->frozen_until_us;
-    if (scope == SCOPE_DAEMON && host->paused_until_us > stopped_us)
+    if (scope == SCOPE_DAEMON && host->paused_until_us > stopped_us && !absence_handles(host, moment))
         stopped_us = host->paused_until_us;
     if (stopped_us > world->now_us) {
         struct moment later = *moment;

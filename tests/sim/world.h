@@ -5,6 +5,7 @@
 #ifndef RAFTMGR_SIM_WORLD_H
 #define RAFTMGR_SIM_WORLD_H
 
+#include "absence.h"
 #include "agenda.h"
 #include "anew.h"
 #include "base/rand.h"
@@ -87,6 +88,7 @@ struct host {
     int64_t timer_at_us;           /* true time of the timer under way; 0: none */
     int64_t wake_at_us;            /* when the manager wants to be cranked */
     bool cranking;
+    struct absence absence;
     bool refuses_stop; /* a story: the command pre_demote fails */
     bool looking, look_again;
     struct pg_status seen;

@@ -12,6 +12,7 @@
 enum departure_step {
     DEPARTURE_NONE,      /* the daemon does not end */
     DEPARTURE_ASK,       /* asks systemd whether the host shuts down */
+    DEPARTURE_LEASE,     /* it does not: the primary takes a long lease for the next daemon (core/node/leave.h) */
     DEPARTURE_HAND_OVER, /* a switchover makes another node the primary */
     DEPARTURE_STOP,      /* PostgreSQL is being stopped */
     DEPARTURE_VOTE,      /* the other nodes get a majority without this one */

@@ -1,0 +1,60 @@
+/* absence.c - see absence.h. */
+#include "world.h"
+
+/* The seeds between these two have no such faults, and so keep their runs. */
+#define KEPT_SEEDS_FROM 5000U
+#define KEPT_SEEDS_TO 150000000U
+#define OWN_SEEDS 8U /* one seed in so many has absences often */
+
+static bool absence_is_known(const struct world *world)
+{
+    return world->seed < KEPT_SEEDS_FROM || world->seed >= KEPT_SEEDS_TO;
+}
+
+static bool absence_is_frequent(const struct world *world)
+{
+    return world->plant == PLANT_LONG_LEASE_FORGOTTEN || (absence_is_known(world) && world->seed % OWN_SEEDS == 5);
+}
+
+bool absence_is_due(struct world *world)
+{
+    return absence_is_frequent(world) && world_permille(world, 400);
+}
+
+bool absence_drawn(struct host *host)
+{
+    return absence_is_frequent(host->world) || (absence_is_known(host->world) && world_permille(host->world, 400));
+}
+
+void absence_stop_daemon(struct host *host, uint32_t restart_ms, int64_t back_after_us)
+{
+    world_trace(host, "daemon is told to end");
+    host->absence.leaves = true;
+    host->absence.back_after_us = back_after_us;
+    manager_leave(&host->manager, restart_ms, clock_of(host));
+    if (!absence_ends_daemon(host))
+        host_turn(host);
+}
+
+bool absence_ends_daemon(struct host *host)
+{
+    int64_t back_after_us = host->absence.back_after_us;
+
+    if (!host->absence.leaves || !manager_may_end(&host->manager, clock_of(host)))
+        return false;
+    manager_farewell(&host->manager, clock_of(host));
+    host_daemon_crash(host);
+    if (back_after_us != 0)
+        world_put(host, AT_DAEMON, back_after_us, 0, 0);
+    return true;
+}
+
+bool absence_waits_for_disk(const struct host *host)
+{
+    return host->world->now_us < host->absence.disk_until_us;
+}
+
+bool absence_handles(const struct host *host, const struct moment *moment)
+{
+    return absence_waits_for_disk(host) && (moment->kind == AT_MESSAGE || moment->kind == AT_TIMER);
+}
