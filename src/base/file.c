@@ -21,7 +21,7 @@ int file_read(const char *path, struct buf *ret_text, struct err *err)
         return err_set(err, ERR_NOT_FOUND, "file '%s' does not exist", path);
     if (fd < 0)
         return err_set_errno(err, errno, "could not open file '%s'", path);
-    for (;;) {
+    while (!ret_text->failed) {
         ssize_t got = read(fd, chunk, sizeof chunk);
         if (got < 0 && errno == EINTR)
             continue;

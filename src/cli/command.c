@@ -1,5 +1,6 @@
 /* command.c - the command line: options by table, the command by tree, and the help from both. See command.h. */
 #include "cli/command.h"
+#include "base/utf8.h"
 #include "cli/repmgr.h"
 
 #include <ctype.h>
@@ -145,6 +146,39 @@ static int take_option(struct options *options, int id, const char *value, struc
     return take_number(row, value, field, err);
 }
 
+/* getopt_long reports an abbreviation of several options as unknown. */
+static int refuse_long_option(const char *word, struct err *err)
+{
+    int length = (int)strcspn(word, "=");
+    char names[TEXT_SIZE] = "";
+
+    for (int id = 0; id < OPTION_COUNT && length > 2; id++) {
+        if (strncmp(option_rows[id].name, word + 2, (size_t)length - 2) != 0)
+            continue;
+        (void)text_append(names, sizeof names, names[0] ? ", --" : "--");
+        (void)text_append(names, sizeof names, option_rows[id].name);
+    }
+    if (names[0])
+        return err_set(err, ERR_USAGE, "option '%.*s' is not clear: it begins %s", length, word, names);
+    return err_set(err, ERR_USAGE, "unknown option '%s'", word);
+}
+
+/* A long option with one hyphen would be read as letters, and some of them exist: -force is -f with the file "orce". */
+static int refuse_single_hyphens(int argc, char **argv, struct err *err)
+{
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
+        const char *word = argv[i];
+        if (word[0] != '-')
+            continue;
+        size_t length = strcspn(word + 1, "=");
+        for (int id = 0; id < OPTION_COUNT; id++)
+            if (strlen(option_rows[id].name) == length && !strncmp(option_rows[id].name, word + 1, length))
+                return err_set(err, ERR_USAGE, "unknown option '%s': a long option begins with two hyphens", word);
+        i += command_option_wants_word(word);
+    }
+    return 0;
+}
+
 static int read_options(struct options *options, int argc, char **argv, struct err *err)
 {
     struct getopt_tables tables;
@@ -162,8 +196,10 @@ static int read_options(struct options *options, int argc, char **argv, struct e
             return err_set(err, ERR_USAGE, "option '%s' takes no value", word);
         if (returned == '?' && optopt >= '0' && optopt <= '9')
             return err_set(err, ERR_USAGE, "'%s' looks like an option: write -- before the arguments", word);
+        if (returned == '?' && optopt == 0)
+            return refuse_long_option(word, err);
         if (returned == '?' && optopt != '?')
-            return err_set(err, ERR_USAGE, "unknown option '%s'", word);
+            return err_set(err, ERR_USAGE, "unknown option '-%c'", optopt);
         int failed = take_option(options, option_of(returned), optarg, err);
         if (failed)
             return failed;
@@ -247,6 +283,24 @@ static void suggest_command(struct cli *cli, const struct command *group, char *
     }
 }
 
+/* A word after the arguments that the command takes. Web pages and mail programs turn two hyphens into a dash. */
+static int refuse_extra_word(struct cli *cli, const char *word, struct err *err)
+{
+    const struct command *command = cli->command;
+    const char *rest = word;
+    uint32_t first = *word ? utf8_next(&rest, word + strlen(word)) : 0;
+
+    if ((first >= 0x2010 && first <= 0x2015) || first == 0x2212)
+        return err_set(err, ERR_USAGE, "'%s' begins with a dash that is no hyphen: type -- for an option", word);
+    for (int id = 0; id < OPTION_COUNT; id++)
+        if (cli->options.given & (option_set)1 << id &&
+            (option_rows[id].kind == MAYBE || option_rows[id].kind == MAYBE_TEXT))
+            (void)snprintf(cli->hint, sizeof cli->hint, "this option takes its value after =, as in --%s=%.64s",
+                           option_rows[id].name, word);
+    return err_set(err, ERR_USAGE, "too many arguments for \"%s\": it takes %s, and '%s' is left over", command->name,
+                   command->args ? command->args : "none", word);
+}
+
 /* Finds the command in the tree by its words. The remaining words are arguments. */
 static int find_command(struct cli *cli, char **words, int count, struct err *err)
 {
@@ -274,10 +328,10 @@ static int find_command(struct cli *cli, char **words, int count, struct err *er
         options->host = words[i++];
         options->given |= TAKES(HOST);
     }
-    if (count - i < at->args_min || count - i > at->args_max)
-        return err_set(err, ERR_USAGE, "%s \"%s\": it takes %s",
-                       count - i < at->args_min ? "too few arguments for" : "too many arguments for", at->name,
-                       at->args ? at->args : "none");
+    if (count - i > at->args_max)
+        return refuse_extra_word(cli, words[i + at->args_max], err);
+    if (count - i < at->args_min)
+        return err_set(err, ERR_USAGE, "too few arguments for \"%s\": it takes %s", at->name, at->args);
     while (i < count)
         options->arguments[options->argument_count++] = words[i++];
     return 0;
@@ -338,7 +392,9 @@ int command_parse(struct cli *cli, int argc, char **argv, struct err *err)
     cli->ignored = 0;
     cli->hint[0] = '\0';
     cli->config_path[0] = '\0';
-    int failed = read_options(&cli->options, argc, argv, err);
+    int failed = refuse_single_hyphens(argc, argv, err);
+    if (!failed)
+        failed = read_options(&cli->options, argc, argv, err);
     if (!failed)
         failed = find_command(cli, argv + optind, argc - optind, err);
     if (failed || cli->options.help || cli->options.version || cli->options.version_number || cli->command->children)

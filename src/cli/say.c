@@ -2,7 +2,10 @@
 #include "cli/say.h"
 
 #include <stdarg.h>
+#include <stdlib.h>
 #include <strings.h>
+
+#include "cli/printable.h"
 
 static const char *const names[] = {
     [SAY_DEBUG] = "DEBUG", [SAY_INFO] = "INFO",     [SAY_NOTICE] = "NOTICE", [SAY_WARNING] = "WARNING",
@@ -26,17 +29,23 @@ void say_configure(enum say_level least, bool terse)
 void say(enum say_level level, const char *format, ...)
 {
     va_list args;
+    char *text;
 
     if (level < SAY_DETAIL)
         terminal.shown = level >= terminal.least;
     if (!terminal.shown || (level >= SAY_DETAIL && terminal.terse))
         return;
     (void)fflush(stdout);
-    fprintf(stderr, "%s: ", names[level]);
     va_start(args, format);
-    vfprintf(stderr, format, args);
+    int length = vasprintf(&text, format, args);
     va_end(args);
-    fputc('\n', stderr);
+    if (length < 0) {
+        fprintf(stderr, "%s: out of memory\n", names[level]);
+        return;
+    }
+    printable_make(text, "\n\t");
+    fprintf(stderr, "%s: %s\n", names[level], text);
+    free(text);
 }
 
 bool say_level_of(const char *name, enum say_level *ret_level)

@@ -4,6 +4,8 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
+#include "cli/printable.h"
+
 void table_init(struct table *table, const char *const *headings)
 {
     memset(table, 0, sizeof *table);
@@ -41,10 +43,16 @@ void table_put(struct table *table, const char *format, ...)
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
+    printable_make(text, "");
     char *cell = strdup(text);
     table->failed = !cell;
     if (cell)
         table->cells[table->count++] = cell;
+}
+
+static int cell_width(const char *cell)
+{
+    return (int)printable_columns(cell, strlen(cell));
 }
 
 static void draw_row(const struct table *table, const char *const *cells, const int *widths, enum table_style style,
@@ -53,7 +61,7 @@ static void draw_row(const struct table *table, const char *const *cells, const 
     for (size_t column = 0; column < table->columns; column++) {
         bool bare = style == TABLE_TRIMMED && column + 1 == table->columns;
         fputs(!column ? " " : bare && !cells[column][0] ? " |" : " | ", out);
-        fprintf(out, "%-*s", bare ? 0 : widths[column], cells[column]);
+        fprintf(out, "%s%*s", cells[column], bare ? 0 : widths[column] - cell_width(cells[column]), "");
     }
     fputs(style == TABLE_TRAILING ? " \n" : "\n", out);
 }
@@ -68,10 +76,10 @@ void table_draw(const struct table *table, enum table_style style, FILE *out)
     }
     assert(table->count % table->columns == 0);
     for (size_t column = 0; column < table->columns; column++) {
-        size_t width = strlen(table->headings[column]);
+        widths[column] = cell_width(table->headings[column]);
         for (size_t i = column; i < table->count; i += table->columns)
-            width = strlen(table->cells[i]) > width ? strlen(table->cells[i]) : width;
-        widths[column] = (int)width;
+            if (cell_width(table->cells[i]) > widths[column])
+                widths[column] = cell_width(table->cells[i]);
     }
     draw_row(table, table->headings, widths, style == TABLE_TRIMMED ? TABLE_TRIMMED : TABLE_PLAIN, out);
     for (size_t column = 0; column < table->columns; column++) {

@@ -191,19 +191,21 @@ bool request_check_upstream(struct request *request, const struct member *member
     return true;
 }
 
-const struct member *request_find_node(const struct request *request, const char *text)
+const struct member *request_find_node(struct request *request, const char *text)
 {
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *member = cluster_member_by_name(cluster, text);
     char *end;
 
-    if (member)
-        return member;
     errno = 0;
     long number = strtol(text, &end, 10);
     if (errno || *end || end == text || number <= 0 || number > INT32_MAX)
-        return NULL;
-    return cluster_member(cluster, (int32_t)number);
+        return member;
+    const struct member *numbered = cluster_member(cluster, (int32_t)number);
+    if (member && numbered && member != numbered)
+        request_tell(request, "WARNING", "'%s' is taken as the name of node %d. Node %s has the name \"%s\"", text,
+                     member->node_id, text, numbered->name);
+    return member ? member : numbered;
 }
 
 json_t *request_node_json(const struct request *request, int32_t node_id)

@@ -91,8 +91,8 @@ bool request_try(struct request *request, const struct command *command);
 /* Proposes the command. Call it in each step: it proposes again at intervals. False as above. */
 bool request_propose(struct request *request, struct command *command);
 
-/* Finds a node by its name or number; NULL: there is none. */
-const struct member *request_find_node(const struct request *request, const char *text);
+/* Finds a node by its name or number; NULL: there is none. Warns if the name is the number of another node. */
+const struct member *request_find_node(struct request *request, const char *text);
 /* Whether this member may stream from the node with this number; the primary's becomes 0, so that the member follows
  * each new primary. False: the request is refused. */
 bool request_check_upstream(struct request *request, const struct member *member, int32_t *upstream);

@@ -30,7 +30,7 @@
 #define BACKLOG 64
 #define CONNECTIONS_MAX 64
 #define CONNECTIONS_OF_ADDRESS_MAX 16
-#define CONNECTION_BYTES 4096 /* for a request and the head of its answer */
+#define CONNECTION_BYTES 32768 /* for a request, with the cookies of a browser, and the head of its answer */
 #define CONNECTIONS_FREE 16
 #define IDLE_US 1000000
 #define CONNECTION_US 5000000

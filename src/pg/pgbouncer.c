@@ -146,7 +146,10 @@ void pgbouncer_lead(struct pgbouncer *bouncer, const char *config)
     pgbouncer_begin(bouncer, ANSWER_MS);
     bouncer->loads = config[0] != '\0';
     if (bouncer->loads) {
-        (void)snprintf(set, sizeof set, "SET conffile = '%s'", config);
+        (void)text_copy(set, sizeof set, "SET conffile = '");
+        for (const char *at = config; *at; at++)
+            (void)text_append(set, sizeof set, *at == '\'' ? "''" : (const char[]){ *at, '\0' });
+        (void)text_append(set, sizeof set, "'");
         pgbouncer_add(bouncer, set);
         pgbouncer_add(bouncer, SET_LOGIN_RETRY);
         pgbouncer_add(bouncer, "RELOAD");

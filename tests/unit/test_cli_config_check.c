@@ -115,6 +115,14 @@ static void includes_lie_beside_the_link(void)
     CU_ASSERT(strlen(run.errors) < 400);
 }
 
+static void an_endless_file(void)
+{
+    lives_s = 20;
+    RMCTL(NULL, "config", "check", "/dev/zero");
+    lives_s = 0;
+    SAYS("is larger than 1048576 bytes");
+}
+
 static void no_remark_is_dropped_silently(void)
 {
     char lines[4096] = "";
@@ -147,6 +155,7 @@ static const struct unit_test tests[] = {
     { "a secret that raftmgrd would refuse is an error", the_secret_is_read },
     { "a repmgr.conf passes if it can be migrated", files_of_repmgr },
     { "included files are looked for beside a link", includes_lie_beside_the_link },
+    { "a file is read up to the limit only", an_endless_file },
     { "remarks that do not fit are counted, and the important ones stay", no_remark_is_dropped_silently },
     { "a member's file with a doubt still works, and fails the check", a_member_goes_on_with_its_old_file },
 };

@@ -1,5 +1,7 @@
 /* test_cli_init.c - what rmctl init reads from Debian and from an invitation, and what it writes into pg_hba.conf. */
+#include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/file.h"
 #include "cli/host/debian.h"
@@ -23,6 +25,33 @@ static void list_of_servers(void)
     CU_ASSERT_TRUE(debian_read_line("15 main 5432 down postgres /srv/15/main /var/log/x.log", &server));
     CU_ASSERT_FALSE(server.runs);
     CU_ASSERT_FALSE(debian_read_line("15 main 5432 down <unknown>", &server));
+}
+
+static void put_program(const char *name, const char *text)
+{
+    char path[PATH_SIZE];
+
+    CU_ASSERT_EQUAL_FATAL(file_replace(unit_path(path, sizeof path, name), text, strlen(text), 0755, NULL), 0);
+}
+
+/* Debian's programs are played: the list shows a path with a blank as two columns. */
+static void paths_of_a_server(void)
+{
+    struct debian_server server;
+    char before[4 * PATH_SIZE];
+    char directory[PATH_SIZE];
+    const char *search = getenv("PATH");
+
+    put_program("pg_lsclusters", "#!/bin/sh\necho '17 shop 5432 down postgres /nowhere/pg data /var/log/x.log'\n");
+    put_program("pg_conftool", "#!/bin/sh\n[ $5 = hba_file ] && echo /nowhere/rules || echo '/nowhere/pg data'\n");
+    (void)text_copy(before, sizeof before, search ? search : "");
+    CU_ASSERT_EQUAL(setenv("PATH", unit_path(directory, sizeof directory, ""), 1), 0);
+    CU_ASSERT_EQUAL(debian_find_server("/nowhere/pg", &server, NULL), -ERR_NOT_FOUND);
+    int failed = debian_find_server("/nowhere/pg data/", &server, NULL);
+    CU_ASSERT_EQUAL(setenv("PATH", before, 1), 0);
+    CU_ASSERT_EQUAL_FATAL(failed, 0);
+    CU_ASSERT_STRING_EQUAL(server.data_directory, "/nowhere/pg data");
+    CU_ASSERT_STRING_EQUAL(server.hba_file, "/nowhere/rules");
 }
 
 /* What Debian did at a boot before raftmgr came, it does again afterwards. */
@@ -108,6 +137,10 @@ static void address_for_peers(void)
     CU_ASSERT_STRING_EQUAL(text, "[fd00::1]:7654");
     host_address_for_peers("db1", text, sizeof text);
     CU_ASSERT_STRING_EQUAL(text, "db1:7654");
+    CU_ASSERT(host_address_read("[fd00::1]", text, sizeof text, NULL) == 0 && !strcmp(text, "fd00::1"));
+    CU_ASSERT(host_address_read("fd00::2", text, sizeof text, NULL) == 0 && !strcmp(text, "fd00::2"));
+    CU_ASSERT_EQUAL(host_address_read("db1:7100", text, sizeof text, NULL), -ERR_USAGE);
+    CU_ASSERT_EQUAL(host_address_read("[fd00::1]:7100", text, sizeof text, NULL), -ERR_USAGE);
 }
 
 /* The passwords of other roles are nobody else's business. */
@@ -118,6 +151,9 @@ static void invited_passwords(void)
 
     invitation_keep_roles(text, "repmgr", "copy");
     CU_ASSERT_STRING_EQUAL(text, "*:*:*:repmgr:a:b\n*:*:*:*:all\n*:*:*:copy:c\n");
+    CU_ASSERT_TRUE(invitation_find_password("#*:*:*:r:old\r\n*:*:*:r:a\\:b\\\\c\r\n", "*:*:*:r:", text, sizeof text));
+    CU_ASSERT_STRING_EQUAL(text, "a:b\\c");
+    CU_ASSERT_FALSE(invitation_find_password("# *:*:*:r:old\n", "*:*:*:r:", text, sizeof text));
 }
 
 /* PostgreSQL uses the first rule that fits, so ours must be before the operator's. */
@@ -138,10 +174,16 @@ static void hba_rule(void)
     CU_ASSERT_STRING_EQUAL(end, rule); /* once */
     CU_ASSERT_EQUAL(stat(path, &found), 0);
     CU_ASSERT_EQUAL(found.st_mode & 0777, 0640);
+    char link[PATH_SIZE];
+    CU_ASSERT_EQUAL_FATAL(symlink(path, unit_path(link, sizeof link, "linked_hba.conf")), 0);
+    CU_ASSERT_EQUAL(prepare_hba(link, "other", "other", NULL), 0);
+    CU_ASSERT(lstat(link, &found) == 0 && S_ISLNK(found.st_mode));
+    CU_ASSERT(stat(path, &found) == 0 && (size_t)found.st_size > text.length);
 }
 
 static const struct unit_test tests[] = {
     { "the list of Debian's servers is read", list_of_servers },
+    { "a server is found by its whole path, and names its pg_hba.conf", paths_of_a_server },
     { "Debian starts a server at a boot as it did before raftmgr", debian_start },
     { "an invitation is whole, and its names are plain", invitations },
     { "a new host is told where PostgreSQL is", invited_clone },

@@ -117,8 +117,26 @@ static void a_silent_client_soon_leaves(void)
     close_server();
 }
 
+/* A browser sends the cookies of all other applications on that host. */
+static void cookies_do_not_matter(void)
+{
+    char request[9000];
+    char answer[64];
+
+    open_server();
+    int length =
+        snprintf(request, sizeof request, "GET /liveness HTTP/1.1\r\nHost: test\r\nCookie: a=%08000d\r\n\r\n", 1);
+    int browser = connect_from(1);
+    CU_ASSERT_EQUAL(write(browser, request, (size_t)length), length);
+    (void)wait_for_answer(browser, answer, sizeof answer);
+    CU_ASSERT_EQUAL(strncmp(answer, "HTTP/1.1 200", 12), 0);
+    (void)close(browser);
+    close_server();
+}
+
 static const struct unit_test tests[] = {
     { "idle clients of many addresses hide nothing", idle_clients_hide_nothing },
+    { "8 kB of cookies are taken", cookies_do_not_matter },
     { "a client without a request is closed soon", a_silent_client_soon_leaves },
 };
 

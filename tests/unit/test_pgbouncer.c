@@ -105,7 +105,7 @@ static void a_pgbouncer_is_paused_and_led(void)
     CU_ASSERT_STRING_EQUAL(told.config, config);
     EXPECT_END(pgbouncer_pause(bouncer, 5000), "");
     EXPECT_END(pgbouncer_pause(bouncer, 5000), ""); /* an operator or an earlier daemon has paused it */
-    (void)snprintf(other, sizeof other, "%s/b.ini", directory);
+    (void)snprintf(other, sizeof other, "%s/it's.ini", directory);
     EXPECT_END(pgbouncer_lead(bouncer, other), "could not load");
     CU_ASSERT_EQUAL(link(config, other), 0);
     EXPECT_END(pgbouncer_lead(bouncer, other), "");

@@ -1,6 +1,9 @@
 /* debian.c - finds Debian's PostgreSQL servers, and changes whether Debian starts them at a boot. See debian.h. */
 #include "cli/host/debian.h"
 
+#include <limits.h>
+#include <stdlib.h>
+
 #include "base/file.h"
 #include "cli/host/system.h"
 
@@ -21,7 +24,38 @@ bool debian_read_line(const char *line, struct debian_server *ret)
     ret->runs = strncmp(state, "online", 6) == 0;
     (void)snprintf(ret->config_directory, sizeof ret->config_directory, "/etc/postgresql/%s/%s", ret->version,
                    ret->name);
+    (void)snprintf(ret->hba_file, sizeof ret->hba_file, "/etc/postgresql/%s/%s/pg_hba.conf", ret->version, ret->name);
     return true;
+}
+
+/* Replaces a path by that of the server's configuration, if it has one. The list cuts a path at its first blank. */
+static void debian_ask_path(const struct debian_server *server, const char *parameter, char *path)
+{
+    char line[LINE_SIZE];
+
+    if (strchr(server->version, '\'') || strchr(server->name, '\''))
+        return;
+    (void)snprintf(line, sizeof line, "pg_conftool --short '%s' '%s' show %s 2>/dev/null", server->version,
+                   server->name, parameter);
+    FILE *answer = popen(line, "re");
+    if (answer && fgets(line, sizeof line, answer) && line[0] == '/' && strcspn(line, "\n") < PATH_SIZE)
+        (void)snprintf(path, PATH_SIZE, "%.*s", (int)strcspn(line, "\n"), line);
+    if (answer)
+        (void)pclose(answer);
+}
+
+/* Also with a slash at the end, by a link, or relative. A directory that does not exist is compared by its name. */
+static bool debian_is_same_directory(const char *left, const char *right)
+{
+    char real_left[PATH_MAX];
+    char real_right[PATH_MAX];
+    size_t length = strlen(right);
+
+    if (realpath(left, real_left) && realpath(right, real_right))
+        return strcmp(real_left, real_right) == 0;
+    while (length > 1 && right[length - 1] == '/')
+        length--;
+    return strncmp(left, right, length) == 0 && left[length + strspn(left + length, "/")] == '\0';
 }
 
 int debian_find_server(const char *data_directory, struct debian_server *ret, struct err *err)
@@ -32,8 +66,12 @@ int debian_find_server(const char *data_directory, struct debian_server *ret, st
 
     FILE *list = popen(LIST, "re");
     while (list && fgets(line, sizeof line, list)) {
-        if (!debian_read_line(line, &server) || (data_directory && strcmp(server.data_directory, data_directory) != 0))
+        if (!debian_read_line(line, &server))
             continue;
+        debian_ask_path(&server, "data_directory", server.data_directory);
+        if (data_directory && !debian_is_same_directory(server.data_directory, data_directory))
+            continue;
+        debian_ask_path(&server, "hba_file", server.hba_file);
         *ret = server;
         count++;
     }

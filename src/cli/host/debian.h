@@ -11,6 +11,7 @@ struct debian_server {
     char owner[NAME_SIZE];
     char data_directory[PATH_SIZE];
     char config_directory[PATH_SIZE];
+    char hba_file[PATH_SIZE];
     int port;
     bool runs;
 };

@@ -56,6 +56,23 @@ bool host_address_find(const char *host_name, char *ret, size_t size)
     return host_address_of_interface(ret, size);
 }
 
+int host_address_read(const char *given, char *ret, size_t size, struct err *err)
+{
+    size_t length = strlen(given);
+    bool brackets = length > 2 && given[0] == '[' && given[length - 1] == ']';
+    const char *colon = strchr(given, ':');
+
+    if (!brackets && (given[0] == '[' || (colon && !strchr(colon + 1, ':'))))
+        return err_set(err, ERR_USAGE,
+                       "--address takes a host without a port, not '%s': for another port than %d, change peer_listen "
+                       "and peer_advertise in raftmgr.conf afterwards",
+                       given, PEER_PORT_DEFAULT);
+    if (length == 0 || length >= size)
+        return err_set(err, ERR_USAGE, "--address takes from 1 to %zu characters", size - 1);
+    (void)snprintf(ret, size, "%.*s", (int)length - 2 * brackets, given + brackets);
+    return 0;
+}
+
 void host_address_for_peers(const char *host, char *ret, size_t size)
 {
     (void)snprintf(ret, size, strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, PEER_PORT_DEFAULT);

@@ -70,14 +70,14 @@ static int init_find_names(struct init *init, struct err *err)
     const char *address = options->address;
 
     (void)gethostname(host, sizeof host - 1);
-    if (address && address[0] == '[') /* as in a URL */
-        address++;
-    if (address)
-        (void)snprintf(init->address, sizeof init->address, "%.*s", (int)strcspn(address, "]"), address);
-    else if (!host_address_find(host, init->address, sizeof init->address))
+    if (address && host_address_read(address, init->address, sizeof init->address, err) < 0)
+        return -(int)ERR_USAGE;
+    if (!address && !host_address_find(host, init->address, sizeof init->address))
         return err_set(err, ERR_USAGE, "this host has no address that other hosts could use: name one with --address");
     host[strcspn(host, ".")] = '\0';
-    (void)text_copy(init->node_name, sizeof init->node_name, options->node_name ? options->node_name : host);
+    if (!text_copy(init->node_name, sizeof init->node_name, options->node_name ? options->node_name : host))
+        return err_set(err, ERR_USAGE, "the name of a node has at most %d bytes: name another with --node-name",
+                       NAME_SIZE - 1);
     size_t length = strlen(host);
     while (length > 0 && host[length - 1] >= '0' && host[length - 1] <= '9')
         length--;
@@ -185,14 +185,11 @@ static int init_make_password(char *ret, size_t size, struct err *err)
         failed = file_replace(PASSFILE, ret, (size_t)length, 0600, err);
     }
     if (!failed)
-        failed = file_read_text(PASSFILE, PASSFILE_SIZE, &text, err);
+        failed = file_read_text(PASSFILE, PASSFILE_BYTES_MAX, &text, err);
     if (failed)
         return failed;
-    const char *line = strstr((const char *)text.bytes, PASSFILE_START);
-    if (!line)
+    if (!invitation_find_password((const char *)text.bytes, PASSFILE_START, ret, size))
         return err_set(err, ERR_CONFIG, PASSFILE " has no line " PASSFILE_START "PASSWORD");
-    line += strlen(PASSFILE_START);
-    (void)snprintf(ret, size, "%.*s", (int)strcspn(line, "\n"), line);
     return 0;
 }
 
@@ -213,15 +210,13 @@ static int init_change_server(const struct init *init, struct err *err)
 {
     const struct debian_server *server = &init->server;
     bool joins = init->cli->options.join;
-    char path[PATH_SIZE + 16];
     char password[PASSFILE_SIZE];
 
-    (void)snprintf(path, sizeof path, "%s/pg_hba.conf", server->config_directory);
     int failed = joins ? 0 : init_make_password(password, sizeof password, err);
     if (!failed && !joins)
         failed = prepare_server(server->port, init->owner.name, password, err);
     if (!failed)
-        failed = prepare_hba(path, init->invitation.dbname, init->invitation.user, err);
+        failed = prepare_hba(server->hba_file, init->invitation.dbname, init->invitation.user, err);
     if (!failed && joins)
         failed = debian_keep_from_starting(server->config_directory, err);
     if (failed)

@@ -13,6 +13,7 @@
 #include "cli/control.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
+#include "cli/show/csv.h"
 #include "cli/table.h"
 #include "pg/connections/conninfo.h"
 #include "pg/repmgr/event_table.h"
@@ -42,8 +43,11 @@ static void print_csv(const json_t *events)
 
     for (size_t i = 0; i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
-        printf("%" PRId64 ",%s,%s,%s,%s\n", result_number(event, "node_id", 0), result_text(event, "node_name"),
-               result_text(event, "event"), result_true(event, "successful") ? "t" : "f", event_time(event, at));
+        printf("%" PRId64 ",", result_number(event, "node_id", 0));
+        csv_field(result_text(event, "node_name"), stdout);
+        putchar(',');
+        csv_field(result_text(event, "event"), stdout);
+        printf(",%s,%s\n", result_true(event, "successful") ? "t" : "f", event_time(event, at));
     }
 }
 

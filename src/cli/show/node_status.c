@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "cli/control.h"
+#include "cli/printable.h"
 #include "cli/say.h"
 #include "cli/show/csv.h"
 #include "cli/show/node_checks.h"
@@ -56,6 +57,7 @@ static void put_row(bool csv, const char *key, const char *format, ...)
     va_start(args, format);
     (void)text_vprint(value, sizeof value, format, args);
     va_end(args);
+    printable_make(value, "");
     if (csv)
         csv_row(key, value, stdout);
     else

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/printable.h"
+
 #define INDENT_MAX 20
 #define TEXT_MAX 4096
 
@@ -28,30 +30,20 @@ static const char *colour_code(enum page_colour colour)
     return codes[colour];
 }
 
-/* The columns of a UTF-8 text. Each character counts as one column. */
-static size_t columns_of(const char *text, size_t length)
-{
-    size_t columns = 0;
-
-    for (size_t i = 0; i < length; i++)
-        columns += ((unsigned char)text[i] & 0xc0) != 0x80;
-    return columns;
-}
-
 /* How many bytes of the text fit into a line. A word that is longer than a line gets its own line. */
 static size_t line_length(const char *text, size_t columns)
 {
     size_t fits = 0;
 
-    if (columns_of(text, strlen(text)) <= columns)
+    if (printable_columns(text, strlen(text)) <= columns)
         return strlen(text);
     for (size_t i = 0; text[i]; i++) {
         if (text[i] != ' ')
             continue;
-        if (columns_of(text, i) > columns && fits)
+        if (printable_columns(text, i) > columns && fits)
             break;
         fits = i;
-        if (columns_of(text, i) > columns)
+        if (printable_columns(text, i) > columns)
             break;
     }
     return fits ? fits : strlen(text);
@@ -59,15 +51,19 @@ static size_t line_length(const char *text, size_t columns)
 
 void page_put(const struct page *page, enum page_colour colour, const char *first, const char *format, ...)
 {
-    size_t indent = columns_of(first, strlen(first));
+    size_t indent = printable_columns(first, strlen(first));
     bool coloured = page->colour && colour != PAGE_PLAIN;
+    char label[TEXT_MAX];
     char text[TEXT_MAX];
     va_list args;
 
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    fprintf(page->out, "%s%s", coloured ? colour_code(colour) : "", first);
+    printable_make(text, "\n\t");
+    (void)text_copy(label, sizeof label, first);
+    printable_make(label, "");
+    fprintf(page->out, "%s%s", coloured ? colour_code(colour) : "", label);
     size_t used = indent;
     indent = indent < INDENT_MAX ? indent : INDENT_MAX;
     for (const char *at = text;;) {

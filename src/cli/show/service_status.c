@@ -1,6 +1,7 @@
 /* service_status.c - rmctl service status: repmgr's table of the daemons. */
 #include "cli/control.h"
 #include "cli/show/cluster_view.h"
+#include "cli/show/csv.h"
 #include "cli/table.h"
 
 #define NOT_SEEN (-1)
@@ -77,9 +78,12 @@ void service_view_csv(const struct cluster_view *view, const struct status *stat
     for (size_t i = 0; i < view->count; i++) {
         const struct cluster_row *row = &view->rows[i];
         struct service service = service_of(status, row);
-        fprintf(out, "%" PRId64 ",%s,%s,%d,%d,%" PRId64 ",%d,%" PRId64 ",%" PRId64 ",%s\n", row->node->node_id,
-                row->node->node_name, row->node->role, row->available == 0, service.running, service.pid,
-                service.paused, cluster_row_priority(row), service.seen_s, row->node->location);
+        fprintf(out, "%" PRId64 ",", row->node->node_id);
+        csv_field(row->node->node_name, out);
+        fprintf(out, ",%s,%d,%d,%" PRId64 ",%d,%" PRId64 ",%" PRId64 ",", row->node->role, row->available == 0,
+                service.running, service.pid, service.paused, cluster_row_priority(row), service.seen_s);
+        csv_field(row->node->location, out);
+        fputc('\n', out);
     }
 }
 

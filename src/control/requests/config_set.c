@@ -25,7 +25,7 @@ static bool config_set_begin(struct request *request)
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     struct config_set *set = request->task;
     const struct setting *row = settings_find(set->name);
-    char hint[2 * PATH_SIZE] = "\"rmctl config show\" lists the settings";
+    char hint[2 * PATH_SIZE] = "\"rmctl config show\" lists the settings. A parameter of PostgreSQL needs --postgresql";
     char warning[TEXT_SIZE * 2];
     struct err err = { 0 };
 

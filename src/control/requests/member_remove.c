@@ -73,7 +73,7 @@ static struct command member_remove_command(const struct member_remove *task)
 }
 
 /* A number is never taken for a name: another node may have that name. */
-static const struct member *member_remove_find(const struct request *request)
+static const struct member *member_remove_find(struct request *request)
 {
     const struct member_remove *task = request->task;
     const struct manager *manager = request->control->manager;

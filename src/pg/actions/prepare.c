@@ -1,4 +1,7 @@
 /* prepare.c - a role, a database, some settings and a rule for other hosts. See prepare.h. */
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "base/file.h"
@@ -127,6 +130,7 @@ int prepare_hba(const char *path, const char *dbname, const char *role, struct e
 {
     static const char comment[] = "# Added by rmctl init: raftmgr connects from the other hosts of the cluster.\n";
     char rule[HBA_RULE_MAX];
+    char target[PATH_MAX];
     struct stat found;
     AUTO(buf) old;
     AUTO(buf) text;
@@ -143,5 +147,8 @@ int prepare_hba(const char *path, const char *dbname, const char *role, struct e
     buf_put(&text, old.bytes, strlen((const char *)old.bytes));
     if (text.failed)
         return err_set(err, ERR_MEMORY, "out of memory");
-    return file_replace(path, text.bytes, text.length, stat(path, &found) == 0 ? found.st_mode & 0777 : 0600, err);
+    /* A link stays a link. */
+    if (!realpath(path, target) || stat(target, &found) < 0)
+        return err_set_errno(err, errno, "could not look at '%s'", path);
+    return file_replace(target, text.bytes, text.length, found.st_mode & 0777, err);
 }

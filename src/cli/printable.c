@@ -1,0 +1,54 @@
+/* printable.c - see printable.h. */
+#include "cli/printable.h"
+
+#include <locale.h>
+#include <wchar.h>
+
+#include "base/utf8.h"
+
+void printable_make(char *text, const char *kept)
+{
+    const char *end = text + strlen(text);
+    char *to = text;
+
+    for (const char *at = text; at < end;) {
+        const char *from = at;
+        uint32_t code = utf8_next(&at, end);
+        if (utf8_is_control(code) && !strchr(kept, *from)) {
+            *to++ = code == '\t' || code == '\n' ? ' ' : '?';
+            continue;
+        }
+        memmove(to, from, (size_t)(at - from));
+        to += at - from;
+    }
+    *to = '\0';
+}
+
+/* The C library knows widths only in a locale with UTF-8. Without one, each character counts as one column. */
+static size_t printable_width(uint32_t code)
+{
+    static locale_t utf8;
+    static bool asked;
+
+    if (code < 0x80 || code == UTF8_INVALID)
+        return 1;
+    if (!asked)
+        utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL);
+    asked = true;
+    if (!utf8)
+        return 1;
+    locale_t before = uselocale(utf8);
+    int width = wcwidth((wchar_t)code);
+    (void)uselocale(before);
+    return width < 0 ? 1 : (size_t)width;
+}
+
+size_t printable_columns(const char *text, size_t length)
+{
+    const char *end = text + length;
+    size_t columns = 0;
+
+    while (text < end)
+        columns += printable_width(utf8_next(&text, end));
+    return columns;
+}
