@@ -28,6 +28,7 @@
 #include "daemon/membership/founding.h"
 #include "daemon/membership/identity.h"
 #include "daemon/membership/join.h"
+#include "daemon/membership/older_peers.h"
 #include "member/manager.h"
 #include "net/net.h"
 #include "pg/pg.h"
@@ -67,6 +68,7 @@ struct daemon {
     struct preparation *preparation;   /* likewise */
     struct founding founding;
     struct join join;
+    struct older_peers older_peers;
     struct admission admission;
     struct addresses addresses;
     uint64_t peers[ADDRESSES_MAX]; /* raft ids that have a peer connection */

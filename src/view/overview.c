@@ -93,6 +93,12 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
                : facts->settings->node_kind == NODE_WITNESS
                    ? "members to ask: set join to host:port of a member and restart raftmgrd"
                    : "\"rmctl primary register\", which founds the cluster on the running server of this host";
+    if (standing != STANDING_REMOVED && status_cluster(facts)->origin == ORIGIN_FORMAT0_OPEN)
+        return status_cluster(facts)->pause == PAUSE_ON
+                   ? "the upgrade from format 0: the other hosts run an older raftmgr, or none. Install this version "
+                     "on them"
+                   : "the upgrade from format 0, but failover was not paused: run \"rmctl pause\" on a host with the "
+                     "older raftmgr, then install this version on all hosts";
     if (standing == STANDING_JOINING || standing == STANDING_REMOVED)
         return facts->join_problem[0] ? facts->join_problem : "its admission by the members";
     if (manager_snapshot(facts->manager).node->hello && status_cut_off_us(facts) == 0)

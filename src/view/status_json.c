@@ -323,7 +323,7 @@ static json_t *json_format(const struct overview *overview)
     json_t *part = json_object();
     uint32_t held_at = upgrade_held_at(overview->cluster);
 
-    json_put_number(part, "agreed", overview->cluster->format);
+    json_put_number(part, "agreed", overview->cluster->origin == ORIGIN_FORMAT0_OPEN ? 0 : overview->cluster->format);
     json_put_number(part, "newest", overview->upgrade.wanted);
     json_put_number(part, "held_at", held_at != 0 ? (int64_t)held_at : NOT_KNOWN);
     json_put_text(part, "waiting_for", overview->upgrade_waits_for[0] ? overview->upgrade_waits_for : NULL);

@@ -2,6 +2,8 @@
 #include "core/log/apply.h"
 
 #include "core/log/check.h"
+#include "core/log/codec.h"
+#include "core/log/format0.h"
 #include "core/log/rules.h"
 
 /* A proposal does not outlive its proposer's restart (R35). */
@@ -12,7 +14,7 @@ static bool proposer_current(const struct cluster *cluster, const struct command
     return proposer && proposer->start_no == command->start_no && command->start_no != 0;
 }
 
-static enum apply_result apply_run_rule(struct cluster *cluster, const struct command *command, char *reason)
+rule_fn rules_of(enum command_kind kind)
 {
     static const rule_fn rules[COMMAND_COUNT] = {
 #define COMMAND(number, kind, name, fields, rule) [number] = (rule),
@@ -20,7 +22,14 @@ static enum apply_result apply_run_rule(struct cluster *cluster, const struct co
 #undef COMMAND
     };
 
-    if (command->kind >= COMMAND_COUNT || !rules[command->kind])
+    return kind < COMMAND_COUNT ? rules[kind] : NULL;
+}
+
+static enum apply_result apply_run_rule(struct cluster *cluster, const struct command *command, char *reason)
+{
+    rule_fn rule = rules_of(command->kind);
+
+    if (!rule)
         return rules_refuse(reason, "unknown command");
     if (cluster->cluster_id == 0 && command->kind != COMMAND_FOUND)
         return rules_refuse(reason, "the cluster is not founded");
@@ -29,7 +38,7 @@ static enum apply_result apply_run_rule(struct cluster *cluster, const struct co
         command->kind == COMMAND_FOUND || command->kind == COMMAND_HELLO || command->kind == COMMAND_BEGIN_ANEW;
     if (!first && !proposer_current(cluster, command))
         return rules_refuse(reason, "the daemon that sent it has restarted since, or is not a member");
-    return rules[command->kind](cluster, command, reason);
+    return rule(cluster, command, reason);
 }
 
 /* The members are the largest part of the state, so unused entries are not copied. */
@@ -68,4 +77,20 @@ enum apply_result cluster_apply(struct cluster *cluster, const struct command *c
     if (result != APPLY_OK)
         apply_copy_state(cluster, &before);
     return result;
+}
+
+int cluster_apply_entry(struct cluster *cluster, const uint8_t *bytes, size_t length, struct applied_entry *ret,
+                        struct err *err)
+{
+    ret->reason[0] = '\0';
+    if (format0_takes(cluster, bytes, length)) {
+        ret->result = format0_apply(cluster, bytes, length, &ret->command, ret->reason);
+        /* Format 0 has no invariants, and the rules that follow rely on them. */
+        const char *broken = cluster->origin == ORIGIN_FORMAT0_CLOSED ? cluster_check(cluster) : NULL;
+        return broken ? err_set(err, ERR_CORRUPT, "%s", broken) : 0;
+    }
+    int failed = command_decode(bytes, length, &ret->command, err);
+    if (!failed)
+        ret->result = cluster_apply(cluster, &ret->command, ret->reason);
+    return failed;
 }

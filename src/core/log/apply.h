@@ -10,6 +10,7 @@
 #ifndef RAFTMGR_CORE_LOG_APPLY_H
 #define RAFTMGR_CORE_LOG_APPLY_H
 
+#include "base/err.h"
 #include "core/log/command.h"
 
 /*
@@ -17,5 +18,15 @@
  * cluster->version with every result. Aborts if it finds that the state was unsound before.
  */
 enum apply_result cluster_apply(struct cluster *cluster, const struct command *command, char *ret_reason);
+
+struct applied_entry {
+    struct command command;
+    enum apply_result result;
+    char reason[TEXT_SIZE];
+};
+
+/* Reads the next entry of the log by its format, and applies it. ERR_CORRUPT: this member must not go on. */
+int cluster_apply_entry(struct cluster *cluster, const uint8_t *bytes, size_t length, struct applied_entry *ret,
+                        struct err *err);
 
 #endif

@@ -13,7 +13,6 @@
 #include "core/log/timelines.h"
 #include "core/policy.h"
 #include "core/shared_parameters.h"
-#include "core/types.h"
 
 #define REQUIREMENTS_MAX 2           /* the current one and one older (R1) */
 #define VOTERS_MIN 3                 /* the number of voters does not fall below this by itself */
@@ -151,6 +150,7 @@ struct cluster {
         known_timelines[KNOWN_TIMELINES_MAX]; /* oldest first; other numbers up to timeline_max are foreign (R36) */
     struct operation operation;
     enum pause_state pause;
+    enum origin origin;
     uint64_t pause_version; /* of its last change: a command about an earlier pause is refused */
     struct shared_parameters shared;
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */

@@ -1,6 +1,7 @@
 /* codec_cluster.c - the whole agreed state as bytes: the content of a snapshot. */
 #include "core/log/codec.h"
 #include "core/log/codec_walk.h"
+#include "core/log/format0.h"
 
 #include <stdlib.h>
 
@@ -83,7 +84,7 @@ static void walk_record(struct walk *walk, struct record *record)
         record->former_primary = former_primary_of_format_1(record);
 }
 
-static void walk_records(struct walk *walk, struct cluster *cluster)
+void walk_records(struct walk *walk, struct cluster *cluster)
 {
     walk_u64(walk, &cluster->record_count);
     uint64_t kept = cluster->record_count < RECORDS_MAX ? cluster->record_count : RECORDS_MAX;
@@ -133,10 +134,19 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     walk_u64(walk, &cluster->shared.version);
     walk_text(walk, cluster->shared.text, sizeof cluster->shared.text);
     walk_records(walk, cluster);
+    if (walk->format < 2)
+        return;
+    bool of_format0 = cluster->origin != ORIGIN_LATER;
+    walk_bool(walk, &of_format0);
+    cluster->origin = of_format0 ? ORIGIN_FORMAT0_CLOSED : ORIGIN_LATER;
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)
 {
+    if (cluster->origin == ORIGIN_FORMAT0_OPEN) {
+        format0_cluster_encode(cluster, to);
+        return;
+    }
     struct walk walk = walk_writer(to, cluster->format);
 
     walk_cluster(&walk, (struct cluster *)cluster); /* a writer changes nothing */
@@ -147,6 +157,8 @@ int cluster_decode(const uint8_t *bytes, size_t length, struct cluster *ret_clus
     struct walk walk = walk_reader(bytes, length);
     struct cluster cluster;
 
+    if (format0_may_be_state(bytes, length) && format0_cluster_decode(bytes, length, ret_cluster))
+        return 0;
     memset(&cluster, 0, sizeof cluster);
     cluster.format = walk.format;
     walk_cluster(&walk, &cluster);

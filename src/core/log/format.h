@@ -27,6 +27,13 @@
 #define FORMAT_MAX_SETTING "format_max"
 #define FORMAT_MAX_PARAMETER "raftmgr.format_max"
 
+/* Whether the cluster was founded in format 0 (format0.h). */
+enum origin {
+    ORIGIN_LATER = 0,
+    ORIGIN_FORMAT0_OPEN = 1,   /* its log is still read as format 0; `format` is 1 meanwhile */
+    ORIGIN_FORMAT0_CLOSED = 2, /* FORMAT has ended that */
+};
+
 /* A value that names no format is written in the newest one. */
 static inline uint32_t format_or_newest(uint32_t format)
 {

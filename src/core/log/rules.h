@@ -28,6 +28,9 @@ void rules_drop_slot(struct cluster *cluster, const struct member *member);
  */
 const struct member *rules_find_stuck_removal(const struct cluster *cluster, const struct policy *next);
 
+/* apply.c: the rule of this kind of command; NULL: there is none. */
+rule_fn rules_of(enum command_kind kind);
+
 /* Shared by the rules. */
 struct member *rules_member(struct cluster *cluster, int32_t node_id);
 enum apply_result rules_refuse(char *reason, const char *format, ...) PRINTF_LIKE(2, 3);

@@ -1,0 +1,113 @@
+/*
+ * test_format_steps.c - today's rules do with a command of an earlier format exactly what its release did: the same
+ * result, and the same state, byte for byte. The releases recorded the steps themselves (tests/upgrade/recorder.c).
+ *
+ * `make test-upgrade` records many more, and names their directory in RAFTMGR_STEPS.
+ */
+#include "core/log/apply.h"
+#include "core/log/check.h"
+#include "core/log/codec.h"
+#include "core/log/format0.h"
+#include "unit.h"
+#include "upgrade/step_hash.h"
+
+#include <stdlib.h>
+
+#define SHOWN_MAX 5
+#define FORMAT_0_COMMANDS 20
+#define FORMAT_1_COMMANDS 29
+
+enum field { FIELD_MARK, FIELD_CLASS, FIELD_STATE, FIELD_COMMAND, FIELD_RESULT, FIELD_HASH, FIELD_COUNT };
+
+static void read_hex(const char *hex, struct buf *ret)
+{
+    buf_init(ret, SNAPSHOT_BYTES_MAX);
+    for (; hex[0] && hex[1]; hex += 2) {
+        const char pair[] = { hex[0], hex[1], '\0' };
+        buf_put_u8(ret, (uint8_t)strtoul(pair, NULL, 16));
+    }
+}
+
+static bool read_state(uint32_t format, const struct buf *bytes, struct cluster *ret_cluster)
+{
+    if (format == 0)
+        return format0_cluster_decode(bytes->bytes, bytes->length, ret_cluster);
+    return cluster_decode(bytes->bytes, bytes->length, ret_cluster, NULL) == 0 && ret_cluster->origin == ORIGIN_LATER;
+}
+
+/* What differs from the recorded step; NULL: nothing. */
+static const char *repeat_step(uint32_t format, char *const fields[FIELD_COUNT], bool applied_kinds[UINT8_MAX + 1])
+{
+    static struct cluster cluster;
+    static struct applied_entry applied;
+    AUTO(buf) state;
+    AUTO(buf) command;
+
+    read_hex(fields[FIELD_STATE], &state);
+    read_hex(fields[FIELD_COMMAND], &command);
+    if (!read_state(format, &state, &cluster))
+        return "the state is not read as this format";
+    if (format == 0 && cluster.cluster_id != 0 && !format0_takes(&cluster, command.bytes, command.length))
+        return "the command is not read as format 0";
+    if (format == 0)
+        applied.result = format0_apply(&cluster, command.bytes, command.length, &applied.command, applied.reason);
+    else if (cluster_apply_entry(&cluster, command.bytes, command.length, &applied, NULL) < 0)
+        return "the command cannot be read";
+    if (applied.result != strtoul(fields[FIELD_RESULT], NULL, 10))
+        return "another result";
+    applied_kinds[applied.command.kind] |= applied.result == APPLY_OK;
+    state.length = 0;
+    if (cluster.cluster_id == 0)
+        cluster.format = 1;
+    cluster_encode(&cluster, &state);
+    return step_hash(state.bytes, state.length) == strtoull(fields[FIELD_HASH], NULL, 16) ? NULL : "another state";
+}
+
+/* Returns how many kinds of commands have taken effect. */
+static uint32_t repeat_steps(uint32_t format)
+{
+    const char *directory = getenv("RAFTMGR_STEPS");
+    bool applied_kinds[UINT8_MAX + 1] = { false };
+    uint32_t different = 0, kinds = 0;
+    char path[PATH_SIZE];
+    char *line = NULL;
+    size_t size = 0;
+
+    (void)snprintf(path, sizeof path, "%s/%" PRIu32 "/steps.txt", directory ? directory : "tests/golden/format",
+                   format);
+    FILE *file = fopen(path, "re");
+    CU_ASSERT_PTR_NOT_NULL(file);
+    for (uint32_t number = 1; file && getline(&line, &size, file) > 0; number++) {
+        char *fields[FIELD_COUNT];
+        char *rest = line;
+        for (int i = 0; i < FIELD_COUNT; i++)
+            fields[i] = strsep(&rest, "\t");
+        const char *difference = fields[FIELD_HASH] ? repeat_step(format, fields, applied_kinds) : "it is cut off";
+        if (difference && different++ < SHOWN_MAX)
+            printf("\n%s:%" PRIu32 ": %s: %s\n", path, number, fields[FIELD_CLASS], difference);
+    }
+    free(line);
+    if (file)
+        (void)fclose(file);
+    CU_ASSERT_EQUAL(different, 0);
+    for (size_t i = 0; i < ARRAY_LEN(applied_kinds); i++)
+        kinds += applied_kinds[i];
+    return kinds;
+}
+
+static void format_0_keeps_its_rules(void)
+{
+    CU_ASSERT_EQUAL(repeat_steps(0), FORMAT_0_COMMANDS);
+}
+
+static void format_1_keeps_its_rules(void)
+{
+    CU_ASSERT_EQUAL(repeat_steps(1), FORMAT_1_COMMANDS);
+}
+
+static const struct unit_test tests[] = {
+    { "each command of format 0 does what it did in its release", format_0_keeps_its_rules },
+    { "each command of format 1 does what it did in its release", format_1_keeps_its_rules },
+};
+
+const struct unit_suite suite_format_steps = UNIT_SUITE("format_steps", tests);

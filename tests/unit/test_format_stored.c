@@ -1,0 +1,296 @@
+/*
+ * test_format_stored.c - the files that each release has stored open whole: the identity, the Raft log with its
+ * snapshot, and the state that they lead to. The daemons of those releases wrote the files in tests/golden/format, and
+ * said what is expected (tests/upgrade/store).
+ */
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "consensus/consensus.h"
+#include "core/log/apply.h"
+#include "core/log/check.h"
+#include "core/log/codec.h"
+#include "core/log/format0.h"
+#include "daemon/membership/identity.h"
+#include "unit.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FILE_BYTES_MAX (16u << 20)
+#define LINES_BYTES 32768
+#define ADDRESS "127.0.0.1:7654" /* of a lone voter, which calls nobody */
+
+static struct settings settings;
+static struct cluster cluster;
+static char lines[LINES_BYTES];
+
+static void copy_files(const char *from, const char *to)
+{
+    DIR *directory = opendir(from);
+
+    CU_ASSERT_PTR_NOT_NULL(directory);
+    CU_ASSERT_EQUAL(mkdir(to, 0700), 0);
+    for (const struct dirent *entry; directory && (entry = readdir(directory));) {
+        char source[2 * PATH_SIZE], target[2 * PATH_SIZE];
+        AUTO(buf) bytes;
+        buf_init(&bytes, FILE_BYTES_MAX);
+        (void)text_print(source, sizeof source, "%s/%s", from, entry->d_name);
+        (void)text_print(target, sizeof target, "%s/%s", to, entry->d_name);
+        if (file_read(source, &bytes, NULL) == 0) /* no directory */
+            CU_ASSERT_EQUAL(file_replace(target, bytes.bytes, bytes.length, 0600, NULL), 0);
+    }
+    if (directory)
+        (void)closedir(directory);
+}
+
+static int apply(void *ctx, const uint8_t *bytes, size_t length, struct err *err)
+{
+    static struct applied_entry applied;
+
+    return cluster_apply_entry(ctx, bytes, length, &applied, err);
+}
+
+static int restore(void *ctx, const uint8_t *bytes, size_t length, struct err *err)
+{
+    return cluster_decode(bytes, length, ctx, err);
+}
+
+static int snapshot(void *ctx, struct buf *ret_state)
+{
+    cluster_encode(ctx, ret_state);
+    return 0;
+}
+
+static void changed(void *ctx)
+{
+    (void)ctx;
+}
+
+/* As the only voter, the member commits its whole log at once, and applies it. */
+static void apply_log(const char *directory, const struct identity *identity)
+{
+    const struct consensus_config config = { .directory = directory,
+                                             .id = identity->raft_id,
+                                             .address = ADDRESS,
+                                             .election_timeout_ms = identity->raft_election_timeout_ms,
+                                             .heartbeat_ms = identity->raft_heartbeat_ms };
+    const struct consensus_callbacks callbacks = {
+        .ctx = &cluster, .apply = apply, .restore = restore, .snapshot = snapshot, .changed = changed
+    };
+    struct consensus_status status = { .role = CONSENSUS_FOLLOWER };
+    struct consensus *consensus = NULL;
+    int64_t deadline_us = clock_boot_us() + 30000000;
+    struct err err = { 0 };
+    uv_loop_t loop;
+
+    memset(&cluster, 0, sizeof cluster);
+    CU_ASSERT_EQUAL_FATAL(consensus_recover(directory, identity->raft_id, ADDRESS, &err), 0);
+    (void)uv_loop_init(&loop);
+    CU_ASSERT_EQUAL_FATAL(consensus_open(&consensus, &loop, &config, &callbacks, &err), 0);
+    while (status.role != CONSENSUS_LEADER && status.role != CONSENSUS_DOWN && clock_boot_us() < deadline_us) {
+        (void)uv_run(&loop, UV_RUN_ONCE);
+        consensus_status(consensus, &status);
+    }
+    CU_ASSERT_STRING_EQUAL(status.problem, "");
+    CU_ASSERT_EQUAL(status.role, CONSENSUS_LEADER);
+    consensus_close(consensus, NULL, NULL);
+    (void)uv_run(&loop, UV_RUN_DEFAULT);
+    (void)uv_loop_close(&loop);
+}
+
+static PRINTF_LIKE(1, 2) void put(const char *format, ...)
+{
+    size_t used = strlen(lines);
+    va_list args;
+
+    va_start(args, format);
+    (void)text_vprint(lines + used, sizeof lines - used, format, args);
+    va_end(args);
+}
+
+static void put_members(void)
+{
+    for (const struct member *member = cluster.members; member < cluster.members + cluster.member_count; member++) {
+        char slot[NAME_SIZE] = "-";
+        if (member->kind == NODE_DATA)
+            member_slot(member, slot);
+        put("member %d %s %s at %s priority %d registered %d voter %d %s slot %s start %" PRIu64 "\n", member->node_id,
+            member->name, member->kind == NODE_DATA ? "data" : "witness", member->location, member->priority,
+            member->registered, member->voter, member->address, slot, member->start_no);
+    }
+    for (uint32_t i = cluster.requirement_count; i > 0; i--) {
+        const struct requirement *requirement = &cluster.requirements[i - 1];
+        put("requirement %" PRIu64 " token %" PRIu64 " k %" PRIu32 " of", requirement->version, requirement->token.no,
+            requirement->k);
+        for (uint32_t j = 0; j < requirement->count; j++) {
+            const struct member *member = cluster_member_by_directory(&cluster, requirement->directories[j]);
+            if (member)
+                put(" %d", member->node_id);
+        }
+        put("\n");
+    }
+}
+
+/* The settings that the release had. */
+static void put_settings(const char *expected)
+{
+    struct shared_parameter row;
+
+    for (const char *at = expected; (at = strstr(at, "\nsetting ")); at++) {
+        char name[NAME_SIZE] = "", value[SETTING_TEXT_SIZE] = "";
+        (void)sscanf(at, "\nsetting %63s", name);
+        CU_ASSERT_EQUAL(settings_policy_get(&cluster.policy, name, value, sizeof value), 0);
+        put("setting %s %s\n", name, value);
+    }
+    for (const char *at = cluster.shared.text; (at = shared_next(at, &row));)
+        put("parameter %s %s\n", row.name, row.value);
+}
+
+static void put_events(void)
+{
+    for (uint64_t i = cluster.record_count; i > 0 && cluster.record_count - i < RECORDS_MAX; i--) {
+        const struct record *record = &cluster.records[(i - 1) % RECORDS_MAX];
+        char moment[32];
+        clock_wall_text(record->wall_us, moment, sizeof moment);
+        put("event %.19s %d %s%s%s\n", moment, record->node_id, record_name(record->kind), record->text[0] ? " " : "",
+            record->text);
+    }
+}
+
+static void check_lines(const struct identity *identity, const char *expected)
+{
+    lines[0] = '\0';
+    put("node %d start %" PRIu64 "\n", settings.node_id, identity->start_no - 1);
+    put("cluster %016" PRIx64 " system %" PRIu64 " epoch %" PRIu32 "\n", cluster.cluster_id, cluster.system_identifier,
+        cluster.epoch);
+    put("paused %d\n", cluster.pause != PAUSE_OFF);
+    put("primary %d token %" PRIu64 " timeline %" PRIu32 "\n", cluster.primary.node_id, cluster.primary.token.no,
+        cluster.primary.timeline.no);
+    put_members();
+    put_settings(expected);
+    put_events();
+    if (strcmp(lines, expected) != 0)
+        printf("\nexpected:\n%s\nfound:\n%s\n", expected, lines);
+    CU_ASSERT_STRING_EQUAL(lines, expected);
+}
+
+/* The member's own files agree with the state. */
+static void check_identity(const struct identity *identity)
+{
+    const struct member *self = cluster_member(&cluster, settings.node_id);
+    struct directory_id directory = { 0 };
+    uint64_t cluster_id = 0;
+
+    CU_ASSERT_EQUAL(identity_read_directory(identity, &cluster_id, &directory, NULL), 0);
+    CU_ASSERT_EQUAL(cluster_id, cluster.cluster_id);
+    CU_ASSERT_EQUAL(identity->cluster_id, cluster.cluster_id);
+    CU_ASSERT_EQUAL(identity->system_identifier, cluster.system_identifier);
+    CU_ASSERT(self && self->raft_id == identity->raft_id && directory_is(self->directory, directory));
+    CU_ASSERT(identity->begun && !identity->removed && !identity->alone);
+}
+
+static void open_stored(uint32_t format, const char *name)
+{
+    static unsigned opened;
+    struct identity identity = { .settings = &settings, .config_path = "raftmgr.conf" };
+    char stored[PATH_SIZE / 2], from[PATH_SIZE], to[PATH_SIZE + 8];
+    AUTO(buf) expected = { 0 };
+
+    (void)text_print(stored, sizeof stored, "tests/golden/format/%" PRIu32 "/%s", format, name);
+    (void)text_print(from, sizeof from, "%s/expected.txt", stored);
+    CU_ASSERT_EQUAL_FATAL(file_read_text(from, LINES_BYTES, &expected, NULL), 0);
+    settings.node_id = (int32_t)strtol((const char *)expected.bytes + strlen("node "), NULL, 10);
+    (void)text_print(settings.data_directory, sizeof settings.data_directory, "%s/data", stored);
+    (void)text_print(to, sizeof to, "stored-%u", ++opened);
+    (void)unit_path(settings.state_directory, sizeof settings.state_directory, to);
+    (void)text_print(from, sizeof from, "%s/state", stored);
+    copy_files(from, settings.state_directory);
+    (void)text_print(from, sizeof from, "%s/state/raft", stored);
+    (void)text_print(to, sizeof to, "%s/raft", settings.state_directory);
+    copy_files(from, to);
+
+    CU_ASSERT_EQUAL_FATAL(identity_open(&identity, NULL), 0);
+    apply_log(to, &identity);
+    CU_ASSERT_PTR_NULL(cluster_check(&cluster));
+    CU_ASSERT_EQUAL(cluster.origin, format == 0 ? ORIGIN_FORMAT0_OPEN : ORIGIN_LATER);
+    CU_ASSERT_EQUAL(cluster.format, format == 0 ? 1 : format);
+    check_lines(&identity, (const char *)expected.bytes);
+    check_identity(&identity);
+    (void)close(identity.lock_fd);
+}
+
+static void open_both(uint32_t format)
+{
+    open_stored(format, "log");
+    open_stored(format, "snapshot");
+}
+
+static void format_0_opens(void)
+{
+    open_both(0);
+}
+
+static void format_1_opens(void)
+{
+    open_both(1);
+}
+
+static enum apply_result apply_today(enum command_kind kind, uint32_t format)
+{
+    static struct applied_entry applied;
+    const struct member *proposer = &cluster.members[0];
+    struct command command = {
+        .kind = kind, .format = format, .raft_id = proposer->raft_id, .start_no = proposer->start_no + 1
+    };
+    AUTO(buf) bytes;
+
+    buf_init(&bytes, COMMAND_BYTES_MAX);
+    if (kind == COMMAND_HELLO)
+        member_profile(proposer, &command.hello.profile);
+    command_encode(&command, &bytes);
+    CU_ASSERT_EQUAL(cluster_apply_entry(&cluster, bytes.bytes, bytes.length, &applied, NULL), 0);
+    return applied.result;
+}
+
+static enum origin origin_after_snapshot(void)
+{
+    static struct cluster restored;
+    AUTO(buf) bytes;
+
+    buf_init(&bytes, SNAPSHOT_BYTES_MAX);
+    cluster_encode(&cluster, &bytes);
+    CU_ASSERT_EQUAL(cluster_decode(bytes.bytes, bytes.length, &restored, NULL), 0);
+    CU_ASSERT_EQUAL(restored.version, cluster.version);
+    return restored.origin;
+}
+
+static void only_format_ends_format_0(void)
+{
+    static struct cluster before;
+
+    open_stored(0, "log");
+    before = cluster;
+    CU_ASSERT_EQUAL(apply_today(COMMAND_HELLO, 1), APPLY_REFUSED);
+    CU_ASSERT_EQUAL(apply_today(COMMAND_HELLO, 2), APPLY_REFUSED);
+    CU_ASSERT_EQUAL(cluster.version, before.version + 2);
+    CU_ASSERT_EQUAL(origin_after_snapshot(), ORIGIN_FORMAT0_OPEN);
+
+    CU_ASSERT_EQUAL(apply_today(COMMAND_FORMAT, 2), APPLY_OK);
+    CU_ASSERT_EQUAL(cluster.format, 2);
+    CU_ASSERT_EQUAL(cluster.policy.lease_ttl_ms, before.policy.lease_ttl_ms);
+    CU_ASSERT_EQUAL(settings_policy_check(&cluster.policy, NULL), 0);
+    CU_ASSERT_EQUAL(origin_after_snapshot(), ORIGIN_FORMAT0_CLOSED);
+    CU_ASSERT_EQUAL(apply_today(COMMAND_HELLO, 2), APPLY_OK);
+    CU_ASSERT_NOT_EQUAL(apply_today(COMMAND_FORMAT, 2), APPLY_OK);
+}
+
+static const struct unit_test tests[] = {
+    { "the files of format 0 lead to the state that its daemon showed", format_0_opens },
+    { "the files of format 1 lead to the state that its daemon showed", format_1_opens },
+    { "a log of format 0 takes no newer command before FORMAT, and all after it", only_format_ends_format_0 },
+};
+
+const struct unit_suite suite_format_stored = UNIT_SUITE("format_stored", tests);
