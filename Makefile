@@ -437,5 +437,5 @@ dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 clean: ## remove what was built, but for the fetched libraft
 	rm -rf $(addprefix $(BUILD)/,obj bin gen test lint log deb sanitized asan clang cover) $(wildcard $(BUILD)/raftmgr[-_]*)
 
-include tools/docs.mk tools/lint.mk
+include tools/docs.mk tools/lint.mk tools/upgrade.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)

@@ -1,0 +1,39 @@
+# The upgrade from earlier releases. They are built from the git history, each in a directory of its own.
+
+.PHONY: releases test-upgrade test-upgrade-hosts
+
+# The commits of format 0 and format 1.
+RELEASES := 02c6a0d 33cd4d1
+RELEASES_DIR := $(BUILD)/releases
+UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes upgrade-0-without-pause upgrade-1-rolling \
+	upgrade-1-mixed
+
+$(RELEASES_DIR)/%/Makefile:
+	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }
+	@mkdir -p $(@D)/build
+	git archive $* | tar -x -C $(@D)
+	@ln -sfn $(CURDIR)/build/deps $(@D)/build/deps
+
+$(RELEASES_DIR)/%/build/recorder.o: tests/upgrade/recorder.c tests/upgrade/step_hash.h $(RELEASES_DIR)/%/Makefile
+	$(call says,CC)
+	$(Q)$(CC) $(CSTD) $(WARN) $(OPT) -fPIE -I$(RELEASES_DIR)/$*/src -Itests -c -o $@ $<
+
+# The simulator of a release, and its suite that applies commands at random, get the recorder in front of the rules.
+$(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
+	@rm -f $(@D)/build/bin/raftmgr-sim $(@D)/build/bin/unit-cluster_settings
+	+$(MAKE) -C $(@D) BUILD=build WERROR= all
+	+$(MAKE) -C $(@D) BUILD=build WERROR= LDFLAGS="-Wl,--wrap=cluster_apply build/recorder.o" T=cluster_settings \
+		UNIT_DIRS="base core" sim-bin unit-bin
+	@touch $@
+
+.PRECIOUS: $(RELEASES_DIR)/%/Makefile $(RELEASES_DIR)/%/build/recorder.o
+
+releases: $(patsubst %,$(RELEASES_DIR)/%/built,$(RELEASES))
+
+test-upgrade: deps ## build the earlier releases, compare their rules with today's, and upgrade real clusters of them
+	+@$(MAKE) $(PARALLEL) all helpers releases unit-bin T=format_steps
+	@tools/tally.sh $(BUILD)/log "steps=tests/upgrade/steps" "upgrades=tests/live/run $(UPGRADE_TRIALS)"
+
+test-upgrade-hosts: deb ## the same with Debian packages on new hosts, which HOSTS=PROGRAM lends
+	+@$(MAKE) $(PARALLEL) releases
+	HOSTS="$(HOSTS)" tests/packages/upgrade $(BUILD)/raftmgr_$(VERSION)_*.deb $(RELEASES_DIR)
