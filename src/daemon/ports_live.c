@@ -220,6 +220,9 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
 
     if (hello->kind == NET_REQUEST)
         return true;
+    if (daemon->consensus && hello->cluster_id == daemon->identity.cluster_id &&
+        !older_peers_admit(&daemon->older_peers, daemon->net, hello, clock_boot_us(), ret_reason, size))
+        return false;
     switch (live_judge_peer(daemon, hello).verdict) {
     case ADMIT_WELCOME:
         if (addresses_greeted(&daemon->addresses, hello))
@@ -361,6 +364,7 @@ void live_keep_peers(struct daemon *daemon)
     const struct addresses *addresses = &daemon->addresses;
     uint64_t peers[ADDRESSES_MAX] = { 0 };
 
+    older_peers_turn(&daemon->older_peers, daemon->net, daemon->manager, clock_boot_us());
     if (daemon->peers_version == cluster->version || cluster->cluster_id == 0)
         return;
     daemon->peers_version = cluster->version;
@@ -453,12 +457,13 @@ void live_note_raft(struct daemon *daemon)
 static void live_note_logged(void *ctx, const uint8_t *bytes, size_t length, bool state)
 {
     struct daemon *daemon = ctx;
-    struct command command;
+    struct applied_entry applied;
 
     if (state)
         (void)cluster_decode(bytes, length, &daemon->logged, NULL);
-    else if (command_decode(bytes, length, &command, NULL) == 0)
-        (void)cluster_apply(&daemon->logged, &command, NULL);
+    else if (cluster_apply_entry(&daemon->logged, bytes, length, &applied, NULL) < 0)
+        return;
+    older_peers_note_state(daemon->net, &daemon->logged);
 }
 
 static void raft_moved(void *ctx)

@@ -124,6 +124,15 @@ static void begin_anew(struct manager *manager, int64_t now_us)
         manager->hello_at_us = now_us;
 }
 
+/* A log of format 0 takes no newer command before FORMAT. Only newer programs have elected this leader (format0.h). */
+static void end_format0(struct manager *manager, int64_t now_us)
+{
+    struct command command = { .kind = COMMAND_FORMAT, .format = 2 };
+
+    if (manager->lead.raft.leader && manager_submit(manager, &command, now_us, NULL) == 0)
+        manager->hello_at_us = now_us;
+}
+
 /*
  * Proposes HELLO. Until the HELLO of this start is applied, this member neither grants nor takes a lease, and neither
  * starts nor changes PostgreSQL (R10).
@@ -134,6 +143,10 @@ static void say_hello(struct manager *manager, int64_t now_us)
 
     if (manager->node.hello || !self || (manager->hello_at_us != 0 && now_us - manager->hello_at_us < HELLO_EVERY_US))
         return;
+    if (manager->cluster.origin == ORIGIN_FORMAT0_OPEN) {
+        end_format0(manager, now_us);
+        return;
+    }
     if (epoch_is_newer(manager->config.epoch, manager->cluster.epoch)) {
         begin_anew(manager, now_us);
         return;
@@ -344,31 +357,32 @@ static void obey_restart_order(struct manager *manager, const struct command *co
 
 int manager_apply(struct manager *manager, const uint8_t *bytes, size_t length, int64_t now_us, struct err *err)
 {
-    struct command command;
-    char reason[TEXT_SIZE] = "";
+    struct applied_entry applied;
+    const struct command *command = &applied.command;
     struct err unread = { 0 };
     const struct release *own = &manager->lead.releases.own;
     uint32_t format = format_of(bytes, length);
 
-    if (format > own->format_max || command_decode(bytes, length, &command, &unread) < 0)
+    if (format > own->format_max || cluster_apply_entry(&manager->cluster, bytes, length, &applied, &unread) < 0)
         return release_refuse(own, "a command", format, unread.text, err);
-    enum apply_result result = cluster_apply(&manager->cluster, &command, reason);
-    note_result(manager, &command, result);
+    enum apply_result result = applied.result;
+    note_result(manager, command, result);
     if (result == APPLY_OK) {
         manager_event(manager, EVENT_COMMAND_APPLIED,
                       "command=%s by=%" PRIu64 " about=%d token=%" PRIu64 " version=%" PRIu64,
-                      command_name(command.kind), command.raft_id, command_about(&command), manager->cluster.token.no,
+                      command_name(command->kind), command->raft_id, command_about(command), manager->cluster.token.no,
                       manager->cluster.version);
-        state_moved(manager, command.kind, now_us);
-        leave_observe(&manager->node, &manager->cluster, &command);
-        note_vote(manager, &command);
-        obey_restart_order(manager, &command, now_us);
+        state_moved(manager, command->kind, now_us);
+        leave_observe(&manager->node, &manager->cluster, command);
+        note_vote(manager, command);
+        obey_restart_order(manager, command, now_us);
     } else {
         manager_event(manager, result == APPLY_UNSOUND ? EVENT_COMMAND_UNSOUND : EVENT_COMMAND_REFUSED,
-                      "command=%s by=%" PRIu64 " reason=\"%s\"", command_name(command.kind), command.raft_id, reason);
+                      "command=%s by=%" PRIu64 " reason=\"%s\"", command_name(command->kind), command->raft_id,
+                      applied.reason);
     }
-    if (manager->lead.raft.leader && (command.kind == COMMAND_FENCE || command.kind == COMMAND_ELECT ||
-                                      command.kind == COMMAND_SWITCHOVER || command.kind == COMMAND_PROMOTED))
+    if (manager->lead.raft.leader && (command->kind == COMMAND_FENCE || command->kind == COMMAND_ELECT ||
+                                      command->kind == COMMAND_SWITCHOVER || command->kind == COMMAND_PROMOTED))
         manager->ports.flush(manager->ports.ctx);
     return 0;
 }
