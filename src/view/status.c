@@ -91,6 +91,15 @@ static bool status_leader_judges(const struct status_facts *facts)
     return seen.raft->leader_id != seen.node->raft_id && status_fresh(facts, leader) != NULL;
 }
 
+/* The primary's daemon has ended in good order, and its lease is still valid. */
+static bool status_primary_is_away(const struct status_facts *facts, const struct member *primary)
+{
+    int64_t age_us = 0;
+    const struct report *last = primary ? status_report(facts, primary, &age_us) : NULL;
+
+    return last && last->leaving && status_leased(facts, NULL);
+}
+
 enum writes status_writes(const struct status_facts *facts)
 {
     const struct cluster *cluster = status_cluster(facts);
@@ -102,7 +111,9 @@ enum writes status_writes(const struct status_facts *facts)
     if (status_cut_off_us(facts) != 0 || !manager_snapshot(facts->manager).node->hello)
         return WRITES_UNKNOWN;
     bool silent = cluster->primary.phase == PRIMARY_ACTIVE && !cluster_fenced(cluster) && !status_fresh(facts, primary);
-    return silent && (cluster->pause != PAUSE_OFF || status_leader_judges(facts)) ? WRITES_UNKNOWN : WRITES_NO;
+    bool may_go_on =
+        cluster->pause != PAUSE_OFF || status_leader_judges(facts) || status_primary_is_away(facts, primary);
+    return silent && may_go_on ? WRITES_UNKNOWN : WRITES_NO;
 }
 
 void status_plan(const struct status_facts *facts, struct leader_plan *ret_plan)

@@ -167,7 +167,9 @@ static int daemon_order(struct cli *cli, bool up, struct err *err)
         return err_set(err, ERR_DAEMON, "raftmgrd %s after %d s", up ? "does not answer" : "still runs",
                        (int)options->wait_s);
     }
-    say(SAY_NOTICE, up ? "raftmgrd was started" : "raftmgrd was stopped; PostgreSQL goes on");
+    /* `node service` stops PostgreSQL next. */
+    say(SAY_NOTICE, "raftmgrd was %s%s", up ? "started" : "stopped",
+        up || options->action ? "" : "; PostgreSQL goes on");
     return 0;
 }
 

@@ -28,12 +28,15 @@ static void print_unknown(const struct status *status, const struct page *page)
     char name[NODE_TEXT_SIZE];
     char leader[NODE_TEXT_SIZE];
     char age[48];
+    char left[48];
     int64_t primary = status->primary.node_id;
+    const struct status_member *member = status_member_by_id(status, primary);
     bool cut_off = status->has_cut_off_ms;
     bool started = !status->node.hello_applied;
 
     status_node_name(status, primary, name);
     duration_text(status->cut_off_ms, age, sizeof age);
+    duration_text(member->lease_left_ms, left, sizeof left);
     if (started && cut_off)
         page_put(page, PAGE_BAD, "",
                  "This node is a member of the cluster. Since it started, it has found no majority of the members for "
@@ -44,6 +47,11 @@ static void print_unknown(const struct status *status, const struct page *page)
     else if (cut_off)
         page_put(page, PAGE_BAD, "", "This node has been cut off from the cluster for %s. Other nodes may know more.",
                  age);
+    else if (!status->paused && member->daemon_ended && member->has_lease_left_ms)
+        page_put(page, PAGE_WARNING, "",
+                 "The primary's raftmgrd is stopped. Its PostgreSQL may go on, but a failover follows in %s: start "
+                 "raftmgrd on %s.",
+                 left, name);
     else if (!status->paused)
         page_put(page, PAGE_WARNING, "",
                  "This node does not reach the primary, %s. No failover has begun, so it may accept writes: run "

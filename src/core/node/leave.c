@@ -92,7 +92,7 @@ static void leave_propose_max(struct node_turn *turn, uint32_t lease_ms)
 
 /*
  * lease_max may still be high from the restart before, with a command under way that lowers it. That command names the
- * old policy_version. So the long lease waits for a new one.
+ * old policy_version. So the long lease waits for a new one (R53).
  */
 static void leave_take_long_lease(struct node_turn *turn)
 {

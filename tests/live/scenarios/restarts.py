@@ -2,7 +2,9 @@
 
 import os
 import signal
+import time
 
+from scenarios.told import wait_told
 from shell import Failure, now_us, wait_for, write_file
 from trial import BOTH, scenario
 
@@ -38,7 +40,12 @@ def restart_slowly(trial):
     """The daemon of the primary is away for all of its time."""
     postmaster = trial.primary.postmaster()
     trial.fault(stop_quickly(trial.primary))
-    trial.silence(RESTART_S)
+    back_s = time.monotonic() + RESTART_S
+    for node in trial.cluster.others(trial.primary):
+        wait_told(node, f"start raftmgrd on {trial.primary.name}")
+        if "NO WRITES" in node.status_text():
+            raise Failure(f"{node.name} says that the cluster accepts no writes, but it does")
+    trial.silence(max(0, back_s - time.monotonic()))
     trial.writes_again()
     trial.primary.start_daemon()
     check_undisturbed(trial, postmaster)
@@ -66,6 +73,9 @@ def planned_restart_of_only_voter(trial):
 @scenario(durability=BOTH, root=True)
 def planned_restart_cut_off(trial):
     """the primary's host is cut off while its daemon is away: its server is stopped before another one writes"""
+    trial.check_records()
+    trial.begin_load(pause_ms=20)  # with async, all that it writes during the long lease is lost
+    trial.writes_again()
     trial.fault(stop_quickly(trial.primary))
     trial.primary.host.cut([node.host for node in trial.cluster.others(trial.primary)])
     trial.failover(deadline_s=LONG_FAILOVER_S)
