@@ -38,8 +38,6 @@ static void it_stops_when_no_lease_can_be_left(void)
 
     CU_ASSERT(!stops_at(due_us - 1) && plan.wake_at_us == due_us && plan.guard == WISH_LEAVE);
     CU_ASSERT(stops_at(due_us) && plan.guard == WISH_PRIMARY && plan.guard_kill_at_us == due_us);
-    logged.pause = PAUSE_ENDING;
-    CU_ASSERT(stops_at(due_us));
     view.guard_alive = false;
     CU_ASSERT(stops_at(due_us));
     view.pg.state = PG_ORPHANS;
@@ -52,6 +50,8 @@ static void other_servers_go_on(void)
     int64_t due_us = find_primary();
 
     logged.pause = PAUSE_ON;
+    CU_ASSERT_FALSE(stops_at(due_us));
+    logged.pause = PAUSE_ENDING;
     CU_ASSERT_FALSE(stops_at(due_us));
     (void)find_primary();
     logged.cluster_id = 0;

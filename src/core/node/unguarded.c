@@ -14,7 +14,7 @@ void unguarded_decide(const struct cluster *logged, const struct node_view *view
 {
     struct node_turn turn = { .cluster = logged, .view = view, .now_us = now_us, .plan = plan };
     bool guarded = view->guard_mode == WISH_PRIMARY || view->guard_mode == WISH_PAUSED;
-    bool needs_lease = logged->cluster_id != 0 && logged->pause != PAUSE_ON;
+    bool needs_lease = logged->cluster_id != 0 && logged->pause == PAUSE_OFF;
 
     if (view->hello || view->removed || guarded || !needs_lease || !unguarded_may_write(&view->pg))
         return;

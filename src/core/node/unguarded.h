@@ -13,8 +13,9 @@
 #include "core/node/decide.h"
 
 /*
- * Adds to the plan of node_decide(). `logged` is what this member's Raft log says, agreed or not. If that is a pause,
- * the server goes on (R17). started_us: the start of this daemon.
+ * Adds to the plan of node_decide(). `logged` is what this member's Raft log says, agreed or not. In a pause, also
+ * one that is ending, the others wait for this node, and its server goes on (R17). started_us: the start of this
+ * daemon.
  */
 void unguarded_decide(const struct cluster *logged, const struct node_view *view, int64_t started_us, int64_t now_us,
                       struct node_plan *plan);

@@ -41,5 +41,6 @@ def unguarded_in_pause(trial):
     if primary.sql("SELECT pg_postmaster_start_time()") != started:
         raise Failure(f"the server of {primary.name} was stopped during a pause")
     trial.heal()
-    trial.standbys[0].rmctl("unpause")
+    trial.cluster.wait_settled()
+    primary.rmctl("unpause")
     trial.no_failover()
