@@ -56,11 +56,13 @@ static struct admit_entry admit_find_hold(const struct admit_desk *desk, int32_t
     return entry;
 }
 
-struct admit_entry admit_join(const struct admit_desk *desk, const struct command_join *wanted, uint64_t asker,
-                              int64_t now_us)
+struct admit_entry admit_join(const struct admit_desk *desk, const struct command_join *wanted,
+                              struct admit_asker asker, int64_t now_us)
 {
-    struct admit_entry entry = admit_find_hold(desk, wanted->node_id, asker, now_us);
+    struct admit_entry entry = admit_find_hold(desk, wanted->node_id, asker.id, now_us);
 
+    if (asker.format_max < desk->cluster->format)
+        return (struct admit_entry){ .verdict = JOINING_TOO_OLD };
     if (entry.verdict != JOINING_GRANTED)
         return entry;
     if (wanted->force && !leader_voters_settled(desk->cluster, desk->members))

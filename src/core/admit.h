@@ -61,8 +61,15 @@ struct admit_desk {
     } servers[MEMBERS_MAX];
 };
 
+/* The daemon that asks. */
+struct admit_asker {
+    uint64_t id;
+    uint32_t format_max;
+};
+
 enum joining_verdict {
     JOINING_GRANTED,   /* if the log accepts the JOIN */
+    JOINING_TOO_OLD,   /* its program cannot read the format of the log */
     JOINING_UNDER_WAY, /* this node id is joining already */
     JOINING_TWIN,      /* another daemon has just joined with it */
     JOINING_CROWDED,
@@ -76,7 +83,7 @@ struct admit_entry {
     int32_t other; /* JOINING_ADDRESS_TAKEN: by this node */
 };
 
-struct admit_entry admit_join(const struct admit_desk *desk, const struct command_join *wanted, uint64_t asker,
-                              int64_t now_us);
+struct admit_entry admit_join(const struct admit_desk *desk, const struct command_join *wanted,
+                              struct admit_asker asker, int64_t now_us);
 
 #endif

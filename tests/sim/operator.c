@@ -189,7 +189,8 @@ static void operator_join_member(struct world *world, struct host *host)
                                      .members = &through->manager.leader_plan.members };
     /* Older seeds propose every JOIN, and so keep their runs. */
     if (world->seed < FIRST_PLANNED_SEED ||
-        admit_join(&desk, wanted, host->life, clock_of(through)).verdict == JOINING_GRANTED)
+        admit_join(&desk, wanted, (struct admit_asker){ host->life, FORMAT_NEWEST }, clock_of(through)).verdict ==
+            JOINING_GRANTED)
         (void)operator_submit(through, &command);
 }
 

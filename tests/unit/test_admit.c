@@ -55,25 +55,27 @@ static void a_node_id_and_an_address_have_one_owner(void)
     static const struct peer_report silent[MEMBERS_MAX];
     static struct assessment members;
     static struct command_join wanted = { .node_id = B, .profile = { .address = "one:7654" } };
+    const struct admit_asker one = { 5, FORMAT_NEWEST };
+    const struct admit_asker twin = { 6, FORMAT_NEWEST };
     struct admit_desk desk = { .cluster = &cluster, .members = &members };
 
     agreed_four(&cluster, 1);
     assess(&cluster, silent, &members);
     desk.holds[2] = (struct admit_hold){ .node_id = B, .asker = 5, .waits = true, .until_us = NOW + 1 };
-    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).verdict, JOINING_UNDER_WAY);
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, one, NOW).verdict, JOINING_UNDER_WAY);
     desk.holds[2].waits = false;
-    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).hold, 2);
-    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 6, NOW).verdict, JOINING_TWIN);
-    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 6, NOW + 1).verdict, JOINING_GRANTED);
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, one, NOW).hold, 2);
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, twin, NOW).verdict, JOINING_TWIN);
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, twin, NOW + 1).verdict, JOINING_GRANTED);
     desk.servers[desk.server_count++] = (struct admit_server){ cluster_member(&cluster, B)->raft_id, "one:7654" };
-    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).verdict, JOINING_GRANTED);
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, one, NOW).verdict, JOINING_GRANTED);
     desk.servers[0].raft_id = cluster_member(&cluster, C)->raft_id;
-    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).other, C);
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, one, NOW).other, C);
     wanted.force = true;
-    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).verdict, JOINING_UNSETTLED);
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, one, NOW).verdict, JOINING_UNSETTLED);
     for (int32_t i = 0; i < APPLICANTS_MAX; i++)
         desk.holds[i] = (struct admit_hold){ .node_id = 100 + i, .waits = true };
-    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, 5, NOW).verdict, JOINING_CROWDED);
+    CU_ASSERT_EQUAL(admit_join(&desk, &wanted, one, NOW).verdict, JOINING_CROWDED);
 }
 
 static const struct unit_test tests[] = {

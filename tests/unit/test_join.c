@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "daemon/membership/join_message.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -147,7 +148,8 @@ static void ask_as(int32_t node_id, uint64_t asker, bool force, struct asked *as
     char text[2048];
 
     (void)snprintf(text, sizeof text,
-                   "{\"request\":\"join\",\"asker\":\"%" PRIx64 "\",\"node_id\":%d,\"name\":\"node%d\",\"kind\":%d,"
+                   "{\"request\":\"join\",\"format_max\":255,\"asker\":\"%" PRIx64
+                   "\",\"node_id\":%d,\"name\":\"node%d\",\"kind\":%d,"
                    "\"address\":\"%s\",\"conninfo\":\"%s\",\"location\":\"\",\"priority\":100,\"manual\":false,"
                    "\"replication_user\":\"\",\"config_file\":\"\",\"system\":\"%x\",\"force\":%s}",
                    asker, node_id, node_id, node_id == W ? NODE_WITNESS : NODE_DATA, profile.address, profile.conninfo,
@@ -304,6 +306,29 @@ static void wiped_members_need_force(void)
     RUN_UNTIL(asked.calls == 1); /* it may join, but the primary has not reported yet */
     CU_ASSERT_PTR_NOT_NULL(strstr(asked.error, "last change of the cluster"));
     CU_ASSERT_EQUAL(proposed_count, 1);
+    end_leader();
+}
+
+/* A program of format 1 names no format. */
+static void a_program_that_cannot_read_the_log_is_refused(void)
+{
+    struct member self = {
+        .node_id = B, .name = "node2", .address = "10.0.0.2:7654", .conninfo = "host=b", .location = "a"
+    };
+    struct asked asked;
+    char *text = join_message_ask(&self, AGREED_SYSTEM, 11, false);
+    char *key = strstr(text, "format_max");
+
+    begin_leader();
+    CU_ASSERT_FATAL(key && leader.manager->cluster.format > 1);
+    key[0] = '_';
+    send_text(text, &asked);
+    RUN_UNTIL(asked.calls == 1);
+    CU_ASSERT(strstr(asked.error, "older raftmgr") && proposed_count == 0);
+    key[0] = 'f';
+    send_text(text, &asked);
+    free(text);
+    RUN_UNTIL(proposed_count == 1);
     end_leader();
 }
 
@@ -513,6 +538,7 @@ static const struct unit_test tests[] = {
     { "a lost reply costs a raft id only", a_lost_reply_costs_a_raft_id_only },
     { "a refusal in the log reaches the applicant", a_refusal_in_the_log_reaches_the_applicant },
     { "wiped members need force", wiped_members_need_force },
+    { "a program that cannot read the log is refused", a_program_that_cannot_read_the_log_is_refused },
     { "a member that may not admit gives the reason", a_member_that_may_not_admit_gives_the_reason },
     { "nonsense is refused", nonsense_is_refused },
     { "the end of the daemon answers all", the_end_of_the_daemon_answers_all },

@@ -39,7 +39,7 @@ static bool admission_is_acceptable(const struct admission *admission, const str
 }
 
 static struct admit_entry admission_decide(const struct admission *admission, const struct command_join *wanted,
-                                           uint64_t asker, int64_t now_us)
+                                           struct admit_asker asker, int64_t now_us)
 {
     const struct manager_snapshot seen = manager_snapshot(admission->manager);
     struct admit_desk desk = { .cluster = seen.cluster, .members = seen.members };
@@ -60,6 +60,11 @@ static void admission_explain(struct admit_entry entry, const struct command_joi
 {
     switch (entry.verdict) {
     case JOINING_GRANTED:
+        break;
+    case JOINING_TOO_OLD:
+        (void)snprintf(reason, TEXT_SIZE,
+                       "node %d runs an older raftmgr than the cluster, and cannot read its log: upgrade it first",
+                       wanted->node_id);
         break;
     case JOINING_UNDER_WAY:
         (void)snprintf(reason, TEXT_SIZE, "node %d is joining already: try again", wanted->node_id);
@@ -86,7 +91,7 @@ static void admission_explain(struct admit_entry entry, const struct command_joi
 }
 
 static void admission_admit(struct admission *admission, struct net_reply *reply, struct command *command,
-                            uint64_t asker)
+                            struct admit_asker asker)
 {
     struct manager *manager = admission->manager;
     char reason[TEXT_SIZE] = "";
@@ -101,7 +106,7 @@ static void admission_admit(struct admission *admission, struct net_reply *reply
     } else {
         /* Recorded before the proposal, because the command may be applied at once. */
         *applicant = (struct applicant){
-            .node_id = command->join.node_id, .asker = asker, .reply = reply, .until_us = now_us + ADMIT_TIMEOUT_US
+            .node_id = command->join.node_id, .asker = asker.id, .reply = reply, .until_us = now_us + ADMIT_TIMEOUT_US
         };
         if (manager_submit(manager, command, now_us, NULL) == 0) {
             applicant->wall_us = command->wall_us;
@@ -118,9 +123,9 @@ void admission_request(struct admission *admission, struct net_reply *reply, con
     const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
     const struct member *leader = cluster_member_by_raft(cluster, raft->leader_id);
     struct command *command = malloc(sizeof *command);
-    uint64_t asker = 0;
+    struct admit_asker asker = { 0 };
 
-    if (!command || !join_message_read(bytes, length, command, &asker))
+    if (!command || !join_message_read(bytes, length, command, &asker.id, &asker.format_max))
         admission_refuse(reply, "the request cannot be read: check that both nodes run the same version of raftmgr");
     else if (admission->ending)
         admission_refuse(reply, ENDING_TEXT);

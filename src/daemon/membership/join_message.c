@@ -30,14 +30,14 @@ static char *message_text(json_t *message)
 
 char *join_message_ask(const struct member *self, uint64_t system_identifier, uint64_t asker, bool force)
 {
-    return message_text(
-        json_pack("{s:s, s:o, s:i, s:s, s:i, s:s, s:s, s:s, s:i, s:b, s:b, s:I, s:i, s:s, s:s, s:o, s:b}", "request",
-                  "join", "asker", hex_json(asker), "node_id", self->node_id, "name", self->name, "kind",
-                  (int)self->kind, "address", self->address, "conninfo", self->conninfo, "location", self->location,
-                  "priority", self->priority, "manual", self->manual, "nosync", self->replication.nosync,
-                  "apply_delay_ms", (json_int_t)self->replication.apply_delay_ms, "upstream_node_id",
-                  (int)self->replication.upstream, "replication_user", self->replication_user, "config_file",
-                  self->config_file, "system", hex_json(system_identifier), "force", force));
+    return message_text(json_pack(
+        "{s:s, s:o, s:i, s:s, s:i, s:s, s:s, s:s, s:i, s:b, s:b, s:I, s:i, s:s, s:s, s:o, s:b, s:i}", "request", "join",
+        "asker", hex_json(asker), "node_id", self->node_id, "name", self->name, "kind", (int)self->kind, "address",
+        self->address, "conninfo", self->conninfo, "location", self->location, "priority", self->priority, "manual",
+        self->manual, "nosync", self->replication.nosync, "apply_delay_ms",
+        (json_int_t)self->replication.apply_delay_ms, "upstream_node_id", (int)self->replication.upstream,
+        "replication_user", self->replication_user, "config_file", self->config_file, "system",
+        hex_json(system_identifier), "force", force, "format_max", (int)FORMAT_NEWEST));
 }
 
 static bool take_text(const json_t *from, const char *key, char *to, size_t size)
@@ -84,11 +84,15 @@ static bool read_join(const json_t *question, struct command *command)
            take_text(question, "config_file", profile->config_file, sizeof profile->config_file);
 }
 
-bool join_message_read(const uint8_t *bytes, size_t length, struct command *ret_command, uint64_t *ret_asker)
+bool join_message_read(const uint8_t *bytes, size_t length, struct command *ret_command, uint64_t *ret_asker,
+                       uint32_t *ret_format_max)
 {
     json_t *question = json_loadb((const char *)bytes, length, 0, NULL);
     bool read = read_join(question, ret_command);
+    json_int_t format_max = json_integer_value(json_object_get(question, "format_max"));
 
+    /* Programs of format 1 do not send it. */
+    *ret_format_max = format_max > 1 && format_max <= UINT32_MAX ? (uint32_t)format_max : 1;
     *ret_asker = hex_of(question, "asker");
     json_decref(question);
     return read;

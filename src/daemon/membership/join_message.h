@@ -19,8 +19,9 @@ struct join_answer {
 /* The request of this node. asker: a random number of its daemon. The caller frees the text; NULL: a setting of the
  * node is not valid UTF-8. */
 char *join_message_ask(const struct member *self, uint64_t system_identifier, uint64_t asker, bool force);
-/* Reads such a request into a JOIN. False: it cannot be read. */
-bool join_message_read(const uint8_t *bytes, size_t length, struct command *ret_command, uint64_t *ret_asker);
+/* Reads such a request into a JOIN, and the newest format that its sender has. False: it cannot be read. */
+bool join_message_read(const uint8_t *bytes, size_t length, struct command *ret_command, uint64_t *ret_asker,
+                       uint32_t *ret_format_max);
 
 /* The caller frees the text; NULL: out of memory. */
 char *join_message_answer(const struct join_answer *answer);
