@@ -9,12 +9,11 @@ bool record_is_promotion(const struct record *record)
 
 bool last_failover_find(const struct cluster *cluster, struct last_failover *ret)
 {
-    uint64_t first = cluster->record_count > RECORDS_MAX ? cluster->record_count - RECORDS_MAX : 0;
+    struct records records = records_since(cluster, 0);
     struct last_failover open = { 0 };
     bool found = false;
 
-    for (uint64_t i = first; i < cluster->record_count; i++) {
-        const struct record *record = &cluster->records[i % RECORDS_MAX];
+    for (const struct record *record; (record = records_take_oldest(&records));) {
         if (record->kind == RECORD_FENCE && open.begun_us == 0)
             open.begun_us = record->wall_us; /* another FENCE may follow, if the elected node fails */
         else if (record->kind == RECORD_ELECT)

@@ -317,13 +317,12 @@ json_t *patroni_json_cluster(const struct status_facts *facts)
 /* -- /history ----------------------------------------------------------------------------------------------------- */
 
 /*
- * The record of the last promotion before record number *at; NULL: none is kept. PROMOTED writes one record, and the
+ * Takes the record of the last promotion; NULL: none is kept. PROMOTED writes one record, and the
  * beginning of one timeline, so both lists have the same order.
  */
-static const struct record *patroni_next_promotion(const struct cluster *cluster, uint64_t *at)
+static const struct record *patroni_next_promotion(struct records *records)
 {
-    while (*at > 0 && cluster->record_count - *at < RECORDS_MAX) {
-        const struct record *record = &cluster->records[--*at % RECORDS_MAX];
+    for (const struct record *record; (record = records_take_newest(records));) {
         if (record_is_promotion(record))
             return record;
     }
@@ -352,13 +351,13 @@ json_t *patroni_json_history(const struct status_facts *facts)
 {
     const struct cluster *cluster = status_cluster(facts);
     json_t *history = json_array();
-    uint64_t at = cluster->record_count;
+    struct records records = records_since(cluster, 0);
 
     for (uint32_t i = cluster->known_timeline_count; i > 0; i--) {
         const struct known_timeline *known = &cluster->known_timelines[i - 1];
         if (known->begin.at == 0 || known->parent.no == 0)
             continue;
-        const struct record *record = patroni_next_promotion(cluster, &at);
+        const struct record *record = patroni_next_promotion(&records);
         (void)json_array_insert_new(history, 0, patroni_make_promotion(cluster, known, record));
     }
     return history;

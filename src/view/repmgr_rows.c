@@ -131,18 +131,17 @@ static void make_row(const struct manager *manager, const struct member *member,
  * more than the one before it. */
 static int64_t record_time(const struct cluster *cluster, uint64_t number)
 {
-    int64_t wall_us = cluster->records[number % RECORDS_MAX].wall_us;
+    int64_t wall_us = cluster_record(cluster, number)->wall_us;
     uint64_t first = number;
 
-    while (first > 0 && cluster->record_count - first < RECORDS_MAX &&
-           cluster->records[(first - 1) % RECORDS_MAX].wall_us == wall_us)
+    while (first > 0 && cluster_record(cluster, first - 1) && cluster_record(cluster, first - 1)->wall_us == wall_us)
         first--;
     return wall_us + (int64_t)(number - first);
 }
 
 static bool is_event_of(const struct pg_schema_event *event, const struct cluster *cluster, uint64_t number)
 {
-    const struct record *record = &cluster->records[number % RECORDS_MAX];
+    const struct record *record = cluster_record(cluster, number);
 
     return event->node_id == record->node_id && event->at_us == record_time(cluster, number) &&
            strcmp(event->event, record_name(record->kind)) == 0;
@@ -151,7 +150,7 @@ static bool is_event_of(const struct pg_schema_event *event, const struct cluste
 /* Number of the first record that `before` does not cover. */
 static uint64_t first_new(const struct cluster *cluster, const struct pg_schema *before)
 {
-    uint64_t oldest = cluster->record_count > RECORDS_MAX ? cluster->record_count - RECORDS_MAX : 0;
+    uint64_t oldest = records_since(cluster, 0).first;
 
     for (uint64_t i = cluster->record_count; before->event_count > 0 && i > oldest; i--)
         if (is_event_of(&before->events[before->event_count - 1], cluster, i - 1))
@@ -169,7 +168,7 @@ static void add_events(const struct cluster *cluster, const struct pg_schema *be
         return;
     }
     for (uint64_t i = from; i < cluster->record_count && schema->event_count < SCHEMA_EVENTS_MAX; i++) {
-        const struct record *record = &cluster->records[i % RECORDS_MAX];
+        const struct record *record = cluster_record(cluster, i);
         struct pg_schema_event *event = &schema->events[schema->event_count++];
         event->node_id = record->node_id;
         event->successful = record->successful;

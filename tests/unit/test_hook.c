@@ -277,11 +277,40 @@ static void reports_each_record_once_in_order(void)
     log_set_level(LOG_INFO);
 }
 
+static void records_that_are_gone_are_logged(void)
+{
+    char path[256];
+    AUTO(buf) logged;
+
+    memset(&leader, 0, sizeof leader);
+    settings_init(&leader.settings);
+    CU_ASSERT_EQUAL_FATAL(uv_loop_init(&leader.loop), 0);
+    (void)unit_path(path, sizeof path, "skipped.log");
+    CU_ASSERT_EQUAL_FATAL(log_set_file(path), 0);
+    (void)text_copy(leader.settings.event_notification_command, sizeof leader.settings.event_notification_command,
+                    "sleep 30");
+    hook = hook_new(&leader.loop, &leader.settings, &leader.manager.cluster, &leader.crank);
+    /* The command runs for the first, and three more leave the ring. */
+    for (int i = 0; i < RECORDS_MAX + 4; i++) {
+        record_event("raftmgr_join", clock_wall_us() + 1000000);
+        if (i <= RECORDS_MAX || i == RECORDS_MAX + 3)
+            hook_turn(hook, true);
+    }
+    hook_close(hook);
+    (void)uv_run(&leader.loop, UV_RUN_DEFAULT);
+    CU_ASSERT_EQUAL(uv_loop_close(&leader.loop), 0);
+    CU_ASSERT_EQUAL(log_set_file(NULL), 0);
+    buf_init(&logged, sizeof told);
+    CU_ASSERT_EQUAL_FATAL(file_read(path, &logged, NULL), 0);
+    CU_ASSERT_PTR_NOT_NULL(memmem(logged.bytes, logged.length, "not run for 3 later", strlen("not run for 3 later")));
+}
+
 static const struct unit_test tests[] = {
     { "placeholders have repmgr's meaning", fills_placeholders_in },
     { "a command that does not fit is an error", keeps_within_bounds },
     { "texts of other nodes are never code, inside any quotes", texts_are_never_code },
     { "a command whose quotes cannot be followed is refused", refuses_what_it_cannot_follow },
+    { "records that are gone before their command runs are logged", records_that_are_gone_are_logged },
     { "event_notifications names whole events", filters_events },
     { "a leader reports each record once, in order, even after a failure", reports_each_record_once_in_order },
 };

@@ -69,11 +69,9 @@ static void cluster_event_step(struct request *request)
     const struct cluster_event *wanted = request->task;
     json_t *events = json_array();
     size_t limit = wanted->limit > 0 ? (size_t)wanted->limit : RECORDS_MAX;
-    uint64_t oldest = cluster->record_count > RECORDS_MAX ? cluster->record_count - RECORDS_MAX : 0;
-    uint64_t i;
+    struct records records = records_since(cluster, 0);
 
-    for (i = cluster->record_count; i > oldest && json_array_size(events) < limit; i--) {
-        const struct record *record = &cluster->records[(i - 1) % RECORDS_MAX];
+    for (const struct record *record; json_array_size(events) < limit && (record = records_take_newest(&records));) {
         if (cluster_event_matches(wanted, cluster, record))
             (void)json_array_append_new(events, cluster_event_json(request, record));
     }
@@ -83,8 +81,9 @@ static void cluster_event_step(struct request *request)
                        "no node has this number or name");
         return;
     }
-    request_answer(request, json_pack("{s:o, s:b, s:s}", "events", events, "older", i == oldest && oldest > 0,
-                                      "primary_conninfo", cluster_event_primary(request)));
+    request_answer(request, json_pack("{s:o, s:b, s:s}", "events", events, "older",
+                                      records.end == records.first && records.first > 0, "primary_conninfo",
+                                      cluster_event_primary(request)));
 }
 
 const struct request_kind requests_cluster_event[] = {

@@ -328,10 +328,9 @@ static bool failover_is_committed(const struct request *request, enum record_kin
 {
     const struct failover *failover = request->task;
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    struct records records = records_since(cluster, failover->records_before);
 
-    for (uint64_t i = cluster->record_count; i > failover->records_before && i + RECORDS_MAX > cluster->record_count;
-         i--) {
-        const struct record *record = &cluster->records[(i - 1) % RECORDS_MAX];
+    for (const struct record *record; (record = records_take_newest(&records));) {
         if (record->kind == event && token_is(record->token, failover->token) &&
             record->node_id == command_about(&failover->command))
             return true;

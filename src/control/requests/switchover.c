@@ -213,11 +213,9 @@ static void switchover_check(struct request *request)
 static const struct record *switchover_find_record(const struct switchover *switchover, const struct cluster *cluster,
                                                    enum record_kind event)
 {
-    uint64_t oldest = cluster->record_count > RECORDS_MAX ? cluster->record_count - RECORDS_MAX : 0;
+    struct records records = records_since(cluster, switchover->record_count);
 
-    for (uint64_t i = switchover->record_count > oldest ? switchover->record_count : oldest; i < cluster->record_count;
-         i++) {
-        const struct record *record = &cluster->records[i % RECORDS_MAX];
+    for (const struct record *record; (record = records_take_oldest(&records));) {
         if (token_is(record->token, switchover->token) && record->kind == event)
             return record;
     }

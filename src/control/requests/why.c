@@ -27,10 +27,10 @@ static bool why_is_about_primary(const struct record *record)
 /* The events of the newest token, oldest first. */
 static json_t *why_changes(const struct cluster *cluster)
 {
+    struct records records = records_since(cluster, 0);
     json_t *list = json_array();
 
-    for (uint64_t i = cluster->record_count; i > 0 && cluster->record_count - i < RECORDS_MAX; i--) {
-        const struct record *record = &cluster->records[(i - 1) % RECORDS_MAX];
+    for (const struct record *record; (record = records_take_newest(&records));) {
         if (!token_is(record->token, cluster->token) || !why_is_about_primary(record))
             continue;
         (void)json_array_insert_new(list, 0, status_record_json(record));

@@ -20,13 +20,38 @@ enum record_kind record_kind_by_name(const char *name)
     return 0;
 }
 
+const struct record *cluster_record(const struct cluster *cluster, uint64_t number)
+{
+    bool kept = number < cluster->record_count && cluster->record_count - number <= RECORDS_MAX;
+
+    return kept ? &cluster->records[number % RECORDS_MAX] : NULL;
+}
+
+struct records records_since(const struct cluster *cluster, uint64_t since)
+{
+    uint64_t oldest = cluster->record_count > RECORDS_MAX ? cluster->record_count - RECORDS_MAX : 0;
+
+    return (
+        struct records){ .cluster = cluster, .first = since > oldest ? since : oldest, .end = cluster->record_count };
+}
+
+const struct record *records_take_oldest(struct records *records)
+{
+    return records->first < records->end ? cluster_record(records->cluster, records->first++) : NULL;
+}
+
+const struct record *records_take_newest(struct records *records)
+{
+    return records->first < records->end ? cluster_record(records->cluster, --records->end) : NULL;
+}
+
 const struct record *cluster_find_record(const struct cluster *cluster, int32_t node_id, enum record_kind kind,
                                          uint64_t since)
 {
-    for (uint64_t i = cluster->record_count; i > since && cluster->record_count - i < RECORDS_MAX; i--) {
-        const struct record *record = &cluster->records[(i - 1) % RECORDS_MAX];
+    struct records records = records_since(cluster, since);
+
+    for (const struct record *record; (record = records_take_newest(&records));)
         if (record->node_id == node_id && record->kind == kind)
             return record;
-    }
     return NULL;
 }

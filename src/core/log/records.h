@@ -30,6 +30,21 @@ const char *record_name(enum record_kind kind);
 /* The event with this name; 0: there is none. */
 enum record_kind record_kind_by_name(const char *name);
 
+/* Records are numbered from 0, and the newest RECORDS_MAX are kept. NULL: this one is not, or not yet. */
+const struct record *cluster_record(const struct cluster *cluster, uint64_t number);
+
+/* The kept records that have not been taken yet. */
+struct records {
+    const struct cluster *cluster;
+    uint64_t first, end; /* the number of the oldest one, and one above that of the newest */
+};
+
+/* All that are newer than the first `since` ones. */
+struct records records_since(const struct cluster *cluster, uint64_t since);
+/* Each takes one away; NULL: none is left. */
+const struct record *records_take_oldest(struct records *records);
+const struct record *records_take_newest(struct records *records);
+
 /* The newest event of this kind about this node, if it is newer than the first `since` ones; NULL: there is none. */
 const struct record *cluster_find_record(const struct cluster *cluster, int32_t node_id, enum record_kind kind,
                                          uint64_t since);

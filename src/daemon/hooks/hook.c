@@ -92,18 +92,33 @@ static void hook_warn_not_set(struct hook *hook)
     hook->mute = true;
 }
 
+/* The command is slower than the events. Those before `first` are not kept any more. */
+static void hook_log_skipped(const struct hook *hook, uint64_t first)
+{
+    uint32_t skipped = 0;
+
+    for (uint64_t number = hook->told; number < first && number < hook->noted; number++)
+        skipped += hook->owned[number % RECORDS_MAX];
+    if (skipped > 0)
+        event_log(EVENT_HOOK_FAILED,
+                  "event=%s error=\"event_notification_command is too slow, and is not run for %" PRIu32
+                  " later events: the table repmgr.events has them\"",
+                  hook->event, skipped);
+}
+
 /* New records belong to the Raft leader. A new leader takes none from before the start of its daemon. */
 static void hook_note_records(struct hook *hook, bool leads)
 {
     const struct cluster *cluster = hook->cluster;
-    uint64_t first = cluster->record_count > RECORDS_MAX ? cluster->record_count - RECORDS_MAX : 0;
+    uint64_t first = records_since(cluster, 0).first;
     bool skip_old = leads && !hook->led;
 
+    hook_log_skipped(hook, first);
     hook->led = leads;
     hook->noted = hook->noted < first ? first : hook->noted;
     hook->told = hook->told < first ? first : hook->told;
     for (; hook->noted < cluster->record_count; hook->noted++) {
-        skip_old = skip_old && cluster->records[hook->noted % RECORDS_MAX].wall_us < hook->since_wall_us;
+        skip_old = skip_old && cluster_record(cluster, hook->noted)->wall_us < hook->since_wall_us;
         hook->owned[hook->noted % RECORDS_MAX] = leads && !skip_old;
     }
 }
@@ -119,8 +134,8 @@ void hook_turn(struct hook *hook, bool leads)
         hook->told = cluster->record_count;
     }
     while (!shell_run_is_busy(hook->run) && hook->told < cluster->record_count) {
-        uint64_t next = hook->told++ % RECORDS_MAX;
-        if (hook->owned[next])
-            hook_run_command(hook, &cluster->records[next]);
+        uint64_t next = hook->told++;
+        if (hook->owned[next % RECORDS_MAX])
+            hook_run_command(hook, cluster_record(cluster, next));
     }
 }

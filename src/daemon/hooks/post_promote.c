@@ -87,10 +87,9 @@ static uint64_t post_promote_read(const char *path)
 /* The record of the promotion, which names the former primary; NULL: it is too old. */
 static const struct record *post_promote_record(const struct cluster *cluster)
 {
-    uint64_t oldest = cluster->record_count > RECORDS_MAX ? cluster->record_count - RECORDS_MAX : 0;
+    struct records records = records_since(cluster, 0);
 
-    for (uint64_t no = cluster->record_count; no > oldest; no--) {
-        const struct record *record = &cluster->records[(no - 1) % RECORDS_MAX];
+    for (const struct record *record; (record = records_take_newest(&records));) {
         if (record->token.no == cluster->primary.token.no && record->former_primary != 0)
             return record;
     }
