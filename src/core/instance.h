@@ -7,7 +7,7 @@
 #ifndef RAFTMGR_INSTANCE_H
 #define RAFTMGR_INSTANCE_H
 
-#include "core/types.h"
+#include "core/wal_status.h"
 
 enum pg_state {
     PG_UNKNOWN = 0,  /* there was no status query yet */
@@ -118,6 +118,7 @@ struct pg_status {
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
     struct standby_room room; /* STANDBY */
+    struct wal_status wal;
 
     bool conf_present;                  /* raftmgr's own settings file is there and readable */
     struct pg_conf conf;                /* what it says; upstream_conninfo and name are not read back */
@@ -145,7 +146,7 @@ enum act_kind {
     ACT_PROMOTE = 8,       /* placeholders for unknown timelines below `timeline`, reload, promote, check the number */
     ACT_REWIND = 9, /* save the diverged tail, pg_rewind from `source_conninfo`, leave it stopped with standby.signal */
     ACT_CLONE = 10, /* pg_basebackup from `source_conninfo` into an empty or set-aside directory, leave it stopped */
-    ACT_SLOTS = 11, /* create `slots`, drop those of former members, terminate `foreign_walsender` */
+    ACT_SLOTS = 11, /* create `slots`, carry out `slot_plan`, drop `dropped`, end `foreign_walsender` */
     ACT_CHECKPOINT = 12, /* CHECKPOINT */
     ACT_RECEIVE = 13, /* receive WAL by the upstream and slot of `conf`, in place of the server; ends after a while */
 };
@@ -155,21 +156,20 @@ struct pg_action {
     enum act_kind kind;
     int64_t timeout_us; /* the action fails with ERR_TIMEOUT after this */
     struct pg_conf conf;
-    int64_t confirm_us;       /* START: how long the running server may take to confirm its settings; 0: timeout_us */
-    int64_t stop_fast_us;     /* STOP: how long a fast shutdown may take */
-    bool read_end;            /* STOP: then find the end of WAL on disk */
-    bool stopped;             /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
-    struct timeline timeline; /* PROMOTE: the reserved number */
-    struct token token;       /* names the directory for a diverged tail: diverged/<token>/ */
+    int64_t confirm_us;   /* START: how long the running server may take to confirm its settings; 0: timeout_us */
+    int64_t stop_fast_us; /* STOP: how long a fast shutdown may take */
+    bool rest_archiver;   /* CHECKPOINT, STOP: the archiver begins no further file; its backlog is for the next start */
+    bool read_end;        /* STOP: then find the end of WAL on disk */
+    bool stopped;         /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
+    struct timeline timeline;            /* PROMOTE: the reserved number */
+    struct token token;                  /* names the directory for a diverged tail: diverged/<token>/ */
     char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */
     bool from_standby;                   /* CLONE: or a standby that follows it */
     struct lsn fork; /* REWIND: WAL from here on is not the primary's; 0: not known. It is only cut off if the server
                         has not applied it */
     uint32_t slot_count;
     char slots[MEMBERS_MAX][NAME_SIZE];
-    struct lsn released[MEMBERS_MAX]; /* SLOTS: before this position, the node of the slot needs no WAL of a standby */
-    uint32_t reporting_count;
-    char reporting[MEMBERS_MAX][NAME_SIZE]; /* SLOTS: of nodes whose raftmgrd reports. A lost one is made again */
+    struct slot_plan slot_plan; /* SLOTS */
     uint32_t dropped_count;
     char dropped[MEMBERS_MAX][NAME_SIZE];   /* SLOTS: of removed nodes */
     struct connection_id foreign_walsender; /* SLOTS: a foreign connection to terminate; pid 0: none */

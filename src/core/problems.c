@@ -16,7 +16,7 @@ static bool problem_is_obstacle(enum problem_kind kind)
 bool problem_decides(enum problem_kind kind)
 {
     return problem_is_obstacle(kind) || kind == PROBLEM_UPSTREAM || kind == PROBLEM_POOLER || kind == PROBLEM_ARCHIVE ||
-           kind == PROBLEM_ROOM;
+           kind == PROBLEM_ROOM || kind == PROBLEM_UNARCHIVED;
 }
 
 void problems_add(struct problems *problems, enum problem_kind kind, const char *format, ...)

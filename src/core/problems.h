@@ -27,6 +27,7 @@ enum problem_kind {
     PROBLEM_ARCHIVE = 11, /* primary: archive_command does not return, so PostgreSQL could not stop in good order */
     PROBLEM_ROOM = 12,    /* standby: as the primary it would have too few slots or walsenders for the others */
     /* Format 2. Older members see these as PROBLEM_OTHER. */
+    PROBLEM_UNARCHIVED = 13, /* standby: it lacks WAL that the primary has not archived */
     PROBLEM_KINDS
 };
 

@@ -135,6 +135,7 @@ struct report {
 
     /* Format 2: zero in the reports of older programs. */
     struct release release;
+    struct wal_report wal;
 
     struct problems problems; /* the last field: see report_size() */
 };

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/rand.h"
 #include "core/member_settings.h"
+#include "core/node/wal_report.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/manager_begin.h"
 #include "daemon/membership/new_epoch.h"
@@ -202,8 +203,9 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
             preparation_turn(daemon->preparation, now_us);
-            if (manager_serves_writes(daemon->manager, now_us))
-                pg_fill_archive_gap(daemon->pg, manager_snapshot(daemon->manager).cluster->primary.timeline);
+            int64_t archive_at_us = pg_care_for_archive(daemon->pg, manager_serves_writes(daemon->manager, now_us),
+                                                        wal_report_heard_mark(manager_snapshot(daemon->manager).node));
+            wake_at_us = archive_at_us < wake_at_us ? archive_at_us : wake_at_us;
         }
     }
     admission_turn(&daemon->admission, now_us);

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "core/assess/sync_set.h"
+#include "core/node/wal_report.h"
 
 void manager_problem(struct manager *manager, enum problem_source source, const char *text)
 {
@@ -140,6 +141,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     else
         problems_of_server(pg, problems);
     problems_of_room(manager, problems);
+    wal_report_problems(&manager->cluster, &manager->node, problems);
     problems_of_membership(manager, problems);
     manager_list_refusals(manager, problems);
 }

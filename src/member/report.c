@@ -5,6 +5,7 @@
 #include "member/parts.h"
 
 #include "core/leader/memory.h"
+#include "core/node/wal_report.h"
 
 #define REPORTS_PER_TIMEOUT 4
 
@@ -295,6 +296,7 @@ static void report_postgres(struct manager *manager, struct report *report, int6
         report->failover_slots = pg->failover_slots;
         (void)text_copy(report->lost_slot, sizeof report->lost_slot, pg->lost_slot);
     }
+    wal_report_make(pg, &report->wal);
     report_walsenders(manager, report, now_us);
 }
 
@@ -351,6 +353,7 @@ static void report_copy_essence(const struct report *report, struct report *ret_
     ret_essence->primary_seen_us = 0;
     ret_essence->replay_lag_us = 0;
     ret_essence->reach = (struct reach){ 0 };
+    wal_report_keep_essence(&ret_essence->wal);
     ret_essence->pg_needs_wal = false; /* only people wait for it */
     if (report->pg_state == PG_PRIMARY || report->receiver_streaming) {
         ret_essence->end = (struct lsn){ 0 };

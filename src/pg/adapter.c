@@ -177,9 +177,12 @@ int pg_open(struct pg **ret, uv_loop_t *loop, const struct pg_config *config, co
  * hold the WAL for nodes that are away, and for a rewind of this one. */
 static void pg_drop_own_slots(struct probe *probe)
 {
+    char sql[OWN_SLOTS_SQL_SIZE];
+
     if (!probe->paused)
         return;
-    conn_drop_after(probe->conn, own_slots_drop_sql);
+    own_slots_drop_sql(probe->config->state_directory, sql);
+    conn_drop_after(probe->conn, sql);
     probe->conn = NULL;
 }
 
@@ -195,7 +198,7 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     action_close(&pg->action);
     schema_end(pg);
     details_end(pg);
-    archive_gap_end(pg);
+    archive_care_end(pg);
     try_upstream_end(pg);
     parameter_trial_end(pg);
     server_forget(&pg->action);

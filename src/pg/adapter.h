@@ -8,6 +8,7 @@
 #ifndef RAFTMGR_PG_ADAPTER_H
 #define RAFTMGR_PG_ADAPTER_H
 
+#include "core/archive.h"
 #include "pg/actions/action.h"
 #include "pg/pg.h"
 #include "pg/status/probe.h"
@@ -27,25 +28,14 @@ struct details_run {
     struct server_details details;
 };
 
-/* What pg_stat_archiver says. */
-struct archiver_counts {
-    struct timeline failed; /* the last file that could not be archived, if it was a history */
-    int64_t failures;
-    int64_t archived;
-};
-
-struct archive_gap {
-    struct timeline filled;  /* nothing is missing below this timeline */
-    struct timeline missing; /* the highest number that is missing; the next fields are about it */
-    bool offered;            /* PostgreSQL tries to archive it */
-    unsigned offers;
-    unsigned refusals;            /* checks since the last offer that found a further failure */
-    struct archiver_counts known; /* while it is offered: of the last check. Later: of when it was taken back */
+struct archive_care {
+    struct archive_debt debt; /* what is left of it, while a new primary takes it over */
+    struct archiver_look look;
+    struct archive_rounds rounds;
     int64_t next_at_us;
-    struct conn *conn;
+    int64_t woken_at_us; /* the archiver */
+    struct conn *conn;   /* open while files wait */
 };
-
-enum archive_gap_step { ARCHIVE_GAP_WAIT, ARCHIVE_GAP_OFFER, ARCHIVE_GAP_TAKE_BACK, ARCHIVE_GAP_GIVE_UP };
 
 struct pg {
     struct pool pool;
@@ -56,7 +46,7 @@ struct pg {
     struct action action;
     struct schema_run schema;
     struct details_run details;
-    struct archive_gap archive_gap;
+    struct archive_care archive_care;
     struct child *upstream_trial;  /* try_upstream.c */
     struct child *parameter_trial; /* shared.c */
     bool parameters_shared;        /* since the start of raftmgrd: shared.c */
@@ -76,10 +66,8 @@ void parameter_trial_end(struct pg *pg);
 /* schema.c */
 void schema_end(struct pg *pg);
 
-/* archive_gap.c */
-void archive_gap_end(struct pg *pg);
-/* What to do now with the missing number. */
-enum archive_gap_step archive_gap_next(struct archive_gap *gap, const struct archiver_counts *now);
+/* archive_care.c */
+void archive_care_end(struct pg *pg);
 
 /* details.c */
 void details_end(struct pg *pg);

@@ -58,9 +58,11 @@ int detached_server_drop_slots(const struct settings *settings, char *ret_left, 
 {
     AUTO_CONNECTION connection = detached_server_connect(settings, err);
     char nothing[8];
+    char sql[OWN_SLOTS_SQL_SIZE];
 
     if (!connection)
         return -ERR_DB_CONN;
-    int failed = detached_server_ask(connection, own_slots_drop_sql, nothing, sizeof nothing, err);
+    own_slots_drop_sql(settings->state_directory, sql);
+    int failed = detached_server_ask(connection, sql, nothing, sizeof nothing, err);
     return failed ? failed : detached_server_ask(connection, LEFT_SQL, ret_left, size, err);
 }

@@ -14,11 +14,11 @@
 #define QUERY_MS 2500
 #define SIZE_MS 3500
 
-/* raftmgr_rewind and raftmgr_kept are not the slots of a standby (actions/slots.c). */
+/* raftmgr's own slots are not those of a standby. */
 #define DETAILS_SQL                                                                                                    \
     "SET LOCAL statement_timeout = '2s'; "                                                                             \
     "SELECT current_setting('data_directory'), current_setting('archive_mode'), current_setting('archive_command')"    \
-    ", (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready')"                                     \
+    ", (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name !~ '[.]done$')"                                      \
     ", (SELECT count(*) FROM pg_stat_get_wal_senders() WHERE state IS NOT NULL)"                                       \
     ", current_setting('max_wal_senders'), current_setting('max_replication_slots')"                                   \
     ", (extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) * 1000)::bigint"                       \
@@ -77,6 +77,18 @@ static void details_parse(const PGresult *rows, struct server_details *details)
     details_parse_slots(PQgetvalue(rows, 0, COLUMN_SLOTS), details);
 }
 
+/* A standby's copies of the primary's slots wait for a failover, like those of the other nodes. */
+static void details_add_watched(const struct probe *probe, struct server_details *details)
+{
+    const struct archive_status *archive = &probe->status.wal.archive;
+
+    details->archive_gap =
+        probe->status.state == PG_PRIMARY && archive->mode != ARCHIVE_OFF && archive->mark.gap_to.at != 0;
+    for (uint32_t i = 0; i < details->slot_count; i++)
+        details->slots[i].copy =
+            probe->status.state == PG_STANDBY && wal_records_has_slot(&probe->wal_watch.shared, details->slots[i].name);
+}
+
 static void details_have_size(void *ctx, const struct conn_answer *answer)
 {
     struct pg *pg = ctx;
@@ -95,6 +107,7 @@ static void details_answered(void *ctx, const struct conn_answer *answer)
         return;
     }
     details_parse(answer->rows, &pg->details.details);
+    details_add_watched(&pg->probe, &pg->details.details);
     if (pg->details.with_size)
         conn_query(pg->details.conn, SIZE_SQL, SIZE_MS, details_have_size, pg);
     else

@@ -44,6 +44,8 @@ struct pg_callbacks {
     void (*tried_parameter)(void *ctx, const char *reason);
     /* Exactly once for every pg_details(), never from within it. The value is borrowed until return. */
     void (*details_done)(void *ctx, const struct server_details *details);
+    /* This file counts as archived, because the archive refuses it and takes others. May be NULL. */
+    void (*archive_refused)(void *ctx, const char *name);
 };
 
 /* Observes the server from now on; the first status() comes soon after. Writes the latch where a server runs, and puts
@@ -94,9 +96,9 @@ void pg_schema_rest(struct pg *pg);
  * called before the last one's details_done(). Takes some seconds at most. */
 void pg_details(struct pg *pg, bool with_size);
 
-/* Has a new primary archive the placeholders below its timeline, so that a restore finds this timeline. Call it in
- * every turn while the cluster agrees on this primary. Costs nothing once it is done. */
-void pg_fill_archive_gap(struct pg *pg, struct timeline timeline);
+/* Has a primary archive what its predecessors have left, and watches the archiver. Call it in every turn. heard: what
+ * the primary says about the archive, or NULL. Returns when it has to be called again. */
+int64_t pg_care_for_archive(struct pg *pg, bool serves_writes, const struct archive_mark *heard);
 
 /* Writes the parameters that all nodes share into this server's configuration, and has it load them. Costs little if
  * nothing has changed. *ret_changed: something had. Must not be called during an action. */

@@ -60,9 +60,28 @@ static void fill_release(struct release *release)
 }
 
 /* The fields that format 1 lacks. */
+static void fill_wal_report(struct wal_report *wal)
+{
+    wal->listed = number_to(1);
+    wal->more_slots = number_to(1);
+    wal->archives = number_to(1);
+    wal->has_unarchived = number_to(1);
+    wal->slot_count = number_to(REPORTED_SLOTS_MAX);
+    for (uint32_t i = 0; i < wal->slot_count; i++) {
+        fill_text(wal->slots[i].name, sizeof wal->slots[i].name);
+        wal->slots[i].logical = number_to(1);
+        wal->slots[i].failover = number_to(1);
+        wal->slots[i].used = number_to(1);
+        FILL(&wal->slots[i], from);
+    }
+    FILL4(&wal->archive, timeline, histories, wal, gap_from);
+    FILL(&wal->archive, gap_to);
+}
+
 static void fill_report_of_2(struct report *report)
 {
     fill_release(&report->release);
+    fill_wal_report(&report->wal);
     FILL(report, problems.unlisted);
 }
 
@@ -498,7 +517,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 2536);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 18584); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 20552); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

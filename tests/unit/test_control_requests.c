@@ -434,7 +434,9 @@ static void registers_a_delayed_standby(void)
     manager->node.raft_id = self->raft_id;
     manager->node.node_id = B;
     manager->node.pg.state = PG_STANDBY;
-    manager->report = (struct report){ .following = true, .acting = ACT_RECEIVE };
+    manager->report = (struct report){
+        .node_id = B, .pg_state = PG_STANDBY, .upstream = A, .following = true, .acting = ACT_RECEIVE
+    };
     say(fd, "{\"command\":\"standby_register\",\"force\":true,\"dry_run\":true}\n");
     expect(fd, "");
     close_leads(fd);

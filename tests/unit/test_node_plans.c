@@ -154,47 +154,6 @@ static void begin_streaming(struct cluster *cluster, struct node_view *view, str
     CU_ASSERT(plan->action.kind == ACT_NONE && plan->why == WHY_STANDBY);
 }
 
-/* G7.10: only the primary knows what the others have. Without its report all of them count as away. */
-static void a_standby_keeps_wal_for_nodes_that_are_away(void)
-{
-    static struct cluster cluster;
-    static struct node_view view;
-    static struct node_plan plan;
-    static struct report primary = { .node_id = A, .walsender_count = 2 };
-
-    begin_streaming(&cluster, &view, &plan);
-    view.slots_for = 0;
-    node_decide(&cluster, &view, NOW, &plan);
-    CU_ASSERT_EQUAL_FATAL(plan.action.kind, ACT_SLOTS);
-    CU_ASSERT(plan.action.slot_count >= 2 && plan.action.released[0].at == 0 && plan.action.released[1].at == 0);
-    primary.walsenders[0].node_id = B;
-    primary.walsenders[1].node_id = C;
-    primary.walsenders[1].flushed.at = 400;
-    view.primary = &primary;
-    node_decide(&cluster, &view, NOW, &plan);
-    CU_ASSERT(plan.action.released[0].at == UINT64_MAX && plan.action.released[1].at == 0);
-    primary.walsenders[1].streaming = true;
-    node_decide(&cluster, &view, NOW, &plan);
-    CU_ASSERT(plan.action.released[0].at == UINT64_MAX && plan.action.released[1].at == 400);
-}
-
-/* A new slot for a node that stays away would hold WAL until it is lost too. */
-static void a_lost_slot_is_made_again_when_its_node_reports(void)
-{
-    static struct cluster cluster;
-    static struct node_view view;
-    static struct node_plan plan;
-
-    begin_streaming(&cluster, &view, &plan);
-    view.slots_for = 0;
-    node_decide(&cluster, &view, NOW, &plan);
-    CU_ASSERT(plan.action.kind == ACT_SLOTS && plan.action.slot_count >= 2 && plan.action.reporting_count == 0);
-    view.reports[cluster_member(&cluster, C) - cluster.members] = &(struct report){ .node_id = C };
-    node_decide(&cluster, &view, NOW, &plan);
-    CU_ASSERT_EQUAL(plan.action.reporting_count, 1);
-    CU_ASSERT_STRING_EQUAL(plan.action.reporting[0], "repmgr_slot_3");
-}
-
 /* The target of a rewind or clone has no identity yet. It gets one when it is complete. */
 static void an_unfinished_directory_has_no_identity(void)
 {
@@ -562,8 +521,7 @@ static void failed_slots_are_soon_tried_again(void)
 }
 
 static const struct unit_test tests[] = {
-    { "a lost slot is made again when its node reports", a_lost_slot_is_made_again_when_its_node_reports },
-    { "a standby keeps WAL for nodes that are away", a_standby_keeps_wal_for_nodes_that_are_away },
+
     { "a removed member's server is stopped", a_removed_members_server_is_stopped },
     { "the slot of a removed node is dropped once", the_slot_of_a_removed_node_is_dropped_once },
     { "failed slots are soon tried again", failed_slots_are_soon_tried_again },

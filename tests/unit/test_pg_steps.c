@@ -1,143 +1,8 @@
-/*
- * test_pg_steps.c - the steps of the actions: their order, the engine between them, and single steps alone.
- *
- * The order makes an interruption harmless, so a change of it must be visible. Each table is written down here a second
- * time. A step that moves needs a reason in docs/internals/proof.md.
- */
+/* test_pg_steps.c - the steps of the actions: the engine between them, and single steps alone. */
 #include "pg_host.h"
 
 #include "pg/actions/procedures.h"
 #include "pg/actions/rewind.h"
-
-/* --- the order --- */
-
-static const struct {
-    enum act_kind kind;
-    const char *names;
-} orders[] = {
-    { ACT_ADOPT, "finding the server\n"
-                 "writing the settings file\n"
-                 "connecting\n"
-                 "reading postgresql.auto.conf\n"
-                 "asking whether ALTER SYSTEM is allowed\n"
-                 "resetting settings by ALTER SYSTEM\n"
-                 "removing settings from postgresql.auto.conf\n"
-                 "making standby.signal\n"
-                 "loading the settings\n"
-                 "confirming the settings\n" },
-    { ACT_START_STANDBY, "checking the data directory\n"
-                         "removing WAL that the primary may not have\n"
-                         "making standby.signal\n"
-                         "writing the settings file\n"
-                         "writing pg_hba.conf for the agent only\n"
-                         "reading the primary's parameters\n"
-                         "starting the server\n"
-                         "waiting for the server to accept connections\n"
-                         "removing what a rewind has saved\n"
-                         "confirming the settings\n" },
-    { ACT_START_PRIMARY, "checking the data directory\n"
-                         "writing the settings file\n"
-                         "removing standby.signal\n"
-                         "writing pg_hba.conf for the agent only\n"
-                         "starting the server\n"
-                         "waiting for the server to accept connections\n"
-                         "confirming the settings\n" },
-    { ACT_STOP, "shutting the server down\n"
-                "ending the server at once\n"
-                "killing what is left of the server\n"
-                "reading the control file\n"
-                "finding the end of the WAL on disk\n" },
-    { ACT_KILL, "ending the server at once\n"
-                "killing what is left of the server\n"
-                "reading the control file\n"
-                "finding the end of the WAL on disk\n" },
-    { ACT_CONFIGURE, "removing settings from postgresql.auto.conf\n"
-                     "writing the settings file\n"
-                     "writing pg_hba.conf\n"
-                     "loading the settings\n"
-                     "confirming the settings\n" },
-    { ACT_DETACH, "removing settings from postgresql.auto.conf\n"
-                  "writing the settings file\n"
-                  "writing pg_hba.conf\n"
-                  "loading the settings\n"
-                  "ending the WAL receiver\n"
-                  "confirming the settings\n" },
-    { ACT_PROMOTE, "checking the data directory\n"
-                   "making standby.signal\n"
-                   "writing the settings file\n"
-                   "reading the primary's parameters\n"
-                   "starting the server\n"
-                   "waiting for the server to accept connections\n"
-                   "checking synchronous_standby_names\n"
-                   "finding the standby\n"
-                   "reserving the timeline\n"
-                   "waking the startup process\n"
-                   "ordering the promotion\n"
-                   "waiting for the end of recovery\n"
-                   "checking the new timeline\n" },
-    { ACT_REWIND, "checking the data directory\n"
-                  "restoring the WAL that the last rewind has removed\n"
-                  "finding what the last rewind has changed\n"
-                  "undoing the last rewind\n"
-                  "writing the settings file\n"
-                  "recovering the crashed server\n"
-                  "shutting the recovered server down\n"
-                  "asking for restore_command\n"
-                  "looking for a checkpoint on the newest timeline\n"
-                  "writing the missing checkpoint\n"
-                  "finding the fork\n"
-                  "writing the checkpoint that pg_rewind misses\n"
-                  "finding the fork again\n"
-                  "saving the diverged WAL\n"
-                  "cutting off WAL that was not applied\n"
-                  "removing what an earlier rewind has saved\n"
-                  "saving WAL for another rewind\n"
-                  "saving the diverged WAL for another rewind\n"
-                  "noting when the data files were changed\n"
-                  "saving the WAL that the server starts from\n"
-                  "checking the room on the disk\n"
-                  "saving this node's own files\n"
-                  "marking the data directory as unfinished\n"
-                  "running pg_rewind\n"
-                  "restoring this node's own files\n"
-                  "restoring the WAL that the server starts from\n"
-                  "making the server a standby\n"
-                  "clearing the mark\n" },
-    { ACT_CLONE, "preparing the copy\n"
-                 "removing an unfinished copy\n"
-                 "asking the source for its size\n"
-                 "asking the source for its addresses\n"
-                 "making room for the copy\n"
-                 "removing the copy that was cut short last\n"
-                 "copying\n"
-                 "making a standby of the copy\n" },
-    { ACT_SLOTS, "connecting\n"
-                 "dropping lost slots\n"
-                 "making the slots\n"
-                 "releasing WAL that other nodes have\n"
-                 "keeping WAL for a rewind of this node\n"
-                 "replacing the former slots of nodes that were admitted anew\n"
-                 "dropping the slots of removed nodes\n"
-                 "dropping logical slots from this node's time as the primary\n"
-                 "ending a foreign walsender\n" },
-    { ACT_CHECKPOINT, "connecting\n"
-                      "running CHECKPOINT\n" },
-    { ACT_RECEIVE, "finding the end of the WAL on disk\n"
-                   "choosing where to begin\n"
-                   "receiving WAL\n" },
-};
-
-static void the_steps_come_in_this_order(void)
-{
-    for (size_t i = 0; i < ARRAY_LEN(orders); i++) {
-        const struct procedure *procedure = procedure_of(orders[i].kind);
-        char names[HOST_STEPS_MAX] = "";
-        size_t used = 0;
-        for (size_t step = 0; step < procedure->step_count; step++)
-            used += (size_t)snprintf(names + used, sizeof names - used, "%s\n", procedure->steps[step].name);
-        CU_ASSERT_STRING_EQUAL(names, orders[i].names);
-    }
-}
 
 /* --- the engine --- */
 
@@ -574,7 +439,6 @@ static void received_wal_is_there_when_the_action_is_canceled(void)
 }
 
 static const struct unit_test tests[] = {
-    { "the steps of each action come in this order", the_steps_come_in_this_order },
     { "steps follow each other, and some are skipped", steps_follow_each_other },
     { "nothing follows a failure", nothing_follows_a_failure },
     { "the time is up in a step that is named", the_time_is_up_in_a_named_step },

@@ -29,6 +29,7 @@ struct member_register {
     bool updated;                /* this node was registered before */
     char problem[TEXT_SIZE * 2]; /* why this node is not admitted */
     int64_t problem_since_us;
+    struct lsn received; /* the end of WAL when the server was first seen to receive; 0: it was not */
 };
 
 static const struct argument member_register_arguments[] = {
@@ -108,6 +109,23 @@ static void member_register_begin(struct request *request)
         task->step = MEMBER_REGISTER_STREAMING;
 }
 
+/* A WAL receiver calls itself streaming also in the moment before its upstream refuses it. */
+static bool member_register_streams(struct request *request)
+{
+    struct member_register *task = request->task;
+    const struct report *own = manager_snapshot(request->control->manager).report;
+    const struct report *upstream = request_report(request, own->upstream);
+
+    if (own->pg_state != PG_STANDBY || !report_receives(own) || !own->following)
+        return false;
+    for (uint32_t i = 0; upstream && i < upstream->walsender_count; i++)
+        if (upstream->walsenders[i].node_id == own->node_id && upstream->walsenders[i].streaming)
+            return true;
+    if (task->received.at == 0)
+        task->received = own->end;
+    return own->end.at > task->received.at;
+}
+
 /* A standby is registered only after it streams from the primary. */
 static void member_register_await_streaming(struct request *request)
 {
@@ -116,12 +134,13 @@ static void member_register_await_streaming(struct request *request)
     const struct manager *manager = control->manager;
     const struct pg_status *pg = &manager_snapshot(manager).node->pg;
     const char *failure = manager_problem_text(manager, SOURCE_ACTION);
-    const char *problem = failure[0] ? failure : pg->problem;
+    const char *problem = failure[0] ? failure : pg->problem[0] ? pg->problem : pg->no_wal_reason;
 
-    if (control->settings->node_kind == NODE_WITNESS ||
-        (pg->state == PG_STANDBY && report_receives(manager_snapshot(manager).report) &&
-         manager_snapshot(manager).report->following))
+    if (control->settings->node_kind == NODE_WITNESS || member_register_streams(request))
         task->step = MEMBER_REGISTER_VOTE;
+    else if (pg->wal_gone && control->settings->rejoin != REJOIN_CLONE)
+        request_refuse(request, ERR_REFUSED, "stop raftmgrd, and run \"rmctl standby clone --force\"",
+                       "this node cannot stream: the primary has removed WAL that it needs");
     else if (pg->state == PG_ABSENT &&
              manager_snapshot(manager).node->acting == ACT_NONE) /* a rewind and a clone move it for a while */
         request_refuse(request, ERR_REFUSED, "make it with \"rmctl standby clone\"",

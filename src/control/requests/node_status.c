@@ -17,8 +17,9 @@ static json_t *node_status_slots(const struct server_details *details)
     json_t *list = json_array();
 
     for (uint32_t i = 0; i < details->slot_count; i++)
-        (void)json_array_append_new(
-            list, json_pack("{s:s, s:b}", "name", details->slots[i].name, "active", (int)details->slots[i].active));
+        (void)json_array_append_new(list,
+                                    json_pack("{s:s, s:b, s:b}", "name", details->slots[i].name, "active",
+                                              (int)details->slots[i].active, "copy", (int)details->slots[i].copy));
     return list;
 }
 
@@ -27,14 +28,14 @@ static json_t *node_status_server(const struct server_details *details, bool eve
 {
     if (details->problem[0])
         return json_pack("{s:o}", "problem", request_text_json(details->problem));
-    return json_pack("{s:n, s:o, s:s, s:o, s:i, s:i, s:i, s:i, s:o, s:o, s:o}", "problem", "data_directory",
-                     request_text_json(details->data_directory), "archive_mode", details->archive_mode,
-                     "archive_command", everyone ? json_null() : request_text_json(details->archive_command),
-                     "archive_ready", (int)details->archive_ready, "walsenders", (int)details->walsenders,
-                     "walsenders_max", (int)details->walsenders_max, "slots_max", (int)details->slots_max,
-                     "replay_age_ms", details->replay_age_ms < 0 ? json_null() : json_integer(details->replay_age_ms),
-                     "size_bytes", details->size_bytes < 0 ? json_null() : json_integer(details->size_bytes), "slots",
-                     node_status_slots(details));
+    return json_pack(
+        "{s:n, s:o, s:s, s:o, s:i, s:b, s:i, s:i, s:i, s:o, s:o, s:o}", "problem", "data_directory",
+        request_text_json(details->data_directory), "archive_mode", details->archive_mode, "archive_command",
+        everyone ? json_null() : request_text_json(details->archive_command), "archive_ready",
+        (int)details->archive_ready, "archive_gap", (int)details->archive_gap, "walsenders", (int)details->walsenders,
+        "walsenders_max", (int)details->walsenders_max, "slots_max", (int)details->slots_max, "replay_age_ms",
+        details->replay_age_ms < 0 ? json_null() : json_integer(details->replay_age_ms), "size_bytes",
+        details->size_bytes < 0 ? json_null() : json_integer(details->size_bytes), "slots", node_status_slots(details));
 }
 
 static void node_status_step(struct request *request)

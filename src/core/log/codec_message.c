@@ -130,6 +130,27 @@ static void walk_reach(struct walk *walk, struct reach *reach)
     }
 }
 
+static void walk_wal(struct walk *walk, struct wal_report *wal)
+{
+    walk_bool(walk, &wal->listed);
+    walk_bool(walk, &wal->more_slots);
+    walk_small(walk, &wal->slot_count, REPORTED_SLOTS_MAX);
+    for (uint32_t i = 0; i < wal->slot_count; i++) {
+        walk_text(walk, wal->slots[i].name, sizeof wal->slots[i].name);
+        walk_bool(walk, &wal->slots[i].logical);
+        walk_bool(walk, &wal->slots[i].failover);
+        walk_bool(walk, &wal->slots[i].used);
+        walk_lsn(walk, &wal->slots[i].from);
+    }
+    walk_bool(walk, &wal->archives);
+    walk_bool(walk, &wal->has_unarchived);
+    walk_timeline(walk, &wal->archive.timeline);
+    walk_timeline(walk, &wal->archive.histories);
+    walk_lsn(walk, &wal->archive.wal);
+    walk_lsn(walk, &wal->archive.gap_from);
+    walk_lsn(walk, &wal->archive.gap_to);
+}
+
 static void walk_report(struct walk *walk, struct report *report)
 {
     walk_i32(walk, &report->node_id);
@@ -163,6 +184,7 @@ static void walk_report(struct walk *walk, struct report *report)
     if (walk->format < 2)
         return;
     walk_release(walk, &report->release);
+    walk_wal(walk, &report->wal);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

@@ -37,13 +37,14 @@ static enum apply_result begin_anew_refused(const struct cluster *cluster, const
     return APPLY_OK;
 }
 
-/* The proposer remains, as the only member and the only voter. */
+/* The proposer remains, as the only member and the only voter. From format 2 on, the slots of the others stay: these
+ * nodes mostly come back. */
 static void keep_proposer(struct cluster *cluster, const struct command *command)
 {
     struct member self = *cluster_member_by_raft(cluster, command->raft_id);
 
     for (uint32_t i = 0; i < cluster->member_count; i++)
-        if (cluster->members[i].raft_id != self.raft_id)
+        if (cluster->members[i].raft_id != self.raft_id && cluster->format < 2)
             rules_drop_slot(cluster, &cluster->members[i]);
     self.voter = true;
     self.written_off = self.being_removed = false;

@@ -180,8 +180,9 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
     struct member *member = rules_member(cluster, join->node_id);
     /* The node's old server may still be streaming. Its acknowledgements must not count for the new one, so the new
      * server gets a slot with another name. */
-    bool anew = join->kind == NODE_DATA && (member ? member->start_no != 0 || member->slot_no != 0
-                                                   : cluster->removed_count > 0); /* perhaps it was this node */
+    bool left = cluster->removed_count > 0 || (cluster->format >= 2 && cluster->epoch != 0);
+    bool anew = join->kind == NODE_DATA &&
+                (member ? member->start_no != 0 || member->slot_no != 0 : left); /* perhaps it was this node */
     if (!member)
         member = &cluster->members[cluster->member_count++];
     else if (member->voter)

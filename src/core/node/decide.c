@@ -8,8 +8,7 @@
 
 #define HOST_STOP_FAST_US INT64_C(20000000) /* limit for a fast shutdown: systemd kills everything after 90 s */
 #define RESTART_FAST_US INT64_C(20000000)   /* the same, for a restart that an operator has ordered */
-_Static_assert(REMOVED_MAX <= MEMBERS_MAX, "an action has room for the slots of so many removed nodes");
-#define REMOVED_STOP_US INT64_C(10000000) /* for a fast shutdown */
+#define REMOVED_STOP_US INT64_C(10000000)   /* for a fast shutdown */
 
 void node_because(struct node_turn *turn, enum why why, const char *detail)
 {
@@ -137,77 +136,6 @@ bool node_other_system(const struct cluster *cluster, const struct pg_status *pg
 {
     return cluster->cluster_id != 0 && pg->system_identifier != 0 &&
            pg->system_identifier != cluster->system_identifier;
-}
-
-uint64_t node_slots(const struct cluster *cluster, int32_t node_id)
-{
-    uint64_t mix = 14695981039346656037u;
-
-    for (uint32_t i = 0; i < cluster->member_count; i++)
-        if (cluster->members[i].kind == NODE_DATA && cluster->members[i].node_id != node_id)
-            mix = ((mix ^ (uint64_t)cluster->members[i].node_id) * 1099511628211u ^ cluster->members[i].slot_no) *
-                  1099511628211u;
-    return (mix ^ cluster->removed_count) * 1099511628211u;
-}
-
-/*
- * The slots of removed nodes are dropped once. Later, a slot with such a name may belong to a clone whose node joins in
- * a moment. If the node is a member again, its new slot replaces the old one.
- */
-static void node_drop_slots(const struct node_turn *turn, struct pg_action *action)
-{
-    const struct cluster *cluster = turn->cluster;
-
-    if (turn->view->slots_for == node_slots(cluster, turn->view->node_id))
-        return;
-    for (uint64_t i = 0; i < cluster->removed_count && i < REMOVED_MAX; i++)
-        if (!cluster_member(cluster, cluster->removed[i].node_id))
-            slot_name(cluster->removed[i].node_id, cluster->removed[i].slot_no,
-                      action->dropped[action->dropped_count++]);
-}
-
-/*
- * A standby keeps WAL for a node that is away, since it may become the next primary (G7.10). The primary knows what the
- * others have, except for cascaded standbys; 0: the node does not stream. The primary itself keeps WAL for a cascaded
- * standby, which may come back to it.
- */
-static struct lsn node_released(const struct node_view *view, int32_t node_id, uint32_t index)
-{
-    const struct report *primary = view->primary;
-
-    if (view->cascaded[index].at != 0)
-        return view->cascaded[index];
-    if (primary && primary->node_id == node_id)
-        return (struct lsn){ UINT64_MAX };
-    for (uint32_t i = 0; primary && i < primary->walsender_count; i++)
-        if (primary->walsenders[i].node_id == node_id && primary->walsenders[i].streaming)
-            return primary->walsenders[i].flushed;
-    return (struct lsn){ 0 };
-}
-
-bool node_keep_slots(struct node_turn *turn, enum why why)
-{
-    const struct node_view *view = turn->view;
-
-    if (!view->foreign_walsender_again && view->slots_at_us != 0 &&
-        view->slots_for == node_slots(turn->cluster, view->node_id) &&
-        turn->now_us - view->slots_at_us < SLOTS_EVERY_US)
-        return false;
-    struct pg_action *action = node_want(turn, ACT_SLOTS, START_TIMEOUT_US, NULL);
-    if (view->foreign_walsender_again)
-        action->foreign_walsender = view->foreign_walsender;
-    for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
-        const struct member *member = &turn->cluster->members[i];
-        if (member->kind != NODE_DATA || member->node_id == view->node_id)
-            continue;
-        if (view->reports[i])
-            member_slot(member, action->reporting[action->reporting_count++]);
-        action->released[action->slot_count] = node_released(view, member->node_id, i);
-        member_slot(member, action->slots[action->slot_count++]);
-    }
-    node_drop_slots(turn, action);
-    node_because(turn, why, NULL);
-    return true;
 }
 
 /*

@@ -96,6 +96,7 @@ struct node_view {
     bool foreign_walsender_again;           /* the status query before showed it too */
     struct walsender_reply replies[MEMBERS_MAX];
     int64_t slots_at_us;             /* last time slots were brought in line; 0: never */
+    bool slots_failed;               /* that time */
     uint64_t slots_for;              /* node_slots() they were made for */
     uint64_t checkpointed_for;       /* operation.at of the switchover whose checkpoint is done */
     struct token checkpointed_under; /* a checkpoint has been written since the promotion under this token */

@@ -8,6 +8,8 @@
  */
 #include "core/node/node.h"
 
+#include "core/node/wal_report.h"
+
 #include "base/text.h"
 
 static void report_data(struct node_turn *turn)
@@ -326,8 +328,9 @@ void node_switchover_primary(struct node_turn *turn)
             node_kill(turn, WHY_PRIMARY_NO_LEASE);
             return;
         }
+        bool handed_over = wal_report_takes_archive(turn->cluster, view, operation->to);
         if (view->pg.state == PG_PRIMARY && view->checkpointed_for != operation->at) {
-            (void)node_want(turn, ACT_CHECKPOINT, (int64_t)operation->timeout_ms * 500, NULL);
+            node_want(turn, ACT_CHECKPOINT, (int64_t)operation->timeout_ms * 500, NULL)->rest_archiver = handed_over;
             node_because(turn, WHY_SWITCHOVER_STOP, "writes a checkpoint before the shutdown");
             return;
         }
@@ -335,6 +338,7 @@ void node_switchover_primary(struct node_turn *turn)
             return;
         struct pg_action *stop = node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL);
         stop->stop_fast_us = (int64_t)operation->timeout_ms * 500;
+        stop->rest_archiver = handed_over;
         node_because(turn, WHY_SWITCHOVER_STOP, NULL);
         return;
     }

@@ -276,6 +276,7 @@ static void observe_slots(struct node_view *view, bool done, int64_t now_us)
     bool soon = !done && (view->failed_kind != ACT_SLOTS || view->failed_count < SLOTS_TRIES);
 
     view->slots_for = view->acting_slots;
+    view->slots_failed = !done;
     view->slots_at_us = soon ? now_us - SLOTS_EVERY_US + SLOTS_AGAIN_US : now_us;
 }
 

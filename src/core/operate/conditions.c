@@ -108,6 +108,7 @@ static void checks_data(struct checks *checks, const struct report *primary)
     checks_lag(checks, CONDITION_REPLAYED, end, report->replayed);
     checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_obstacle(&report->problems));
     checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_ROOM));
+    checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_UNARCHIVED));
     checks_add(checks, CONDITION_DIRECTORY, directory_is(report->directory, directory) && directory.no != 0);
 }
 

@@ -199,15 +199,27 @@ static void action_answered(void *ctx, const struct conn_answer *answer)
     action_go_on(action, action->on_answer(action, answer, &err), &err);
 }
 
-int action_connect(struct action *action, answer_fn fn)
+static int action_connect_as(struct action *action, bool walsender, answer_fn fn)
 {
     struct probe *probe = action->probe;
 
     conn_drop(action->conn);
     action->on_answer = fn;
     server_address_guess(&probe->address);
-    action->conn = conn_open(probe->pool, &probe->address.target, CONNECT_MS, action_answered, action);
+    struct conn_target target = probe->address.target;
+    target.walsender = walsender;
+    action->conn = conn_open(probe->pool, &target, CONNECT_MS, action_answered, action);
     return STEP_WAITS;
+}
+
+int action_connect(struct action *action, answer_fn fn)
+{
+    return action_connect_as(action, false, fn);
+}
+
+int action_connect_walsender(struct action *action, answer_fn fn)
+{
+    return action_connect_as(action, true, fn);
 }
 
 int action_query(struct action *action, const char *sql, answer_fn fn)

@@ -89,6 +89,8 @@ void action_cancel(struct action *action);
 int action_later(struct action *action, unsigned ms, step_fn fn);
 /* Opens a new connection for the action, and drops its former one. */
 int action_connect(struct action *action, answer_fn fn);
+/* The same, to a walsender: it takes commands of the replication protocol as well as SQL. */
+int action_connect_walsender(struct action *action, answer_fn fn);
 int action_query(struct action *action, const char *sql, answer_fn fn);
 /* Sends a statement that may take until the action's deadline. */
 int action_query_patiently(struct action *action, const char *sql, answer_fn fn);

@@ -97,6 +97,9 @@ const struct procedure detach_procedure = { detach_steps, ARRAY_LEN(detach_steps
 
 /* --- checkpoint --- */
 
+#define ARCHIVER_US INT64_C(10000000)
+#define ARCHIVER_EVERY_MS 50
+
 static int checkpoint_answered(struct action *action, const struct conn_answer *answer, struct err *err)
 {
     (void)action;
@@ -109,9 +112,32 @@ static int checkpoint_run(struct action *action, struct err *err)
     return action_query_patiently(action, "SET statement_timeout = 0; CHECKPOINT", checkpoint_answered);
 }
 
+static bool checkpoint_rests_archiver(const struct action *action)
+{
+    return action->what.rest_archiver && action->probe->postmaster.pid != 0;
+}
+
+/* The shutdown would wait for the present file. Now clients still write. */
+static int checkpoint_await_archiver(struct action *action, struct err *err)
+{
+    bool runs = postmaster_find_archive_command(action->probe->postmaster.pid) != 0;
+
+    (void)err;
+    return runs && action_step_us(action) < ARCHIVER_US
+               ? action_later(action, ARCHIVER_EVERY_MS, checkpoint_await_archiver)
+               : 0;
+}
+
+static int checkpoint_rest_archiver(struct action *action, struct err *err)
+{
+    postmaster_rest_archiver(action->probe->postmaster.pid);
+    return checkpoint_await_archiver(action, err);
+}
+
 static const struct step checkpoint_steps[] = {
     { "connecting", step_connect, ALWAYS },
     { "running CHECKPOINT", checkpoint_run, ALWAYS },
+    { "letting the archiver end its file", checkpoint_rest_archiver, checkpoint_rests_archiver },
 };
 
 const struct procedure checkpoint_procedure = { checkpoint_steps, ARRAY_LEN(checkpoint_steps), 0, NULL };

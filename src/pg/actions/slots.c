@@ -8,59 +8,38 @@
  * node that was admitted anew are dropped before the new slot is made. So the node's former server can no longer stream
  * when the new server can. The new slot keeps the WAL that the former slots kept.
  *
- * A slot that had to keep more WAL than max_slot_wal_keep_size allows is lost. It keeps no WAL any more, and from
- * PostgreSQL 18 on no standby can stream from it. When the node's raftmgrd reports again, it is dropped, so that the
- * node gets a new one. Earlier, a new one would only hold WAL until it is lost too.
+ * How slots are moved and given up is decided in core/node/slots.c. A statement that fails does not stop the others.
  *
  * The slot of a removed node is dropped once, and its walsender ended.
  *
  * A standby drops the logical failover slots that it had as the primary. It gets copies of the new primary's.
  *
- * Last, the action ends a walsender that uses a member's name without its slot.
+ * The action also ends a walsender that uses a member's name without its slot.
  */
 #include "base/buf.h"
 #include "pg/actions/common_steps.h"
-#include "pg/actions/own_slots.h"
+#include "pg/actions/fetch_wal.h"
 #include "pg/actions/procedures.h"
+#include "pg/actions/slot_orders.h"
 
 #define SQL_MAX 8192
-
-/*
- * On a standby no walsender moves the slots. A slot moves to the position that its node has, but not beyond replay. If
- * it holds more WAL than a checkpoint may, the node is given up: the standby's disk must not fill as the primary's may.
- * On the primary this moves the slots of cascaded standbys only: `at` is 0 for the other nodes, and there is none for a
- * slot that is not listed.
- */
-#define RELEASE_SQL                                                                                                    \
-    "SELECT count(pg_replication_slot_advance(slot_name, target)) FROM (SELECT slot_name, restart_lsn"                 \
-    ", CASE WHEN pg_is_in_recovery() AND r - restart_lsn > pg_size_bytes(current_setting('max_wal_size')) THEN r"      \
-    "  WHEN pg_is_in_recovery() OR at > '0/0' THEN least(r, at) END AS target"                                         \
-    " FROM (SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END)"   \
-    "  AS p (r), pg_replication_slots LEFT JOIN unnest(ARRAY["
-#define RELEASE_END_SQL                                                                                                \
-    "]::pg_lsn[]) AS t (slot, at) ON slot = slot_name WHERE slot_type = 'physical' AND NOT active "                    \
-    "AND " OWN_SLOTS_OF_A_NODE ") AS s WHERE restart_lsn < target"
 
 /*
  * The slot for this node's own rewind. pg_rewind begins at the last checkpoint before the fork. If an isolated primary
  * stops in good order, its last checkpoint would remove that WAL. So the slot follows a checkpoint only when all other
  * nodes have received it, or when it holds more WAL than a checkpoint may.
  */
-#define REWIND_SLOT "'raftmgr_rewind'"
+#define REWIND_NAME "'" REWIND_SLOT "'"
 #define REWIND_MAKE_SQL                                                                                                \
-    "SELECT pg_create_physical_replication_slot(" REWIND_SLOT ", true) WHERE NOT pg_is_in_recovery()"                  \
-    " AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = " REWIND_SLOT ")"                             \
+    "SELECT pg_create_physical_replication_slot(" REWIND_NAME ", true) WHERE NOT pg_is_in_recovery()"                  \
+    " AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = " REWIND_NAME ")"                             \
     " AND (SELECT count(*) FROM pg_replication_slots) + 1 < current_setting('max_replication_slots')::int; "
 #define REWIND_FOLLOW_SQL                                                                                              \
     "SELECT pg_replication_slot_advance(slot_name, redo_lsn) FROM pg_replication_slots AS s, pg_control_checkpoint()"  \
-    " WHERE slot_name = " REWIND_SLOT " AND restart_lsn < redo_lsn AND (pg_is_in_recovery()"                           \
-    "  OR redo_lsn - restart_lsn > pg_size_bytes(current_setting('max_wal_size'))"                                     \
+    " WHERE slot_name = " REWIND_NAME " AND restart_lsn < redo_lsn AND NOT active"                                     \
+    " AND (redo_lsn - restart_lsn > pg_size_bytes(current_setting('max_wal_size'))"                                    \
     "  OR NOT EXISTS (SELECT FROM pg_replication_slots AS o WHERE o.slot_name ~ '^repmgr_slot_'"                       \
     "   AND o.restart_lsn <= checkpoint_lsn))"
-
-#define LOST_SQL                                                                                                       \
-    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE wal_status = 'lost' AND NOT active"    \
-    " AND slot_name IN (" REWIND_SLOT ","
 
 /* Slots of nodes that were admitted anew. Base backups through a former slot go on: they acknowledge nothing. */
 #define ANEW_PATTERN "'^repmgr_slot_[0-9]+_[0-9]+$'"
@@ -135,12 +114,6 @@ static void slots_put_names(struct action *action, struct buf *sql, char (*names
         slots_put(sql, "''");
 }
 
-static int slots_answered(struct action *action, const struct conn_answer *answer, struct err *err)
-{
-    (void)action;
-    return answer->problem[0] ? err_set(err, ERR_DB_QUERY, "%s", answer->problem) : 0;
-}
-
 /* Runs a statement with the names in its middle. */
 static int slots_query(struct action *action, const char *before, char (*names)[NAME_SIZE], uint32_t count,
                        const char *after)
@@ -153,13 +126,7 @@ static int slots_query(struct action *action, const char *before, char (*names)[
     slots_put(&sql, after);
     buf_put_u8(&sql, 0);
     assert(!sql.failed);
-    return action_query(action, (const char *)sql.bytes, slots_answered);
-}
-
-static int slots_drop_lost(struct action *action, struct err *err)
-{
-    (void)err;
-    return slots_query(action, LOST_SQL, action->what.reporting, action->what.reporting_count, ")");
+    return action_query(action, (const char *)sql.bytes, slot_orders_answered);
 }
 
 static int slots_make(struct action *action, struct err *err)
@@ -171,32 +138,12 @@ static int slots_make(struct action *action, struct err *err)
                        " AND n NOT IN (SELECT slot_name FROM pg_replication_slots)");
 }
 
-static int slots_release(struct action *action, struct err *err)
-{
-    struct pg_action *what = &action->what;
-    char position[32];
-    AUTO(buf) end;
-
-    (void)err;
-    buf_init(&end, SQL_MAX);
-    slots_put(&end, "]::name[], ARRAY[");
-    for (uint32_t i = 0; i < what->slot_count && i < MEMBERS_MAX; i++) {
-        (void)snprintf(position, sizeof position, "%s'%" PRIX32 "/%" PRIX32 "'", i == 0 ? "" : ",",
-                       (uint32_t)(what->released[i].at >> 32), (uint32_t)what->released[i].at);
-        slots_put(&end, position);
-    }
-    slots_put(&end, what->slot_count == 0 ? "'0/0'" RELEASE_END_SQL : RELEASE_END_SQL);
-    buf_put_u8(&end, 0);
-    assert(!end.failed);
-    return slots_query(action, RELEASE_SQL, what->slots, what->slot_count, (const char *)end.bytes);
-}
-
 /* Without other nodes it is not made, but a slot from before must not hold WAL for ever. */
 static int slots_keep_for_rewind(struct action *action, struct err *err)
 {
     (void)err;
     return action_query(action, action->what.slot_count > 0 ? REWIND_MAKE_SQL REWIND_FOLLOW_SQL : REWIND_FOLLOW_SQL,
-                        slots_answered);
+                        slot_orders_answered);
 }
 
 static bool slots_any_anew(const struct action *action)
@@ -237,7 +184,7 @@ static bool slots_are_copied(const struct action *action)
 static int slots_drop_former_logical(struct action *action, struct err *err)
 {
     (void)err;
-    return action_query(action, FORMER_SQL, slots_answered);
+    return action_query(action, FORMER_SQL, slot_orders_answered);
 }
 
 static bool slots_has_foreign_walsender(const struct action *action)
@@ -255,20 +202,26 @@ static int slots_end_foreign_walsender(struct action *action, struct err *err)
                    "SELECT pg_terminate_backend(pid) FROM pg_stat_replication WHERE pid = %" PRId32
                    " AND (extract(epoch FROM backend_start) * 1000000)::bigint = %" PRId64,
                    foreign->pid, foreign->started_us);
-    return action_query(action, sql, slots_answered);
+    return action_query(action, sql, slot_orders_answered);
 }
 
 /* The slots come first: a user without the right to end the connection still gets them. */
 static const struct step slots_steps[] = {
+    { "noting shared slots and archived WAL", slot_orders_note, ALWAYS },
     { "connecting", step_connect, ALWAYS },
-    { "dropping lost slots", slots_drop_lost, ALWAYS },
+    { "releasing WAL", slot_orders_run, ALWAYS },
     { "making the slots", slots_make, ALWAYS },
-    { "releasing WAL that other nodes have", slots_release, ALWAYS },
     { "keeping WAL for a rewind of this node", slots_keep_for_rewind, ALWAYS },
     { "replacing the former slots of nodes that were admitted anew", slots_replace_former, slots_any_anew },
     { "dropping the slots of removed nodes", slots_drop_removed, slots_any_removed },
     { "dropping logical slots from this node's time as the primary", slots_drop_former_logical, slots_are_copied },
     { "ending a foreign walsender", slots_end_foreign_walsender, slots_has_foreign_walsender },
+    { "setting max_slot_wal_keep_size", slot_orders_set_limit, slot_orders_have_limit },
+    { "connecting for replication", slot_orders_connect, slot_orders_place_any },
+    { "placing slots", slot_orders_place, slot_orders_place_any },
+    { "beginning a checkpoint", slot_orders_checkpoint, slot_orders_want_checkpoint },
+    { "fetching WAL that is not archived", fetch_wal, fetch_wal_is_wanted },
+    { "reporting a failure", slot_orders_end, ALWAYS },
 };
 
-const struct procedure slots_procedure = { slots_steps, ARRAY_LEN(slots_steps), 0, NULL };
+const struct procedure slots_procedure = { slots_steps, ARRAY_LEN(slots_steps), sizeof(struct slot_work), NULL };

@@ -8,6 +8,7 @@
 
 #include "pg/actions/procedures.h"
 #include "pg/actions/read_end.h"
+#include "pg/connections/postmaster.h"
 
 #define CHECK_EVERY_MS 3
 #define IMMEDIATE_US (2 * INT64_C(1000000)) /* STOP: from SIGQUIT to SIGKILL */
@@ -54,8 +55,9 @@ static int stop_await_shutdown(struct action *action, struct err *err)
 
 static int stop_shut_down(struct action *action, struct err *err)
 {
-    if (probe_find_postmaster(action->probe))
-        (void)probe_signal_postmaster(action->probe, SIGINT);
+    if (probe_find_postmaster(action->probe) && action->what.rest_archiver)
+        postmaster_rest_archiver(action->probe->postmaster.pid);
+    (void)probe_signal_postmaster(action->probe, SIGINT);
     return stop_await_shutdown(action, err);
 }
 

@@ -30,8 +30,8 @@ static int clone_slot_query(const struct clone_options *options, const char *sql
 
 int clone_slot_create(const struct clone_options *options, bool *ret_made, struct err *err)
 {
-    /* A lost slot keeps no WAL, and from PostgreSQL 18 on no standby can stream from it. */
-    int failed = clone_slot_query(options, DROP_SQL " AND wal_status = 'lost'", ret_made, err);
+    /* A slot that was given up keeps no WAL. From PostgreSQL 18 on, no standby can stream from a lost one. */
+    int failed = clone_slot_query(options, DROP_SQL " AND (wal_status = 'lost' OR restart_lsn IS NULL)", ret_made, err);
 
     if (failed)
         return failed;

@@ -36,6 +36,8 @@ struct conn {
     PGresult *rows;
     char problem[PROBLEM_SIZE];
     char sqlstate[6];
+    size_t message_count;
+    struct conn_message messages[CONN_MESSAGES_MAX];
 };
 
 static void conn_continue_connecting(struct conn *conn);
@@ -182,6 +184,23 @@ static void conn_continue_connecting(struct conn *conn)
     }
 }
 
+/* Sends the messages and ends a stream, then passes over what the server has sent. False: the rest comes later. */
+static bool conn_take_stream(struct conn *conn, ExecStatusType status)
+{
+    char *data = NULL;
+    int length;
+
+    if (status != PGRES_COPY_OUT) {
+        for (size_t i = 0; i < conn->message_count; i++)
+            (void)PQputCopyData(conn->pq, (const char *)conn->messages[i].bytes, (int)conn->messages[i].length);
+        conn->message_count = 0;
+        return PQputCopyEnd(conn->pq, NULL) == 1;
+    }
+    while ((length = PQgetCopyData(conn->pq, &data, 1)) > 0)
+        PQfreemem(data);
+    return length == -1;
+}
+
 /* Takes the results that are complete; true when the whole query is answered. */
 static bool conn_take_results(struct conn *conn)
 {
@@ -190,6 +209,12 @@ static bool conn_take_results(struct conn *conn)
         if (!result)
             return true;
         ExecStatusType status = PQresultStatus(result);
+        if (status == PGRES_COPY_BOTH || status == PGRES_COPY_IN || status == PGRES_COPY_OUT) {
+            PQclear(result);
+            if (!conn_take_stream(conn, status))
+                return false;
+            continue;
+        }
         if (status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK) {
             PQclear(conn->rows);
             conn->rows = result;
@@ -328,6 +353,13 @@ void conn_query(struct conn *conn, const char *sql, int64_t timeout_ms, conn_ans
         timeout_ms = MORE_MS;
     }
     (void)uv_timer_start(&conn->timer, conn_timer_fired, (uint64_t)timeout_ms, 0);
+}
+
+void conn_set_messages(struct conn *conn, const struct conn_message *messages, size_t count)
+{
+    assert(count <= CONN_MESSAGES_MAX);
+    memcpy(conn->messages, messages, count * sizeof *messages);
+    conn->message_count = count;
 }
 
 bool conn_is_idle(const struct conn *conn)

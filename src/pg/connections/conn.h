@@ -44,6 +44,16 @@ struct conn *conn_open(struct pool *pool, const struct conn_target *target, int6
  * the last statement's rows. One query at a time. After a timeout or a lost connection only conn_drop may be called. */
 void conn_query(struct conn *conn, const char *sql, int64_t timeout_ms, conn_answer_fn answered, void *ctx);
 
+#define CONN_MESSAGES_MAX 2
+
+struct conn_message {
+    size_t length;
+    uint8_t bytes[40];
+};
+
+/* For a query that begins a replication stream: these messages are sent, and the stream is ended. They are copied. */
+void conn_set_messages(struct conn *conn, const struct conn_message *messages, size_t count);
+
 /* Open, no query under way, not lost. Accepts NULL. */
 bool conn_is_idle(const struct conn *conn);
 

@@ -166,6 +166,13 @@ void postmaster_wake_archiver(pid_t postmaster)
     (void)postmaster_find_children(postmaster, postmaster_title_is_archiver, SIGUSR1, &count);
 }
 
+void postmaster_rest_archiver(pid_t postmaster)
+{
+    int count;
+
+    (void)postmaster_find_children(postmaster, postmaster_title_is_archiver, SIGTERM, &count);
+}
+
 bool postmaster_read_segment(pid_t startup, char *ret_name, size_t size)
 {
     char path[64];

@@ -35,6 +35,8 @@ int postmaster_signal_receivers(pid_t postmaster, int signal);
 pid_t postmaster_find_startup(pid_t postmaster);
 /* The archiver looks now for files that are ready, and not up to a minute later. */
 void postmaster_wake_archiver(pid_t postmaster);
+/* The archiver ends its present file, and begins no other. If the server goes on, a new one starts after a minute. */
+void postmaster_rest_archiver(pid_t postmaster);
 /* The segment that this startup process replays, or waits for, by its title. False: the process is gone, or
  * update_process_title is off. */
 bool postmaster_read_segment(pid_t startup, char *ret_name, size_t size);

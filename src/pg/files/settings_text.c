@@ -133,6 +133,7 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
         settings_text_put_quoted(text, extra->latch);
         settings_text_put(text, "\n");
     }
+    settings_text_put(text, "include_if_exists '" LIMIT_FILE "'\n");
     for (size_t i = 0; i < ARRAY_LEN(owned); i++) {
         if (owned[i].value)
             settings_text_put_setting(text, owned[i].name, owned[i].value);

@@ -19,6 +19,7 @@
 #include "pg/status/config_check.h"
 #include "pg/status/disk_wait.h"
 #include "pg/status/status_query.h"
+#include "pg/status/wal_watch.h"
 
 /* The running postmaster. */
 struct postmaster_process {
@@ -104,6 +105,7 @@ struct probe {
     struct wal_end wal_end;    /* for pg_status.end */
     struct wal_end stored_end; /* for pg_status.stored */
     struct config_check config_check;
+    struct wal_watch wal_watch;
     struct child *controldata;
     struct parameters required; /* by the control file, which has the primary's values; all 0: not read yet */
     uv_timer_t wake_timer;      /* wakes startup for a while after a change of its upstream */

@@ -83,6 +83,7 @@ void pg_status_report(struct probe *probe)
 
     health_judge(probe);
     pg_status_check_room(probe);
+    wal_watch_files(&probe->wal_watch, probe->config, status);
     pg_status_find_reason_without_wal(probe);
     status->at_us = probe->status_at_us;
     status->conf_loaded =
@@ -467,12 +468,11 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     }
     status->walsender_count = answer->walsender_count;
     memcpy(status->walsenders, answer->walsenders, sizeof status->walsenders);
+    wal_watch_answer(&probe->wal_watch, probe->config, &answer->wal, status);
     pg_status_check_settings(probe, answer, new_conn);
     if (new_conn) {
         rewound_forget_end(probe->config);
         (void)text_copy(status->pending_restart, sizeof status->pending_restart, answer->pending_restart);
-        (void)text_copy(status->lost_slot, sizeof status->lost_slot, answer->lost_slot);
-        status->failover_slots = answer->failover_slots;
     }
     /* The settings file always has wal_log_hints, but this session may be older than the file. */
     if (!answer->can_rewind && !status->pending_restart[0])

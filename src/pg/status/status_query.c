@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "core/log/cluster.h"
+#include "pg/status/wal_watch.h"
 
 #define US "* 1000000)::bigint"
 #define SLOT_PATTERN "^repmgr_slot_[0-9]+(_[0-9]+)?$"
@@ -59,14 +60,6 @@
 #define STATUS_PENDING                                                                                                 \
     "SELECT string_agg(name, ' ' ORDER BY name) FROM pg_settings WHERE pending_restart"                                \
     " AND setting !~ '/raftmgr\\.pg_hba\\.conf$' AND NOT (source = 'command line' AND name IN " PARAMETERS_SQL ")"
-/*
- * "1 name": there are logical slots that standbys copy, and this one is not copied. Before PostgreSQL 17 there is no
- * column `failover`: hence to_jsonb().
- */
-#define STATUS_LOGICAL                                                                                                 \
-    "SELECT concat(bool_or(copied)::int, ' ', min(slot_name) FILTER (WHERE NOT copied)) FROM (SELECT slot_name"        \
-    ", coalesce((to_jsonb(s) ->> 'failover')::boolean, false) AS copied FROM pg_get_replication_slots() AS s"          \
-    " WHERE plugin IS NOT NULL AND NOT temporary) AS logical"
 
 enum {
     COLUMN_STARTUP,
@@ -88,15 +81,15 @@ enum {
     COLUMN_WALSENDERS,
     COLUMN_ROOM,
     COLUMN_PENDING,
-    COLUMN_LOGICAL,
+    COLUMN_WAL,
 };
 
 void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE])
 {
-    int length = snprintf(
-        ret_sql, STATUS_QUERY_SIZE, "SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s", getpid(), name->node_id,
-        name->upstream, name->paused ? " paused" : "", STATUS_SQL ", " STATUS_ROOM,
-        full ? ", (" STATUS_PENDING "), (" STATUS_LOGICAL ")" : ", NULL, NULL", " FROM pg_is_in_recovery() AS r");
+    int length =
+        snprintf(ret_sql, STATUS_QUERY_SIZE, "SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s", getpid(),
+                 name->node_id, name->upstream, name->paused ? " paused" : "", STATUS_SQL ", " STATUS_ROOM,
+                 full ? ", (" STATUS_PENDING ")" : ", NULL", ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r");
 
     assert(length < STATUS_QUERY_SIZE);
 }
@@ -206,7 +199,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
 {
     struct status_answer answer = { 0 };
 
-    if (PQntuples(rows) != 1 || PQnfields(rows) <= COLUMN_LOGICAL)
+    if (PQntuples(rows) != 1 || PQnfields(rows) <= COLUMN_WAL)
         return false;
     answer.in_recovery = status_query_truth(rows, COLUMN_RECOVERY);
     answer.postmaster_started_us = (int64_t)status_query_number(rows, COLUMN_STARTED);
@@ -233,9 +226,8 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     (void)text_copy(answer.primary_conninfo, sizeof answer.primary_conninfo, status_query_text(rows, COLUMN_CONNINFO));
     (void)text_copy(answer.primary_slot_name, sizeof answer.primary_slot_name, status_query_text(rows, COLUMN_SLOT));
     (void)text_copy(answer.pending_restart, sizeof answer.pending_restart, status_query_text(rows, COLUMN_PENDING));
-    int copied = 0;
-    (void)sscanf(status_query_text(rows, COLUMN_LOGICAL), "%d %63s", &copied, answer.lost_slot);
-    answer.failover_slots = copied != 0;
+    wal_watch_parse(status_query_text(rows, COLUMN_WAL), &answer.wal);
+    answer.wal.room.segment_bytes = answer.segment_bytes;
     answer.walsender_count =
         status_query_parse_walsenders(status_query_text(rows, COLUMN_WALSENDERS), answer.walsenders, MEMBERS_MAX);
     *ret = answer;

@@ -46,15 +46,14 @@ struct status_answer {
     bool upstream_known;   /* raftmgrd may see the next two */
     char primary_conninfo[SETTINGS_CONNINFO_MAX];
     char primary_slot_name[NAME_SIZE];
-    char pending_restart[TEXT_SIZE]; /* this and the next two are asked on a new connection only */
-    bool failover_slots;
-    char lost_slot[NAME_SIZE];
+    char pending_restart[TEXT_SIZE]; /* asked on a new connection only */
+    struct wal_status wal;           /* its settings and slots */
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
 };
 
 /* Writes the statement, which also renames the session. A full one also asks for the settings that wait for a
- * restart and for logical slots, which costs a millisecond more. */
+ * restart, which costs a millisecond more. */
 #define STATUS_QUERY_SIZE 8192
 void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE]);
 

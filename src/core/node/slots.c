@@ -1,0 +1,373 @@
+/* slots.c - see slots.h. */
+#include "core/node/slots.h"
+
+#include "core/node/node.h"
+#include "core/wal_limit.h"
+
+#define URGENT_EVERY_US INT64_C(1000000)
+#define FETCH_AFTER_US INT64_C(2000000) /* mostly the primary is just archiving what a new clone lacks */
+
+_Static_assert(REMOVED_MAX <= MEMBERS_MAX, "an action has room for the slots of so many removed nodes");
+
+struct planner {
+    const struct cluster *cluster;
+    const struct node_view *view;
+    const struct wal_status *wal;
+    int64_t now_us;
+    bool standby;
+    const struct wal_report *primary; /* on a standby: the present primary's list of slots; NULL: none */
+    int64_t vacant;                   /* so many more slots can be made, after those that the cluster needs */
+    uint32_t shared_count;
+    bool urgent;
+    struct slot_plan *plan;
+};
+
+bool slots_are_known(const struct pg_status *pg)
+{
+    return pg->wal.known && !pg->from_files && (pg->state == PG_PRIMARY || pg->state == PG_STANDBY);
+}
+
+const struct member *slots_find_member(const struct cluster *cluster, const char *name)
+{
+    char slot[NAME_SIZE];
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        member_slot(&cluster->members[i], slot);
+        if (cluster->members[i].kind == NODE_DATA && strcmp(slot, name) == 0)
+            return &cluster->members[i];
+    }
+    return NULL;
+}
+
+const struct reported_slot *slots_find_reported(const struct wal_report *report, const char *name)
+{
+    for (uint32_t i = 0; i < report->slot_count; i++)
+        if (strcmp(report->slots[i].name, name) == 0)
+            return &report->slots[i];
+    return NULL;
+}
+
+static const struct slot_status *slots_find(const struct wal_status *wal, const char *name)
+{
+    for (uint32_t i = 0; i < wal->slot_count; i++)
+        if (strcmp(wal->slots[i].name, name) == 0)
+            return &wal->slots[i];
+    return NULL;
+}
+
+/* The primary knows what the others have, except for cascaded standbys. It keeps WAL for these too: they may return. */
+struct lsn slots_released_by(const struct cluster *cluster, const struct node_view *view, const struct member *member)
+{
+    const struct report *primary = view->primary;
+    struct lsn cascaded = view->cascaded[member - cluster->members];
+
+    if (cascaded.at != 0)
+        return cascaded;
+    if (member->node_id == view->node_id || (primary && primary->node_id == member->node_id))
+        return (struct lsn){ UINT64_MAX };
+    for (uint32_t i = 0; primary && i < primary->walsender_count; i++)
+        if (primary->walsenders[i].node_id == member->node_id && primary->walsenders[i].streaming)
+            return primary->walsenders[i].flushed;
+    return (struct lsn){ 0 };
+}
+
+/* -- orders ------------------------------------------------------------------------------------------------------- */
+
+static void slots_order(struct planner *planner, const char *name, enum slot_deed deed, struct lsn to)
+{
+    struct slot_plan *plan = planner->plan;
+
+    assert(plan->count < SLOT_ORDERS_MAX);
+    struct slot_order *order = &plan->orders[plan->count++];
+    *order = (struct slot_order){ .deed = deed, .to = to };
+    (void)text_copy(order->name, sizeof order->name, name);
+    planner->urgent = planner->urgent || (deed != SLOT_KEEP && deed != SLOT_ADVANCE);
+}
+
+/* Has the name noted as shared, together with the order that was just given for it, if there is one. */
+static void slots_share(struct planner *planner, const char *name, bool noted)
+{
+    struct slot_plan *plan = planner->plan;
+
+    if (plan->count == 0 || strcmp(plan->orders[plan->count - 1].name, name) != 0)
+        slots_order(planner, name, SLOT_KEEP, (struct lsn){ 0 });
+    plan->orders[plan->count - 1].shared = true;
+    planner->shared_count++;
+    planner->urgent = planner->urgent || !noted;
+}
+
+static bool slots_is_idle(const struct planner *planner, const struct slot_status *slot)
+{
+    return !slot->active && planner->now_us - slot->idle_since_us >= SLOT_IDLE_US;
+}
+
+static bool slots_must_give_up(struct planner *planner, struct lsn from)
+{
+    bool passed = wal_limit_is_passed(&planner->wal->room, from, planner->view->pg.end);
+
+    planner->plan->checkpoint = planner->plan->checkpoint || passed;
+    planner->urgent = planner->urgent || passed;
+    return passed;
+}
+
+/*
+ * Moves a slot (NULL: a new one) to the position that its client has elsewhere. Beyond the limit it gives up half of
+ * what it may hold. It goes back only while that is less: the WAL that it gave up is there until the next checkpoint.
+ */
+static void slots_follow(struct planner *planner, const char *name, const struct slot_status *slot, struct lsn wanted)
+{
+    const struct pg_status *pg = &planner->view->pg;
+    const struct wal_room *room = &planner->wal->room;
+    uint64_t half = wal_limit(room) / 2;
+    struct lsn from = slot && !slot->lost ? slot->from : (struct lsn){ 0 };
+    struct lsn to = lsn_max(wanted, wanted.at == planner->plan->fetch_from.at ? wanted : room->oldest);
+
+    if (to.at > pg->replayed.at)
+        to = pg->replayed;
+    bool back = wal_segment_of(room, to).at < wal_segment_of(room, from).at && pg->end.at - to.at <= half;
+    if (!back)
+        to = lsn_max(to, from);
+    if (slots_must_give_up(planner, to))
+        to.at = pg->end.at - half < pg->replayed.at ? pg->end.at - half : pg->replayed.at;
+    if (from.at == 0 || back || slot->holds_xmin)
+        slots_order(planner, name, SLOT_PLACE, to);
+    else if (to.at > from.at)
+        slots_order(planner, name, SLOT_ADVANCE, to);
+}
+
+/* A new slot for a node that stays away would only hold WAL that is of no use to it. */
+static void slots_plan_for_absent(struct planner *planner, const struct slot_status *slot, const struct member *member)
+{
+    bool reports = member && planner->view->reports[member - planner->cluster->members];
+    bool over = slot->lost || slots_must_give_up(planner, slot->from);
+    struct lsn none = { 0 };
+
+    if (over && !member)
+        slots_order(planner, slot->name, SLOT_DROP, none);
+    else if (reports && (over || slot->from.at == 0))
+        slots_order(planner, slot->name, SLOT_RENEW, none);
+    else if (over)
+        slots_order(planner, slot->name, SLOT_EMPTY, none);
+    else if (slot->holds_xmin && slots_is_idle(planner, slot))
+        slots_order(planner, slot->name, SLOT_PLACE, none);
+}
+
+/* A slot without a member may be that of a clone whose node joins in a moment, or of a node that comes back. */
+static void slots_plan_for_node(struct planner *planner, const struct slot_status *slot)
+{
+    const struct member *member = slots_find_member(planner->cluster, slot->name);
+    struct lsn released = member ? slots_released_by(planner->cluster, planner->view, member) : (struct lsn){ 0 };
+
+    if (released.at != 0)
+        slots_follow(planner, slot->name, slot, lsn_max(released, slot->lost ? (struct lsn){ 0 } : slot->from));
+    else
+        slots_plan_for_absent(planner, slot, member);
+}
+
+/* -- slots of other programs -------------------------------------------------------------------------------------- */
+
+static void slots_copy(struct planner *planner, const struct reported_slot *original, const struct slot_status *slot)
+{
+    if (original->from.at != 0)
+        slots_follow(planner, original->name, slot, original->from);
+    else if (!slot || slot->lost || slot->from.at != 0 || slot->holds_xmin)
+        slots_order(planner, original->name, SLOT_EMPTY, (struct lsn){ 0 });
+    slots_share(planner, original->name, slot && slot->shared);
+}
+
+/* A slot that a client has used on this standby is that client's, whatever the primary has under its name. */
+static void slots_plan_on_standby(struct planner *planner, const struct slot_status *slot)
+{
+    const struct reported_slot *original = planner->primary ? slots_find_reported(planner->primary, slot->name) : NULL;
+
+    if (slot->used)
+        return;
+    if (original && !original->logical) {
+        slots_copy(planner, original, slot);
+        return;
+    }
+    if (!slot->shared)
+        return;
+    if (planner->primary && !planner->primary->more_slots)
+        slots_order(planner, slot->name, SLOT_DROP, (struct lsn){ 0 });
+    else if (slot->from.at != 0 && !slot->lost)
+        slots_follow(planner, slot->name, slot, slot->from);
+    slots_share(planner, slot->name, true);
+}
+
+/* A program that knows one host goes on with it when that becomes a standby. The primary's slot follows it there. */
+static void slots_plan_on_primary(struct planner *planner, const struct slot_status *slot)
+{
+    struct lsn least = { 0 };
+
+    for (uint32_t i = 0; i < planner->cluster->member_count; i++) {
+        const struct report *report = planner->view->reports[i];
+        const struct reported_slot *there = report ? slots_find_reported(&report->wal, slot->name) : NULL;
+        if (there && there->used && !there->logical && report->following && (!least.at || there->from.at < least.at))
+            least = there->from;
+    }
+    if (!slot->used && !slot->lost && slots_is_idle(planner, slot) && least.at > slot->from.at)
+        slots_follow(planner, slot->name, slot, least);
+    slots_share(planner, slot->name, slot->shared);
+}
+
+static void slots_plan_missing_copies(struct planner *planner)
+{
+    for (uint32_t i = 0; planner->primary && i < planner->primary->slot_count; i++) {
+        const struct reported_slot *original = &planner->primary->slots[i];
+        bool foreign = slot_name_is_valid(original->name) && slot_kind_of(original->name) == SLOT_PHYSICAL;
+        if (foreign && !original->logical && !slots_find(planner->wal, original->name) && planner->vacant-- > 0)
+            slots_copy(planner, original, NULL);
+    }
+}
+
+/* -- raftmgr's own ------------------------------------------------------------------------------------------------ */
+
+/* A new primary keeps the slot until its archiver holds that WAL. */
+static void slots_plan_archive(struct planner *planner)
+{
+    const struct archive_status *archive = &planner->wal->archive;
+    const struct slot_status *slot = slots_find(planner->wal, ARCHIVE_SLOT);
+    bool taken_over = archive->own && archive->mark.timeline.no == planner->view->pg.timeline.no;
+    bool needed = archive->mode != ARCHIVE_OFF && archive->mark.wal.at != 0 && (planner->standby || !taken_over);
+
+    if (slot && !needed)
+        slots_order(planner, ARCHIVE_SLOT, SLOT_DROP, (struct lsn){ 0 });
+    if (!needed || !planner->standby || (!slot && planner->vacant-- <= 0))
+        return;
+    if (planner->primary && archive->lacks_since_us != 0 &&
+        planner->now_us - archive->lacks_since_us >= FETCH_AFTER_US &&
+        planner->view->pg.end.at - archive->mark.wal.at <= wal_limit(&planner->wal->room) / 2) {
+        planner->plan->fetch_from = archive->mark.wal;
+        planner->urgent = true;
+    }
+    slots_follow(planner, ARCHIVE_SLOT, slot, archive->mark.wal);
+}
+
+static void slots_plan_one(struct planner *planner, const struct slot_status *slot)
+{
+    const struct wal_status *wal = planner->wal;
+    uint64_t end = planner->view->pg.end.at;
+
+    /* Only PostgreSQL's own limit takes WAL from a client, and only at a checkpoint. */
+    if (wal_limit_is_passed(&wal->room, slot->from, planner->view->pg.end) && !slot->lost && wal->keep_bytes >= 0 &&
+        end - slot->from.at > (uint64_t)wal->keep_bytes)
+        planner->plan->checkpoint = true;
+    if (slot->kind == SLOT_OF_NODE && !slot->active)
+        slots_plan_for_node(planner, slot);
+    else if (slot->kind == SLOT_PHYSICAL && planner->standby)
+        slots_plan_on_standby(planner, slot);
+    else if (slot->kind == SLOT_PHYSICAL)
+        slots_plan_on_primary(planner, slot);
+    else if (strcmp(slot->name, REWIND_SLOT) == 0 && (planner->standby || slot->lost))
+        slots_order(planner, slot->name, SLOT_DROP, (struct lsn){ 0 });
+}
+
+static int64_t slots_count_vacant(const struct cluster *cluster, const struct node_view *view)
+{
+    const struct wal_status *wal = &view->pg.wal;
+    int64_t vacant = wal->more_slots ? 0 : (int64_t)wal->slots_max - wal->slot_count;
+    char name[NAME_SIZE];
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        member_slot(member, name);
+        vacant -= member->kind == NODE_DATA && member->node_id != view->node_id && !slots_find(wal, name);
+    }
+    return vacant;
+}
+
+bool slots_plan(const struct cluster *cluster, const struct node_view *view, int64_t now_us, struct slot_plan *ret)
+{
+    const struct report *primary = view->primary;
+    struct planner planner = {
+        .cluster = cluster,
+        .view = view,
+        .wal = &view->pg.wal,
+        .now_us = now_us,
+        .standby = view->pg.state == PG_STANDBY,
+        .plan = ret,
+    };
+
+    ret->count = 0;
+    ret->keep_bytes = 0;
+    ret->fetch_from.at = 0;
+    ret->checkpoint = false;
+    ret->complete = slots_are_known(&view->pg);
+    if (!ret->complete)
+        return false;
+    if (planner.standby && primary && primary->wal.listed && primary->pg_state == PG_PRIMARY &&
+        token_is(primary->token, cluster->primary.token))
+        planner.primary = &primary->wal;
+    planner.vacant = slots_count_vacant(cluster, view);
+    ret->keep_bytes = wal_limit_setting(&planner.wal->room, planner.wal->keep_bytes);
+    for (uint32_t i = 0; i < planner.wal->slot_count; i++)
+        slots_plan_one(&planner, &planner.wal->slots[i]);
+    slots_plan_archive(&planner);
+    slots_plan_missing_copies(&planner);
+    return planner.urgent || planner.shared_count != planner.wal->shared_count;
+}
+
+/* -- the action --------------------------------------------------------------------------------------------------- */
+
+uint64_t node_slots(const struct cluster *cluster, int32_t node_id)
+{
+    uint64_t mix = 14695981039346656037u;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].kind == NODE_DATA && cluster->members[i].node_id != node_id)
+            mix = ((mix ^ (uint64_t)cluster->members[i].node_id) * 1099511628211u ^ cluster->members[i].slot_no) *
+                  1099511628211u;
+    return (mix ^ cluster->removed_count) * 1099511628211u;
+}
+
+/*
+ * The slots of removed nodes are dropped once. Later, a slot with such a name may belong to a clone whose node joins in
+ * a moment. If the node is a member again, its new slot replaces the old one.
+ */
+static void slots_drop_removed(const struct node_turn *turn, struct pg_action *action)
+{
+    const struct cluster *cluster = turn->cluster;
+
+    if (turn->view->slots_for == node_slots(cluster, turn->view->node_id))
+        return;
+    for (uint64_t i = 0; i < cluster->removed_count && i < REMOVED_MAX; i++)
+        if (!cluster_member(cluster, cluster->removed[i].node_id))
+            slot_name(cluster->removed[i].node_id, cluster->removed[i].slot_no,
+                      action->dropped[action->dropped_count++]);
+}
+
+/* After a failure the urgent orders wait for the regular turn, so that they do not hold up the node's other work. */
+static bool slots_are_due(const struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    int64_t since_us = turn->now_us - view->slots_at_us;
+    struct slot_plan plan;
+
+    if (view->foreign_walsender_again || view->slots_at_us == 0 || since_us >= SLOTS_EVERY_US ||
+        view->slots_for != node_slots(turn->cluster, view->node_id))
+        return true;
+    return since_us >= URGENT_EVERY_US && !view->slots_failed && slots_plan(turn->cluster, view, turn->now_us, &plan);
+}
+
+bool node_keep_slots(struct node_turn *turn, enum why why)
+{
+    const struct node_view *view = turn->view;
+
+    if (!slots_are_due(turn))
+        return false;
+    struct pg_action *action = node_want(turn, ACT_SLOTS, START_TIMEOUT_US, NULL);
+    if (view->foreign_walsender_again)
+        action->foreign_walsender = view->foreign_walsender;
+    for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
+        const struct member *member = &turn->cluster->members[i];
+        if (member->kind == NODE_DATA && member->node_id != view->node_id)
+            member_slot(member, action->slots[action->slot_count++]);
+    }
+    (void)slots_plan(turn->cluster, view, turn->now_us, &action->slot_plan);
+    if (action->slot_plan.fetch_from.at != 0)
+        node_conf_follow(turn, &action->conf);
+    slots_drop_removed(turn, action);
+    node_because(turn, why, NULL);
+    return true;
+}

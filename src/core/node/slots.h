@@ -1,0 +1,28 @@
+/*
+ * slots.h - what a member does about the replication slots of its server (G7.10, G7.12).
+ *
+ * raftmgrd moves each slot that no client of this server moves: those of nodes that stream elsewhere, a standby's
+ * copies of other programs' slots, and the one for WAL that is not archived. Such a slot holds no xmin, and no more WAL
+ * than the limit (wal_limit.h).
+ */
+#ifndef RAFTMGR_CORE_NODE_SLOTS_H
+#define RAFTMGR_CORE_NODE_SLOTS_H
+
+#include "core/node/decide.h"
+
+/* A client that is away for so long has not only lost its connection for a moment. */
+#define SLOT_IDLE_US INT64_C(30000000)
+
+/* A session has shown the slots that the running server has now. */
+bool slots_are_known(const struct pg_status *pg);
+/* The member whose slot this is; NULL: none. */
+const struct member *slots_find_member(const struct cluster *cluster, const char *name);
+/* The slot of this name in a report; NULL: none. */
+const struct reported_slot *slots_find_reported(const struct wal_report *report, const char *name);
+/* Before this position the member needs no WAL of this server. 0: not known, so it counts as away. */
+struct lsn slots_released_by(const struct cluster *cluster, const struct node_view *view, const struct member *member);
+
+/* Returns whether the plan should not wait for the next regular turn of the slots. */
+bool slots_plan(const struct cluster *cluster, const struct node_view *view, int64_t now_us, struct slot_plan *ret);
+
+#endif

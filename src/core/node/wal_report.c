@@ -1,0 +1,233 @@
+/* wal_report.c - see wal_report.h. */
+#include "core/node/wal_report.h"
+
+#include "base/text.h"
+#include "core/node/slots.h"
+#include "core/units.h"
+#include "core/wal_limit.h"
+
+#define STALLED_US INT64_C(30000000) /* an archiver may take so long for a file, */
+#define FAILING_US INT64_C(10000000) /* or fail for so long */
+#define LACKS_US INT64_C(30000000)   /* a new clone lacks what the primary is just archiving */
+#define SIZE_TEXT 32
+
+void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
+{
+    const struct wal_status *wal = &pg->wal;
+
+    if (wal->archive.own)
+        ret->archive = wal->archive.mark;
+    if (!slots_are_known(pg))
+        return;
+    ret->listed = true;
+    ret->archives = wal->archive.mode != ARCHIVE_OFF;
+    ret->has_unarchived = pg->state == PG_STANDBY && wal->archive.mark.wal.at != 0 && wal->archive.lacks_since_us == 0;
+    ret->more_slots = wal->more_slots;
+    for (uint32_t i = 0; i < wal->slot_count; i++) {
+        const struct slot_status *slot = &wal->slots[i];
+        bool logical = slot->kind == SLOT_LOGICAL;
+        if ((!logical && slot->kind != SLOT_PHYSICAL) || (logical && slot->lost))
+            continue;
+        if (ret->slot_count == REPORTED_SLOTS_MAX) {
+            ret->more_slots = ret->more_slots || !logical;
+            continue;
+        }
+        struct reported_slot *reported = &ret->slots[ret->slot_count++];
+        (void)text_copy(reported->name, sizeof reported->name, slot->name);
+        reported->logical = logical;
+        reported->failover = pg->state == PG_PRIMARY ? slot->failover : slot->synced;
+        reported->used = slot->used;
+        reported->from = slot->lost ? (struct lsn){ 0 } : slot->from;
+    }
+}
+
+void wal_report_keep_essence(struct wal_report *report)
+{
+    for (uint32_t i = 0; i < report->slot_count; i++)
+        report->slots[i].from.at = report->slots[i].from.at != 0;
+}
+
+const struct archive_mark *wal_report_heard_mark(const struct node_view *view)
+{
+    static const struct archive_mark none;
+    const struct report *primary = view->primary;
+
+    if (!primary || primary->node_id == view->node_id)
+        return NULL;
+    if (primary->wal.listed && primary->pg_state == PG_PRIMARY && !primary->wal.archives)
+        return &none;
+    return primary->wal.archive.timeline.no != 0 ? &primary->wal.archive : NULL;
+}
+
+bool wal_report_takes_archive(const struct cluster *cluster, const struct node_view *view, int32_t node_id)
+{
+    const struct member *member = cluster_member(cluster, node_id);
+    const struct report *report = member ? view->reports[member - cluster->members] : NULL;
+
+    return view->pg.wal.archive.own && report && report->wal.archives && report->wal.has_unarchived;
+}
+
+static const struct member *wal_report_find_lacking(const struct assessment *members, const struct reported_slot *slot)
+{
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct assessed *standby = &members->members[i];
+        if (standby->verdict != VERDICT_READY || !standby->report || standby->report->pg_from_files)
+            continue;
+        const struct reported_slot *copy = slots_find_reported(&standby->report->wal, slot->name);
+        if (!copy || copy->logical != slot->logical || (slot->logical && !copy->failover))
+            return standby->member;
+    }
+    return NULL;
+}
+
+void wal_report_find_lost(const struct cluster *cluster, const struct assessment *members, struct lost_slots *ret)
+{
+    const struct report *primary = assessment_report(members, cluster->primary.node_id);
+
+    ret->count = 0;
+    for (uint32_t i = 0; primary && primary->pg_state == PG_PRIMARY && i < primary->wal.slot_count; i++) {
+        const struct reported_slot *slot = &primary->wal.slots[i];
+        bool copied = !slot->logical || slot->failover;
+        const struct member *lacking = copied ? wal_report_find_lacking(members, slot) : NULL;
+        if (copied && !lacking)
+            continue;
+        struct lost_slot *lost = &ret->list[ret->count++];
+        lost->logical = slot->logical;
+        (void)text_copy(lost->name, sizeof lost->name, slot->name);
+        (void)text_copy(lost->missing_on, sizeof lost->missing_on, lacking ? lacking->name : "");
+    }
+}
+
+/* -- problems ----------------------------------------------------------------------------------------------------- */
+
+/* Who has to act, for a slot that holds much WAL; false: it is no problem of this server. */
+static bool wal_report_advise(const struct cluster *cluster, const struct node_view *view,
+                              const struct slot_status *slot, char *ret, size_t size)
+{
+    const struct member *member = slot->kind == SLOT_OF_NODE ? slots_find_member(cluster, slot->name) : NULL;
+    bool near = wal_limit_is_near(&view->pg.wal.room);
+
+    if (member && (slot->active || slots_released_by(cluster, view, member).at != 0)) {
+        (void)text_print(ret, size, "%s is far behind", member->name);
+        return near;
+    }
+    if (member) {
+        (void)text_print(ret, size, "bring %s back, or run \"rmctl member remove %s\"", member->name, member->name);
+        return true;
+    }
+    if (slot->kind == SLOT_OF_RAFTMGR) {
+        (void)text_copy(ret, size, "the primary has not archived it");
+        return near && strcmp(slot->name, ARCHIVE_SLOT) == 0;
+    }
+    if (slot->active) {
+        (void)text_copy(ret, size, "its client is far behind");
+        return true;
+    }
+    if (view->pg.state == PG_STANDBY && (slot->shared || slot->synced)) {
+        (void)text_copy(ret, size, "it follows the primary's slot");
+        return near;
+    }
+    (void)text_print(ret, size, "%s, or run \"SELECT pg_drop_replication_slot('%s')\"",
+                     slot->kind == SLOT_OF_NODE ? "register its host" : "start its client", slot->name);
+    return true;
+}
+
+static bool wal_report_much_wal(const struct cluster *cluster, const struct node_view *view,
+                                const struct slot_status *slot, struct problems *problems)
+{
+    const struct wal_status *wal = &view->pg.wal;
+    uint64_t held =
+        slot->from.at != 0 && view->pg.replayed.at > slot->from.at ? view->pg.replayed.at - slot->from.at : 0;
+    uint64_t much = wal->room.checkpoint_bytes * (slot->active ? 2 : 1);
+    uint64_t limit = wal_limit(&wal->room);
+    char advice[TEXT_SIZE];
+    char sizes[2][SIZE_TEXT];
+
+    if (wal->keep_bytes >= 0 && (uint64_t)wal->keep_bytes < limit)
+        limit = (uint64_t)wal->keep_bytes;
+    if ((held <= much && held <= limit / 2) || !wal_report_advise(cluster, view, slot, advice, sizeof advice))
+        return false;
+    bytes_text((int64_t)held, sizes[0], SIZE_TEXT);
+    bytes_text((int64_t)(limit < INT64_MAX ? limit : 0), sizes[1], SIZE_TEXT);
+    problems_add(problems, PROBLEM_OTHER, "the slot %s holds %s of WAL%s%s: %s", slot->name, sizes[0],
+                 limit < INT64_MAX ? ", and the limit is " : "", limit < INT64_MAX ? sizes[1] : "", advice);
+    return true;
+}
+
+static void wal_report_slot(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot,
+                            struct problems *problems)
+{
+    bool primary = view->pg.state == PG_PRIMARY;
+    bool foreign = slot->kind == SLOT_PHYSICAL || slot->kind == SLOT_LOGICAL;
+    bool idle = !slot->active && view->pg.at_us - slot->idle_since_us >= SLOT_IDLE_US;
+    const struct member *member = slot->kind == SLOT_OF_NODE ? slots_find_member(cluster, slot->name) : NULL;
+
+    if (member && primary && idle && (slot->lost || slot->from.at == 0))
+        problems_add(problems, PROBLEM_OTHER,
+                     "has given up the WAL for %s: without an archive, that node needs \"rmctl standby clone --force\"",
+                     member->name);
+    else if (foreign && slot->lost && (primary || !(slot->shared || slot->synced)))
+        problems_add(problems, PROBLEM_OTHER,
+                     "PostgreSQL has invalidated the slot %s: drop it, and set its client up anew", slot->name);
+    else if (slot->lost || wal_report_much_wal(cluster, view, slot, problems))
+        return;
+    else if (slot->kind == SLOT_LOGICAL && !primary && !slot->synced && !slot->used && idle)
+        problems_add(problems, PROBLEM_OTHER,
+                     "no client uses the logical slot %s on this standby, and it holds WAL and old rows: run \"SELECT "
+                     "pg_drop_replication_slot('%s')\" there",
+                     slot->name, slot->name);
+}
+
+static void wal_report_archiver(const struct pg_status *pg, struct problems *problems)
+{
+    const struct archive_status *archive = &pg->wal.archive;
+    int64_t stalled_us = archive->stalled_since_us ? pg->at_us - archive->stalled_since_us : 0;
+
+    if (archive->error[0])
+        problems_add(problems, PROBLEM_OTHER, "cannot archive the WAL of earlier primaries: %s", archive->error);
+    if (archive->failed[0] && stalled_us >= FAILING_US)
+        problems_add(problems, PROBLEM_OTHER,
+                     "archiving of WAL keeps failing, at file %s; files that wait: %" PRIu32
+                     ". The server's log has the error of archive_command or archive_library",
+                     archive->failed, archive->waiting);
+    else if (stalled_us >= STALLED_US && !pg->archive_hangs)
+        problems_add(problems, PROBLEM_OTHER,
+                     "archiving of WAL does not get on; files that wait: %" PRIu32
+                     ". Check archive_command or archive_library, and the server's log",
+                     archive->waiting);
+}
+
+static void wal_report_archive(const struct node_view *view, struct problems *problems)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct archive_status *archive = &pg->wal.archive;
+    const struct archive_mark *mark = &archive->mark;
+
+    wal_report_archiver(pg, problems);
+    if (pg->state == PG_PRIMARY && archive->mode != ARCHIVE_OFF && archive->own && mark->gap_to.at != 0)
+        problems_add(
+            problems, PROBLEM_OTHER,
+            "the archive has a gap: WAL between %" PRIX32 "/%" PRIX32 " and %" PRIX32 "/%" PRIX32
+            " was lost with an earlier primary, and a restore ends there. Take a new base backup of the primary",
+            (uint32_t)(mark->gap_from.at >> 32), (uint32_t)mark->gap_from.at, (uint32_t)(mark->gap_to.at >> 32),
+            (uint32_t)mark->gap_to.at);
+    if (pg->state != PG_STANDBY || mark->wal.at == 0)
+        return;
+    if (archive->mode == ARCHIVE_OFF)
+        problems_add(
+            problems, PROBLEM_OTHER,
+            "would not archive WAL as the primary does: set archive_mode, and run \"rmctl restart\" on that node");
+    else if (archive->lacks_since_us != 0 && pg->at_us - archive->lacks_since_us >= LACKS_US)
+        problems_add(problems, PROBLEM_UNARCHIVED,
+                     "lacks WAL that the primary has not archived yet, so its promotion would leave a gap in the "
+                     "archive: let the primary's archiver catch up");
+}
+
+void wal_report_problems(const struct cluster *cluster, const struct node_view *view, struct problems *problems)
+{
+    if (!slots_are_known(&view->pg))
+        return;
+    wal_report_archive(view, problems);
+    for (uint32_t i = 0; i < view->pg.wal.slot_count; i++)
+        wal_report_slot(cluster, view, &view->pg.wal.slots[i], problems);
+}

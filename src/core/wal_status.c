@@ -1,0 +1,30 @@
+/* wal_status.c - see wal_status.h. */
+#include "core/wal_status.h"
+
+#define NODE_PREFIX "repmgr_slot_"
+#define DIGITS "0123456789"
+
+enum slot_kind slot_kind_of(const char *name)
+{
+    if (strcmp(name, REWIND_SLOT) == 0 || strcmp(name, ARCHIVE_SLOT) == 0)
+        return SLOT_OF_RAFTMGR;
+    if (strncmp(name, NODE_PREFIX, strlen(NODE_PREFIX)) != 0)
+        return SLOT_PHYSICAL;
+    const char *number = name + strlen(NODE_PREFIX);
+    size_t length = strspn(number, DIGITS);
+    if (length > 0 && number[length] == '_') {
+        number += length + 1;
+        length = strspn(number, DIGITS);
+    }
+    return length > 0 && number[length] == '\0' ? SLOT_OF_NODE : SLOT_PHYSICAL;
+}
+
+bool slot_name_is_valid(const char *name)
+{
+    return name[0] != '\0' && name[strspn(name, SLOT_NAME_LETTERS)] == '\0';
+}
+
+struct lsn wal_segment_of(const struct wal_room *room, struct lsn at)
+{
+    return (struct lsn){ room->segment_bytes ? at.at - at.at % room->segment_bytes : at.at };
+}

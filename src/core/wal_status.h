@@ -1,0 +1,136 @@
+/*
+ * wal_status.h - what holds WAL on a server: replication slots and the archive, and how much room there is for it.
+ * Also what members tell each other about this, and the orders for slots.
+ */
+#ifndef RAFTMGR_CORE_WAL_STATUS_H
+#define RAFTMGR_CORE_WAL_STATUS_H
+
+#include "core/types.h"
+
+#define SERVER_SLOTS_MAX 48   /* of one server; raftmgr's own come first, logical ones last */
+#define REPORTED_SLOTS_MAX 24 /* slots of other programs in a report */
+#define SLOT_ORDERS_MAX (SERVER_SLOTS_MAX + REPORTED_SLOTS_MAX + 1)
+
+#define SLOT_NAME_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789_"
+#define REWIND_SLOT "raftmgr_rewind"   /* on the primary: the WAL for its own rewind */
+#define ARCHIVE_SLOT "raftmgr_archive" /* on a standby: the WAL that the primary has not archived */
+
+enum slot_kind {
+    SLOT_OF_NODE,    /* repmgr_slot_<node id>, of a member or not */
+    SLOT_OF_RAFTMGR, /* one of the two above */
+    SLOT_PHYSICAL,   /* of another program */
+    SLOT_LOGICAL,
+};
+
+/* A replication slot that is not temporary. */
+struct slot_status {
+    char name[NAME_SIZE];
+    enum slot_kind kind;
+    bool active;           /* a client other than raftmgrd streams through it */
+    bool used;             /* one has done so since the server started, as far as this daemon has seen */
+    bool lost;             /* PostgreSQL has invalidated it */
+    bool holds_xmin;       /* it keeps VACUUM from removing rows, of tables or of the catalog */
+    bool failover;         /* LOGICAL: standbys can copy it, */
+    bool synced;           /* and this is such a copy */
+    bool shared;           /* PHYSICAL: it was made as a copy of the primary's, or this server had it as the primary */
+    struct lsn from;       /* restart_lsn; 0: it holds no WAL */
+    int64_t idle_since_us; /* since when no client was seen; 0: it is active */
+};
+
+/* pg_wal and its file system, at one moment. */
+struct wal_room {
+    uint64_t total_bytes; /* 0: not known */
+    uint64_t free_bytes;
+    uint64_t wal_bytes; /* of all segments */
+    uint64_t segment_bytes;
+    uint64_t checkpoint_bytes; /* max_wal_size */
+    struct lsn oldest;         /* where the oldest segment begins */
+    struct lsn redo;           /* the server itself needs the WAL from here on */
+};
+
+enum archive_mode { ARCHIVE_OFF, ARCHIVE_ON, ARCHIVE_ALWAYS };
+
+/* How far the WAL of the primary's history is in the archive. All positions are beginnings of segments. */
+struct archive_mark {
+    struct timeline timeline;  /* of the primary that says so; 0: nothing is known */
+    struct timeline histories; /* the archive has the history files up to this number, */
+    struct lsn wal;            /* and the segments before this position, */
+    struct lsn gap_from;       /* but for some from here */
+    struct lsn gap_to;         /* to here, which no primary had; 0: there is no gap */
+};
+
+struct archive_status {
+    enum archive_mode mode;
+    struct archive_mark mark;
+    bool own;                 /* this server made the mark, as the primary */
+    int64_t lacks_since_us;   /* standby: since when it lacks segments from the mark on; 0: it has them all */
+    uint32_t waiting;         /* files that wait for the archiver */
+    int64_t stalled_since_us; /* since when files wait, and none was archived; 0: the archiver gets on */
+    char failed[NAME_SIZE];   /* the file that it has failed to archive since then; "": none */
+    char error[TEXT_SIZE];    /* why raftmgrd cannot hand WAL to the archiver; "": it can */
+};
+
+struct wal_status {
+    bool known;      /* a session has shown the slots */
+    bool more_slots; /* than the list has */
+    uint32_t slot_count;
+    struct slot_status slots[SERVER_SLOTS_MAX];
+    uint32_t slots_max;    /* max_replication_slots */
+    uint32_t shared_count; /* names that are noted as shared, with or without such a slot */
+    int64_t keep_bytes;    /* max_slot_wal_keep_size; negative: no limit */
+    struct wal_room room;
+    struct archive_status archive;
+};
+
+struct reported_slot {
+    char name[NAME_SIZE];
+    bool logical;
+    bool failover; /* logical: on the primary, standbys can copy it. On a standby, it is such a copy */
+    bool used;
+    struct lsn from;
+};
+
+struct wal_report {
+    bool listed;     /* the server answers, and these are the slots of other programs */
+    bool more_slots; /* it has further physical ones */
+    uint32_t slot_count;
+    struct reported_slot slots[REPORTED_SLOTS_MAX];
+    bool archives;               /* archive_mode is not off */
+    bool has_unarchived;         /* standby: it has all WAL that the primary has not archived */
+    struct archive_mark archive; /* only from the server that made it */
+};
+
+enum slot_deed {
+    SLOT_KEEP,
+    SLOT_DROP,
+    SLOT_EMPTY,   /* it is made anew, and holds no WAL until a client uses it */
+    SLOT_RENEW,   /* it is made anew, and holds the WAL from the last checkpoint on */
+    SLOT_ADVANCE, /* forward to `to` */
+    SLOT_PLACE,   /* it is made if it is missing or lost, is set to `to` in either direction, and loses its xmin */
+};
+
+/* No order changes a slot while a client uses it. */
+struct slot_order {
+    char name[NAME_SIZE];
+    enum slot_deed deed;
+    bool shared;   /* the name is noted before anything is done; names without such an order are forgotten */
+    struct lsn to; /* PLACE: 0 leaves its position */
+};
+
+struct slot_plan {
+    bool complete; /* false: the slots were not known, and the notes of shared names stay */
+    uint32_t count;
+    struct slot_order orders[SLOT_ORDERS_MAX];
+    uint64_t keep_bytes;   /* for max_slot_wal_keep_size, unless the operator has set it; 0: leave it */
+    struct lsn fetch_from; /* the segments from here on that are missing are fetched from the primary; 0: none */
+    bool checkpoint;       /* WAL is given up, and a checkpoint has to remove it */
+};
+
+/* Whose a physical slot of this name is. */
+enum slot_kind slot_kind_of(const char *name);
+/* PostgreSQL allows this name. It needs no quoting. */
+bool slot_name_is_valid(const char *name);
+/* The beginning of the segment that holds this position. */
+struct lsn wal_segment_of(const struct wal_room *room, struct lsn at);
+
+#endif

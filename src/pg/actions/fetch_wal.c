@@ -1,0 +1,136 @@
+/*
+ * fetch_wal.c - see fetch_wal.h.
+ *
+ * A clone has no WAL from before its copy. pg_receivewal gets it into a folder of its own, a few segments in each
+ * action. It uses no slot, and not the node's name, so it confirms no commit. Only complete segments go to pg_wal.
+ */
+#include "pg/actions/fetch_wal.h"
+
+#include <errno.h>
+
+#include "base/file.h"
+#include "pg/connections/conninfo.h"
+#include "pg/connections/programs.h"
+#include "pg/files/data_directory.h"
+#include "pg/files/file_tree.h"
+#include "pg/files/wal_folder.h"
+
+#define FETCH_BYTES (UINT64_C(64) << 20)
+#define FETCHED_PATH_SIZE (PATH_SIZE + 128)
+
+static const char *fetch_wal_path(const struct action *action, const char *name, char *path)
+{
+    (void)snprintf(path, FETCHED_PATH_SIZE, "%s/pg_wal/raftmgr-fetched/%s", action->config->data_directory, name);
+    return path;
+}
+
+static bool fetch_wal_is_missing(const struct action *action, struct lsn at, char *ret_name)
+{
+    const struct pg_status *status = &action->probe->status;
+
+    wal_folder_name(status, at, ret_name);
+    return at.at + status->wal.room.segment_bytes <= status->replayed.at &&
+           wal_folder_size(action->config->data_directory, ret_name) < 0;
+}
+
+/* The first segment that is missing; 0: none is. */
+static struct lsn fetch_wal_find_first(const struct action *action)
+{
+    const struct pg_status *status = &action->probe->status;
+    char name[WAL_NAME_SIZE];
+
+    for (struct lsn at = action->what.slot_plan.fetch_from; at.at != 0 && at.at < status->replayed.at;
+         at.at += status->wal.room.segment_bytes)
+        if (fetch_wal_is_missing(action, at, name))
+            return at;
+    return (struct lsn){ 0 };
+}
+
+bool fetch_wal_is_wanted(const struct action *action)
+{
+    return fetch_wal_find_first(action).at != 0;
+}
+
+static int fetch_wal_ended(struct action *action, const struct child_end *end, struct err *err)
+{
+    const char *directory = action->config->data_directory;
+    char from[FETCHED_PATH_SIZE];
+    char to[FETCHED_PATH_SIZE];
+    char name[WAL_NAME_SIZE];
+    int failed = 0;
+
+    for (struct lsn at = fetch_wal_find_first(action); at.at != 0 && !failed && fetch_wal_is_missing(action, at, name);
+         at.at += action->probe->status.wal.room.segment_bytes) {
+        (void)snprintf(to, sizeof to, "%s/pg_wal/%s", directory, name);
+        if (!file_exists(fetch_wal_path(action, name, from)))
+            break;
+        if (rename(from, to) < 0)
+            failed = err_set_errno(err, errno, "could not move file '%s' to pg_wal", from);
+    }
+    action->probe->wal_watch.looked_at_us = 0;
+    (void)file_tree_remove(fetch_wal_path(action, "", from), NULL);
+    return failed || !end->problem[0] ? failed : err_set(err, ERR_COMMAND, "%s", end->problem);
+}
+
+/* pg_receivewal begins with the segment that it finds unfinished. */
+static int fetch_wal_prepare(const struct action *action, struct lsn first, struct err *err)
+{
+    char path[FETCHED_PATH_SIZE];
+    char name[NAME_SIZE];
+
+    (void)file_tree_remove(fetch_wal_path(action, "", path), NULL);
+    int failed = data_directory_make(action->config->data_directory, path, err);
+    wal_folder_name(&action->probe->status, first, name);
+    (void)text_append(name, sizeof name, ".partial");
+    return failed
+               ? failed
+               : data_directory_write(action->config->data_directory, fetch_wal_path(action, name, path), "", 0, err);
+}
+
+static int fetch_wal_run(struct action *action, struct lsn last, struct err *err)
+{
+    const struct pg_config *config = action->config;
+    char program[PROGRAM_PATH_SIZE];
+    char path[FETCHED_PATH_SIZE];
+    char password[CONNINFO_ENV_SIZE] = "";
+    char end[32];
+    AUTO(buf) upstream;
+    AUTO(buf) target;
+
+    buf_init(&upstream, SETTINGS_CONNINFO_MAX);
+    buf_init(&target, SETTINGS_CONNINFO_MAX);
+    int failed = conninfo_for_upstream(action->what.conf.upstream_conninfo, "raftmgr", config->replication_user,
+                                       config->passfile, 0, &upstream, err);
+    buf_put_u8(&upstream, 0);
+    if (!failed)
+        failed = conninfo_for_program((const char *)upstream.bytes, config->replication_user, config->passfile, &target,
+                                      password, err);
+    if (failed)
+        return failed;
+    (void)snprintf(end, sizeof end, "%" PRIX32 "/%" PRIX32, (uint32_t)(last.at >> 32), (uint32_t)last.at);
+    const char *argv[] = {
+        action_program(action, "pg_receivewal", program),
+        "--directory",
+        fetch_wal_path(action, "", path),
+        "--dbname",
+        (const char *)target.bytes,
+        "--endpos",
+        end,
+        "--no-loop",
+        "--no-password",
+        NULL,
+    };
+    return action_run(action, argv, password[0] ? password : NULL, fetch_wal_ended);
+}
+
+int fetch_wal(struct action *action, struct err *err)
+{
+    struct lsn first = fetch_wal_find_first(action);
+    struct lsn end = first;
+    char name[WAL_NAME_SIZE];
+
+    while (end.at < first.at + FETCH_BYTES && fetch_wal_is_missing(action, end, name))
+        end.at += action->probe->status.wal.room.segment_bytes;
+    int failed = fetch_wal_prepare(action, first, err);
+    return failed ? failed : fetch_wal_run(action, (struct lsn){ end.at - 1 }, err);
+}

@@ -1,0 +1,33 @@
+/* slot_orders.h - the steps of ACT_SLOTS that carry out a struct slot_plan. */
+#ifndef RAFTMGR_PG_ACTIONS_SLOT_ORDERS_H
+#define RAFTMGR_PG_ACTIONS_SLOT_ORDERS_H
+
+#include "pg/actions/action.h"
+
+/* The state of the action. */
+struct slot_work {
+    uint32_t next;      /* order */
+    struct err failure; /* the first one; the action goes on, and ends with it */
+};
+
+/* For the answer to a statement about slots. Only a lost connection ends the action. */
+int slot_orders_answered(struct action *action, const struct conn_answer *answer, struct err *err);
+
+/* Writes down what has to be known after a crash, before any slot changes. */
+int slot_orders_note(struct action *action, struct err *err);
+/* All orders but SLOT_PLACE. */
+int slot_orders_run(struct action *action, struct err *err);
+
+bool slot_orders_have_limit(const struct action *action);
+int slot_orders_set_limit(struct action *action, struct err *err);
+
+bool slot_orders_place_any(const struct action *action);
+int slot_orders_connect(struct action *action, struct err *err);
+int slot_orders_place(struct action *action, struct err *err);
+
+bool slot_orders_want_checkpoint(const struct action *action);
+int slot_orders_checkpoint(struct action *action, struct err *err);
+
+int slot_orders_end(struct action *action, struct err *err);
+
+#endif

@@ -1,0 +1,102 @@
+/* archive_notes.c - see archive_notes.h. */
+#include "pg/files/archive_notes.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "pg/files/data_directory.h"
+
+#define FOLDER "pg_wal/archive_status"
+#define NOTE_PATH_SIZE (PATH_SIZE + 320)
+
+static const char *const endings[NOTE_KINDS] = {
+    [NOTE_READY] = ".ready",
+    [NOTE_DONE] = ".done",
+    [NOTE_QUEUED] = ".raftmgr-queued",
+    [NOTE_ASIDE] = ".raftmgr-aside",
+};
+
+static const char *archive_notes_path(const char *data_directory, const char *name, enum archive_note note, char *path)
+{
+    (void)snprintf(path, NOTE_PATH_SIZE, "%s/" FOLDER "/%s%s", data_directory, name, endings[note]);
+    return path;
+}
+
+bool archive_notes_has(const char *data_directory, const char *name, enum archive_note note)
+{
+    char path[NOTE_PATH_SIZE];
+
+    return file_exists(archive_notes_path(data_directory, name, note, path));
+}
+
+bool archive_notes_is_pending(const char *data_directory, const char *name)
+{
+    return archive_notes_has(data_directory, name, NOTE_READY) ||
+           archive_notes_has(data_directory, name, NOTE_QUEUED) || archive_notes_has(data_directory, name, NOTE_ASIDE);
+}
+
+bool archive_notes_change(const char *data_directory, const char *name, enum archive_note from, enum archive_note to)
+{
+    char old[NOTE_PATH_SIZE];
+    char new[NOTE_PATH_SIZE];
+
+    return rename(archive_notes_path(data_directory, name, from, old),
+                  archive_notes_path(data_directory, name, to, new)) == 0;
+}
+
+int archive_notes_owe(const char *data_directory, const char *name, enum archive_note note, struct err *err)
+{
+    char path[NOTE_PATH_SIZE];
+
+    if (archive_notes_is_pending(data_directory, name)) {
+        archive_notes_remove(data_directory, name, NOTE_DONE);
+        return 0;
+    }
+    if (archive_notes_change(data_directory, name, NOTE_DONE, note))
+        return 0;
+    int fd = data_directory_open(data_directory, archive_notes_path(data_directory, name, note, path), 0);
+    if (fd < 0)
+        return err_set_errno(err, errno, "could not create file '%s'", path);
+    (void)close(fd);
+    return 0;
+}
+
+void archive_notes_remove(const char *data_directory, const char *name, enum archive_note note)
+{
+    char path[NOTE_PATH_SIZE];
+
+    (void)unlink(archive_notes_path(data_directory, name, note, path));
+}
+
+int archive_notes_sync(const char *data_directory, struct err *err)
+{
+    char path[NOTE_PATH_SIZE];
+
+    (void)snprintf(path, sizeof path, "%s/" FOLDER, data_directory);
+    return file_sync_dir(path, err);
+}
+
+bool archive_notes_each(const char *data_directory, void (*visit)(void *ctx, const char *name, enum archive_note note),
+                        void *ctx)
+{
+    char path[NOTE_PATH_SIZE];
+
+    (void)snprintf(path, sizeof path, "%s/" FOLDER, data_directory);
+    DIR *directory = opendir(path);
+    if (!directory)
+        return false;
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+        const char *ending = strrchr(entry->d_name, '.');
+        char name[NAME_SIZE];
+        if (!ending || ending - entry->d_name >= NAME_SIZE)
+            continue;
+        (void)snprintf(name, sizeof name, "%.*s", (int)(ending - entry->d_name), entry->d_name);
+        for (enum archive_note note = 0; note < NOTE_KINDS; note++)
+            if (note != NOTE_DONE && strcmp(ending, endings[note]) == 0)
+                visit(ctx, name, note);
+    }
+    (void)closedir(directory);
+    return true;
+}

@@ -1,0 +1,43 @@
+/* wal_watch.h - keeps pg_status.wal up to date: from the status query, and from the files in pg_wal. */
+#ifndef RAFTMGR_PG_STATUS_WAL_WATCH_H
+#define RAFTMGR_PG_STATUS_WAL_WATCH_H
+
+#include "core/instance.h"
+#include "pg/files/config.h"
+#include "pg/files/wal_records.h"
+
+/*
+ * A column of the status query: a line of settings, and one for each slot. raftmgrd's own use of a slot does not count.
+ * Before PostgreSQL 17 there are no columns `failover` and `synced`: hence to_jsonb().
+ */
+#define WAL_WATCH_SQL                                                                                                  \
+    "concat_ws(' ', current_setting('archive_mode'), pg_size_bytes(current_setting('max_wal_size'))"                   \
+    ", pg_size_bytes(current_setting('max_slot_wal_keep_size')), current_setting('max_replication_slots'))"            \
+    " || coalesce((SELECT string_agg(concat_ws(' ', E'\\n', slot_name, coalesce(restart_lsn - '0/0', 0)"               \
+    ", concat('-', CASE WHEN plugin IS NOT NULL THEN concat('l'"                                                       \
+    "  , CASE WHEN to_jsonb(s) ->> 'failover' = 'true' THEN 'f' END"                                                   \
+    "  , CASE WHEN to_jsonb(s) ->> 'synced' = 'true' THEN 's' END) END"                                                \
+    " , CASE WHEN active AND (plugin IS NOT NULL OR EXISTS (SELECT FROM pg_stat_get_activity(active_pid) AS a"         \
+    "  WHERE a.backend_type = 'walsender' AND a.application_name <> 'raftmgr')) THEN 'a' END"                          \
+    " , CASE WHEN wal_status = 'lost' THEN 'i' END"                                                                    \
+    " , CASE WHEN xmin IS NOT NULL OR catalog_xmin IS NOT NULL THEN 'x' END)), ''"                                     \
+    " ORDER BY slot_name !~ '^(repmgr_slot|raftmgr)_', plugin IS NOT NULL, slot_name)"                                 \
+    " FROM pg_get_replication_slots() AS s WHERE NOT temporary), '')"
+
+struct wal_watch {
+    bool begun; /* the files in the state directory have been read */
+    struct shared_slots shared;
+    int64_t server_started_us; /* of the server whose slots the status shows */
+    int64_t looked_at_us;      /* at pg_wal */
+    struct lsn backup;         /* see struct wal_folder */
+};
+
+/* Reads the column into the settings and the slots of *ret. */
+void wal_watch_parse(const char *text, struct wal_status *ret);
+/* Takes these from an answer of the server. Everything else in *pg has to be of the same answer. */
+void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, const struct wal_status *answer,
+                      struct pg_status *pg);
+/* Looks at the files, with or without a server. Where no room is left at all, it removes WAL beyond the limit. */
+void wal_watch_files(struct wal_watch *watch, const struct pg_config *config, struct pg_status *pg);
+
+#endif

@@ -1,0 +1,223 @@
+"""All WAL of the primary's history reaches the archive, whatever happens to the primary."""
+
+import glob
+import os
+import re
+import shutil
+
+from shell import Failure, now_us, wait_for, write_file
+from trial import scenario
+from wal import BARE, is_well, new_cluster, remove_unheld_wal, says, switch_to, write_segments
+
+# It fails while the file `down` is there, takes its time while `slow` is, and refuses a file that the archive has.
+# Servers with archive_mode = always archive the same files, so then it accepts an equal one.
+COMMAND = """#!/bin/sh
+test ! -e {place}/down || exit 1
+test {mode} = always && cmp -s "$1" "{place}/archive/$2" && exit 0
+test ! -f "{place}/archive/$2" || exit 1
+test ! -e {place}/slow || sleep {slow_s}
+cp "$1" {place}/new.$$ && mv {place}/new.$$ "{place}/archive/$2"
+"""
+SLOW_S = 4
+BACKLOG = 12
+ARCHIVE_S = 90
+RECOVERY_S = 60
+COUNT = "SELECT count(*) FROM public.marks"
+CRITICAL = 2
+
+
+class Archive:
+    """A cluster that archives by a strict command, and a base backup of its first primary."""
+
+    def __init__(self, stage, data=2, witnesses=1, mode="on"):
+        self.cluster = new_cluster(stage, "", data, witnesses)
+        self.host = self.cluster.client
+        self.folder = self.host.mkdir("archive")
+        script = self.host.path("archive.sh")
+        write_file(script, COMMAND.format(place=self.host.directory, mode=mode, slow_s=SLOW_S), 0o755,
+                   self.cluster.place.owner)
+        self.cluster.conf = f"archive_mode = {mode}\narchive_command = '{script} %p %f'\n"
+        self.restores = 0
+
+    def found(self):
+        self.cluster.found()
+        write_segments(self.cluster.primary(), 1)
+        self.back_up(self.cluster.primary())
+
+    def back_up(self, node):
+        shutil.rmtree(self.host.path("backup"), ignore_errors=True)
+        self.host.run([os.path.join(self.cluster.pg, "pg_basebackup"), "-D", self.host.path("backup"), "-X", "none", "-c",
+                       "fast", "-d", f"{node.conninfo} password={self.cluster.password}"], timeout_s=ARCHIVE_S)
+
+    def set(self, state, on=True):
+        if on:
+            write_file(self.host.path(state), "")
+        else:
+            os.unlink(self.host.path(state))
+
+    @staticmethod
+    def await_all(primary):
+        """A file that the archive has already counts as archived only after further segments."""
+        def nothing_waits():
+            if waiting := pending(primary, "*"):
+                raise Failure(f"these wait: {waiting}")
+            return True
+
+        def after_a_segment():
+            write_segments(primary, 1)
+            return wait_for("the archiver", nothing_waits, 2 * SLOW_S, 0.2)
+        wait_for("all WAL to be archived", after_a_segment, ARCHIVE_S)
+
+    def check_restore(self, primary):
+        self.await_all(primary)
+        self.restores += 1
+        copy = self.cluster.stranger(10 + self.restores, f"copy{self.restores}")
+        copy.host.run(["cp", "-a", self.host.path("backup"), copy.data])
+        copy.write_local_conf()
+        copy.host.run([self.cluster.program("rmctl"), "detach", copy.data])
+        copy.host.run(["touch", os.path.join(copy.data, "recovery.signal")])
+        with open(os.path.join(copy.data, "postgresql.conf"), "a", encoding="utf-8") as file:
+            file.write(f"archive_mode = off\nrestore_command = 'cp {self.folder}/%f %p'\n")
+        self.cluster.start_plain(copy)
+        wait_for("the end of the recovery", lambda: copy.in_recovery() is False, RECOVERY_S, 0.2)
+        found, wanted = copy.value(COUNT), primary.value(COUNT)
+        copy.host.kill()
+        if found != wanted:
+            raise Failure(f"the restored server has {found} of {wanted} rows; the archive: {sorted(os.listdir(self.folder))}")
+
+
+def pending(node, pattern="?" * 24 + ".ready"):
+    """The notes of files that wait for the archive: by default those of segments."""
+    paths = glob.glob(os.path.join(node.data, "pg_wal", "archive_status", pattern))
+    return sorted(os.path.basename(path) for path in paths if not path.endswith(".done"))
+
+
+def lose(cluster, node):
+    wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], ARCHIVE_S, 0.2)
+    node.host.kill()
+    return cluster.wait_primary(not_node=node, deadline_s=60)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_after_failovers(stage, note):
+    """the archive is down over two failovers, and has one of the files already; the first primary never returns"""
+    archive = Archive(stage, data=3, witnesses=2)
+    cluster = archive.cluster
+    archive.found()
+    first = cluster.primary()
+    archive.set("down")
+    write_segments(first, BACKLOG)
+    says(first, "archiving of WAL keeps failing")
+    first.host.run(["cp", os.path.join(first.data, "pg_wal", pending(first)[0][:24]), archive.folder])
+    remove_unheld_wal(first, cluster.others(first, *cluster.witnesses))
+
+    second = lose(cluster, first)
+    cluster.wait_settled(nodes=cluster.others(first))
+    write_segments(second, 3)
+    third = lose(cluster, second)
+    second.boot()
+    cluster.wait_settled(90, nodes=cluster.others(first))
+    archive.set("down", False)
+    archive.check_restore(third)
+    note("restored")
+    for node in (second, third):
+        wait_for(f"no file to wait on {node.name}", lambda node=node: "files=0;" in node.rmctl(
+            "node", "check", "--archive-ready", "--nagios", check=False).stdout, ARCHIVE_S, 0.5)
+
+
+def outage_s(node):
+    said = node.rmctl("propose-switchover", "--to", node.name, timeout_s=120).stderr
+    number, unit = re.search(r"no primary for ([\d.]+) (m?s)", said).groups()
+    return float(number) / (1000 if unit == "ms" else 1)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_backlog(stage, note):
+    """a switchover does not wait for a slow archiver's backlog, which the next primary archives"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    first, second = cluster.data_nodes
+    archive.found()
+    switch_to(cluster, second)
+    archive.await_all(second)
+    archive.set("slow")
+    write_segments(second, BACKLOG)
+    begun_us = now_us()
+    outage = outage_s(first)
+    note(f"no primary for {outage:.1f} s of {(now_us() - begun_us) / 1e6:.1f} s")
+    if outage > 2 * SLOW_S:
+        raise Failure(f"there was no primary for {outage} s, in which the archiver can take more than two files")
+    archive.set("slow", False)
+    cluster.wait_settled()
+    archive.check_restore(first)
+    is_well(first)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_always(stage, note):
+    """with archive_mode = always, the archive is down during a failover and a rewind, and gets all WAL afterwards"""
+    archive = Archive(stage, mode="always")
+    first = archive.cluster.nodes[0]
+    archive.found()
+    archive.set("down")
+    write_segments(first, 3)
+    second = lose(archive.cluster, first)
+    first.boot()
+    archive.cluster.wait_settled(90)
+    archive.set("down", False)
+    archive.check_restore(second)
+    note("restored")
+    is_well(second)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_after_clone(stage, note):
+    """the standby is cloned anew while the archive is down: it gets the WAL from before its copy, and archives it later"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    first, second = cluster.data_nodes
+    second.settings["rejoin"] = "clone"
+    archive.found()
+    archive.set("down")
+    second.host.kill()
+    write_segments(first, 5)
+    shutil.rmtree(second.data)
+    second.boot()
+    cluster.wait_settled(90)
+    oldest = os.path.join(second.data, "pg_wal", pending(first)[0][:24])
+    wait_for("the clone to have the old WAL", lambda: os.path.exists(oldest), ARCHIVE_S, 0.2)
+    remove_unheld_wal(first, [second])
+    note("fetched")
+    lose(cluster, first)
+    archive.set("down", False)
+    archive.check_restore(second)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_gap(stage, note):
+    """WAL is lost together with the primary: status asks for a base backup, also after a switchover, until there is one"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    first, second = cluster.data_nodes
+    archive.found()
+    archive.set("down")
+    write_segments(first, 6)
+    lost = pending(first)[1][:24]
+    remove_unheld_wal(first, [second])
+    first.host.kill()
+    os.unlink(os.path.join(second.data, "pg_wal", lost))
+    cluster.wait_primary(not_node=first, deadline_s=60)
+    os.unlink(os.path.join(first.data, "pg_wal", lost))
+    archive.set("down", False)
+    says(second, "the archive has a gap", "new base backup")
+    if second.rmctl("node", "check", "--archive-ready", "--nagios", check=False).returncode != CRITICAL:
+        raise Failure("node check --archive-ready passes over the gap")
+    first.boot()
+    cluster.wait_settled(90)
+    switch_to(cluster, first)
+    says(first, "the archive has a gap")
+    note("named")
+    archive.await_all(first)
+    archive.back_up(first)
+    is_well(first)
+    archive.check_restore(first)

@@ -1,0 +1,101 @@
+"""A cluster with small WAL segments, for scenarios about slots and the archive, and what these ask of it."""
+
+import os
+from contextlib import contextmanager
+
+from cluster import Cluster
+from scenarios.rewinds import actions
+from shell import Failure, wait_for
+
+BARE = "it has slots and an archive of its own"
+CONF = """
+max_wal_size = 8MB
+min_wal_size = 2MB
+autovacuum = off
+"""
+SAID_S = 90
+SWITCH_S = 90
+PATIENT = {"failure_timeout": "4s", "lease_ttl": "6s"}
+
+
+class SmallWalCluster(Cluster):
+    """Its segments have 1 MB. `conf` is added to postgresql.conf of the first node, and so of all."""
+
+    conf = ""
+
+    def initdb_options(self, _node):
+        return ["--wal-segsize=1"]
+
+    def before_first_start(self, node):
+        with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
+            file.write(CONF + self.conf)
+
+
+def new_cluster(stage, conf="", data=2, witnesses=1, kind=SmallWalCluster):
+    cluster = kind(stage.new_place(), stage.build, data, witnesses, stage.debug, **PATIENT)
+    cluster.conf = conf
+    return cluster
+
+
+def write_segments(node, count):
+    """Fills so many segments, with one row of the table `public.marks` in each."""
+    node.sql("CREATE TABLE IF NOT EXISTS public.marks (n int)", timeout_s=30)
+    node.host.run(node.psql("repmgr") + ["-qv", "ON_ERROR_STOP=1"] +
+                  ["-c", "INSERT INTO public.marks VALUES (1)", "-c", "SELECT pg_switch_wal()"] * count, timeout_s=120)
+
+
+def slots(node):
+    """For each slot: its position as a number or None, and whether it holds an xmin."""
+    rows = node.sql("SELECT slot_name, restart_lsn - '0/0', xmin IS NOT NULL OR catalog_xmin IS NOT NULL"
+                    " FROM pg_replication_slots WHERE wal_status IS DISTINCT FROM 'lost'")
+    return {name: (int(position) if position else None, held == "t") for name, position, held in rows}
+
+
+def position(node, name):
+    return slots(node).get(name, (None, False))[0]
+
+
+def remove_unheld_wal(primary, standbys):
+    """Lets raftmgrd move the standbys' slots. Then each server removes the WAL that no slot holds."""
+    before = {node: actions(node, "slots") for node in standbys}
+    wait_for("the standbys to look after their slots",
+             lambda: all(actions(node, "slots") > count for node, count in before.items()), SAID_S, 0.5)
+    for node in (primary, *standbys) * 2:
+        node.sql("CHECKPOINT", timeout_s=30)
+
+
+def says(node, *texts):
+    """Waits until `rmctl status` on the node has all these texts."""
+    def found():
+        said = node.status_text()
+        if not all(text in said for text in texts):
+            raise Failure(said)
+        return True
+    wait_for(f"status to say {texts}", found, SAID_S, 0.5)
+
+
+def is_well(node):
+    """Waits until `rmctl status` ends with 0."""
+    def well():
+        if node.rmctl("status", check=False).returncode != 0:
+            raise Failure(node.status_text())
+        return True
+    wait_for("status to show no problem", well, SAID_S, 0.5)
+
+
+def switch_to(cluster, target):
+    wait_for(f"{target.name} to be ready", lambda: target.rmctl("propose-switchover", "--to", target.name, "--dry-run"),
+             SWITCH_S, 0.5)
+    target.rmctl("propose-switchover", "--to", target.name, timeout_s=SWITCH_S)
+    cluster.wait_settled()
+
+
+@contextmanager
+def mounted(cluster, disks):
+    """Frees the SmallDisks, however the scenario ends."""
+    try:
+        yield
+    finally:
+        for node in cluster.nodes:
+            node.host.kill()
+        disks.close()

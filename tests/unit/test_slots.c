@@ -1,0 +1,349 @@
+/* test_slots.c - the orders for replication slots, and what status says about slots and the archive. G7.10, G7.12. */
+#include "unit.h"
+
+#include "core/node/slots.h"
+#include "core/node/wal_report.h"
+#include "node_views.h"
+
+#define MB (UINT64_C(1) << 20)
+#define END (1000 * MB)
+#define SLOT_OF_C "repmgr_slot_3"
+
+static struct cluster cluster;
+static struct node_view view;
+static struct report primary;
+static struct slot_plan plan;
+static bool urgent;
+
+/* A is the primary. This node has WAL from 700 MB to 1000 MB, and room for 700 MB of it. */
+static void begin_as(int32_t node_id)
+{
+    active(&cluster);
+    view = (struct node_view){ .node_id = node_id, .primary = node_id == A ? NULL : &primary };
+    primary = (struct report){ .node_id = A, .token = cluster.token, .pg_state = PG_PRIMARY, .wal.listed = true };
+    view.pg.state = node_id == A ? PG_PRIMARY : PG_STANDBY;
+    view.pg.at_us = NOW;
+    view.pg.timeline.no = 3;
+    view.pg.end.at = view.pg.replayed.at = END;
+    view.pg.wal = (struct wal_status){ .known = true, .slots_max = 10, .keep_bytes = -1 };
+    view.pg.wal.room = (struct wal_room){ .total_bytes = 2000 * MB,
+                                          .free_bytes = 656 * MB,
+                                          .wal_bytes = 300 * MB,
+                                          .segment_bytes = 16 * MB,
+                                          .checkpoint_bytes = 64 * MB,
+                                          .oldest = { 700 * MB },
+                                          .redo = { 980 * MB } };
+}
+
+static void shrink_limit_to_100_mb(void)
+{
+    view.pg.wal.room.free_bytes = 56 * MB;
+}
+
+static struct slot_status *has(const char *name, uint64_t from_mb)
+{
+    struct slot_status *slot = &view.pg.wal.slots[view.pg.wal.slot_count++];
+
+    *slot = (struct slot_status){ .kind = slot_kind_of(name), .from = { from_mb * MB }, .idle_since_us = NOW - SECOND };
+    (void)text_copy(slot->name, sizeof slot->name, name);
+    return slot;
+}
+
+static struct slot_status *has_copy(const char *name, uint64_t from_mb)
+{
+    struct slot_status *slot = has(name, from_mb);
+
+    slot->shared = true;
+    view.pg.wal.shared_count++;
+    return slot;
+}
+
+static struct reported_slot *lists(struct report *report, const char *name, uint64_t from_mb)
+{
+    struct reported_slot *slot = &report->wal.slots[report->wal.slot_count++];
+
+    *slot = (struct reported_slot){ .from = { from_mb * MB } };
+    (void)text_copy(slot->name, sizeof slot->name, name);
+    return slot;
+}
+
+static void c_streams_at(uint64_t mb)
+{
+    primary.walsender_count = 1;
+    primary.walsenders[0].node_id = C;
+    primary.walsenders[0].streaming = true;
+    primary.walsenders[0].flushed.at = mb * MB;
+}
+
+static uint32_t place_of(int32_t node_id)
+{
+    return (uint32_t)(cluster_member(&cluster, node_id) - cluster.members);
+}
+
+static struct slot_order order_for(const char *name)
+{
+    urgent = slots_plan(&cluster, &view, NOW, &plan);
+    for (uint32_t i = 0; i < plan.count; i++)
+        if (strcmp(plan.orders[i].name, name) == 0)
+            return plan.orders[i];
+    return (struct slot_order){ .deed = SLOT_KEEP };
+}
+
+static bool is_ordered(const char *name, enum slot_deed deed, uint64_t to_mb)
+{
+    struct slot_order order = order_for(name);
+
+    return order.deed == deed && order.to.at == to_mb * MB;
+}
+
+static bool says(const char *text)
+{
+    static struct problems problems;
+
+    problems.count = 0;
+    wal_report_problems(&cluster, &view, &problems);
+    for (uint32_t i = 0; i < problems.count; i++)
+        if (strstr(problems.list[i].text, text))
+            return true;
+    return false;
+}
+
+static void a_standby_keeps_wal_for_nodes_that_are_away(void)
+{
+    begin_as(B);
+    (void)has("repmgr_slot_1", 710);
+    (void)has(SLOT_OF_C, 710);
+    CU_ASSERT(is_ordered("repmgr_slot_1", SLOT_ADVANCE, 1000) && is_ordered(SLOT_OF_C, SLOT_KEEP, 0) && !urgent);
+    CU_ASSERT(says("the slot repmgr_slot_3 holds") && says("rmctl member remove") && !says("repmgr_slot_1"));
+    c_streams_at(900);
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_ADVANCE, 900) && !says(""));
+    view.primary = NULL;
+    CU_ASSERT(is_ordered("repmgr_slot_1", SLOT_KEEP, 0) && is_ordered(SLOT_OF_C, SLOT_KEEP, 0));
+}
+
+static void a_moved_slot_holds_no_xmin(void)
+{
+    begin_as(B);
+    has(SLOT_OF_C, 900)->holds_xmin = true;
+    c_streams_at(800);
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_PLACE, 900) && urgent);
+
+    begin_as(A);
+    struct slot_status *slot = has(SLOT_OF_C, 900);
+    slot->holds_xmin = true;
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_KEEP, 0)); /* it may connect again in a moment */
+    view.cascaded[place_of(C)].at = 950 * MB;
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_PLACE, 950));
+    view.cascaded[place_of(C)].at = 0;
+    slot->idle_since_us = NOW - SLOT_IDLE_US;
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_PLACE, 0));
+    slot->active = true;
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_KEEP, 0));
+}
+
+static void slots_are_given_up_beyond_the_limit(void)
+{
+    for (int32_t node_id = A; node_id <= B; node_id++) {
+        begin_as(node_id);
+        (void)has(SLOT_OF_C, 710);
+        (void)has("repmgr_slot_9", 710);
+        (void)has("repmgr_slot_8", 950);
+        (void)has("theirs", 710);
+        CU_ASSERT(is_ordered("repmgr_slot_9", SLOT_KEEP, 0) && !plan.checkpoint && says("register its host"));
+        shrink_limit_to_100_mb();
+        CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_EMPTY, 0) && is_ordered("repmgr_slot_9", SLOT_DROP, 0));
+        CU_ASSERT(is_ordered("repmgr_slot_8", SLOT_KEEP, 0) && is_ordered("theirs", SLOT_KEEP, 0));
+        CU_ASSERT(urgent && plan.checkpoint && plan.keep_bytes <= 100 * MB && plan.keep_bytes >= 90 * MB);
+    }
+}
+
+static void a_lost_slot_holds_wal_again_when_its_node_reports(void)
+{
+    begin_as(A);
+    struct slot_status *slot = has(SLOT_OF_C, 900);
+    slot->lost = true;
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_EMPTY, 0));
+    *slot = (struct slot_status){ .name = SLOT_OF_C, .idle_since_us = NOW - SLOT_IDLE_US };
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_KEEP, 0) && says("has given up the WAL"));
+    view.reports[place_of(C)] = &primary;
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_RENEW, 0));
+}
+
+static void a_standby_copies_the_primarys_physical_slots(void)
+{
+    begin_as(B);
+    struct reported_slot *original = lists(&primary, "backup", 800);
+    (void)lists(&primary, "unused", 0);
+    (void)lists(&primary, "x'y", 800);
+    lists(&primary, "feed", 800)->logical = true;
+    CU_ASSERT(is_ordered("backup", SLOT_PLACE, 800) && order_for("backup").shared);
+    CU_ASSERT(is_ordered("unused", SLOT_EMPTY, 0) && plan.count == 2);
+    view.pg.wal.slots_max = 0;
+    CU_ASSERT(is_ordered("backup", SLOT_KEEP, 0));
+
+    (void)has_copy("backup", 800);
+    CU_ASSERT(is_ordered("backup", SLOT_KEEP, 0) && !urgent);
+    original->from.at = 900 * MB;
+    CU_ASSERT(is_ordered("backup", SLOT_ADVANCE, 900) && !urgent);
+    original->from.at = 100 * MB;
+    CU_ASSERT(is_ordered("backup", SLOT_PLACE, 700));
+    original->from.at = 0;
+    CU_ASSERT(is_ordered("backup", SLOT_EMPTY, 0));
+}
+
+static void a_copy_that_gave_wal_up_does_not_go_back(void)
+{
+    begin_as(B);
+    shrink_limit_to_100_mb();
+    (void)lists(&primary, "backup", 710);
+    struct slot_status *slot = has_copy("backup", 710);
+    CU_ASSERT(is_ordered("backup", SLOT_ADVANCE, 950) && plan.checkpoint);
+    slot->from.at = 950 * MB;
+    CU_ASSERT(is_ordered("backup", SLOT_KEEP, 0) && !urgent);
+}
+
+static void only_copies_go_with_the_primarys_slot(void)
+{
+    begin_as(B);
+    struct slot_status *slot = has_copy("backup", 800);
+    (void)has("local", 800);
+    CU_ASSERT(is_ordered("backup", SLOT_DROP, 0) && is_ordered("local", SLOT_KEEP, 0));
+    primary.wal.more_slots = true;
+    CU_ASSERT(is_ordered("backup", SLOT_KEEP, 0) && order_for("backup").shared);
+    primary.wal = (struct wal_report){ 0 }; /* its server has stopped, or its program is older */
+    CU_ASSERT(is_ordered("backup", SLOT_KEEP, 0));
+    primary.wal.listed = true;
+    primary.token.no--;
+    CU_ASSERT(is_ordered("backup", SLOT_KEEP, 0));
+    primary.token.no++;
+    slot->used = true;
+    CU_ASSERT(is_ordered("backup", SLOT_KEEP, 0) && !order_for("backup").shared);
+}
+
+static void the_primarys_slot_follows_a_client_of_a_standby(void)
+{
+    static struct report standby = { .following = true };
+
+    begin_as(A);
+    struct slot_status *slot = has("backup", 800);
+    CU_ASSERT(order_for("backup").shared && urgent);
+    slot->idle_since_us = NOW - SLOT_IDLE_US;
+    view.reports[place_of(B)] = &standby;
+    struct reported_slot *there = lists(&standby, "backup", 900);
+    CU_ASSERT(is_ordered("backup", SLOT_KEEP, 0));
+    there->used = true;
+    CU_ASSERT(is_ordered("backup", SLOT_ADVANCE, 900));
+    slot->used = true; /* each server has a client of its own */
+    CU_ASSERT(is_ordered("backup", SLOT_KEEP, 0));
+}
+
+static void wal_that_is_not_archived_is_kept(void)
+{
+    struct archive_status *archive = &view.pg.wal.archive;
+
+    begin_as(B);
+    *archive = (struct archive_status){ .mode = ARCHIVE_ON, .mark = { .timeline = { 1 }, .wal = { 800 * MB } } };
+    (void)has(REWIND_SLOT, 900);
+    CU_ASSERT(is_ordered(ARCHIVE_SLOT, SLOT_PLACE, 800) && is_ordered(REWIND_SLOT, SLOT_DROP, 0));
+    (void)has(ARCHIVE_SLOT, 720);
+    CU_ASSERT(is_ordered(ARCHIVE_SLOT, SLOT_ADVANCE, 800));
+    archive->mark.wal.at = 672 * MB; /* from before the clone */
+    archive->lacks_since_us = NOW - 5 * SECOND;
+    CU_ASSERT(is_ordered(ARCHIVE_SLOT, SLOT_PLACE, 672) && plan.fetch_from.at == 672 * MB);
+    archive->mark.wal.at = 100 * MB;
+    CU_ASSERT(is_ordered(ARCHIVE_SLOT, SLOT_PLACE, 700) && plan.fetch_from.at == 0);
+    view.pg.state = PG_PRIMARY;
+    CU_ASSERT(is_ordered(ARCHIVE_SLOT, SLOT_KEEP, 0));
+    archive->own = true;
+    archive->mark.timeline = view.pg.timeline;
+    CU_ASSERT(is_ordered(ARCHIVE_SLOT, SLOT_DROP, 0));
+}
+
+static void only_the_maker_of_a_mark_reports_it(void)
+{
+    begin_as(B);
+    view.pg.wal.archive.mark.timeline.no = 1;
+    primary.wal = (struct wal_report){ 0 };
+    wal_report_make(&view.pg, &primary.wal);
+    CU_ASSERT_EQUAL(wal_report_heard_mark(&view)->timeline.no, 0); /* it does not archive */
+    view.pg.wal.archive.mode = ARCHIVE_ON;
+    wal_report_make(&view.pg, &primary.wal);
+    CU_ASSERT_PTR_NULL(wal_report_heard_mark(&view));
+    view.pg.wal.archive.own = true;
+    wal_report_make(&view.pg, &primary.wal);
+    CU_ASSERT_EQUAL(wal_report_heard_mark(&view)->timeline.no, 1);
+}
+
+static void status_names_what_endangers_the_archive(void)
+{
+    struct archive_status *archive = &view.pg.wal.archive;
+
+    begin_as(A);
+    *archive =
+        (struct archive_status){ .mode = ARCHIVE_ON, .own = true, .failed = "F", .stalled_since_us = NOW - SECOND };
+    CU_ASSERT_FALSE(says(""));
+    archive->stalled_since_us = NOW - 20 * SECOND;
+    CU_ASSERT(says("keeps failing, at file F"));
+    archive->mark.gap_to.at = END;
+    CU_ASSERT(says("new base backup"));
+
+    begin_as(B);
+    archive->mark.wal.at = END;
+    CU_ASSERT(says("set archive_mode"));
+    archive->mode = ARCHIVE_ON;
+    archive->lacks_since_us = NOW - SECOND;
+    CU_ASSERT_FALSE(says(""));
+    archive->lacks_since_us = NOW - 60 * SECOND;
+    CU_ASSERT(says("would leave a gap"));
+}
+
+static void status_names_a_logical_slot_that_a_standby_has_left(void)
+{
+    begin_as(B);
+    struct slot_status *slot = has("feed", 990);
+    slot->kind = SLOT_LOGICAL;
+    slot->idle_since_us = NOW - SLOT_IDLE_US;
+    CU_ASSERT(says("pg_drop_replication_slot('feed')") && is_ordered("feed", SLOT_KEEP, 0));
+    slot->synced = true;
+    CU_ASSERT_FALSE(says(""));
+}
+
+static void each_slot_that_a_failover_would_lose_is_named(void)
+{
+    static struct report standby;
+    static struct assessment members = { .count = 2 };
+    struct lost_slots lost;
+
+    begin_as(B);
+    members.members[0] =
+        (struct assessed){ cluster_member(&cluster, A), .report = &primary, .verdict = VERDICT_PRIMARY };
+    members.members[1] = (struct assessed){ cluster_member(&cluster, B), .report = &standby, .verdict = VERDICT_READY };
+    (void)lists(&primary, "backup", 900);
+    lists(&primary, "plain", 900)->logical = true;
+    struct reported_slot *copied = lists(&primary, "copied", 900);
+    copied->logical = copied->failover = true;
+    wal_report_find_lost(&cluster, &members, &lost);
+    CU_ASSERT(lost.count == 3 && lost.list[0].missing_on[0] && !lost.list[1].missing_on[0] &&
+              lost.list[2].missing_on[0]);
+    standby.wal = primary.wal;
+    wal_report_find_lost(&cluster, &members, &lost);
+    CU_ASSERT(lost.count == 1 && strcmp(lost.list[0].name, "plain") == 0);
+}
+
+static const struct unit_test tests[] = {
+    { "a standby keeps WAL for nodes that are away", a_standby_keeps_wal_for_nodes_that_are_away },
+    { "a moved slot holds no xmin", a_moved_slot_holds_no_xmin },
+    { "slots are given up beyond the limit", slots_are_given_up_beyond_the_limit },
+    { "a lost slot holds WAL again when its node reports", a_lost_slot_holds_wal_again_when_its_node_reports },
+    { "a standby copies the primary's physical slots", a_standby_copies_the_primarys_physical_slots },
+    { "a copy that gave WAL up does not go back", a_copy_that_gave_wal_up_does_not_go_back },
+    { "only copies go with the primary's slot", only_copies_go_with_the_primarys_slot },
+    { "the primary's slot follows a client of a standby", the_primarys_slot_follows_a_client_of_a_standby },
+    { "WAL that is not archived is kept", wal_that_is_not_archived_is_kept },
+    { "each slot that a failover would lose is named", each_slot_that_a_failover_would_lose_is_named },
+    { "only the maker of a mark reports it", only_the_maker_of_a_mark_reports_it },
+    { "status names what endangers the archive", status_names_what_endangers_the_archive },
+    { "status names a logical slot that a standby has left", status_names_a_logical_slot_that_a_standby_has_left },
+};
+
+const struct unit_suite suite_slots = UNIT_SUITE("slots", tests);
