@@ -496,12 +496,14 @@ void manager_acted(struct manager *manager, const struct pg_result *result, int6
         manager_event(manager, EVENT_PG_DONE, "node=%d action=\"%s\" ms=%" PRId64, node->node_id,
                       act_name(result->kind), (now_us - node->acting_since_us) / 1000);
         manager_problem(manager, SOURCE_ACTION, "");
+        manager->failed_action.code = 0;
     } else if (!node->acting_cancelled) {
         manager_event(manager, EVENT_PG_FAILED, "node=%d action=\"%s\" ms=%" PRId64 " error=%s", node->node_id,
                       act_name(result->kind), (now_us - node->acting_since_us) / 1000,
                       log_quoted(text, sizeof text, result->text));
         (void)snprintf(text, sizeof text, "%s: %.200s", act_name(result->kind), result->text);
         manager_problem(manager, SOURCE_ACTION, text);
+        manager->failed_action = *result;
     }
     manager->ports.query_status(manager->ports.ctx);
 }

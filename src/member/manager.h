@@ -38,7 +38,8 @@ struct manager_snapshot {
     const struct assessment *members; /* as of the last turn */
     const struct lease_voter *voter;
     const struct releases *releases;
-    const struct report *report; /* the newest own report */
+    const struct report *report;           /* the newest own report */
+    const struct pg_result *failed_action; /* the newest one, until an action succeeds; NULL: none */
     int64_t started_us;
     int64_t leaderless_since_us; /* 0: a Raft leader is known */
     bool prepare_stop;           /* a switchover waits for manager_prepared() */

@@ -44,6 +44,7 @@ struct manager {
     char overridden[NAME_SIZE];             /* the setting that another program has changed; "": none */
     int64_t as_written_us;                  /* when a status query last showed the settings as raftmgr wrote them */
     char problems[SOURCE_COUNT][TEXT_SIZE]; /* by source; "": none */
+    struct pg_result failed_action;         /* the newest one, until an action succeeds; then its code is 0 */
     struct upstream_trials upstreams;
     uint64_t action_id;
     int64_t refusal_at_us;            /* last event about a command that may not be proposed; 0: never */

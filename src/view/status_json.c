@@ -63,6 +63,7 @@ static json_t *json_cluster(const struct cluster *cluster)
 
 static json_t *json_node(const struct status_facts *facts)
 {
+    const struct pg_result *failed = manager_snapshot(facts->manager).failed_action;
     json_t *part = json_object();
 
     json_put_number(part, "node_id", facts->settings->node_id);
@@ -71,6 +72,8 @@ static json_t *json_node(const struct status_facts *facts)
     json_put_number(part, "start_no", (int64_t)facts->start_no);
     json_put_flag(part, "hello_applied", manager_snapshot(facts->manager).node->hello);
     json_put_text(part, "daemon_version", RAFTMGR_VERSION);
+    json_put_text(part, "failed_action", failed ? act_name(failed->kind) : NULL);
+    json_put_text(part, "action_error", failed ? failed->text : NULL);
     return part;
 }
 

@@ -567,7 +567,21 @@ static void members_that_started_alone_find_each_other(void)
     CU_ASSERT_PTR_NOT_NULL(manager_recent_report(manager, b, WORLD_NOW_US + 100000));
 }
 
+static void a_failed_action_is_known_until_one_succeeds(void)
+{
+    static struct world world;
+
+    struct manager *manager = world_be(&world, B);
+    manager->ports = (struct ports){ .event = ignore_event, .query_status = ignore_call };
+    end_action(manager, ACT_CONFIGURE, -ERR_SYSTEM);
+    const struct pg_result *failed = manager_snapshot(manager).failed_action;
+    CU_ASSERT_STRING_EQUAL(failed ? act_name(failed->kind) : "", "configure"); /* rmctl migrate waits for this name */
+    end_action(manager, ACT_CONFIGURE, 0);
+    CU_ASSERT_PTR_NULL(manager_snapshot(manager).failed_action);
+}
+
 static const struct unit_test tests[] = {
+    { "a failed action is known until one succeeds", a_failed_action_is_known_until_one_succeeds },
     { "members that started alone find each other", members_that_started_alone_find_each_other },
     { "a new epoch begins before HELLO", a_new_epoch_begins_before_hello },
     { "a standby that begins to stream causes a status query at once", a_new_stream_causes_a_status_query },

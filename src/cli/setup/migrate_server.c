@@ -15,7 +15,6 @@
 #include "pg/files/start_file.h"
 
 #define MAIN_FILE "/postgresql.conf"
-#define CONFIGURE "configure: " /* the action's name in the problems of a member */
 #define CONFIGURE_S 30
 
 /* The directory is as long as the path that the server names, without the name of the file. */
@@ -84,13 +83,6 @@ static bool migrate_includes_settings(const struct settings *settings)
            strstr((const char *)text.bytes, SETTINGS_FILE) != NULL;
 }
 
-static void migrate_find_problem(const struct status_member *member, struct migrate_configured *wait)
-{
-    EACH (text, member->problems)
-        if (!strncmp(*text, CONFIGURE, strlen(CONFIGURE)))
-            (void)snprintf(wait->problem, sizeof wait->problem, "%s", *text + strlen(CONFIGURE));
-}
-
 /* *ctx: struct migrate_configured. */
 static bool migrate_is_configured(const struct status *status, void *ctx)
 {
@@ -98,7 +90,8 @@ static bool migrate_is_configured(const struct status *status, void *ctx)
 
     if (migrate_includes_settings(wait->settings))
         return true;
-    migrate_find_problem(status_member_by_id(status, wait->settings->node_id), wait);
+    if (status->node.failed_to_configure)
+        (void)text_copy(wait->problem, sizeof wait->problem, status->node.action_error);
     return wait->problem[0] != '\0';
 }
 
