@@ -1,5 +1,5 @@
 /*
- * leave.h - the primary's daemon ends in good order, and its successor gets time to start.
+ * leave.h - the primary's daemon ends in good order, and its successor gets time to start (G1.10).
  *
  * The daemon first raises lease_max through the log. Then it takes one long lease, gives the guard that deadline, and
  * ends. Its successor takes an ordinary lease, moves the deadline back, and lowers lease_max again.
