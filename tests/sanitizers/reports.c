@@ -14,15 +14,18 @@ const char *__asan_default_options(void);
 const char *__ubsan_default_options(void);
 void __sanitizer_set_report_path(const char *path);
 
+static char ubsan_options[PATH_MAX * 3] = "print_stacktrace=1";
+
 /* A failed assertion is reported, too. */
 const char *__asan_default_options(void)
 {
     return "handle_abort=1";
 }
 
+/* With gcc, UBSan starts at its first finding, and then takes the path from its options again. */
 const char *__ubsan_default_options(void)
 {
-    return "print_stacktrace=1";
+    return ubsan_options;
 }
 
 __attribute__((constructor)) static void report_to_files(void)
@@ -41,4 +44,6 @@ __attribute__((constructor)) static void report_to_files(void)
         return;
     (void)snprintf(path + length, sizeof path - length, "%s", name);
     __sanitizer_set_report_path(path);
+    length = strlen(ubsan_options);
+    (void)snprintf(ubsan_options + length, sizeof ubsan_options - length, ":log_path='%s'", path);
 }
