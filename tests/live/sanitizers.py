@@ -10,6 +10,7 @@ class Reports:
     def __init__(self):
         self.directory = None
         self.texts = {}
+        self.taken = set()
 
     def watch(self, place):
         """From now on the programs of this place report to files."""
@@ -21,10 +22,11 @@ class Reports:
         """Reads the files, so that the place may be removed."""
         for path in glob.glob(os.path.join(self.directory, "*")) if self.directory else ():
             with open(path, encoding="utf-8", errors="replace") as file:
-                self.texts[os.path.basename(path)] = file.read()
+                self.texts[path] = file.read()
 
     def take(self):
-        """All reports as one text, which is empty if there are none. They are then forgotten."""
+        """The reports that were not taken before, as one text. It is empty if there are none."""
         self.collect()
-        texts, self.texts = self.texts, {}
-        return "".join(f"\na sanitizer has written {name}:\n{text}" for name, text in sorted(texts.items()))
+        paths = sorted(set(self.texts) - self.taken)
+        self.taken.update(paths)
+        return "".join(f"\na sanitizer has written {os.path.basename(path)}:\n{self.texts[path]}" for path in paths)
