@@ -233,31 +233,39 @@ static void pause_stops_nothing(void)
     end_guard(&guard);
 }
 
-/* A daemon in a process of its own: it attaches, gives one order, reports this, and lives until it is killed. */
-static pid_t run_daemon(const struct fake *fake, int64_t kill_at_us, int64_t linger_us)
+/*
+ * A daemon in a process of its own: it attaches, gives one order, reports this, and lives until it is killed. With a
+ * lease it is a primary's. The lease begins when the guard runs, which may take long on a busy machine.
+ */
+static pid_t run_daemon(const struct fake *fake, int64_t lease_us, int64_t linger_us, int64_t *ret_kill_at_us)
 {
     int told[2];
-    char word = 0;
+    int64_t kill_at_us = -1;
 
     CU_ASSERT_FATAL(pipe2(told, O_CLOEXEC) == 0);
     pid_t pid = fork();
     if (pid == 0) {
         struct guard guard = { 0 };
-        enum guard_mode mode = kill_at_us > 0 ? GUARD_PRIMARY : GUARD_STANDBY;
-        bool done = guard_attach(&guard, guard_binary(), fake->runtime, fake->data, KILL_TIME_US, NULL, NULL) == 0 &&
-                    guard_set(&guard, mode, kill_at_us, 42, NULL) == 0;
-        if (done)
+        enum guard_mode mode = lease_us > 0 ? GUARD_PRIMARY : GUARD_STANDBY;
+        bool done = guard_attach(&guard, guard_binary(), fake->runtime, fake->data, KILL_TIME_US, NULL, NULL) == 0;
+        kill_at_us = lease_us > 0 ? clock_boot_us() + lease_us : 0;
+        done = done && guard_set(&guard, mode, kill_at_us, 42, NULL) == 0;
+        if (done) {
             page_set_linger(guard.page, linger_us);
-        while (done && !guard_armed(&guard))
-            (void)usleep(1000);
-        (void)!write(told[1], done ? "y" : "n", 1);
+            FAKE_AWAIT(guard_armed(&guard));
+        }
+        if (!done || !guard_armed(&guard))
+            kill_at_us = -1;
+        (void)!write(told[1], &kill_at_us, sizeof kill_at_us);
         for (;;)
             (void)pause();
     }
     (void)close(told[1]);
-    CU_ASSERT_EQUAL(read(told[0], &word, 1), 1);
-    CU_ASSERT_EQUAL(word, 'y');
+    CU_ASSERT_EQUAL(read(told[0], &kill_at_us, sizeof kill_at_us), sizeof kill_at_us);
+    CU_ASSERT(kill_at_us >= 0);
     (void)close(told[0]);
+    if (ret_kill_at_us)
+        *ret_kill_at_us = kill_at_us;
     return pid;
 }
 
@@ -269,8 +277,8 @@ static void outlives_its_daemon(void)
 
     fake_init(&fake, "guard-outlives");
     pid_t server = fake_server(&fake);
-    int64_t kill_at_us = clock_boot_us() + 500 * MS;
-    fake_end(run_daemon(&fake, kill_at_us, GUARD_LINGER_US));
+    int64_t kill_at_us = 0;
+    fake_end(run_daemon(&fake, 500 * MS, GUARD_LINGER_US, &kill_at_us));
     CU_ASSERT_EQUAL(WTERMSIG(fake_await_end(server)), SIGQUIT);
     CU_ASSERT(clock_boot_us() >= kill_at_us);
     /* The next daemon finds it, and what was ordered. */
@@ -311,7 +319,7 @@ static void ends_when_nothing_is_to_guard(void)
     struct guard guard = { 0 };
 
     fake_init(&fake, "guard-lingers");
-    pid_t daemon = run_daemon(&fake, 0, 50 * MS);
+    pid_t daemon = run_daemon(&fake, 0, 50 * MS, NULL);
     pid_t server = fake_server(&fake);
     attach_guard(&guard, &fake, true); /* to see it; the guard follows this process from here on */
     fake_end(daemon);
