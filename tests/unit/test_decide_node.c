@@ -6,6 +6,16 @@
  */
 #include "node_views.h"
 
+/*
+ * With sanitizers the whole walk takes minutes, so it takes a sample there. The stride shares no factor with VIEWS.
+ * `make test` runs this suite without sanitizers, too.
+ */
+#ifdef __SANITIZE_ADDRESS__
+#define STRIDE 29
+#else
+#define STRIDE 1
+#endif
+
 static unsigned reached[WHY_COUNT];
 
 /* --- what must hold ----------------------------------------------------------------------------------------------- */
@@ -276,7 +286,7 @@ static void no_plan_makes_a_second_writer(void)
         states[state](&cluster);
         for (int32_t node = A; node <= C; node++) {
             remember_all(&cluster, node);
-            for (uint64_t choices = 0; choices < VIEWS; choices++) {
+            for (uint64_t choices = 0; choices < VIEWS; choices += STRIDE) {
                 choose_from(choices, &cluster, pasts, &view);
                 node_decide(&cluster, &view, NOW, &plan);
                 reached[plan.why]++;
@@ -300,7 +310,7 @@ static void a_wrong_writer_is_stopped_without_a_query(void)
         states[state](&cluster);
         for (int32_t node = A; node <= C; node++) {
             remember_all(&cluster, node);
-            for (uint64_t choices = 0; choices < VIEWS; choices += 11) {
+            for (uint64_t choices = 0; choices < VIEWS; choices += 11 * STRIDE) {
                 choose_from(choices, &cluster, pasts, &view);
                 if (view.acting == ACT_NONE)
                     begin(&cluster, &view, ended[choices % ARRAY_LEN(ended)], NOW);
@@ -352,7 +362,7 @@ static void nothing_is_done_before_hello(void)
         states[state](&cluster);
         for (int32_t node = A; node <= C; node++) {
             remember_all(&cluster, node);
-            for (uint64_t choices = 0; choices < VIEWS; choices += 11) {
+            for (uint64_t choices = 0; choices < VIEWS; choices += 11 * STRIDE) {
                 choose_from(choices, &cluster, pasts, &view);
                 view.hello = choices % 2;
                 view.raft_id += choices % 2; /* or it was admitted under another raft id since */
@@ -425,7 +435,7 @@ static void data_of_another_system_does_not_count(void)
                                   .timeline = cluster.primary.timeline };
         for (int32_t node = A; node <= C; node++) {
             remember_all(&cluster, node);
-            for (uint64_t choices = 0; choices < VIEWS; choices += 3) {
+            for (uint64_t choices = 0; choices < VIEWS; choices += 3 * STRIDE) {
                 choose_from(choices, &cluster, pasts, &view);
                 view.pg.system_identifier++;
                 view.rejoin = choices % 2 ? REJOIN_CLONE : REJOIN_REWIND;
