@@ -200,6 +200,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         sharer_turn(&daemon->sharer, now_us);
         hook_turn(daemon->hook, manager_snapshot(daemon->manager).raft->leader);
         if (daemon->settings.node_kind == NODE_DATA) {
+            data_keeper_turn(&daemon->data_keeper, now_us);
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
             preparation_turn(daemon->preparation, now_us);
@@ -448,6 +449,7 @@ int daemon_open(struct daemon *daemon, struct err *err)
     daemon->publisher = (struct publisher){
         .pg = daemon->pg, .manager = daemon->manager, .settings = settings, .crank = &daemon->crank
     };
+    daemon->data_keeper = (struct data_keeper){ .manager = daemon->manager, .settings = settings };
     daemon->sharer = (struct sharer){ .pg = daemon->pg, .manager = daemon->manager, .crank = &daemon->crank };
     if (!failed && daemon->identity.raft_id != 0)
         failed = daemon_become_member(daemon, err);

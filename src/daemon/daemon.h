@@ -18,6 +18,7 @@
 #include "daemon/hooks/preparation.h"
 #include "daemon/hooks/role_change.h"
 #include "daemon/keepers/certificate_keeper.h"
+#include "daemon/keepers/data_keeper.h"
 #include "daemon/keepers/guard_keeper.h"
 #include "daemon/keepers/http_keeper.h"
 #include "daemon/keepers/inspector.h"
@@ -79,6 +80,7 @@ struct daemon {
     struct publisher publisher;
     struct inspector inspector;
     struct sharer sharer;
+    struct data_keeper data_keeper;
     char policy_notice[2 * TEXT_SIZE]; /* how the file's cluster settings differ, as last logged */
     uint64_t detach_checked;           /* pause_version + 1 for which the note of `rmctl detach` was removed */
     bool member_compared;              /* this node's settings too */

@@ -6,11 +6,13 @@
  * with its last configuration then (files/shared_file.h).
  */
 #include "base/file.h"
+#include "base/text.h"
 #include "pg/adapter.h"
 #include "pg/connections/programs.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/shared_file.h"
 #include "pg/files/start_file.h"
+#include "pg/files/tls_files.h"
 #include "pg/status/config_check.h"
 
 #include <signal.h>
@@ -74,6 +76,16 @@ static void parameter_tried(void *ctx, const struct child_end *end)
     pg->callbacks.tried_parameter(pg->callbacks.ctx, reason);
 }
 
+/* PostgreSQL loads its certificate only when it runs. */
+static int parameter_check_tls(const struct pg *pg, const struct shared_parameter *row, struct err *err)
+{
+    bool on = text_is_same(row->value, "on") || (row->value[0] && strchr("1tTyY", row->value[0]));
+
+    if (!text_is_same(row->name, "ssl") || !on || tls_files_check(&pg->config, err) == 0)
+        return 0;
+    return err_wrap(err, "no server would start without its certificate and key");
+}
+
 int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct err *err)
 {
     char program[PROGRAM_PATH_SIZE];
@@ -85,7 +97,9 @@ int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct e
     if (refusal)
         return err_set(err, ERR_REFUSED, "%s cannot be set for all nodes: %s", row->name, refusal);
     parameter_trial_path(pg, path);
-    int failed = parameter_trial_write(pg, row, path, err);
+    int failed = parameter_check_tls(pg, row, err);
+    if (!failed)
+        failed = parameter_trial_write(pg, row, path, err);
     if (failed)
         return failed;
     (void)snprintf(config, sizeof config, "config_file=%s", path);

@@ -1,6 +1,7 @@
 /* test_pg_host_files.c - actions respect what a host has of its own: variables, certificates, disks. */
 #include "pg_host.h"
 
+#include "pg/connections/server_address.h"
 #include "pg/files/volumes.h"
 
 #define MANY_VARIABLES 600
@@ -161,7 +162,61 @@ static void the_wal_folder_of_a_lost_data_directory_is_set_aside(void)
     host_close(pg);
 }
 
+static void rules_beside_the_configuration_are_found(void)
+{
+    char line[2 * PATH_SIZE];
+
+    host_begin("host-apart");
+    host_make_data();
+    host_make_directory("etc");
+    host_put("etc/postgresql.conf", "port = 1\n");
+    host_put("etc/pg_hba.conf", "");
+    host_put("etc/pg_ident.conf", "");
+    host_put("data/pg_ident.conf", "");
+    host_put("postgres", "#!/bin/sh\nexit 1\n");
+    struct pg *pg = host_open();
+    host_path("etc", pg->config.config_directory);
+    run(pg, ACT_START_STANDBY);
+    (void)snprintf(line, sizeof line, "\nhba_file = '%s/etc/pg_hba.conf'\ninclude ", host_top);
+    CU_ASSERT_TRUE(has_text("data/raftmgr.start.conf", line));
+    host_put("etc/postgresql.conf", "data_directory = '/data'\n");
+    run(pg, ACT_START_STANDBY);
+    CU_ASSERT_TRUE(has_text("data/raftmgr.start.conf", "/etc/pg_ident.conf'\ninclude "));
+    host_close(pg);
+}
+
+/* The name has ::1 first, and the server listens on 127.0.0.1 alone. */
+static void the_address_of_a_name_is_that_which_is_served(void)
+{
+    struct sockaddr_in served = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+    socklen_t size = sizeof served;
+    char data[PATH_SIZE];
+    char lock[64];
+    struct server_address address = { .known = { "::1", "127.0.0.1" }, .known_count = 2, .target.hostaddr = "::1" };
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+    host_begin("host-address");
+    server_address_renew(&address);
+    CU_ASSERT_STRING_EQUAL(address.target.hostaddr, "127.0.0.1"); /* another host's server: each in turn */
+    server_address_renew(&address);
+    CU_ASSERT_STRING_EQUAL(address.target.hostaddr, "::1");
+    CU_ASSERT_FATAL(bind(fd, (struct sockaddr *)&served, size) == 0 && listen(fd, 1) == 0 &&
+                    getsockname(fd, (struct sockaddr *)&served, &size) == 0);
+    (void)snprintf(lock, sizeof lock, "7\n/data\n1\n%u\n", ntohs(served.sin_port));
+    host_put("data/postmaster.pid", lock);
+    host_path("data", data);
+    address.data_directory = data;
+    for (int i = 0; i < 2; i++) {
+        server_address_renew(&address);
+        CU_ASSERT_STRING_EQUAL(address.target.hostaddr, "127.0.0.1");
+    }
+    (void)close(fd);
+    host_end();
+}
+
 static const struct unit_test tests[] = {
+    { "pg_hba.conf and pg_ident.conf are found beside the configuration", rules_beside_the_configuration_are_found },
+    { "the address of a name is that at which the server listens", the_address_of_a_name_is_that_which_is_served },
     { "the server and its programs get the operator's variables", the_server_gets_the_operators_variables },
     { "a node connects with its own certificate", a_node_connects_with_its_own_certificate },
     { "a missing WAL disk is named, and the end of its WAL is unknown", a_missing_wal_disk_is_named },

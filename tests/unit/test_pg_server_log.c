@@ -34,7 +34,86 @@ static void a_file_that_the_primary_lacks_means_that_a_clone_is_needed(void)
     }
 }
 
+#define CSV_HEAD "2026-01-02 03:04:05.678 UTC,,,71,,6f.47,1,,2026-01-02 03:04:05 UTC,,0,"
+#define CSV_CLIENT "2026-01-02 03:04:06.000 UTC,\"u\",\"d\",72,\"10.0.0.1:5\",6f.48,1,\"\",2026-01-02 03:04:06 UTC,,0,"
+#define SEGMENT "0000000A0000000000000003"
+
+struct log_case {
+    const char *format;
+    const char *text;
+    const char *reason;
+    bool gone, outer, parameter;
+};
+
+static void expect_reason(const struct log_case *row)
+{
+    struct pg_config config = { 0 };
+    struct probe probe = { .config = &config };
+    char path[PATH_SIZE + 32];
+    char text[TEXT_SIZE];
+
+    (void)unit_path(config.data_directory, sizeof config.data_directory, "logs");
+    CU_ASSERT_EQUAL(file_make_directory(config.data_directory, 0700, NULL), 0);
+    (void)snprintf(text, sizeof text, "%s the.log\n", row->format);
+    (void)snprintf(path, sizeof path, "%s/current_logfiles", config.data_directory);
+    CU_ASSERT_EQUAL(file_replace(path, text, strlen(text), 0600, NULL), 0);
+    (void)snprintf(path, sizeof path, "%s/the.log", config.data_directory);
+    CU_ASSERT_EQUAL(file_replace(path, row->text, strlen(row->text), 0600, NULL), 0);
+    server_log_reason(&probe, text, sizeof text);
+    CU_ASSERT_EQUAL(strncmp(text, row->reason, strlen(row->reason)), 0);
+    CU_ASSERT_EQUAL(server_log_reason_without_wal(&probe, 0, text, sizeof text), row->gone);
+    CU_ASSERT_EQUAL(server_log_has_outer_cause(&probe), row->outer);
+    CU_ASSERT_EQUAL(server_log_names_parameter(&probe), row->parameter);
+}
+
+static void the_reason_is_found_in_each_format(void)
+{
+    static const struct log_case rows[] = {
+        { "csvlog",
+          "the \"end of a record\n" CSV_HEAD
+          "FATAL,58P01,\"directory \"\"/a,b\"\" does not exist\",,\"one\ntwo\",,,\n" CSV_CLIENT
+          "FATAL,28P01,\"password authentication failed\",,,,\n",
+          "FATAL:  directory \"/a,b\" does not exist", false, false, false },
+        { "csvlog", CSV_HEAD "FATAL,XX000,\"requested WAL segment " SEGMENT " has already been removed\",,,,\n",
+          "FATAL:  requested", true, false, false },
+        { "jsonlog",
+          "\"}\n{\"error_severity\":\"PANIC\",\"message\":\"could not write: Input/output error\"}\n"
+          "{\"remote_host\":\"a\",\"error_severity\":\"FATAL\",\"message\":\"no\"}\n",
+          "PANIC:  could not write", false, true, false },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        expect_reason(&rows[i]);
+}
+
+/* clang-format off */
+#define RUSSIAN_GONE "[7] ВАЖНО:  не удалось получить данные из потока WAL: " \
+    "ОШИБКА:  запрошенный сегмент WAL " SEGMENT " уже удалён\n"
+#define RUSSIAN_STARTING "[8] ВАЖНО:  система баз данных запускается\n"
+#define RUSSIAN_MEMORY "ПАНИКА,XX000,\"нехватка памяти\",,,,\n"
+#define RUSSIAN_PARAMETER "ВАЖНО:  восстановление прервано " \
+    "из-за отсутствия достаточных значений параметров\n"
+/* clang-format on */
+
+static void the_reason_is_found_in_another_language(void)
+{
+    static const struct log_case rows[] = {
+        { "stderr", RUSSIAN_GONE RUSSIAN_STARTING, "ВАЖНО:  не удалось", true, false, false },
+        { "csvlog", CSV_HEAD RUSSIAN_MEMORY, "ПАНИКА:  не", false, true, false },
+        { "stderr", RUSSIAN_PARAMETER, "ВАЖНО:", false, true, true },
+    };
+
+    if (!file_exists("/usr/share/locale/ru/LC_MESSAGES/postgres-15.mo")) {
+        unit_skip("the Russian messages of PostgreSQL 15 are not installed");
+        return;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        expect_reason(&rows[i]);
+}
+
 static const struct unit_test tests[] = {
+    { "the reason is found in each format", the_reason_is_found_in_each_format },
+    { "the reason is found in another language", the_reason_is_found_in_another_language },
     { "a file that the primary lacks means that a clone is needed",
       a_file_that_the_primary_lacks_means_that_a_clone_is_needed },
 };

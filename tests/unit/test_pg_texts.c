@@ -250,12 +250,12 @@ static void upstream_conninfo_is_made_for_replication(void)
     CU_ASSERT_EQUAL(conninfo_for_upstream("host=b dbname=repmgr", "b", "", "", 17, &newer, &err), 0);
     buf_put_u8(&newer, 0);
     CU_ASSERT_PTR_NOT_NULL(strstr((const char *)newer.bytes, "dbname=repmgr")); /* for sync_replication_slots */
-    CU_ASSERT_PTR_NULL(strstr((const char *)newer.bytes, "options"));
+    CU_ASSERT_PTR_NOT_NULL(strstr((const char *)newer.bytes, "options='-c wal_sender_timeout=10s'"));
     AUTO(buf) newest;
     buf_init(&newest, 8192);
     CU_ASSERT_EQUAL(conninfo_for_upstream("host=b", "b", "", "", 19, &newest, &err), 0);
     buf_put_u8(&newest, 0);
-    CU_ASSERT_PTR_NOT_NULL(strstr((const char *)newest.bytes, "options='-c wal_sender_shutdown_timeout=-1'"));
+    CU_ASSERT_PTR_NOT_NULL(strstr((const char *)newest.bytes, " -c wal_sender_shutdown_timeout=-1'"));
 }
 
 static void no_password_on_a_command_line(void)
@@ -268,6 +268,7 @@ static void no_password_on_a_command_line(void)
     CU_ASSERT_EQUAL(conninfo_for_program("host=b user=u password=hush", "", "", &text, env, &err), 0);
     CU_ASSERT_PTR_NULL(strstr((const char *)text.bytes, "hush"));
     CU_ASSERT_STRING_EQUAL(env, "PGPASSWORD=hush");
+    CU_ASSERT_PTR_NOT_NULL(strstr((const char *)text.bytes, "default_transaction_isolation=read")); /* of a standby */
     CU_ASSERT_EQUAL(conninfo_read("host=b nonsense", &(struct conninfo_facts){ 0 }, &err), -ERR_CONFIG);
 }
 

@@ -155,7 +155,13 @@ static void restart_await(struct request *request)
                  report ? report->waiting : "");
     bool primary = runs && report->pg_state == PG_PRIMARY &&
                    cluster_is_primary(manager_snapshot(manager).cluster, restart->node_id);
-    if (runs && restart_serves(request, report, primary))
+    if (!runs || !restart_serves(request, report, primary))
+        return;
+    const struct problem *kept = problems_find(&report->problems, PROBLEM_SETTINGS_KEPT);
+    if (kept)
+        request_refuse(request, ERR_CONFIG, "the server runs; correct its configuration, and restart it again",
+                       "the new settings are not in effect. %s", kept->text);
+    else
         restart_answer(request, primary);
 }
 

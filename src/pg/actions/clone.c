@@ -213,8 +213,10 @@ static int clone_copy(struct action *action, struct err *err)
 
     (void)err;
     action->while_silent = true; /* no time limit while the program reports progress */
-    return action_run(action, command->words.items, command->environment[0] ? command->environment : NULL,
-                      clone_copied);
+    (void)action_run(action, command->words.items, command->environment[0] ? command->environment : NULL, clone_copied);
+    if (clone_is_restore(&action->config->clone)) /* Barman reports none */
+        child_watch_growth(action->child, action->config->data_directory);
+    return STEP_WAITS;
 }
 
 /* A node that has lost its postgresql.conf with its data keeps the source's. It cannot listen where the source does. */

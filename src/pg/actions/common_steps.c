@@ -133,8 +133,8 @@ int step_confirm_settings(struct action *action, struct err *err)
         return action->tries > 0 ? confirm_by_session(action, err)
                                  : action_later(action, SESSION_EVERY_MS, confirm_by_session);
     }
-    server_log_reason(action->probe, reason, sizeof reason);
-    return err_set(err, ERR_COMMAND, "the server is gone%s%s", reason[0] ? ": " : "", reason);
+    server_log_explain(action->probe, reason, sizeof reason);
+    return err_set(err, ERR_COMMAND, "the server is gone: %s", reason);
 }
 
 int step_await_log(struct action *action, step_fn fn)

@@ -9,15 +9,11 @@
  * A server that takes no new connection is promoted right after its start, which has put its settings in force (R8).
  * Its end of WAL has been read from disk before.
  */
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <unistd.h>
-
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/start.h"
 #include "pg/connections/postmaster.h"
+#include "pg/connections/programs.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/signal_files.h"
 #include "pg/status/server_log.h"
@@ -77,31 +73,35 @@ static int promote_reserve_timeline(struct action *action, struct err *err)
     return history_reserve(action->config->data_directory, probe_timeline(action->probe), action->what.timeline, err);
 }
 
-/* Does what pg_ctl promote does, which needs no rights in SQL. The order is for this moment only, so its file is not
- * made durable. A file that is left behind would be obeyed at the next signal that a child sends to the postmaster
- * (signal_files_remove_promote()). */
+static int promote_ordered(struct action *action, const struct child_end *end, struct err *err)
+{
+    if (!end->problem[0])
+        return 0;
+    (void)signal_files_remove_promote(action->config->data_directory, NULL); /* pg_ctl may have been killed */
+    return err_set(err, ERR_PROMOTE, "%s", end->problem);
+}
+
+/* pg_ctl needs no connection, and no rights in SQL. It does not wait: the next step does. If this daemon dies, the next
+ * one ends pg_ctl (stale_programs.h) and takes its order back (signal_files_remove_promote()), before it starts any
+ * server. */
 static int promote_order(struct action *action, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
+    char program[PROGRAM_PATH_SIZE];
+    const char *argv[] = {
+        action_program(action, "pg_ctl", program), "promote", "-W", "-D", action->config->data_directory, NULL
+    };
 
+    (void)err;
     action->standby_signal_owed = true;
-    signal_files_promote_path(action->config->data_directory, path);
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return err_set_errno(err, errno, "could not create file '%s'", path);
-    (void)close(fd);
-    if (probe_signal_postmaster(action->probe, SIGUSR1))
-        return 0;
-    (void)unlink(path);
-    return err_set(err, ERR_PROMOTE, "the server is gone");
+    return action_run(action, argv, NULL, promote_ordered);
 }
 
 static int promote_server_ended(struct action *action, struct err *err)
 {
     char reason[TEXT_SIZE];
 
-    server_log_reason(action->probe, reason, sizeof reason);
-    return err_set(err, ERR_PROMOTE, "%s", reason[0] ? reason : "the server ended: see its log");
+    server_log_explain(action->probe, reason, sizeof reason);
+    return err_set(err, ERR_PROMOTE, "the server ended: %s", reason);
 }
 
 /* The startup process asks the archive when the old primary is lost. If the archive was on the same host,

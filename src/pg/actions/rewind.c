@@ -123,8 +123,8 @@ static int rewind_await_recovery(struct action *action, struct err *err)
     char reason[TEXT_SIZE];
 
     if (server_ended(action)) {
-        server_log_reason(action->probe, reason, sizeof reason);
-        return err_set(err, ERR_REJOIN, "the server could not recover: %s", reason[0] ? reason : "see its log");
+        server_log_explain(action->probe, reason, sizeof reason);
+        return err_set(err, ERR_REJOIN, "the server could not recover: %s", reason);
     }
     if (probe_find_postmaster(action->probe))
         action_watch_replay(action);

@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "pg/actions/stale_locks.h"
 #include "pg/connections/environment.h"
-#include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/start_file.h"
@@ -124,22 +124,6 @@ static struct server *server_spawn(struct action *action, char **args, int log, 
     return server;
 }
 
-/* A lock file left by a crash names a process number that another process may have by now (after a boot, or as a
- * zombie). PostgreSQL refuses to start as long as that process lives. So the file is removed when the process does not
- * belong to this instance. */
-static int server_remove_stale_lock(struct action *action, struct err *err)
-{
-    struct postmaster_file file;
-    char path[FILE_PATH_SIZE];
-
-    if (!postmaster_read(action->config->data_directory, &file) || instance_has(&action->probe->instance, file.pid))
-        return 0;
-    (void)snprintf(path, sizeof path, "%s/postmaster.pid", action->config->data_directory);
-    if (unlink(path) < 0 && errno != ENOENT)
-        return err_set_errno(err, errno, "could not remove the stale lock file '%s'", path);
-    return 0;
-}
-
 int server_start(struct action *action, const char *const *extra, struct err *err)
 {
     char program[PROGRAM_PATH_SIZE];
@@ -160,7 +144,7 @@ int server_start(struct action *action, const char *const *extra, struct err *er
     if (!failed)
         failed = history_clean(action->config->data_directory, control.timeline, err);
     if (!failed)
-        failed = server_remove_stale_lock(action, err);
+        failed = stale_locks_remove_pid_file(action, err);
     if (!failed)
         failed = start_file_ensure(action->config, err);
     if (failed)

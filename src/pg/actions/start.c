@@ -13,9 +13,11 @@
 #include "pg/actions/procedures.h"
 #include "pg/actions/rewind.h"
 #include "pg/actions/server.h"
+#include "pg/actions/stale_locks.h"
 #include "pg/actions/start.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/last_start.h"
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
@@ -23,6 +25,7 @@
 #include "pg/status/server_log.h"
 
 #define CHECK_EVERY_MS 5
+#define LOCKS_MAX 8 /* a server has one for each directory of sockets */
 
 void start_release(void *state)
 {
@@ -69,6 +72,7 @@ int start_make_signal(struct action *action, struct err *err)
 
 int start_write_settings(struct action *action, struct err *err)
 {
+    config_check_note_start(action->probe, "");
     int failed = start_file_write(action->config, false, err);
     if (!failed)
         failed = settings_file_strip_auto_conf(action->config, err);
@@ -87,16 +91,22 @@ static bool start_is_agent_only(const struct action *action)
 }
 
 /*
- * PostgreSQL does not start with the operator's configuration files. It may start with those of its last start. Tried
- * once; false: that was in vain, or there are none.
+ * PostgreSQL does not start with the operator's configuration files, for this reason. It may start with the last
+ * configuration that it accepted, or else with that of its last start. False: both were in vain, or there is none.
  */
-static bool start_use_accepted(struct action *action)
+static bool start_use_accepted(struct action *action, const char *reason)
 {
     struct start *start = action->state;
 
-    if (start->accepted || start_file_write(action->config, true, NULL) < 0)
+    if (start->accepted) {
+        bool untried = !start->last_resort;
+        start->last_resort = true;
+        return untried && last_start_restore(action->config);
+    }
+    if (start_file_write(action->config, true, NULL) < 0)
         return false;
     start->accepted = true;
+    config_check_note_start(action->probe, reason);
     start_file_leave_out_alter_system(action->config);
     if (!start_is_agent_only(action))
         (void)hba_prepare_accepted(&action->probe->hba, &start->hba, NULL);
@@ -109,9 +119,11 @@ static int start_have_hba_file(struct action *action, const struct child_end *en
 {
     struct start *start = action->state;
     char path[2 * PATH_SIZE];
+    char reason[TEXT_SIZE];
 
     action_setting(end, path, sizeof path);
-    if (path[0] != '/' && start_use_accepted(action))
+    config_check_reason(end->errors, reason, sizeof reason);
+    if (path[0] != '/' && start_use_accepted(action, reason))
         return start_write_hba(action, err);
     if (path[0] != '/')
         return err_set(err, ERR_COMMAND, "could not ask for hba_file: %s", end->problem[0] ? end->problem : path);
@@ -234,7 +246,13 @@ static int start_server_ended(struct action *action, struct err *err)
     struct start *start = action->state;
     char reason[TEXT_SIZE];
 
-    if (start_ended_early(action) && start_use_accepted(action))
+    server_log_explain(action->probe, reason, sizeof reason);
+    if (start_ended_early(action) && start->locks_removed < LOCKS_MAX &&
+        stale_locks_remove_named(action->config->data_directory, reason)) {
+        start->locks_removed++;
+        return start_again(action, err);
+    }
+    if (start_ended_early(action) && start_use_accepted(action, reason))
         return start_again(action, err);
     if (!start->raised && action->what.kind != ACT_START_PRIMARY && server_log_names_parameter(action->probe)) {
         start->raised = true;
@@ -242,8 +260,8 @@ static int start_server_ended(struct action *action, struct err *err)
     }
     start_file_bring_back_alter_system(action->config);
     action->result.ended_in_recovery = start_ended_in_recovery(action);
-    server_log_reason(action->probe, reason, sizeof reason);
-    return err_set(err, ERR_COMMAND, "the server ended: %s", reason[0] ? reason : "see its log");
+    config_check_note_start(action->probe, ""); /* no earlier configuration is in effect */
+    return err_set(err, ERR_COMMAND, "the server ended: %s", reason);
 }
 
 /* Puts standby.signal back once the server has passed the point where it looks for the file. */

@@ -7,7 +7,9 @@
 
 /* What these steps remember: the state of their action. */
 struct start {
-    bool accepted;                     /* the last accepted configuration is used instead of the operator's files */
+    bool accepted;    /* the last accepted configuration is used instead of the operator's files */
+    bool last_resort; /* it has been replaced by that of the last start */
+    unsigned locks_removed;
     bool raised;                       /* the server ended for low parameters, and has got the primary's */
     struct hba_args hba;               /* more arguments for the server; none without agent_only */
     struct parameters_args parameters; /* likewise; none for a primary */

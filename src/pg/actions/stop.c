@@ -9,13 +9,16 @@
 #include "pg/actions/procedures.h"
 #include "pg/actions/read_end.h"
 #include "pg/connections/postmaster.h"
+#include "pg/files/settings_file.h"
 
 #define CHECK_EVERY_MS 3
+#define SENDERS_US INT64_C(1000000)         /* STOP: then a silent replication client is given up sooner */
 #define IMMEDIATE_US (2 * INT64_C(1000000)) /* STOP: from SIGQUIT to SIGKILL */
 #define KILL_GRACE_US (100 * INT64_C(1000)) /* KILL: from SIGQUIT to SIGKILL */
 
 struct stop {
     bool ended;   /* no process is left */
+    bool hurried; /* the walsenders have got a short timeout */
     bool orderly; /* after the fast shutdown */
 };
 
@@ -40,6 +43,20 @@ static bool stop_postmaster_lives(struct action *action)
     return probe_signal_postmaster(action->probe, 0);
 }
 
+/* A shutdown waits for each replication client, up to the operator's wal_sender_timeout. The postmaster passes no
+ * reload on any more. */
+static void stop_hurry_senders(struct action *action)
+{
+    struct stop *stop = action->state;
+    pid_t postmaster = action->probe->postmaster.pid;
+
+    if (stop->hurried || !postmaster || action_step_us(action) < SENDERS_US)
+        return;
+    stop->hurried = true;
+    if (postmaster_signal_senders(postmaster, 0) > 0 && settings_file_limit_senders(action->config, NULL) == 0)
+        (void)postmaster_signal_senders(postmaster, SIGHUP);
+}
+
 /* The postmaster ends its processes itself, so they are not counted while it lives. */
 static int stop_await_shutdown(struct action *action, struct err *err)
 {
@@ -47,6 +64,7 @@ static int stop_await_shutdown(struct action *action, struct err *err)
     bool out_of_time = action_step_us(action) >= action->what.stop_fast_us;
 
     (void)err;
+    stop_hurry_senders(action);
     if (stop_postmaster_lives(action) ? !out_of_time : !stop_check_processes(action, out_of_time))
         return action_later(action, CHECK_EVERY_MS, stop_await_shutdown);
     stop->orderly = stop->ended;

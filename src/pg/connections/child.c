@@ -5,11 +5,13 @@
 
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "pg/connections/environment.h"
 
+#define GROWTH_BYTES (1u << 20)
 #define DRAIN_MS 100 /* how long to wait for the end of the output of a program that has exited */
 
 struct output {
@@ -40,6 +42,8 @@ struct child {
     int spawn_error;
     int64_t silence_ms; /* killed after so long without output; 0: only the total time counts */
     int64_t received_us;
+    const char *fills;   /* child_watch_growth() */
+    uint64_t free_bytes; /* there, at the last look */
     int status;
     int signal;
     int handles;
@@ -288,8 +292,26 @@ pid_t child_pid(const struct child *child)
     return child->spawned ? child->process.pid : 0;
 }
 
-int64_t child_silent_us(const struct child *child)
+static uint64_t child_free_bytes(const struct child *child)
 {
+    struct statvfs room;
+
+    return statvfs(child->fills, &room) == 0 ? (uint64_t)room.f_bfree * room.f_frsize : child->free_bytes;
+}
+
+void child_watch_growth(struct child *child, const char *directory)
+{
+    child->fills = directory;
+    child->free_bytes = child_free_bytes(child);
+}
+
+int64_t child_silent_us(struct child *child)
+{
+    uint64_t free_bytes = child->fills && !child->exited && child->done ? child_free_bytes(child) : child->free_bytes;
+
+    if (free_bytes + GROWTH_BYTES <= child->free_bytes)
+        child->received_us = clock_boot_us();
+    child->free_bytes = free_bytes;
     return clock_boot_us() - child->received_us;
 }
 

@@ -45,7 +45,9 @@ bool child_names_error(const char *line, size_t length);
 pid_t child_pid(const struct child *child);
 
 /* How long the program has written nothing. */
-int64_t child_silent_us(const struct child *child);
+int64_t child_silent_us(struct child *child);
+/* From now on, output is also that the file system of this directory gets fuller. The path is borrowed. */
+void child_watch_growth(struct child *child, const char *directory);
 
 /* Kills the program without calling done(). Accepts NULL. */
 void child_kill(struct child *child);

@@ -5,6 +5,9 @@
 #include <libpq-fe.h>
 #include <unistd.h>
 
+/* The upstream lets a silent node go, which frees its slot. Other clients keep the operator's value. */
+#define SENDER_TIMEOUT "-c wal_sender_timeout=" CONNINFO_SILENCE
+
 static PQconninfoOption *conninfo_parse(const char *conninfo, struct err *err)
 {
     char *problem = NULL;
@@ -184,7 +187,8 @@ int conninfo_for_upstream(const char *conninfo, const char *node_name, const cha
     const struct conninfo_pair pairs[] = {
         { "dbname", major >= CONNINFO_DBNAME_MAJOR ? facts.dbname : NULL },
         { "fallback_application_name", NULL },
-        { "options", major >= SHUTDOWN_TIMEOUT_MAJOR ? "-c wal_sender_shutdown_timeout=-1" : NULL },
+        { "options",
+          major >= SHUTDOWN_TIMEOUT_MAJOR ? SENDER_TIMEOUT " -c wal_sender_shutdown_timeout=-1" : SENDER_TIMEOUT },
         { "target_session_attrs", NULL },
         { "user", replication_user[0] ? replication_user : facts.user },
         { "application_name", node_name },
@@ -203,12 +207,17 @@ int conninfo_for_program(const char *conninfo, const char *user, const char *pas
                          struct err *err)
 {
     struct conninfo_facts facts;
+    char options[CONNINFO_SIZE + 128];
 
+    conninfo_value(conninfo, "options", options, CONNINFO_SIZE);
+    (void)text_append(options, sizeof options, options[0] ? " " : "");
+    (void)text_append(options, sizeof options, SENDER_TIMEOUT " " CONNINFO_READ_COMMITTED);
     int failed = conninfo_read(conninfo, &facts, err);
     if (failed)
         return failed;
     const struct conninfo_pair pairs[] = {
         { "password", NULL },
+        { "options", options },
         { "user", user[0] ? user : facts.user },
         { "passfile", passfile },
         { "connect_timeout", "5" },

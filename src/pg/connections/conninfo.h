@@ -10,6 +10,9 @@
  * every query of such a session. */
 #define CONNINFO_READ_COMMITTED "-c default_transaction_isolation=read\\ committed"
 
+/* After so long the two ends of a replication connection between nodes give each other up. */
+#define CONNINFO_SILENCE "10s"
+
 struct conninfo_facts {
     char host[ADDRESS_SIZE]; /* as given; empty: libpq's default */
     char hostaddr[ADDRESS_SIZE];

@@ -31,6 +31,8 @@ bool postmaster_read(const char *data_directory, struct postmaster_file *ret);
 /* Sends a signal to the WAL receivers among the children of this postmaster (0: only counts them); returns their
  * number. Their titles identify them, because update_process_title does not switch off the titles of WAL receivers. */
 int postmaster_signal_receivers(pid_t postmaster, int signal);
+/* The same for its walsenders. */
+int postmaster_signal_senders(pid_t postmaster, int signal);
 /* The startup process of this postmaster; 0: there is none. */
 pid_t postmaster_find_startup(pid_t postmaster);
 /* The archiver looks now for files that are ready, and not up to a minute later. */

@@ -2,8 +2,10 @@
 #include "pg/connections/server_address.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <netdb.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "pg/connections/conninfo.h"
@@ -29,10 +31,49 @@ static void server_address_from_postmaster(struct server_address *address)
     server_address_set(address, any || !conninfo_is_numeric(file.listen_address) ? "127.0.0.1" : file.listen_address);
 }
 
+/* A program of this host listens there. */
+static bool server_address_is_served(const char *number, uint16_t port)
+{
+    const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV };
+    const int on = 1;
+    struct addrinfo *found = NULL;
+    char service[8];
+
+    (void)snprintf(service, sizeof service, "%u", port);
+    if (getaddrinfo(number, service, &hints, &found) != 0)
+        return false;
+    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    bool served = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
+                  bind(fd, found->ai_addr, found->ai_addrlen) < 0 && errno == EADDRINUSE;
+    if (fd >= 0)
+        (void)close(fd);
+    freeaddrinfo(found);
+    return served;
+}
+
+/* Takes the first address at which the local server listens. Otherwise keeps the present one, or takes the next. */
+static void server_address_choose(struct server_address *address, bool next)
+{
+    struct postmaster_file file;
+    bool local = address->known_count > 1 && address->data_directory && postmaster_read(address->data_directory, &file);
+    unsigned chosen = 0;
+
+    for (unsigned i = 0; i < address->known_count; i++) {
+        if (local && server_address_is_served(address->known[i], file.port)) {
+            chosen = i;
+            break;
+        }
+        if (strcmp(address->known[i], address->target.hostaddr) == 0)
+            chosen = (i + next) % address->known_count;
+    }
+    if (address->known_count > 0)
+        server_address_set(address, address->known[chosen]);
+}
+
 static void server_address_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *found)
 {
     struct server_address *address = request->data;
-    char number[ADDRESS_SIZE];
+    unsigned count = 0;
 
     if (!address) { /* ended meanwhile */
         uv_freeaddrinfo(found);
@@ -41,11 +82,14 @@ static void server_address_resolved(uv_getaddrinfo_t *request, int status, struc
     }
     address->request = NULL;
     address->resolved_at_us = clock_boot_us();
-    if (status == 0 && found &&
-        getnameinfo(found->ai_addr, found->ai_addrlen, number, sizeof number, NULL, 0, NI_NUMERICHOST) == 0)
-        server_address_set(address, number);
-    else
-        server_address_guess(address);
+    for (const struct addrinfo *at = status == 0 ? found : NULL; at && count < SERVER_ADDRESSES_MAX; at = at->ai_next)
+        count += getnameinfo(at->ai_addr, at->ai_addrlen, address->known[count], sizeof address->known[0], NULL, 0,
+                             NI_NUMERICHOST) == 0;
+    if (count > 0) {
+        address->known_count = count;
+        server_address_choose(address, address->data_directory != NULL);
+    }
+    server_address_guess(address);
     uv_freeaddrinfo(found);
     free(request);
     if (address->resolved)
@@ -115,6 +159,7 @@ void server_address_guess(struct server_address *address)
 
 void server_address_renew(struct server_address *address)
 {
+    server_address_choose(address, !address->data_directory);
     if (address->host[0] && !address->request && clock_boot_us() - address->resolved_at_us >= RESTART_US)
         server_address_resolve(address);
 }

@@ -8,6 +8,8 @@
 #include "base/err.h"
 #include "pg/connections/conn.h"
 
+#define SERVER_ADDRESSES_MAX 8
+
 struct server_address {
     /* Set by the caller. */
     struct pool *pool;
@@ -16,8 +18,10 @@ struct server_address {
     void (*resolved)(void *ctx);
     void *ctx;
 
-    struct conn_target target; /* for conn_open() */
-    char host[ADDRESS_SIZE];   /* the name to be resolved; empty: none */
+    struct conn_target target;                               /* for conn_open() */
+    char host[ADDRESS_SIZE];                                 /* the name to be resolved; empty: none */
+    char known[SERVER_ADDRESSES_MAX][INET6_ADDRSTRLEN + 16]; /* its addresses; the target has one of them */
+    unsigned known_count;
     uv_getaddrinfo_t *request; /* under way */
     int64_t asked_at_us;
     int64_t resolved_at_us;
@@ -31,8 +35,8 @@ int server_address_begin(struct server_address *address, const char *conninfo, c
 bool server_address_is_awaited(struct server_address *address);
 /* Takes the address from postmaster.pid at once, for a connection that cannot wait for the name service. */
 void server_address_guess(struct server_address *address);
-/* For use after a failed connection, since the address may have changed. Resolves the name again, at most every few
- * seconds. */
+/* For use after a failed connection, since the address may have changed. Goes on to another address of the
+ * name, as libpq would, and resolves the name again, at most every few seconds. */
 void server_address_renew(struct server_address *address);
 void server_address_end(struct server_address *address);
 

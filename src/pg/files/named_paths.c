@@ -113,9 +113,7 @@ static int named_paths_of_setting(void *context, const struct ini_entry *entry, 
     char path[PATH_MAX];
 
     (void)err;
-    if (!entry->value[0])
-        return 0;
-    if (named_paths_is_include(entry->name))
+    if (entry->value[0] && named_paths_is_include(entry->name))
         named_paths_include(reading, entry->name, entry->value);
     if (end && text_is_same(end, "_command"))
         named_paths_of_command(reading->walk, entry->name, entry->value);

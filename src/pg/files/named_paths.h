@@ -13,7 +13,8 @@
 typedef void named_path_fn(void *context, const char *setting, const char *path);
 
 /* Visits what is included by postgresql.conf, pg_hba.conf and pg_ident.conf, the files for TLS, log_directory, scripts
- * of commands, and the files of raftmgr.conf. Defaults come first, and the value in effect comes last. */
+ * of commands, and the files of raftmgr.conf. Defaults come first, and the value in effect comes last. An empty
+ * value gives the data directory. */
 void named_paths_visit(const struct pg_config *config, named_path_fn *visit, void *context);
 
 #endif

@@ -2,9 +2,11 @@
 #include "pg/files/settings_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/file.h"
 #include "base/rand.h"
@@ -178,6 +180,21 @@ int settings_file_write_for_rewind(const struct pg_config *config, const struct 
 
     detached.upstream = 0;
     return settings_file_write_as(config, &detached, true, ret_written, err);
+}
+
+/* Not synced: the server may be stopped because its disk hangs, and each start writes the file anew. */
+int settings_file_limit_senders(const struct pg_config *config, struct err *err)
+{
+    static const char line[] = "wal_sender_timeout = '" CONNINFO_SILENCE "'\n";
+    char path[FILE_PATH_SIZE];
+
+    settings_file_path(config, path);
+    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    bool written = fd >= 0 && write(fd, line, strlen(line)) == (ssize_t)strlen(line);
+    int failed = written ? 0 : err_set_errno(err, errno, "could not write file '%s'", path);
+    if (fd >= 0)
+        (void)close(fd);
+    return failed;
 }
 
 int settings_file_read(const struct pg_config *config, struct pg_conf *ret_conf, uint64_t *ret_written, struct err *err)

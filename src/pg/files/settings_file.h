@@ -21,6 +21,9 @@ int settings_file_write(const struct pg_config *config, const struct pg_conf *co
 int settings_file_write_for_rewind(const struct pg_config *config, const struct pg_conf *conf, uint64_t *ret_written,
                                    struct err *err);
 
+/* For a shutdown: limits wal_sender_timeout for all clients, until the file is written again. */
+int settings_file_limit_senders(const struct pg_config *config, struct err *err);
+
 /* Reads the settings file back. ERR_NOT_FOUND, ERR_CORRUPT. */
 int settings_file_read(const struct pg_config *config, struct pg_conf *ret_conf, uint64_t *ret_written,
                        struct err *err);

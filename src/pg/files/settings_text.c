@@ -140,6 +140,8 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
     }
     settings_text_put_setting(text, "primary_conninfo", conf->upstream ? extra->primary_conninfo : "");
     settings_text_put_setting(text, "primary_slot_name", conf->upstream ? conf->slot : "");
+    if (conf->upstream) /* subscriptions have this timeout too, but run on a primary only */
+        settings_text_put_setting(text, "wal_receiver_timeout", CONNINFO_SILENCE);
     bool must_restart = extra->major > 0 && extra->major < RESTORE_BY_RELOAD_MAJOR;
     if ((!conf->upstream || must_restart) && !extra->keep_restore)
         settings_text_put_setting(text, "restore_command", "");

@@ -38,11 +38,6 @@ int signal_files_remove_standby(const char *data_directory, struct err *err)
     return failed ? failed : signal_files_remove(data_directory, "standby.signal", err);
 }
 
-void signal_files_promote_path(const char *data_directory, char *path)
-{
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/promote", data_directory);
-}
-
 int signal_files_remove_promote(const char *data_directory, struct err *err)
 {
     return signal_files_remove(data_directory, "promote", err);

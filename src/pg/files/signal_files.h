@@ -13,10 +13,9 @@ bool signal_files_has_standby(const char *data_directory);
 /* Removes standby.signal: for a start in place, and for a recovery in single-user mode. */
 int signal_files_remove_standby(const char *data_directory, struct err *err);
 
-/* The file that orders a running standby to become a primary. Size FILE_PATH_SIZE. */
-void signal_files_promote_path(const char *data_directory, char *path);
-/* Removes such an order that has not been signalled yet. The postmaster looks for the file whenever a child signals it,
- * and would promote long after the decision. After the signal, a promotion no longer needs the file. */
+/* Removes an order of pg_ctl promote that has not been signalled yet. The postmaster looks for the file whenever a
+ * child signals it, and would promote long after the decision. After the signal, a promotion no longer needs the file.
+ */
 int signal_files_remove_promote(const char *data_directory, struct err *err);
 
 #endif

@@ -19,7 +19,7 @@ void start_file_path(const struct pg_config *config, char *path)
 }
 
 /* The name has the node id, because a clone brings along the copies of other nodes. */
-static void start_file_accepted_path(const struct pg_config *config, char *path)
+void start_file_accepted_path(const struct pg_config *config, char *path)
 {
     (void)snprintf(path, FILE_PATH_SIZE, "%s/raftmgr.accepted-%" PRId32 ".conf", config->data_directory,
                    config->node_id);
@@ -50,6 +50,31 @@ void start_file_bring_back_alter_system(const struct pg_config *config)
         (void)rename(aside, path);
 }
 
+/* A server whose -D names the directory of its configuration finds these files there by default. Then postgresql.conf
+ * sets data_directory. raftmgrd's -D names the data directory. */
+static void start_file_put_default(const struct pg_config *config, const char *setting, const char *name,
+                                   struct buf *text)
+{
+    char path[FILE_PATH_SIZE];
+    char named[PATH_SIZE] = "";
+    AUTO(buf) main_conf = { 0 };
+
+    settings_file_main_path(config, path);
+    if (!settings_file_config_is_apart(config) || file_read_text(path, SETTINGS_BYTES_MAX, &main_conf, NULL) < 0)
+        return;
+    settings_text_find((const char *)main_conf.bytes, "data_directory", named, sizeof named);
+    (void)snprintf(path, sizeof path, "%s/%s", config->data_directory, name);
+    if (!named[0] && file_exists(path))
+        return;
+    (void)snprintf(path, sizeof path, "%s/%s", config->config_directory, name);
+    if (!file_exists(path))
+        return;
+    start_file_put(text, setting);
+    start_file_put(text, " = ");
+    settings_text_put_quoted(text, path);
+    start_file_put(text, "\n");
+}
+
 int start_file_write(const struct pg_config *config, bool accepted, struct err *err)
 {
     char path[FILE_PATH_SIZE];
@@ -68,8 +93,11 @@ int start_file_write(const struct pg_config *config, bool accepted, struct err *
     start_file_put(&text, "# Written by raftmgrd, which starts PostgreSQL with this file. " NAMES_MAIN);
     start_file_put(&text, main_conf);
     start_file_put(&text, accepted ? ",\n# which has an error. Until you correct it, the last configuration that "
-                                     "PostgreSQL accepted is in effect.\ninclude "
-                                   : ".\ninclude ");
+                                     "PostgreSQL accepted is in effect.\n"
+                                   : ".\n");
+    start_file_put_default(config, "hba_file", "pg_hba.conf", &text);
+    start_file_put_default(config, "ident_file", "pg_ident.conf", &text);
+    start_file_put(&text, "include ");
     settings_text_put_quoted(&text, accepted ? strrchr(copy, '/') + 1 : main_conf);
     start_file_put(&text, "\ninclude '" SETTINGS_FILE "'\n");
     if (text.failed)

@@ -21,6 +21,9 @@
 /* The path of the start file. Size FILE_PATH_SIZE. */
 void start_file_path(const struct pg_config *config, char *path);
 
+/* The path of the copy. Size FILE_PATH_SIZE. */
+void start_file_accepted_path(const struct pg_config *config, char *path);
+
 /* Writes the start file. accepted: it includes the copy instead of the operator's postgresql.conf. ERR_NOT_FOUND: there
  * is no copy. Otherwise the values of ALTER SYSTEM come back, too. */
 int start_file_write(const struct pg_config *config, bool accepted, struct err *err);

@@ -10,6 +10,8 @@
 #include "base/buf.h"
 #include "base/file.h"
 
+_Static_assert(_Alignof(uint64_t) == 8, "PostgreSQL's files have other offsets on this architecture, such as i386");
+
 /* ControlFileData and CheckPoint of PostgreSQL 13 to 19, which keep these fields in front (catalog/pg_control.h). */
 #define AT_SYSTEM_IDENTIFIER 0
 #define AT_VERSION 8

@@ -5,15 +5,21 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/text.h"
 #include "pg/connections/programs.h"
+#include "pg/files/last_start.h"
 #include "pg/files/settings_file.h"
+#include "pg/files/settings_text.h"
 #include "pg/files/start_file.h"
+#include "pg/files/tls_files.h"
 #include "pg/status/probe.h"
 
 #define CHECK_EVERY_US 2000000
 #define PROGRAM_EVERY_US 5000000 /* starting a program costs more than a query */
 #define PROGRAM_MS 10000
+#define QUOTE_SIZE 124 /* of PostgreSQL's error: the remedy behind it has to fit into a problem */
+#define TLS_SETTINGS "ssl_cert_file ssl_key_file ssl_ca_file ssl_crl_file ssl"
 #define INSUFFICIENT_PRIVILEGE "42501"
 
 /*
@@ -54,7 +60,12 @@
     "  ORDER BY line_number LIMIT 1)"                                                                                  \
     ", (SELECT string_agg(name, ' ' ORDER BY name) FROM five WHERE source = 'command line'"                            \
     "  AND (own > now OR (own < now AND NOT pg_is_in_recovery())))"                                                    \
-    ", (SELECT bool_or(own < now) FROM five) AND NOT pg_is_in_recovery()"
+    ", (SELECT bool_or(own < now) FROM five) AND NOT pg_is_in_recovery()"                                              \
+    ", (SELECT string_agg(name, ' ' ORDER BY name) FROM pg_settings WHERE pending_restart AND source <> 'command "     \
+    "line')"                                                                                                           \
+    ", coalesce((SELECT setting ~* '^(on|1|t.*|y.*)$' FROM f WHERE lower(name) = 'ssl' ORDER BY seqno DESC LIMIT 1), " \
+    "false)"                                                                                                           \
+    ", (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint"
 
 enum {
     COLUMN_CONFIG_FILE,
@@ -65,6 +76,9 @@ enum {
     COLUMN_HBA_ERROR,
     COLUMN_PARAMETERS,
     COLUMN_LOWERED,
+    COLUMN_PENDING,
+    COLUMN_TLS,
+    COLUMN_STARTED,
 };
 
 const char *config_check_sql(void)
@@ -92,9 +106,57 @@ static void config_check_note(struct probe *probe, const char *error, bool kept)
     status->config_kept = kept;
 }
 
+/* Names the first of these settings (blank separated) that `rmctl config set --postgresql` has set. */
+static void config_check_note_with_remedy(struct probe *probe, const char *error, const char *settings)
+{
+    char path[FILE_PATH_SIZE];
+    char quote[QUOTE_SIZE];
+    char name[NAME_SIZE] = "";
+    char value[PATH_SIZE] = "";
+    char text[TEXT_SIZE];
+    AUTO(buf) shared = { 0 };
+
+    (void)snprintf(path, sizeof path, "%s/" SHARED_FILE, probe->config->data_directory);
+    const char *at = file_read_text(path, SETTINGS_BYTES_MAX, &shared, NULL) == 0 ? settings : "";
+    for (; *(at += strspn(at, " ")) && !value[0]; at += strcspn(at, " ")) {
+        (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at, " "), at);
+        settings_text_find((const char *)shared.bytes, name, value, sizeof value);
+    }
+    (void)text_print(quote, sizeof quote, "%s", error);
+    (void)text_print(text, sizeof text, "%s; to undo it: rmctl config reset %s", quote, name);
+    config_check_note(probe, value[0] ? text : error, true);
+}
+
+void config_check_note_start(struct probe *probe, const char *error)
+{
+    last_start_note_error(probe->config, error);
+    probe->config_check.checked_at_us = probe->config_check.tested_at_us = 0;
+    if (error[0])
+        config_check_note_with_remedy(probe, error, probe->config_check.pending);
+    else
+        config_check_note(probe, "", false);
+}
+
+/* The error of a start lasts while the files have values that only a start tries. */
+static void config_check_start_error(struct probe *probe)
+{
+    char error[TEXT_SIZE];
+    char suspects[2 * TEXT_SIZE];
+    bool tls = last_start_read_error(probe->config, error) && last_start_has_other_tls(probe->config);
+
+    if (!error[0])
+        return;
+    (void)snprintf(suspects, sizeof suspects, "%s%s", probe->config_check.pending, tls ? " " TLS_SETTINGS : "");
+    if (suspects[0])
+        config_check_note_with_remedy(probe, error, suspects);
+    else
+        last_start_note_error(probe->config, "");
+}
+
 /* Puts the copy or the operator's files into effect. */
 static bool config_check_use(struct probe *probe, bool accepted)
 {
+    probe->config_check.switched_at_us = clock_boot_us();
     return start_file_write(probe->config, accepted, NULL) == 0 && probe_signal_postmaster(probe, SIGHUP);
 }
 
@@ -115,10 +177,12 @@ static void config_check_tested(void *ctx, const struct child_end *end)
 
     probe->config_check.program = NULL;
     if (!end->problem[0]) {
-        if (config_check_use(probe, false))
+        /* The error of a start stays, until the next check knows what these files would change. */
+        if (config_check_use(probe, false) && !last_start_read_error(probe->config, error))
             config_check_note(probe, "", false);
         return;
     }
+    last_start_note_error(probe->config, ""); /* the program names that error, with its line */
     config_check_reason(end->errors, error, sizeof error);
     config_check_note(probe, error, true);
 }
@@ -166,13 +230,34 @@ static void config_check_hba(struct probe *probe, const PGresult *rows)
     config_check_note(probe, error, true);
 }
 
+/* Copies a configuration without errors. A running server goes on without the files for TLS, but none starts. */
+static void config_check_accept(struct probe *probe, const PGresult *rows)
+{
+    struct config_check *check = &probe->config_check;
+    int64_t started_us = strtoll(PQgetvalue(rows, 0, COLUMN_STARTED), NULL, 10);
+    struct err missing = { 0 };
+
+    (void)text_print(check->pending, sizeof check->pending, "%s%s%s", PQgetvalue(rows, 0, COLUMN_PENDING),
+                     probe->status.pending_parameters[0] ? " " : "", probe->status.pending_parameters);
+    if (PQgetvalue(rows, 0, COLUMN_TLS)[0] == 't' && tls_files_check(probe->config, &missing) < 0) {
+        config_check_note_with_remedy(probe, missing.text, TLS_SETTINGS);
+        return;
+    }
+    bool saved = start_file_save_accepted(probe->config, PQgetvalue(rows, 0, COLUMN_LINES), NULL) == 0;
+    if (saved && check->saved_for_us != started_us) {
+        check->saved_for_us = started_us;
+        last_start_save(probe->config, started_us);
+    }
+    config_check_start_error(probe);
+}
+
 void config_check_answered(struct probe *probe, const struct conn_answer *answer)
 {
     const PGresult *rows = answer->rows;
     char start_file[FILE_PATH_SIZE];
 
     probe->config_check.refused = strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) == 0;
-    if (!rows || PQntuples(rows) != 1)
+    if (!rows || PQntuples(rows) != 1 || probe->config_check.checked_at_us < probe->config_check.switched_at_us)
         return;
     (void)text_copy(probe->status.pending_parameters, sizeof probe->status.pending_parameters,
                     PQgetvalue(rows, 0, COLUMN_PARAMETERS));
@@ -184,11 +269,11 @@ void config_check_answered(struct probe *probe, const struct conn_answer *answer
         return;
     }
     const char *error = PQgetvalue(rows, 0, COLUMN_ERROR);
-    if (!error[0])
-        (void)start_file_save_accepted(probe->config, PQgetvalue(rows, 0, COLUMN_LINES), NULL);
     /* An invalid value alone does not keep the server from loading the other settings. */
     bool blocks = PQgetvalue(rows, 0, COLUMN_BLOCKS)[0] == 't';
     config_check_note(probe, error, !blocks || (ours && config_check_use(probe, true)));
-    if (!error[0])
-        config_check_hba(probe, rows);
+    if (error[0])
+        return;
+    config_check_accept(probe, rows);
+    config_check_hba(probe, rows);
 }

@@ -14,10 +14,13 @@ struct probe;
 struct child;
 
 struct config_check {
-    int64_t checked_at_us; /* when the last check began */
-    bool refused;          /* raftmgrd's user may not see the configuration */
-    struct child *program; /* tests whether the operator's files are in order again */
-    int64_t tested_at_us;  /* when it was started last */
+    int64_t checked_at_us;   /* when the last check began */
+    bool refused;            /* raftmgrd's user may not see the configuration */
+    struct child *program;   /* tests whether the operator's files are in order again */
+    int64_t tested_at_us;    /* when it was started last */
+    int64_t switched_at_us;  /* when the start file was last changed: the answer to an older check is of other files */
+    char pending[TEXT_SIZE]; /* settings that waited for a restart at the last check */
+    int64_t saved_for_us;    /* the start of the server for which last_start_save() has been called */
 };
 
 /* True when the next check is due: the query config_check_sql(), between these two calls. */
@@ -26,6 +29,9 @@ const char *config_check_sql(void);
 void config_check_begin(struct probe *probe);
 /* After a missing privilege no check is due until the server has started again. */
 void config_check_answered(struct probe *probe, const struct conn_answer *answer);
+
+/* A start falls back to an earlier configuration, after this error. "": it does not. */
+void config_check_note_start(struct probe *probe, const char *error);
 
 /* What `postgres` has written about an error in a configuration file: "... LOG:  unrecognized configuration parameter
  * ...". The first line names the error, and the last one only the file. */

@@ -43,6 +43,9 @@
 #define WAKE_AFTER_US (1 * INT64_C(1000000))
 #define WAKE_EVERY_MS 15
 #define DEFER_MS 2 /* the delay of a requested query, so that several requests count as one */
+#define QUIET_SQL                                                                                                      \
+    "SET log_statement = none; SET log_duration = off; SET log_min_duration_statement = -1; "                          \
+    "SET log_min_duration_sample = -1; SET log_transaction_sample_rate = 0"
 
 static void probe_check_server(struct probe *probe);
 
@@ -436,7 +439,7 @@ static void probe_new_answered(void *ctx, const struct conn_answer *answer)
     probe_new_succeeded(probe);
 }
 
-static void probe_new_opened(void *ctx, const struct conn_answer *answer)
+static void probe_new_ready(void *ctx, const struct conn_answer *answer)
 {
     struct probe *probe = ctx;
 
@@ -446,6 +449,19 @@ static void probe_new_opened(void *ctx, const struct conn_answer *answer)
         probe->new_asked_at_us = clock_boot_us();
         probe_query_status(probe, probe->new_conn, true, probe_new_answered);
     }
+}
+
+/* Several queries a second would flood the log of a server that logs all statements. Only a superuser may turn that
+ * off. The statements of actions are logged as the operator wishes. */
+static void probe_new_opened(void *ctx, const struct conn_answer *answer)
+{
+    struct probe *probe = ctx;
+    const char *superuser = answer->problem[0] ? NULL : PQparameterStatus(conn_pq(probe->new_conn), "is_superuser");
+
+    if (superuser && strcmp(superuser, "on") == 0)
+        conn_query(probe->new_conn, QUIET_SQL, probe_attempt_ms(probe), probe_new_ready, probe);
+    else
+        probe_new_ready(probe, answer);
 }
 
 static int64_t probe_retry_us(const struct probe *probe)

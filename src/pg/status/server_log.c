@@ -3,8 +3,8 @@
  * the data directory. See server_log.h.
  *
  * The server writes to raftmgr-server.log, and to the file that current_logfiles names once its logging collector runs.
- * Its messages may be in any language, most of all those that quote the system's errors. So a full disk is also
- * detected on the disk itself.
+ * Its messages may be in any format and language (log_formats.h, log_words.h). Those that go to syslog alone cannot be
+ * read. So a full disk is also detected on the disk itself.
  */
 #include "pg/status/server_log.h"
 
@@ -14,9 +14,12 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "pg/files/data_directory.h"
+#include "pg/status/log_formats.h"
+#include "pg/status/log_words.h"
 
-#define TAIL_BYTES 8192
+#define TAIL_BYTES 16384
 #define SEGMENT_DIGITS 24
 #define TIMELINE_DIGITS 8
 #define ROOM_BYTES (64 * UINT64_C(1048576)) /* recovery needs at least this */
@@ -45,76 +48,107 @@ static void server_log_read_tail(const char *path, off_t from, char *tail)
     tail[got > 0 ? got : 0] = '\0';
 }
 
-/* The last line that names a reason. Errors reported to clients do not count, nor does the end of the WAL receiver. */
-static const char *server_log_find_reason(const char *tail)
-{
-    const char *reason = NULL;
+/* The end of the server's logs. */
+struct server_log {
+    struct log_words words;
+    char tail[TAIL_BYTES + 1]; /* of the log that names the reason, or else of the last one that was read */
+    const char *reason;        /* in it; NULL: no log names one */
+};
 
-    for (const char *at = tail; *at; at += strcspn(at, "\n"), at += *at == '\n') {
-        size_t length = strcspn(at, "\n");
-        const char *fatal = strstr(at, "FATAL:");
-        const char *panic = strstr(at, "PANIC:");
-        const char *found = fatal && (!panic || fatal < panic) ? fatal : panic;
-        if (!found || found >= at + length || memmem(at, length, "the database system is", 22) ||
-            memmem(at, length, "walreceiver process", 19))
-            continue;
-        reason = found;
-    }
-    return reason;
+static void server_log_release(struct server_log *log)
+{
+    log_words_release(&log->words);
 }
 
-/* The path of the logging collector's file, from current_logfiles; empty: there is none. */
-static void server_log_collector_path(const struct probe *probe, char *path)
+/* The last line that names a reason. Errors reported to clients do not count, nor does the end of the WAL receiver. */
+static void server_log_find_reason(struct server_log *log)
 {
-    AUTO(buf) text;
-    char name[FILE_PATH_SIZE];
+    for (const char *at = log->tail; *at; at += strcspn(at, "\n"), at += *at == '\n') {
+        size_t length = strcspn(at, "\n");
+        const char *found = log_words_find(&log->words, LOG_MEANS_END, at, length);
+        if (found && !log_words_find(&log->words, LOG_MEANS_NO_REASON, at, length))
+            log->reason = found;
+    }
+}
+
+static const struct log_format {
+    const char *name;
+    void (*convert)(const char *text, struct buf *ret); /* NULL: not needed */
+} log_formats[] = { { "csvlog ", log_formats_from_csv }, { "jsonlog ", log_formats_from_json }, { "stderr ", NULL } };
+
+/* Finds a file of the logging collector in current_logfiles. NULL: there is none. The first two formats tell which
+ * lines are of clients. */
+static const struct log_format *server_log_collector_path(const struct probe *probe, char *path)
+{
+    AUTO(buf) text = { 0 };
     const char *directory = probe->config->data_directory;
 
-    path[0] = '\0';
-    buf_init(&text, 4096);
-    (void)snprintf(name, sizeof name, "%s/current_logfiles", directory);
-    if (file_read(name, &text, NULL) < 0)
-        return;
-    buf_put_u8(&text, 0);
-    const char *line = text.failed ? NULL : strstr((const char *)text.bytes, "stderr ");
-    if (!line)
-        return;
-    line += sizeof "stderr " - 1;
-    (void)snprintf(path, FILE_PATH_SIZE, "%s%s%.*s", line[0] == '/' ? "" : directory, line[0] == '/' ? "" : "/",
-                   (int)strcspn(line, "\n"), line);
+    (void)snprintf(path, FILE_PATH_SIZE, "%s/current_logfiles", directory);
+    if (file_read_text(path, 4 * FILE_PATH_SIZE, &text, NULL) < 0)
+        return NULL;
+    for (const struct log_format *format = log_formats; format < log_formats + ARRAY_LEN(log_formats); format++) {
+        const char *line = strstr((const char *)text.bytes, format->name);
+        if (!line)
+            continue;
+        line += strlen(format->name);
+        (void)snprintf(path, FILE_PATH_SIZE, "%s%s%.*s", line[0] == '/' ? "" : directory, line[0] == '/' ? "" : "/",
+                       (int)strcspn(line, "\n"), line);
+        return format;
+    }
+    return NULL;
 }
 
-/*
- * The reason, from the first log that names one; tail then holds the end of that log. NULL: no log names a reason. The
- * logging collector's file is read from `from` on.
- */
-static const char *server_log_find_in_all(const struct probe *probe, off_t from, char *tail)
+/* Reads up to the first log that names a reason. The logging collector's file is read from `from` on. */
+static void server_log_read(const struct probe *probe, off_t from, struct server_log *log)
 {
     char path[FILE_PATH_SIZE];
+    AUTO(buf) lines;
 
+    buf_init(&lines, 2 * TAIL_BYTES);
+    log_words_load(&log->words, probe->bindir, probe->status.programs_major);
     server_log_path(probe, path);
-    server_log_read_tail(path, probe->log_from, tail);
-    const char *reason = server_log_find_reason(tail);
-    if (reason)
-        return reason;
-    server_log_collector_path(probe, path);
-    if (!path[0])
-        return NULL;
-    server_log_read_tail(path, from, tail);
-    return server_log_find_reason(tail);
+    server_log_read_tail(path, probe->log_from, log->tail);
+    server_log_find_reason(log);
+    const struct log_format *format = log->reason ? NULL : server_log_collector_path(probe, path);
+    if (!format)
+        return;
+    server_log_read_tail(path, from, log->tail);
+    if (format->convert) {
+        format->convert(log->tail, &lines);
+        buf_put_u8(&lines, 0);
+        (void)text_copy(log->tail, sizeof log->tail, lines.failed ? "" : (const char *)lines.bytes);
+    }
+    server_log_find_reason(log);
 }
 
 static void server_log_reason_from(const struct probe *probe, off_t from, char *text, size_t size)
 {
-    char tail[TAIL_BYTES + 1];
-    const char *reason = server_log_find_in_all(probe, from, tail);
+    AUTO(server_log) log = { 0 };
 
-    (void)snprintf(text, size, "%.*s", reason ? (int)strcspn(reason, "\n") : 0, reason ? reason : "");
+    server_log_read(probe, from, &log);
+    (void)text_print(text, size, "%.*s", log.reason ? (int)strcspn(log.reason, "\n") : 0, log.reason ? log.reason : "");
 }
 
 void server_log_reason(const struct probe *probe, char *text, size_t size)
 {
     server_log_reason_from(probe, 0, text, size);
+}
+
+void server_log_explain(const struct probe *probe, char *text, size_t size)
+{
+    char path[FILE_PATH_SIZE];
+    char tail[TAIL_BYTES + 1];
+
+    server_log_reason(probe, text, size);
+    if (text[0])
+        return;
+    if (!server_log_collector_path(probe, path)) {
+        server_log_path(probe, path);
+        server_log_read_tail(path, probe->log_from, tail);
+        if (strstr(tail, "syslog")) /* the server says where its further lines go */
+            (void)text_copy(path, sizeof path, "syslog");
+    }
+    (void)text_print(text, size, "see its log (%s)", path);
 }
 
 /*
@@ -138,16 +172,17 @@ off_t server_log_size(const struct probe *probe)
     char path[FILE_PATH_SIZE];
     struct stat file;
 
-    server_log_collector_path(probe, path);
-    return path[0] && stat(path, &file) == 0 ? file.st_size : 0;
+    return server_log_collector_path(probe, path) && stat(path, &file) == 0 ? file.st_size : 0;
 }
 
 bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *text, size_t size)
 {
+    char line[4 * TEXT_SIZE];
     char words[TEXT_SIZE / 2 + 32];
 
-    server_log_reason_from(probe, from, words, sizeof words);
-    bool gone = server_log_names_wal_file(words);
+    server_log_reason_from(probe, from, line, sizeof line);
+    bool gone = server_log_names_wal_file(line);
+    (void)text_print(words, sizeof words, "%s", line);
     (void)snprintf(text, size, "%s%s", words,
                    gone ? " (the primary no longer has it: stop raftmgrd, and run 'rmctl standby clone --force')" : "");
     return gone;
@@ -155,11 +190,10 @@ bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *
 
 bool server_log_names_parameter(const struct probe *probe)
 {
-    char tail[TAIL_BYTES + 1];
-    const char *reason = server_log_find_in_all(probe, 0, tail);
+    AUTO(server_log) log = { 0 };
 
-    /* The second text is that of PostgreSQL 13. */
-    return reason && (strstr(reason, "insufficient parameter") || strstr(reason, "hot standby is not possible"));
+    server_log_read(probe, 0, &log);
+    return log.reason && log_words_find(&log.words, LOG_MEANS_PARAMETER, log.reason, strlen(log.reason));
 }
 
 static bool server_log_has_room(const char *directory)
@@ -171,24 +205,14 @@ static bool server_log_has_room(const char *directory)
 
 bool server_log_has_outer_cause(const struct probe *probe)
 {
-    static const char *const outer[] = {
-        "No space left on device", "Disk quota exceeded",
-        "Input/output error",      "Read-only file system",
-        "Permission denied",       "Too many open files",
-        "Cannot allocate",         "out of memory",
-        "insufficient parameter",  "signal 9",
-        "could not map",
-    };
     char path[FILE_PATH_SIZE];
-    char tail[TAIL_BYTES + 1];
+    AUTO(server_log) log = { 0 };
 
     (void)snprintf(path, sizeof path, "%s/pg_wal", probe->config->data_directory);
     if (!server_log_has_room(probe->config->data_directory) || !server_log_has_room(path))
         return true;
-    const char *reason = server_log_find_in_all(probe, 0, tail);
+    server_log_read(probe, 0, &log);
     /* The lines after the reason count too: the system's error is often there. */
-    for (size_t i = 0; i < ARRAY_LEN(outer); i++)
-        if (strstr(reason ? reason : tail, outer[i]))
-            return true;
-    return false;
+    const char *text = log.reason ? log.reason : log.tail;
+    return log_words_find(&log.words, LOG_MEANS_OUTER_CAUSE, text, strlen(text)) != NULL;
 }

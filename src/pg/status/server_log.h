@@ -8,6 +8,8 @@
 void server_log_path(const struct probe *probe, char *path);
 /* The last line of the server's logs that looks like the reason of a failure; empty where there is none. */
 void server_log_reason(const struct probe *probe, char *text, size_t size);
+/* The same, or else where the log is. */
+void server_log_explain(const struct probe *probe, char *text, size_t size);
 /* The size of the logging collector's present file. */
 off_t server_log_size(const struct probe *probe);
 /*

@@ -78,7 +78,10 @@ def parameter_refused(trial):
     wait_for("the override to go", lambda: shown(standby, "work_mem") == "5MB", LOADED_S, 0.1)
     share(trial, "superuser_reserved_connections", "1000")  # more than max_connections: only a start finds that
     waits_for_restart(cluster, [standby])
-    trial.primary.rmctl("restart", standby.name, timeout_s=RESTARTS_S)
+    answer = trial.primary.rmctl("restart", "--all", check=False, timeout_s=RESTARTS_S)
+    said = " ".join(answer.stderr.split())
+    if answer.returncode == 0 or "FATAL" not in said or "config reset superuser_reserved_connections" not in said:
+        raise Failure(f"a restart that fell back says: {said}")
     if shown(standby, "superuser_reserved_connections") != "3" or shown(standby, "work_mem") != "5MB":
         raise Failure("the standby has not started with its last configuration")
     cluster.wait_settled()

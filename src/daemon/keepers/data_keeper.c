@@ -1,0 +1,58 @@
+/* data_keeper.c - see data_keeper.h. */
+#include "daemon/keepers/data_keeper.h"
+
+#include "base/text.h"
+#include "pg/connections/environment.h"
+#include "pg/files/own_files.h"
+#include "pg/files/settings_file.h"
+#include "pg/files/volumes.h"
+
+#define LOOK_EVERY_US (10 * INT64_C(1000000))
+
+static void data_keeper_tell(const struct data_keeper *keeper, enum problem_source source, const char *effect,
+                             const char *reason)
+{
+    char text[TEXT_SIZE] = "";
+
+    if (reason[0])
+        (void)text_print(text, sizeof text, "%s: %s", effect, reason);
+    manager_problem(keeper->manager, source, text);
+}
+
+static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
+{
+    struct pg_config config = { 0 };
+    struct own_files files = { 0 };
+    struct err wal = { 0 };
+    struct err environment = { 0 };
+    char path[FILE_PATH_SIZE];
+
+    pg_config_take(&config, keeper->settings);
+    data_directory_follow_links(config.data_directory);
+    if (has_data) {
+        (void)data_directory_check_wal(config.data_directory, &wal);
+        own_files_find(&config, &files);
+        data_directory_adapt_modes(config.data_directory);
+    }
+    if (keeper->ran && !wal.code)
+        (void)volumes_note(&config, NULL); /* tried again at the next look */
+    settings_file_environment_path(&config, path, sizeof path);
+    (void)environment_check_file(path, &environment);
+    data_keeper_tell(keeper, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
+    data_keeper_tell(keeper, SOURCE_REWIND, "could not be rewound after a failure", files.obstacle);
+    data_keeper_tell(keeper, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);
+    data_keeper_tell(keeper, SOURCE_ENVIRONMENT, "PostgreSQL would start without some variables", environment.text);
+}
+
+void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
+{
+    const struct node_view *node = manager_snapshot(keeper->manager).node;
+    bool runs = node->pg.state == PG_PRIMARY || node->pg.state == PG_STANDBY;
+    bool busy = node->acting == ACT_REWIND || node->acting == ACT_CLONE || node->acting == ACT_PROMOTE;
+
+    if (busy || node->pg.state == PG_UNKNOWN || (now_us < keeper->next_at_us && (keeper->ran || !runs)))
+        return;
+    keeper->next_at_us = now_us + LOOK_EVERY_US;
+    keeper->ran = runs;
+    data_keeper_look(keeper, node->pg.state != PG_ABSENT);
+}

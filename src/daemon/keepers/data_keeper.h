@@ -1,0 +1,21 @@
+/*
+ * data_keeper.h - looks at the data directory now and then, and names what a start, a rewind or a clone would fail at.
+ * It also notes the volumes of the data, and lets raftmgr's files there follow the directory's mode.
+ */
+#ifndef RAFTMGR_DAEMON_DATA_KEEPER_H
+#define RAFTMGR_DAEMON_DATA_KEEPER_H
+
+#include "core/settings.h"
+#include "member/manager.h"
+
+struct data_keeper {
+    struct manager *manager;
+    const struct settings *settings;
+    int64_t next_at_us;
+    bool ran; /* the server, at the last look */
+};
+
+/* Call after every turn of a data node's manager. */
+void data_keeper_turn(struct data_keeper *keeper, int64_t now_us);
+
+#endif
