@@ -129,7 +129,23 @@ static void wal_of_another_new_epoch_counts(void)
     CU_ASSERT_FALSE(cluster_gave_out(&cluster, reserve.reserve.timeline));
 }
 
+/* A node that comes back needs its WAL. */
+static void the_slots_of_the_others_stay_from_format_2_on(void)
+{
+    static struct cluster cluster;
+
+    for (uint32_t format = 1; format <= 2; format++) {
+        agreed_four(&cluster, 1);
+        cluster.format = format;
+        struct command begin = agreed_begin_anew(&cluster, B, epoch_next(cluster.epoch, 7));
+        begin.format = format;
+        ACCEPTED(&cluster, begin);
+        CU_ASSERT_EQUAL(cluster.removed_count > 0, format == 1);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "the slots of the others stay from format 2 on", the_slots_of_the_others_stay_from_format_2_on },
     { "one fenced node remains", one_fenced_node_remains },
     { "two beginnings have different timelines", two_beginnings_have_different_timelines },
     { "one epoch prevails", one_epoch_prevails },

@@ -439,6 +439,13 @@ static void registers_a_delayed_standby(void)
     };
     say(fd, "{\"command\":\"standby_register\",\"force\":true,\"dry_run\":true}\n");
     expect(fd, "");
+    (void)close(fd);
+
+    fd = dial(); /* its receiver runs for a moment, and the primary sends nothing */
+    manager->report.upstream = C;
+    manager->node.pg.wal_gone = true;
+    say(fd, "{\"command\":\"standby_register\",\"force\":true,\"dry_run\":true}\n");
+    expect(fd, "REFUSED");
     close_leads(fd);
 }
 

@@ -384,51 +384,6 @@ static void thousands_of_numbers_take_one_file(void)
     CU_ASSERT_FALSE(timeline_is_there(2));
 }
 
-static bool has_status(const char *name)
-{
-    char path[1024];
-
-    (void)snprintf(path, sizeof path, "%s/pg_wal/archive_status/%s", data, name);
-    return file_exists(path);
-}
-
-static uint32_t unarchived(uint32_t timeline)
-{
-    return history_find_unarchived(data, (struct timeline){ timeline }).no;
-}
-
-/* The parent's timeline is 3, and the primary's is 7. Another winner's history of timeline 5 was received. */
-static void placeholders_below_a_primary_are_archived_once(void)
-{
-    struct err err;
-    char path[1024];
-
-    fresh_directory("wal_archive");
-    (void)snprintf(path, sizeof path, "%s/pg_wal/archive_status", data);
-    CU_ASSERT_TRUE_FATAL(mkdir(path, 0700) == 0 || errno == EEXIST);
-    make_text("pg_wal/archive_status/00000004.history.done", ""); /* of an earlier file with this name */
-    make_text("pg_wal/00000005.history", "3\t0/300100\treal\n");
-    CU_ASSERT_EQUAL(history_reserve(data, (struct timeline){ 1 }, (struct timeline){ 7 }, &err), 0);
-    CU_ASSERT_EQUAL(unarchived(7), 0); /* not promoted yet */
-    make_text("pg_wal/00000007.history", "1\t0/200100\treal\n3\t0/300200\treal\n");
-    CU_ASSERT_EQUAL(unarchived(7), 6);
-    history_offer(data, (struct timeline){ 6 });
-    CU_ASSERT_TRUE(has_status("00000006.history.ready"));
-    CU_ASSERT_EQUAL(unarchived(7), 6);
-    history_take_back(data, (struct timeline){ 6 }, false);
-    CU_ASSERT_FALSE(has_status("00000006.history.ready"));
-    CU_ASSERT_EQUAL(unarchived(7), 6);
-    history_offer(data, (struct timeline){ 6 });
-    CU_ASSERT_EQUAL(history_clean(data, (struct timeline){ 7 }, &err), 0);
-    CU_ASSERT_FALSE(has_status("00000006.history.ready"));
-    history_offer(data, (struct timeline){ 6 });
-    history_take_back(data, (struct timeline){ 6 }, true);
-    CU_ASSERT_FALSE(has_status("00000006.history.ready"));
-    CU_ASSERT_EQUAL(unarchived(7), 4);
-    make_text("pg_wal/archive_status/00000004.history.done", "");
-    CU_ASSERT_EQUAL(unarchived(7), 0);
-}
-
 /* PostgreSQL copies the parent's rows into each new history, and never removes one. */
 static void reads_the_history_of_ten_thousand_promotions(void)
 {
@@ -476,7 +431,7 @@ static const struct unit_test tests[] = {
     { "a position at the switch belongs to the older timeline", tells_the_timeline_of_a_position },
     { "placeholders fill the gap, and go when nothing follows them", reserves_numbers_and_gives_them_back },
     { "thousands of placeholders take one file", thousands_of_numbers_take_one_file },
-    { "placeholders below a primary are archived once", placeholders_below_a_primary_are_archived_once },
+
     { "the history of ten thousand promotions", reads_the_history_of_ten_thousand_promotions },
     { "a number that is taken or not above is refused", refuses_numbers_that_cannot_be },
 };

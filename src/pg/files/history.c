@@ -1,6 +1,5 @@
 /* history.c - timeline histories: finds the timeline of a position, and makes placeholders for numbers. See wal.h. */
 #include <errno.h>
-#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/buf.h"
@@ -23,14 +22,6 @@ static void history_status_path(const char *data_directory, struct timeline time
 {
     (void)snprintf(path, HISTORY_PATH_SIZE, "%s/pg_wal/archive_status/%08" PRIX32 ".history.%s", data_directory,
                    timeline.no, status);
-}
-
-static bool history_has_status(const char *data_directory, struct timeline timeline, const char *status)
-{
-    char path[HISTORY_PATH_SIZE];
-
-    history_status_path(data_directory, timeline, status, path);
-    return file_exists(path);
 }
 
 int history_read(const char *data_directory, struct timeline timeline, struct history *ret, struct err *err)
@@ -150,54 +141,11 @@ static bool history_is_placeholder(const char *path)
            memcmp(text.bytes, RESERVED_TEXT, text.length) == 0;
 }
 
-bool history_is_archived(const char *data_directory, struct timeline timeline)
-{
-    return history_has_status(data_directory, timeline, "done");
-}
-
-struct timeline history_find_unarchived(const char *data_directory, struct timeline timeline)
-{
-    char path[HISTORY_PATH_SIZE];
-    struct history history;
-
-    if (history_read(data_directory, timeline, &history, NULL) < 0 || history.count == 0)
-        return (struct timeline){ 0 };
-    for (uint32_t no = timeline.no - 1; no > history.rows[history.count - 1].timeline.no; no--) {
-        history_path(data_directory, (struct timeline){ no }, path);
-        if (!history_is_archived(data_directory, (struct timeline){ no }) && history_is_placeholder(path))
-            return (struct timeline){ no };
-    }
-    return (struct timeline){ 0 };
-}
-
-/* Does what the server does to have a file archived. */
-void history_offer(const char *data_directory, struct timeline timeline)
-{
-    char path[HISTORY_PATH_SIZE];
-
-    history_status_path(data_directory, timeline, "ready", path);
-    int fd = data_directory_open(data_directory, path, 0);
-    if (fd >= 0)
-        (void)close(fd);
-}
-
-void history_take_back(const char *data_directory, struct timeline timeline, bool for_good)
-{
-    char path[HISTORY_PATH_SIZE];
-    char done[HISTORY_PATH_SIZE];
-
-    history_status_path(data_directory, timeline, "ready", path);
-    history_status_path(data_directory, timeline, "done", done);
-    (void)(for_good ? rename(path, done) : unlink(path));
-}
-
 int history_clean(const char *data_directory, struct timeline own, struct err *err)
 {
     char path[HISTORY_PATH_SIZE];
     struct timeline newest = own;
 
-    /* If the archive refuses what this server offered as a primary, its next promotion would end all archiving. */
-    history_take_back(data_directory, history_find_unarchived(data_directory, own), false);
     while (history_exists(data_directory, (struct timeline){ newest.no + 1 }))
         newest.no++;
     for (; newest.no > own.no; newest.no--) {

@@ -58,21 +58,8 @@ struct timeline history_timeline_at(const struct history *history, struct timeli
 int history_reserve(const char *data_directory, struct timeline own, struct timeline reserved, struct err *err);
 
 /* Removes placeholders that no real history follows. A standby does not start when its newest history is a placeholder:
- * "requested timeline is not a child of this server's history". Takes back what history_offer() did. Only while no
- * server runs. */
+ * "requested timeline is not a child of this server's history". Only while no server runs. */
 int history_clean(const char *data_directory, struct timeline own, struct err *err);
-
-/* True when PostgreSQL has archived this timeline's history. */
-bool history_is_archived(const char *data_directory, struct timeline timeline);
-
-/* The highest placeholder between the primary's timeline and its parent's that is not archived; 0: none is left. */
-struct timeline history_find_unarchived(const char *data_directory, struct timeline timeline);
-
-/* Has PostgreSQL archive this history, before all other WAL. */
-void history_offer(const char *data_directory, struct timeline timeline);
-
-/* PostgreSQL does not try any more to archive this history. for_good: it counts as archived. */
-void history_take_back(const char *data_directory, struct timeline timeline, bool for_good);
 
 /* True when pg_wal has a history file for this timeline. */
 bool history_exists(const char *data_directory, struct timeline timeline);
