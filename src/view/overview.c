@@ -321,4 +321,5 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     ret->survives_one_more = outlook_survives_one_more(cluster, &plan.members, ret->survives_why);
     const struct report *primary = assessment_report(&plan.members, cluster->primary.node_id);
     (void)text_copy(ret->lost_slot, sizeof ret->lost_slot, primary ? primary->lost_slot : "");
+    wal_report_find_lost(cluster, &plan.members, &ret->lost_slots);
 }

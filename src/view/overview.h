@@ -13,6 +13,7 @@
 
 #include "core/assess/outlook.h"
 #include "core/leader/upgrade.h"
+#include "core/node/wal_report.h"
 #include "view/notes.h"
 #include "view/status.h"
 
@@ -156,6 +157,7 @@ struct overview {
     bool survives_one_more;
     char survives_why[OUTLOOK_WHY_SIZE]; /* it does not */
     char lost_slot[NAME_SIZE];           /* a logical slot that a failover would lose; "": none */
+    struct lost_slots lost_slots;
     struct upgrade upgrade;
     char upgrade_waits_for[NOTE_SIZE]; /* "": no upgrade is under way */
     uint32_t history_count;            /* newest first */

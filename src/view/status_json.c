@@ -290,6 +290,20 @@ static json_t *json_candidates(const struct overview *overview)
     return list;
 }
 
+static json_t *json_lost_slots(const struct lost_slots *lost)
+{
+    json_t *list = json_array();
+
+    for (uint32_t i = 0; i < lost->count; i++) {
+        json_t *slot = json_object();
+        json_put_text(slot, "name", lost->list[i].name);
+        json_put_flag(slot, "logical", lost->list[i].logical);
+        json_put_text(slot, "missing_on", lost->list[i].missing_on[0] ? lost->list[i].missing_on : NULL);
+        (void)json_array_append_new(list, slot);
+    }
+    return list;
+}
+
 static json_t *json_survivable(const struct overview *overview)
 {
     json_t *part = json_object();
@@ -297,6 +311,7 @@ static json_t *json_survivable(const struct overview *overview)
     json_put_flag(part, "one_more_failure", overview->survives_one_more);
     json_put_text(part, "why", overview->survives_one_more ? NULL : overview->survives_why);
     json_put_text(part, "lost_slot", overview->lost_slot[0] ? overview->lost_slot : NULL);
+    (void)json_object_set_new(part, "lost_slots", json_lost_slots(&overview->lost_slots));
     return part;
 }
 

@@ -84,6 +84,8 @@ static void the_daemon_writes_each_key(void)
     served.settings.node_kind = NODE_DATA;
     served.pg_status.state = PG_PRIMARY;
     served.control.server_details = details_with_a_slot;
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        served.manager.peers[i].report.wal = (struct wal_report){ .slot_count = 1, .slots = { { "two", true } } };
     (void)text_copy(cluster->members[1].location, NAME_SIZE, "south");
     ask("{\"command\":\"node_status\"}\n", node_reply_note);
     ACCEPTED(cluster, agreed_fence(cluster));

@@ -130,8 +130,15 @@ static void check_archive(const struct node_view *view, struct check *check)
     const struct limits limits = { "files", "pending archive ready files", view->settings->archive_ready_warning,
                                    view->settings->archive_ready_critical, false };
 
-    if (check_needs_server(view, check))
-        check_measure(check, &limits, view->server->archive_ready);
+    if (!check_needs_server(view, check))
+        return;
+    check_measure(check, &limits, view->server->archive_ready);
+    if (!view->server->archive_gap)
+        return;
+    check_say(check, CHECK_CRITICAL, "the archive has a gap: take a new base backup");
+    (void)text_copy(check->brief, sizeof check->brief, check->text);
+    (void)text_print(check->options, sizeof check->options, "--status=%s --files=%" PRId64,
+                     check_status_name(check->status), view->server->archive_ready);
 }
 
 static void check_upstream(const struct node_view *view, struct check *check)

@@ -105,7 +105,7 @@ size_t node_view_inactive_slots(const struct node_view *view)
     size_t count = 0;
 
     EACH (slot, view->server->slots) {
-        count += !slot->active && !slot_waits(view, slot->name);
+        count += !slot->active && !slot->copy && !slot_waits(view, slot->name);
     }
     return count;
 }

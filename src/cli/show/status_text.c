@@ -138,6 +138,18 @@ static void print_operation(const struct status *status, const struct page *page
     print_list(&operation->why, "  - ", page);
 }
 
+static void print_lost_slot(const struct page *page, const char *name, bool logical, const char *missing_on)
+{
+    if (missing_on[0])
+        page_put(page, PAGE_PLAIN, "", "A failover would lose the %s slot '%s': %s has no copy of it.",
+                 logical ? "logical" : "physical", name, missing_on);
+    else
+        page_put(page, PAGE_PLAIN, "",
+                 "A failover would lose the logical slot '%s': standbys copy only slots with failover = true, from "
+                 "PostgreSQL 17 on.",
+                 name);
+}
+
 static void print_outlook(const struct status *status, const struct page *page)
 {
     const struct status_survivable *survivable = &status->survivable;
@@ -148,11 +160,10 @@ static void print_outlook(const struct status *status, const struct page *page)
         page_put(page, PAGE_PLAIN, "", "One more failure: survivable.");
     else
         page_put(page, PAGE_WARNING, "One more failure: ", "NOT SURVIVABLE: %s", survivable->why);
-    if (survivable->has_lost_slot)
-        page_put(page, PAGE_PLAIN, "",
-                 "A failover would lose the logical slot '%s': standbys copy only slots with failover = true, from "
-                 "PostgreSQL 17 on.",
-                 survivable->lost_slot);
+    EACH (slot, survivable->lost_slots)
+        print_lost_slot(page, slot->name, slot->logical, slot->missing_on);
+    if (survivable->has_lost_slot && survivable->lost_slots.count == 0)
+        print_lost_slot(page, survivable->lost_slot, true, "");
 }
 
 /* "0 B, 0 ms"; empty for the primary and for a witness. */
