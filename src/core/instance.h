@@ -38,6 +38,7 @@ struct walsender_status {
     int64_t lag_us;      /* replay_lag, 0 when unknown or none */
     int32_t slot_node;   /* the node whose slot it holds; -1: not a node's slot, 0: unknown */
     uint64_t slot_no;    /* the number after the node id in the slot's name, 0: none (member_slot()) */
+    char address[48];    /* client_addr; "": a Unix socket, or unknown */
 };
 
 /* The content of raftmgr's own settings file in the data directory. A durable rename replaces the whole file. */
@@ -80,6 +81,7 @@ struct pg_status {
     bool hung;               /* the postmaster does not answer, or a commit in an open session does not return */
     int64_t answered_at_us;  /* CLOCK_BOOTTIME when the server last did both; 0 = never */
     bool write_failed;       /* PRIMARY: the write-path check failed with an error (read-only, no space, I/O error) */
+    bool read_only;          /* PRIMARY: default_transaction_read_only is on for all clients */
     int32_t archive_hangs;   /* PRIMARY: the process of an archive_command that does not return; 0: none */
     bool no_xids;            /* PRIMARY: the same check found that no transaction IDs are left */
     int64_t full_since_us;   /* the data directory has been full since (CLOCK_BOOTTIME); 0: not full, or unknown */
@@ -98,8 +100,7 @@ struct pg_status {
                                  latest checkpoint's position, a lower bound */
     bool end_final;           /* STANDBY without receiver and startup waiting for more WAL: `end` is the end of WAL on
                                  disk. STOPPED: likewise, after a clean shutdown of a primary or a STOP with read_end */
-    bool needs_wal;           /* STARTING, STOPPED: after a rewind or restore the server has to replay WAL, on that
-                                 timeline, before it is consistent and accepts connections */
+    bool needs_wal;           /* STARTING, STOPPED: a rewound or restored server needs WAL to become consistent */
     bool can_rewind_again;    /* ABSENT: a rewind was interrupted, and another one can follow */
     struct stored_wal stored; /* STOPPED, unless was_primary or needs_wal */
     struct lsn replayed;

@@ -45,7 +45,9 @@ void check_node_make(const struct status_facts *facts, struct check_node *ret_no
             check_add_lag(&overview, row, ret_node);
     }
     ret_node->readiness_lag_max = overview.cluster->policy.maximum_lag_on_failover_bytes;
-    ret_node->primary = overview.writes == WRITES_YES &&
+    const struct sight sight = status_sight(facts);
+    ret_node->read_only = overview.writes != WRITES_YES;
+    ret_node->primary = sight_shows_writes(&sight) &&
                         (manager_serves_writes(facts->manager, facts->now_us) || status_goes_on_paused(facts->manager));
 }
 
@@ -59,7 +61,7 @@ static bool check_lag(const struct check_node *node, uint64_t lag_max)
 static bool check_primary(const struct check_node *node, uint64_t lag_max)
 {
     (void)lag_max;
-    return node->primary;
+    return node->primary && !node->read_only;
 }
 
 static bool check_replica(const struct check_node *node, uint64_t lag_max)

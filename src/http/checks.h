@@ -9,9 +9,10 @@
 
 /* The state of this node, as far as the answers depend on it. */
 struct check_node {
-    bool primary; /* clients can write on it, and its lease is valid or the cluster is paused */
-    bool running; /* its PostgreSQL accepts connections */
-    bool standby; /* it runs as a standby */
+    bool primary;   /* it serves as that, and its lease is valid or the cluster is paused */
+    bool read_only; /* but clients cannot write by default */
+    bool running;   /* its PostgreSQL accepts connections */
+    bool standby;   /* it runs as a standby */
     bool streaming;
     bool synchronous;
     int64_t lag_bytes;          /* standby: not replayed yet of the WAL that the primary is known to have; NOT_KNOWN */

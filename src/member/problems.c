@@ -5,6 +5,8 @@
 #include "core/assess/sync_set.h"
 #include "core/node/wal_report.h"
 
+#define FOREIGN_TOLD_US INT64_C(300000000) /* such a program comes back again and again, each time for a moment */
+
 void manager_problem(struct manager *manager, enum problem_source source, const char *text)
 {
     assert(source < SOURCE_COUNT);
@@ -37,6 +39,11 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
     bool hints_only = strcmp(pg->pending_restart, "wal_log_hints") == 0 && !pg->pending_parameters[0];
     bool known = pg->state == PG_PRIMARY || pg->state == PG_STANDBY;
 
+    if (pg->state == PG_PRIMARY && pg->read_only)
+        problems_add(
+            problems, PROBLEM_READ_ONLY,
+            "default_transaction_read_only is on, so clients cannot write: turn it off, for example by \"ALTER "
+            "SYSTEM RESET default_transaction_read_only\", and reload PostgreSQL");
     if (pg->config_error[0] && pg->config_kept)
         problems_add(problems, PROBLEM_SETTINGS_KEPT,
                      "PostgreSQL keeps its earlier configuration until you correct an error: %s", pg->config_error);
@@ -93,11 +100,13 @@ static void problems_of_membership(const struct manager *manager, struct problem
     const struct node_view *node = &manager->node;
     const struct member *self = cluster_member_by_raft(&manager->cluster, node->raft_id);
 
-    if (node->foreign_walsender_again)
+    if (node->foreign_last_us != 0 && node->pg.at_us - node->foreign_last_us < FOREIGN_TOLD_US)
         problems_add(problems, PROBLEM_OTHER,
                      "another program (process %" PRId32
-                     ") uses a standby's application_name: its connection is terminated",
-                     node->foreign_walsender.pid);
+                     ") uses a standby's application_name: its connection is terminated. It came from %s as \"%s\", "
+                     "within the last 5 minutes",
+                     node->foreign_last.pid, node->foreign_last.address[0] ? node->foreign_last.address : "this host",
+                     node->foreign_last.name);
     if (self && self->start_no > node->start_no)
         problems_add(problems, PROBLEM_OTHER,
                      "its state directory is an old copy: stop raftmgrd, move raft, member and start out of it, and "

@@ -240,7 +240,23 @@ static void a_witness_has_no_server(void)
     CU_ASSERT(!node.primary && !node.standby && !node.running);
 }
 
+static void a_read_only_primary_serves_readers_only(void)
+{
+    const struct check_query query = { 0 };
+    struct check_node node;
+
+    struct manager *manager = world_be(&world, A);
+    manager->cluster.pause = PAUSE_ON; /* it needs no lease */
+    check_node_make(&world.facts, &node);
+    CU_ASSERT_EQUAL(check_status(&node, "/primary", &query), 200);
+    problems_add(&manager->report.problems, PROBLEM_READ_ONLY, "read-only");
+    check_node_make(&world.facts, &node);
+    CU_ASSERT_EQUAL(check_status(&node, "/primary", &query), 503);
+    CU_ASSERT_EQUAL(check_status(&node, "/read-only", &query), 200);
+}
+
 static const struct unit_test tests[] = {
+    { "a read-only primary serves readers only", a_read_only_primary_serves_readers_only },
     { "each path has its answer in each state", answers_each_path },
     { "a standby is chosen by its tags and its state", tags_and_states_choose_standbys },
     { "readiness may count received WAL instead of replayed WAL", readiness_may_ignore_replay },

@@ -1,6 +1,7 @@
 /* test_problems.c - however many problems a member has, those on which a decision depends reach the others. */
 #include "core/log/codec.h"
 
+#include "status_world.h"
 #include "unit.h"
 
 static struct message message, received;
@@ -51,7 +52,40 @@ static void an_older_member_gets_those_that_decide(void)
     CU_ASSERT_STRING_EQUAL(problems->list[3].text, "problem 0");
 }
 
+static bool tells_of(const struct manager *manager, const char *text)
+{
+    static struct problems problems;
+
+    manager_list_problems(manager, &problems);
+    for (uint32_t i = 0; i < problems.count; i++)
+        if (strstr(problems.list[i].text, text))
+            return true;
+    return false;
+}
+
+static void a_name_conflict_is_told_for_minutes(void)
+{
+    static struct world world;
+    struct manager *manager = world_be(&world, A);
+    struct pg_status seen = manager->node.pg;
+
+    seen.walsenders[0] = (struct walsender_status){
+        .name = "node2", .pid = 7, .streaming = true, .synchronous = true, .slot_node = -1, .address = "10.0.0.9"
+    };
+    for (uint32_t i = 0; i < 3; i++) {
+        seen.walsender_count = i < 2;
+        seen.at_us = WORLD_NOW_US + i;
+        node_observe_status(&manager->node, &manager->cluster, &seen, seen.at_us);
+        CU_ASSERT_EQUAL(tells_of(manager, "from 10.0.0.9 as \"node2\""), i > 0);
+    }
+    manager->node.pg.at_us += 290000000;
+    CU_ASSERT_TRUE(tells_of(manager, "application_name"));
+    manager->node.pg.at_us += 20000000;
+    CU_ASSERT_FALSE(tells_of(manager, "application_name"));
+}
+
 static const struct unit_test tests[] = {
+    { "a name conflict is told for minutes", a_name_conflict_is_told_for_minutes },
     { "the seventh problem is kept", the_seventh_problem_is_kept },
     { "a flood hides no decision", a_flood_hides_no_decision },
     { "an older member gets those that decide", an_older_member_gets_those_that_decide },

@@ -57,6 +57,7 @@ static void promote_by_majority(struct request *request, const struct status_fac
 {
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    const struct sight sight = status_sight(facts);
     char hint[TEXT_SIZE];
 
     if (!request_knows_cluster(request))
@@ -70,10 +71,10 @@ static void promote_by_majority(struct request *request, const struct status_fac
         request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "a switchover is in progress");
     } else if (primary && primary->raft_id == manager_snapshot(request->control->manager).node->raft_id) {
         request_refuse(request, ERR_REFUSED, NULL, "this node is the primary already");
-    } else if (cluster->pause != PAUSE_OFF && status_writes(facts) != WRITES_YES) {
+    } else if (cluster->pause != PAUSE_OFF && !sight_shows_writes(&sight)) {
         request_refuse(request, ERR_REFUSED, "run \"rmctl unpause\": then the failover begins",
                        "failover is paused, and the primary does not answer");
-    } else if (status_writes(facts) == WRITES_YES) {
+    } else if (sight_shows_writes(&sight)) {
         (void)snprintf(hint, sizeof hint, "run \"rmctl propose-switchover --to=%s\"",
                        request->control->settings->node_name);
         request_refuse(request, ERR_REFUSED, hint, "node \"%s\" is the primary and accepts writes",

@@ -94,6 +94,8 @@ struct node_view {
     struct sync_progress sync;
     struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */
     bool foreign_walsender_again;           /* the status query before showed it too */
+    struct walsender_status foreign_last;   /* the newest one that two queries showed, */
+    int64_t foreign_last_us;                /* and when; 0: never */
     struct walsender_reply replies[MEMBERS_MAX];
     int64_t slots_at_us;             /* last time slots were brought in line; 0: never */
     bool slots_failed;               /* that time */

@@ -41,6 +41,10 @@ static void observe_foreign(struct node_view *view, const struct cluster *cluste
     view->foreign_walsender_again =
         foreign->pid == view->foreign_walsender.pid && foreign->started_us == view->foreign_walsender.started_us;
     view->foreign_walsender = (struct connection_id){ foreign->pid, foreign->started_us };
+    if (view->foreign_walsender_again) {
+        view->foreign_last = *foreign;
+        view->foreign_last_us = seen->at_us;
+    }
 }
 
 void node_observe_walsenders(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,

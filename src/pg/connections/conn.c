@@ -17,9 +17,9 @@
 #define LAST_MS 100
 #define MORE_MS 0 /* a timer of this length defers a callback to the loop */
 
-static const char session_options[] =
-    "-c synchronous_commit=local -c search_path= -c statement_timeout=60s -c lock_timeout=10s "
-    "-c default_transaction_read_only=off " CONNINFO_READ_COMMITTED;
+#define SESSION_OPTIONS                                                                                                \
+    "-c synchronous_commit=local -c search_path= -c statement_timeout=60s -c "                                         \
+    "lock_timeout=10s " CONNINFO_READ_COMMITTED
 
 enum conn_state { CONN_CONNECTING, CONN_IDLE, CONN_ASKING, CONN_LOST };
 
@@ -272,6 +272,8 @@ static void conn_timer_fired(uv_timer_t *timer)
 
 static bool conn_start(struct conn *conn, const struct conn_target *target)
 {
+    const char *session_options =
+        target->as_client ? SESSION_OPTIONS : "-c default_transaction_read_only=off " SESSION_OPTIONS;
     /* The admin console of a PgBouncer has no options. Its database is named last, which overrides the conninfo's. */
     const char *keys[12] = {
         "dbname",          "application_name",     "gssencmode",

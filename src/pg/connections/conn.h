@@ -23,6 +23,7 @@ struct conn_target {
     char host[PATH_SIZE];        /* a socket directory to be used instead; empty: as conninfo says */
     char passfile[PATH_SIZE];    /* empty: libpq's default */
     bool walsender;              /* a walsender, which runs SQL as well: for a server whose connections are all taken */
+    bool as_client;              /* it keeps the server's default_transaction_read_only, so that it can ask for it */
     bool pgbouncer;              /* the admin console of a PgBouncer, which is no PostgreSQL server */
     bool unresolved;             /* its host is a name, and no address is known: a connection fails at once */
 };

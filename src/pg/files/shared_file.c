@@ -30,7 +30,7 @@ static const struct {
     { "include_dir", NULL, "it is no parameter" },
     { "include_if_exists", NULL, "it is no parameter" },
     { "archive_cleanup_command", NULL, "set it in raftmgr.conf" },
-    { "default_transaction_read_only", NULL, "a primary that refuses writes would be replaced" },
+    { "default_transaction_read_only", NULL, "no node would accept writes: set it for a database or a role" },
     { "local_preload_libraries", NULL, LIBRARIES },
     { "session_preload_libraries", NULL, LIBRARIES },
     { "promote_trigger_file", NULL, "only the cluster promotes a server" },

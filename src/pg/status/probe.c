@@ -490,6 +490,7 @@ static void probe_open_new(struct probe *probe, int64_t now_us)
 {
     struct conn_target target = probe->address.target;
 
+    target.as_client = true;
     target.walsender = !probe->conn && probe->refused % 2 == 1;
     probe->tried_at_us = now_us;
     probe->new_conn = conn_open(probe->pool, &target, probe_attempt_ms(probe), probe_new_opened, probe);

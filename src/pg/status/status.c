@@ -452,6 +452,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->receiver = answer->receiver;
     status->receiver_streaming = answer->receiver_streaming;
     status->can_rewind = answer->can_rewind;
+    status->read_only = answer->read_only;
     status->room = answer->room;
     pg_status_find_system(probe);
     /* It has come to the end of its WAL, and needs no other receiver. */

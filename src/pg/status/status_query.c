@@ -44,10 +44,14 @@
     ", (SELECT string_agg(concat_ws(E'\\t', application_name, pid, coalesce((extract(epoch FROM backend_start) " US    \
     ", 0), (w.state = 'streaming')::int, coalesce(sync_priority, 0), coalesce(flush_lsn - '0/0', 0)"                   \
     ", coalesce(replay_lsn - '0/0', 0), coalesce((extract(epoch FROM reply_time) " US ", 0)"                           \
-    ", coalesce((extract(epoch FROM replay_lag) " US ", 0), coalesce(slot_name, '-')), E'\\n'"                         \
+    ", coalesce((extract(epoch FROM replay_lag) " US ", 0), coalesce(slot_name, '-'), host(client_addr)), E'\\n'"      \
     " ORDER BY coalesce(sync_priority, 0) = 0, coalesce(slot_name, '') !~ '" SLOT_PATTERN "', application_name, pid)"  \
     " FROM pg_stat_get_activity(NULL) JOIN pg_stat_get_wal_senders() w USING (pid)"                                    \
     " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE w.state IS NOT NULL)"
+/* A value for raftmgrd's role or database says nothing about clients. */
+#define STATUS_READ_ONLY                                                                                               \
+    "CASE WHEN NOT r AND current_setting('default_transaction_read_only')::boolean THEN (SELECT source NOT IN"         \
+    " ('database', 'user', 'database user') FROM pg_settings WHERE name = 'default_transaction_read_only') END"
 /* "slots walsenders" of struct standby_room. Copies and trial connections end by themselves, so they do not count. */
 #define STATUS_ROOM                                                                                                    \
     "CASE WHEN r THEN concat(current_setting('max_replication_slots')::int - (SELECT count(*)"                         \
@@ -80,16 +84,17 @@ enum {
     COLUMN_SLOT,
     COLUMN_WALSENDERS,
     COLUMN_ROOM,
+    COLUMN_READ_ONLY,
     COLUMN_PENDING,
     COLUMN_WAL,
 };
 
 void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE])
 {
-    int length =
-        snprintf(ret_sql, STATUS_QUERY_SIZE, "SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s", getpid(),
-                 name->node_id, name->upstream, name->paused ? " paused" : "", STATUS_SQL ", " STATUS_ROOM,
-                 full ? ", (" STATUS_PENDING ")" : ", NULL", ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r");
+    int length = snprintf(ret_sql, STATUS_QUERY_SIZE, "SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s",
+                          getpid(), name->node_id, name->upstream, name->paused ? " paused" : "",
+                          STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY, full ? ", (" STATUS_PENDING ")" : ", NULL",
+                          ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r");
 
     assert(length < STATUS_QUERY_SIZE);
 }
@@ -166,6 +171,7 @@ uint32_t status_query_parse_walsenders(const char *text, struct walsender_status
         walsender->replied_us = (int64_t)status_query_next_number(&text);
         walsender->lag_us = (int64_t)status_query_next_number(&text);
         walsender->slot_node = status_query_slot_node(&text, &walsender->slot_no);
+        (void)status_query_next_field(&text, walsender->address, sizeof walsender->address);
         text += strcspn(text, "\n");
         text += *text == '\n';
     }
@@ -217,6 +223,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
             return false;
     }
     answer.segment_bytes = status_query_number(rows, COLUMN_SEGMENT);
+    answer.read_only = status_query_truth(rows, COLUMN_READ_ONLY);
     answer.can_rewind = status_query_truth(rows, COLUMN_REWIND);
     answer.room.known = sscanf(status_query_text(rows, COLUMN_ROOM), "%" SCNd32 " %" SCNd32, &answer.room.slots,
                                &answer.room.walsenders) == 2;

@@ -40,6 +40,7 @@ struct status_answer {
     struct timeline receiver_timeline;
     uint64_t segment_bytes;
     bool can_rewind;
+    bool read_only; /* primary: by default, for clients */
     struct standby_room room;
     uint64_t conf_written; /* raftmgr.written as this session has it */
     char sync_names[1024]; /* synchronous_standby_names as this session has it */
