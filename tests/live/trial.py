@@ -16,6 +16,7 @@ ROW_BYTES = 250             # of WAL, for one row of a writer
 
 SCENARIOS = {}
 BOTH = ("quorum", "async")
+LIVED_IN = "lived-in"   # as `quick`: even the short run takes the lived-in installation
 
 
 class Scenario:

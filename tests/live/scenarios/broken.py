@@ -75,7 +75,8 @@ def standby_unstartable(trial):
 
     def says():
         text = str(member(node, node.name))
-        return "its recovery fails at each start" in text and "minimum recovery point" in text and "rejoin=rewind" in text
+        reason = "минимальную точку восстановления" if trial.cluster.lived_in else "minimum recovery point"
+        return "its recovery fails at each start" in text and reason in text and "rejoin=rewind" in text
     wait_for(f"{node.name} to say what is wrong and what to do", says, SAY_S)
     if glob.glob(node.data + ".old-*"):
         raise Failure("the data directory was set aside, which rejoin=rewind does not allow")

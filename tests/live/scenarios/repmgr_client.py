@@ -176,7 +176,7 @@ def check_configuration(node):
         raise Failure(f"repmgr cannot read a raftmgr.conf with all settings: {done.stderr}")
 
 
-@scenario(durability=(), repmgr=True)
+@scenario(durability=(), repmgr=True, bare="the two programs count the slots of others differently")
 def repmgr_client_reads(stage, note):
     """repmgr's client prints what rmctl prints: on each node, with a dead witness, and after a failover"""
     cluster = stage.new_cluster(data=2, witnesses=1, monitoring_history="on",
