@@ -339,19 +339,21 @@ bench: deps ## measure failover, switchover and what the lease costs
 PARALLEL = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
 test test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
-LINT_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers unit-bin sim-bin" "purity=$(MAKE) purity" "circles=$(MAKE) circles" \
+LINT_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin" "purity=$(MAKE) purity" "circles=$(MAKE) circles" \
 	"hdr-check=$(MAKE) $(PARALLEL) hdr-check" "format-check=$(MAKE) format-check" \
 	"limits=$(MAKE) limits" "man-check=$(MAKE) man-check" "references=$(MAKE) references" "texts=$(MAKE) texts" \
 	$(foreach goal,schemas monitoring commands $(LINTERS),"$(goal)=$(MAKE) --keep-going $(PARALLEL) $(goal)")
-CORE_STEPS = "unit=$(MAKE) unit" "stories=$(MAKE) stories"
+# The unit tests run with sanitizers. One suite takes only a sample there, and so runs without them, too.
+CORE_STEPS = "build-asan=$(MAKE) sanitized" "unit=$(MAKE) unit-asan" "unit-walk=$(MAKE) unit T=decide_node" \
+	"stories=$(MAKE) stories"
 
 test: deps ## what a change must pass: lint, unit tests, stories, 1000 seeds, planted bugs, the short live tests
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000 SEED=$(FULL_SEED)" \
-		"plants=$(MAKE) sim-self-test" "live=tests/live/run --quick"
+		"plants=$(MAKE) sim-self-test" "live-asan=$(MAKE) live-asan" "live=tests/live/run --quick"
 
 test-all: deps-all ## the same with all live tests
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000 SEED=$(FULL_SEED)" \
-		"plants=$(MAKE) sim-self-test" "live=tests/live/run --jobs $(CLUSTERS)"
+		"plants=$(MAKE) sim-self-test" "live-asan=$(MAKE) live-asan" "live=tests/live/run --jobs $(CLUSTERS)"
 
 check: ## before a commit: lint, a build with clang, unit tests, stories, 200 seeds
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=200" \
