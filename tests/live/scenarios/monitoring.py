@@ -142,14 +142,14 @@ def turns(node, check, status, pattern):
 
 
 def found_with_archiving(stage):
-    """A cluster whose servers archive, and whose archive takes nothing."""
+    """A cluster whose servers archive, until the file `broken` is on their host."""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
     first = cluster.nodes[0]
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first], archive_ready_warning=7, archive_ready_critical=8,
                        replication_lag_warning=1, replication_lag_critical=6)
         if node.is_data:
-            node.write_local_conf("archive_mode = on\narchive_command = '/bin/false'\n")
+            node.write_local_conf("archive_mode = on\narchive_command = 'test ! -e ../broken'\n")
     cluster.initdb(first)
     cluster.begin(first)
     for node in cluster.nodes[1:]:
@@ -182,7 +182,7 @@ def check_healthy(primary, standby, witness):
               r"\tReplication connections: \d \(of maximal 10\)",
               r"\tReplication slots: 1 physical \(of maximal 10; 0 missing\)", r"\tUpstream node: n1 \(ID: 1\)",
               "\tReplication lag: 0 seconds", r"\tLast received LSN: \w+/\w+", r"\tLast replayed LSN: \w+/\w+", ""]
-    lines(standby.rmctl("node", "status"), 0, *[line.replace("{}", "/bin/false") for line in status])
+    lines(standby.rmctl("node", "status"), 0, *[line.replace("{}", "test ! -e ../broken") for line in status])
     lines(as_agent(standby, "node", "status"), 0, *[line.replace("{}", r"\(only .*\)") for line in status])
     if json.loads(as_agent(standby, "node", "status", "--json").stdout)["server"]["archive_command"] is not None:
         raise Failure("another user may read archive_command")
@@ -191,14 +191,15 @@ def check_healthy(primary, standby, witness):
           r"RAFTMGR OK: the cluster accepts writes on n1, and one more failure is survivable \| members=3 reachable=3")
 
 
-@scenario(durability=(), root=True, bare="it has an archive of its own, which takes nothing")
+@scenario(durability=(), root=True, bare="it has an archive of its own, which fails")
 def node_checks(stage, note):
     """node status and node check, as another user: each role when all is well, and each fault that they are for"""
     cluster = found_with_archiving(stage)
     primary, standby, witness = cluster.nodes
     check_healthy(primary, standby, witness)
 
-    for _ in range(8):
+    primary.host.run(["touch", "broken"])
+    for _ in range(9):
         primary.sql("SELECT pg_logical_emit_message(false, 'live', 'x'), pg_switch_wal()")
     turns(primary, "archive-ready", 2, r"\d+ pending archive ready files \| files=\d+;7;8")
     lines(as_agent(primary, "node", "check", "--archive-ready", "--optformat"), 2,
