@@ -76,7 +76,7 @@ def odd_files(trial):
     trial.fault(old.host.kill())
     trial.failover()
     old.host.heal()
-    wal, disk = os.path.join(old.data, "pg_wal"), old.host.path("disk")
+    wal, disk = os.path.join(old.data, "pg_wal"), old.host.path("wal-volume")
     os.rename(wal, disk + ".away")
     os.symlink(disk, wal)
     old.boot()
