@@ -44,6 +44,10 @@ void plant_before_crank(struct host *host)
         manager->voter.start_us = manager->voter.granted_until_us = clock_of(host) - 3600 * SEC;
         break;
     case PLANT_LONG_LEASE_FORGOTTEN:
+        /* As the leader, it does not wait for that lease either. */
+        manager->lead.away_until_us = 0;
+        if (manager->lead.primary_seen_us > clock_of(host))
+            manager->lead.primary_seen_us = clock_of(host);
         if (manager->voter.granted_until_us > manager->voter.granted_at_us + manager->cluster.policy.lease_ttl_ms * MS)
             manager->voter.granted_until_us = manager->voter.granted_at_us + manager->cluster.policy.lease_ttl_ms * MS;
         break;
