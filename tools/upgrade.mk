@@ -6,6 +6,7 @@
 RELEASES := 02c6a0d 33cd4d1
 RELEASES_DIR := $(BUILD)/releases
 UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes upgrade-0-without-pause upgrade-1-rolling \
+	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
 	upgrade-1-mixed
 
 $(RELEASES_DIR)/%/Makefile:

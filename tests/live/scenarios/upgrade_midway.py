@@ -1,0 +1,139 @@
+"""A host changes its release in the middle of something: a rewind, a clone, or a restart that takes its time."""
+
+import glob
+import shutil
+
+from place import alive
+from releases import FORMAT_0, FORMAT_1, PATIENCE_S, TODAY, MixedCluster
+from scenarios.clones import Backups
+from scenarios.restarts import RESTART_S, daemon_log
+from scenarios.rewinds import Rewinds
+from shell import Failure, stays, wait_for
+from trial import scenario
+
+BARE = "it is founded by an earlier release"
+WIDE = {"failure_timeout": "4s", "lease_ttl": "8s"}
+
+
+def found(stage, release, replaced):
+    """A cluster of this release under load, with one program of PostgreSQL replaced."""
+    cluster = stage.cluster = MixedCluster(stage.new_place(), release, **WIDE)
+    programs = replaced(cluster)
+    for node in cluster.data_nodes:
+        node.settings.update(pg_bindir=programs.directory, rejoin="clone")
+    cluster.found()
+    cluster.start_load()
+    return cluster, programs
+
+
+def upgrade_all(cluster, release, first):
+    """As the manual says for this release. The daemon of `first` ends first."""
+    primary = cluster.primary()
+    if release == FORMAT_0:
+        primary.rmctl("pause")
+    for node in [first] + cluster.others(first, primary) + [primary]:
+        cluster.replace(node, TODAY)
+    if release == FORMAT_0:
+        wait_for("the end of the pause", lambda: primary.rmctl("unpause"), PATIENCE_S, 0.5)
+
+
+def upgrade_in_rewind(stage, note, release):
+    """pg_rewind has changed the data, and its daemon does not know it yet."""
+    cluster, programs = found(stage, release, Rewinds)
+    node = cluster.primary()
+    programs.hold()
+    node.host.cut([other.host for other in cluster.others(node)])
+    node.sql("SET synchronous_commit = local; CREATE TABLE own AS SELECT 1", database="app")
+    node.host.kill()
+    cluster.wait_primary(not_node=node, deadline_s=PATIENCE_S)
+    node.host.heal()
+    node.boot()
+    programs.wait_held()
+    programs.hurry()
+    upgrade_all(cluster, release, node)
+    cluster.wait_settled(PATIENCE_S)
+    cloned = glob.glob(node.data + ".old-*")
+    if cloned and release != FORMAT_0:
+        raise Failure(f"the rewind could have been repeated, but {node.name} was cloned")
+    note("cloned" if cloned else "rewound again")
+    note(cluster.check_rows())
+
+
+def begin_clone(stage, release):
+    """The standby has lost its data, and is half way through a clone."""
+    cluster, programs = found(stage, release, Backups)
+    node = next(node for node in cluster.data_nodes if node is not cluster.primary())
+    programs.crawl()
+    node.host.kill()
+    shutil.rmtree(node.data)
+    node.boot()
+    programs.half_way(node)
+    return cluster, programs, node
+
+
+def end_clone(cluster, node, note):
+    """The copies that were given up are gone, and all rows are there."""
+    cluster.wait_settled(PATIENCE_S)
+    left = glob.glob(node.data + ".*")
+    if left:
+        raise Failure(f"left beside the data directory: {left}")
+    note(cluster.check_rows())
+
+
+@scenario(durability=(), root=True, long=True, bare=BARE)
+def upgrade_1_in_rewind(stage, note):
+    """33cd4d1 is replaced in the middle of a rewind: the node is rewound again"""
+    upgrade_in_rewind(stage, note, FORMAT_1)
+
+
+@scenario(durability=(), root=True, long=True, bare=BARE)
+def upgrade_0_in_rewind(stage, note):
+    """02c6a0d is replaced in the middle of a rewind: the node gets its data by itself"""
+    upgrade_in_rewind(stage, note, FORMAT_0)
+
+
+@scenario(durability=(), root=True, long=True, bare=BARE)
+def upgrade_1_in_clone(stage, note):
+    """33cd4d1 is replaced in the middle of a clone, and comes back in the middle of the next one"""
+    cluster, programs, node = begin_clone(stage, FORMAT_1)
+    before = set(programs.pids(node))
+    cluster.replace(node, TODAY)
+    wait_for("another clone", lambda: set(programs.pids(node)) - before, PATIENCE_S)
+    programs.half_way(node)
+    programs.hurry()
+    cluster.replace(node, FORMAT_1)
+    end_clone(cluster, node, note)
+
+
+@scenario(durability=(), root=True, long=True, bare=BARE)
+def upgrade_0_in_clone(stage, note):
+    """02c6a0d is replaced in the middle of a clone: the clone begins anew"""
+    cluster, programs, node = begin_clone(stage, FORMAT_0)
+    programs.hurry()
+    upgrade_all(cluster, FORMAT_0, node)
+    end_clone(cluster, node, note)
+
+
+@scenario(durability=(), root=True, long=True, bare=BARE)
+def upgrade_1_slow_way_back(stage, note):
+    """the primary alone is upgraded, and takes 10 s to go back to 33cd4d1: its guard is replaced, its server is not"""
+    cluster = stage.cluster = MixedCluster(stage.new_place(), FORMAT_1, **WIDE)
+    cluster.found()
+    cluster.start_load()
+    primary = cluster.primary()
+    servers, old_guard = cluster.postmasters(), primary.guard_pids()
+    cluster.replace(primary, TODAY)
+    wait_for("the new guard", lambda: 'guard.renewed node=1 error=""' in daemon_log(primary), PATIENCE_S)
+    guard = primary.guard_pids()
+    if len(guard) != 1 or guard == old_guard:
+        raise Failure(f"the guards are {guard}, and were {old_guard}")
+    cluster.wait_settled(PATIENCE_S)
+    primary.stop_daemon()
+    stays("the primary's server", lambda: cluster.postmasters() == servers, RESTART_S)
+    cluster.replace(primary, FORMAT_1)
+    if cluster.wait_settled(PATIENCE_S) is not primary or cluster.postmasters() != servers:
+        raise Failure("PostgreSQL was restarted")
+    lease_ttl = primary.ask("config_show")["cluster"]["lease_ttl"]
+    if lease_ttl != WIDE["lease_ttl"] or not alive(guard[0]):
+        raise Failure(f"lease_ttl is {lease_ttl}, or the guard {guard} has ended")
+    note(cluster.check_rows())
