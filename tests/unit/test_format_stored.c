@@ -238,6 +238,11 @@ static void format_1_opens(void)
     open_both(1);
 }
 
+static void format_2_opens(void)
+{
+    open_both(2);
+}
+
 static enum apply_result apply_today(enum command_kind kind, uint32_t format)
 {
     static struct applied_entry applied;
@@ -290,6 +295,7 @@ static void only_format_ends_format_0(void)
 static const struct unit_test tests[] = {
     { "the files of format 0 lead to the state that its daemon showed", format_0_opens },
     { "the files of format 1 lead to the state that its daemon showed", format_1_opens },
+    { "the files of format 2 lead to the state that its daemon showed", format_2_opens },
     { "a log of format 0 takes no newer command before FORMAT, and all after it", only_format_ends_format_0 },
 };
 
