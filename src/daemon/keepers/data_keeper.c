@@ -47,7 +47,8 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
 void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
 {
     const struct node_view *node = manager_snapshot(keeper->manager).node;
-    bool runs = node->pg.state == PG_PRIMARY || node->pg.state == PG_STANDBY;
+    bool own = !node_other_system(manager_snapshot(keeper->manager).cluster, &node->pg);
+    bool runs = own && (node->pg.state == PG_PRIMARY || node->pg.state == PG_STANDBY);
     bool busy = node->acting == ACT_REWIND || node->acting == ACT_CLONE || node->acting == ACT_PROMOTE;
 
     if (busy || node->pg.state == PG_UNKNOWN || (now_us < keeper->next_at_us && (keeper->ran || !runs)))

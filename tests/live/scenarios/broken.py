@@ -120,6 +120,7 @@ def other_systems_data(trial):
 
     node.stop_daemon()
     node.configure(rejoin="clone")
+    node.lost_all = True  # its own settings were in the data that is gone
     node.start_daemon()
     trial.cluster.wait_settled(SAY_S)
     aside = glob.glob(node.data + ".old-*")
