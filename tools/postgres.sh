@@ -58,7 +58,12 @@ unpack_from_debian() {
     [ -n "$(command -v patchelf)" ] || install patchelf
     # shellcheck disable=SC2086
     configure_apt deb $releases
-    packages=$(with_libraries "postgresql-$MAJOR" "postgresql-client-$MAJOR")
+    # The pgBackRest of an older system does not know these versions.
+    case $MAJOR in
+    17 | 18) backup=pgbackrest ;;
+    *) backup= ;;
+    esac
+    packages=$(with_libraries "postgresql-$MAJOR" "postgresql-client-$MAJOR" ${backup:+"$backup"})
     mkdir -p "$ROOT/packages"
     [ "$(id -u)" -ne 0 ] || chown _apt "$ROOT/packages"
     say "fetching PostgreSQL $MAJOR of Debian's $releases from $MIRROR"
@@ -70,6 +75,7 @@ unpack_from_debian() {
     done
     programs=$TREE/usr/lib/postgresql/$MAJOR
     rm -f "$programs"/lib/llvmjit.so
+    [ -z "$backup" ] || mv "$TREE/usr/bin/$backup" "$programs/bin"
     loader=$(find "$TREE" -name 'ld-linux*.so.*' | sort | head -n 1)
     libraries=$(find "$TREE" -name 'lib*.so.*' -path '*-linux-gnu/*' -printf '%h\n' | sort -u | tr '\n' ':')
     for program in "$programs"/bin/*; do

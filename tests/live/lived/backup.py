@@ -1,8 +1,10 @@
 """The archive and a base backup by pgBackRest, which is configured by variables alone. The check restores them."""
 
+import glob
 import os
 import shutil
 
+from cluster import pg_bindir, server_major
 from shell import Failure, wait_for, write_file
 
 ARCHIVE_S = 30      # for the archiver to catch up
@@ -24,6 +26,12 @@ ssl = off
 """
 
 
+def knows_the_server():
+    """The system's pgBackRest knows no PostgreSQL that is newer than the system's. `make pg18` brings one that does."""
+    packaged = max((int(path.split("/")[4]) for path in glob.glob("/usr/lib/postgresql/*/bin/postgres")), default=0)
+    return os.path.exists(os.path.join(pg_bindir(), "pgbackrest")) or server_major() <= packaged
+
+
 class Repository:
     """One stanza, which all hosts reach. `host` is where backups are restored."""
 
@@ -40,7 +48,8 @@ class Repository:
         options = {"config": self.host.path("pgbackrest.conf"), "stanza": "main", "repo1_path": self.path,
                    "lock_path": host.path("pgbackrest"), "spool_path": host.path("pgbackrest"), "log_level_file": "off",
                    "compress_type": "lz4", **more}
-        return {f"PGBACKREST_{name.upper()}": str(value) for name, value in options.items()}
+        return {"PATH": f"{self.cluster.pg}:{host.environment()['PATH'].removeprefix(self.cluster.pg + ':')}",
+                **{f"PGBACKREST_{name.upper()}": str(value) for name, value in options.items()}}
 
     def variables(self, node):
         """The environment of a data node."""
