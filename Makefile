@@ -22,7 +22,7 @@ N ?= 200
 SECONDS_EACH ?= 60
 SEED ?= 1
 # Seeds from this one on have every kind of fault (docs/internals/testing.md).
-FULL_SEED := 150000000
+FULL_SEED := 151000000
 
 # HTTP=no builds without libmicrohttpd. The setting http_listen then only gives a warning.
 HTTP ?= yes

@@ -114,7 +114,7 @@ void data_directory_adapt_modes(const char *data_directory)
                     strcmp(name, "standby.signal") == 0;
         if (ours && fstatat(dirfd(directory), name, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
             found.st_mode == (S_IFREG | 0600))
-            (void)fchmodat(dirfd(directory), name, 0640, 0);
+            (void)!fchmodat(dirfd(directory), name, 0640, 0);
     }
     if (directory)
         (void)closedir(directory);

@@ -134,7 +134,7 @@ static int preserve_files_save_one(const struct pg_config *config, struct token 
     /* Release 0.1 looks for a TLS file under the name of its setting, should it have to finish this rewind. */
     preserve_files_kept_path(config, token, own->setting, by_setting);
     if (!failed && preserve_files_is_tls(own))
-        (void)link(file.copy, by_setting);
+        (void)!link(file.copy, by_setting);
     return failed;
 }
 
