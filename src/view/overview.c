@@ -209,10 +209,11 @@ static void overview_add_requirements(struct overview *overview)
 
 static void overview_add_history(struct overview *overview)
 {
-    const struct cluster *cluster = overview->cluster;
+    struct records records = records_since(overview->cluster, 0);
+    const struct record *record;
 
-    for (uint64_t i = cluster->record_count; i > 0 && cluster->record_count - i < HISTORY_SHOWN; i--)
-        overview->history[overview->history_count++] = &cluster->records[(i - 1) % RECORDS_MAX];
+    while (overview->history_count < HISTORY_SHOWN && (record = records_take_newest(&records)) != NULL)
+        overview->history[overview->history_count++] = record;
 }
 
 /* -- problems of the cluster as a whole --------------------------------------------------------------------------- */

@@ -211,6 +211,7 @@ static void tells_what_a_failover_waits_for(void)
     struct report *report;
 
     world_make(&world);
+    world.manager.voter.granted_at_us = WORLD_NOW_US - 3700000;
     world.manager.voter.granted_until_us = WORLD_NOW_US + 1300000;
     agreed_do_fence(&world.manager.cluster);
     (void)world_hear(&world, A, 5000000);
