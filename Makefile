@@ -361,8 +361,9 @@ check: ## before a commit: lint, a build with clang, unit tests, stories, 200 se
 
 # Without optimization: it compiles in half the time, and no faulty access is optimized away.
 SANITIZED := $(BUILD)/sanitized
+# Without optimisation, gcc does not know how long the texts can be.
 sanitized:
-	+@$(MAKE) $(PARALLEL) BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g" all helpers unit-bin
+	+@$(MAKE) $(PARALLEL) BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g -Wno-format-truncation" all helpers unit-bin
 
 unit-asan: sanitized ## the unit tests, or one suite (T=buf), with the address and undefined behaviour sanitizers
 	@tools/sanitized.sh $(SANITIZED) $(notdir $(UNIT_BIN))
