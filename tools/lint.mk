@@ -42,12 +42,15 @@ $(eval $(call linter,lint-types,$(MYPY),mypy,$(NEW_TYPED),mypy))
 $(eval $(call linter,lint-shell,$(SHELLCHECK),shellcheck,$(NEW_SHELL),shellcheck))
 
 # Findings in included files do not count: a new header has a run of its own.
+# How far the analyzer follows the paths through a function. Its own default, 225000, takes six times as long.
+TIDY_NODES ?= 10000
 TIDY_FLAGS = -x c $(CFLAGS_ALL) -Itests -I$(<D)
 $(BUILD)/lint/%.tidy: % .clang-tidy | need-deps $(COMMANDS)
 	@mkdir -p $(@D)
 	$(call says,TIDY)
 	$(Q)$(CC) $(TIDY_FLAGS) -MM -MP -MF $@.d -MT $@ $<
-	$(Q)$(CLANG_TIDY) --quiet --header-filter='^$$' $< -- $(TIDY_FLAGS) >$@ 2>&1 || { cat $@ >&2; exit 1; }
+	$(Q)$(CLANG_TIDY) --quiet --header-filter='^$$' $< -- $(TIDY_FLAGS) \
+		-Xclang -analyzer-config -Xclang max-nodes=$(TIDY_NODES) >$@ 2>&1 || { cat $@ >&2; exit 1; }
 
 # What a Python file or a script takes in is not known here, so each depends on all that it could take in.
 PYTHON_MODULES = $(wildcard tests/live/*.py tools/*.py)
