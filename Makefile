@@ -371,7 +371,7 @@ unit-asan: sanitized ## the unit tests, or one suite (T=buf), with the address a
 # In this failover the guard stops the old primary, which then rejoins. After that the new primary's host is lost.
 live-asan: ## a live failover, or another live test (T=name), with the sanitizers
 	+@$(MAKE) sanitized T=
-	BUILD=$(SANITIZED) tests/live/run $(or $(T),daemon-stopped/quorum)
+	BUILD=$(SANITIZED) tests/live/run --bare $(or $(T),daemon-stopped/quorum)
 
 asan: ## unit tests, a live failover and some seeds with the sanitizers
 	+$(MAKE) unit-asan
