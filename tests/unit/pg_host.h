@@ -91,7 +91,9 @@ static inline void host_begin(const char *name)
     host_put("pg_basebackup", host_basebackup);
     host_put("psql", host_psql);
     host_put("sync", host_sync);
-    (void)text_copy(host.path, sizeof host.path, getenv("PATH"));
+    const char *path_now = getenv("PATH");
+    CU_ASSERT_PTR_NOT_NULL_FATAL(path_now);
+    (void)text_copy(host.path, sizeof host.path, path_now);
     (void)snprintf(path, sizeof path, "%s:%s", host_top, host.path);
     CU_ASSERT_EQUAL(setenv("PATH", path, 1), 0);
     loop_start();
