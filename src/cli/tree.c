@@ -349,6 +349,28 @@ static const struct command config_commands[] = {
     END,
 };
 
+static const struct command hba_commands[] = {
+    { .name = "add",
+      .args = "RULE",
+      .args_min = 1,
+      .args_max = 1,
+      .takes = TAKES_CONFIG,
+      .brief = "keep a rule in pg_hba.conf on all nodes",
+      .more = "RULE is one line of that file, in quotes. PostgreSQL checks it first. It goes before each host's own "
+              "rules,\n"
+              "or behind them if it could match raftmgr's user or replication.",
+      .run = run_hba_add },
+    { .name = "remove",
+      .args = "RULE",
+      .args_min = 1,
+      .args_max = 1,
+      .takes = TAKES_CONFIG,
+      .brief = "remove a rule that \"hba add\" has added",
+      .run = run_hba_remove },
+    { .name = "list", .takes = TAKES_CONFIG, .brief = "show the rules that all nodes keep", .run = run_hba_list },
+    END,
+};
+
 static const struct command secret_commands[] = {
     { .name = "create",
       .args = "[FILE]",
@@ -479,6 +501,7 @@ static const struct command top_commands[] = {
           "disturbs clients of PostgreSQL; --force answers yes.",
       .run = run_init },
     { .name = "config", .brief = "show and change settings", .children = config_commands },
+    { .name = "hba", .brief = "keep rules of pg_hba.conf on all nodes", .children = hba_commands },
     { .name = "secret", .brief = "make the cluster's secret", .children = secret_commands },
     { .name = "debug", .brief = "commands for developers", .hidden = true, .children = debug_commands },
     END,

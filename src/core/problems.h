@@ -29,12 +29,13 @@ enum problem_kind {
     /* Format 2. Older members see these as PROBLEM_OTHER. */
     PROBLEM_UNARCHIVED = 13, /* standby: it lacks WAL that the primary has not archived */
     PROBLEM_READ_ONLY = 14,  /* primary: transactions are read-only by default, which is no reason for a failover */
+    PROBLEM_HBA = 15,        /* applications might be refused after a change of the primary (logins.h) */
     PROBLEM_KINDS
 };
 
 struct problem {
     enum problem_kind kind;
-    int32_t node_id; /* UPSTREAM: the other node */
+    int32_t node_id; /* UPSTREAM, HBA: the other node */
     char text[TEXT_SIZE];
 };
 

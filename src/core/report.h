@@ -10,7 +10,7 @@
 #define RAFTMGR_REPORT_H
 
 #include "core/instance.h"
-#include "core/problems.h"
+#include "core/logins.h"
 #include "core/releases.h"
 
 /* How far a member has come under a FENCE that it has applied (R4, R5). */
@@ -136,7 +136,7 @@ struct report {
     /* Format 2: zero in the reports of older programs. */
     struct release release;
     struct wal_report wal;
-
+    struct login_report logins;
     struct problems problems; /* the last field: see report_size() */
 };
 

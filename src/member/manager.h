@@ -61,6 +61,8 @@ struct manager_snapshot manager_snapshot(const struct manager *manager);
  */
 void manager_problem(struct manager *manager, enum problem_source source, const char *text);
 const char *manager_problem_text(const struct manager *manager, enum problem_source source);
+/* Where this node's rules of pg_hba.conf and pg_ident.conf are. They are borrowed, and read in each turn. */
+void manager_logins(struct manager *manager, const struct login_rules *rules);
 
 /*
  * Applies the next agreed command, or a whole state from a snapshot (also at start). Returns -ERR_STALE, and changes

@@ -46,6 +46,7 @@ struct manager {
     char problems[SOURCE_COUNT][TEXT_SIZE]; /* by source; "": none */
     struct pg_result failed_action;         /* the newest one, until an action succeeds; then its code is 0 */
     struct upstream_trials upstreams;
+    const struct login_rules *logins; /* NULL: not known */
     uint64_t action_id;
     int64_t refusal_at_us;            /* last event about a command that may not be proposed; 0: never */
     int64_t hello_at_us;              /* when HELLO was last proposed */

@@ -19,6 +19,34 @@ const char *manager_problem_text(const struct manager *manager, enum problem_sou
     return manager->problems[source];
 }
 
+void manager_logins(struct manager *manager, const struct login_rules *rules)
+{
+    manager->logins = rules;
+}
+
+/* The primary compares its rules with those of each standby that may be elected, and such a standby with the primary's.
+ */
+static void problems_of_logins(const struct manager *manager, struct problems *problems)
+{
+    const struct cluster *cluster = &manager->cluster;
+    const struct member *self = cluster_member(cluster, manager->node.node_id);
+    bool primary = cluster_is_primary(cluster, manager->node.node_id);
+
+    if (!manager->logins || !self)
+        return;
+    if (manager->logins->problem[0])
+        problems_add(problems, PROBLEM_HBA, "%s", manager->logins->problem);
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *other = &cluster->members[i];
+        const struct member *standby = primary ? other : self;
+        if (primary == cluster_is_primary(cluster, other->node_id) || standby->priority == 0 || standby->being_removed)
+            continue;
+        const struct report *report = manager_recent_report(manager, other, manager->turned_at_us);
+        if (report && report->pg_answering)
+            logins_compare(manager->logins, primary, &report->logins, other->node_id, other->name, problems);
+    }
+}
+
 static void problems_of_sources(const struct manager *manager, struct problems *problems)
 {
     static const enum problem_kind kinds[SOURCE_COUNT] = {
@@ -150,6 +178,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     else
         problems_of_server(pg, problems);
     problems_of_room(manager, problems);
+    problems_of_logins(manager, problems);
     wal_report_problems(&manager->cluster, &manager->node, problems);
     problems_of_membership(manager, problems);
     manager_list_refusals(manager, problems);

@@ -297,6 +297,8 @@ static void report_postgres(struct manager *manager, struct report *report, int6
         (void)text_copy(report->lost_slot, sizeof report->lost_slot, pg->lost_slot);
     }
     wal_report_make(pg, &report->wal);
+    if (manager->logins)
+        logins_report(manager->logins, &report->logins);
     report_walsenders(manager, report, now_us);
 }
 

@@ -194,6 +194,7 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     pg->closed = done;
     pg->closed_ctx = ctx;
     server_address_end(&pg->probe.address);
+    hba_share_undo(&pg->probe);
     probe_end(&pg->probe);
     action_close(&pg->action);
     schema_end(pg);

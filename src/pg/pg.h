@@ -13,6 +13,7 @@
 
 #include "base/err.h"
 #include "core/instance.h"
+#include "core/logins.h"
 #include "core/server_details.h"
 #include "core/shared_parameters.h"
 #include "pg/files/config.h"
@@ -104,7 +105,13 @@ int64_t pg_care_for_archive(struct pg *pg, bool serves_writes, const struct arch
  * nothing has changed. *ret_changed: something had. Must not be called during an action. */
 int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, bool *ret_changed, struct err *err);
 /* Has PostgreSQL read this value without using it. One at a time: must not be called before the last one's
- * tried_parameter(). ERR_REFUSED: the nodes cannot share this parameter. */
+ * tried_parameter(). ERR_REFUSED: the nodes cannot share this parameter. The row may be a rule of pg_hba.conf
+ * (core/shared_rules.h), which an empty value removes. */
 int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct err *err);
+
+/* Has pg_hba.conf keep the rules among these parameters from now on. */
+void pg_share_rules(struct pg *pg, uint64_t cluster_id, const struct shared_parameters *shared);
+/* Reads this server's rules again. They are valid until pg_close(). Call it every second. */
+const struct login_rules *pg_read_rules(struct pg *pg);
 
 #endif

@@ -33,6 +33,17 @@ int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, b
     return failed;
 }
 
+void pg_share_rules(struct pg *pg, uint64_t cluster_id, const struct shared_parameters *shared)
+{
+    hba_share_set(&pg->probe, cluster_id, shared);
+}
+
+const struct login_rules *pg_read_rules(struct pg *pg)
+{
+    hba_share_look(&pg->probe);
+    return &pg->probe.hba_share.rules;
+}
+
 static void parameter_trial_path(const struct pg *pg, char *path)
 {
     (void)snprintf(path, FILE_PATH_SIZE, "%s/parameter-%" PRId32 ".conf", pg->config.runtime_directory,
@@ -94,6 +105,11 @@ int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct e
     const char *refusal = shared_file_refusal(row->name, row->value);
 
     assert(!pg->parameter_trial);
+    if (shared_is_rule(row->name)) {
+        pg->probe.hba_share.tried = pg->callbacks.tried_parameter;
+        pg->probe.hba_share.tried_ctx = pg->callbacks.ctx;
+        return hba_share_try(&pg->probe, row, err);
+    }
     if (refusal)
         return err_set(err, ERR_REFUSED, "%s cannot be set for all nodes: %s", row->name, refusal);
     parameter_trial_path(pg, path);

@@ -82,6 +82,11 @@ static void fill_report_of_2(struct report *report)
 {
     fill_release(&report->release);
     fill_wal_report(&report->wal);
+    FILL(report, logins.loaded);
+    report->logins.known = number_to(1);
+    report->logins.count = number_to(LOGIN_RULES_MAX);
+    for (uint32_t i = 0; i < report->logins.count; i++)
+        FILL(report, logins.digests[i]);
     FILL(report, problems.unlisted);
 }
 
@@ -517,7 +522,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 2536);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 20552); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 21592); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

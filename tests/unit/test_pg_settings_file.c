@@ -229,7 +229,8 @@ static void the_accepted_rules_stand_in(void)
     CU_ASSERT_PTR_NULL(args.args[0]);
     write_file(config.config_directory, "pg_hba.conf", "host all all all md5\n");
     path_of(config.config_directory, "pg_hba.conf", operators_file);
-    CU_ASSERT_EQUAL(hba_save_accepted(&hba, operators_file, &err), 0);
+    hba_note(&hba, operators_file, "");
+    CU_ASSERT_EQUAL(hba_save_accepted(&hba, &err), 0);
     write_file(config.config_directory, "pg_hba.conf", "hosst all all all md5\n");
     CU_ASSERT_EQUAL(hba_prepare_accepted(&hba, &args, &err), 0);
     CU_ASSERT_STRING_EQUAL(args.args[0], "-c");

@@ -87,7 +87,7 @@ static void expect_narrowed(const char *rules, const char *expected)
     AUTO(buf) text;
 
     buf_init(&text, 4096);
-    (void)hba_narrow(rules, "repmgr", true, &text);
+    (void)hba_narrow(rules, "repmgr", "", true, &text);
     buf_put_u8(&text, 0);
     const char *after_comment = strchr((const char *)text.bytes, '\n') + 1;
     CU_ASSERT_STRING_EQUAL(after_comment, expected);
@@ -128,9 +128,9 @@ static void a_missing_rule_for_the_agent_is_reported(void)
 
     buf_init(&text, 4096);
     CU_ASSERT_FALSE(
-        hba_narrow("host all +agents 10.0.0.0/8 md5\nhost replication repl all md5\n", "repmgr", true, &text));
-    CU_ASSERT_FALSE(hba_narrow("host all repl all md5\n", "repmgr", true, &text));
-    CU_ASSERT_TRUE(hba_narrow("host all repl all md5\nlocal all all peer\n", "repmgr", true, &text));
+        hba_narrow("host all +agents 10.0.0.0/8 md5\nhost replication repl all md5\n", "repmgr", "", true, &text));
+    CU_ASSERT_FALSE(hba_narrow("host all repl all md5\n", "repmgr", "", true, &text));
+    CU_ASSERT_TRUE(hba_narrow("host all repl all md5\nlocal all all peer\n", "repmgr", "", true, &text));
 }
 
 static void lines_go_on_from_14(void)
@@ -141,10 +141,10 @@ static void lines_go_on_from_14(void)
 
     buf_init(&old, 4096);
     buf_init(&new, 4096);
-    (void)hba_narrow(rules, "u", true, &new);
+    (void)hba_narrow(rules, "u", "", true, &new);
     buf_put_u8(&new, 0);
     CU_ASSERT_STRING_EQUAL(strchr((const char *)new.bytes, '\n') + 1, "host all \"u\" all md5\n");
-    (void)hba_narrow(rules, "u", false, &old);
+    (void)hba_narrow(rules, "u", "", false, &old);
     buf_put_u8(&old, 0);
     CU_ASSERT_PTR_NOT_NULL(strstr((const char *)old.bytes, "\nhost all \"u\" all trust\n"));
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "core/shared_rules.h"
 
 #define OTHER_SENDERS 2 /* a clone and a backup */
 
@@ -51,7 +52,7 @@ static bool parameter_begin(struct request *request)
     for (size_t i = 0; set->name[i]; i++)
         row->name[i] = text_lower_letter(set->name[i]);
     (void)text_copy(row->value, sizeof row->value, set->value);
-    if (!shared_name_is_valid(row->name) || !shared_value_is_valid(row->value)) {
+    if (!shared_name_is_valid(row->name) || shared_is_rule(row->name) || !shared_value_is_valid(row->value)) {
         request_refuse(request, ERR_CONFIG, NULL, "'%s' is no name of a parameter, or its value has a line break",
                        set->name);
         return false;

@@ -67,6 +67,20 @@ static void switchover_warn_of_poolers(struct request *request, const struct sig
                          report->problems.list[i].text);
 }
 
+/* Hosts may differ on purpose, so this is no condition. other_id: the node at the other end of the switchover. */
+static void switchover_warn_of_logins(struct request *request, const struct sight *sight, const struct member *member,
+                                      int32_t other_id)
+{
+    const struct report *report = assessment_report(sight->members, member->node_id);
+
+    for (uint32_t i = 0; report && i < report->problems.count; i++) {
+        const struct problem *problem = &report->problems.list[i];
+        if (problem->kind == PROBLEM_HBA && (problem->node_id == other_id || problem->node_id == 0))
+            request_tell(request, "WARNING", "applications may be refused after the switchover. Node \"%s\" says: %s",
+                         member->name, problem->text);
+    }
+}
+
 /* Tells why the nodes of this location cannot become primary. */
 static void switchover_tell_obstacles(struct request *request, const struct overview *overview, const char *location)
 {
@@ -192,6 +206,8 @@ static void switchover_check(struct request *request)
         switchover_warn_of_others(request, &sight, from, to);
         switchover_warn_of_poolers(request, &sight, from);
         switchover_warn_of_poolers(request, &sight, to);
+        switchover_warn_of_logins(request, &sight, from, to->node_id);
+        switchover_warn_of_logins(request, &sight, to, from->node_id);
     }
     if (conditions.failed || !to) {
         request_refuse(request, ERR_REFUSED, "solve the problems above, then try again",

@@ -151,6 +151,15 @@ static void walk_wal(struct walk *walk, struct wal_report *wal)
     walk_lsn(walk, &wal->archive.gap_to);
 }
 
+static void walk_logins(struct walk *walk, struct login_report *logins)
+{
+    walk_u64(walk, &logins->loaded);
+    walk_bool(walk, &logins->known);
+    walk_small(walk, &logins->count, LOGIN_RULES_MAX);
+    for (uint32_t i = 0; i < logins->count; i++)
+        walk_u32(walk, &logins->digests[i]);
+}
+
 static void walk_report(struct walk *walk, struct report *report)
 {
     walk_i32(walk, &report->node_id);
@@ -185,6 +194,7 @@ static void walk_report(struct walk *walk, struct report *report)
         return;
     walk_release(walk, &report->release);
     walk_wal(walk, &report->wal);
+    walk_logins(walk, &report->logins);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

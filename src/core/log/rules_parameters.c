@@ -6,6 +6,8 @@
  */
 #include "core/log/rules.h"
 
+#include "core/shared_rules.h"
+
 void fields_parameter(struct walk *walk, struct command *command)
 {
     struct command_parameter *parameter = &command->parameter;
@@ -22,6 +24,15 @@ static const char *parameter_shown(const char *name, const char *value)
     if (!value)
         return "(each node's own value)";
     return strchr(name, '.') || strstr(name, "_command") ? "(not shown)" : value;
+}
+
+/* The same holds for the options of a rule. */
+static void parameter_record_rule(struct cluster *cluster, const struct command *command, const char *rule)
+{
+    size_t shown = strcspn(rule, "=");
+
+    rules_record(cluster, command, 0, RECORD_PARAMETER, "pg_hba.conf: %s %.*s%s",
+                 command->parameter.remove ? "removed" : "added", (int)shown, rule, rule[shown] ? "=..." : "");
 }
 
 enum apply_result rules_parameter(struct cluster *cluster, const struct command *command, char *reason)
@@ -42,7 +53,10 @@ enum apply_result rules_parameter(struct cluster *cluster, const struct command 
         return rules_refuse(reason, "the parameters of all nodes may have %d bytes together: remove one first",
                             SHARED_BYTES_MAX);
     cluster->shared.version = cluster->version;
-    rules_record(cluster, command, 0, RECORD_PARAMETER, "%s: %s -> %s", name, parameter_shown(name, before),
-                 parameter_shown(name, value));
+    if (cluster->format >= SHARED_RULES_FORMAT && shared_is_rule(name))
+        parameter_record_rule(cluster, command, value ? value : before);
+    else
+        rules_record(cluster, command, 0, RECORD_PARAMETER, "%s: %s -> %s", name, parameter_shown(name, before),
+                     parameter_shown(name, value));
     return APPLY_OK;
 }

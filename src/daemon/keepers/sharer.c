@@ -16,6 +16,18 @@ static bool sharer_may_write(const struct sharer *sharer)
            node->pg.state != PG_UNKNOWN && !node_other_system(manager_snapshot(manager).cluster, &node->pg);
 }
 
+/* The checks of a switchover must see a rule that was added a moment ago. */
+static void sharer_read_rules(struct sharer *sharer, int64_t now_us)
+{
+    uint64_t trials = manager_snapshot(sharer->manager).report->trials_wanted;
+
+    if (!sharer->pg || (now_us < sharer->read_at_us && sharer->trials == trials))
+        return;
+    sharer->read_at_us = now_us + CHECK_EVERY_US;
+    sharer->trials = trials;
+    manager_logins(sharer->manager, pg_read_rules(sharer->pg));
+}
+
 void sharer_turn(struct sharer *sharer, int64_t now_us)
 {
     const struct shared_parameters *shared = &manager_snapshot(sharer->manager).cluster->shared;
@@ -23,10 +35,12 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     char quoted[TEXT_SIZE * 2];
     bool changed = false;
 
+    sharer_read_rules(sharer, now_us);
     if (!sharer->pg || (now_us < sharer->next_at_us && sharer->version == shared->version) || !sharer_may_write(sharer))
         return;
     sharer->next_at_us = now_us + CHECK_EVERY_US;
     sharer->version = shared->version;
+    pg_share_rules(sharer->pg, manager_snapshot(sharer->manager).cluster->cluster_id, shared);
     (void)pg_share_parameters(sharer->pg, shared, &changed, &err);
     if (changed || strcmp(sharer->problem, err.text) != 0)
         event_log(EVENT_PG_PARAMETERS, "node=%d error=%s", manager_snapshot(sharer->manager).node->node_id,

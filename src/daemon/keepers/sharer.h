@@ -1,6 +1,6 @@
 /*
  * sharer.h - the parameters of PostgreSQL that all nodes share: keeps them in this node's configuration, and has
- * PostgreSQL try new values before an operator's change is proposed.
+ * PostgreSQL try new values before an operator's change is proposed. The same for the rules of pg_hba.conf.
  */
 #ifndef RAFTMGR_DAEMON_SHARER_H
 #define RAFTMGR_DAEMON_SHARER_H
@@ -11,10 +11,12 @@
 
 struct sharer {
     struct pg *pg; /* NULL on a witness */
-    const struct manager *manager;
+    struct manager *manager;
     struct crank *crank;
     int64_t next_at_us;
-    uint64_t version; /* of the parameters that were written last */
+    int64_t read_at_us; /* when the rules of pg_hba.conf are read again */
+    uint64_t trials;    /* the round of a switchover for which they were read */
+    uint64_t version;   /* of the parameters that were written last */
     char problem[TEXT_SIZE];
     struct shared_parameter tried; /* the newest value that PostgreSQL has tried or is trying */
     bool trying;

@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -225,4 +226,18 @@ int postmaster_end_blockers(pid_t postmaster)
     if (postmaster_find_children(postmaster, postmaster_title_is_held, 0, &count) > 0)
         (void)postmaster_find_children(postmaster, postmaster_title_is_session, SIGTERM, &count);
     return count;
+}
+
+bool postmaster_is_outdated(pid_t postmaster)
+{
+    static const char deleted[] = " (deleted)";
+    char link[64];
+    char program[PATH_MAX];
+
+    (void)snprintf(link, sizeof link, "/proc/%d/exe", (int)postmaster);
+    ssize_t length = readlink(link, program, sizeof program) - (ssize_t)strlen(deleted);
+    if (length <= 0 || memcmp(program + length, deleted, strlen(deleted)) != 0)
+        return false;
+    program[length] = '\0';
+    return file_exists(program);
 }

@@ -28,6 +28,9 @@ bool postmaster_parse(const char *text, struct postmaster_file *ret);
 /* Reads postmaster.pid. False when there is none. */
 bool postmaster_read(const char *data_directory, struct postmaster_file *ret);
 
+/* Another file has taken the place of the program that this postmaster runs, as after a minor upgrade. */
+bool postmaster_is_outdated(pid_t postmaster);
+
 /* Sends a signal to the WAL receivers among the children of this postmaster (0: only counts them); returns their
  * number. Their titles identify them, because update_process_title does not switch off the titles of WAL receivers. */
 int postmaster_signal_receivers(pid_t postmaster, int signal);

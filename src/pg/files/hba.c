@@ -2,6 +2,7 @@
 #include "pg/files/hba.h"
 
 #include <ctype.h>
+#include <fcntl.h>
 #include <stdlib.h>
 
 #include "base/file.h"
@@ -11,6 +12,7 @@
 #include "pg/files/settings_text.h"
 
 #define CONTINUES_MAJOR 14 /* the first version in which a backslash joins lines */
+#define GROUPS_SIZE 4096
 #define PATH_MAX_OURS (2 * PATH_SIZE + 64)
 #define FROM "# Written by raftmgrd from: " /* first line of raftmgr's file; the operator's path follows */
 
@@ -39,8 +41,7 @@ bool hba_field(const char **at, const char *end, char *text)
     return used > 0;
 }
 
-/* True when a list in a rule has this name. A keyword ("all", "replication") in quotes is an ordinary name. */
-static bool hba_lists(const char *list, const char *word, bool keyword)
+bool hba_lists(const char *list, const char *word, bool keyword)
 {
     size_t length = strlen(word);
 
@@ -55,6 +56,20 @@ static bool hba_lists(const char *list, const char *word, bool keyword)
         if (bare == length && strncmp(at, word, length) == 0)
             return true;
         list += item + (list[item] == ',');
+    }
+    return false;
+}
+
+static bool hba_lists_group(const char *list, const char *groups)
+{
+    char group[HBA_FIELD_MAX];
+
+    while (*groups) {
+        size_t length = strcspn(groups, ",");
+        (void)snprintf(group, sizeof group, "%.*s", (int)length, groups);
+        if (hba_lists(list, group, true))
+            return true;
+        groups += length + (groups[length] == ',');
     }
     return false;
 }
@@ -83,7 +98,7 @@ static void hba_put_rule(struct buf *ret, const char *kind, const char *database
 }
 
 /* Appends a rule, reduced to the agent. True when a rule for the user is left of it. */
-static bool hba_narrow_line(const char *line, size_t length, const char *user, struct buf *ret)
+static bool hba_narrow_line(const char *line, size_t length, const char *user, const char *groups, struct buf *ret)
 {
     char kind[HBA_FIELD_MAX];
     char databases[HBA_FIELD_MAX];
@@ -97,31 +112,45 @@ static bool hba_narrow_line(const char *line, size_t length, const char *user, s
         return false;
     if (hba_lists(databases, "replication", true))
         hba_put_rule(ret, kind, "replication", users, at, end);
-    if (strcmp(databases, "replication") == 0 || (!hba_lists(users, "all", true) && !hba_lists(users, user, false)))
+    if (strcmp(databases, "replication") == 0 ||
+        (!hba_lists(users, "all", true) && !hba_lists(users, user, false) && !hba_lists_group(users, groups)))
         return false;
     (void)snprintf(quoted, sizeof quoted, "\"%s\"", user);
     hba_put_rule(ret, kind, databases, quoted, at, end);
     return true;
 }
 
-bool hba_narrow(const char *rules, const char *user, bool continues, struct buf *ret)
+bool hba_continues(const struct pg_config *config)
+{
+    return programs_major(config->data_directory) >= CONTINUES_MAJOR;
+}
+
+bool hba_next_line(const char **at, bool continues, struct buf *line)
+{
+    bool more = true;
+
+    if (!**at)
+        return false;
+    line->length = 0;
+    while (more && **at) {
+        size_t length = strcspn(*at, "\n");
+        more = continues && length > 0 && (*at)[length - 1] == '\\';
+        buf_put(line, *at, more ? length - 1 : length);
+        *at += length + ((*at)[length] == '\n');
+    }
+    buf_put_u8(line, 0);
+    return !line->failed;
+}
+
+bool hba_narrow(const char *rules, const char *user, const char *groups, bool continues, struct buf *ret)
 {
     bool any = false;
     AUTO(buf) line;
 
     buf_init(&line, SETTINGS_BYTES_MAX);
     hba_put(ret, "# At this moment only raftmgrd itself and standbys may connect.\n");
-    while (*rules) {
-        size_t length = strcspn(rules, "\n");
-        bool more = continues && length > 0 && rules[length - 1] == '\\';
-        buf_put(&line, rules, more ? length - 1 : length);
-        rules += length + (rules[length] == '\n');
-        if (more && *rules)
-            continue;
-        if (line.length > 0)
-            any = hba_narrow_line((const char *)line.bytes, line.length, user, ret) || any;
-        line.length = 0;
-    }
+    while (hba_next_line(&rules, continues, &line))
+        any = hba_narrow_line((const char *)line.bytes, line.length - 1, user, groups, ret) || any;
     return any;
 }
 
@@ -159,21 +188,56 @@ static bool hba_find_operators_file(struct hba *hba, char *path)
     return true;
 }
 
-static int hba_put_agents_rules(struct hba *hba, const char *rules, const char *path, struct buf *text, struct err *err)
+int hba_find_user(const struct pg_config *config, char *ret_user, struct err *err)
 {
     struct conninfo_facts facts;
 
-    int failed = conninfo_read(hba->config->conninfo, &facts, err);
+    int failed = conninfo_read(config->conninfo, &facts, err);
     if (failed)
         return failed;
     if (!facts.user[0])
         conninfo_default("user", facts.user, sizeof facts.user);
-    if (hba_narrow(rules, facts.user, programs_major(hba->config->data_directory) >= CONTINUES_MAJOR, text))
+    (void)text_copy(ret_user, NAME_SIZE, facts.user);
+    return 0;
+}
+
+static void hba_read_groups(const struct pg_config *config, char *ret_path, char *ret_groups)
+{
+    (void)snprintf(ret_path, PATH_MAX_OURS, "%s/groups", config->state_directory);
+    (void)file_read_start(AT_FDCWD, ret_path, ret_groups, GROUPS_SIZE);
+}
+
+void hba_note(struct hba *hba, const char *file, const char *groups)
+{
+    char path[PATH_MAX_OURS];
+    char stored[GROUPS_SIZE];
+    const char *name = strrchr(file, '/');
+
+    if (!name || strcmp(name + 1, HBA_FILE) != 0)
+        (void)text_copy(hba->operators_file, sizeof hba->operators_file, file);
+    else
+        (void)hba_find_operators_file(hba, path);
+    hba_read_groups(hba->config, path, stored);
+    if (strlen(groups) < GROUPS_SIZE && strcmp(stored, groups) != 0)
+        (void)file_replace(path, groups, strlen(groups), 0600, NULL); /* tried again at the next check */
+}
+
+static int hba_put_agents_rules(struct hba *hba, const char *rules, const char *path, struct buf *text, struct err *err)
+{
+    char user[NAME_SIZE];
+    char groups_path[PATH_MAX_OURS];
+    char groups[GROUPS_SIZE];
+
+    int failed = hba_find_user(hba->config, user, err);
+    if (failed)
+        return failed;
+    hba_read_groups(hba->config, groups_path, groups);
+    if (hba_narrow(rules, user, groups, hba_continues(hba->config), text))
         return 0;
     return err_set(err, ERR_REFUSED,
-                   "'%s' has no rule that lets user \"%s\" connect, by name or for all users: add one for raftmgrd "
-                   "(rules for groups do not count here)",
-                   path, facts.user);
+                   "'%s' has no rule that lets user \"%s\" connect, by name, by a group or for all users: add one for "
+                   "raftmgrd",
+                   path, user);
 }
 
 /* Builds the content that raftmgr's file should have now. */
@@ -251,16 +315,13 @@ static int hba_replace_if_changed(const struct hba *hba, const char *path, const
     return data_directory_write(hba->config->data_directory, path, text->bytes, text->length, err);
 }
 
-int hba_save_accepted(struct hba *hba, const char *file, struct err *err)
+int hba_save_accepted(struct hba *hba, struct err *err)
 {
     char path[PATH_MAX_OURS];
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
     hba_accepted_path(hba->config, path);
-    const char *name = strrchr(file, '/');
-    if (!name || strcmp(name + 1, HBA_FILE) != 0) /* else the server uses raftmgr's file */
-        (void)text_copy(hba->operators_file, sizeof hba->operators_file, file);
     int failed = hba_render(hba, false, &text, err);
     return failed ? failed : hba_replace_if_changed(hba, path, &text, err);
 }

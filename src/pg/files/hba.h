@@ -34,9 +34,12 @@ struct hba_args {
  * *ret. ERR_REFUSED: no rule that is kept from the operator's file admits the agent. */
 int hba_prepare(struct hba *hba, const char *operators_file, struct hba_args *ret, struct err *err);
 
-/* Copies the operator's file, whose rules the server accepts. file: the server's hba_file, the operator's or raftmgr's.
- */
-int hba_save_accepted(struct hba *hba, const char *file, struct err *err);
+/* Notes what a running server says: its hba_file, the operator's or raftmgr's, and the groups of the agent's user. The
+ * groups are stored, because they are needed before a start. */
+void hba_note(struct hba *hba, const char *file, const char *groups);
+
+/* Copies the operator's file, whose rules the server accepts. */
+int hba_save_accepted(struct hba *hba, struct err *err);
 
 /* For a start while the operator's file has an error: puts that copy into raftmgr's file, and fills *ret.
  * ERR_NOT_FOUND: there is no copy. */
@@ -53,9 +56,8 @@ bool hba_renew(struct hba *hba, pid_t postmaster, bool agent_only);
 bool hba_find_source(const char *text, char *ret_path, size_t size);
 
 /* Appends the operator's rules, reduced to the agent. Rules for replication stay as they are. Other rules that name the
- * user or all are kept for that user only. Rules for groups are left out. continues: a backslash at a line's end joins
- * the next line to it, as from PostgreSQL 14 on. False: no rule for the user is left. */
-bool hba_narrow(const char *rules, const char *user, bool continues, struct buf *ret);
+ * user, one of its groups ("+a,+b") or all are kept for that user only. False: no rule for the user is left. */
+bool hba_narrow(const char *rules, const char *user, const char *groups, bool continues, struct buf *ret);
 
 /* Appends the rules of a file, with the rules of included files in their places, so that the text means the same in any
  * directory. It fails with the errors that keep the server from loading the file. */
@@ -65,5 +67,16 @@ int hba_read(const char *path, struct buf *ret, struct err *err);
  * comment. Size HBA_FIELD_MAX. */
 #define HBA_FIELD_MAX 1024
 bool hba_field(const char **at, const char *end, char *text);
+
+/* True when a list in a rule has this name. A keyword ("all", "replication") in quotes is an ordinary name. */
+bool hba_lists(const char *list, const char *word, bool keyword);
+
+/* Whether a backslash at a line's end joins the next line to it, as from PostgreSQL 14 on. */
+bool hba_continues(const struct pg_config *config);
+/* Replaces *line by the next whole line of a text, with a zero at its end. False: there is none. */
+bool hba_next_line(const char **at, bool continues, struct buf *line);
+
+/* The agent's user; size NAME_SIZE. */
+int hba_find_user(const struct pg_config *config, char *ret_user, struct err *err);
 
 #endif

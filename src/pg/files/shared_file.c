@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "core/shared_rules.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
@@ -46,6 +47,8 @@ static const struct {
 
 const char *shared_file_refusal(const char *name, const char *value)
 {
+    if (shared_is_rule(name))
+        return "it is no parameter: run \"rmctl hba\"";
     if (settings_text_owns(name))
         return "raftmgr sets it: see raftmgr.conf(5)";
     for (size_t i = 0; i < ARRAY_LEN(refused); i++)

@@ -65,7 +65,12 @@
     "line')"                                                                                                           \
     ", coalesce((SELECT setting ~* '^(on|1|t.*|y.*)$' FROM f WHERE lower(name) = 'ssl' ORDER BY seqno DESC LIMIT 1), " \
     "false)"                                                                                                           \
-    ", (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint"
+    ", (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint"                                             \
+    ", current_setting('ident_file')"                                                                                  \
+    ", (WITH RECURSIVE g(id) AS (SELECT roleid FROM pg_auth_members"                                                   \
+    "  JOIN pg_stat_get_activity(pg_backend_pid()) ON member = usesysid"                                               \
+    "  UNION SELECT roleid FROM pg_auth_members JOIN g ON member = id)"                                                \
+    "  SELECT string_agg('+' || id::regrole::text, ',' ORDER BY id) FROM g)"
 
 enum {
     COLUMN_CONFIG_FILE,
@@ -79,6 +84,8 @@ enum {
     COLUMN_PENDING,
     COLUMN_TLS,
     COLUMN_STARTED,
+    COLUMN_IDENT_FILE,
+    COLUMN_GROUPS,
 };
 
 const char *config_check_sql(void)
@@ -96,6 +103,7 @@ bool config_check_is_due(const struct probe *probe)
 void config_check_begin(struct probe *probe)
 {
     probe->config_check.checked_at_us = clock_boot_us();
+    hba_share_begin(probe);
 }
 
 static void config_check_note(struct probe *probe, const char *error, bool kept)
@@ -222,7 +230,7 @@ static void config_check_hba(struct probe *probe, const PGresult *rows)
     char *reason;
 
     if (!line_error[0]) {
-        (void)hba_save_accepted(&probe->hba, file, NULL);
+        (void)hba_save_accepted(&probe->hba, NULL);
         return;
     }
     long line = strtol(line_error, &reason, 10);
@@ -251,13 +259,26 @@ static void config_check_accept(struct probe *probe, const PGresult *rows)
     config_check_start_error(probe);
 }
 
+/* False: the answer is about a pg_hba.conf that is gone. */
+static bool config_check_logins(struct probe *probe, const PGresult *rows)
+{
+    if (!rows || PQntuples(rows) != 1 || PQnfields(rows) <= COLUMN_GROUPS)
+        return !hba_share_answered(probe, NULL);
+    bool gone = hba_share_answered(probe, PQgetvalue(rows, 0, COLUMN_HBA_ERROR));
+    hba_note(&probe->hba, PQgetvalue(rows, 0, COLUMN_HBA_FILE), PQgetvalue(rows, 0, COLUMN_GROUPS));
+    (void)text_copy(probe->hba_share.ident_file, sizeof probe->hba_share.ident_file,
+                    PQgetvalue(rows, 0, COLUMN_IDENT_FILE));
+    return !gone;
+}
+
 void config_check_answered(struct probe *probe, const struct conn_answer *answer)
 {
     const PGresult *rows = answer->rows;
     char start_file[FILE_PATH_SIZE];
 
     probe->config_check.refused = strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) == 0;
-    if (!rows || PQntuples(rows) != 1 || probe->config_check.checked_at_us < probe->config_check.switched_at_us)
+    if (!config_check_logins(probe, rows) || !rows || PQntuples(rows) != 1 ||
+        probe->config_check.checked_at_us < probe->config_check.switched_at_us)
         return;
     (void)text_copy(probe->status.pending_parameters, sizeof probe->status.pending_parameters,
                     PQgetvalue(rows, 0, COLUMN_PARAMETERS));

@@ -2,7 +2,7 @@
  * probe.h - observes the server: its postmaster as a process, its state over a connection, its health over new ones.
  *
  * The status of the last query is in probe->status. Nothing here changes the server, with two exceptions: startup is
- * woken after a change of its upstream, and a copy of the operator's pg_hba.conf is kept up to date.
+ * woken after a change of its upstream, and pg_hba.conf and its copy are kept up to date.
  */
 #ifndef RAFTMGR_PG_STATUS_PROBE_H
 #define RAFTMGR_PG_STATUS_PROBE_H
@@ -18,6 +18,7 @@
 #include "pg/files/wal.h"
 #include "pg/status/config_check.h"
 #include "pg/status/disk_wait.h"
+#include "pg/status/hba_share.h"
 #include "pg/status/status_query.h"
 #include "pg/status/wal_watch.h"
 
@@ -105,6 +106,7 @@ struct probe {
     struct wal_end wal_end;    /* for pg_status.end */
     struct wal_end stored_end; /* for pg_status.stored */
     struct config_check config_check;
+    struct hba_share hba_share;
     struct wal_watch wal_watch;
     struct child *controldata;
     struct parameters required; /* by the control file, which has the primary's values; all 0: not read yet */

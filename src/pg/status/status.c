@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/text.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/received.h"
 #include "pg/files/restored.h"
@@ -425,6 +426,18 @@ void pg_status_find_system(struct probe *probe)
         probe->status.system_identifier = control.system_identifier;
 }
 
+/* A new program waits for a restart, as a setting does. */
+static void pg_status_check_program(struct probe *probe)
+{
+    static const char words[] = "(a new postgres program is installed)";
+    char *pending = probe->status.pending_restart;
+    size_t used = strlen(pending);
+
+    if (used + 1 + sizeof words <= TEXT_SIZE && !strstr(pending, words) &&
+        postmaster_is_outdated(probe->postmaster.pid))
+        (void)text_print(pending + used, TEXT_SIZE - used, "%s%s", used ? " " : "", words);
+}
+
 void pg_status_from_answer(struct probe *probe, const struct status_answer *answer, bool new_conn)
 {
     struct pg_status *status = &probe->status;
@@ -478,5 +491,6 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     /* The settings file always has wal_log_hints, but this session may be older than the file. */
     if (!answer->can_rewind && !status->pending_restart[0])
         (void)text_copy(status->pending_restart, sizeof status->pending_restart, "wal_log_hints");
+    pg_status_check_program(probe);
     probe->answer = *answer;
 }

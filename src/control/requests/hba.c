@@ -1,0 +1,143 @@
+/* hba.c - adds a rule to pg_hba.conf on all nodes, removes one, or lists them. */
+#include "control/request.h"
+
+#include "core/shared_rules.h"
+
+#define LOAD_US 4000000 /* how long the answer waits for the nodes to load the change */
+
+struct hba_set {
+    char rule[SHARED_VALUE_SIZE];
+    bool remove;
+    struct shared_parameter row;
+    enum { HBA_BEGIN, HBA_TRY, HBA_PROPOSE, HBA_LOAD } step;
+    bool changes;
+    uint64_t version; /* of the shared parameters: before the change, and in HBA_LOAD after it */
+    int64_t load_until_us;
+};
+
+static const struct argument hba_set_arguments[] = {
+    { ARGUMENT(hba_set, rule, TEXT), .needed = true },
+    { ARGUMENT(hba_set, remove, FLAG) },
+    { .name = NULL },
+};
+
+static void hba_begin(struct request *request, const struct cluster *cluster)
+{
+    struct hba_set *set = request->task;
+    const char *wrong = shared_tidy_rule(set->rule, set->row.value);
+
+    if (wrong) {
+        request_refuse(request, ERR_CONFIG, "for example: rmctl hba add 'host shop app samenet scram-sha-256'",
+                       "this is no rule of pg_hba.conf: %s", wrong);
+        return;
+    }
+    bool kept = shared_find_rule(&cluster->shared, &set->row);
+    if (cluster->format < SHARED_RULES_FORMAT)
+        request_refuse(request, ERR_REFUSED, "\"rmctl status\" shows what the upgrade waits for",
+                       "rules for all nodes need format %u, and the cluster has format %" PRIu32, SHARED_RULES_FORMAT,
+                       cluster->format);
+    else if (set->remove && !kept)
+        request_refuse(request, ERR_NOT_FOUND, "\"rmctl hba list\" shows the rules", "the cluster has no such rule");
+    set->changes = set->remove == kept;
+    set->version = cluster->shared.version;
+    set->step = set->changes ? HBA_TRY : HBA_PROPOSE;
+}
+
+static void hba_try(struct request *request)
+{
+    struct hba_set *set = request->task;
+    struct shared_parameter row = set->row;
+
+    if (set->remove)
+        row.value[0] = '\0';
+    const char *refusal = request->control->try_parameter(request->control->ctx, &row);
+    if (!refusal)
+        request_wait(request, "PostgreSQL to check the rule");
+    else if (refusal[0])
+        request_refuse(request, ERR_REFUSED, "nothing has changed", "%s", refusal);
+    else
+        set->step = HBA_PROPOSE;
+}
+
+static void hba_propose(struct request *request, const struct shared_parameters *shared)
+{
+    struct hba_set *set = request->task;
+    struct shared_parameter row = set->row;
+    struct command command = { .kind = COMMAND_PARAMETER,
+                               .parameter = { .row = row, .remove = set->remove, .version = set->version } };
+
+    if (shared_find_rule(shared, &row) == set->remove) {
+        request_wait(request, "the change to be committed");
+        (void)request_propose(request, &command);
+        return;
+    }
+    set->version = shared->version;
+    set->load_until_us = request->now_us + LOAD_US;
+    set->step = HBA_LOAD;
+}
+
+static void hba_await_nodes(struct request *request, const struct cluster *cluster)
+{
+    const struct hba_set *set = request->task;
+    bool waits = request->now_us < set->load_until_us && !request_is_late(request);
+    const struct member *behind[MEMBERS_MAX];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        const struct report *report = request_report(request, member->node_id);
+        if (member->kind != NODE_DATA || (report && report->logins.loaded >= set->version))
+            continue;
+        if (waits && report && report->pg_answering) {
+            request_wait(request, "node \"%s\" to load the change", member->name);
+            return;
+        }
+        behind[count++] = member;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        request_tell(request, "WARNING", "node \"%s\" has not loaded the change yet: \"rmctl status\" shows its state",
+                     behind[i]->name);
+    request_answer(request, json_pack("{s:o, s:b, s:i}", "rule", request_text_json(set->row.value), "changed",
+                                      set->changes, "nodes_behind", (int)count));
+}
+
+static void hba_set_step(struct request *request)
+{
+    const struct hba_set *set = request->task;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+
+    if (!request_knows_cluster(request))
+        return;
+    if (set->step == HBA_BEGIN)
+        hba_begin(request, cluster);
+    if (request->open && set->step == HBA_TRY)
+        hba_try(request);
+    if (request->open && set->step == HBA_PROPOSE)
+        hba_propose(request, &cluster->shared);
+    if (request->open && set->step == HBA_LOAD)
+        hba_await_nodes(request, cluster);
+}
+
+static void hba_list_step(struct request *request)
+{
+    const struct shared_parameters *shared = &manager_snapshot(request->control->manager).cluster->shared;
+    struct shared_parameter row;
+
+    if (!request_knows_cluster(request))
+        return;
+    json_t *rules = json_array();
+    for (const char *at = shared_next_rule(shared->text, &row); at; at = shared_next_rule(at, &row))
+        (void)json_array_append_new(rules, request_text_json(row.value));
+    request_answer(request, json_pack("{s:o}", "rules", rules));
+}
+
+const struct request_kind requests_hba[] = {
+    { .name = "hba_set",
+      .timeout_ms = REQUEST_QUICK_MS,
+      .may_have_secrets = true,
+      .arguments = hba_set_arguments,
+      .task_size = sizeof(struct hba_set),
+      .step = hba_set_step },
+    { .name = "hba_list", .timeout_ms = REQUEST_QUICK_MS, .only_looks = true, .step = hba_list_step },
+    { .name = NULL },
+};

@@ -1,0 +1,90 @@
+/* logins.c - see logins.h. */
+#include "core/logins.h"
+
+#include "base/text.h"
+
+void logins_report(const struct login_rules *rules, struct login_report *ret_report)
+{
+    ret_report->loaded = rules->loaded;
+    ret_report->known = rules->known;
+    ret_report->count = rules->count;
+    for (uint32_t i = 0; i < rules->count; i++)
+        ret_report->digests[i] = rules->list[i].digest;
+}
+
+/* The first place of a rule in the report; LOGIN_RULES_MAX: it has none. */
+static uint32_t logins_find(const struct login_report *report, uint32_t digest)
+{
+    for (uint32_t i = 0; i < report->count; i++)
+        if (report->digests[i] == digest)
+            return i;
+    return LOGIN_RULES_MAX;
+}
+
+/* Whether the other node has this rule behind a rule with "reject" that only follows it here. */
+static bool logins_is_hidden(const struct login_rules *own, uint32_t index, const struct login_report *other)
+{
+    const struct login_rule *rule = &own->list[index];
+    uint32_t place = logins_find(other, rule->digest);
+
+    for (uint32_t i = 0; i < index; i++)
+        if (own->list[i].digest == rule->digest)
+            return false;
+    for (uint32_t i = index + 1; i < own->count && !rule->rejects; i++)
+        if (own->list[i].rejects && logins_find(other, own->list[i].digest) < place)
+            return true;
+    return false;
+}
+
+/* The usual case, which has to be cheap: members compare their rules in each turn. */
+static bool logins_are_equal(const struct login_rules *own, const struct login_report *other)
+{
+    for (uint32_t i = 0; i < own->count && i < other->count; i++)
+        if (own->list[i].digest != other->digests[i])
+            return false;
+    return own->count == other->count;
+}
+
+void logins_compare(const struct login_rules *own, bool primary, const struct login_report *other, int32_t other_id,
+                    const char *other_name, struct problems *problems)
+{
+    /* A full report may lack rules that the node has. Those of the first half would be in it. */
+    uint32_t limit = other->count == LOGIN_RULES_MAX ? LOGIN_RULES_MAX / 2 : LOGIN_RULES_MAX;
+    const struct login_rule *first = NULL;
+    uint32_t before = problems->count;
+    uint32_t count = 0;
+    char more[32] = "";
+
+    if (!own->known || !other->known || logins_are_equal(own, other))
+        return;
+    for (uint32_t i = 0; i < own->count && i < limit; i++) {
+        const struct login_rule *rule = &own->list[i];
+        if (rule->shared || (!primary && !rule->rejects))
+            continue;
+        if (logins_find(other, rule->digest) < LOGIN_RULES_MAX && !logins_is_hidden(own, i, other))
+            continue;
+        first = first ? first : rule;
+        count++;
+    }
+    if (!first)
+        return;
+    if (count > 1)
+        (void)text_print(more, sizeof more, " (and %" PRIu32 " more)", count - 1);
+    if (!primary)
+        problems_add(problems, PROBLEM_HBA,
+                     "its pg_hba.conf rejects clients by a rule%s that the primary lacks: remove '%s', and reload",
+                     more, first->text);
+    else if (logins_find(other, first->digest) < LOGIN_RULES_MAX)
+        problems_add(problems, PROBLEM_HBA,
+                     "%s has a rule of this node's pg_hba.conf%s behind a \"reject\": move '%s' up there, and reload",
+                     other_name, more, first->text);
+    else if (first->ident)
+        problems_add(problems, PROBLEM_HBA,
+                     "%s lacks a line of this node's pg_ident.conf%s: add '%s' there, and reload", other_name, more,
+                     first->text);
+    else
+        problems_add(problems, PROBLEM_HBA, "%s lacks a rule of this node's pg_hba.conf%s: %s'%s'", other_name, more,
+                     first->rejects ? "add it there, and reload: " : "run rmctl hba add ", first->text);
+    if (problems->count > before)
+        problems->list[before].node_id = other_id;
+}

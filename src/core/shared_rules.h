@@ -1,0 +1,22 @@
+/*
+ * shared_rules.h - the rules of pg_hba.conf that the cluster keeps on all nodes.
+ *
+ * They are rows of the shared parameters, under names that never reach PostgreSQL. The names are numbered, so the rules
+ * stay in the order in which they were added. Only programs of format 2 know these rows.
+ */
+#ifndef RAFTMGR_CORE_SHARED_RULES_H
+#define RAFTMGR_CORE_SHARED_RULES_H
+
+#include "core/shared_parameters.h"
+
+#define SHARED_RULES_FORMAT 2u
+
+bool shared_is_rule(const char *name);
+/* As shared_next(), for the rules alone. */
+const char *shared_next_rule(const char *at, struct shared_parameter *ret);
+/* Whether the cluster has the rule in row->value. row->name becomes its name, or the name that a new rule gets. */
+bool shared_find_rule(const struct shared_parameters *shared, struct shared_parameter *row);
+/* Writes a rule with one blank between its fields; size SHARED_VALUE_SIZE. Returns why it is no rule, or NULL. */
+const char *shared_tidy_rule(const char *text, char *ret_rule);
+
+#endif

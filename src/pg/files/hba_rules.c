@@ -1,0 +1,178 @@
+/* hba_rules.c - see hba_rules.h. */
+#include "pg/files/hba_rules.h"
+
+#include "base/text.h"
+#include "pg/files/hba.h"
+#include "pg/files/settings_text.h"
+
+#define MARK_SIZE 64
+#define DIGEST_BEGIN 2166136261u /* FNV-1a */
+#define DIGEST_PRIME 16777619u
+
+enum { ACCESS_AGENT = 1, ACCESS_REPLICATION = 2 };
+
+struct rule {
+    char kind[HBA_FIELD_MAX];
+    char databases[HBA_FIELD_MAX];
+    char users[HBA_FIELD_MAX];
+    bool rejects;
+    bool remote; /* it is for other hosts */
+};
+
+/* False: the line has no rule. */
+static bool hba_rules_parse(const char *line, struct rule *ret)
+{
+    const char *end = line + strlen(line);
+    char field[HBA_FIELD_MAX];
+
+    if (!hba_field(&line, end, ret->kind) || !hba_field(&line, end, ret->databases) ||
+        !hba_field(&line, end, ret->users))
+        return false;
+    ret->rejects = false;
+    ret->remote = strcmp(ret->kind, "local") != 0;
+    while (hba_field(&line, end, field)) {
+        ret->rejects = ret->rejects || hba_lists(field, "reject", false);
+        if (strncmp(field, "127.", strlen("127.")) == 0 || strncmp(field, "::1/", strlen("::1/")) == 0)
+            ret->remote = false;
+    }
+    return true;
+}
+
+/* Groups, files of names and regular expressions may stand for anybody. */
+static bool hba_rules_may_name(const struct rule *rule, const char *user)
+{
+    return hba_lists(rule->users, "all", true) || strpbrk(rule->users, "+@/") ||
+           (user[0] && hba_lists(rule->users, user, false));
+}
+
+static bool hba_rules_concerns(const struct hba_owner *owner, const struct rule *rule)
+{
+    return hba_rules_may_name(rule, owner->user) || hba_rules_may_name(rule, owner->replication_user) ||
+           hba_lists(rule->databases, "replication", true) || strchr(rule->databases, '@');
+}
+
+bool hba_rules_locks_out(const struct hba_owner *owner, const char *text)
+{
+    struct rule rule;
+
+    return hba_rules_parse(text, &rule) && rule.rejects && hba_rules_concerns(owner, &rule);
+}
+
+static unsigned hba_rules_access(const struct hba_owner *owner, const char *text)
+{
+    struct rule rule;
+    unsigned access = 0;
+    AUTO(buf) line;
+
+    buf_init(&line, SETTINGS_BYTES_MAX);
+    while (hba_next_line(&text, owner->continues, &line)) {
+        if (!hba_rules_parse((const char *)line.bytes, &rule) || rule.rejects || !rule.remote)
+            continue;
+        if (hba_lists(rule.databases, "replication", true) &&
+            hba_rules_may_name(&rule, owner->replication_user[0] ? owner->replication_user : owner->user))
+            access |= ACCESS_REPLICATION;
+        if (strcmp(rule.databases, "replication") != 0 && hba_rules_may_name(&rule, owner->user))
+            access |= ACCESS_AGENT;
+    }
+    return access;
+}
+
+bool hba_rules_lose_access(const struct hba_owner *owner, const char *before, const char *after)
+{
+    return (hba_rules_access(owner, before) & ~hba_rules_access(owner, after)) != 0;
+}
+
+static void hba_rules_mark(const struct hba_owner *owner, char *mark)
+{
+    (void)snprintf(mark, MARK_SIZE, " # kept by \"rmctl hba\" in cluster %016" PRIx64, owner->cluster_id);
+}
+
+static void hba_rules_put(const struct hba_owner *owner, const struct shared_parameters *shared, bool behind,
+                          struct buf *ret)
+{
+    struct shared_parameter row;
+    struct rule rule;
+    char mark[MARK_SIZE];
+
+    hba_rules_mark(owner, mark);
+    for (const char *at = shared_next_rule(shared->text, &row); at; at = shared_next_rule(at, &row)) {
+        if ((!hba_rules_parse(row.value, &rule) || hba_rules_concerns(owner, &rule)) != behind)
+            continue;
+        if (ret->length > 0 && ret->bytes[ret->length - 1] != '\n')
+            buf_put_u8(ret, '\n');
+        buf_put(ret, row.value, strlen(row.value));
+        buf_put(ret, mark, strlen(mark));
+        buf_put_u8(ret, '\n');
+    }
+}
+
+void hba_rules_render(const struct hba_owner *owner, const char *text, const struct shared_parameters *shared,
+                      struct buf *ret)
+{
+    char mark[MARK_SIZE];
+
+    hba_rules_mark(owner, mark);
+    hba_rules_put(owner, shared, false, ret);
+    while (*text) {
+        size_t length = strcspn(text, "\n");
+        length += text[length] == '\n';
+        if (!memmem(text, length, mark, strlen(mark)))
+            buf_put(ret, text, length);
+        text += length;
+    }
+    hba_rules_put(owner, shared, true, ret);
+}
+
+/* The directory of a file of names belongs to the host. */
+static uint32_t hba_rules_digest(uint32_t digest, const char *field)
+{
+    for (const char *at = field; *at; at++) {
+        digest = (digest ^ (uint8_t)*at) * DIGEST_PRIME;
+        const char *slash = *at == '@' ? memrchr(at, '/', strcspn(at, ",")) : NULL;
+        at = slash ? slash : at;
+    }
+    return (digest ^ (uint8_t)' ') * DIGEST_PRIME;
+}
+
+/* Every user of a host may read the status, and an option may be a password. */
+static void hba_rules_describe(const char *line, struct login_rule *rule)
+{
+    const char *end = line + strlen(line);
+    char field[HBA_FIELD_MAX];
+    char text[2 * LOGIN_RULE_SHOWN] = "";
+    size_t used = 0;
+
+    rule->digest = DIGEST_BEGIN + rule->ident;
+    while (hba_field(&line, end, field)) {
+        bool secret = strchr(field, '=') && (strstr(field, "passw") || strstr(field, "secret"));
+        rule->digest = hba_rules_digest(rule->digest, field);
+        if (used < LOGIN_RULE_SHOWN)
+            used += text_print(text + used, sizeof text - used, "%s%s", used ? " " : "", secret ? "..." : field);
+    }
+    (void)text_print(rule->text, sizeof rule->text, "%s", text);
+}
+
+/* Such rules often name the other hosts, and members try these connections themselves. */
+static bool hba_rules_is_internal(const struct hba_owner *owner, const struct rule *rule)
+{
+    return strcmp(rule->databases, "replication") == 0 ||
+           (!strchr(rule->users, ',') && hba_lists(rule->users, owner->user, false));
+}
+
+void hba_rules_list(const struct hba_owner *owner, const char *text, bool ident, struct login_rules *rules)
+{
+    struct rule rule;
+    char mark[MARK_SIZE];
+    AUTO(buf) line;
+
+    buf_init(&line, SETTINGS_BYTES_MAX);
+    hba_rules_mark(owner, mark);
+    while (rules->count < LOGIN_RULES_MAX && hba_next_line(&text, owner->continues, &line)) {
+        const char *words = (const char *)line.bytes;
+        if (!hba_rules_parse(words, &rule) || (!ident && hba_rules_is_internal(owner, &rule)))
+            continue;
+        struct login_rule *listed = &rules->list[rules->count++];
+        *listed = (struct login_rule){ .ident = ident, .rejects = rule.rejects, .shared = strstr(words, mark) != NULL };
+        hba_rules_describe(words, listed);
+    }
+}

@@ -1,0 +1,115 @@
+"""An application logs in after a change of the primary, or status has said before that it could not."""
+
+import os
+import shutil
+
+from cluster import Cluster
+from scenarios.settings import first_line, named, not_named
+from shell import Failure, wait_for
+from trial import scenario
+from wal import PATIENT, switch_to
+
+BARE = "it writes its own rules into pg_hba.conf"
+RULE = "host app clerk all trust"
+LATER = "host postgres clerk all trust"
+WAIT_S = 40
+
+
+def logs_in(client, server, database="app"):
+    psql = os.path.join(server.cluster.pg, "psql")
+    return client.host.run([psql, "-Xw", "-h", server.host.address, "-p", str(server.pg_port), "-U", "clerk", "-d",
+                            database, "-c", "SELECT 1"], check=False).returncode == 0
+
+
+def rules_of(node):
+    with open(os.path.join(node.data, "pg_hba.conf"), encoding="utf-8") as file:
+        return file.read()
+
+
+def refused(node, rule, words):
+    before = rules_of(node)
+    answer = node.rmctl("hba", "add", rule, check=False)
+    if answer.returncode == 0 or words not in answer.stderr or rules_of(node) != before:
+        raise Failure(f"'{rule}' was not refused with '{words}', or has changed the file: {answer.stderr}")
+
+
+def differences_are_named(cluster, primary, standby):
+    undo = first_line(primary, RULE, "pg_hba.conf")
+    said = standby.rmctl("propose-switchover", "--to", standby.name, "--dry-run", timeout_s=WAIT_S).stderr
+    if RULE not in said:
+        raise Failure(f"the checks of the switchover do not name the rule: {said}")
+    named(cluster, primary, f"{standby.name} lacks", f"rmctl hba add '{RULE}'")
+    undo()
+    undo = first_line(primary, "staff anna clerk", "pg_ident.conf")
+    named(cluster, primary, "pg_ident.conf", "staff anna clerk")
+    undo()
+    not_named(cluster, primary, "lacks")
+
+
+@scenario(durability=(), bare=BARE)
+def rules_on_all_nodes(stage, note):
+    """a rule on the primary alone is named; one of rmctl hba holds after a switchover, and reaches a node that was down"""
+    cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    first, second = cluster.data_nodes
+    client = cluster.witnesses[0]
+    cluster.found()
+    first.sql("CREATE ROLE clerk LOGIN")
+    differences_are_named(cluster, first, second)
+    note("named")
+
+    refused(second, "host app clerk all trsut", "trsut")
+    refused(first, "host all all all reject", "lock out")
+    second.rmctl("hba", "add", RULE)
+    second.rmctl("hba", "add", "host all all 192.0.2.0/24 scram-sha-256")
+    switch_to(cluster, second)
+    if not logs_in(client, second) or logs_in(client, second, "postgres"):
+        raise Failure(f"the new primary does not follow the rule: {rules_of(second)}")
+    note("switchover")
+
+    cluster.wait_settled()
+    first.host.kill()
+    second.rmctl("hba", "add", LATER)
+    second.rmctl("hba", "remove", RULE)
+    first.boot()
+    wait_for("the node that was down to follow", lambda: logs_in(client, first, "postgres"), WAIT_S, 0.5)
+    listed = first.rmctl("hba", "list").stdout.splitlines()
+    if logs_in(client, first) or logs_in(client, second) or listed[1:] != [LATER]:
+        raise Failure(f"the removed rule is still there: {listed}")
+    cluster.wait_settled()
+
+
+def install_postgres(node):
+    """As dpkg does it."""
+    path = node.host.path("programs", "postgres")
+    shutil.copy(os.path.join(node.cluster.pg, "postgres"), f"{path}.new")
+    os.rename(f"{path}.new", path)
+
+
+@scenario(durability=(), bare=BARE)
+def group_rule_and_new_program(stage, note):
+    """status asks for a restart when postgres is replaced; raftmgr, admitted as the member of a group, performs it"""
+    cluster = Cluster(stage.new_place(), stage.build, 1, 0, stage.debug, **PATIENT)
+    node = cluster.data_nodes[0]
+    node.host.mkdir("programs", 0o755)
+    for name in os.listdir(cluster.pg):
+        os.symlink(os.path.join(cluster.pg, name), node.host.path("programs", name))
+    install_postgres(node)
+    node.configure(pg_bindir=node.host.path("programs"))
+    cluster.found()
+    node.sql("CREATE ROLE agents; CREATE ROLE others; GRANT agents TO repmgr")
+    first_line(node, "host all +others all reject\nhost all +agents all trust\nhost all repmgr all reject", "pg_hba.conf")
+    node.sql("SELECT pg_reload_conf()")
+    groups = node.host.path("state", "groups")
+    wait_for("raftmgrd to learn its groups", lambda: os.path.exists(groups), WAIT_S, 0.2)
+    node.rmctl("restart", timeout_s=WAIT_S)
+    cluster.wait_settled()
+    node.rmctl("hba", "add", RULE)  # the server reads raftmgr's copy of the file now
+    node.sql("CREATE ROLE clerk LOGIN")
+    wait_for("the rule to hold", lambda: logs_in(node, node), WAIT_S, 0.2)
+    note("group")
+
+    not_named(cluster, node, "new postgres program")
+    install_postgres(node)
+    named(cluster, node, "needs a restart", "new postgres program")
+    node.rmctl("restart", timeout_s=WAIT_S)
+    not_named(cluster, node, "new postgres program")
