@@ -2,6 +2,8 @@
 #ifndef RAFTMGR_CORE_CONTROL_PROTOCOL_H
 #define RAFTMGR_CORE_CONTROL_PROTOCOL_H
 
+#include "base/base.h"
+
 /* The form of the lines on the control socket. A daemon refuses each request with another number. */
 #define CONTROL_PROTOCOL 1
 
