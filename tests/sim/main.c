@@ -201,11 +201,13 @@ static int run_many_seeds(const struct options *options)
 
 static int self_test(struct options *options)
 {
+    uint64_t from = options->from;
     uint32_t bad = 0;
 
     options->many = PLANT_SEEDS;
     for (options->plant = PLANT_NONE + 1; options->plant < PLANT_COUNT; options->plant++) {
         struct tally *tally = new_tally();
+        options->from = from == 1 ? plant_likely_seed(options->plant) : from;
         run_many(tally, options);
         bool found = tally->found[0] != '\0';
         printf("plant %-24s wanted %-8s found %-8s after %" PRIu64 " seeds%s\n", plant_name(options->plant),

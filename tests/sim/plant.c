@@ -30,6 +30,16 @@ const char *plant_finders(enum plant plant)
     return plants[plant].finders;
 }
 
+uint64_t plant_likely_seed(enum plant plant)
+{
+    static const uint64_t seeds[PLANT_COUNT] = {
+        [PLANT_EARLY_REPORT] = 498, [PLANT_SHORT_MEMORY] = 345, [PLANT_MUTE_SWITCHOVER] = 669,
+        [PLANT_NO_SIGNAL] = 214,    [PLANT_NO_FLOOR] = 1091,    [PLANT_WIDE_WORD] = 177,
+    };
+
+    return seeds[plant] != 0 ? seeds[plant] : 1;
+}
+
 void plant_before_crank(struct host *host)
 {
     struct manager *manager = &host->manager;

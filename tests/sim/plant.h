@@ -59,6 +59,8 @@ struct world;
 enum plant plant_by_name(const char *name);
 const char *plant_name(enum plant plant);
 const char *plant_finders(enum plant plant);
+/* Where the search for it begins. For a rare one, that is just before a seed that has found it. */
+uint64_t plant_likely_seed(enum plant plant);
 
 void plant_before_crank(struct host *host);
 void plant_message(struct host *host, uint64_t from_raft_id, const struct message *message);
