@@ -96,6 +96,7 @@ static int archive_care_claim(struct pg *pg, struct err *err)
     }
     if (debt->from.at < debt->to.at)
         return 0;
+    wal_folder_restore_passed(directory, status);
     failed = archive_care_claim_histories(pg, debt, err);
     if (!failed)
         failed = archive_notes_sync(directory, err);

@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "pg/files/archive_notes.h"
 #include "pg/files/config.h"
+#include "pg/files/file_tree.h"
 
 #define WAL_PATH_SIZE (PATH_SIZE + 320)
 #define SLOT_RESTART_OFFSET 96 /* of restart_lsn in pg_replslot/NAME/state, in all versions */
@@ -51,6 +52,38 @@ int64_t wal_folder_size(const char *data_directory, const char *name)
 
     (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data_directory, name);
     return stat(path, &file) == 0 ? file.st_size : -1;
+}
+
+static void wal_folder_restore_partial(const char *data_directory, const char *name)
+{
+    char whole[WAL_PATH_SIZE];
+    char partial[WAL_PATH_SIZE];
+    char copy[WAL_PATH_SIZE];
+
+    (void)snprintf(whole, sizeof whole, "%s/pg_wal/%s", data_directory, name);
+    (void)snprintf(partial, sizeof partial, "%s/pg_wal/%s.partial", data_directory, name);
+    (void)snprintf(copy, sizeof copy, "%s/pg_wal/raftmgr-segment.tmp", data_directory);
+    if (file_exists(whole) || !file_exists(partial))
+        return;
+    /* No link: PostgreSQL reuses old segments for new WAL. Without the note, a checkpoint would have it archived. */
+    (void)unlink(copy);
+    if (file_tree_copy(partial, copy, NULL) < 0 || archive_notes_owe(data_directory, name, NOTE_DONE, NULL) < 0 ||
+        archive_notes_sync(data_directory, NULL) < 0 || rename(copy, whole) < 0)
+        (void)unlink(copy);
+}
+
+void wal_folder_restore_passed(const char *data_directory, const struct pg_status *pg)
+{
+    uint64_t segment_bytes = pg->wal.room.segment_bytes;
+    const struct history_row *rows = pg->history.rows;
+    char name[WAL_NAME_SIZE];
+
+    for (uint32_t i = 1; i < pg->history.count && segment_bytes != 0; i++) {
+        if (rows[i - 1].end.at / segment_bytes != rows[i].end.at / segment_bytes)
+            continue;
+        wal_name(rows[i].timeline, rows[i].end, segment_bytes, name);
+        wal_folder_restore_partial(data_directory, name);
+    }
 }
 
 static void wal_folder_count(const char *name, const struct pg_status *pg, struct lsn from, struct wal_folder *folder)

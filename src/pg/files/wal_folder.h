@@ -22,6 +22,13 @@ bool wal_folder_position(const char *name, uint64_t segment_bytes, struct lsn *r
 int64_t wal_folder_size(const char *data_directory, const char *name);
 
 /*
+ * A promotion with an archive renames the last segment of the old timeline to NAME.partial. If that timeline also began
+ * in this segment, PostgreSQL needs NAME to serve a client that is still on the timeline before. So NAME is put back,
+ * as a file that is not to be archived.
+ */
+void wal_folder_restore_passed(const char *data_directory, const struct pg_status *pg);
+
+/*
  * Removes the segments before this position, in place of a server that has no room to do so. Those stay that wait for
  * the archive, and those that a slot of another program holds.
  */
