@@ -64,6 +64,8 @@ static void look_at_standby(const struct host *host, struct pg_status *seen)
     struct wal known = { server->wal.branch, seen->end.at };
     seen->timeline.no = wal_timeline(host->world, known);
     wal_history(host->world, known, &seen->history);
+    if (host->world->seed >= FIRST_PLANNED_SEED) /* older seeds keep their runs */
+        look_at_senders(host, seen);
 }
 
 static void look_at_primary(const struct host *host, struct pg_status *seen)
