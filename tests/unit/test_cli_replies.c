@@ -69,7 +69,9 @@ static void ask(const char *request, void (*look)(const json_t *result))
 
 static const struct server_details *details_with_a_slot(void *ctx, bool with_size, int64_t now_us)
 {
-    static const struct server_details details = { .archive_mode = "off", .slot_count = 1, .slots = { { "one" } } };
+    static const struct server_details details = { .archive_mode = "off",
+                                                   .slot_count = 1,
+                                                   .slots = { { .name = "one" } } };
 
     (void)ctx;
     (void)with_size;
@@ -85,7 +87,8 @@ static void the_daemon_writes_each_key(void)
     served.pg_status.state = PG_PRIMARY;
     served.control.server_details = details_with_a_slot;
     for (uint32_t i = 0; i < MEMBERS_MAX; i++)
-        served.manager.peers[i].report.wal = (struct wal_report){ .slot_count = 1, .slots = { { "two", true } } };
+        served.manager.peers[i].report.wal =
+            (struct wal_report){ .slot_count = 1, .slots = { { .name = "two", .logical = true } } };
     (void)text_copy(cluster->members[1].location, NAME_SIZE, "south");
     ask("{\"command\":\"node_status\"}\n", node_reply_note);
     ACCEPTED(cluster, agreed_fence(cluster));

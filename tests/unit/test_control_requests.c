@@ -383,7 +383,7 @@ static void says_why_the_old_primary_refuses(void)
 {
     int fd = open_member();
 
-    for (int i = 1; i <= 2; i++) {
+    for (uint32_t i = 1; i <= 2; i++) {
         say(fd, "{\"command\":\"switchover\",\"to\":\"node2\"}\n");
         run_socket();
         run_socket();
