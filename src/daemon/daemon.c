@@ -541,7 +541,8 @@ void daemon_close(struct daemon *daemon)
     uv_unref((uv_handle_t *)&daemon->timer);
     signals_close(daemon);
     daemon->open_parts = 2; /* PostgreSQL, and Raft with the network */
-    manager_logins(daemon->manager, NULL);
+    if (daemon->manager)
+        manager_logins(daemon->manager, NULL);
     if (daemon->pg)
         pg_close(daemon->pg, part_closed, daemon);
     else

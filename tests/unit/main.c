@@ -10,6 +10,7 @@
 #include <ftw.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define SUITE(name) extern const struct unit_suite suite_##name;
@@ -67,7 +68,14 @@ static void on_crash(int number)
 
 static void on_start(const CU_pTest test, const CU_pSuite suite)
 {
-    (void)suite;
+    static CU_pSuite last;
+
+    /* Suites give the same names to different things. */
+    if (suite != last) {
+        remove_directory();
+        (void)mkdir(directory, 0700);
+    }
+    last = suite;
     running = test->pName;
     skipped_because = NULL;
 }
