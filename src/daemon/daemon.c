@@ -541,8 +541,7 @@ void daemon_close(struct daemon *daemon)
     uv_unref((uv_handle_t *)&daemon->timer);
     signals_close(daemon);
     daemon->open_parts = 2; /* PostgreSQL, and Raft with the network */
-    if (daemon->manager)
-        manager_logins(daemon->manager, NULL);
+    manager_logins(daemon->manager, NULL);
     if (daemon->pg)
         pg_close(daemon->pg, part_closed, daemon);
     else

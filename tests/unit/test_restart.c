@@ -91,6 +91,7 @@ static void open_nothing(struct daemon *daemon)
     for (size_t i = 0; i < ARRAY_LEN(signals); i++)
         (void)uv_signal_init(&daemon->loop, signals[i]);
     (void)uv_signal_start(&daemon->sighup, NULL, SIGHUP);
+    daemon->manager = manager_new();
 }
 
 /* From the moment when the daemon closes its handles until the next start has its own. */
