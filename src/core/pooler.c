@@ -7,6 +7,8 @@
 #define HELP_AFTER_US 10000000LL
 /* Between two stops in a row. Otherwise clients would wait for the second one as well. */
 #define SERVE_US 500000LL
+/* Linux repeats the data of a connection for about so long. */
+#define MARK_KEPT_US 1000000000LL
 
 /* Replaces each %a in the pattern by the name of the primary. */
 static void pooler_expand(const char *pattern, const char *name, char *ret_path, size_t size)
@@ -30,7 +32,7 @@ void pooler_find_role(const struct cluster *cluster, int32_t node_id, uint64_t p
     const struct member *member = cluster_member(cluster, primary->node_id);
     bool own = primary->node_id == node_id;
 
-    *ret_role = (struct pooler_role){ .pause_for = pause_for };
+    *ret_role = (struct pooler_role){ .pause_for = pause_for, .all_mark = cluster->format >= 2 };
     if (!member || cluster->operation.kind != OPERATION_NONE || primary->phase != PRIMARY_ACTIVE || pause_for != 0 ||
         (own && !serves))
         return;
@@ -61,18 +63,24 @@ enum pooler_task pooler_decide(const struct pooler *pooler, const struct pooler_
         return !pooler->led_at_us || now_us - pooler->led_at_us >= SERVE_US ? POOLER_PAUSE : POOLER_REST;
     if (pooler_leads(pooler, role, now_us) && (!pooler->failed || rested_us >= CHECK_EVERY_US))
         return POOLER_LEAD;
+    if (role->own && pooler->resume_due)
+        return POOLER_RESUME;
     return rested_us >= CHECK_EVERY_US ? POOLER_CHECK : POOLER_REST;
 }
 
 void pooler_observe_begin(struct pooler *pooler, const struct pooler_role *role, enum pooler_task task, int64_t now_us)
 {
     pooler->task = task;
-    if (task == POOLER_LEAD)
+    pooler->resume_due = false;
+    if (task == POOLER_LEAD) {
         pooler->leading_under = role->lead_under;
+        pooler->marked_at_us = 0;
+    }
     if (task != POOLER_PAUSE)
         return;
     pooler->paused_for = role->pause_for;
     pooler->paused_at_us = now_us;
+    pooler->marked_at_us = 0;
     pooler->led_under = (struct token){ 0 };
 }
 
@@ -103,15 +111,26 @@ void pooler_observe_loss(struct pooler *pooler)
     pooler->ended_at_us = 0;
 }
 
-void pooler_observe_config(struct pooler *pooler, const struct pooler_role *role, const char *config)
+void pooler_observe_config(struct pooler *pooler, const struct pooler_role *role, const char *config,
+                           enum pooler_mark mark, int64_t now_us)
 {
     bool led = role->config[0] && strcmp(role->config, config) == 0;
 
     if (role->own && role->config[0] && !led)
         pooler->led_under = (struct token){ 0 };
     /* The new primary has led it to itself, and resumed it. */
-    if (!role->own && led)
+    if (!role->own && role->lead_under.no != 0 && (led || mark == POOLER_MARK_SETTLED))
         pooler->paused_for = 0;
+    pooler->resume_due = role->own && mark == POOLER_MARK_PAUSING;
+    if (!pooler->resume_due)
+        pooler->marked_at_us = 0;
+    else if (pooler->marked_at_us == 0)
+        pooler->marked_at_us = now_us;
+}
+
+bool pooler_mark_is_stale(const struct pooler *pooler, int64_t now_us)
+{
+    return pooler->marked_at_us != 0 && now_us - pooler->marked_at_us >= MARK_KEPT_US;
 }
 
 bool pooler_is_ready(const struct pooler *pooler, const struct pooler_role *role)

@@ -6,6 +6,10 @@
  * again after each new connection, and after each pause of its own. If another node becomes primary, it has a new
  * token. So each pause ends, whatever happens to the node that has begun it.
  *
+ * A PAUSE may arrive after that. So a node leaves a mark in the PgBouncer first, and sends PAUSE only when the mark is
+ * confirmed. The mark stays until a RESUME has ended a pause, and the primary resumes at each check that finds it.
+ * While the mark says that no pause of raftmgr is open, a pause is an operator's, and is left alone.
+ *
  * Leases, fences and elections never wait for a PgBouncer.
  */
 #ifndef RAFTMGR_CORE_POOLER_H
@@ -19,6 +23,14 @@ enum pooler_task {
     POOLER_CHECK, /* does it answer, and with which configuration file */
     POOLER_PAUSE,
     POOLER_LEAD, /* to the primary, and resume it */
+    POOLER_RESUME,
+};
+
+/* What a PgBouncer shows about the pauses of raftmgr. */
+enum pooler_mark {
+    POOLER_MARK_NONE,    /* it has read its file since a node has left a mark */
+    POOLER_MARK_PAUSING, /* a node has paused it, or its PAUSE is under way */
+    POOLER_MARK_SETTLED, /* each pause of raftmgr has ended */
 };
 
 /* What the state of the cluster asks of this node. */
@@ -27,6 +39,7 @@ struct pooler_role {
     struct token lead_under; /* the token of the primary that accepts writes; 0: none does */
     int32_t primary;         /* that primary's node id */
     bool own;                /* it is this node */
+    bool all_mark;           /* no member runs a release that pauses without a mark */
     char config[PATH_SIZE];  /* the file with which a PgBouncer leads to it; "": the file need not change */
 };
 
@@ -39,6 +52,8 @@ struct pooler {
     uint64_t paused_for;  /* the stop for which this node has paused it; 0: it has not */
     int64_t paused_at_us; /* when that began */
     int64_t led_at_us;    /* 0: this node has not led it */
+    int64_t marked_at_us; /* since when the primary finds POOLER_MARK_PAUSING; 0: it does not */
+    bool resume_due;      /* the last check has found that mark */
     struct token led_under;
     struct token leading_under; /* of the task that runs */
 };
@@ -54,8 +69,12 @@ void pooler_observe_begin(struct pooler *pooler, const struct pooler_role *role,
 void pooler_observe_end(struct pooler *pooler, bool connected, bool done, int64_t now_us);
 /* The connection was lost while no task was running. */
 void pooler_observe_loss(struct pooler *pooler);
-/* The PgBouncer uses this configuration file. */
-void pooler_observe_config(struct pooler *pooler, const struct pooler_role *role, const char *config);
+/* The PgBouncer uses this configuration file, and has this mark. */
+void pooler_observe_config(struct pooler *pooler, const struct pooler_role *role, const char *config,
+                           enum pooler_mark mark, int64_t now_us);
+
+/* The mark is so old that its PAUSE will not arrive any more. */
+bool pooler_mark_is_stale(const struct pooler *pooler, int64_t now_us);
 
 /* The stop need not wait for this PgBouncer: its clients are paused, or it does not answer. */
 bool pooler_is_ready(const struct pooler *pooler, const struct pooler_role *role);

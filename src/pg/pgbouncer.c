@@ -2,15 +2,17 @@
  * pgbouncer.c - commands for a PgBouncer. See pgbouncer.h.
  *
  * SET conffile with RELOAD lets a running PgBouncer take another configuration file, on this host or another one.
- * PgBouncer 1.18 reports no error if it cannot load that file. But then it also keeps LOGIN_RETRY, which a file would
+ * PgBouncer 1.18 reports no error if it cannot load that file. But then it also keeps the mark, which a file would
  * have replaced.
  *
  * After a failed connection to the old primary, PgBouncer lets clients wait for server_login_retry, 15 s by default,
- * before it tries the new one. LOGIN_RETRY shortens this until the next RELOAD.
+ * before it tries the new one. The mark of core/pooler.h is a short value of this setting, until the next RELOAD.
+ * PgBouncer 1.18 does not show whether it is paused: only the answers to PAUSE and RESUME tell.
  */
 #include "pg/pgbouncer.h"
 
 #include <stdlib.h>
+#include <sys/socket.h>
 
 #include "base/text.h"
 #include "pg/connections/conn.h"
@@ -19,9 +21,11 @@
 
 #define CONNECT_MS 2000
 #define ANSWER_MS 2000
-#define COMMANDS_MAX 6
-#define LOGIN_RETRY "0.0625" /* seconds; no file has this value */
-#define SET_LOGIN_RETRY "SET server_login_retry = '" LOGIN_RETRY "'"
+#define COMMANDS_MAX 8
+#define SETTLED "0.0625" /* seconds; no file has these values */
+#define PAUSING "0.03125"
+#define SET_SETTLED "SET server_login_retry = '" SETTLED "'"
+#define SET_PAUSING "SET server_login_retry = '" PAUSING "'"
 #define COMMAND_SIZE (PATH_SIZE + 32)
 
 struct pgbouncer {
@@ -33,8 +37,13 @@ struct pgbouncer {
     void *context;
     char commands[COMMANDS_MAX][COMMAND_SIZE]; /* of the task that runs */
     uint32_t count, next;
-    bool loads;              /* the task loads a configuration file */
-    int64_t timeout_ms;      /* for each of them */
+    enum pooler_task task;
+    char wanted[PATH_SIZE]; /* the configuration file that the task loads; "": none */
+    bool trusts_mark;       /* a settled mark means that a pause is an operator's */
+    bool awaits_pause;      /* the PAUSE of an earlier mark may still arrive */
+    bool resumed;
+    enum pooler_mark mark;   /* as it was last shown or set */
+    int64_t pause_ms;        /* the time limit of PAUSE; no other command gets more */
     char problem[TEXT_SIZE]; /* of the first one that has failed */
     char config[PATH_SIZE];  /* as SHOW CONFIG told it */
     bool opens;              /* a connection, as soon as the address of its host is known */
@@ -57,6 +66,8 @@ static void pgbouncer_end(struct pgbouncer *bouncer)
         .problem = bouncer->problem,
         .connected = conn_is_idle(bouncer->conn),
         .config = bouncer->config,
+        .mark = bouncer->mark,
+        .resumed = bouncer->resumed,
     };
 
     if (!end.connected) {
@@ -76,18 +87,80 @@ static bool pgbouncer_was_needless(const char *command, const char *problem)
 
 static void pgbouncer_read_config(struct pgbouncer *bouncer, const PGresult *rows)
 {
-    bool loaded = true;
-
     for (int row = 0; row < PQntuples(rows) && PQnfields(rows) >= 2; row++) {
         const char *value = PQgetvalue(rows, row, 1);
         if (strcmp(PQgetvalue(rows, row, 0), "conffile") == 0)
             (void)text_copy(bouncer->config, sizeof bouncer->config, value);
         if (strcmp(PQgetvalue(rows, row, 0), "server_login_retry") == 0)
-            loaded = strcmp(value, LOGIN_RETRY) != 0;
+            bouncer->mark = strcmp(value, PAUSING) == 0   ? POOLER_MARK_PAUSING
+                            : strcmp(value, SETTLED) == 0 ? POOLER_MARK_SETTLED
+                                                          : POOLER_MARK_NONE;
     }
-    if (bouncer->loads && !loaded && !bouncer->problem[0])
-        (void)text_print(bouncer->problem, sizeof bouncer->problem, "could not load %s: its log says why",
-                         bouncer->config);
+}
+
+static void pgbouncer_add(struct pgbouncer *bouncer, const char *command)
+{
+    assert(bouncer->count < COMMANDS_MAX);
+    (void)text_copy(bouncer->commands[bouncer->count++], COMMAND_SIZE, command);
+}
+
+/* The commands that lead it to the primary. They depend on the mark that it has. */
+static void pgbouncer_plan_lead(struct pgbouncer *bouncer)
+{
+    bool resumes = !bouncer->trusts_mark || bouncer->mark != POOLER_MARK_SETTLED;
+    const char *set_mark = resumes ? SET_PAUSING : SET_SETTLED;
+    char set[COMMAND_SIZE];
+
+    if (bouncer->wanted[0]) {
+        (void)text_copy(set, sizeof set, "SET conffile = '");
+        for (const char *at = bouncer->wanted; *at; at++)
+            (void)text_append(set, sizeof set, *at == '\'' ? "''" : (const char[]){ *at, '\0' });
+        (void)text_append(set, sizeof set, "'");
+        pgbouncer_add(bouncer, set);
+        pgbouncer_add(bouncer, set_mark);
+        pgbouncer_add(bouncer, "RELOAD");
+        pgbouncer_add(bouncer, "SHOW CONFIG");
+    } else {
+        pgbouncer_add(bouncer, "RECONNECT");
+    }
+    pgbouncer_add(bouncer, set_mark);
+    if (resumes)
+        pgbouncer_add(bouncer, "RESUME");
+}
+
+/* The first command of a task has shown the mark. */
+static void pgbouncer_plan(struct pgbouncer *bouncer)
+{
+    bouncer->awaits_pause = bouncer->mark == POOLER_MARK_PAUSING;
+    if (bouncer->task == POOLER_LEAD) {
+        pgbouncer_plan_lead(bouncer);
+    } else if (bouncer->task == POOLER_PAUSE) {
+        pgbouncer_add(bouncer, SET_PAUSING);
+        pgbouncer_add(bouncer, "PAUSE");
+    }
+}
+
+/* Takes note of a command that was carried out, or was needless. */
+static void pgbouncer_take(struct pgbouncer *bouncer, const char *command, const PGresult *rows, bool needless)
+{
+    bool resume = strcmp(command, "RESUME") == 0;
+
+    if (strcmp(command, "SHOW CONFIG") == 0) {
+        pgbouncer_read_config(bouncer, rows);
+        if (bouncer->next == 1)
+            pgbouncer_plan(bouncer);
+        else if (bouncer->mark != POOLER_MARK_NONE && !bouncer->problem[0])
+            (void)text_print(bouncer->problem, sizeof bouncer->problem, "could not load %s: its log says why",
+                             bouncer->config);
+    } else if (strcmp(command, SET_PAUSING) == 0 || strcmp(command, SET_SETTLED) == 0) {
+        bouncer->mark = strcmp(command, SET_PAUSING) == 0 ? POOLER_MARK_PAUSING : POOLER_MARK_SETTLED;
+    } else if (resume && !needless) {
+        bouncer->resumed = true;
+        pgbouncer_add(bouncer, SET_SETTLED);
+    } else if (needless && !bouncer->awaits_pause) {
+        /* There was no pause to end, or an operator had paused it. */
+        pgbouncer_add(bouncer, SET_SETTLED);
+    }
 }
 
 /* Goes on after an error, so that a PgBouncer with a wrong file is resumed too. */
@@ -95,12 +168,13 @@ static void pgbouncer_answered(void *ctx, const struct conn_answer *answer)
 {
     struct pgbouncer *bouncer = ctx;
     const char *command = bouncer->commands[bouncer->next++];
+    bool needless = pgbouncer_was_needless(command, answer->problem);
 
-    if (answer->problem[0] && !bouncer->problem[0] && !pgbouncer_was_needless(command, answer->problem))
+    if (!answer->problem[0] || needless)
+        pgbouncer_take(bouncer, command, answer->rows, needless);
+    else if (!bouncer->problem[0])
         (void)text_print(bouncer->problem, sizeof bouncer->problem, "%.*s: %s", (int)strcspn(command, " "), command,
                          answer->problem);
-    if (answer->rows)
-        pgbouncer_read_config(bouncer, answer->rows);
     if (bouncer->next < bouncer->count && conn_is_idle(bouncer->conn))
         pgbouncer_send(bouncer);
     else
@@ -109,63 +183,59 @@ static void pgbouncer_answered(void *ctx, const struct conn_answer *answer)
 
 static void pgbouncer_send(struct pgbouncer *bouncer)
 {
-    conn_query(bouncer->conn, bouncer->commands[bouncer->next], bouncer->timeout_ms, pgbouncer_answered, bouncer);
+    const char *command = bouncer->commands[bouncer->next];
+    bool as_pause = bouncer->task == POOLER_PAUSE && (strcmp(command, "PAUSE") == 0 || bouncer->pause_ms < ANSWER_MS);
+
+    conn_query(bouncer->conn, command, as_pause ? bouncer->pause_ms : ANSWER_MS, pgbouncer_answered, bouncer);
 }
 
-static void pgbouncer_begin(struct pgbouncer *bouncer, int64_t timeout_ms)
+static void pgbouncer_begin(struct pgbouncer *bouncer, enum pooler_task task)
 {
-    bouncer->timeout_ms = timeout_ms;
+    bouncer->task = task;
     bouncer->count = bouncer->next = 0;
-    bouncer->loads = false;
+    bouncer->resumed = false;
     bouncer->problem[0] = bouncer->config[0] = '\0';
 }
 
-static void pgbouncer_add(struct pgbouncer *bouncer, const char *command)
+static void pgbouncer_run(struct pgbouncer *bouncer, enum pooler_task task, const char *first_command)
 {
-    (void)text_copy(bouncer->commands[bouncer->count++], COMMAND_SIZE, command);
+    pgbouncer_begin(bouncer, task);
+    pgbouncer_add(bouncer, first_command);
+    pgbouncer_send(bouncer);
 }
 
 void pgbouncer_check(struct pgbouncer *bouncer)
 {
-    pgbouncer_begin(bouncer, ANSWER_MS);
-    pgbouncer_add(bouncer, "SHOW CONFIG");
-    pgbouncer_send(bouncer);
+    pgbouncer_run(bouncer, POOLER_CHECK, "SHOW CONFIG");
 }
 
 void pgbouncer_pause(struct pgbouncer *bouncer, int64_t timeout_ms)
 {
-    pgbouncer_begin(bouncer, timeout_ms);
-    pgbouncer_add(bouncer, "PAUSE");
-    pgbouncer_send(bouncer);
+    bouncer->pause_ms = timeout_ms;
+    pgbouncer_run(bouncer, POOLER_PAUSE, "SHOW CONFIG");
 }
 
-void pgbouncer_lead(struct pgbouncer *bouncer, const char *config)
+void pgbouncer_lead(struct pgbouncer *bouncer, const char *config, bool trust_mark)
 {
-    char set[COMMAND_SIZE];
+    (void)text_copy(bouncer->wanted, sizeof bouncer->wanted, config);
+    bouncer->trusts_mark = trust_mark;
+    pgbouncer_run(bouncer, POOLER_LEAD, "SHOW CONFIG");
+}
 
-    pgbouncer_begin(bouncer, ANSWER_MS);
-    bouncer->loads = config[0] != '\0';
-    if (bouncer->loads) {
-        (void)text_copy(set, sizeof set, "SET conffile = '");
-        for (const char *at = config; *at; at++)
-            (void)text_append(set, sizeof set, *at == '\'' ? "''" : (const char[]){ *at, '\0' });
-        (void)text_append(set, sizeof set, "'");
-        pgbouncer_add(bouncer, set);
-        pgbouncer_add(bouncer, SET_LOGIN_RETRY);
-        pgbouncer_add(bouncer, "RELOAD");
-        pgbouncer_add(bouncer, "SHOW CONFIG");
-    } else {
-        pgbouncer_add(bouncer, "RECONNECT");
-    }
-    pgbouncer_add(bouncer, SET_LOGIN_RETRY);
-    pgbouncer_add(bouncer, "RESUME");
-    pgbouncer_send(bouncer);
+void pgbouncer_resume(struct pgbouncer *bouncer, bool settle)
+{
+    bouncer->awaits_pause = !settle;
+    pgbouncer_run(bouncer, POOLER_RESUME, "RESUME");
 }
 
 static void pgbouncer_opened(void *ctx, const struct conn_answer *answer)
 {
     struct pgbouncer *bouncer = ctx;
+    /* A reset instead of a close: otherwise the kernel would go on sending a command that was given up. */
+    const struct linger reset = { .l_onoff = 1, .l_linger = 0 };
 
+    if (conn_is_idle(bouncer->conn))
+        (void)setsockopt(PQsocket(conn_pq(bouncer->conn)), SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
     (void)text_copy(bouncer->problem, sizeof bouncer->problem, answer->problem);
     pgbouncer_end(bouncer);
 }
@@ -186,7 +256,7 @@ static void pgbouncer_resolved(void *ctx)
 
 void pgbouncer_connect(struct pgbouncer *bouncer)
 {
-    pgbouncer_begin(bouncer, CONNECT_MS);
+    pgbouncer_begin(bouncer, POOLER_CONNECT);
     conn_drop(bouncer->conn);
     bouncer->conn = NULL;
     bouncer->opens = true;

@@ -9,13 +9,16 @@
 #include <uv.h>
 
 #include "base/err.h"
+#include "core/pooler.h"
 
 struct pgbouncer;
 
 struct pgbouncer_end {
-    const char *problem; /* one line; "": the task is done. Borrowed until return */
-    bool connected;      /* the next task can use the connection */
-    const char *config;  /* after a check: the configuration file that the PgBouncer uses; otherwise "" */
+    const char *problem;   /* one line; "": the task is done. Borrowed until return */
+    bool connected;        /* the next task can use the connection */
+    const char *config;    /* after a check or a lead: the configuration file that the PgBouncer uses; otherwise "" */
+    enum pooler_mark mark; /* with config: the mark that the task has left */
+    bool resumed;          /* the task has ended a pause */
 };
 
 /* Never comes from within the call that began the task. It may begin the next one. */
@@ -37,8 +40,10 @@ void pgbouncer_check(struct pgbouncer *bouncer);
 /* Clients that begin a transaction wait from now on. Ends when all transactions have ended. */
 void pgbouncer_pause(struct pgbouncer *bouncer, int64_t timeout_ms);
 /* Loads this configuration file ("": connects anew with the present one), and lets the clients go on. It does so also
- * if the file cannot be loaded. */
-void pgbouncer_lead(struct pgbouncer *bouncer, const char *config);
+ * if the file cannot be loaded. trust_mark: a pause that the mark shows to be an operator's is left alone. */
+void pgbouncer_lead(struct pgbouncer *bouncer, const char *config, bool trust_mark);
+/* Ends a pause, and then settles the mark. settle: also if there is no pause. */
+void pgbouncer_resume(struct pgbouncer *bouncer, bool settle);
 
 /* Frees it when its handles are closed. The end of a running task is not reported. Accepts NULL. */
 void pgbouncer_close(struct pgbouncer *bouncer);

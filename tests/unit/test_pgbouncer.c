@@ -22,7 +22,8 @@ static char directory[PATH_SIZE];
 static char config[PATH_SIZE + 16];
 static struct {
     unsigned count;
-    bool connected;
+    bool connected, resumed;
+    enum pooler_mark mark;
     char problem[TEXT_SIZE], config[PATH_SIZE];
 } told;
 
@@ -31,6 +32,8 @@ static void note_end(void *context, const struct pgbouncer_end *end)
     (void)context;
     told.count++;
     told.connected = end->connected;
+    told.resumed = end->resumed;
+    told.mark = end->mark;
     (void)text_copy(told.problem, sizeof told.problem, end->problem);
     (void)text_copy(told.config, sizeof told.config, end->config);
 }
@@ -90,6 +93,29 @@ static struct pgbouncer *open_console(void)
         CU_ASSERT((text)[0] != '\0' || told.problem[0] == '\0');                                                       \
     } while (0)
 
+/* A signal pauses it without a mark: as an operator does, or as a PAUSE that arrives late. */
+static void only_marked_pauses_are_ended(struct pgbouncer *bouncer, pid_t pid)
+{
+    (void)kill(pid, SIGUSR1);
+    EXPECT_END(pgbouncer_check(bouncer), "");
+    EXPECT_END(pgbouncer_pause(bouncer, 5000), "");
+    EXPECT_END(pgbouncer_lead(bouncer, config, true), "");
+    CU_ASSERT(!told.resumed && told.mark == POOLER_MARK_SETTLED);
+    EXPECT_END(pgbouncer_lead(bouncer, config, false), ""); /* an older release may have paused it */
+    CU_ASSERT(told.resumed && told.mark == POOLER_MARK_SETTLED);
+
+    EXPECT_END(pgbouncer_pause(bouncer, 5000), "");
+    (void)kill(pid, SIGUSR2); /* the mark is left, as if its PAUSE had not arrived */
+    EXPECT_END(pgbouncer_check(bouncer), "");
+    EXPECT_END(pgbouncer_lead(bouncer, config, true), "");
+    EXPECT_END(pgbouncer_resume(bouncer, false), "");
+    CU_ASSERT(!told.resumed && told.mark == POOLER_MARK_PAUSING);
+    (void)kill(pid, SIGUSR1);
+    EXPECT_END(pgbouncer_check(bouncer), "");
+    EXPECT_END(pgbouncer_resume(bouncer, false), "");
+    CU_ASSERT(told.resumed && told.mark == POOLER_MARK_SETTLED);
+}
+
 static void a_pgbouncer_is_paused_and_led(void)
 {
     char other[PATH_SIZE + 32];
@@ -106,12 +132,13 @@ static void a_pgbouncer_is_paused_and_led(void)
     EXPECT_END(pgbouncer_pause(bouncer, 5000), "");
     EXPECT_END(pgbouncer_pause(bouncer, 5000), ""); /* an operator or an earlier daemon has paused it */
     (void)snprintf(other, sizeof other, "%s/it's.ini", directory);
-    EXPECT_END(pgbouncer_lead(bouncer, other), "could not load");
+    EXPECT_END(pgbouncer_lead(bouncer, other, true), "could not load");
     CU_ASSERT_EQUAL(link(config, other), 0);
-    EXPECT_END(pgbouncer_lead(bouncer, other), "");
+    EXPECT_END(pgbouncer_lead(bouncer, other, true), "");
     EXPECT_END(pgbouncer_check(bouncer), "");
     CU_ASSERT_STRING_EQUAL(told.config, other);
-    EXPECT_END(pgbouncer_lead(bouncer, ""), "");
+    EXPECT_END(pgbouncer_lead(bouncer, "", true), "");
+    only_marked_pauses_are_ended(bouncer, pid);
     (void)kill(pid, SIGKILL);
     (void)waitpid(pid, NULL, 0);
     RUN_UNTIL(pgbouncer_is_lost(bouncer));

@@ -69,9 +69,10 @@ static void the_primary_leads_to_itself(void)
 {
     begin();
     CU_ASSERT_STRING_EQUAL(role.config, "/etc/pgbouncer/node1.ini");
-    pooler_observe_config(&pooler, &role, role.config);
+    pooler_observe_config(&pooler, &role, role.config, POOLER_MARK_NONE, NOW);
     CU_ASSERT_EQUAL(pooler_decide(&pooler, &role, NOW), POOLER_REST);
-    pooler_observe_config(&pooler, &role, "/etc/pgbouncer/pgbouncer.ini"); /* an operator has loaded it */
+    pooler_observe_config(&pooler, &role, "/etc/pgbouncer/pgbouncer.ini", POOLER_MARK_NONE,
+                          NOW); /* an operator has loaded it */
     CU_ASSERT_EQUAL(do_task(NOW, true, true), POOLER_LEAD);
     pooler_observe_loss(&pooler); /* the PgBouncer was restarted */
     CU_ASSERT_EQUAL(do_task(NOW, true, true), POOLER_CONNECT);
@@ -162,15 +163,35 @@ static void the_old_primary_helps_after_a_while(void)
     CU_ASSERT_EQUAL(do_task(NOW + SECOND, true, true), POOLER_REST);
     CU_ASSERT_EQUAL(do_task(NOW + 5 * SECOND, true, true), POOLER_CHECK);
     struct pooler before = pooler;
-    pooler_observe_config(&pooler, &role, "/etc/pgbouncer/node2.ini"); /* B has done it */
+    pooler_observe_config(&pooler, &role, "/etc/pgbouncer/node2.ini", POOLER_MARK_NONE, NOW); /* B has done it */
     CU_ASSERT_EQUAL(do_task(NOW + 10 * SECOND, true, true), POOLER_CHECK);
     pooler = before;
-    pooler_observe_config(&pooler, &role, "/etc/pgbouncer/node1.ini");
+    pooler_observe_config(&pooler, &role, "/etc/pgbouncer/node1.ini", POOLER_MARK_NONE, NOW);
     CU_ASSERT_EQUAL(do_task(NOW + 10 * SECOND, true, true), POOLER_LEAD);
     CU_ASSERT_EQUAL(do_task(NOW + 11 * SECOND, true, true), POOLER_REST);
 }
 
+static void the_primary_resumes_while_a_pause_may_arrive(void)
+{
+    begin();
+    for (int64_t at_us = NOW + 5 * SECOND; at_us < NOW + 1000 * SECOND; at_us += 5 * SECOND) {
+        CU_ASSERT_EQUAL(do_task(at_us, true, true), POOLER_CHECK);
+        pooler_observe_config(&pooler, &role, role.config, POOLER_MARK_PAUSING, at_us);
+        CU_ASSERT_EQUAL(do_task(at_us, true, true), POOLER_RESUME);
+        CU_ASSERT_EQUAL(do_task(at_us, true, true), POOLER_REST);
+        CU_ASSERT_FALSE(pooler_mark_is_stale(&pooler, at_us));
+    }
+    CU_ASSERT(pooler_mark_is_stale(&pooler, NOW + 1005 * SECOND));
+    pooler_observe_config(&pooler, &role, role.config, POOLER_MARK_SETTLED, NOW);
+    CU_ASSERT_EQUAL(pooler_decide(&pooler, &role, NOW), POOLER_REST);
+    find_role(B, false); /* the pause may be the primary's, for a restart */
+    pooler_observe_config(&pooler, &role, role.config, POOLER_MARK_PAUSING, NOW);
+    CU_ASSERT_EQUAL(pooler_decide(&pooler, &role, NOW), POOLER_REST);
+}
+
 static const struct unit_test tests[] = {
+    { "the primary resumes at each check while a PAUSE may still arrive",
+      the_primary_resumes_while_a_pause_may_arrive },
     { "the primary leads clients to itself, again after a restart of the PgBouncer", the_primary_leads_to_itself },
     { "a standby, or a primary without a lease, only watches", others_only_watch },
     { "a switchover waits until the clients are paused", a_switchover_waits_for_the_pause },

@@ -42,14 +42,14 @@ static void poolers_set_problem(struct poolers_entry *entry, const char *name, c
     (void)text_copy(entry->problem, sizeof entry->problem, problem);
 }
 
-static void poolers_log_success(const struct poolers_entry *entry, enum pooler_task task, int64_t now_us)
+static void poolers_log_success(const struct poolers_entry *entry, enum pooler_task task, bool resumed, int64_t now_us)
 {
     const struct poolers *poolers = entry->owner;
     const char *name = pgbouncer_name(entry->bouncer);
 
     if (task == POOLER_PAUSE)
         event_log(EVENT_POOLER_PAUSED, "pooler=%s ms=%" PRId64, name, (now_us - entry->begun_us) / 1000);
-    else if (task == POOLER_LEAD)
+    else if (task == POOLER_LEAD || resumed)
         event_log(EVENT_POOLER_MOVED, "pooler=%s node=%" PRId32 " token=%" PRIu64, name, poolers->role.primary,
                   entry->memory.led_under.no);
 }
@@ -63,10 +63,10 @@ static void poolers_task_ended(void *context, const struct pgbouncer_end *end)
     bool done = end->problem[0] == '\0';
 
     pooler_observe_end(&entry->memory, end->connected, done, now_us);
-    if (end->config[0])
-        pooler_observe_config(&entry->memory, &poolers->role, end->config);
+    if (end->config[0] && (task == POOLER_CHECK || task == POOLER_LEAD))
+        pooler_observe_config(&entry->memory, &poolers->role, end->config, end->mark, now_us);
     if (done)
-        poolers_log_success(entry, task, now_us);
+        poolers_log_success(entry, task, end->resumed, now_us);
     /* A new connection does not prove that the command which failed before works now. */
     if (!done || task != POOLER_CONNECT)
         poolers_set_problem(entry, pgbouncer_name(entry->bouncer), end->problem);
@@ -145,8 +145,10 @@ static void poolers_begin_task(struct poolers_entry *entry, enum pooler_task tas
         pgbouncer_check(entry->bouncer);
     else if (task == POOLER_PAUSE)
         pgbouncer_pause(entry->bouncer, poolers_pause_ms(poolers));
+    else if (task == POOLER_RESUME)
+        pgbouncer_resume(entry->bouncer, pooler_mark_is_stale(&entry->memory, now_us));
     else
-        pgbouncer_lead(entry->bouncer, poolers->role.config);
+        pgbouncer_lead(entry->bouncer, poolers->role.config, poolers->role.all_mark);
 }
 
 static void poolers_tell_problem(struct poolers *poolers)

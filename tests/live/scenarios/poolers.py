@@ -3,6 +3,7 @@
 import copy
 import os
 import signal
+import sys
 
 from cluster import pg_bindir
 from scenarios.settings import named
@@ -225,4 +226,62 @@ def pooled_failures(trial):
         pooler.wait_led(other)
     finally:
         second.close()
+        pooler.close()
+
+
+# Carries connections to PgBouncer. A PAUSE is kept back until the file exists, as a bad link would do.
+RELAY = """
+import os, socket, sys, threading, time
+def carry(source, target):
+    try:
+        while data := source.recv(65536):
+            while b"PAUSE" in data and not os.path.exists(sys.argv[3]):
+                print("kept back", flush=True)
+                time.sleep(0.1)
+            target.sendall(data)
+    except OSError:
+        pass
+listener = socket.create_server(("", int(sys.argv[1])))
+while True:
+    ends = listener.accept()[0], socket.create_connection(("127.0.0.1", int(sys.argv[2])))
+    for pair in (ends, ends[::-1]):
+        threading.Thread(target=carry, args=pair, daemon=True).start()
+"""
+
+
+@scenario(root=True, program="pgbouncer")
+def pooled_late_pause(trial):
+    """a PAUSE that arrives after the switchover is ended; an operator's pause outlasts a switchover"""
+    pooler = Pooler(trial.cluster)
+    psql = os.path.join(pg_bindir(), "psql")
+
+    def logged(text):
+        return pooler.host.count_in(text, "pgbouncer.log")
+
+    def by_hand(command):
+        trial.cluster.client.run([psql, "-X", "-c", command, pooler.console + " dbname=pgbouncer"])
+    try:
+        trial.fault(now_us())
+        pooler.host.start([sys.executable, "-c", RELAY, str(PORT + 1), str(PORT), pooler.host.path("go")], "relay.log")
+        pooler.configure(pgbouncer=f"host={pooler.host.address} port={PORT + 1} user=raftmgr")
+        wait_for("the primary to use the relay", lambda: logged("RELOAD command issued") > 1, LED_S)
+        switch_over(trial.standbys[0])
+        pooler.wait_led(trial.standbys[0])
+        if not pooler.host.count_in("kept back", "relay.log"):
+            raise Failure("the old primary has sent no PAUSE")
+        trial.silence(11)  # the old primary has stopped caring
+        write_file(pooler.host.path("go"), "", 0o644, trial.cluster.place.owner)
+        pooler.wait_log("PAUSE command issued")
+        trial.cluster.client.run([psql, "-X", "-c", "SELECT 1", pooler.conninfo], timeout_s=2 * LED_S)
+
+        by_hand("PAUSE")
+        resumes, reloads = logged("RESUME command issued"), logged("RELOAD command issued")
+        switch_over(trial.primary)
+        wait_for("the new primary to lead the pooler", lambda: logged("RELOAD command issued") > reloads, LED_S)
+        trial.silence(11)
+        if logged("RESUME command issued") != resumes:
+            raise Failure("raftmgrd has ended the operator's pause")
+        by_hand("RESUME")
+        pooler.wait_led(trial.primary)
+    finally:
         pooler.close()
