@@ -38,6 +38,25 @@ static void the_wait_begins_with_unconfirmed_wal(void)
     CU_ASSERT_FALSE(hangs_at(4, CONFIRMED + 4, 2));
 }
 
+/* The server lists synchronous standbys first, so the one that hangs changes its row when it leaves the set. */
+static void a_standby_hangs_in_any_row(void)
+{
+    static struct pg_status seen;
+
+    begin();
+    CU_ASSERT_FALSE(hangs_at(0, CONFIRMED + 1, 1));
+    CU_ASSERT(hangs_at(2, CONFIRMED + 2, 1));
+    seen = view.pg;
+    seen.at_us++;
+    seen.walsender_count = 2;
+    seen.walsenders[1] = seen.walsenders[0];
+    seen.walsenders[0].pid = 8;
+    node_observe_walsenders(&view, &cluster, &seen, seen.at_us);
+    view.pg = seen;
+    CU_ASSERT_FALSE(node_walsender_hangs(&view, &cluster, &seen.walsenders[0]));
+    CU_ASSERT(node_walsender_hangs(&view, &cluster, &seen.walsenders[1]));
+}
+
 static void a_primary_that_flushes_nothing_blames_no_standby(void)
 {
     begin();
@@ -67,6 +86,7 @@ static void only_a_standby_that_owes_a_reply_is_watched_closely(void)
 static const struct unit_test tests[] = {
     { "only a standby that owes a reply is watched closely", only_a_standby_that_owes_a_reply_is_watched_closely },
     { "the wait begins with unconfirmed WAL", the_wait_begins_with_unconfirmed_wal },
+    { "a standby hangs in any row", a_standby_hangs_in_any_row },
     { "a primary that flushes nothing blames no standby", a_primary_that_flushes_nothing_blames_no_standby },
 };
 const struct unit_suite suite_node_walsenders = UNIT_SUITE("node_walsenders", tests);

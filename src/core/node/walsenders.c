@@ -6,16 +6,26 @@
 
 #define REPLY_PATIENCE_US 2500000 /* standbys reply every second (wal_receiver_status_interval) */
 
+static const struct walsender_reply *find_reply(const struct node_view *view, const struct walsender_status *walsender)
+{
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        if (view->replies[i].pid == walsender->pid)
+            return &view->replies[i];
+    return NULL;
+}
+
+/* A walsender changes its row when the synchronous standbys change, so it is found by its process. */
 static void observe_replies(struct node_view *view, const struct pg_status *seen, int64_t now_us)
 {
-    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+    struct walsender_reply replies[MEMBERS_MAX] = { 0 };
+
+    for (uint32_t i = 0; i < seen->walsender_count && i < MEMBERS_MAX; i++) {
         const struct walsender_status *walsender = &seen->walsenders[i];
-        struct walsender_reply *reply = &view->replies[i];
-        if (i >= seen->walsender_count) {
-            reply->pid = 0;
-            continue;
-        }
-        if (reply->pid != walsender->pid || reply->replied_us != walsender->replied_us)
+        const struct walsender_reply *known = find_reply(view, walsender);
+        struct walsender_reply *reply = &replies[i];
+        if (known && known->replied_us == walsender->replied_us)
+            *reply = *known;
+        else
             *reply =
                 (struct walsender_reply){ .pid = walsender->pid, .replied_us = walsender->replied_us, .at_us = now_us };
         if (reply->owed_since_us == 0 && lsn_cmp(walsender->flushed, seen->end) < 0) {
@@ -23,6 +33,7 @@ static void observe_replies(struct node_view *view, const struct pg_status *seen
             reply->owed = seen->end;
         }
     }
+    memcpy(view->replies, replies, sizeof replies);
 }
 
 /*
@@ -53,14 +64,6 @@ void node_observe_walsenders(struct node_view *view, const struct cluster *clust
     observe_replies(view, seen, now_us);
     if (seen->at_us != view->pg.at_us)
         observe_foreign(view, cluster, seen);
-}
-
-static const struct walsender_reply *find_reply(const struct node_view *view, const struct walsender_status *walsender)
-{
-    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
-        if (view->replies[i].pid == walsender->pid)
-            return &view->replies[i];
-    return NULL;
 }
 
 /*
