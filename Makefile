@@ -344,7 +344,7 @@ LINT_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-
 	"limits=$(MAKE) limits" "man-check=$(MAKE) man-check" "references=$(MAKE) references" "texts=$(MAKE) texts" \
 	$(foreach goal,schemas monitoring commands $(LINTERS),"$(goal)=$(MAKE) --keep-going $(PARALLEL) $(goal)")
 # The unit tests run with sanitizers. One suite takes only a sample there, and so runs without them, too.
-CORE_STEPS = "build-asan=$(MAKE) sanitized" "unit=$(MAKE) unit-asan" "unit-walk=$(MAKE) unit T=decide_node" \
+CORE_STEPS = "build-asan=$(MAKE) sanitized" "unit-walk&=$(MAKE) unit T=decide_node" "unit=$(MAKE) unit-asan" \
 	"stories=$(MAKE) stories"
 
 test: deps ## what a change must pass: lint, unit tests, stories, 1000 seeds, planted bugs, the short live tests
