@@ -99,7 +99,9 @@ class Writer(Client):
         self.pinned = pinned
         self.nodes = list(nodes)
         places = {node.name: node.host.path("sockets") if pinned else node.host.address for node in nodes}
-        targets = {node.name: f"host={places[node.name]} port={node.pg_port} user=writer dbname=app" for node in nodes}
+        # It connects again every few milliseconds, and a TLS handshake takes as long.
+        targets = {node.name: f"host={places[node.name]} port={node.pg_port} user=writer dbname=app sslmode=disable"
+                   for node in nodes}
         self.start_writer(targets, "--pause-ms", str(pause_ms), "--limit-ms", str(limit_ms),
                           *(["--pinned"] if pinned else []))
 

@@ -15,7 +15,8 @@
  * Pinned to one host (--pinned) it waits there for as long as that host is a standby and writes as soon as it is not:
  * two such writers that are acknowledged at the same time prove two primaries.
  *
- * As an application (--application) it has no limits of its own: those of the connection string count.
+ * As an application (--application) it has the limits of the connection string. It also gives a connection up that is
+ * silent for 8 s, as a driver does: the kernel of a frozen host keeps it open.
  */
 #include <errno.h>
 #include <getopt.h>
@@ -36,7 +37,7 @@
 #define NAME_CHARS "abcdefghijklmnopqrstuvwxyz0123456789_-"
 #define USAGE                                                                                                          \
     "writer --out FILE --host NAME=CONNINFO... [--first ID] [--pause-ms N] [--limit-ms N] [--pinned | --application]"
-#define PATIENCE_US 3600000000
+#define PATIENCE_US 8000000
 #define ROUND_PAUSE_US 20000 /* between two rounds over hosts that all refused */
 
 struct host {
@@ -309,8 +310,11 @@ static void write_rows(struct writer *writer)
                 drop(writer, host, "send");
                 break;
             }
-            if (!finish_row(writer, host, now_us() + writer->limit_us))
+            if (!finish_row(writer, host, now_us() + writer->limit_us)) {
+                if (writer->application)
+                    drop(writer, host, "late");
                 break;
+            }
             pause_us(writer->pause_us);
         }
     }

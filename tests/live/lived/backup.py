@@ -7,7 +7,7 @@ import shutil
 from cluster import pg_bindir, server_major
 from shell import Failure, wait_for, write_file
 
-ARCHIVE_S = 30      # for the archiver to catch up
+ARCHIVE_S = 30      # for the archiver to take one more file
 RECOVERY_S = 90
 RENEW_SEGMENTS = 40  # a cluster that serves many scenarios gets a new backup after so much WAL
 TABLES = ("public.live_rows", "shop.live_rows")
@@ -74,20 +74,18 @@ class Repository:
             self.back_up(primary)
 
     def archive_the_present(self, primary):
-        """Ends the present segment. Returns what the archiver has not done in its time, or an empty text."""
+        """Ends the present segment. Returns what the archiver does not get on with, or an empty text."""
         last = primary.value("SELECT pg_walfile_name(pg_switch_wal())")
 
-        def archived():
-            ready = primary.sql("SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$'"
-                                f" AND name COLLATE \"C\" <= '{last}.ready' ORDER BY 1")
-            if ready:
-                raise Failure(f"{len(ready)} files are left, the first is {ready[0][0]}")
-            return True
-        try:
-            wait_for(f"the archiver of {primary.name}", archived, ARCHIVE_S, 0.3)
-            return ""
-        except Failure as failure:
-            return f"; {failure}"
+        def waiting():
+            return primary.sql("SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ '(ready|queued)$'"
+                               f" AND name COLLATE \"C\" <= '{last}.ready' ORDER BY 1")
+        while left := waiting():
+            try:
+                wait_for(f"the archiver of {primary.name}", lambda: len(waiting()) < len(left), ARCHIVE_S, 0.5)
+            except Failure as failure:
+                return f"; {failure}: {len(left)} files are left, the first is {left[0][0]}"
+        return ""
 
     def query(self, query):
         return self.host.run([os.path.join(self.cluster.pg, "psql"), "-XAtq", "-h", self.restored, "-p", "5432", "-U",
