@@ -62,8 +62,8 @@ LIBS_ALL = $(LIB_RAFT) $(LIB_UV) $(LIB_LZ4) $(LIB_TLS) $(LIB_PQ) $(LIB_JSON) $(L
 
 # --- what there is to build ------------------------------------------------------------------------------------------
 
-# Of these two files, one takes the place of the other.
-LEFT_OUT := src/http/$(if $(filter no,$(HTTP)),server,absent).c
+# Of two files, one takes the place of the other. The fence is a part of PostgreSQL's server: tools/fence.mk.
+LEFT_OUT := src/http/$(if $(filter no,$(HTTP)),server,absent).c src/fence/%
 sources = $(sort $(filter-out $(LEFT_OUT),$(wildcard src/$(1)/*.c src/$(1)/*/*.c)))
 objects = $(patsubst src/%.c,$(BUILD)/obj/%.o,$(call sources,$(1)))
 tests = $(patsubst tests/%.c,$(BUILD)/test/%.o,$(sort $(wildcard tests/$(1)/*.c)))
@@ -115,7 +115,9 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 	sim-many sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
 
-all: $(BINS) ## build raftmgrd, rmctl and raftmgr-guard into build/bin
+include tools/fence.mk
+
+all: $(BINS) ## build raftmgrd, rmctl, raftmgr-guard and the fence module into build/bin
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## /{printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -201,7 +203,7 @@ purity: $(CORE) ## core's objects may need nothing but what tests/lint/core-symb
 	@$(if $(SANITIZE),echo "purity: look at objects without sanitizers"; false,:)
 	@tools/purity.sh tests/lint/core-symbols.txt $(CORE)
 
-hdr-check: $(patsubst %,$(BUILD)/lint/%.alone,$(HEADERS)) ## every header compiles alone
+hdr-check: $(patsubst %,$(BUILD)/lint/%.alone,$(filter-out $(FENCE_UNCHECKED),$(HEADERS))) ## every header compiles alone
 	@echo "hdr-check: $(words $(HEADERS)) headers compile alone"
 
 $(BUILD)/lint/%.h.alone: %.h | need-deps $(COMMANDS)
@@ -322,7 +324,7 @@ pg13 pg14 pg15 pg16 pg17 pg18 pg19: ## fetch that PostgreSQL for `make live POST
 test-matrix: deps ## the short live tests with each PostgreSQL of MAJORS="13 15 17 18 19"
 	+@$(MAKE) $(PARALLEL) all helpers
 	@tools/tally.sh $(BUILD)/log $(foreach major,$(MAJORS),\
-		"pg$(major)=tools/postgres.sh $(major) && tests/live/run --quick --pg $(major)" \
+		"pg$(major)=tools/postgres.sh $(major) && $(MAKE) helpers && tests/live/run --quick --pg $(major)" \
 		"pg$(major)-slots=tests/live/run --pg $(major) logical-slot")
 
 demo: ## a cluster on this machine that loses its primary before your eyes; sets up what it needs
@@ -399,6 +401,7 @@ part = $(word $(1),$(subst :, ,$(file)))
 man_file = share/man/man$(subst .,,$(suffix $(1)))/$(notdir $(1))
 # What is installed: the file, its place below $(DESTDIR)$(PREFIX), its mode.
 INSTALLED := $(foreach bin,$(BINS),$(bin):bin/$(notdir $(bin)):755) \
+	$(foreach fence,$(FENCES),$(fence):lib/raftmgr/$(notdir $(fence)):644) \
 	$(foreach page,$(MAN_PAGES),$(page):$(call man_file,$(page)):644) \
 	docs/reference/raftmgr.conf.sample:share/doc/raftmgr/examples/raftmgr.conf.sample:644 \
 	packaging/raftmgr.logrotate:share/doc/raftmgr/examples/logrotate:644 \
@@ -420,7 +423,7 @@ install: all ## install programs, unit, manual and completion below $(DESTDIR)$(
 
 uninstall: ## remove what install has put there
 	rm -f $(foreach file,$(INSTALLED),$(INSTALL_ROOT)/$(call part,2))
-	rm -rf $(INSTALL_ROOT)/share/doc/raftmgr
+	rm -rf $(INSTALL_ROOT)/share/doc/raftmgr $(INSTALL_ROOT)/lib/raftmgr
 
 deb: ## build a Debian package in build/; installs what that needs
 	@tools/deps.sh package
@@ -438,7 +441,7 @@ dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 	@echo $(BUILD)/raftmgr-$(VERSION).tar.gz
 
 clean: ## remove what was built, but for the fetched libraft
-	rm -rf $(addprefix $(BUILD)/,obj bin gen test lint log deb sanitized asan clang cover) $(wildcard $(BUILD)/raftmgr[-_]*)
+	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb sanitized asan clang cover) $(wildcard $(BUILD)/raftmgr[-_]*)
 
 include tools/docs.mk tools/lint.mk tools/upgrade.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)

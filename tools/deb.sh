@@ -28,18 +28,18 @@ raftmgr ($VERSION) unstable; urgency=medium
 LOG
 }
 
-# Debian 12 has no libraft that will do: the one that `make deps` builds is linked statically.
-profile=
+# Debian 12 has no libraft that will do: the one that `make deps` builds is linked statically. It also brings
+# the server's headers.
+profile=--build-profiles=pkg.raftmgr.unpacked-headers
 unnamed=
 [ -n "${DEBEMAIL-}" ] || unnamed=--suppress-tags=bogus-mail-host,bogus-mail-host-in-debian-changelog
 if [ -e "$HERE/build/deps/libraft/version" ]; then
-    profile=--build-profiles=pkg.raftmgr.bundled-libraft
+    profile=$profile,pkg.raftmgr.bundled-libraft
 fi
 
 copy_tree
-[ -z "$profile" ] || ln -s "$HERE/build/deps" "$TREE/build/deps"
-# shellcheck disable=SC2086 # one word or none
-(cd "$TREE" && dpkg-buildpackage --build=binary --no-sign $profile) >"$ROOT/log" 2>&1 || {
+[ ! -d "$HERE/build/deps" ] || ln -s "$HERE/build/deps" "$TREE/build/deps"
+(cd "$TREE" && dpkg-buildpackage --build=binary --no-sign "$profile") >"$ROOT/log" 2>&1 || {
     tail -n 30 "$ROOT/log" >&2
     echo "deb: could not build the package, see $ROOT/log" >&2
     exit 1

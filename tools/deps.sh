@@ -12,7 +12,7 @@ NAME=deps
 HERE=$(cd "$(dirname "$0")/.." && pwd)
 CREATECLUSTER=/etc/postgresql-common/createcluster.conf
 RELEASE=$(sed -n 's/^VERSION_ID="\{0,1\}\([0-9]*\).*/\1/p' /etc/os-release)
-BUILD_PACKAGES="gcc make pkg-config libuv1-dev libjansson-dev libssl-dev liblz4-dev libpq-dev libmicrohttpd-dev"
+BUILD_PACKAGES="gcc make pkg-config libuv1-dev libjansson-dev libssl-dev liblz4-dev libpq-dev libmicrohttpd-dev libkrb5-dev"
 LIBRAFT_PACKAGES="dpkg-dev autoconf automake libtool ca-certificates debian-archive-keyring"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
 TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema mandoc curl pgbackrest"
@@ -104,7 +104,10 @@ absent=$(missing $wanted)
 if [ "${1-}" != package ]; then
     server=$(server_package)
     [ -z "$server" ] || install_server "$server"
+elif ! ls /usr/lib/postgresql/*/bin/pg_config >/dev/null 2>&1; then
+    install postgresql-client # it has PGXS, which builds the fence
 fi
+"$HERE/tools/server-headers.sh" fetch
 if [ -z "${1-}" ]; then
     client=$(client_package)
     [ -z "$client" ] || install "$client"

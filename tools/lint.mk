@@ -19,7 +19,7 @@ lint-list:
 # The tree is searched only for these goals.
 ifneq ($(filter $(LINTERS) tidy,$(MAKECMDGOALS)),)
 new_files = $(shell BUILD=$(BUILD) tools/new-files.sh $(1))
-NEW_C := $(call new_files,c)
+NEW_C := $(filter-out $(FENCE_UNCHECKED),$(call new_files,c))
 NEW_PYTHON := $(call new_files,python)
 NEW_SHELL := $(call new_files,shell)
 # Each version of clang-tidy has other checks under the same patterns.

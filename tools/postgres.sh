@@ -64,6 +64,7 @@ unpack_from_debian() {
     *) backup= ;;
     esac
     packages=$(with_libraries "postgresql-$MAJOR" "postgresql-client-$MAJOR" ${backup:+"$backup"})
+    packages="$packages postgresql-server-dev-$MAJOR" # the headers for the fence, without their compilers
     mkdir -p "$ROOT/packages"
     [ "$(id -u)" -ne 0 ] || chown _apt "$ROOT/packages"
     say "fetching PostgreSQL $MAJOR of Debian's $releases from $MIRROR"
@@ -95,7 +96,7 @@ install_from_conda_forge() {
 
 if [ -x "/usr/lib/postgresql/$MAJOR/bin/pg_rewind" ]; then
     PREFIX=/usr/lib/postgresql/$MAJOR
-elif [ ! -x "$PREFIX/bin/pg_rewind" ]; then
+elif [ ! -x "$PREFIX/bin/pg_rewind" ] || [ -z "$("$HERE/tools/server-headers.sh" find "$PREFIX/bin/pg_config")" ]; then
     rm -rf "$PREFIX" "$TREE"
     if [ -n "$releases" ]; then
         unpack_from_debian

@@ -1,0 +1,151 @@
+/*
+ * lease.c - reads the lease from the page that daemon and guard share.
+ *
+ * The fence closes when a guard without a grace would begin to stop the server. So it needs nothing that a daemon of an
+ * older release does not write.
+ *
+ * If daemon and guard both die, the next daemon makes a new page, and nobody takes a pause or a long lease back on the
+ * old one. So a page counts only while guard.lock has been read within SEARCH_EVERY_US. That is less than any lease
+ * that a new page can hold.
+ */
+#include "fence/parts.h"
+
+#include <miscadmin.h>
+#include <pgstat.h>
+#include <storage/latch.h>
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "guard/fds.h"
+#include "guard/page_layout.h"
+
+#define SEARCH_EVERY_US 100000
+#define SLEEP_MS_MAX 25
+
+static char lock_path[MAXPGPATH];
+static struct guard_page *page;
+static uint64 page_inode;
+
+int64 fence_now_us(void)
+{
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_BOOTTIME, &now);
+    return (int64)now.tv_sec * 1000000 + now.tv_nsec / 1000;
+}
+
+static bool page_is_ours(const struct guard_page *found)
+{
+    struct stat ours;
+    struct stat named;
+
+    return found->magic == GUARD_PAGE_MAGIC && found->version == GUARD_PAGE_VERSION &&
+           memchr(found->data_directory, '\0', sizeof found->data_directory) && stat(DataDir, &ours) == 0 &&
+           stat(found->data_directory, &named) == 0 && ours.st_dev == named.st_dev && ours.st_ino == named.st_ino;
+}
+
+static bool page_map(int fd)
+{
+    struct stat file;
+
+    int seals = fcntl(fd, F_GET_SEALS);
+    if (seals < 0 || !(seals & F_SEAL_SHRINK) || fstat(fd, &file) < 0 || file.st_size != GUARD_PAGE_BYTES)
+        return false;
+    struct guard_page *found = mmap(NULL, GUARD_PAGE_BYTES, PROT_READ, MAP_SHARED, fd, 0);
+    if (found == MAP_FAILED)
+        return false;
+    if (!page_is_ours(found)) {
+        (void)munmap(found, GUARD_PAGE_BYTES);
+        return false;
+    }
+    struct guard_page *old = page;
+    page = found;
+    page_inode = file.st_ino;
+    if (old)
+        (void)munmap(old, GUARD_PAGE_BYTES);
+    return true;
+}
+
+/* Takes the page of this process. False: it is no guard of this server, or has ended. */
+static bool page_take(int32 pid)
+{
+    char path[48];
+    struct stat file;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/fd/%d", pid, GUARD_FD_PAGE);
+    if (pid <= 0 || stat(path, &file) < 0 || !S_ISREG(file.st_mode) || file.st_size != GUARD_PAGE_BYTES)
+        return false;
+    if (page && file.st_ino == page_inode)
+        return true;
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0)
+        return false;
+    bool mapped = page_map(fd);
+    (void)close(fd);
+    return mapped;
+}
+
+static int32 read_guard_pid(void)
+{
+    char text[32];
+
+    int fd = open(lock_path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return 0;
+    ssize_t got = read(fd, text, sizeof text - 1);
+    (void)close(fd);
+    text[got > 0 ? got : 0] = '\0';
+    return (int32)strtol(text, NULL, 10);
+}
+
+/* While no guard runs, the last page stays in force: the daemon may still write to it. */
+static void search_page(int64 now_us)
+{
+    int32 pid = read_guard_pid();
+
+    if (page_take(pid)) {
+        fence_shared->guard_pid = pid;
+        fence_shared->page_inode = page_inode;
+    }
+    fence_shared->search_again_us = now_us + SEARCH_EVERY_US;
+}
+
+bool fence_lease_begin(const char *runtime_directory)
+{
+    (void)snprintf(lock_path, sizeof lock_path, "%s/guard.lock", runtime_directory);
+    search_page(fence_now_us());
+    return page != NULL;
+}
+
+bool fence_lease_holds(void)
+{
+    int64 now_us = fence_now_us();
+    uint64 sequence;
+    uint32 mode;
+    int64 closes_us;
+
+    if (now_us >= fence_shared->search_again_us)
+        search_page(now_us);
+    if (page_inode != fence_shared->page_inode && !page_take(fence_shared->guard_pid))
+        return false;
+    do {
+        sequence = page->sequence;
+        const struct guard_slot *slot = &page->slots[sequence % 2];
+        mode = slot->mode;
+        closes_us = slot->kill_at_us - slot->fast_time_us;
+    } while (sequence != page->sequence);
+    return mode == GUARD_PAUSED || (mode == GUARD_PRIMARY && now_us < closes_us);
+}
+
+/* The process's latch stays as it is: the caller may have its own reason to wait for it. */
+void fence_lease_sleep(int64 since_us)
+{
+    int64 waited_ms = (fence_now_us() - since_us) / 1000;
+
+    (void)WaitLatch(NULL, WL_TIMEOUT | WL_POSTMASTER_DEATH, (long)Min(1 + waited_ms / 4, SLEEP_MS_MAX),
+                    PG_WAIT_EXTENSION);
+}

@@ -1,0 +1,106 @@
+/*
+ * module.c - the fence: a module in the server that keeps a primary without a lease from answering its clients.
+ *
+ * The guard can only kill, and comes too late after a thaw. Here each process looks at the lease itself (lease.c),
+ * before it sends (output.c) and before it commits (commit.c). standby.c checks who confirms commits.
+ *
+ * raftmgrd names the module on the command line of the server, and no file does. So a copy of the data directory, a
+ * start by hand and single-user mode know nothing of it. Nothing here may keep a server from starting.
+ */
+#include "fence/parts.h"
+
+#include <fmgr.h>
+#include <miscadmin.h>
+#include <utils/guc.h>
+
+#include <sys/mman.h>
+
+#include "fence/protocol.h"
+
+#define LIBRARIES "shared_preload_libraries"
+
+PG_MODULE_MAGIC;
+
+#if PG_VERSION_NUM < 160000
+void _PG_init(void);
+#endif
+
+struct fence_shared *fence_shared;
+
+static char *state_setting;
+static char *written_setting;
+
+/*
+ * raftmgrd has added this library to the operator's list, in double quotes. If the list in effect differed from that of
+ * the files, each reload would log an error and ask for a restart.
+ */
+static void restore_libraries(void)
+{
+    char *list = pstrdup(shared_preload_libraries_string);
+    size_t length = strlen(list);
+
+    if (length < 2 || list[length - 1] != '"')
+        return;
+    list[length - 1] = '\0';
+    char *own = strrchr(list, '"');
+    if (!own || !strstr(own, "/" FENCE_LIBRARY))
+        return;
+    *(own > list ? own - 1 : own) = '\0';
+    SetConfigOption(LIBRARIES, list, PGC_POSTMASTER, PGC_S_ARGV);
+}
+
+/* raftmgrd asks several times a second, so a wait for the standbys also ends when no client looks. */
+static const char *show_state(void)
+{
+    static char text[sizeof FENCE_ON + 16];
+
+    if (!fence_shared || !fence_shared->in_force)
+        return "off";
+    (void)fence_commits_are_confirmed();
+    (void)snprintf(text, sizeof text, FENCE_ON "%d", MyProcPid);
+    return text;
+}
+
+/* `rmctl detach` empties raftmgr's settings file. The postmaster speaks for sessions that are too busy to reload. */
+static void assign_written(const char *value, void *extra)
+{
+    (void)extra;
+    if (fence_shared && !IsUnderPostmaster && !value[0])
+        fence_shared->in_force = false;
+}
+
+static bool open_fence(const char *runtime_directory)
+{
+    void *shared = mmap(NULL, sizeof *fence_shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+    if (shared == MAP_FAILED)
+        return false;
+    fence_shared = shared;
+    fence_shared->in_force = written_setting[0] && fence_lease_begin(runtime_directory);
+    return fence_shared->in_force;
+}
+
+void _PG_init(void)
+{
+    /* The operator may name another copy of this library. */
+    void **loaded = find_rendezvous_variable(FENCE_STATE_SETTING);
+
+    if (!process_shared_preload_libraries_in_progress || !IsPostmasterEnvironment || *loaded)
+        return;
+    *loaded = &fence_shared;
+    DefineCustomStringVariable(FENCE_STATE_SETTING, "Whether raftmgr's fence is in force.", NULL, &state_setting, "off",
+                               PGC_INTERNAL, GUC_DISALLOW_IN_FILE, NULL, NULL, show_state);
+    DefineCustomStringVariable("raftmgr.written", "Number of the present version of raftmgr's settings file.", NULL,
+                               &written_setting, "", PGC_SIGHUP, 0, NULL, assign_written, NULL);
+    restore_libraries();
+    const char *runtime_directory = getenv(FENCE_DIRECTORY_VARIABLE);
+    if (!runtime_directory || !open_fence(runtime_directory)) {
+        ereport(LOG, (errmsg("raftmgr's fence is not in force"),
+                      errdetail("raftmgrd has not started this server, or its guard was not found.")));
+        return;
+    }
+    fence_output_begin();
+    fence_commit_begin();
+    fence_standby_begin();
+    ereport(LOG, (errmsg("raftmgr's fence is in force")));
+}

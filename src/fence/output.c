@@ -1,0 +1,157 @@
+/*
+ * output.c - a primary without a lease sends nothing to a client, and admits no new one.
+ *
+ * All output of a session passes PqCommMethods: rows, "committed", COPY, notifications, decoded changes. The lease is
+ * checked after the bytes were made and before they leave. So they were true at a moment at which no other primary
+ * could exist, however long the process is frozen between the check and the send.
+ *
+ * Bytes leave at a flush, or when PostgreSQL's buffer overflows. Messages that certainly fit need no check.
+ */
+#include "fence/parts.h"
+
+#include <access/xlog.h>
+#include <libpq/auth.h>
+#include <libpq/libpq.h>
+#include <miscadmin.h>
+#include <replication/walsender.h>
+#include <storage/ipc.h>
+#include <storage/pmsignal.h>
+
+#include <signal.h>
+#include <sys/socket.h>
+
+#define BUFFER_BYTES 8192 /* PQ_SEND_BUFFER_SIZE: the buffer is never smaller */
+#define HEADER_BYTES 5
+#define SMALL_BYTES 1024         /* an early flush for such a message costs less than a check for each */
+#define LOGIN_PATIENCE_US 500000 /* well below the shortest connect_timeout of libpq */
+#define END_PATIENCE_US 100000   /* for the last words of a session that is being ended */
+#define DAEMON_NAME "raftmgr"
+
+static ClientAuthentication_hook_type next_authentication;
+static const PQcommMethods *next_methods;
+static PQcommMethods methods;
+static size_t buffered; /* the buffer holds at most so many bytes; BUFFER_BYTES: not known */
+static bool exempt;
+static bool cut_off;
+
+bool fence_output_is_exempt(void)
+{
+    return exempt;
+}
+
+static bool needs_no_lease(void)
+{
+    return !fence_shared->in_force || RecoveryInProgress();
+}
+
+/* The postmaster's death ends the waits of all commits, too. */
+static bool output_may_leave(void)
+{
+    return exempt || cut_off || (fence_lease_holds() && PostmasterIsAlive() && fence_commits_are_confirmed()) ||
+           needs_no_lease();
+}
+
+/* PostgreSQL says its last words from within the handler of SIGQUIT. */
+static bool must_end_at_once(void)
+{
+    sigset_t blocked;
+
+    return fence_commit_is_in_doubt() || !PostmasterIsAlive() ||
+           (sigprocmask(SIG_BLOCK, NULL, &blocked) == 0 && sigismember(&blocked, SIGQUIT) == 1);
+}
+
+/* A session that cannot wait loses its connection. PostgreSQL then finds that its sends fail. */
+static void await_permission(void)
+{
+    if (likely(output_may_leave()))
+        return;
+    int64 since_us = fence_now_us();
+    do {
+        bool ends = ProcDiePending || proc_exit_inprogress;
+        if (must_end_at_once() || (ends && fence_now_us() - since_us >= END_PATIENCE_US)) {
+            (void)shutdown(MyProcPort->sock, SHUT_RDWR);
+            cut_off = true;
+            return;
+        }
+        fence_lease_sleep(since_us);
+    } while (!output_may_leave());
+}
+
+static int output_flush(void)
+{
+    await_permission();
+    int result = next_methods->flush();
+    buffered = result == 0 && !next_methods->is_send_pending() ? 0 : BUFFER_BYTES;
+    return result;
+}
+
+static int output_flush_if_writable(void)
+{
+    if (next_methods->is_send_pending())
+        await_permission();
+    return next_methods->flush_if_writable();
+}
+
+static int output_put(char type, const char *bytes, size_t length)
+{
+    size_t size = HEADER_BYTES + length;
+
+    if (unlikely(am_walsender))
+        fence_standby_note_message(type);
+    if (unlikely(buffered + size >= BUFFER_BYTES)) {
+        if (size > SMALL_BYTES)
+            await_permission();
+        else if (output_flush() != 0)
+            return EOF;
+    }
+    buffered = Min(buffered + size, BUFFER_BYTES);
+    return next_methods->putmessage(type, bytes, length);
+}
+
+/* This enlarges the buffer, and sends nothing. */
+static void output_put_without_send(char type, const char *bytes, size_t length)
+{
+    buffered = BUFFER_BYTES;
+    next_methods->putmessage_noblock(type, bytes, length);
+}
+
+/* With this code, libpq tries its next host. */
+static void admit_or_refuse(void)
+{
+    int64 since_us = fence_now_us();
+
+    while (!fence_lease_holds() && !needs_no_lease()) {
+        if (fence_now_us() - since_us >= LOGIN_PATIENCE_US)
+            ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("this primary has no lease of its cluster"),
+                            errdetail("Another node may be the primary by now."),
+                            errhint("Try again, or run \"rmctl status\".")));
+        fence_lease_sleep(since_us);
+        CHECK_FOR_INTERRUPTS();
+    }
+}
+
+static void authenticated(Port *port, int status)
+{
+    if (next_authentication)
+        next_authentication(port, status);
+    if (status != STATUS_OK || !fence_shared->in_force)
+        return;
+    exempt = (am_walsender && !am_db_walsender) ||
+             (port->application_name && strcmp(port->application_name, DAEMON_NAME) == 0);
+    if (!exempt)
+        admit_or_refuse();
+    next_methods = PqCommMethods;
+    methods = *next_methods;
+    methods.flush = output_flush;
+    methods.flush_if_writable = output_flush_if_writable;
+    methods.putmessage = output_put;
+    methods.putmessage_noblock = output_put_without_send;
+    buffered = next_methods->is_send_pending() ? BUFFER_BYTES : 0;
+    PqCommMethods = &methods;
+}
+
+void fence_output_begin(void)
+{
+    next_authentication = ClientAuthentication_hook;
+    ClientAuthentication_hook = authenticated;
+}

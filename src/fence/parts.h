@@ -1,0 +1,75 @@
+/*
+ * parts.h - what the files of the fence share. module.c says what the fence is.
+ *
+ * This code runs in PostgreSQL's processes, and follows PostgreSQL's rules for errors and memory.
+ */
+#ifndef RAFTMGR_FENCE_PARTS_H
+#define RAFTMGR_FENCE_PARTS_H
+
+#include <postgres.h>
+
+#include <stdatomic.h>
+
+#define FENCE_ADDRESS_SIZE 48
+
+/* Memory that all processes of one server share. */
+struct fence_shared {
+    _Atomic bool in_force; /* false for good once `rmctl detach` has given the server up */
+
+    /* lease.c */
+    _Atomic int32 guard_pid;
+    _Atomic uint64 page_inode;     /* of the page of the newest guard that any process has found */
+    _Atomic int64 search_again_us; /* then one process looks for a newer one */
+
+    /* commit.c */
+    _Atomic uint32 doubts;      /* commits whose wait is being ended, and that are not in `unconfirmed` yet */
+    _Atomic uint64 unconfirmed; /* the standbys must have this position before any output; 0: none */
+
+    /* standby.c: only shown to people, so a mix of two refusals does no harm */
+    _Atomic int64 refused_at_us;
+    int32 refused_pid;
+    char refused_address[FENCE_ADDRESS_SIZE];
+    char refused_name[NAMEDATALEN];
+};
+
+extern struct fence_shared *fence_shared;
+
+/* --- lease.c --- */
+
+/* CLOCK_BOOTTIME. */
+int64 fence_now_us(void);
+
+/* Finds the guard's page, in the postmaster. False: there is none. */
+bool fence_lease_begin(const char *runtime_directory);
+
+/* The node has a lease at this moment, or failover is paused. */
+bool fence_lease_holds(void);
+
+/* Sleeps between two looks at the lease, the longer the longer the wait has lasted. */
+void fence_lease_sleep(int64 since_us);
+
+/* --- output.c --- */
+
+void fence_output_begin(void);
+
+/* This process serves raftmgrd or a standby, which must work without a lease. */
+bool fence_output_is_exempt(void);
+
+/* --- commit.c --- */
+
+void fence_commit_begin(void);
+
+/* No commit is visible whose wait for the standbys has ended too early. */
+bool fence_commits_are_confirmed(void);
+
+/* This process itself keeps the fence closed until its commit has ended. */
+bool fence_commit_is_in_doubt(void);
+
+/* --- standby.c --- */
+
+void fence_standby_begin(void);
+
+/* A walsender sends a message of this type. Ends a connection that would confirm commits in a standby's place. */
+void fence_standby_note_message(char type);
+
+#endif

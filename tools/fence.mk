@@ -1,0 +1,30 @@
+# The fence, a module of PostgreSQL: one file for each major version whose headers are there. src/fence/Makefile builds it.
+
+# MAJOR:PG_CONFIG:HEADERS:PGXS for each server of this system, or for PG_CONFIG=PATH. Tests also use the fetched ones.
+FENCE_SYSTEM := $(shell tools/server-headers.sh find $(PG_CONFIG))
+FENCE_FETCHED := $(wildcard build/deps/postgresql-*/bin/pg_config $(if $(PG_BINDIR),$(PG_BINDIR)/pg_config))
+FENCE_SERVERS := $(FENCE_SYSTEM) $(if $(FENCE_FETCHED),$(shell tools/server-headers.sh find $(FENCE_FETCHED)))
+
+fence_part = $(word $(1),$(subst :, ,$(2)))
+fence_files = $(sort $(foreach server,$(1),$(BUILD)/bin/raftmgr-fence-$(call fence_part,1,$(server)).so))
+FENCES := $(call fence_files,$(FENCE_SYSTEM))
+
+all: $(FENCES)
+helpers: $(call fence_files,$(FENCE_SERVERS))
+
+# The flags that PostgreSQL was built with may be those of another compiler. Its headers need the first two.
+FENCE_CFLAGS = -fno-strict-aliasing -fwrapv $(CSTD) -Wall -Wextra -Wshadow -Wvla $(OPT) $(HARDEN) $(CFLAGS) $(WERROR)
+
+$(BUILD)/bin/raftmgr-fence-%.so: SERVER = $(firstword $(filter $*:%,$(FENCE_SERVERS)))
+$(BUILD)/bin/raftmgr-fence-%.so: $(wildcard src/fence/*) src/guard/page_layout.h src/guard/fds.h
+	@mkdir -p $(@D) $(BUILD)/fence/$*
+	$(call says,PGXS)
+	$(Q)$(MAKE) $(if $(V),,-s) --no-print-directory -C $(BUILD)/fence/$* -f $(CURDIR)/src/fence/Makefile \
+		PG_CONFIG=$(call fence_part,2,$(SERVER)) includedir_server=$(call fence_part,3,$(SERVER)) \
+		PGXS=$(call fence_part,4,$(SERVER)) CC="$(CC)" \
+		CFLAGS="$(FENCE_CFLAGS) -isystem $(call fence_part,3,$(SERVER))" LDFLAGS="-Wl,-z,relro,-z,now $(LDFLAGS)" rpath=
+	$(Q)install -m 755 $(BUILD)/fence/$*/fence.so $@
+
+# The linters need the headers, too.
+FENCE_UNCHECKED := $(if $(strip $(FENCE_SERVERS)),,src/fence/%)
+$(BUILD)/lint/src/fence/%: CFLAGS_ALL += $(foreach server,$(firstword $(FENCE_SERVERS)),-isystem $(call fence_part,3,$(server)))
