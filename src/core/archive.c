@@ -49,6 +49,15 @@ void archive_note_gap(struct archive_mark *mark, struct lsn segment, uint64_t se
     mark->gap_to = lsn_max(mark->gap_to, (struct lsn){ segment.at + segment_bytes });
 }
 
+void archive_note_doubted(struct archive_mark *mark, const char *name)
+{
+    if (mark->doubted[0] && mark->doubter.no != mark->timeline.no)
+        return;
+    memset(mark->doubted, 0, sizeof mark->doubted);
+    (void)text_copy(mark->doubted, sizeof mark->doubted, name);
+    mark->doubter = name[0] ? mark->timeline : (struct timeline){ 0 };
+}
+
 static void archive_observe(struct archive_rounds *rounds, const struct archiver_look *look, int64_t now_us)
 {
     /* The counters begin anew after a crash, and when an operator resets them. */

@@ -6,8 +6,9 @@
  *
  * The archive may have some of these files already, and a command with `test ! -f` refuses them. PostgreSQL would try
  * the first one for ever, and archive nothing else. So a refused file is put aside. An archive that is down looks the
- * same. Therefore the file is offered again, and counts as archived only if it is refused each time right after the
- * archive has taken a segment.
+ * same. Therefore the file is offered again, until it is refused each time right after the archive has taken a segment.
+ * Then it counts as archived if the archive's copy can be read and is equal. Otherwise it is doubted: a primary may
+ * have died while it wrote that copy. The mark passes a doubted file, and names it.
  */
 #ifndef RAFTMGR_CORE_ARCHIVE_H
 #define RAFTMGR_CORE_ARCHIVE_H
@@ -28,6 +29,8 @@ bool archive_is_unclaimed(const struct pg_status *pg);
 struct archive_debt archive_find_debt(const struct pg_status *pg);
 /* Notes that this segment is missing. */
 void archive_note_gap(struct archive_mark *mark, struct lsn segment, uint64_t segment_bytes);
+/* Notes the first file that this primary doubts; "": none. A doubt of an earlier primary stays. */
+void archive_note_doubted(struct archive_mark *mark, const char *name);
 
 /* One look at the archiver: pg_stat_archiver, and the notes in archive_status. */
 struct archiver_look {
@@ -56,7 +59,7 @@ enum archive_step {
     ARCHIVE_WAIT,
     ARCHIVE_PUT_ASIDE,   /* the file that has failed */
     ARCHIVE_OFFER_AGAIN, /* all files that were put aside */
-    ARCHIVE_GIVE_UP,     /* these count as archived */
+    ARCHIVE_GIVE_UP,     /* the archive will not take these */
 };
 
 enum archive_step archive_next(struct archive_rounds *rounds, const struct archiver_look *look, int64_t now_us);

@@ -57,6 +57,9 @@ struct archive_mark {
     struct lsn wal;            /* and the segments before this position, */
     struct lsn gap_from;       /* but for some from here */
     struct lsn gap_to;         /* to here, which no primary had; 0: there is no gap */
+    char doubted[NAME_SIZE];   /* the archive refuses this file, and may not have it whole; "": there is none */
+    struct lsn doubted_to;     /* a base backup from here on needs no such file */
+    struct timeline doubter;   /* of the primary that keeps the file */
 };
 
 struct archive_status {

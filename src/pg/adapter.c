@@ -200,6 +200,7 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     schema_end(pg);
     details_end(pg);
     archive_care_end(pg);
+    archive_proof_end(pg);
     try_upstream_end(pg);
     parameter_trial_end(pg);
     server_forget(&pg->action);

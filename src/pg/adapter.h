@@ -10,6 +10,7 @@
 
 #include "core/archive.h"
 #include "pg/actions/action.h"
+#include "pg/archive_proof.h"
 #include "pg/pg.h"
 #include "pg/status/probe.h"
 
@@ -33,8 +34,13 @@ struct archive_care {
     struct archiver_look look;
     struct archive_rounds rounds;
     int64_t next_at_us;
+    int64_t hurry_until_us;
+    int64_t asked_at_us; /* the server */
     int64_t woken_at_us; /* the archiver */
     struct conn *conn;   /* open while files wait */
+    bool settles;        /* the files that were put aside are compared with the archive's */
+    struct archive_proof proof;
+    int64_t retry_at_us; /* when a doubted file is offered again; 0: there is none */
 };
 
 struct pg {

@@ -16,8 +16,10 @@
 #include "pg/files/wal_folder.h"
 
 #define CHECK_EVERY_US INT64_C(1000000)
-#define HURRY_EVERY_US INT64_C(100000) /* while history files are queued, and the archiver gets on */
-#define WAKE_EVERY_US INT64_C(5000000) /* after three failures the archiver would sleep for a minute */
+#define HURRY_EVERY_US INT64_C(20000)    /* while history files are queued, */
+#define HURRY_US INT64_C(3000000)        /* and the archiver has taken one within this time */
+#define WAKE_EVERY_US INT64_C(5000000)   /* after three failures the archiver would sleep for a minute */
+#define RETRY_EVERY_US INT64_C(45000000) /* each offer of a doubted file holds the archiver up for seconds */
 #define CONNECT_MS 2000
 #define QUERY_MS 2000
 #define NOTES_MAX 2048 /* that are changed in one turn of the loop */
@@ -32,6 +34,8 @@ struct survey {
     bool history_pending; /* in any way */
     struct timeline queued;
     unsigned changed;
+    char aside[NAME_SIZE];   /* one of these files */
+    char doubted[NAME_SIZE]; /* the first of those */
 };
 
 static bool archive_care_is_history(const char *name)
@@ -138,6 +142,65 @@ static int archive_care_close_gap(struct pg *pg, struct err *err)
     return archive_care_save(pg, &mark, err);
 }
 
+/* --- files that the archive refuses --- */
+
+/* No restore reads the part of a segment, or the note of a backup. */
+static bool archive_care_is_needed(const char *name)
+{
+    return archive_care_is_history(name) || !strchr(name, '.');
+}
+
+static void archive_care_proved(struct pg *pg, const char *name, bool whole)
+{
+    struct pg_status *status = &pg->probe.status;
+    struct archive_mark *mark = &status->wal.archive.mark;
+    const char *directory = pg->config.data_directory;
+    uint64_t segment_bytes = status->wal.room.segment_bytes;
+    struct lsn at = wal_segment_of(&status->wal.room, status->end);
+
+    pg->archive_care.next_at_us = 0;
+    if (whole || !archive_care_is_needed(name)) {
+        (void)archive_notes_change(directory, name, NOTE_ASIDE, NOTE_DONE);
+        (void)archive_notes_change(directory, name, NOTE_DOUBTED, NOTE_DONE);
+        return;
+    }
+    if (!archive_notes_change(directory, name, NOTE_ASIDE, NOTE_DOUBTED))
+        return;
+    if (wal_folder_position(name, segment_bytes, &at))
+        at.at += segment_bytes;
+    mark->doubted_to = lsn_max(mark->doubted_to, at);
+    archive_note_doubted(mark, name);
+    if (pg->callbacks.archive_refused)
+        pg->callbacks.archive_refused(pg->callbacks.ctx, name);
+}
+
+static void archive_care_end_doubt(void *ctx, const char *name, enum archive_note note)
+{
+    const struct pg *pg = ctx;
+
+    if (note == NOTE_DOUBTED && archive_notes_change(pg->config.data_directory, name, note, NOTE_DONE))
+        archive_notes_remove(pg->config.data_directory, name, NOTE_READY);
+}
+
+/* A doubt ends when the archive takes the file, or when no restore of the newest base backup needs it. */
+static void archive_care_keep_doubt(struct pg *pg, const char *doubted, int64_t now_us)
+{
+    struct archive_care *care = &pg->archive_care;
+    struct archive_mark *mark = &pg->probe.status.wal.archive.mark;
+
+    if (mark->doubted[0] && mark->doubted_to.at != 0 && pg->probe.wal_watch.backup.at >= mark->doubted_to.at) {
+        (void)archive_notes_each(pg->config.data_directory, archive_care_end_doubt, pg);
+        mark->doubter = mark->timeline;
+        doubted = "";
+    }
+    archive_note_doubted(mark, doubted);
+    if (doubted[0] && care->retry_at_us != 0 && now_us < care->retry_at_us)
+        return;
+    if (doubted[0] && care->retry_at_us != 0)
+        (void)archive_notes_owe(pg->config.data_directory, doubted, NOTE_READY, NULL);
+    care->retry_at_us = doubted[0] ? now_us + RETRY_EVERY_US : 0;
+}
+
 /* --- the notes --- */
 
 static void archive_care_count(void *ctx, const char *name, enum archive_note note)
@@ -147,6 +210,12 @@ static void archive_care_count(void *ctx, const char *name, enum archive_note no
     struct timeline timeline = archive_care_timeline(name);
     bool history = archive_care_is_history(name);
 
+    if (note == NOTE_DOUBTED && !archive_notes_has(directory, name, NOTE_DONE) &&
+        wal_folder_size(directory, name) >= 0) {
+        if (!survey->doubted[0] || strcmp(name, survey->doubted) < 0)
+            (void)text_copy(survey->doubted, sizeof survey->doubted, name);
+        return;
+    }
     /* A checkpoint notes a file as ready that has no note of PostgreSQL's. */
     if (note != NOTE_READY && (archive_notes_has(directory, name, NOTE_READY) ||
                                archive_notes_has(directory, name, NOTE_DONE) || wal_folder_size(directory, name) < 0)) {
@@ -157,6 +226,8 @@ static void archive_care_count(void *ctx, const char *name, enum archive_note no
     survey->history_waits = survey->history_waits || (history && note == NOTE_READY);
     if (note == NOTE_QUEUED && timeline.no > survey->queued.no)
         survey->queued = timeline;
+    if (note == NOTE_ASIDE)
+        (void)text_copy(survey->aside, sizeof survey->aside, name);
     survey->look.aside += note == NOTE_ASIDE;
     survey->look.waiting += note != NOTE_ASIDE;
     survey->look.owed += note != NOTE_ASIDE && timeline.no < survey->pg->probe.status.timeline.no;
@@ -169,15 +240,6 @@ static void archive_care_offer_again(void *ctx, const char *name, enum archive_n
     if (note == NOTE_ASIDE)
         (void)archive_notes_change(pg->config.data_directory, name, note,
                                    archive_care_is_history(name) ? NOTE_QUEUED : NOTE_READY);
-}
-
-static void archive_care_give_up(void *ctx, const char *name, enum archive_note note)
-{
-    const struct pg *pg = ctx;
-
-    if (note == NOTE_ASIDE && archive_notes_change(pg->config.data_directory, name, note, NOTE_DONE) &&
-        pg->callbacks.archive_refused)
-        pg->callbacks.archive_refused(pg->callbacks.ctx, name);
 }
 
 /* Without archive_mode = always, a standby never archives what it has left as the primary, or got by a rewind. */
@@ -213,12 +275,18 @@ static void archive_care_take_step(struct pg *pg, enum archive_step step, const 
 {
     const char *directory = pg->config.data_directory;
 
-    if (step == ARCHIVE_PUT_ASIDE)
+    if (step == ARCHIVE_PUT_ASIDE && archive_notes_has(directory, failed, NOTE_DOUBTED)) {
+        archive_notes_remove(directory, failed, NOTE_READY);
+        if (!pg->archive_care.proof.name[0])
+            archive_proof_begin(pg, failed, archive_care_proved);
+    } else if (step == ARCHIVE_PUT_ASIDE) {
         (void)archive_notes_change(directory, failed, NOTE_READY, NOTE_ASIDE);
-    else if (step == ARCHIVE_OFFER_AGAIN)
+        pg->archive_care.settles = false; /* this file has been refused only once */
+    } else if (step == ARCHIVE_OFFER_AGAIN && !pg->archive_care.settles) {
         (void)archive_notes_each(directory, archive_care_offer_again, pg);
-    else if (step == ARCHIVE_GIVE_UP)
-        (void)archive_notes_each(directory, archive_care_give_up, pg);
+    } else if (step == ARCHIVE_GIVE_UP) {
+        pg->archive_care.settles = true;
+    }
 }
 
 static void archive_care_answered(void *ctx, const struct conn_answer *answer)
@@ -281,19 +349,27 @@ static void archive_care_watch(struct pg *pg, int64_t now_us)
     if (!archive_notes_each(pg->config.data_directory, archive_care_count, &survey))
         return;
     care->look = survey.look;
+    care->settles = care->settles && survey.aside[0];
+    if (care->settles && !care->proof.name[0])
+        archive_proof_begin(pg, survey.aside, archive_care_proved);
+    if (status->state == PG_PRIMARY && !archive_is_unclaimed(status))
+        archive_care_keep_doubt(pg, survey.doubted, now_us);
     if (status->state == PG_PRIMARY && !survey.history_pending && !archive_is_unclaimed(status))
         status->wal.archive.mark.histories = status->timeline;
     if (status->state == PG_PRIMARY && survey.queued.no != 0 && !survey.history_waits) {
         (void)archive_notes_change(pg->config.data_directory, archive_care_history_name(survey.queued, name),
                                    NOTE_QUEUED, NOTE_READY);
         archive_care_wake(pg, now_us);
-        care->next_at_us = now_us + HURRY_EVERY_US;
+        care->hurry_until_us = now_us + HURRY_US;
     }
+    if (survey.queued.no != 0 && now_us < care->hurry_until_us)
+        care->next_at_us = now_us + HURRY_EVERY_US;
     if (survey.look.waiting + survey.look.aside == 0 || conn_is_lost(care->conn))
         archive_care_rest(pg);
     status->wal.archive.waiting = survey.look.waiting + survey.look.aside;
-    if (!waited || status->wal.archive.waiting == 0)
+    if (!waited || status->wal.archive.waiting == 0 || now_us - care->asked_at_us < CHECK_EVERY_US / 2)
         return;
+    care->asked_at_us = now_us;
     if (conn_is_idle(care->conn)) {
         conn_query(care->conn, ARCHIVER_SQL, QUERY_MS, archive_care_answered, pg);
     } else if (!care->conn) {

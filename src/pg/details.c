@@ -82,8 +82,8 @@ static void details_add_watched(const struct probe *probe, struct server_details
 {
     const struct archive_status *archive = &probe->status.wal.archive;
 
-    details->archive_gap =
-        probe->status.state == PG_PRIMARY && archive->mode != ARCHIVE_OFF && archive->mark.gap_to.at != 0;
+    details->archive_gap = probe->status.state == PG_PRIMARY && archive->mode != ARCHIVE_OFF &&
+                           (archive->mark.gap_to.at != 0 || archive->mark.doubted[0]);
     for (uint32_t i = 0; i < details->slot_count; i++)
         details->slots[i].copy =
             probe->status.state == PG_STANDBY && wal_records_has_slot(&probe->wal_watch.shared, details->slots[i].name);

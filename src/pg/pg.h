@@ -45,7 +45,7 @@ struct pg_callbacks {
     void (*tried_parameter)(void *ctx, const char *reason);
     /* Exactly once for every pg_details(), never from within it. The value is borrowed until return. */
     void (*details_done)(void *ctx, const struct server_details *details);
-    /* This file counts as archived, because the archive refuses it and takes others. May be NULL. */
+    /* The archive refuses this file and takes others, and is not known to have it whole. May be NULL. */
     void (*archive_refused)(void *ctx, const char *name);
 };
 

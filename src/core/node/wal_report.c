@@ -211,6 +211,13 @@ static void wal_report_archive(const struct node_view *view, struct problems *pr
             " was lost with an earlier primary, and a restore ends there. Take a new base backup of the primary",
             (uint32_t)(mark->gap_from.at >> 32), (uint32_t)mark->gap_from.at, (uint32_t)(mark->gap_to.at >> 32),
             (uint32_t)mark->gap_to.at);
+    if (pg->state == PG_PRIMARY && archive->mode != ARCHIVE_OFF && archive->own && mark->doubted[0])
+        problems_add(problems, PROBLEM_OTHER,
+                     "the archive refuses %s, and may have a damaged file of this name, at which a restore ends. %s",
+                     mark->doubted,
+                     mark->doubter.no == mark->timeline.no
+                         ? "Move that file out of the archive, and it is archived again within a minute"
+                         : "Take a new base backup of the primary");
     if (pg->state != PG_STANDBY || mark->wal.at == 0)
         return;
     if (archive->mode == ARCHIVE_OFF)

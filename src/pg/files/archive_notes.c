@@ -16,6 +16,7 @@ static const char *const endings[NOTE_KINDS] = {
     [NOTE_DONE] = ".done",
     [NOTE_QUEUED] = ".raftmgr-queued",
     [NOTE_ASIDE] = ".raftmgr-aside",
+    [NOTE_DOUBTED] = ".raftmgr-doubted",
 };
 
 static const char *archive_notes_path(const char *data_directory, const char *name, enum archive_note note, char *path)

@@ -2,7 +2,7 @@
  * archive_notes.h - the empty files in pg_wal/archive_status, which say what the archiver still has to do.
  *
  * PostgreSQL knows NAME.ready and NAME.done. It removes no WAL of a primary that lacks the second, and passes over
- * other endings. So a file with one of raftmgr's two endings is kept, and does not hold up the archiver.
+ * other endings. So a file with one of raftmgr's endings is kept, and does not hold up the archiver.
  */
 #ifndef RAFTMGR_PG_FILES_ARCHIVE_NOTES_H
 #define RAFTMGR_PG_FILES_ARCHIVE_NOTES_H
@@ -13,13 +13,14 @@
 enum archive_note {
     NOTE_READY,
     NOTE_DONE,
-    NOTE_QUEUED, /* a history file that waits for its turn */
-    NOTE_ASIDE,  /* the archive has refused the file */
+    NOTE_QUEUED,  /* a history file that waits for its turn */
+    NOTE_ASIDE,   /* the archive has refused the file */
+    NOTE_DOUBTED, /* it has refused the file for good, and may not have it whole. This is not pending */
     NOTE_KINDS
 };
 
 bool archive_notes_has(const char *data_directory, const char *name, enum archive_note note);
-/* The file has a note other than NOTE_DONE. */
+/* The file has a note other than NOTE_DONE and NOTE_DOUBTED. */
 bool archive_notes_is_pending(const char *data_directory, const char *name);
 
 /* False: there was no note `from`, or it could not be changed. */

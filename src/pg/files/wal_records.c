@@ -4,7 +4,8 @@
 #include "base/state_file.h"
 
 #define RECORD_PATH_SIZE (PATH_SIZE + 16)
-#define ARCHIVE_TEXT_SIZE 256
+#define ARCHIVE_TEXT_SIZE 384
+#define DOUBTED_FIELD "\ndoubted "
 #define SHARED_FIELD "shared"
 
 static const char *wal_records_path(const char *state_directory, const char *name, char *path)
@@ -31,6 +32,13 @@ struct archive_record wal_records_read_archive(const char *state_directory)
     mark->timeline.no = (uint32_t)timeline;
     mark->histories.no = (uint32_t)histories;
     record.own = own != 0;
+    const char *doubted = strstr((const char *)text.bytes, DOUBTED_FIELD);
+    if (doubted && state_file_number(&text, "doubted_to", &mark->doubted_to.at) &&
+        state_file_number(&text, "doubter", &timeline)) {
+        doubted += strlen(DOUBTED_FIELD);
+        (void)snprintf(mark->doubted, sizeof mark->doubted, "%.*s", (int)strcspn(doubted, "\n"), doubted);
+        mark->doubter.no = (uint32_t)timeline;
+    }
     return record;
 }
 
@@ -40,9 +48,9 @@ static void wal_records_print_archive(const struct archive_record *record, char 
 
     (void)snprintf(text, ARCHIVE_TEXT_SIZE,
                    "timeline %" PRIx32 "\nhistories %" PRIx32 "\nwal %" PRIx64 "\ngap_from %" PRIx64 "\ngap_to %" PRIx64
-                   "\nown %d\n",
-                   mark->timeline.no, mark->histories.no, mark->wal.at, mark->gap_from.at, mark->gap_to.at,
-                   record->own);
+                   "\nown %d" DOUBTED_FIELD "%s\ndoubted_to %" PRIx64 "\ndoubter %" PRIx32 "\n",
+                   mark->timeline.no, mark->histories.no, mark->wal.at, mark->gap_from.at, mark->gap_to.at, record->own,
+                   mark->doubted, mark->doubted_to.at, mark->doubter.no);
 }
 
 int wal_records_write_archive(const char *state_directory, const struct archive_record *record, struct err *err)

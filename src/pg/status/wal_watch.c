@@ -117,7 +117,8 @@ void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, c
     wal_watch_sum_up_logical(pg);
 }
 
-/* The server notes a segment as ready before it shows a later position as flushed. It removes none that is pending. */
+/* The server notes a segment as ready before it shows a later position as flushed. It removes none that is pending. One
+ * that was killed may have left a segment without a note. */
 static void wal_watch_move_mark(const struct pg_config *config, struct pg_status *pg)
 {
     struct archive_mark *mark = &pg->wal.archive.mark;
@@ -128,6 +129,9 @@ static void wal_watch_move_mark(const struct pg_config *config, struct pg_status
     for (unsigned i = 0; i < MARK_STEPS_MAX && mark->wal.at + segment_bytes <= pg->end.at; i++) {
         wal_folder_name(pg, mark->wal, name);
         if (archive_notes_is_pending(config->data_directory, name))
+            return;
+        if (pg->state == PG_STOPPED && !archive_notes_has(config->data_directory, name, NOTE_DONE) &&
+            wal_folder_size(config->data_directory, name) >= 0)
             return;
         mark->wal.at += segment_bytes;
     }
@@ -181,6 +185,8 @@ void wal_watch_files(struct wal_watch *watch, const struct pg_config *config, st
         return;
     if (watch->looked_at_us == 0 || now_us - watch->looked_at_us >= LOOK_EVERY_US + slow_us)
         wal_watch_look(watch, config, pg, now_us);
-    if (pg->state == PG_PRIMARY && !pg->from_files && pg->wal.archive.mode != ARCHIVE_OFF && !archive_is_unclaimed(pg))
+    /* A shutdown archives one more segment, which the next primary shall not offer again. */
+    bool shown = pg->state == PG_PRIMARY ? !pg->from_files : pg->state == PG_STOPPED && pg->was_primary;
+    if (shown && room->segment_bytes != 0 && pg->wal.archive.mode != ARCHIVE_OFF && !archive_is_unclaimed(pg))
         wal_watch_move_mark(config, pg);
 }

@@ -29,7 +29,7 @@ CRITICAL = 2
 class Archive:
     """A cluster that archives by a strict command, and a base backup of its first primary."""
 
-    def __init__(self, stage, data=2, witnesses=1, mode="on"):
+    def __init__(self, stage, data=2, witnesses=1, mode="on", readable=False):
         self.cluster = new_cluster(stage, "", data, witnesses)
         self.host = self.cluster.client
         self.folder = self.host.mkdir("archive")
@@ -37,6 +37,7 @@ class Archive:
         write_file(script, COMMAND.format(place=self.host.directory, mode=mode, slow_s=SLOW_S), 0o755,
                    self.cluster.place.owner)
         self.cluster.conf = f"archive_mode = {mode}\narchive_command = '{script} %p %f'\n"
+        self.cluster.conf += f"restore_command = 'cp {self.folder}/%f %p'\n" if readable else ""
         self.restores = 0
 
     def found(self):
@@ -101,7 +102,7 @@ def lose(cluster, node):
 @scenario(durability=(), bare=BARE)
 def archive_after_failovers(stage, note):
     """the archive is down over two failovers, and has one of the files already; the first primary never returns"""
-    archive = Archive(stage, data=3, witnesses=2)
+    archive = Archive(stage, data=3, witnesses=2, readable=True)
     cluster = archive.cluster
     archive.found()
     first = cluster.primary()
