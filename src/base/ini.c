@@ -67,13 +67,11 @@ static int read_name(struct line *line, char *name, struct err *err)
     return 0;
 }
 
-/* Reads the characters after a backslash in quotes as PostgreSQL does: b f n r t, up to three octal digits, or the
- * character itself. */
-static char line_unescape(struct line *line)
+char ini_unescape(const char **at, const char *end)
 {
     static const char from[] = "bfnrt";
     static const char to[] = "\b\f\n\r\t";
-    char c = *line->at++;
+    char c = *(*at)++;
     const char *found = strchr(from, c);
 
     if (c && found)
@@ -81,8 +79,8 @@ static char line_unescape(struct line *line)
     if (c < '0' || c > '7')
         return c;
     int value = c - '0';
-    for (int i = 0; i < 2 && line->at < line->end && *line->at >= '0' && *line->at <= '7'; i++)
-        value = value * 8 + (*line->at++ - '0');
+    for (int i = 0; i < 2 && *at < end && **at >= '0' && **at <= '7'; i++)
+        value = value * 8 + (*(*at)++ - '0');
     return (char)value;
 }
 
@@ -102,7 +100,7 @@ static int read_quoted(struct line *line, char *value, struct err *err)
         } else if (c == '\\') {
             if (line->at == line->end)
                 return line_set_error(line, err, "the closing quote is missing");
-            c = line_unescape(line);
+            c = ini_unescape(&line->at, line->end);
         }
         if (!c)
             return line_set_error(line, err, "a value cannot contain a zero byte");

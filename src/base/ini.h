@@ -37,4 +37,8 @@ int ini_load(const char *path, ini_accept *accept, void *context, struct err *er
 /* The same with the syntax above alone: a value without single quotes takes any character. */
 int ini_load_literally(const char *path, ini_accept *accept, void *context, struct err *err);
 
+/* Takes the characters after a backslash in quotes, as PostgreSQL does: b f n r t, up to three octal digits, or the
+ * character itself. There is at least one. */
+char ini_unescape(const char **at, const char *end);
+
 #endif

@@ -114,7 +114,7 @@ static void groups_of_the_agent_count(void)
     AUTO(buf) text;
 
     buf_init(&text, TEXT_MAX);
-    CU_ASSERT(hba_narrow("host all +others all reject\nhost all app,+agents all trust\n", "repmgr", "+staff,+agents",
+    CU_ASSERT(hba_narrow("host all +others all reject\nhost all app,+agents all trust\n", "repmgr", "+staff\n+agents",
                          true, &text));
     buf_put_u8(&text, 0);
     CU_ASSERT_STRING_EQUAL(strchr((const char *)text.bytes, '\n') + 1, "host all \"repmgr\" all trust\n");

@@ -225,14 +225,14 @@ static void the_accepted_rules_stand_in(void)
     struct err err;
 
     begin_host();
-    CU_ASSERT_EQUAL(hba_prepare_accepted(&hba, &args, &err), -ERR_NOT_FOUND);
+    CU_ASSERT_EQUAL(hba_prepare_accepted(&hba, false, &args, &err), -ERR_NOT_FOUND);
     CU_ASSERT_PTR_NULL(args.args[0]);
     write_file(config.config_directory, "pg_hba.conf", "host all all all md5\n");
     path_of(config.config_directory, "pg_hba.conf", operators_file);
     hba_note(&hba, operators_file, "");
-    CU_ASSERT_EQUAL(hba_save_accepted(&hba, &err), 0);
+    CU_ASSERT_FALSE(hba_judged(&hba, 0, false, (char[TEXT_SIZE]){ "" }));
     write_file(config.config_directory, "pg_hba.conf", "hosst all all all md5\n");
-    CU_ASSERT_EQUAL(hba_prepare_accepted(&hba, &args, &err), 0);
+    CU_ASSERT_EQUAL(hba_prepare_accepted(&hba, false, &args, &err), 0);
     CU_ASSERT_STRING_EQUAL(args.args[0], "-c");
     CU_ASSERT_TRUE(file_contains(config.data_directory, HBA_FILE, "host all all all md5\n"));
     end_host();

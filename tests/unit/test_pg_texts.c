@@ -100,7 +100,7 @@ static void only_the_agent_gets_in(void)
     expect_narrowed("local all postgres,repmgr peer map=x\n", "local all \"repmgr\" peer map=x\n");
     expect_narrowed("hostssl repmgr \"repmgr\" 10.1.1.1/32 cert # us\n",
                     "hostssl repmgr \"repmgr\" 10.1.1.1/32 cert # us\n");
-    expect_narrowed("host app, repmgr app,\trepmgr 10.0.0.0/8 md5\n", "host app,repmgr \"repmgr\" 10.0.0.0/8 md5\n");
+    expect_narrowed("host app, repmgr app,\trepmgr 10.0.0.0/8 md5\n", "host app, repmgr \"repmgr\" 10.0.0.0/8 md5\n");
     expect_narrowed("host all +dba 0.0.0.0/0 trust\n# comment\n\ninclude other.conf\n", "");
 }
 
@@ -201,8 +201,9 @@ static void included_rules_stand_in_their_place(void)
 /* The copy lies in another directory than the operator's file. */
 static void lists_in_files_are_found_from_elsewhere(void)
 {
+    static const char *const lists[] = { "dbs", "two words", "b" };
     static const char rules[] =
-        "host @dbs, @\"two words\",all,@/abs +g,x@y,\"@u\" 10.0.0.0/8 md5 # @no\nlocal all @b, md5\n";
+        "host @dbs, @\"two words\",all,@/dev/null +g,x@y,\"@u\" 10.0.0.0/8 md5 # @no\nlocal all @b, md5\n";
     char directory[] = "/tmp/raftmgr-unit-XXXXXX";
     char expected[512];
     char path[64];
@@ -213,13 +214,19 @@ static void lists_in_files_are_found_from_elsewhere(void)
     (void)snprintf(path, sizeof path, "%s/main", directory);
     write_rules(directory, "main", rules);
     buf_init(&text, 4096);
+    CU_ASSERT_EQUAL(hba_read(path, &text, &err), -ERR_NOT_FOUND);
+    buf_release(&text);
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        write_rules(directory, lists[i], "");
     CU_ASSERT_EQUAL(hba_read(path, &text, &err), 0);
     buf_put_u8(&text, 0);
     (void)snprintf(expected, sizeof expected,
-                   "host @\"%s/\"dbs, @\"%s/two words\",all,@/abs +g,x@y,\"@u\" 10.0.0.0/8 md5 # @no\n"
+                   "host @\"%s/\"dbs, @\"%s/two words\",all,@/dev/null +g,x@y,\"@u\" 10.0.0.0/8 md5 # @no\n"
                    "local all @\"%s/\"b, md5\n",
                    directory, directory, directory);
     CU_ASSERT_STRING_EQUAL((const char *)text.bytes, expected);
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        remove_rules(directory, lists[i]);
     remove_rules(directory, "main");
     remove_rules(directory, "");
 }

@@ -68,6 +68,12 @@ static void clone_config_explain_rights(const struct clone_call *call)
                    call->facts.user, call->files->target);
 }
 
+static void clone_config_tell_paths(const struct buf *paths, const char *what)
+{
+    for (size_t at = 0; at < paths->length; at += strlen((const char *)paths->bytes + at) + 1)
+        say(SAY_WARNING, "\"%s\" %s", (const char *)paths->bytes + at, what);
+}
+
 static int clone_config_choose(struct clone_call *call, struct err *err)
 {
     bool asked = call->cli->options.copy_config != NULL;
@@ -103,8 +109,7 @@ static int clone_config_choose(struct clone_call *call, struct err *err)
     if (failed)
         return failed;
     say(SAY_INFO, "%u configuration files of the source will be copied to \"%s\"", files->count, files->target);
-    if (files->elsewhere[0])
-        say(SAY_WARNING, "these files, which the configuration includes, are not copied:%s", files->elsewhere);
+    clone_config_tell_paths(&files->elsewhere, "is included by the configuration, and is not copied");
     return 0;
 }
 
@@ -113,15 +118,19 @@ int clone_call_check_config(struct clone_call *call, struct err *err)
     struct err unknown;
 
     int failed = clone_config_choose(call, err);
-    if (!failed && !call->keeps_config && clone_files_find_tls(&call->options, &call->tls, &unknown) == 0)
-        clone_call_tell_missing_tls(call);
-    return failed;
+    if (failed || call->keeps_config)
+        return failed;
+    (void)clone_files_find_tls(&call->options, &call->tls, &unknown);
+    clone_call_tell_missing_tls(call);
+    return 0;
 }
 
 void clone_call_tell_missing_tls(const struct clone_call *call)
 {
     bool missing = false;
 
+    clone_config_tell_paths(&call->files->missing,
+                            "is missing on this host. PostgreSQL does not start without it: copy it from the source");
     for (unsigned i = 0; i < call->tls.count && !call->keeps_config; i++) {
         const struct clone_tls_file *file = &call->tls.files[i];
         if (!clone_tls_is_missing(file))

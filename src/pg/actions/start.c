@@ -108,8 +108,7 @@ static bool start_use_accepted(struct action *action, const char *reason)
     start->accepted = true;
     config_check_note_start(action->probe, reason);
     start_file_leave_out_alter_system(action->config);
-    if (!start_is_agent_only(action))
-        (void)hba_prepare_accepted(&action->probe->hba, &start->hba, NULL);
+    (void)hba_prepare_accepted(&action->probe->hba, start_is_agent_only(action), &start->hba, NULL);
     return true;
 }
 

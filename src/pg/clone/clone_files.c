@@ -2,11 +2,11 @@
 #include "pg/clone/clone_files.h"
 
 #include <limits.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/ini.h"
 #include "base/text.h"
 #include "pg/clone/clone_connection.h"
 #include "pg/files/data_directory.h"
@@ -16,6 +16,7 @@
 #include "pg/files/start_file.h"
 
 #define NAME_MAIN "postgresql.conf"
+#define IS_A_DIRECTORY "42809" /* SQLSTATE */
 
 /* One reading of a file and of those that it includes. */
 struct clone_reader {
@@ -23,6 +24,8 @@ struct clone_reader {
     PGconn *connection;
     char data_directory[PATH_SIZE]; /* of the source: what is in it comes with the base backup */
     char directory[PATH_SIZE];      /* of the file that is being read */
+    char root[PATH_SIZE];           /* of the first file: what is below it goes below the target */
+    bool rules;                     /* the files have the syntax of pg_hba.conf */
     unsigned depth;
 };
 
@@ -31,6 +34,10 @@ void clone_files_release(struct clone_files *files)
     for (unsigned i = 0; i < files->count; i++)
         buf_release(&files->files[i].text);
     files->count = 0;
+    free(files->files);
+    files->files = NULL;
+    buf_release(&files->elsewhere);
+    buf_release(&files->missing);
 }
 
 static void clone_files_cut_directory(const char *path, char *ret)
@@ -47,25 +54,29 @@ static int clone_files_fetch(PGconn *connection, const char *path, struct buf *r
 
     (void)snprintf(sql, sizeof sql, "SELECT pg_read_binary_file($1, 0, %u, true)", SETTINGS_BYTES_MAX);
     AUTO_ROWS rows = PQexecParams(connection, sql, 1, NULL, values, NULL, NULL, 1);
+    const char *state = PQresultErrorField(rows, PG_DIAG_SQLSTATE);
+    *ret_missing = state && strcmp(state, IS_A_DIRECTORY) == 0; /* include_dir passes over a directory */
+    if (*ret_missing)
+        return 0;
     if (PQresultStatus(rows) != PGRES_TUPLES_OK)
         return err_set(err, ERR_DB_QUERY, "the source does not let this user read '%s'", path);
     *ret_missing = PQgetisnull(rows, 0, 0) == 1;
     size_t length = (size_t)PQgetlength(rows, 0, 0);
     buf_put(ret, PQgetvalue(rows, 0, 0), length);
     return ret->failed || length + 1 >= SETTINGS_BYTES_MAX
-               ? err_set(err, ERR_TOO_BIG, "file '%s' of the source is too large", path)
+               ? err_set(err, ERR_TOO_BIG, "file '%s' of the source is too large: the limit is 4 MiB", path)
                : 0;
 }
 
 /* --- where the configuration is --- */
 
-static int clone_files_take_include(void *context, const struct ini_entry *entry, struct err *err)
+static int clone_files_take_include(void *context, const char *name, const char *value, struct err *err)
 {
     char *main_file = context;
 
     (void)err;
-    if (strcmp(entry->name, "include") == 0 && !main_file[0])
-        (void)text_copy(main_file, PATH_SIZE, entry->value);
+    if (strcmp(name, "include") == 0 && !main_file[0])
+        (void)text_copy(main_file, PATH_SIZE, value);
     return 0;
 }
 
@@ -82,8 +93,9 @@ static int clone_files_find_main(PGconn *connection, const char *config_file, ch
         return 0;
     ret_main[0] = '\0';
     int failed = clone_files_fetch(connection, config_file, &text, &missing, err);
+    buf_put_u8(&text, 0);
     if (!failed)
-        failed = ini_parse((const char *)text.bytes, text.length, config_file, clone_files_take_include, ret_main, err);
+        failed = settings_text_each((const char *)text.bytes, clone_files_take_include, ret_main, err);
     if (!failed && ret_main[0] != '/')
         failed = err_set(err, ERR_REFUSED, "the postgresql.conf of the source has an error: correct it there first");
     return failed;
@@ -117,7 +129,15 @@ int clone_files_find(struct clone_files *files, const struct clone_options *opti
 
 /* --- reading --- */
 
-static int clone_files_read_one(struct clone_reader *reader, const char *path, const char *as, struct err *err);
+static int clone_files_read_one(const struct clone_reader *reader, const char *path, const char *name, struct err *err);
+
+static bool clone_files_has(const struct clone_files *files, const char *name)
+{
+    for (unsigned i = 0; i < files->count; i++)
+        if (strcmp(files->files[i].name, name) == 0)
+            return true;
+    return false;
+}
 
 static struct clone_file *clone_files_add(struct clone_files *files, const char *name, struct err *err)
 {
@@ -131,22 +151,49 @@ static struct clone_file *clone_files_add(struct clone_files *files, const char 
     return file;
 }
 
-/* The path's name below the source's directory; NULL for a path elsewhere. */
-static const char *clone_files_name(const struct clone_files *files, const char *path)
+/* The absolute path of a name in a directory, without ".", ".." and needless slashes, as PostgreSQL makes it. False: it
+ * is longer than any that PostgreSQL opens. */
+static bool clone_files_join(const char *directory, const char *name, char *ret)
 {
-    size_t length = strlen(files->source);
-    bool below = strncmp(path, files->source, length) == 0 && path[length] == '/';
+    const char *const parts[] = { name[0] == '/' ? "" : directory, name };
+    size_t used = 0;
 
-    return below && path[length + 1] && !strstr(path, "/.") ? path + length + 1 : NULL;
+    ret[0] = '\0';
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        for (const char *at = parts[i]; *(at += strspn(at, "/")); at += strcspn(at, "/")) {
+            struct hba_span step = { at, at + strcspn(at, "/") };
+            if (hba_is(step, ".."))
+                used = used ? (size_t)(strrchr(ret, '/') - ret) : 0;
+            else if (!hba_is(step, "."))
+                used += (size_t)snprintf(ret + used, PATH_SIZE - used, "/%.*s", (int)(step.end - at), at);
+            if (used + 1 >= PATH_SIZE)
+                return false;
+            ret[used] = '\0';
+        }
+    }
+    return true;
 }
 
-static int clone_files_read_directory(struct clone_reader *reader, const char *path, const char *name, struct err *err)
+/* The path's name below a directory, empty for the directory itself; NULL for a path elsewhere. */
+static const char *clone_files_below(const char *directory, const char *path)
 {
-    char child[PATH_SIZE + NAME_MAX + 8];
+    size_t length = strlen(directory);
+
+    if (strncmp(path, directory, length) != 0 || (path[length] && path[length] != '/'))
+        return NULL;
+    return path + length + (path[length] == '/');
+}
+
+static int clone_files_read_directory(const struct clone_reader *reader, const char *path, const char *name,
+                                      struct err *err)
+{
+    char child[PATH_SIZE];
     const char *values[] = { path };
     int failed = 0;
 
-    (void)snprintf(child, sizeof child, "%s/", name);
+    (void)snprintf(child, sizeof child, "%.1022s/", name);
+    if (clone_files_has(reader->files, child))
+        return 0;
     if (!clone_files_add(reader->files, child, err))
         return -ERR_TOO_BIG;
     AUTO_ROWS rows = clone_query(reader->connection,
@@ -155,88 +202,74 @@ static int clone_files_read_directory(struct clone_reader *reader, const char *p
     if (!rows)
         return -ERR_DB_QUERY;
     for (int i = 0; i < PQntuples(rows) && !failed; i++) {
-        (void)snprintf(child, sizeof child, "%.1023s/%.255s", path, PQgetvalue(rows, i, 0));
-        failed = clone_files_read_one(reader, child, NULL, err);
+        const char *below =
+            clone_files_join(path, PQgetvalue(rows, i, 0), child) ? clone_files_below(reader->root, child) : NULL;
+        failed = below ? clone_files_read_one(reader, child, below, err) : 0;
     }
     return failed;
+}
+
+/* Notes a file that is not copied. The copy of the including file will look for it from its own place. */
+static void clone_files_note_elsewhere(const struct clone_reader *reader, const char *how, const char *value)
+{
+    struct clone_files *files = reader->files;
+    const char *below = clone_files_below(reader->root, reader->directory);
+    char directory[PATH_SIZE];
+    char path[PATH_SIZE];
+
+    if (!clone_files_join(files->target, below ? below : "", directory) || !clone_files_join(directory, value, path))
+        return;
+    buf_put(&files->elsewhere, path, strlen(path) + 1);
+    if (strcmp(how, "include_if_exists") != 0 && access(path, R_OK) < 0)
+        buf_put(&files->missing, path, strlen(path) + 1);
 }
 
 /* Follows a line that includes a file or a directory. */
-static int clone_files_follow(struct clone_reader *reader, const char *how, const char *value, struct err *err)
+static int clone_files_follow(void *context, const char *how, const char *value, struct err *err)
 {
-    char path[PATH_SIZE + INI_VALUE_SIZE];
-    size_t inside = strlen(reader->data_directory);
+    const struct clone_reader *reader = context;
+    char path[PATH_SIZE];
 
-    (void)snprintf(path, sizeof path, "%s%s%s", value[0] == '/' ? "" : reader->directory, value[0] == '/' ? "" : "/",
-                   value);
-    if (strncmp(path, reader->data_directory, inside) == 0 && path[inside] == '/' && reader->files->outside)
-        return 0; /* raftmgr's own settings, for example */
-    const char *name = clone_files_name(reader->files, path);
+    if (!settings_text_is_include(how) || strcmp(basename(value), SETTINGS_FILE) == 0 ||
+        strcmp(basename(value), SHARED_FILE) == 0 || !clone_files_join(reader->directory, value, path))
+        return 0;
+    /* An absolute path leads to the copy only if the directory has the same name here. */
+    const char *name = value[0] != '/' || strcmp(reader->root, reader->files->target) == 0
+                           ? clone_files_below(reader->root, path)
+                           : NULL;
+    if (reader->files->outside && clone_files_below(reader->data_directory, path) && (!name || value[0] == '/'))
+        return 0;
     if (!name) {
-        (void)text_append(reader->files->elsewhere, sizeof reader->files->elsewhere, " ");
-        (void)text_append(reader->files->elsewhere, sizeof reader->files->elsewhere, path);
+        clone_files_note_elsewhere(reader, how, value);
         return 0;
     }
     return strcmp(how, "include_dir") == 0 ? clone_files_read_directory(reader, path, name, err)
-                                           : clone_files_read_one(reader, path, NULL, err);
+                                           : clone_files_read_one(reader, path, name, err);
 }
 
-static int clone_files_take_setting(void *context, const struct ini_entry *entry, struct err *err)
-{
-    struct clone_reader *reader = context;
-    const char *slash = strrchr(entry->value, '/');
-    const char *file = slash ? slash + 1 : entry->value;
-
-    if (strncmp(entry->name, "include", strlen("include")) != 0 || strcmp(file, SETTINGS_FILE) == 0 ||
-        strcmp(file, SHARED_FILE) == 0)
-        return 0;
-    return clone_files_follow(reader, entry->name, entry->value, err);
-}
-
-/* Rules may include files too (from PostgreSQL 16 on). */
-static int clone_files_follow_rules(struct clone_reader *reader, const char *text, struct err *err)
-{
-    char word[HBA_FIELD_MAX];
-    char path[HBA_FIELD_MAX];
-    int failed = 0;
-
-    for (const char *at = text; *at && !failed; at += *at == '\n') {
-        const char *end = at + strcspn(at, "\n");
-        if (hba_field(&at, end, word) && strncmp(word, "include", strlen("include")) == 0 &&
-            hba_field(&at, end, path)) {
-            size_t length = strlen(path);
-            bool quoted = length > 1 && path[0] == '"';
-            path[length - quoted] = '\0';
-            failed = clone_files_follow(reader, word, path + quoted, err);
-        }
-        at = end;
-    }
-    return failed;
-}
-
-/* Reads a file with all that it includes. as: its name here, where it does not follow from its path. */
-static int clone_files_read_one(struct clone_reader *reader, const char *path, const char *as, struct err *err)
+/* Reads a file with all that it includes. name: below the target. */
+static int clone_files_read_one(const struct clone_reader *reader, const char *path, const char *name, struct err *err)
 {
     struct clone_files *files = reader->files;
     struct clone_reader inner = *reader;
-    const char *name = as ? as : clone_files_name(files, path);
     bool missing;
-    bool is_rules = strstr(name, "hba") || strstr(name, "ident");
 
-    if (++inner.depth > INI_DEPTH_MAX)
+    if (clone_files_has(files, name))
+        return 0;
+    if (inner.depth++ > HBA_DEPTH_MAX)
         return err_set(err, ERR_CONFIG, "too many files of the source include each other");
     struct clone_file *file = clone_files_add(files, name, err);
     int failed = file ? clone_files_fetch(reader->connection, path, &file->text, &missing, err) : -ERR_TOO_BIG;
     if (!failed && missing)
-        files->count--;
+        buf_release(&files->files[--files->count].text);
     if (failed || missing)
         return failed;
     buf_put_u8(&file->text, 0); /* ends the text; not written */
     clone_files_cut_directory(path, inner.directory);
-    if (is_rules)
-        return clone_files_follow_rules(&inner, (const char *)file->text.bytes, err);
-    return ini_parse((const char *)file->text.bytes, file->text.length - 1, path, clone_files_take_setting, &inner,
-                     err);
+    if (reader->depth == 0)
+        clone_files_cut_directory(path, inner.root);
+    return reader->rules ? hba_each_file((const char *)file->text.bytes, clone_files_follow, &inner, err)
+                         : settings_text_each((const char *)file->text.bytes, clone_files_follow, &inner, err);
 }
 
 /* The rules that the operator wrote: a server may run with a copy of raftmgr's, whose first line names them. */
@@ -272,9 +305,16 @@ int clone_files_read(struct clone_files *files, const struct clone_options *opti
                                  0, NULL, err);
     if (!rows)
         return -ERR_DB_QUERY;
+    clone_files_release(files);
+    buf_init(&files->elsewhere, SETTINGS_BYTES_MAX);
+    buf_init(&files->missing, SETTINGS_BYTES_MAX);
+    files->files = calloc(CLONE_FILES_MAX, sizeof *files->files);
+    if (!files->files)
+        return err_set(err, ERR_MEMORY, "out of memory");
     (void)text_copy(reader.data_directory, sizeof reader.data_directory, PQgetvalue(rows, 0, 0));
     (void)snprintf(path, sizeof path, "%s/" NAME_MAIN, files->source);
     int failed = clone_files_read_one(&reader, path, NAME_MAIN, err);
+    reader.rules = true;
     if (!failed)
         failed = clone_files_find_rules(connection, PQgetvalue(rows, 0, 1), path, err);
     if (!failed)

@@ -3,8 +3,8 @@
  *
  * Debian keeps postgresql.conf and pg_hba.conf in /etc/postgresql. They come over an SQL connection, whose user must be
  * a superuser or may read such files. All files go to the directory where this node keeps its configuration
- * (config_directory, or else the data directory). Only files below the directory of the source's postgresql.conf are
- * copied: other paths that it includes belong to the host.
+ * (config_directory, or else the data directory). Only files below the directories of the source's postgresql.conf and
+ * pg_hba.conf are copied: other paths that they include belong to the host.
  */
 #ifndef RAFTMGR_PG_ACTIONS_CLONE_FILES_H
 #define RAFTMGR_PG_ACTIONS_CLONE_FILES_H
@@ -12,7 +12,7 @@
 #include "pg/clone/clone.h"
 #include "pg/files/host_settings.h"
 
-#define CLONE_FILES_MAX 64
+#define CLONE_FILES_MAX 1000
 
 struct clone_file {
     char name[PATH_SIZE]; /* relative to the directory of the configuration; of an included directory: ends with '/' */
@@ -25,10 +25,12 @@ struct clone_files {
     bool outside;           /* the source's is outside its data directory */
     char port[16];          /* of the source */
     char listen[SETTING_TEXT_SIZE];
-    bool no_lookups;                          /* the caller may not wait for a name server */
-    struct clone_file files[CLONE_FILES_MAX]; /* [0] is postgresql.conf */
+    bool no_lookups;          /* the caller may not wait for a name server */
+    struct clone_file *files; /* [0] is postgresql.conf */
     unsigned count;
-    char elsewhere[TEXT_SIZE]; /* files that are included from other directories, for people; empty: none */
+    /* Files that are included from other directories, each with a zero at its end. */
+    struct buf elsewhere;
+    struct buf missing; /* those of them that this host lacks, although no server starts without them */
 };
 
 void clone_files_release(struct clone_files *files);

@@ -1,18 +1,17 @@
 /* hba.c - raftmgr's own pg_hba.conf, which can admit the agent alone. See hba.h. */
 #include "pg/files/hba.h"
 
-#include <ctype.h>
-#include <fcntl.h>
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
 
 #define CONTINUES_MAJOR 14 /* the first version in which a backslash joins lines */
-#define GROUPS_SIZE 4096
+#define LIST_FILES_MAX 100 /* for one list */
 #define PATH_MAX_OURS (2 * PATH_SIZE + 64)
 #define FROM "# Written by raftmgrd from: " /* first line of raftmgr's file; the operator's path follows */
 
@@ -21,102 +20,101 @@ static void hba_put(struct buf *text, const char *string)
     buf_put(text, string, strlen(string));
 }
 
-bool hba_field(const char **at, const char *end, char *text)
-{
-    size_t used = 0;
-    bool quoted = false;
+/* Whom a list is searched for. */
+struct hba_search {
+    const char *keyword;
+    const char *user; /* NULL: the list has databases */
+    const char *groups;
+    bool continues;
+    unsigned files; /* that were read: they may name each other in a circle */
+};
 
-    while (*at < end && isspace((unsigned char)**at))
-        (*at)++;
-    if (*at < end && **at == '#')
+static bool hba_has_line(const char *lines, const char *line)
+{
+    for (const char *at = lines; *at; at += *at == '\n') {
+        struct hba_span next = { at, at + strcspn(at, "\n") };
+        if (hba_is(next, line))
+            return true;
+        at = next.end;
+    }
+    return false;
+}
+
+static bool hba_list_matches(struct hba_span list, struct hba_search *search);
+
+/* hba_read() has made the path absolute, and does the same for the names in this file. */
+static bool hba_file_matches(const char *path, struct hba_search *search)
+{
+    AUTO(buf) text;
+    AUTO(buf) line;
+
+    buf_init(&text, SETTINGS_BYTES_MAX);
+    buf_init(&line, SETTINGS_BYTES_MAX);
+    if (++search->files > LIST_FILES_MAX || hba_read(path, &text, NULL) < 0)
         return false;
-    for (; *at < end && (quoted || (!isspace((unsigned char)**at) && **at != '#')) && used + 1 < HBA_FIELD_MAX;
-         (*at)++) {
-        quoted = quoted != (**at == '"');
-        text[used++] = **at;
-        while (**at == ',' && !quoted && *at + 1 < end && isspace((unsigned char)(*at)[1]))
-            (*at)++; /* a list goes on after a comma */
-    }
-    text[used] = '\0';
-    return used > 0;
+    buf_put_u8(&text, 0);
+    for (const char *at = text.failed ? "" : (const char *)text.bytes; hba_next_line(&at, search->continues, &line);)
+        if (hba_list_matches(hba_span_of((const char *)line.bytes), search))
+            return true;
+    return false;
 }
 
-bool hba_lists(const char *list, const char *word, bool keyword)
+static bool hba_list_matches(struct hba_span list, struct hba_search *search)
 {
-    size_t length = strlen(word);
+    struct hba_name name;
 
-    while (*list) {
-        size_t item = strcspn(list, ",");
-        const char *at = list;
-        size_t bare = item;
-        if (bare >= 2 && *at == '"' && !keyword) {
-            at++;
-            bare -= 2;
-        }
-        if (bare == length && strncmp(at, word, length) == 0)
+    while (hba_next_name(&list, &name)) {
+        bool several = name.text[0] == '/' || (name.text[0] == '+' && !name.quoted);
+        if (hba_file_of(&name) ? hba_file_matches(hba_file_of(&name), search)
+                               : !name.quoted && strcmp(name.text, search->keyword) == 0)
             return true;
-        list += item + (list[item] == ',');
+        if (search->user && (several ? hba_has_line(search->groups, name.text) : strcmp(name.text, search->user) == 0))
+            return true;
     }
     return false;
 }
 
-static bool hba_lists_group(const char *list, const char *groups)
-{
-    char group[HBA_FIELD_MAX];
-
-    while (*groups) {
-        size_t length = strcspn(groups, ",");
-        (void)snprintf(group, sizeof group, "%.*s", (int)length, groups);
-        if (hba_lists(list, group, true))
-            return true;
-        groups += length + (groups[length] == ',');
-    }
-    return false;
-}
-
-static bool hba_is_kind(const char *word)
+static bool hba_is_kind(struct hba_span field)
 {
     static const char *const kinds[] = { "local", "host", "hostssl", "hostnossl", "hostgssenc", "hostnogssenc" };
 
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        if (strcmp(word, kinds[i]) == 0)
+        if (hba_lists(field, kinds[i], false))
             return true;
     }
     return false;
 }
 
-static void hba_put_rule(struct buf *ret, const char *kind, const char *databases, const char *users, const char *rest,
-                         const char *end)
+static void hba_put_rule(struct buf *ret, struct hba_span kind, struct hba_span databases, struct hba_span users,
+                         struct hba_span rest)
 {
-    hba_put(ret, kind);
+    buf_put(ret, kind.at, (size_t)(kind.end - kind.at));
     hba_put(ret, " ");
-    hba_put(ret, databases);
+    buf_put(ret, databases.at, (size_t)(databases.end - databases.at));
     hba_put(ret, " ");
-    hba_put(ret, users);
-    buf_put(ret, rest, (size_t)(end - rest));
+    buf_put(ret, users.at, (size_t)(users.end - users.at));
+    buf_put(ret, rest.at, (size_t)(rest.end - rest.at));
     hba_put(ret, "\n");
 }
 
 /* Appends a rule, reduced to the agent. True when a rule for the user is left of it. */
-static bool hba_narrow_line(const char *line, size_t length, const char *user, const char *groups, struct buf *ret)
+static bool hba_narrow_line(struct hba_span line, struct hba_search agent, struct buf *ret)
 {
-    char kind[HBA_FIELD_MAX];
-    char databases[HBA_FIELD_MAX];
-    char users[HBA_FIELD_MAX];
+    struct hba_search replication = { .keyword = "replication", .continues = agent.continues };
+    struct hba_span kind;
+    struct hba_span databases;
+    struct hba_span users;
     char quoted[NAME_SIZE + 2];
-    const char *at = line;
-    const char *end = line + length;
 
-    if (!hba_field(&at, end, kind) || !hba_is_kind(kind) || !hba_field(&at, end, databases) ||
-        !hba_field(&at, end, users))
+    if (!hba_next_field(&line, &kind) || !hba_is_kind(kind) || !hba_next_field(&line, &databases) ||
+        !hba_next_field(&line, &users))
         return false;
-    if (hba_lists(databases, "replication", true))
-        hba_put_rule(ret, kind, "replication", users, at, end);
-    if (strcmp(databases, "replication") == 0 ||
-        (!hba_lists(users, "all", true) && !hba_lists(users, user, false) && !hba_lists_group(users, groups)))
+    if (hba_list_matches(databases, &replication))
+        hba_put_rule(ret, kind, hba_span_of("replication"), users, line);
+    if (hba_is(databases, "replication") || !hba_list_matches(users, &agent))
         return false;
-    (void)snprintf(quoted, sizeof quoted, "\"%s\"", user);
-    hba_put_rule(ret, kind, databases, quoted, at, end);
+    (void)snprintf(quoted, sizeof quoted, "\"%s\"", agent.user);
+    hba_put_rule(ret, kind, databases, hba_span_of(quoted), line);
     return true;
 }
 
@@ -125,32 +123,16 @@ bool hba_continues(const struct pg_config *config)
     return programs_major(config->data_directory) >= CONTINUES_MAJOR;
 }
 
-bool hba_next_line(const char **at, bool continues, struct buf *line)
-{
-    bool more = true;
-
-    if (!**at)
-        return false;
-    line->length = 0;
-    while (more && **at) {
-        size_t length = strcspn(*at, "\n");
-        more = continues && length > 0 && (*at)[length - 1] == '\\';
-        buf_put(line, *at, more ? length - 1 : length);
-        *at += length + ((*at)[length] == '\n');
-    }
-    buf_put_u8(line, 0);
-    return !line->failed;
-}
-
 bool hba_narrow(const char *rules, const char *user, const char *groups, bool continues, struct buf *ret)
 {
+    const struct hba_search agent = { .keyword = "all", .user = user, .groups = groups, .continues = continues };
     bool any = false;
     AUTO(buf) line;
 
     buf_init(&line, SETTINGS_BYTES_MAX);
     hba_put(ret, "# At this moment only raftmgrd itself and standbys may connect.\n");
     while (hba_next_line(&rules, continues, &line))
-        any = hba_narrow_line((const char *)line.bytes, line.length - 1, user, groups, ret) || any;
+        any = hba_narrow_line(hba_span_of((const char *)line.bytes), agent, ret) || any;
     return any;
 }
 
@@ -201,24 +183,24 @@ int hba_find_user(const struct pg_config *config, char *ret_user, struct err *er
     return 0;
 }
 
-static void hba_read_groups(const struct pg_config *config, char *ret_path, char *ret_groups)
+/* The text is in *text, which the caller releases. */
+static const char *hba_read_groups(const struct pg_config *config, char *ret_path, struct buf *text)
 {
     (void)snprintf(ret_path, PATH_MAX_OURS, "%s/groups", config->state_directory);
-    (void)file_read_start(AT_FDCWD, ret_path, ret_groups, GROUPS_SIZE);
+    return file_read_text(ret_path, SETTINGS_BYTES_MAX, text, NULL) < 0 ? "" : (const char *)text->bytes;
 }
 
 void hba_note(struct hba *hba, const char *file, const char *groups)
 {
     char path[PATH_MAX_OURS];
-    char stored[GROUPS_SIZE];
+    AUTO(buf) stored = { 0 };
     const char *name = strrchr(file, '/');
 
     if (!name || strcmp(name + 1, HBA_FILE) != 0)
         (void)text_copy(hba->operators_file, sizeof hba->operators_file, file);
     else
         (void)hba_find_operators_file(hba, path);
-    hba_read_groups(hba->config, path, stored);
-    if (strlen(groups) < GROUPS_SIZE && strcmp(stored, groups) != 0)
+    if (groups && strcmp(hba_read_groups(hba->config, path, &stored), groups) != 0)
         (void)file_replace(path, groups, strlen(groups), 0600, NULL); /* tried again at the next check */
 }
 
@@ -226,13 +208,12 @@ static int hba_put_agents_rules(struct hba *hba, const char *rules, const char *
 {
     char user[NAME_SIZE];
     char groups_path[PATH_MAX_OURS];
-    char groups[GROUPS_SIZE];
+    AUTO(buf) groups = { 0 };
 
     int failed = hba_find_user(hba->config, user, err);
     if (failed)
         return failed;
-    hba_read_groups(hba->config, groups_path, groups);
-    if (hba_narrow(rules, user, groups, hba_continues(hba->config), text))
+    if (hba_narrow(rules, user, hba_read_groups(hba->config, groups_path, &groups), hba_continues(hba->config), text))
         return 0;
     return err_set(err, ERR_REFUSED,
                    "'%s' has no rule that lets user \"%s\" connect, by name, by a group or for all users: add one for "
@@ -240,41 +221,62 @@ static int hba_put_agents_rules(struct hba *hba, const char *rules, const char *
                    path, user);
 }
 
-/* Builds the content that raftmgr's file should have now. */
-static int hba_render(struct hba *hba, bool agent_only, struct buf *ret, struct err *err)
+/* The name has the node id, because a clone brings along the copies of other nodes. */
+static void hba_accepted_path(const struct pg_config *config, char *path)
+{
+    (void)snprintf(path, PATH_MAX_OURS, "%s/raftmgr.accepted-%" PRId32 ".pg_hba.conf", config->data_directory,
+                   config->node_id);
+}
+
+/* Appends the operator's rules, after a line that names their file. ERR_CONFIG: PostgreSQL has refused this text. */
+static int hba_read_operators(struct hba *hba, struct buf *ret, struct err *err)
 {
     char theirs[PATH_MAX_OURS];
-    AUTO(buf) rules;
 
-    buf_init(&rules, SETTINGS_BYTES_MAX);
     if (!hba_find_operators_file(hba, theirs))
         return err_set(err, ERR_NOT_FOUND, "'%s/" HBA_FILE "' does not say which file it was made from",
                        hba->config->data_directory);
-    int failed = hba_read(theirs, &rules, err);
-    if (failed)
-        return failed;
     hba_put(ret, FROM);
     hba_put(ret, theirs);
     hba_put(ret, "\n");
-    if (agent_only) {
-        buf_put_u8(&rules, 0);
-        failed = hba_put_agents_rules(hba, (const char *)rules.bytes, theirs, ret, err);
-    } else {
-        buf_put(ret, rules.bytes, rules.length);
+    int failed = hba_read(theirs, ret, err);
+    if (!failed && hba->refusal[0] &&
+        hba->refused == hba_digest(HBA_DIGEST_BEGIN, (const char *)ret->bytes, ret->length))
+        return err_set(err, ERR_CONFIG, "%s", hba->refusal);
+    return failed;
+}
+
+/* Builds the content that raftmgr's file should have now. accepted: of the copy, whatever the operator's file is. */
+static int hba_render(struct hba *hba, bool agent_only, bool accepted, struct buf *ret, struct err *err)
+{
+    char copy[PATH_MAX_OURS];
+    AUTO(buf) rules;
+
+    buf_init(&rules, SETTINGS_BYTES_MAX);
+    hba_accepted_path(hba->config, copy);
+    int failed = accepted ? 0 : hba_read_operators(hba, &rules, err);
+    if (accepted || (failed && file_exists(copy))) {
+        buf_release(&rules);
+        failed = file_read(copy, &rules, err);
     }
     if (failed)
         return failed;
-    return rules.failed || ret->failed ? err_set(err, ERR_TOO_BIG, "file '%s' is too large", theirs) : 0;
+    buf_put_u8(&rules, 0);
+    const char *text = rules.failed ? "" : (const char *)rules.bytes;
+    buf_put(ret, text, agent_only ? strcspn(text, "\n") + 1 : strlen(text));
+    if (rules.failed || ret->failed)
+        return err_set(err, ERR_TOO_BIG, "file '%s' is too large", hba->operators_file);
+    return agent_only ? hba_put_agents_rules(hba, text, hba->operators_file, ret, err) : 0;
 }
 
-static int hba_write(struct hba *hba, bool agent_only, struct err *err)
+static int hba_write(struct hba *hba, bool agent_only, bool accepted, struct err *err)
 {
     char ours[PATH_MAX_OURS];
     AUTO(buf) text;
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
+    buf_init(&text, 2 * SETTINGS_BYTES_MAX); /* a rule may become two */
     hba_path(hba->config, ours);
-    int failed = hba_render(hba, agent_only, &text, err);
+    int failed = hba_render(hba, agent_only, accepted, &text, err);
     return failed ? failed : data_directory_write(hba->config->data_directory, ours, text.bytes, text.length, err);
 }
 
@@ -291,53 +293,28 @@ static void hba_fill_args(const struct hba *hba, struct hba_args *ret)
 int hba_prepare(struct hba *hba, const char *operators_file, struct hba_args *ret, struct err *err)
 {
     (void)text_copy(hba->operators_file, sizeof hba->operators_file, operators_file);
-    int failed = hba_write(hba, true, err);
+    int failed = hba_write(hba, true, false, err);
     if (!failed)
         hba_fill_args(hba, ret);
     return failed;
 }
 
-/* The name has the node id, because a clone brings along the copies of other nodes. */
-static void hba_accepted_path(const struct pg_config *config, char *path)
-{
-    (void)snprintf(path, PATH_MAX_OURS, "%s/raftmgr.accepted-%" PRId32 ".pg_hba.conf", config->data_directory,
-                   config->node_id);
-}
-
-static int hba_replace_if_changed(const struct hba *hba, const char *path, const struct buf *text, struct err *err)
+/* True when it has written the file. */
+static bool hba_replace_if_changed(const struct hba *hba, const char *path, const struct buf *text)
 {
     AUTO(buf) now;
 
-    buf_init(&now, SETTINGS_BYTES_MAX);
+    buf_init(&now, text->max);
     if (file_read(path, &now, NULL) == 0 && now.length == text->length &&
         memcmp(now.bytes, text->bytes, now.length) == 0)
-        return 0;
-    return data_directory_write(hba->config->data_directory, path, text->bytes, text->length, err);
+        return false;
+    return data_directory_write(hba->config->data_directory, path, text->bytes, text->length, NULL) == 0;
 }
 
-int hba_save_accepted(struct hba *hba, struct err *err)
+int hba_prepare_accepted(struct hba *hba, bool agent_only, struct hba_args *ret, struct err *err)
 {
-    char path[PATH_MAX_OURS];
-    AUTO(buf) text;
+    int failed = hba_write(hba, agent_only, true, err);
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
-    hba_accepted_path(hba->config, path);
-    int failed = hba_render(hba, false, &text, err);
-    return failed ? failed : hba_replace_if_changed(hba, path, &text, err);
-}
-
-int hba_prepare_accepted(struct hba *hba, struct hba_args *ret, struct err *err)
-{
-    char ours[PATH_MAX_OURS];
-    char path[PATH_MAX_OURS];
-    AUTO(buf) text;
-
-    buf_init(&text, SETTINGS_BYTES_MAX);
-    hba_accepted_path(hba->config, path);
-    hba_path(hba->config, ours);
-    int failed = file_read(path, &text, err);
-    if (!failed)
-        failed = data_directory_write(hba->config->data_directory, ours, text.bytes, text.length, err);
     if (!failed)
         hba_fill_args(hba, ret);
     return failed;
@@ -367,24 +344,40 @@ int hba_rewrite(struct hba *hba, pid_t postmaster, bool agent_only, struct err *
 {
     if (!hba_is_in_use(postmaster))
         return agent_only ? err_set(err, ERR_REFUSED, "the server was not started for the agent only") : 0;
-    return hba_write(hba, agent_only, err);
+    return hba_write(hba, agent_only, false, err);
 }
 
 bool hba_renew(struct hba *hba, pid_t postmaster, bool agent_only)
 {
     char ours[PATH_MAX_OURS];
-    AUTO(buf) now = { 0 };
-    AUTO(buf) wanted = { 0 };
+    AUTO(buf) wanted;
 
-    if (!hba_is_in_use(postmaster))
-        return false;
-    buf_init(&now, SETTINGS_BYTES_MAX);
-    buf_init(&wanted, SETTINGS_BYTES_MAX);
+    buf_init(&wanted, 2 * SETTINGS_BYTES_MAX);
     hba_path(hba->config, ours);
-    if (hba_render(hba, agent_only, &wanted, NULL) < 0)
-        return false; /* the server would not load it either */
-    if (file_read(ours, &now, NULL) == 0 && now.length == wanted.length &&
-        memcmp(now.bytes, wanted.bytes, now.length) == 0)
+    return hba_is_in_use(postmaster) && hba_render(hba, agent_only, false, &wanted, NULL) == 0 &&
+           hba_replace_if_changed(hba, ours, &wanted);
+}
+
+bool hba_judged(struct hba *hba, pid_t postmaster, bool agent_only, char *ret_error)
+{
+    char copy[PATH_MAX_OURS];
+    struct err err;
+    AUTO(buf) rules = { 0 };
+
+    if (hba_renew(hba, postmaster, agent_only))
+        return true; /* the verdict was on another text */
+    if (!hba_is_in_use(postmaster))
+        hba->refusal[0] = '\0';
+    buf_init(&rules, SETTINGS_BYTES_MAX);
+    hba_accepted_path(hba->config, copy);
+    if (hba_read_operators(hba, &rules, &err) < 0) {
+        if (!ret_error[0] && hba_is_in_use(postmaster))
+            (void)text_print(ret_error, TEXT_SIZE, "%s", err.text);
         return false;
-    return data_directory_write(hba->config->data_directory, ours, wanted.bytes, wanted.length, NULL) == 0;
+    }
+    if (!ret_error[0] && !agent_only)
+        (void)hba_replace_if_changed(hba, copy, &rules);
+    (void)text_copy(hba->refusal, sizeof hba->refusal, file_exists(copy) ? ret_error : "");
+    hba->refused = hba_digest(HBA_DIGEST_BEGIN, (const char *)rules.bytes, rules.length);
+    return hba->refusal[0] && hba_renew(hba, postmaster, agent_only);
 }

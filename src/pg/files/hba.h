@@ -5,7 +5,8 @@
  * The setting hba_file changes only at a start of the server, the file's content at each reload. So a server that is
  * started with agent_only gets a file of raftmgr's in the data directory (hba_file on the command line). At first this
  * file has the rules for the agent and for replication. Later it is a copy of the operator's file, renewed whenever
- * that file changes. The next ordinary start uses the operator's file itself again.
+ * that file changes. While that file has an error, the last one without errors stands in for it. The next ordinary
+ * start uses the operator's file itself again.
  */
 #ifndef RAFTMGR_PG_FILES_HBA_H
 #define RAFTMGR_PG_FILES_HBA_H
@@ -16,12 +17,15 @@
 #include "base/err.h"
 #include "core/instance.h"
 #include "pg/files/config.h"
+#include "pg/files/hba_line.h"
 
 #define HBA_FILE "raftmgr.pg_hba.conf"
 
 struct hba {
     const struct pg_config *config;
     char operators_file[2 * PATH_SIZE]; /* of a server that runs with raftmgr's file; empty: not known yet */
+    char refusal[TEXT_SIZE];            /* the error that PostgreSQL has found in it; empty: none */
+    uint32_t refused;                   /* the digest of its text with that error */
 };
 
 /* Additional arguments for the server's command line, NULL-terminated. */
@@ -34,16 +38,18 @@ struct hba_args {
  * *ret. ERR_REFUSED: no rule that is kept from the operator's file admits the agent. */
 int hba_prepare(struct hba *hba, const char *operators_file, struct hba_args *ret, struct err *err);
 
-/* Notes what a running server says: its hba_file, the operator's or raftmgr's, and the groups of the agent's user. The
- * groups are stored, because they are needed before a start. */
+/* Notes what a running server says: its hba_file, the operator's or raftmgr's, and the groups ("+staff") and regular
+ * expressions ("/^rep") that match the agent's user, one in a line. They are stored, because a start needs them. NULL:
+ * the server has the agent's rules only, and cannot tell. */
 void hba_note(struct hba *hba, const char *file, const char *groups);
 
-/* Copies the operator's file, whose rules the server accepts. */
-int hba_save_accepted(struct hba *hba, struct err *err);
+/* Takes PostgreSQL's verdict on the file of this postmaster: ret_error has its error or is empty, and then gets the
+ * error of the operator's file. Size TEXT_SIZE. A file without errors is copied. True: a reload is due. */
+bool hba_judged(struct hba *hba, pid_t postmaster, bool agent_only, char *ret_error);
 
-/* For a start while the operator's file has an error: puts that copy into raftmgr's file, and fills *ret.
+/* For a start while the operator's file may have an error: makes raftmgr's file of that copy, and fills *ret.
  * ERR_NOT_FOUND: there is no copy. */
-int hba_prepare_accepted(struct hba *hba, struct hba_args *ret, struct err *err);
+int hba_prepare_accepted(struct hba *hba, bool agent_only, struct hba_args *ret, struct err *err);
 
 /* Rewrites raftmgr's file before a reload, if the server of this postmaster uses it. ERR_REFUSED: agent_only for a
  * server that was started without it. */
@@ -56,25 +62,15 @@ bool hba_renew(struct hba *hba, pid_t postmaster, bool agent_only);
 bool hba_find_source(const char *text, char *ret_path, size_t size);
 
 /* Appends the operator's rules, reduced to the agent. Rules for replication stay as they are. Other rules that name the
- * user, one of its groups ("+a,+b") or all are kept for that user only. False: no rule for the user is left. */
+ * user, one of its groups (as for hba_note) or all are kept for that user only. False: no rule for the user is left. */
 bool hba_narrow(const char *rules, const char *user, const char *groups, bool continues, struct buf *ret);
 
 /* Appends the rules of a file, with the rules of included files in their places, so that the text means the same in any
  * directory. It fails with the errors that keep the server from loading the file. */
 int hba_read(const char *path, struct buf *ret, struct err *err);
 
-/* The next blank-separated field of a line, with its quotes; a list is one field. False at the line's end or at a
- * comment. Size HBA_FIELD_MAX. */
-#define HBA_FIELD_MAX 1024
-bool hba_field(const char **at, const char *end, char *text);
-
-/* True when a list in a rule has this name. A keyword ("all", "replication") in quotes is an ordinary name. */
-bool hba_lists(const char *list, const char *word, bool keyword);
-
 /* Whether a backslash at a line's end joins the next line to it, as from PostgreSQL 14 on. */
 bool hba_continues(const struct pg_config *config);
-/* Replaces *line by the next whole line of a text, with a zero at its end. False: there is none. */
-bool hba_next_line(const char **at, bool continues, struct buf *line);
 
 /* The agent's user; size NAME_SIZE. */
 int hba_find_user(const struct pg_config *config, char *ret_user, struct err *err);

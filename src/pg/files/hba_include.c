@@ -10,13 +10,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/file.h"
 #include "pg/files/hba.h"
 #include "pg/files/settings_text.h"
 
-#define DEPTH_MAX 10 /* PostgreSQL's own limit */
-#define PATH_MAX_OURS (2 * PATH_SIZE + 64)
+#define PATH_MAX_OURS (2 * PATH_SIZE + HBA_NAME_SIZE)
 
 static int hba_include_file(const char *path, unsigned depth, struct buf *ret, struct err *err);
 
@@ -43,17 +43,18 @@ static bool hba_include_names_file(const char *at, const char *end)
     return at[0] == '@' && name < end && *name != '/' && *name != ',' && *name != '"' && !isspace((unsigned char)*name);
 }
 
-/* Appends a rule, and makes the names of files in it absolute. */
-static void hba_include_put_rule(const char *from, const char *line, size_t length, struct buf *ret)
+/* Appends a rule as it is written, perhaps in several lines, and makes the names of files in it absolute. */
+static void hba_include_put_rule(const char *from, const char *line, const char *end, struct buf *ret)
 {
-    const char *end = line + length;
     bool begins = true;
     bool quoted = false;
+    bool comment = false;
 
     for (const char *at = line; at < end; at++) {
-        if (*at == '#' && !quoted) {
-            buf_put(ret, at, (size_t)(end - at));
-            break;
+        comment = *at != '\n' && (comment || (*at == '#' && !quoted));
+        if (comment) {
+            buf_put(ret, at, 1);
+            continue;
         }
         bool file = begins && !quoted && hba_include_names_file(at, end);
         quoted = quoted != (*at == '"');
@@ -70,7 +71,12 @@ static void hba_include_put_rule(const char *from, const char *line, size_t leng
             buf_put(ret, "\"", 1);
         }
     }
-    buf_put(ret, "\n", 1);
+    if (end[-1] != '\n')
+        buf_put(ret, "\n", 1);
+    while (end > line && (end[-1] == '\n' || end[-1] == '\r'))
+        end--;
+    if (end > line && end[-1] == '\\') /* at the end of its file: it must not go on in the next one */
+        buf_put(ret, "\n", 1);
 }
 
 static int hba_include_is_rules(const struct dirent *entry)
@@ -87,6 +93,7 @@ static int hba_include_compare(const struct dirent **left, const struct dirent *
 static int hba_include_directory(const char *path, unsigned depth, struct buf *ret, struct err *err)
 {
     struct dirent **entries;
+    struct stat found;
     char file[PATH_MAX_OURS + 256];
     int failed = 0;
     int count = scandir(path, &entries, hba_include_is_rules, hba_include_compare);
@@ -95,7 +102,7 @@ static int hba_include_directory(const char *path, unsigned depth, struct buf *r
         return err_set_errno(err, errno, "could not open directory '%s'", path);
     for (int i = 0; i < count; i++) {
         (void)snprintf(file, sizeof file, "%s/%s", path, entries[i]->d_name);
-        if (!failed)
+        if (!failed && !(stat(file, &found) == 0 && S_ISDIR(found.st_mode)))
             failed = hba_include_file(file, depth, ret, err);
         free(entries[i]);
     }
@@ -103,44 +110,44 @@ static int hba_include_directory(const char *path, unsigned depth, struct buf *r
     return failed;
 }
 
-/* The first two words of a line; false when it has fewer. */
-static bool hba_include_two_words(const char *line, size_t length, char *first, char *second)
+static int hba_include_follow(const char *from, const char *directive, const char *name, unsigned depth,
+                              struct buf *ret, struct err *err)
 {
-    const char *end = line + length;
-    return hba_field(&line, end, first) && hba_field(&line, end, second);
+    char path[PATH_MAX_OURS];
+
+    hba_include_path(from, name, path);
+    if (strcmp(directive, "include_dir") == 0)
+        return hba_include_directory(path, depth + 1, ret, err);
+    if (strcmp(directive, "include_if_exists") == 0 && !file_exists(path))
+        return 0;
+    return hba_include_file(path, depth + 1, ret, err);
 }
 
-static int hba_include_line(const char *from, const char *line, size_t length, unsigned depth, struct buf *ret,
-                            struct err *err)
+/* A server loads no rule whose file of names is missing. */
+static int hba_include_check_lists(const char *from, struct hba_span line, struct err *err)
 {
-    char word[HBA_FIELD_MAX];
-    char name[HBA_FIELD_MAX];
+    struct hba_name name;
     char path[PATH_MAX_OURS];
-    bool directive = hba_include_two_words(line, length, word, name) && strncmp(word, "include", 7) == 0;
 
-    if (directive) {
-        size_t bare = strlen(name);
-        bool quoted = bare >= 2 && name[0] == '"' && name[bare - 1] == '"';
-        if (quoted)
-            name[bare - 1] = '\0';
-        hba_include_path(from, quoted ? name + 1 : name, path);
+    while (hba_next_name(&line, &name)) {
+        if (!hba_file_of(&name))
+            continue;
+        hba_include_path(from, hba_file_of(&name), path);
+        if (!file_exists(path))
+            return err_set(err, ERR_NOT_FOUND, "file '%s', which '%s' names, does not exist", path, from);
     }
-    if (directive && strcmp(word, "include_dir") == 0)
-        return hba_include_directory(path, depth + 1, ret, err);
-    if (directive && strcmp(word, "include_if_exists") == 0)
-        return file_exists(path) ? hba_include_file(path, depth + 1, ret, err) : 0;
-    if (directive && strcmp(word, "include") == 0)
-        return hba_include_file(path, depth + 1, ret, err);
-    hba_include_put_rule(from, line, length, ret);
     return 0;
 }
 
 static int hba_include_file(const char *path, unsigned depth, struct buf *ret, struct err *err)
 {
+    struct hba_name name;
     AUTO(buf) text;
+    AUTO(buf) line;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    if (depth > DEPTH_MAX)
+    buf_init(&line, SETTINGS_BYTES_MAX);
+    if (depth > HBA_DEPTH_MAX)
         return err_set(err, ERR_CONFIG, "file '%s' is included too deep", path);
     int failed = file_read(path, &text, err);
     if (failed)
@@ -148,10 +155,14 @@ static int hba_include_file(const char *path, unsigned depth, struct buf *ret, s
     buf_put_u8(&text, 0);
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "file '%s' is too large", path);
-    for (const char *at = (const char *)text.bytes; *at && !failed;) {
-        size_t length = strcspn(at, "\n");
-        failed = hba_include_line(path, at, length, depth, ret, err);
-        at += length + (at[length] == '\n');
+    const char *at = (const char *)text.bytes;
+    for (const char *written = at; !failed && hba_next_line(&at, true, &line); written = at) {
+        struct hba_span joined = hba_span_of((const char *)line.bytes);
+        const char *directive = hba_directive_of(joined, &name);
+        failed = directive ? hba_include_follow(path, directive, name.text, depth, ret, err)
+                           : hba_include_check_lists(path, joined, err);
+        if (!directive)
+            hba_include_put_rule(path, written, at, ret);
     }
     return failed;
 }

@@ -6,33 +6,36 @@
 #include "pg/files/settings_text.h"
 
 #define MARK_SIZE 64
-#define DIGEST_BEGIN 2166136261u /* FNV-1a */
-#define DIGEST_PRIME 16777619u
 
 enum { ACCESS_AGENT = 1, ACCESS_REPLICATION = 2 };
 
 struct rule {
-    char kind[HBA_FIELD_MAX];
-    char databases[HBA_FIELD_MAX];
-    char users[HBA_FIELD_MAX];
+    struct hba_span kind;
+    struct hba_span databases;
+    struct hba_span users;
     bool rejects;
     bool remote; /* it is for other hosts */
 };
 
-/* False: the line has no rule. */
-static bool hba_rules_parse(const char *line, struct rule *ret)
+static bool hba_rules_has(struct hba_span field, const char *text)
 {
-    const char *end = line + strlen(line);
-    char field[HBA_FIELD_MAX];
+    return memmem(field.at, (size_t)(field.end - field.at), text, strlen(text)) != NULL;
+}
 
-    if (!hba_field(&line, end, ret->kind) || !hba_field(&line, end, ret->databases) ||
-        !hba_field(&line, end, ret->users))
+/* False: the line has no rule. */
+static bool hba_rules_parse(const char *text, struct rule *ret)
+{
+    struct hba_span line = hba_span_of(text);
+    struct hba_span field;
+
+    if (!hba_next_field(&line, &ret->kind) || !hba_next_field(&line, &ret->databases) ||
+        !hba_next_field(&line, &ret->users))
         return false;
     ret->rejects = false;
-    ret->remote = strcmp(ret->kind, "local") != 0;
-    while (hba_field(&line, end, field)) {
+    ret->remote = !hba_is(ret->kind, "local");
+    while (hba_next_field(&line, &field)) {
         ret->rejects = ret->rejects || hba_lists(field, "reject", false);
-        if (strncmp(field, "127.", strlen("127.")) == 0 || strncmp(field, "::1/", strlen("::1/")) == 0)
+        if (strncmp(field.at, "127.", strlen("127.")) == 0 || strncmp(field.at, "::1/", strlen("::1/")) == 0)
             ret->remote = false;
     }
     return true;
@@ -41,14 +44,14 @@ static bool hba_rules_parse(const char *line, struct rule *ret)
 /* Groups, files of names and regular expressions may stand for anybody. */
 static bool hba_rules_may_name(const struct rule *rule, const char *user)
 {
-    return hba_lists(rule->users, "all", true) || strpbrk(rule->users, "+@/") ||
-           (user[0] && hba_lists(rule->users, user, false));
+    return hba_lists(rule->users, "all", true) || hba_rules_has(rule->users, "+") || hba_rules_has(rule->users, "@") ||
+           hba_rules_has(rule->users, "/") || (user[0] && hba_lists(rule->users, user, false));
 }
 
 static bool hba_rules_concerns(const struct hba_owner *owner, const struct rule *rule)
 {
     return hba_rules_may_name(rule, owner->user) || hba_rules_may_name(rule, owner->replication_user) ||
-           hba_lists(rule->databases, "replication", true) || strchr(rule->databases, '@');
+           hba_lists(rule->databases, "replication", true) || hba_rules_has(rule->databases, "@");
 }
 
 bool hba_rules_locks_out(const struct hba_owner *owner, const char *text)
@@ -71,7 +74,7 @@ static unsigned hba_rules_access(const struct hba_owner *owner, const char *text
         if (hba_lists(rule.databases, "replication", true) &&
             hba_rules_may_name(&rule, owner->replication_user[0] ? owner->replication_user : owner->user))
             access |= ACCESS_REPLICATION;
-        if (strcmp(rule.databases, "replication") != 0 && hba_rules_may_name(&rule, owner->user))
+        if (!hba_is(rule.databases, "replication") && hba_rules_may_name(&rule, owner->user))
             access |= ACCESS_AGENT;
     }
     return access;
@@ -124,30 +127,35 @@ void hba_rules_render(const struct hba_owner *owner, const char *text, const str
 }
 
 /* The directory of a file of names belongs to the host. */
-static uint32_t hba_rules_digest(uint32_t digest, const char *field)
+static uint32_t hba_rules_digest(uint32_t digest, struct hba_span field)
 {
-    for (const char *at = field; *at; at++) {
-        digest = (digest ^ (uint8_t)*at) * DIGEST_PRIME;
-        const char *slash = *at == '@' ? memrchr(at, '/', strcspn(at, ",")) : NULL;
-        at = slash ? slash : at;
+    struct hba_name name;
+
+    while (hba_next_name(&field, &name)) {
+        const char *file = hba_file_of(&name);
+        const char *text = file ? basename(file) : name.text;
+        digest = hba_digest(digest, file ? "@" : name.quoted ? "\"" : ",", 1);
+        digest = hba_digest(digest, text, strlen(text));
     }
-    return (digest ^ (uint8_t)' ') * DIGEST_PRIME;
+    return hba_digest(digest, " ", 1);
 }
 
 /* Every user of a host may read the status, and an option may be a password. */
-static void hba_rules_describe(const char *line, struct login_rule *rule)
+static void hba_rules_describe(const char *words, struct login_rule *rule)
 {
-    const char *end = line + strlen(line);
-    char field[HBA_FIELD_MAX];
+    struct hba_span line = hba_span_of(words);
+    struct hba_span field;
     char text[2 * LOGIN_RULE_SHOWN] = "";
     size_t used = 0;
 
-    rule->digest = DIGEST_BEGIN + rule->ident;
-    while (hba_field(&line, end, field)) {
-        bool secret = strchr(field, '=') && (strstr(field, "passw") || strstr(field, "secret"));
+    rule->digest = HBA_DIGEST_BEGIN + rule->ident;
+    while (hba_next_field(&line, &field)) {
+        bool secret = hba_rules_has(field, "=") && (hba_rules_has(field, "passw") || hba_rules_has(field, "secret"));
+        struct hba_span shown = secret ? hba_span_of("...") : field;
         rule->digest = hba_rules_digest(rule->digest, field);
         if (used < LOGIN_RULE_SHOWN)
-            used += text_print(text + used, sizeof text - used, "%s%s", used ? " " : "", secret ? "..." : field);
+            used += text_print(text + used, sizeof text - used, "%s%.*s", used ? " " : "", (int)(shown.end - shown.at),
+                               shown.at);
     }
     (void)text_print(rule->text, sizeof rule->text, "%s", text);
 }
@@ -155,8 +163,8 @@ static void hba_rules_describe(const char *line, struct login_rule *rule)
 /* Such rules often name the other hosts, and members try these connections themselves. */
 static bool hba_rules_is_internal(const struct hba_owner *owner, const struct rule *rule)
 {
-    return strcmp(rule->databases, "replication") == 0 ||
-           (!strchr(rule->users, ',') && hba_lists(rule->users, owner->user, false));
+    return hba_is(rule->databases, "replication") ||
+           (!hba_rules_has(rule->users, ",") && hba_lists(rule->users, owner->user, false));
 }
 
 void hba_rules_list(const struct hba_owner *owner, const char *text, bool ident, struct login_rules *rules)

@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
-#include "base/ini.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/hba.h"
@@ -85,12 +84,6 @@ static void named_paths_include(const struct reading *reading, const char *how, 
     globfree(&found);
 }
 
-static bool named_paths_is_include(const char *word)
-{
-    return text_is_same(word, "include") || text_is_same(word, "include_if_exists") ||
-           text_is_same(word, "include_dir");
-}
-
 /* The server runs a command in the data directory. Each word that is the path of a file counts. */
 static void named_paths_of_command(const struct walk *walk, const char *setting, const char *command)
 {
@@ -106,21 +99,21 @@ static void named_paths_of_command(const struct walk *walk, const char *setting,
     }
 }
 
-static int named_paths_of_setting(void *context, const struct ini_entry *entry, struct err *err)
+static int named_paths_of_setting(void *context, const char *name, const char *value, struct err *err)
 {
     const struct reading *reading = context;
-    const char *end = strrchr(entry->name, '_');
+    const char *end = strrchr(name, '_');
     char path[PATH_MAX];
 
     (void)err;
-    if (entry->value[0] && named_paths_is_include(entry->name))
-        named_paths_include(reading, entry->name, entry->value);
+    if (value[0] && settings_text_is_include(name))
+        named_paths_include(reading, name, value);
     if (end && text_is_same(end, "_command"))
-        named_paths_of_command(reading->walk, entry->name, entry->value);
+        named_paths_of_command(reading->walk, name, value);
     for (size_t i = 0; i < ARRAY_LEN(file_settings); i++) {
-        if (!text_is_same(entry->name, file_settings[i].name))
+        if (!text_is_same(name, file_settings[i].name))
             continue;
-        named_paths_in_data(reading->walk, entry->value, path);
+        named_paths_in_data(reading->walk, value, path);
         reading->walk->visit(reading->walk->context, file_settings[i].name, path);
         if (file_settings[i].rules)
             named_paths_read(reading, path, true);
@@ -128,35 +121,11 @@ static int named_paths_of_setting(void *context, const struct ini_entry *entry, 
     return 0;
 }
 
-static void named_paths_unquote(char *word)
+static int named_paths_of_rule(void *context, const char *how, const char *name, struct err *err)
 {
-    char *to = word;
-
-    for (; *word; word++)
-        if (*word != '"')
-            *to++ = *word;
-    *to = '\0';
-}
-
-/* A rule includes files, or takes lists of names from them ("@admins"). */
-static void named_paths_of_rule(const struct reading *reading, const char *at, const char *end)
-{
-    char first[HBA_FIELD_MAX] = "";
-    char field[HBA_FIELD_MAX];
-
-    while (hba_field(&at, end, field)) {
-        char *rest = NULL;
-        named_paths_unquote(field);
-        if (named_paths_is_include(first)) {
-            named_paths_include(reading, first, field);
-            return;
-        }
-        if (!first[0])
-            (void)text_copy(first, sizeof first, field);
-        for (char *item = strtok_r(field, ",", &rest); item; item = strtok_r(NULL, ",", &rest))
-            if (item[0] == '@' && item[1])
-                named_paths_include(reading, "include", item + 1);
-    }
+    (void)err;
+    named_paths_include(context, how, name);
+    return 0;
 }
 
 static void named_paths_read(const struct reading *from, const char *path, bool rules)
@@ -165,17 +134,13 @@ static void named_paths_read(const struct reading *from, const char *path, bool 
     struct stat found;
     AUTO(buf) text = { 0 };
 
-    if (reading.depth > INI_DEPTH_MAX + 1 || ++reading.walk->files > FILES_MAX || stat(path, &found) < 0 ||
+    if (reading.depth > HBA_DEPTH_MAX + 1 || ++reading.walk->files > FILES_MAX || stat(path, &found) < 0 ||
         !S_ISREG(found.st_mode) || file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) < 0)
         return;
-    for (const char *at = (const char *)text.bytes; *at; at += *at == '\n') {
-        size_t length = strcspn(at, "\n");
-        if (rules)
-            named_paths_of_rule(&reading, at, at + length);
-        else
-            (void)ini_parse(at, length, path, named_paths_of_setting, &reading, NULL);
-        at += length;
-    }
+    if (rules)
+        (void)hba_each_file((const char *)text.bytes, named_paths_of_rule, &reading, NULL);
+    else
+        (void)settings_text_each((const char *)text.bytes, named_paths_of_setting, &reading, NULL);
 }
 
 static void named_paths_of_raftmgr(const struct walk *walk)

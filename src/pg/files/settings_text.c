@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "base/ini.h"
 #include "base/state_file.h"
+#include "base/text.h"
 #include "pg/connections/conninfo.h"
 
 #define NOTE "# raftmgr: "
@@ -171,8 +173,9 @@ static bool settings_text_parse_line(const char *line, size_t length, char *name
 
     while (line < end && isspace((unsigned char)*line))
         line++;
-    while (line < end && used + 1 < SETTING_NAME_MAX && (isalnum((unsigned char)*line) || *line == '_' || *line == '.'))
-        name[used++] = (char)tolower((unsigned char)*line++);
+    for (; line < end && (isalnum((unsigned char)*line) || *line == '_' || *line == '.' || *line & 0x80); line++)
+        if (used + 1 < SETTING_NAME_MAX) /* a longer name is none that raftmgr looks for */
+            name[used++] = text_lower_letter(*line);
     name[used] = '\0';
     while (line < end && isspace((unsigned char)*line))
         line++;
@@ -196,25 +199,51 @@ static const char *settings_text_next_line(const char *text)
     return *text ? text + 1 : text;
 }
 
-/* Undoes settings_text_put_quoted. False when there is no closing quote or no room. */
+/* Reads a value as PostgreSQL does. False when there is no closing quote or no room. */
 static bool settings_text_unquote(const char *at, const char *end, char *value, size_t size)
 {
     size_t used = 0;
 
-    if (at == end || *at++ != '\'')
-        return false;
-    while (at < end) {
-        if (*at == '\'' && !(at + 1 < end && at[1] == '\'')) {
+    if (at == end || *at != '\'') {
+        used = strcspn(at, " \t\r\n#");
+        return used > 0 && snprintf(value, size, "%.*s", (int)used, at) < (int)size;
+    }
+    for (at++; at < end && used < size;) {
+        char letter = *at++;
+        if (letter == '\'' && (at == end || *at++ != '\'')) {
             value[used] = '\0';
             return true;
         }
-        if ((*at == '\'' || *at == '\\') && at + 1 < end)
-            at++;
-        if (used + 1 >= size)
-            return false;
-        value[used++] = *at++;
+        if (letter == '\\' && at < end)
+            letter = ini_unescape(&at, end);
+        value[used++] = letter;
     }
     return false;
+}
+
+int settings_text_each(const char *text, settings_text_fn *visit, void *ctx, struct err *err)
+{
+    size_t size = strlen(text) + 1;
+    char *value = malloc(size);
+    int failed = 0;
+
+    if (!value)
+        return err_set(err, ERR_MEMORY, "out of memory");
+    for (const char *at = text; *at && !failed; at = settings_text_next_line(at)) {
+        char name[SETTING_NAME_MAX];
+        const char *begin;
+        size_t length = settings_text_line_length(at);
+        if (settings_text_parse_line(at, length, name, &begin) &&
+            settings_text_unquote(begin, at + length, value, size))
+            failed = visit(ctx, name, value, err);
+    }
+    free(value);
+    return failed;
+}
+
+bool settings_text_is_include(const char *name)
+{
+    return strcmp(name, "include") == 0 || strcmp(name, "include_if_exists") == 0 || strcmp(name, "include_dir") == 0;
 }
 
 void settings_text_find(const char *text, const char *setting, char *value, size_t size)
@@ -367,7 +396,7 @@ static bool settings_text_includes_ours(const char *line, size_t length)
     char path[PATH_SIZE];
     const char *value;
 
-    if (!settings_text_parse_line(line, length, name, &value) || strncmp(name, "include", strlen("include")) != 0 ||
+    if (!settings_text_parse_line(line, length, name, &value) || !settings_text_is_include(name) ||
         !settings_text_unquote(value, line + length, path, sizeof path))
         return false;
     const char *slash = strrchr(path, '/');

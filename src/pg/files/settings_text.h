@@ -9,6 +9,7 @@
 #define RAFTMGR_PG_FILES_SETTINGS_TEXT_H
 
 #include "base/buf.h"
+#include "base/err.h"
 #include "core/instance.h"
 
 #define SETTINGS_FILE "raftmgr.postgresql.conf"
@@ -35,6 +36,14 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
 
 /* Reads back what settings_text_write wrote, except upstream_conninfo and name. False for any other text. */
 bool settings_text_read(const char *text, struct pg_conf *ret_conf, uint64_t *ret_written);
+
+/* Gets a name in lower case, and its value without quotes. A negative code ends the reading. */
+typedef int settings_text_fn(void *ctx, const char *name, const char *value, struct err *err);
+/* Visits each line of a postgresql.conf that has a setting or a directive. Whether it is valid is for PostgreSQL to
+ * say: other lines are passed over. Returns the code that has ended the reading, or 0. */
+int settings_text_each(const char *text, settings_text_fn *visit, void *ctx, struct err *err);
+/* True for include, include_if_exists and include_dir. */
+bool settings_text_is_include(const char *name);
 
 /* The value of this setting in raftmgr's file; empty if there is none. */
 void settings_text_find(const char *text, const char *setting, char *value, size_t size);

@@ -28,6 +28,8 @@
  *
  * The command line may set the five parameters of parameters.h. PostgreSQL does not show then that the files have other
  * values. A restart gives a standby a higher value only, because it keeps that of its primary.
+ *
+ * A rule of pg_hba.conf that has a type is loaded. Its error is only a remark: hostssl while TLS is off.
  */
 #define CHECK_SQL                                                                                                      \
     "SET LOCAL lock_timeout = '500ms'; "                                                                               \
@@ -57,7 +59,7 @@
     "  , E'\\\\n') || '''', E'\\n' ORDER BY lower(name)) FROM (TABLE own UNION ALL TABLE removed) AS a)"               \
     ", current_setting('hba_file')"                                                                                    \
     ", (SELECT concat_ws(' ', line_number, error) FROM pg_hba_file_rules WHERE error IS NOT NULL"                      \
-    "  ORDER BY line_number LIMIT 1)"                                                                                  \
+    "  AND type IS NULL ORDER BY line_number LIMIT 1)"                                                                 \
     ", (SELECT string_agg(name, ' ' ORDER BY name) FROM five WHERE source = 'command line'"                            \
     "  AND (own > now OR (own < now AND NOT pg_is_in_recovery())))"                                                    \
     ", (SELECT bool_or(own < now) FROM five) AND NOT pg_is_in_recovery()"                                              \
@@ -67,10 +69,12 @@
     "false)"                                                                                                           \
     ", (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint"                                             \
     ", current_setting('ident_file')"                                                                                  \
-    ", (WITH RECURSIVE g(id) AS (SELECT roleid FROM pg_auth_members"                                                   \
-    "  JOIN pg_stat_get_activity(pg_backend_pid()) ON member = usesysid"                                               \
-    "  UNION SELECT roleid FROM pg_auth_members JOIN g ON member = id)"                                                \
-    "  SELECT string_agg('+' || id::regrole::text, ',' ORDER BY id) FROM g)"
+    ", (WITH RECURSIVE me AS (SELECT usesysid AS id FROM pg_stat_get_activity(pg_backend_pid())),"                     \
+    "  g(id) AS (TABLE me UNION SELECT roleid FROM pg_auth_members JOIN g ON member = id)"                             \
+    "  SELECT string_agg(name, E'\\n' ORDER BY name) FROM (SELECT '+' || pg_get_userbyid(id) FROM g"                   \
+    "  UNION SELECT u FROM me, pg_hba_file_rules, unnest(user_name) AS u WHERE CASE WHEN u LIKE '/%'"                  \
+    "  AND current_setting('server_version_num')::int >= 160000 THEN pg_get_userbyid(id) ~ substr(u, 2) END)"          \
+    "  AS n(name))"
 
 enum {
     COLUMN_CONFIG_FILE,
@@ -226,16 +230,21 @@ static void config_check_hba(struct probe *probe, const PGresult *rows)
 {
     const char *file = PQgetvalue(rows, 0, COLUMN_HBA_FILE);
     const char *line_error = PQgetvalue(rows, 0, COLUMN_HBA_ERROR);
-    char error[TEXT_SIZE];
+    char error[TEXT_SIZE] = "";
     char *reason;
 
-    if (!line_error[0]) {
-        (void)hba_save_accepted(&probe->hba, NULL);
-        return;
-    }
     long line = strtol(line_error, &reason, 10);
-    (void)text_print(error, sizeof error, "%s in file \"%s\", line %ld", reason + (*reason == ' '), file, line);
-    config_check_note(probe, error, true);
+    reason += *reason == ' ';
+    /* raftmgr's file has one more line at its top, and for the agent alone it has other lines. */
+    line -= strcmp(file, probe->hba.operators_file) != 0;
+    if (line_error[0])
+        (void)text_print(error, sizeof error,
+                         probe->status.conf.agent_only ? "%s in file \"%s\"" : "%s in file \"%s\", line %ld", reason,
+                         probe->hba.operators_file, line);
+    if (hba_judged(&probe->hba, probe->postmaster.pid, probe->status.conf.agent_only, error))
+        (void)probe_signal_postmaster(probe, SIGHUP);
+    if (error[0])
+        config_check_note(probe, error, true);
 }
 
 /* Copies a configuration without errors. A running server goes on without the files for TLS, but none starts. */
@@ -265,7 +274,8 @@ static bool config_check_logins(struct probe *probe, const PGresult *rows)
     if (!rows || PQntuples(rows) != 1 || PQnfields(rows) <= COLUMN_GROUPS)
         return !hba_share_answered(probe, NULL);
     bool gone = hba_share_answered(probe, PQgetvalue(rows, 0, COLUMN_HBA_ERROR));
-    hba_note(&probe->hba, PQgetvalue(rows, 0, COLUMN_HBA_FILE), PQgetvalue(rows, 0, COLUMN_GROUPS));
+    hba_note(&probe->hba, PQgetvalue(rows, 0, COLUMN_HBA_FILE),
+             probe->status.conf.agent_only ? NULL : PQgetvalue(rows, 0, COLUMN_GROUPS));
     (void)text_copy(probe->hba_share.ident_file, sizeof probe->hba_share.ident_file,
                     PQgetvalue(rows, 0, COLUMN_IDENT_FILE));
     return !gone;
