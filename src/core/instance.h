@@ -8,6 +8,7 @@
 #define RAFTMGR_INSTANCE_H
 
 #include "core/wal_status.h"
+#include "core/walsender.h"
 
 enum pg_state {
     PG_UNKNOWN = 0,  /* there was no status query yet */
@@ -19,26 +20,12 @@ enum pg_state {
     PG_PRIMARY = 6,  /* runs read-write */
 };
 
-/* A connection to the server. The pid alone is not enough, because a later process may have the same one. */
-struct connection_id {
-    int32_t pid;        /* 0: none */
-    int64_t started_us; /* backend_start, microseconds of the server's clock */
-};
-
-/* A walsender, as pg_stat_replication shows it. */
-struct walsender_status {
-    char name[NAME_SIZE]; /* application_name */
-    int32_t pid;
-    int64_t started_us; /* backend_start, microseconds of the server's clock: tells a new connection from an old one */
-    bool streaming;
-    bool synchronous;    /* sync_priority > 0 */
-    struct lsn flushed;  /* flush_lsn */
-    struct lsn replayed; /* replay_lsn */
-    int64_t replied_us;  /* reply_time, the standby's clock: only compared for change */
-    int64_t lag_us;      /* replay_lag, 0 when unknown or none */
-    int32_t slot_node;   /* the node whose slot it holds; -1: not a node's slot, 0: unknown */
-    uint64_t slot_no;    /* the number after the node id in the slot's name, 0: none (member_slot()) */
-    char address[48];    /* client_addr; "": a Unix socket, or unknown */
+/* Does the server listen at the address of `conninfo`? A firewall, a refused login or a name service is not asked. */
+enum listening {
+    LISTENING_UNKNOWN = 0,
+    LISTENING_YES,
+    LISTENING_NOT,        /* this host has the address, and nothing answers there */
+    LISTENING_NO_ADDRESS, /* this host does not have the address, and nothing answers there */
 };
 
 /* The content of raftmgr's own settings file in the data directory. A durable rename replaces the whole file. */
@@ -88,6 +75,9 @@ struct pg_status {
     char problem[TEXT_SIZE]; /* why not answering or not writable, for people */
     bool login_refused;      /* the server has refused the newest connection, and `problem` says why */
     bool from_files;         /* STANDBY, PRIMARY: no session answers, so positions and walsenders are out of date */
+
+    enum listening listening;
+    char listening_at[NAME_SIZE + 16]; /* "192.0.2.11 port 5432", for people */
 
     uint64_t system_identifier;
     uint32_t version_number; /* server_version_num, 0 = unknown */

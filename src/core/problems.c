@@ -10,7 +10,7 @@ _Static_assert(PROBLEMS_MAX - PLACES_RESERVED >= 16, "most problems must be list
 static bool problem_is_obstacle(enum problem_kind kind)
 {
     return kind == PROBLEM_SETTINGS || kind == PROBLEM_REPLAY_PAUSED || kind == PROBLEM_PARAMETERS ||
-           kind == PROBLEM_FILES;
+           kind == PROBLEM_FILES || kind == PROBLEM_UNHEARD;
 }
 
 bool problem_decides(enum problem_kind kind)

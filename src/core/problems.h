@@ -30,6 +30,7 @@ enum problem_kind {
     PROBLEM_UNARCHIVED = 13, /* standby: it lacks WAL that the primary has not archived */
     PROBLEM_READ_ONLY = 14,  /* primary: transactions are read-only by default, which is no reason for a failover */
     PROBLEM_HBA = 15,        /* applications might be refused after a change of the primary (logins.h) */
+    PROBLEM_UNHEARD = 16,    /* PostgreSQL does not listen at the address of `conninfo` (node/listening.h) */
     PROBLEM_KINDS
 };
 

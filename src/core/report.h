@@ -35,14 +35,14 @@ enum trouble {
     TROUBLE_FAILED = 6,    /* winner: the promotion failed */
     TROUBLE_NO_SPACE = 7,  /* primary, standby: no room in the data directory */
     TROUBLE_NO_XIDS = 8,   /* primary: it refuses writes until VACUUM has set transaction IDs free */
+    TROUBLE_UNHEARD = 9,   /* primary: no client can connect, and no restart helps. In format 1: READ_ONLY */
 };
 
 /* Whether parameters of PostgreSQL wait for a restart. */
 enum restart_need {
     RESTART_NOT_NEEDED = 0,
     RESTART_NEEDED = 1,
-    /* Primary: a parameter was lowered that standbys need as high as it is here. A switchover would keep its old value:
-     * a standby has the value of its primary at least. */
+    /* Primary: a lowered parameter that standbys need as high as it is here. A switchover would keep its old value. */
     RESTART_IN_PLACE = 2,
 };
 

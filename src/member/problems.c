@@ -65,7 +65,7 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
 {
     /* Data checksums serve pg_rewind as well as wal_log_hints, so this restart has a problem of its own or is none. */
     bool hints_only = strcmp(pg->pending_restart, "wal_log_hints") == 0 && !pg->pending_parameters[0];
-    bool known = pg->state == PG_PRIMARY || pg->state == PG_STANDBY;
+    bool known = (pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->from_files;
 
     if (pg->state == PG_PRIMARY && pg->read_only)
         problems_add(
@@ -145,6 +145,24 @@ static void problems_of_membership(const struct manager *manager, struct problem
                      manager->config.self.name);
 }
 
+/* False: clients reach the server, for all that this node knows. */
+static bool problems_of_listening(const struct node_view *node, struct problems *problems)
+{
+    enum listening fault = listening_fault(&node->listening);
+
+    if (fault == LISTENING_NO_ADDRESS)
+        problems_add(problems, PROBLEM_UNHEARD,
+                     "no client can connect to %s, because this host does not have that address: bring the address "
+                     "back, or correct conninfo",
+                     node->pg.listening_at);
+    else if (fault == LISTENING_NOT)
+        problems_add(problems, PROBLEM_UNHEARD,
+                     "no client can connect to %s, because PostgreSQL does not listen there%s: check listen_addresses "
+                     "and port, and run \"rmctl restart\" on that node",
+                     node->pg.listening_at, node->listening.restarted ? ", even after a restart" : "");
+    return fault != LISTENING_UNKNOWN;
+}
+
 /* A file that each session needs cannot be read. So clients could not connect either, if this node became the primary.
  */
 static bool problems_is_of_files(const char *problem)
@@ -164,10 +182,11 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
                      "raftmgr stopped PostgreSQL, because no majority of the members renewed the lease in time");
     if (pg->no_wal_reason[0])
         problems_add(problems, PROBLEM_OTHER, "receives no WAL: %s", pg->no_wal_reason);
-    if (pg->login_refused)
+    bool unheard = problems_of_listening(&manager->node, problems);
+    if (pg->login_refused && !unheard)
         problems_add(problems, problems_is_of_files(pg->problem) ? PROBLEM_FILES : PROBLEM_LOGIN,
                      "PostgreSQL refuses new connections of raftmgrd: %s", pg->problem);
-    else if (pg->problem[0])
+    else if (pg->problem[0] && !unheard)
         problems_add(problems, PROBLEM_OTHER, "%s", pg->problem);
     problems_of_sources(manager, problems);
     if (node_other_system(&manager->cluster, pg))

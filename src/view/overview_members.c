@@ -106,6 +106,7 @@ static const char *trouble_text(enum trouble trouble)
     case TROUBLE_NO_XIDS:
         return "PostgreSQL refuses to write, because its transaction IDs are used up: end old transactions, and run "
                "\"vacuumdb --all\"";
+    case TROUBLE_UNHEARD: /* its problem says more */
     case TROUBLE_NONE:
         break;
     }
@@ -150,10 +151,10 @@ static void member_problems(const struct status_facts *facts, const struct membe
                   "the primary does not see it stream: its disk or its WAL receiver hangs, or it is catching up. If "
                   "this lasts, repair the disk, or run: rmctl restart %s",
                   member->name);
-    if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering)
+    if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !assess_is_unheard(report))
         notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");
     if (primary && member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
-        status_refuses_clients(facts->manager))
+        status_refuses_clients(facts->manager) && !assess_is_unheard(report))
         notes_add(list, "refuses clients until enough synchronous standbys have the WAL that it recovered. If this "
                         "lasts, bring a standby back, or run \"rmctl config set durability quorum\"");
     if (primary && cluster->pause == PAUSE_OFF && !status_leased(facts, NULL))

@@ -159,12 +159,14 @@ void overview_add_operation(struct overview *overview, const struct leader_plan 
 /* Why this member would not be elected if the primary were lost now; NULL: it could be. */
 static const char *outlook_find_obstacle(const struct assessed *row)
 {
-    if (!row->report && !row->primary)
+    if (!row->report)
         return "is unreachable";
     if (row->verdict != VERDICT_READY)
         return verdict_text(row->verdict);
     if (!assess_is_fit(row->report))
         return "has no disk space left in its data directory";
+    if (assess_is_unheard(row->report))
+        return "no client can connect to it";
     return row->streams ? NULL : "does not stream from the primary";
 }
 

@@ -237,7 +237,8 @@ static bool source_answers(struct host *host, const struct host *source)
            (source->server.state == SERVER_PRIMARY || source->server.state == SERVER_STANDBY) &&
            net_open(host->world, host->index, source->index, TRAFFIC_WAL) &&
            net_open(host->world, source->index, host->index, TRAFFIC_WAL) &&
-           host->world->now_us >= source->server.hung_until_us && source->server.system == SYSTEM_OWN;
+           server_listening(source) == LISTENING_YES && host->world->now_us >= source->server.hung_until_us &&
+           source->server.system == SYSTEM_OWN;
 }
 
 /* By their control files both servers are on one timeline, so pg_rewind does nothing. */

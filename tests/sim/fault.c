@@ -2,7 +2,8 @@
 #include "core/node/memory.h"
 #include "world.h"
 
-#define FIRST_ORDER_SEED 95000000u /* from here on, operators restart servers of other hosts (RESTART_ORDER) */
+#define FIRST_ORDER_SEED 95000000u    /* from here on, operators restart servers of other hosts (RESTART_ORDER) */
+#define FIRST_ADDRESS_SEED 151000900U /* from here on, a host may get its address late after a boot */
 
 enum fault {
     FAULT_ISOLATE,
@@ -125,6 +126,8 @@ static void power_off(struct host *host, int64_t longest_us)
         return;
     host_power_off(host);
     world_put(host, AT_POWER, fault_draw_end(world, 300 * MS, longest_us) - world->now_us, 0, 0);
+    if (world->seed >= FIRST_ADDRESS_SEED && world_permille(world, 300))
+        host->server.no_address_until_us = fault_draw_end(world, SEC, 25 * SEC);
 }
 
 void fault_lose_hosts(struct world *world, uint32_t hosts, bool power)

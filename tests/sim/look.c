@@ -171,6 +171,7 @@ void server_look(struct host *host, struct pg_status *ret_seen)
         look_at_directory(host, ret_seen);
         return;
     }
+    ret_seen->listening = server_listening(host);
     if (server_mute(host)) {
         look_at_files(host, ret_seen);
         return;

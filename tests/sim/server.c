@@ -11,12 +11,20 @@ bool server_runs(const struct server *server)
     return server->state != SERVER_DOWN;
 }
 
+enum listening server_listening(const struct host *host)
+{
+    if (host->world->now_us < host->server.no_address_until_us)
+        return LISTENING_NO_ADDRESS;
+    return host->server.deaf ? LISTENING_NOT : LISTENING_YES;
+}
+
 bool server_mute(const struct host *host)
 {
     const struct server *server = &host->server;
     bool repaired = server->state == SERVER_PRIMARY && host->world->now_us >= server->closed_until_us;
+    bool closed = server->closed && !server->session && !repaired;
 
-    return server->closed && !server->session && !repaired &&
+    return (closed || server_listening(host) != LISTENING_YES) &&
            (server->state == SERVER_STANDBY || server->state == SERVER_PRIMARY);
 }
 
@@ -149,6 +157,7 @@ void server_start(struct host *host, bool as_primary)
     server->by_hand = server->system != SYSTEM_OWN; /* another database system: our clients do not write there */
     server->orphans = false;
     server->session = server->end_read = false;
+    server->deaf = server->localhost_only || world->now_us < server->no_address_until_us;
     server->started_us = clock_of(host);
     server->received = false;
     server->receiver = (struct receiver){ 0 };
@@ -405,7 +414,7 @@ void server_client(struct host *host, const struct moment *moment)
     if (!server_writable(host) || (moment->b != server->run && !server->orphans))
         return;
     bool refused = server->agent_only || server_hangs(host, HANG_DISK) || server_hangs(host, HANG_WHOLLY) ||
-                   world->now_us < server->read_only_until_us;
+                   world->now_us < server->read_only_until_us || server_listening(host) != LISTENING_YES;
     if (client->waits_for != 0 && world->now_us - client->since_us > CLIENT_PATIENCE_US)
         client->waits_for = 0;
     if (client->waits_for == 0 && !refused)

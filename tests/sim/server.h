@@ -119,12 +119,15 @@ struct server {
     uint64_t shutdown_end;
     int64_t answered_us; /* host's clock */
     /* faults, until these true moments */
-    enum hang hang;          /* until hung_until_us */
-    bool session;            /* the daemon has had a session since the server started */
-    bool end_read;           /* pg_waldump has found the end of WAL since the server stopped */
-    bool closed;             /* its data makes it refuse all logins, also after a restart, */
-    bool closed_database;    /* as a primary too: raftmgrd's database is gone. A lock ends with a promotion */
-    int64_t closed_until_us; /* then the operator repairs it on the primary, and standbys receive that */
+    enum hang hang;              /* until hung_until_us */
+    bool session;                /* the daemon has had a session since the server started */
+    bool end_read;               /* pg_waldump has found the end of WAL since the server stopped */
+    bool closed;                 /* its data makes it refuse all logins, also after a restart, */
+    bool closed_database;        /* as a primary too: raftmgrd's database is gone. A lock ends with a promotion */
+    int64_t closed_until_us;     /* then the operator repairs it on the primary, and standbys receive that */
+    int64_t no_address_until_us; /* the host lacks the address of its conninfo */
+    bool localhost_only;         /* listen_addresses does not name that address */
+    bool deaf;                   /* for one of these reasons, the running server has no socket there */
     int64_t hung_until_us, read_only_until_us, replay_stuck_until_us, slow_until_us;
 };
 
@@ -156,6 +159,7 @@ void server_write_conf(struct host *host, const struct pg_conf *conf);
 bool server_runs(const struct server *server);
 /* No session can tell anything about this running server. */
 bool server_mute(const struct host *host);
+enum listening server_listening(const struct host *host);
 bool server_writable(const struct host *host);
 bool server_hangs(const struct host *host, enum hang hang);
 /* After a rewind the data directory still lacks WAL without which the server does not accept connections. */

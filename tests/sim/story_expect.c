@@ -10,7 +10,8 @@ static bool expect_primary(struct story *story, struct host *const nodes[])
     const struct cluster *reference = &story->world->check.reference;
 
     return reference->primary.node_id == nodes[0]->node_id && reference->primary.phase == PRIMARY_ACTIVE &&
-           reference->operation.kind == OPERATION_NONE && server_writable(nodes[0]);
+           reference->operation.kind == OPERATION_NONE && server_writable(nodes[0]) &&
+           server_listening(nodes[0]) == LISTENING_YES;
 }
 
 static bool expect_elected(struct story *story, struct host *const nodes[])

@@ -166,6 +166,27 @@ static bool happen_hang_ends(struct story *story, struct host *node)
     return true;
 }
 
+static bool happen_no_address(struct story *story, struct host *node)
+{
+    (void)story;
+    node->server.no_address_until_us = FOR_EVER;
+    return !node->up;
+}
+
+static bool happen_address(struct story *story, struct host *node)
+{
+    (void)story;
+    node->server.no_address_until_us = 0;
+    return true;
+}
+
+static bool happen_localhost_only(struct story *story, struct host *node)
+{
+    (void)story;
+    node->server.localhost_only = !node->server.localhost_only;
+    return true;
+}
+
 static bool happen_disks_lost(struct story *story, struct host *node)
 {
     (void)story;
@@ -327,6 +348,10 @@ static const struct {
     { "PostgreSQL on NODE accepts new connections again", happen_hang_ends },
     { "the operator replaces the host of NODE, and registers it by force", happen_power_on },
     { "PostgreSQL on NODE refuses all logins from now on", happen_closed },
+    { "NODE will boot without the address of its conninfo", happen_no_address },
+    { "NODE gets the address of its conninfo", happen_address },
+    { "the operator sets listen_addresses on NODE to localhost", happen_localhost_only },
+    { "the operator corrects listen_addresses on NODE", happen_localhost_only },
     { "the operator stops PostgreSQL on NODE", happen_stopped },
     { "the operator restarts PostgreSQL on NODE", happen_restarted },
     { "the operator shuts the host of NODE down", happen_shut_down },

@@ -179,7 +179,8 @@ bool stream_may_connect(struct host *host, const struct host *upstream)
     return upstream->data && upstream != host && upstream->up && !host_frozen(upstream) &&
            path_open(host->world, host->index, upstream->index) &&
            (server->state == SERVER_PRIMARY || server->state == SERVER_STANDBY) &&
-           host->world->now_us >= server->hung_until_us && slot_free(server, host->server.slot);
+           server_listening(upstream) == LISTENING_YES && host->world->now_us >= server->hung_until_us &&
+           slot_free(server, host->server.slot);
 }
 
 static void connect_to(struct host *host, struct host *upstream)

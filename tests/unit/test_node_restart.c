@@ -144,7 +144,69 @@ static void a_restart_ends_with_its_reason(void)
     CU_ASSERT_NOT_EQUAL(plan.action.kind, ACT_STOP);
 }
 
+/* The restart may be the remedy for the action that fails. */
+static void a_restart_waits_for_no_failing_action(void)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+    const struct pg_result failed = { .kind = ACT_CONFIGURE, .code = -(int)ERR_TIMEOUT };
+
+    settle_primary(&cluster, &view, &plan);
+    view.pg.conf_loaded = false;
+    node_observe_restart(&view, NOW + SECOND);
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT_EQUAL(plan.action.kind, ACT_CONFIGURE);
+    (void)node_observe_result(&view, &cluster, &failed, NOW);
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_CHECKPOINT && plan.why == WHY_SERVER_RESTARTS);
+}
+
+/* The plan after the server has been seen like this for a minute. */
+static void decide_unheard(const struct cluster *cluster, struct node_view *view, enum listening listening,
+                           struct node_plan *plan)
+{
+    struct pg_status seen = view->pg;
+
+    seen.listening = listening;
+    node_observe_status(view, cluster, &seen, NOW - 60 * SECOND);
+    node_decide(cluster, view, NOW, plan);
+}
+
+static void only_a_lasting_silence_has_effects(void)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+    static const struct report standby = { .upstream = A, .receiver_streaming = true };
+
+    settle_primary(&cluster, &view, &plan);
+    view.listening = (struct listening_memory){ .last = LISTENING_NO_ADDRESS, .since_us = NOW - 5 * SECOND };
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(!plan.restart && plan.trouble == TROUBLE_NONE);
+    decide_unheard(&cluster, &view, LISTENING_UNKNOWN, &plan);
+    CU_ASSERT(!plan.restart && plan.trouble == TROUBLE_NONE);
+    view.reports[1] = &standby;
+    decide_unheard(&cluster, &view, LISTENING_NO_ADDRESS, &plan);
+    CU_ASSERT(!plan.restart && plan.trouble == TROUBLE_NONE);
+    view.reports[1] = NULL;
+    decide_unheard(&cluster, &view, LISTENING_NOT, &plan);
+    CU_ASSERT(plan.restart && plan.trouble == TROUBLE_NONE);
+    cluster.pause = PAUSE_ON;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT_FALSE(plan.restart);
+    cluster.pause = PAUSE_OFF;
+    decide_unheard(&cluster, &view, LISTENING_NO_ADDRESS, &plan);
+    CU_ASSERT(!plan.restart && plan.trouble == TROUBLE_UNHEARD && plan.healthy);
+    view.listening.asked_under.no = cluster.token.no + 1; /* another failover has chosen this node again */
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT_EQUAL(plan.trouble, TROUBLE_NONE);
+}
+
 static const struct unit_test tests[] = {
+    { "a restart waits for no action that fails", a_restart_waits_for_no_failing_action },
+    { "a server is restarted or replaced only when nobody has reached it for a while",
+      only_a_lasting_silence_has_effects },
     { "a restart that an operator orders is no failure", a_restart_is_no_failure },
     { "a restart waits until its clients are paused", a_restart_waits_for_its_clients },
     { "a restart that has not begun ends with an operation or its time", a_restart_ends_with_its_reason },

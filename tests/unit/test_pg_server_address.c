@@ -189,7 +189,32 @@ static void a_number_is_the_address(void)
     CU_ASSERT_STRING_EQUAL(address.target.hostaddr, "");
 }
 
+static void the_kernel_tells_who_listens(void)
+{
+    struct server_address address = { 0 };
+    struct sockaddr_in own = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+    socklen_t size = sizeof own;
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+
+    CU_ASSERT_FATAL(bind(listener, (struct sockaddr *)&own, size) == 0 && listen(listener, 1) == 0 &&
+                    getsockname(listener, (struct sockaddr *)&own, &size) == 0);
+    address.port = ntohs(own.sin_port);
+    (void)text_copy(address.host, sizeof address.host, "db1");
+    (void)text_copy(address.target.hostaddr, sizeof address.target.hostaddr, "127.0.0.2");
+    CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_UNKNOWN); /* the name has not resolved */
+    (void)text_copy(address.known[address.known_count++], sizeof address.known[0], "127.0.0.2");
+    CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_NOT);
+    address.doubtful = true;
+    CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_UNKNOWN);
+    address.doubtful = false;
+    (void)text_copy(address.known[address.known_count++], sizeof address.known[0], "127.0.0.1");
+    CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_YES);
+    (void)close(listener);
+    CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_NOT);
+}
+
 static const struct unit_test tests[] = {
+    { "the kernel tells whether a program listens at an address of the name", the_kernel_tells_who_listens },
     { "a number in the conninfo is the address", a_number_is_the_address },
     { "no name is left to libpq", no_name_is_left_to_libpq },
     { "closing waits for no lookup", closing_waits_for_no_lookup },

@@ -89,7 +89,7 @@ static void restart_begin(struct request *request)
                        "a failover or switchover is in progress");
         return;
     }
-    if (report->trouble != TROUBLE_NONE) {
+    if (report->trouble != TROUBLE_NONE && report->trouble != TROUBLE_UNHEARD) {
         request_refuse(request, ERR_REFUSED, "\"rmctl status\" names it",
                        "PostgreSQL has a problem, and is not restarted");
         return;
@@ -155,6 +155,11 @@ static void restart_await(struct request *request)
                  report ? report->waiting : "");
     bool primary = runs && report->pg_state == PG_PRIMARY &&
                    cluster_is_primary(manager_snapshot(manager).cluster, restart->node_id);
+    const struct problem *unheard = runs ? problems_find(&report->problems, PROBLEM_UNHEARD) : NULL;
+    if (unheard) {
+        request_refuse(request, ERR_CONFIG, NULL, "PostgreSQL was restarted, but %s", unheard->text);
+        return;
+    }
     if (!runs || !restart_serves(request, report, primary))
         return;
     const struct problem *kept = problems_find(&report->problems, PROBLEM_SETTINGS_KEPT);

@@ -32,6 +32,20 @@ bool assess_is_fit(const struct report *current)
     return current && current->trouble != TROUBLE_NO_SPACE;
 }
 
+bool assess_is_unheard(const struct report *current)
+{
+    return current && problems_find(&current->problems, PROBLEM_UNHEARD);
+}
+
+uint32_t assessment_unheard(const struct assessment *assessment)
+{
+    uint32_t unheard = 0;
+
+    for (uint32_t i = 0; i < assessment->count; i++)
+        unheard |= (uint32_t)assess_is_unheard(assessment->members[i].report) << i;
+    return unheard;
+}
+
 enum verdict member_may_be_primary(const struct member *member)
 {
     if (member->kind == NODE_WITNESS)

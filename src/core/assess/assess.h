@@ -71,6 +71,10 @@ const struct report *assess_current(const struct cluster *cluster, const struct 
  * settings that detach its server. `current`: its current report, or NULL.
  */
 bool assess_is_fit(const struct report *current);
+/* No client reaches this member's server (node/listening.h). Its data counts all the same. */
+bool assess_is_unheard(const struct report *current);
+/* All such members, as bits by index. */
+uint32_t assessment_unheard(const struct assessment *assessment);
 /* A report of this age shows that its daemon runs. That is enough for people, but not for decisions. */
 bool assess_is_recent(const struct cluster *cluster, int64_t age_us);
 /* How long a report is current. Never 0, because callers divide by it. */

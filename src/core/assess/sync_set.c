@@ -50,10 +50,11 @@ static bool sync_set_wants_member(const struct cluster *cluster, const struct as
     /*
      * The primary's daemon has no session, and cannot show its standbys (leader/memory.c). When its host dies, the
      * standby's connection ends too. So the standby stays in S until the primary has outlived that by a while: with an
-     * empty S, no failover could do without the old primary.
+     * empty S, no failover could do without the old primary. And no commit waits on a primary that nobody reaches.
      */
     if (primary->pg_from_files)
-        return newest && requirement_names(newest, member->directory) && !sync_set_is_silent(cluster, row);
+        return newest && requirement_names(newest, member->directory) &&
+               (!sync_set_is_silent(cluster, row) || assess_is_unheard(primary));
     if (row->last &&
         (row->last->pg_state == PG_STOPPED || row->last->pg_state == PG_ABSENT || row->last->pg_state == PG_ORPHANS))
         return false;

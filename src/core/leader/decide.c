@@ -89,15 +89,16 @@ static bool primary_is_replaceable(const struct leader_turn *turn)
 }
 
 /*
- * A standby that can be elected has free disk space. Otherwise two nodes with full disks would replace each other for
- * ever.
+ * A standby that can be elected has free disk space, and clients reach it. Otherwise two nodes with the same fault
+ * would replace each other for ever.
  */
-static bool standby_has_room(const struct leader_turn *turn)
+static bool standby_is_better(const struct leader_turn *turn)
 {
     const struct assessment *members = &turn->plan->members;
 
     for (uint32_t i = 0; i < members->count; i++)
-        if (members->members[i].verdict == VERDICT_READY && assess_is_fit(members->members[i].report))
+        if (members->members[i].verdict == VERDICT_READY && assess_is_fit(members->members[i].report) &&
+            !assess_is_unheard(members->members[i].report))
             return true;
     return false;
 }
@@ -114,6 +115,7 @@ static const char *trouble_text(enum trouble trouble)
         [TROUBLE_FAILED] = "its promotion failed",
         [TROUBLE_NO_SPACE] = "no disk space is left in its data directory",
         [TROUBLE_NO_XIDS] = "its transaction IDs are used up",
+        [TROUBLE_UNHEARD] = "no client can connect to its PostgreSQL",
     };
 
     assert((size_t)trouble < ARRAY_LEN(texts));
@@ -177,13 +179,13 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
         restart_in_place(turn, report);
         return true;
     }
-    bool full = report->trouble == TROUBLE_NO_SPACE;
-    if (primary_is_replaceable(turn) && (!full || standby_has_room(turn))) {
+    bool works = report->trouble == TROUBLE_NO_SPACE || report->trouble == TROUBLE_UNHEARD;
+    if (primary_is_replaceable(turn) && (!works || standby_is_better(turn))) {
         leader_fence(turn, WHY_SUSPECT_REPORT, trouble_text(report->trouble));
         return true;
     }
-    /* A primary with a full disk still answers queries, which is better than no primary. */
-    if (full)
+    /* Such a server still answers some queries, and may recover in its place. That is better than no primary. */
+    if (works)
         return false;
     if (stopped) {
         restart_in_place(turn, report);

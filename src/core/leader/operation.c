@@ -340,7 +340,8 @@ static void operation_elect_or_wait(struct leader_turn *turn)
      */
     if (lag_rule && !blind && async_lsn.at == 0)
         async_lsn.at = cluster->primary.position.at + cluster->policy.maximum_lag_on_failover_bytes;
-    ranking_make(cluster, &plan->members, cluster->token, 0, turn->view->failures.avoid, async_lsn, &plan->ranking);
+    uint32_t avoid = turn->view->failures.avoid | assessment_unheard(&plan->members);
+    ranking_make(cluster, &plan->members, cluster->token, 0, avoid, async_lsn, &plan->ranking);
     plan->ranked = true;
     plan->writer_over = writer_over(turn);
     plan->want_primary_data = plan->ranking.want_primary_data && reports_due_us(turn) >= STANDBYS_FIRST_US;

@@ -46,7 +46,7 @@ static void walk_instance(struct walk *walk, struct report *report)
 
 static void walk_as_primary(struct walk *walk, struct report *report)
 {
-    WALK_ENUM(walk, &report->trouble, TROUBLE_NO_XIDS);
+    WALK_GROWN_ENUM(walk, &report->trouble, TROUBLE_NO_XIDS, TROUBLE_READ_ONLY, TROUBLE_UNHEARD);
     walk_bool(walk, &report->leaving);
     walk_bool(walk, &report->lease_valid);
     walk_i64(walk, &report->lease_left_us);

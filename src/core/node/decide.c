@@ -227,8 +227,9 @@ static void decide_host_stop(struct node_turn *turn)
 
 /*
  * An operator has ordered a restart. The server is stopped here, and its role starts it again: a standby at once, a
- * primary after the RESTART that the leader proposes. The order waits while the server has a problem. If the server
- * does not come back in time (restart_until_us), another node replaces the primary.
+ * primary after the RESTART that the leader proposes. The order waits while the server has a problem, but not for an
+ * action that has failed: the restart may be its remedy. If the server does not come back in time (restart_until_us),
+ * another node replaces the primary.
  */
 static void decide_restart(struct node_turn *turn)
 {
@@ -246,7 +247,8 @@ static void decide_restart(struct node_turn *turn)
      * for ever. */
     bool busy = plan->action.kind != ACT_NONE && plan->action.kind != ACT_SLOTS &&
                 plan->action.kind != ACT_CHECKPOINT && plan->action.kind != ACT_RECEIVE;
-    if (view->restart == RESTART_CHECKPOINT && (busy || plan->trouble != TROUBLE_NONE))
+    bool fails = view->failed_at_us != 0 && view->failed_kind == plan->action.kind;
+    if (view->restart == RESTART_CHECKPOINT && ((busy && !fails) || plan->trouble != TROUBLE_NONE))
         return;
     if (primary && view->restart == RESTART_CHECKPOINT) {
         (void)node_want(turn, ACT_CHECKPOINT, CHECKPOINT_TIMEOUT_US, NULL);
@@ -257,7 +259,7 @@ static void decide_restart(struct node_turn *turn)
             plan->trouble = TROUBLE_NONE;
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = RESTART_FAST_US;
     }
-    node_because(turn, WHY_SERVER_RESTARTS, NULL);
+    node_because(turn, view->listening.last == LISTENING_NOT ? WHY_NOT_LISTENING : WHY_SERVER_RESTARTS, NULL);
 }
 
 /*
@@ -288,6 +290,7 @@ static void decide_server(struct node_turn *turn)
         cluster_may_reserve(turn->cluster, turn->view->pg.timeline))
         node_propose(turn, COMMAND_RESERVE)->reserve.timeline = turn->view->pg.timeline;
     decide_role(turn);
+    node_keep_listening(turn);
     if (turn->view->host_stops)
         decide_host_stop(turn);
     else if (turn->view->restart == RESTART_CHECKPOINT || turn->view->restart == RESTART_STOP)
@@ -438,13 +441,12 @@ void node_decide(const struct cluster *cluster, const struct node_view *view, in
     plan->forget_directory =
         plan->forget_directory && plan->action.kind != ACT_NONE && !directory_is_unpermitted(view->directory);
     /*
-     * A primary with a full disk counts as healthy: it goes on until a standby can take over. So does one without
-     * transaction IDs, because no standby has any either, and for a while one that an operator restarts.
+     * A primary with a full disk, or that no client reaches, counts as healthy: it goes on until a standby can take
+     * over. So does one without transaction IDs, because no standby has any either, and for a while one that restarts.
      */
     bool restarts =
         (view->restart == RESTART_STOP || view->restart == RESTART_START) && now_us < view->restart_until_us;
-    plan->healthy =
-        restarts ||
-        (view->pg.state == PG_PRIMARY &&
-         (plan->trouble == TROUBLE_NONE || plan->trouble == TROUBLE_NO_SPACE || plan->trouble == TROUBLE_NO_XIDS));
+    plan->healthy = restarts || (view->pg.state == PG_PRIMARY &&
+                                 (plan->trouble == TROUBLE_NONE || plan->trouble == TROUBLE_NO_SPACE ||
+                                  plan->trouble == TROUBLE_NO_XIDS || plan->trouble == TROUBLE_UNHEARD));
 }

@@ -12,6 +12,7 @@
 #include "core/lease.h"
 #include "core/log/command.h"
 #include "core/node/leave.h"
+#include "core/node/listening.h"
 #include "core/node/repair.h"
 #include "core/report.h"
 #include "core/settings.h"
@@ -91,6 +92,7 @@ struct node_view {
     struct token wal_gone_under; /* this token's primary has removed WAL that the standby needs */
     struct token promote_failed; /* the promotion under this token failed: do not try again */
     struct token closed_under;   /* no session has confirmed the server's settings in time under this token */
+    struct listening_memory listening;
     struct sync_progress sync;
     struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */
     bool foreign_walsender_again;           /* the status query before showed it too */
@@ -138,6 +140,7 @@ struct node_plan {
     struct pg_action action; /* kind ACT_NONE: nothing new */
     bool cancel;             /* cancel the running action first */
     bool prepare_stop;       /* the server stops for a switchover as soon as node_observe_prepared() is called */
+    bool restart;            /* restart the server, as if an operator had ordered it */
     bool lease;              /* keep a lease */
     int64_t lease_us;        /* of this length; 0: lease_ttl */
     bool healthy; /* its PostgreSQL serves as primary, or will in a moment: lease renewals are its signs of life */

@@ -163,6 +163,7 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     else if (!runs || anew)
         view->pg_started_standby = false;
     observe_upstream(view, seen, now_us);
+    listening_observe(view, seen, ran && !runs, now_us);
     if (!seen->stopping && seen->at_us > view->guard_due_us)
         view->guard_due_us = 0;
     if (seen->wal_gone && !seen->conf.cascaded)
@@ -201,11 +202,24 @@ void node_observe_prepared(struct node_view *view, const struct cluster *cluster
     (void)text_copy(view->refusal, sizeof view->refusal, refusal);
 }
 
+/* Without a session there is no checkpoint, and there are no clients to prepare. */
+static void observe_remedy(struct node_view *view, const struct cluster *cluster, const struct node_plan *plan,
+                           int64_t now_us)
+{
+    if (plan->trouble == TROUBLE_UNHEARD)
+        view->listening.asked_under = cluster->token;
+    if (!plan->restart)
+        return;
+    view->restart = view->pg.state == PG_PRIMARY ? RESTART_STOP : RESTART_CHECKPOINT;
+    view->restart_until_us = now_us + RESTART_PATIENCE_US;
+}
+
 void node_observe_plan(struct node_view *view, const struct cluster *cluster, const struct node_plan *plan,
                        int64_t now_us)
 {
     view->fence = plan->fence;
     view->lease.wanted_us = plan->lease_us;
+    observe_remedy(view, cluster, plan, now_us);
     if (node_guard_is_due(view, cluster, now_us))
         view->guard_due_us = now_us;
     if (plan->prepare_stop && view->preparing_for != cluster->operation.at) {

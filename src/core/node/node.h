@@ -75,6 +75,9 @@ bool node_restart_for_parameters(struct node_turn *turn);
 /* Why the running server should be replaced, if it should. */
 enum trouble node_trouble(const struct node_turn *turn);
 
+/* Has a server restarted or replaced that no client reaches (listening.h). */
+void node_keep_listening(struct node_turn *turn);
+
 /* The proposals and the lease of a primary whose daemon ends, or has been away (leave.h). */
 void node_leave(struct node_turn *turn);
 /* The guard's time to stop the server has come, its fast shutdown included. */

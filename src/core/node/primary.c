@@ -280,6 +280,8 @@ static void keep_primary(struct node_turn *turn)
     } else if (!conf_current(&view->pg, &conf) || !view->pg.conf_loaded) {
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
         node_because(turn, WHY_PRIMARY_CONFIGURE, NULL);
+    } else if (listening_fault(&view->listening) != LISTENING_UNKNOWN) {
+        node_because(turn, WHY_PRIMARY, "no connection to PostgreSQL is possible");
     } else if (view->sync.version == conf.requirement_version && view->sync.checkpoint_needed &&
                !view->sync.checkpoint_done) {
         (void)node_want(turn, ACT_CHECKPOINT, CHECKPOINT_TIMEOUT_US, &conf);

@@ -413,6 +413,10 @@ static bool standby_read_closed(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
 
+    /* No restart brings a session to a server that does not listen, so one for each primary is enough. */
+    if (listening_fault(&view->listening) != LISTENING_UNKNOWN && view->stop_watched &&
+        view->stopped_at >= turn->cluster->primary.permitted_at && node_follows(turn->cluster, &view->pg))
+        return false;
     return view->pg.from_files && !view->pg.receiver_streaming && view->failed_kind == ACT_CONFIGURE &&
            view->failed_count >= CONFIGURES_IN_VAIN && primary_report(turn) &&
            !token_is(view->wal_gone_under, turn->cluster->primary.token) &&

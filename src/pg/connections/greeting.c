@@ -41,6 +41,7 @@ struct greeting {
     struct pool *pool;
     const char *data_directory;
     const char *hostaddr;
+    uint16_t port; /* not 0: only hostaddr is tried, with this port */
     unsigned tries;
     uv_timer_t timer;
     uv_poll_t *poll; /* NULL: no connection */
@@ -106,6 +107,8 @@ static socklen_t greeting_find_server(const struct greeting *greeting, enum gree
     struct postmaster_file file;
 
     memset(ret, 0, sizeof *ret);
+    if (greeting->port != 0)
+        return greeting_tcp_address(greeting->hostaddr, greeting->port, ret);
     if (!postmaster_read(greeting->data_directory, &file))
         return 0;
     if (place == PLACE_SOCKET)
@@ -187,6 +190,15 @@ struct greeting *greeting_begin(struct pool *pool, const char *data_directory, c
     (void)uv_timer_init(pool->loop, &greeting->timer);
     greeting->timer.data = greeting;
     (void)uv_timer_start(&greeting->timer, greeting_timer_fired, 0, AGAIN_MS);
+    return greeting;
+}
+
+struct greeting *greeting_begin_at(struct pool *pool, const char *hostaddr, uint16_t port, int64_t timeout_ms,
+                                   greeting_ended_fn ended, void *ctx)
+{
+    struct greeting *greeting = greeting_begin(pool, "", hostaddr, timeout_ms, ended, ctx);
+
+    greeting->port = port;
     return greeting;
 }
 

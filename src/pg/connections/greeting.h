@@ -20,6 +20,10 @@ typedef void (*greeting_ended_fn)(void *ctx, bool answered);
 struct greeting *greeting_begin(struct pool *pool, const char *data_directory, const char *hostaddr, int64_t timeout_ms,
                                 greeting_ended_fn ended, void *ctx);
 
+/* The same, but only at this address and port. */
+struct greeting *greeting_begin_at(struct pool *pool, const char *hostaddr, uint16_t port, int64_t timeout_ms,
+                                   greeting_ended_fn ended, void *ctx);
+
 /* Accepts NULL. */
 void greeting_drop(struct greeting *greeting);
 

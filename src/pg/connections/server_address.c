@@ -29,10 +29,11 @@ static void server_address_from_postmaster(struct server_address *address)
         return; /* the server does not listen yet, or has no TCP address */
     bool any = strcmp(file.listen_address, "*") == 0 || strcmp(file.listen_address, "0.0.0.0") == 0;
     server_address_set(address, any || !conninfo_is_numeric(file.listen_address) ? "127.0.0.1" : file.listen_address);
+    (void)text_copy(address->guessed, sizeof address->guessed, address->target.hostaddr);
 }
 
-/* A program of this host listens there. */
-static bool server_address_is_served(const char *number, uint16_t port)
+/* Asks the kernel whether a program of this host listens there. */
+static enum listening server_address_ask_kernel(const char *number, uint16_t port)
 {
     const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV };
     const int on = 1;
@@ -41,14 +42,36 @@ static bool server_address_is_served(const char *number, uint16_t port)
 
     (void)snprintf(service, sizeof service, "%u", port);
     if (getaddrinfo(number, service, &hints, &found) != 0)
-        return false;
+        return LISTENING_UNKNOWN;
     int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool served = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
-                  bind(fd, found->ai_addr, found->ai_addrlen) < 0 && errno == EADDRINUSE;
+    enum listening listening = fd < 0 && errno == EAFNOSUPPORT ? LISTENING_NO_ADDRESS : LISTENING_UNKNOWN;
+    if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0)
+        listening = bind(fd, found->ai_addr, found->ai_addrlen) == 0 ? LISTENING_NOT
+                    : errno == EADDRINUSE                            ? LISTENING_YES
+                    : errno == EADDRNOTAVAIL                         ? LISTENING_NO_ADDRESS
+                                                                     : LISTENING_UNKNOWN;
     if (fd >= 0)
         (void)close(fd);
     freeaddrinfo(found);
-    return served;
+    return listening;
+}
+
+enum listening server_address_find_listener(const struct server_address *address)
+{
+    enum listening best = LISTENING_NO_ADDRESS;
+
+    if (!address->host[0])
+        return server_address_ask_kernel(address->target.hostaddr, address->port);
+    if (address->known_count == 0 || address->doubtful)
+        return LISTENING_UNKNOWN;
+    for (unsigned i = 0; i < address->known_count; i++) {
+        enum listening one = server_address_ask_kernel(address->known[i], address->port);
+        if (one == LISTENING_YES)
+            return one;
+        if (one != LISTENING_NO_ADDRESS && best != LISTENING_UNKNOWN)
+            best = one;
+    }
+    return best;
 }
 
 /* Takes the first address at which the local server listens. Otherwise keeps the present one, or takes the next. */
@@ -59,7 +82,7 @@ static void server_address_choose(struct server_address *address, bool next)
     unsigned chosen = 0;
 
     for (unsigned i = 0; i < address->known_count; i++) {
-        if (local && server_address_is_served(address->known[i], file.port)) {
+        if (local && server_address_ask_kernel(address->known[i], file.port) == LISTENING_YES) {
             chosen = i;
             break;
         }
@@ -85,6 +108,7 @@ static void server_address_resolved(uv_getaddrinfo_t *request, int status, struc
     for (const struct addrinfo *at = status == 0 ? found : NULL; at && count < SERVER_ADDRESSES_MAX; at = at->ai_next)
         count += getnameinfo(at->ai_addr, at->ai_addrlen, address->known[count], sizeof address->known[0], NULL, 0,
                              NI_NUMERICHOST) == 0;
+    address->doubtful = count == 0;
     if (count > 0) {
         address->known_count = count;
         server_address_choose(address, address->data_directory != NULL);
@@ -128,6 +152,9 @@ int server_address_begin(struct server_address *address, const char *conninfo, c
                        "conninfo names a service ('%s'), which other hosts may not know: name the host", facts.service);
     if (!facts.host[0] && !facts.hostaddr[0])
         conninfo_default("host", facts.host, sizeof facts.host);
+    if (!facts.port[0])
+        conninfo_default("port", facts.port, sizeof facts.port);
+    address->port = (uint16_t)strtoul(facts.port, NULL, 10);
     (void)text_copy(address->target.conninfo, sizeof address->target.conninfo, conninfo);
     (void)text_copy(address->target.passfile, sizeof address->target.passfile, passfile);
     const char *number = facts.hostaddr[0] ? facts.hostaddr : facts.host;

@@ -6,6 +6,7 @@
 #define RAFTMGR_PG_CONNECTIONS_SERVER_ADDRESS_H
 
 #include "base/err.h"
+#include "core/instance.h"
 #include "pg/connections/conn.h"
 
 #define SERVER_ADDRESSES_MAX 8
@@ -22,6 +23,9 @@ struct server_address {
     char host[ADDRESS_SIZE];                                 /* the name to be resolved; empty: none */
     char known[SERVER_ADDRESSES_MAX][INET6_ADDRSTRLEN + 16]; /* its addresses; the target has one of them */
     unsigned known_count;
+    bool doubtful;              /* the name service did not answer the last time */
+    char guessed[ADDRESS_SIZE]; /* what postmaster.pid has named in place of it; "": nothing */
+    uint16_t port;
     uv_getaddrinfo_t *request; /* under way */
     int64_t asked_at_us;
     int64_t resolved_at_us;
@@ -38,6 +42,8 @@ void server_address_guess(struct server_address *address);
 /* For use after a failed connection, since the address may have changed. Goes on to another address of the
  * name, as libpq would, and resolves the name again, at most every few seconds. */
 void server_address_renew(struct server_address *address);
+/* Whether a program of this host listens at one of the addresses. Sends nothing, so no firewall changes the answer. */
+enum listening server_address_find_listener(const struct server_address *address);
 void server_address_end(struct server_address *address);
 
 #endif

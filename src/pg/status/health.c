@@ -11,6 +11,7 @@
 #include "pg/status/health.h"
 
 #include "base/clock.h"
+#include "pg/status/listening.h"
 #include "pg/status/status.h"
 
 #define MS INT64_C(1000)
@@ -52,6 +53,7 @@ void health_forget(struct probe *probe)
     probe->standby_silent = false;
     probe->commit_since_us = 0;
     probe->disk_wait.pid = 0;
+    listening_forget(probe);
 }
 
 bool health_met_lock(const struct conn_answer *answer)
@@ -120,6 +122,7 @@ static void health_greeted(void *ctx, bool answered)
 
 void health_greet(struct probe *probe, int64_t now_us)
 {
+    listening_watch(probe, now_us);
     if (probe->greeting || now_us - probe->greeted_at_us < probe->knock_ms * MS)
         return;
     probe->greeted_at_us = now_us;

@@ -78,6 +78,8 @@ struct probe {
     int64_t commit_since_us;    /* since when a commit is under way over conn; 0: none is */
     struct greeting *greeting;  /* the postmaster is being asked for an answer */
     int64_t greeted_at_us;      /* when that was begun last */
+    struct greeting *knock;     /* the same at the address of conninfo alone (listening.c), */
+    int64_t knocked_at_us;      /* and when that address was looked at last */
     struct disk_wait disk_wait; /* looked for while there is no session */
     pid_t archive_command;      /* which ran at the last check; 0: none did */
     int64_t archive_since_us;   /* and since which check */
