@@ -3,6 +3,7 @@
 
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -11,6 +12,7 @@
 #include "core/types.h"
 #include "pg/connections/stale_programs.h"
 
+#define KILL_PATIENCE_MS 200 /* SIGKILL does not end a process that waits for a dead disk or mount */
 #define NUMBER_BYTES_MAX 32
 #define NUMBER_LIMIT                                                                                                   \
     UINT64_C(1000000000000000000) /* release 33cd4d1 reads the file only if it has less than 32 bytes */
@@ -24,6 +26,8 @@ struct shell_run {
     uint32_t handles; /* that are not closed yet */
     bool running;
     bool late;
+    bool killed;
+    pid_t left_pid;    /* of the last command that did not end when it was killed; 0: none */
     uint32_t limit_ms; /* of the command that runs */
     bool closing;
     char path[PATH_SIZE + 32];    /* of a file with the number of the command while it runs; "": none */
@@ -101,11 +105,30 @@ static void shell_run_exited(uv_process_t *process, int64_t status, int signal_n
         uv_close((uv_handle_t *)process, shell_run_process_closed);
 }
 
+static void shell_run_reap_left(struct shell_run *run)
+{
+    if (run->left_pid != 0 && waitpid(run->left_pid, NULL, WNOHANG) != 0)
+        run->left_pid = 0;
+}
+
+/* The command counts as ended: its SIGKILL is pending, so it runs no further instruction. */
+static void shell_run_leave_behind(uv_timer_t *timer)
+{
+    struct shell_run *run = timer->data;
+
+    shell_run_reap_left(run);
+    run->left_pid = run->process.pid;
+    shell_run_exited(&run->process, 0, SIGKILL);
+}
+
 /* libuv reaps the command only just before shell_run_exited(), so its process id is still valid here. */
 void shell_run_kill(struct shell_run *run)
 {
-    if (run->running && run->process.pid > 0 && !uv_is_closing((uv_handle_t *)&run->process))
-        (void)kill(-run->process.pid, SIGKILL);
+    if (!run->running || run->killed || run->process.pid <= 0 || uv_is_closing((uv_handle_t *)&run->process))
+        return;
+    run->killed = true;
+    (void)kill(-run->process.pid, SIGKILL);
+    (void)uv_timer_start(&run->limit, shell_run_leave_behind, KILL_PATIENCE_MS, 0);
 }
 
 static void shell_run_limit_reached(uv_timer_t *timer)
@@ -167,7 +190,8 @@ void shell_run_start(struct shell_run *run, const char *command, uint32_t limit_
         .stdio = streams,
     };
 
-    run->late = false;
+    shell_run_reap_left(run);
+    run->late = run->killed = false;
     run->limit_ms = limit_ms;
     run->problem[0] = '\0';
     run->running = true;

@@ -32,7 +32,7 @@ bool shell_run_is_busy(const struct shell_run *run);
 void shell_run_start(struct shell_run *run, const char *command, uint32_t limit_ms, const char *const *variables,
                      size_t count);
 
-/* Kills the running command; its end is reported as any other. */
+/* Kills the running command; its end is reported as any other, also if SIGKILL cannot end it. */
 void shell_run_kill(struct shell_run *run);
 
 /* Frees the run. A command that is running continues, and its end is not reported. Accepts NULL. */

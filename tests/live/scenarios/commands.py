@@ -1,9 +1,10 @@
 """The commands of operators around a switchover: pre_demote and on_role_change."""
 
+import os
 import signal
 
 from scenarios.poolers import switch_over
-from shell import Failure, now_us, wait_for
+from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
 
 ROLE_S = 10
@@ -46,3 +47,44 @@ def commands(trial):
         wait_for("the old primary to be told its role", lambda: role_told(trial.primary) == "standby", ROLE_S)
     finally:
         set_commands(cluster, pre_demote=None, pre_demote_failure=None, on_role_change=None)
+
+
+@scenario(root=True)
+def unkillable_command(trial):
+    """a pre_demote that SIGKILL cannot end refuses the switchover at its time limit, and does not hold up the next"""
+    cluster, old, target = trial.cluster, trial.primary, trial.standbys[0]
+    frozen = os.path.join(old.host.cgroup, "programs", "frozen")
+
+    def tell_group(name, text):
+        with open(os.path.join(frozen, name), "w", encoding="ascii") as file:
+            file.write(text)
+
+    def command_pid():
+        with open(old.host.path("command-pid"), encoding="ascii") as file:
+            return file.read().strip()
+    trial.fault(now_us())
+    write_file(old.host.path("command-pid"), "", 0o644, cluster.place.owner)
+    set_commands(cluster, pre_demote="echo $$ >command-pid; exec sleep 60", pre_demote_failure="refuse")
+    os.mkdir(frozen)
+    try:
+        order = target.host.start([cluster.program("rmctl"), "-f", target.conf, "propose-switchover", "--to",
+                                   target.name, "--timeout=20"], "switchover.log")
+        tell_group("cgroup.procs", wait_for("pre_demote to run", command_pid, 2 * ROLE_S, 0.01))
+        tell_group("freezer.state", "FROZEN")
+        if order.wait(6 * ROLE_S) == 0 or not target.host.count_in("pre_demote was killed", "switchover.log"):
+            raise Failure("pre_demote has not refused the switchover")
+        trial.no_failover()
+        set_commands(cluster, pre_demote="echo ran >command-pid", pre_demote_failure="refuse")
+        switch_over(target)
+        if command_pid() != "ran":
+            raise Failure("the next switchover has left pre_demote out")
+    finally:
+        tell_group("freezer.state", "THAWED")
+        wait_for("the frozen command to end", lambda: not pids_in(frozen), ROLE_S)
+        os.rmdir(frozen)
+        set_commands(cluster, pre_demote=None, pre_demote_failure=None)
+
+
+def pids_in(group):
+    with open(os.path.join(group, "cgroup.procs"), encoding="ascii") as file:
+        return file.read().split()

@@ -78,7 +78,10 @@ def parameter_refused(trial):
     wait_for("the override to go", lambda: shown(standby, "work_mem") == "5MB", LOADED_S, 0.1)
     share(trial, "superuser_reserved_connections", "1000")  # more than max_connections: only a start finds that
     waits_for_restart(cluster, [standby])
+    before = trial.primary.postmaster()
     answer = trial.primary.rmctl("restart", "--all", check=False, timeout_s=RESTARTS_S)
+    if trial.primary.postmaster() != before:
+        raise Failure("restart --all went on after the standby had fallen back")
     said = " ".join(answer.stderr.split())
     if answer.returncode == 0 or "FATAL" not in said or "config reset superuser_reserved_connections" not in said:
         raise Failure(f"a restart that fell back says: {said}")
