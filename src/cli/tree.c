@@ -307,10 +307,15 @@ static const struct command failover_commands[] = {
       .args_max = 1,
       .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN),
       .brief = "confirm that the host of the old primary is off, so that the failover does not wait for it",
-      .more = "Without --confirm, it changes nothing, and prints the code. It is refused while the daemon of that node "
-              "answers.\n"
+      .more = "Without --confirm, it changes nothing, and prints the code. It is refused while raftmgrd or PostgreSQL "
+              "answers there.\n"
               "If PostgreSQL still runs on that host, there will be two primaries.",
       .run = run_host_off },
+    { .name = "start-alone",
+      .takes = TAKES_CONFIG | TAKES(DRY_RUN),
+      .brief = "confirm that the other data node was not promoted, so that this one starts as the primary",
+      .more = "It counts for this start only. If the other node was promoted, there will be two primaries.",
+      .run = run_start_alone },
     END,
 };
 

@@ -76,15 +76,15 @@ static void note_member_settings(struct daemon *daemon)
                   text);
 }
 
-/* `rmctl detach` may let the server go on alone only in the pause that it has seen (cli/setup/detach.c). */
+/* `rmctl detach` lets the server go on alone only in the pause or failover that it has seen (cli/setup/detach.c). */
 static void end_detach(struct daemon *daemon)
 {
     const struct cluster *cluster = manager_snapshot(daemon->manager).cluster;
     char path[PATH_SIZE + 16];
 
-    if (cluster->pause == PAUSE_ON || daemon->detach_checked == cluster->pause_version + 1)
+    if (cluster->pause == PAUSE_ON || daemon->detach_checked == cluster->pause_version + cluster->primary.permitted_at)
         return;
-    daemon->detach_checked = cluster->pause_version + 1;
+    daemon->detach_checked = cluster->pause_version + cluster->primary.permitted_at;
     (void)snprintf(path, sizeof path, "%.*s/detach", PATH_SIZE - 1, daemon->settings.runtime_directory);
     (void)unlink(path); /* in /run: no disk can delay this */
 }

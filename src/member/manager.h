@@ -95,6 +95,10 @@ void manager_await_preparations(struct manager *manager);
 void manager_prepared(struct manager *manager, const char *refusal, int64_t now_us);
 /* An operator restarts this node's PostgreSQL, and waits until until_us. */
 void manager_restart_server(struct manager *manager, int64_t until_us);
+/* This node holds the only vote, and starts no primary before this data node has reported; NULL: it does not wait. */
+const struct member *manager_find_awaited(const struct manager *manager, int64_t now_us);
+/* An operator ends that wait. */
+void manager_start_alone(struct manager *manager, int64_t now_us);
 /* The host shuts down: PostgreSQL is stopped, and stays so. */
 void manager_host_stops(struct manager *manager);
 

@@ -249,6 +249,33 @@ static void overview_add_waiting_commits(struct overview *overview, const struct
                   requirement->k, confirming);
 }
 
+/* What an operator has chosen or done, and what may cost data later. */
+static void overview_add_risks(struct overview *overview)
+{
+    const struct cluster *cluster = overview->cluster;
+    const struct requirement *requirement = cluster_requirement(cluster);
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+
+    if (cluster->policy.start_alone == START_ALONE_YES)
+        notes_add(&overview->problems,
+                  "start_alone is yes: a node with the only vote starts as the primary after a boot, also if another "
+                  "node was promoted meanwhile. Then there are two primaries, and acknowledged commits are lost. To "
+                  "end this risk, run: rmctl config set start_alone ask");
+    if (cluster->policy.durability == DURABILITY_STRICT && requirement && cluster->operation.kind == OPERATION_NONE &&
+        requirement->k < cluster->policy.synchronous_count)
+        notes_add(&overview->problems,
+                  "durability = strict is suspended: commits wait for %" PRIu32 " standbys instead of %" PRIu32
+                  ", so the loss of the primary could lose them. It applies again when enough standbys are registered",
+                  requirement->k, cluster->policy.synchronous_count);
+    if (cluster->pause == PAUSE_ON && primary && primary->detached)
+        notes_add(&overview->problems,
+                  status_fresh(overview->facts, primary)
+                      ? "%s, the primary, is being detached: only its own host can end the pause"
+                      : "%s, the primary, was detached, and its PostgreSQL goes on without raftmgr: run \"rmctl "
+                        "detach\" on each other node",
+                  primary->name);
+}
+
 static void overview_add_problems(struct overview *overview, const struct leader_plan *plan)
 {
     const struct status_facts *facts = overview->facts;
@@ -284,9 +311,10 @@ static void overview_add_problems(struct overview *overview, const struct leader
         notes_add(problems, "%s (%s)", why_text(plan->why), plan->waiting);
     if (plan->why == WHY_ALONE && plan->waiting[0])
         notes_add(problems,
-                  "%s: start raftmgrd on %s. If %s is lost, and you did not promote it, run: rmctl config set "
-                  "start_alone yes",
+                  "%s: start raftmgrd on %s. If %s is lost, and you did not promote it, run: rmctl failover "
+                  "start-alone",
                   why_text(plan->why), plan->waiting, plan->waiting);
+    overview_add_risks(overview);
 }
 
 void overview_make(const struct status_facts *facts, struct overview *ret)

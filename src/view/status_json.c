@@ -364,6 +364,7 @@ json_t *status_json(const struct status_facts *facts)
              overview.writes == WRITES_UNKNOWN ? NULL : json_boolean(overview.writes == WRITES_YES));
     json_put_number(status, "cut_off_ms", founded ? overview.cut_off_ms : NOT_KNOWN);
     json_put_flag(status, "paused", founded && overview.cluster->pause == PAUSE_ON);
+    json_put_flag(status, "pause_ending", founded && overview.cluster->pause == PAUSE_ENDING);
     json_put_number(status, "seen_by", founded ? facts->settings->node_id : 0);
     put_notes(status, "problems", &overview.problems);
     json_put(status, "cluster", founded ? json_cluster(overview.cluster) : NULL);

@@ -115,6 +115,7 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
     case COMMAND_PARAMETER:
         return agreed_parameter(cluster, coin ? "work_mem" : "max_connections", on == A ? NULL : "64");
     case COMMAND_FORMAT:
+    case COMMAND_DETACH:
         return (struct command){ .kind = kind };
     case COMMAND_HOST_OFF:
     case COMMAND_BEGIN_ANEW: /* it leaves one member: test_cluster_epoch.c */

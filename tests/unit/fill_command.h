@@ -163,6 +163,7 @@ static inline void fill_command(struct command *command, enum command_kind kind)
         FILL(&command->host_off, start_no);
         break;
     case COMMAND_FORMAT:
+    case COMMAND_DETACH:
         break;
     case COMMAND_BEGIN_ANEW:
         FILL2(&command->begin_anew, epoch, directory);

@@ -71,6 +71,18 @@ static void a_setting_turns_it_off(void)
     CU_ASSERT_TRUE(waits_after(&two, AWAY_US, true, 0));
 }
 
+static void an_operator_ends_one_wait(void)
+{
+    static struct two two;
+
+    begin_two(&two);
+    CU_ASSERT_TRUE(waits_after(&two, 0, true, 0));
+    alone_make_sure(&two.alone, &two.cluster, two.now_us);
+    for (int i = 0; i < 100; i++)
+        CU_ASSERT_FALSE(waits_after(&two, SECOND, true, 0));
+    CU_ASSERT_TRUE(waits_after(&two, AWAY_US, true, 0));
+}
+
 /* The daemon restarts beside a running primary, whose lease has not ended. */
 static void a_restarted_daemon_finds_the_guard(void)
 {
@@ -127,6 +139,7 @@ static void a_node_counts_once_it_has_data(void)
 }
 
 static const struct unit_test tests[] = {
+    { "an operator ends one wait, and not the next", an_operator_ends_one_wait },
     { "after an absence it waits for the other node", it_waits_for_the_other_node },
     { "the other node counts once it has data", a_node_counts_once_it_has_data },
     { "a setting turns this off", a_setting_turns_it_off },

@@ -68,7 +68,8 @@ static void overrides_have_both_names(void)
     RMCTL(RESULT("\"committed\":true"), "failover", "write-off", "node1", "--accept-loss=1234abcd");
     expect_request("{\"command\":\"write_off\",\"protocol\":1,\"node_name\":\"node1\",\"confirm\":\"1234abcd\","
                    "\"word\":\"1234abcd\",\"dry_run\":false}");
-    RMCTL(RESULT("\"committed\":true"), "failover", "host-off", "node1", "--is-off", "77");
+    rmctl((const char *const[]){ RESULT("\"version\":1"), RESULT("\"committed\":true"), NULL },
+          (const char *const[]){ "failover", "host-off", "node1", "--is-off", "77", NULL });
     CU_ASSERT_PTR_NOT_NULL(strstr(run.request, "\"confirm\":\"77\""));
     CU_ASSERT_EQUAL(run.status, 0);
 }

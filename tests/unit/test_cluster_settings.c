@@ -281,7 +281,24 @@ static void random_commands_take_nothing_back(void)
         CU_ASSERT(accepted[kind] > 20 || kind == COMMAND_BEGIN_ANEW);
 }
 
+static void only_a_detached_primary_ends_its_pause(void)
+{
+    struct cluster cluster;
+
+    agreed_four(&cluster, 1);
+    cluster.format = FORMAT_NEWEST;
+    REFUSED(&cluster, agreed_by(&cluster, A, COMMAND_DETACH));
+    ACCEPTED(&cluster, agreed_pause(&cluster, B, PAUSE_ON));
+    REFUSED(&cluster, agreed_by(&cluster, B, COMMAND_DETACH));
+    ACCEPTED(&cluster, agreed_by(&cluster, A, COMMAND_DETACH));
+    REFUSED(&cluster, agreed_pause(&cluster, B, PAUSE_ENDING));
+    ACCEPTED(&cluster, agreed_pause(&cluster, A, PAUSE_ENDING));
+    ACCEPTED(&cluster, agreed_pause(&cluster, B, PAUSE_ON));
+    ACCEPTED(&cluster, agreed_pause(&cluster, B, PAUSE_ENDING));
+}
+
 static const struct unit_test tests[] = {
+    { "after a detach of the primary, no other node ends the pause", only_a_detached_primary_ends_its_pause },
     { "a guard that is armed ends its own pause alone", an_armed_guard_ends_its_own_pause_alone },
     { "settings change one at a time", settings_change_one_at_a_time },
     { "lease_max goes up at once and down late", lease_max_goes_up_at_once_and_down_late },

@@ -1,6 +1,7 @@
-/* failover.c - rmctl failover: status, accept-loss, write-off, host-off. */
+/* failover.c - rmctl failover: status, accept-loss, write-off, host-off, start-alone. */
 #include "cli/control.h"
 #include "cli/say.h"
+#include "pg/other_server.h"
 
 static int failover_request(struct cli *cli, const char *name, const char *code, json_t **ret_result, struct err *err)
 {
@@ -71,7 +72,59 @@ int run_accept_loss(struct cli *cli, struct err *err)
     return run_override(cli, "accept_loss", "loss accepted: the most advanced reachable node will be promoted", err);
 }
 
+/*
+ * The daemons know only each other. So rmctl asks the servers of the nodes whose daemon is silent: of the primary, or
+ * of the others. ERR_REFUSED: one of them shows `refused` or more.
+ */
+static int failover_ask_servers(struct cli *cli, bool of_primary, enum other_server refused, struct err *err)
+{
+    AUTO(status) status = { 0 };
+    int failed = status_command(cli, &status, err);
+
+    if (failed)
+        return failed;
+    EACH (member, status.members) {
+        if (!member->is_data || member->reachable || (member->node_id == status.primary.node_id) != of_primary)
+            continue;
+        enum other_server found = other_server_ask(&cli->settings, member->conninfo);
+        if (found < refused)
+            continue;
+        (void)text_copy(cli->hint, sizeof cli->hint,
+                        of_primary ? "start raftmgrd there, or stop that server. If the node was detached, run \"rmctl "
+                                     "detach\" on each other node"
+                                   : "start raftmgrd there: then \"rmctl status\" says how this node comes back");
+        return err_set(err, ERR_REFUSED, "PostgreSQL on node \"%s\" %s: its host is not %s", member->node_name,
+                       found == OTHER_SERVER_WRITES ? "accepts writes" : "answers", of_primary ? "off" : "lost");
+    }
+    return 0;
+}
+
 int run_host_off(struct cli *cli, struct err *err)
 {
+    int failed = failover_ask_servers(cli, true, OTHER_SERVER_ANSWERS, err);
+
+    if (failed)
+        return failed;
     return run_override(cli, "host_off", "confirmed: the host is off, and the failover does not wait for it", err);
+}
+
+int run_start_alone(struct cli *cli, struct err *err)
+{
+    json_t *result = NULL;
+    int failed = failover_ask_servers(cli, false, OTHER_SERVER_WRITES, err);
+
+    if (!failed)
+        failed = control_command(cli, "start_alone", json_pack("{s:b}", "dry_run", cli->options.dry_run),
+                                 CONTROL_WAIT_MS, &result, err);
+    if (failed)
+        return failed;
+    const char *name = result_text(json_object_get(result, "without"), "node_name");
+    if (result_true(result, "begun")) {
+        say(SAY_NOTICE, "this node goes on without node \"%s\"; after its next boot it waits again", name);
+        say(SAY_HINT, "\"rmctl status --watch\" shows the progress");
+    } else {
+        say(SAY_INFO, "this node would go on without node \"%s\"", name);
+    }
+    json_decref(result);
+    return 0;
 }

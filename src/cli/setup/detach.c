@@ -29,6 +29,7 @@
 #include "pg/detached_server.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/detached.h"
+#include "pg/files/settings_text.h"
 #include "pg/repmgr/repmgr_cluster.h"
 
 #define STOPS "stop raftmgrd, for example: sudo systemctl disable --now raftmgrd"
@@ -48,41 +49,81 @@ static void detach_note_path(const struct settings *settings, char *path, size_t
     (void)snprintf(path, size, "%s/detach", settings->runtime_directory);
 }
 
-static int detach_check_cluster(struct cli *cli, struct err *err)
+/* After a pause, a failover elects no node while the primary's daemon is gone. That primary may have been detached. */
+static bool detach_is_stranded(const struct status *status)
 {
-    AUTO(status) status = { 0 };
+    return status->pause_ending && status->operation.given &&
+           !status_member_by_id(status, status->primary.node_id)->reachable;
+}
 
-    int failed = status_ask(cli, &status, cli->hint, err);
-    if (!failed && !status.paused) {
+static int detach_check_cluster(struct cli *cli, struct status *ret_status, struct err *err)
+{
+    int failed = status_ask(cli, ret_status, cli->hint, err);
+
+    if (!failed && !ret_status->paused && !detach_is_stranded(ret_status)) {
         (void)snprintf(cli->hint, sizeof cli->hint, "run \"rmctl pause\" first");
         failed = err_set(err, ERR_REFUSED, "the cluster is not paused: another node would take the place of this one");
     }
     if (!failed)
-        failed = detach_check_standbys(&status, cli->settings.node_id, cli->hint, err);
+        failed = detach_check_standbys(ret_status, cli->settings.node_id, cli->hint, err);
     return failed;
+}
+
+/* The note has the settings with which a standby that the failover has disconnected streams again. */
+static int detach_write_note(const struct settings *settings, const struct status *status, const char *path,
+                             struct err *err)
+{
+    AUTO(buf) text;
+    int failed = 0;
+
+    buf_init(&text, SETTINGS_BYTES_MAX);
+    if (settings->node_kind != NODE_WITNESS && !status->paused)
+        failed = detached_make_upstream(settings, status_member_by_id(status, status->primary.node_id)->conninfo,
+                                        status_member_by_id(status, settings->node_id)->slot, &text, err);
+    return failed ? failed
+                  : file_replace(path, text.length > 0 ? (const char *)text.bytes : "", text.length, 0600, err);
+}
+
+/* The other members then refuse to end the pause. The way back must also work without a majority. */
+static void detach_tell_members(struct cli *cli)
+{
+    struct err err = { 0 };
+    json_t *result = NULL;
+
+    if (control_command(cli, "detach", NULL, CONTROL_WAIT_MS, &result, &err) < 0) {
+        say(SAY_WARNING, "the other nodes do not learn that the primary is detached: %s", err.text);
+        say(SAY_HINT, "do not run \"rmctl unpause\" there");
+        cli->hint[0] = '\0';
+    }
+    json_decref(result);
 }
 
 /* raftmgrd runs, and removes the note when the pause ends. If that has happened just before the note was written, the
  * second check finds it. */
 static int detach_prepare(struct cli *cli, struct err *err)
 {
+    AUTO(status) status = { 0 };
+    AUTO(status) again = { 0 };
     char path[PATH_SIZE + 16];
     bool standby;
 
     detach_note_path(&cli->settings, path, sizeof path);
-    int failed = detach_check_cluster(cli, err);
+    int failed = detach_check_cluster(cli, &status, err);
     if (!failed && cli->settings.node_kind != NODE_WITNESS)
         failed = detached_server_look(&cli->settings, &standby, err); /* it is needed after the end of raftmgrd */
     if (!failed && !cli->options.dry_run) {
-        failed = file_replace(path, "", 0, 0600, err);
+        if (status.primary.node_id == cli->settings.node_id)
+            detach_tell_members(cli);
+        failed = detach_write_note(&cli->settings, &status, path, err);
         if (!failed)
-            failed = detach_check_cluster(cli, err);
+            failed = detach_check_cluster(cli, &again, err);
         if (failed)
             (void)unlink(path);
     }
     if (failed)
         return failed;
-    say(SAY_NOTICE, "the cluster is paused, and this node can be detached");
+    say(SAY_NOTICE, "%s, and this node can be detached",
+        status.paused ? "the cluster is paused" : "the primary's raftmgrd is gone");
     return 0;
 }
 
@@ -121,8 +162,9 @@ static void detach_print_witnesses(const struct settings *settings)
 }
 
 /* The server goes on, and its files do not name raftmgr any more. */
-static int detach_server(const struct settings *settings, bool dry_run, struct err *err)
+static int detach_server(const struct settings *settings, const char *note, bool dry_run, struct err *err)
 {
+    AUTO(buf) upstream = { 0 };
     bool standby;
     pid_t postmaster;
 
@@ -135,7 +177,9 @@ static int detach_server(const struct settings *settings, bool dry_run, struct e
         say(SAY_INFO, "would detach this %s", standby ? "standby" : "primary");
         return 0;
     }
-    failed = detached_write(settings->data_directory, standby, err);
+    failed = file_read_text(note, SETTINGS_BYTES_MAX, &upstream, err);
+    if (!failed)
+        failed = detached_write(settings->data_directory, standby, (const char *)upstream.bytes, err);
     if (failed)
         return failed;
     if (kill(postmaster, SIGHUP) < 0)
@@ -147,8 +191,10 @@ static int detach_server(const struct settings *settings, bool dry_run, struct e
     if (failed)
         return failed;
     say(SAY_NOTICE, "raftmgr does not manage this %s any more; PostgreSQL goes on", standby ? "standby" : "primary");
-    if (!standby)
+    if (!standby) {
+        say(SAY_HINT, "commits wait for no standby from now on, unless you set synchronous_standby_names");
         detach_print_witnesses(settings);
+    }
     if (detach_is_started_by_daemon(postmaster))
         say(SAY_HINT,
             "raftmgrd has started this server, so systemd does not know it: \"systemctl stop\" leaves it running. "
@@ -168,7 +214,7 @@ static int detach_finish(struct cli *cli, struct err *err)
         (void)snprintf(cli->hint, sizeof cli->hint, "start raftmgrd, and run \"rmctl pause\" and \"rmctl detach\"");
         return err_set(err, ERR_REFUSED, "raftmgrd was stopped before \"rmctl detach\" had checked the pause");
     }
-    int failed = witness ? 0 : detach_server(settings, cli->options.dry_run, err);
+    int failed = witness ? 0 : detach_server(settings, path, cli->options.dry_run, err);
     if (failed || cli->options.dry_run)
         return failed;
     failed = detach_forget_cluster(settings->state_directory, err);
@@ -254,7 +300,7 @@ static int detach_copy(struct cli *cli, const char *directory, struct err *err)
         say(SAY_INFO, "would detach '%s'", directory);
         return 0;
     }
-    failed = detached_write(directory, false, err);
+    failed = detached_write(directory, false, "", err);
     if (failed)
         return failed;
     say(SAY_NOTICE, "'%s' does not belong to a cluster any more", directory);

@@ -47,6 +47,11 @@ static void print_unknown(const struct status *status, const struct page *page)
     else if (cut_off)
         page_put(page, PAGE_BAD, "", "This node has been cut off from the cluster for %s. Other nodes may know more.",
                  age);
+    else if (status->pause_ending)
+        page_put(page, PAGE_BAD, "",
+                 "The primary's raftmgrd does not answer. Its PostgreSQL may go on, because failover was paused: start "
+                 "raftmgrd on %s.",
+                 name);
     else if (!status->paused && member->daemon_ended && member->has_lease_left_ms)
         page_put(page, PAGE_WARNING, "",
                  "The primary's raftmgrd is stopped. Its PostgreSQL may go on, but a failover follows in %s: start "

@@ -1,5 +1,5 @@
 /*
- * pause.c - pauses failover, and ends the pause.
+ * pause.c - pauses failover, ends the pause, and notes that the primary is detached in it.
  *
  * The request answers only after the primary's daemon has applied the pause. From then on, the guard does not stop the
  * server.
@@ -89,7 +89,24 @@ static void unpause_step(struct request *request)
     }
 }
 
+static void detach_step(struct request *request)
+{
+    const struct manager_snapshot seen = manager_snapshot(request->control->manager);
+    struct command command = { .kind = COMMAND_DETACH };
+
+    if (!request_knows_cluster(request))
+        return;
+    const struct member *self = cluster_member_by_raft(seen.cluster, seen.node->raft_id);
+    if (self && self->detached && seen.cluster->pause == PAUSE_ON) {
+        request_answer(request, json_pack("{s:b}", "committed", 1));
+        return;
+    }
+    request_wait(request, "the members to note that this node is detached");
+    (void)request_propose(request, &command);
+}
+
 const struct request_kind requests_pause[] = {
+    { .name = "detach", .timeout_ms = REQUEST_QUICK_MS / 2, .step = detach_step },
     { .name = "pause", .timeout_ms = REQUEST_QUICK_MS, .task_size = sizeof(struct pause), .step = pause_step },
     { .name = "unpause", .timeout_ms = REQUEST_QUICK_MS, .task_size = sizeof(struct pause), .step = unpause_step },
     { .name = NULL },

@@ -153,6 +153,19 @@ static void promote_tell_missing(struct request *request, const struct status_fa
                  report ? status_duration(age_us, ago, sizeof ago) : "");
 }
 
+/* The settings whose promise the promotion breaks. */
+static void promote_tell_risks(struct request *request, const struct policy *policy)
+{
+    if (policy->durability == DURABILITY_STRICT)
+        request_tell(request, "WARNING",
+                     "durability = strict is suspended until enough standbys are registered again: this node "
+                     "acknowledges commits that no standby has");
+    if (policy->start_alone == START_ALONE_YES)
+        request_tell(request, "WARNING",
+                     "start_alone is yes: if the host of the old primary boots and cannot reach this node, it accepts "
+                     "writes by itself, and these are lost. Make sure that it stays off, also when its power returns");
+}
+
 static void promote_tell(struct request *request, const struct status_facts *facts, const struct survivor *survivor)
 {
     const struct cluster *cluster = survivor->cluster;
@@ -174,6 +187,7 @@ static void promote_tell(struct request *request, const struct status_facts *fac
     request_tell(request, "INFO",
                  "keep raftmgrd off on a host that comes back until it can reach this node: \"systemctl disable "
                  "raftmgrd\"; then run \"rmctl standby register --force\" there");
+    promote_tell_risks(request, &cluster->policy);
     if (survivor->wal.timeline.no == 0)
         request_tell(request, "WARNING",
                      "where the data of this node ends is not known, because its PostgreSQL takes no login: later "
@@ -226,6 +240,7 @@ static void promote_alone(struct request *request, const struct status_facts *fa
     } else if (request->control->begin_anew(request->control->ctx, &err) < 0) {
         request_fail(request, &err, NULL);
     } else {
+        promote_tell_risks(request, &survivor.cluster->policy);
         request_answer(request, json_pack("{s:b, s:s}", "begun", 1, "confirm", code));
     }
 }

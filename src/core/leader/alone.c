@@ -31,6 +31,11 @@ bool alone_must_wait(const struct alone *alone, const struct cluster *cluster, i
            cluster->policy.start_alone == START_ALONE_ASK;
 }
 
+void alone_make_sure(struct alone *alone, const struct cluster *cluster, int64_t now_us)
+{
+    alone->sure_until_us = now_us + (int64_t)cluster->policy.lease_ttl_ms * 1000 + TURN_US;
+}
+
 void alone_observe(struct alone *alone, const struct cluster *cluster, int32_t self_node_id, bool hello,
                    const struct peer_report peers[MEMBERS_MAX], int64_t guard_until_us, int64_t now_us)
 {
@@ -39,5 +44,5 @@ void alone_observe(struct alone *alone, const struct cluster *cluster, int32_t s
     /* Before HELLO is applied, the state may be of a time when there was no other data node. */
     if (hello &&
         (!alone_must_wait(alone, cluster, self_node_id, now_us) || !alone_find_missing(cluster, self_node_id, peers)))
-        alone->sure_until_us = now_us + (int64_t)cluster->policy.lease_ttl_ms * 1000 + TURN_US;
+        alone_make_sure(alone, cluster, now_us);
 }

@@ -3,8 +3,8 @@
  *
  * While the node was away, an operator may have made a primary of another data node, in a new epoch. Members of
  * different epochs do not talk to each other (R18), so a report of the other node shows that this has not happened.
- * Until each other data node has reported, the node grants no lease and does not decide about the primary. With the
- * setting `start_alone = yes` it does not wait.
+ * Until each other data node has reported, the node grants no lease and does not decide about the primary. An operator
+ * can end this one wait. With the setting `start_alone = yes` it never waits.
  *
  * A node that is there without a break stays sure of itself, also when the other node is lost.
  */
@@ -23,6 +23,8 @@ struct alone {
  */
 void alone_observe(struct alone *alone, const struct cluster *cluster, int32_t self_node_id, bool hello,
                    const struct peer_report peers[MEMBERS_MAX], int64_t guard_until_us, int64_t now_us);
+/* No other node was promoted until now. */
+void alone_make_sure(struct alone *alone, const struct cluster *cluster, int64_t now_us);
 /* This node holds the only vote, and may not use it yet. */
 bool alone_must_wait(const struct alone *alone, const struct cluster *cluster, int32_t self_node_id, int64_t now_us);
 /* The data node that such a node waits for; NULL: none. */

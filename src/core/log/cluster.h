@@ -66,6 +66,7 @@ struct member {
     bool written_off;   /* its data does not count any more, until it has another data directory (WRITE_OFF) */
     bool being_removed; /* it loses its duties one by one, and then its place in the cluster (REMOVE) */
     bool disconnected;  /* the last event about its replication connection says so (CONNECTION); no decision uses it */
+    bool detached;      /* as the primary of the present pause, it leaves raftmgr's care (DETACH) */
     struct replication replication;
     char name[NAME_SIZE];
     char address[ADDRESS_SIZE]; /* host:port of its daemon */
@@ -117,11 +118,9 @@ struct operation {
     struct overrides overrides;
 };
 
-enum pause_state {
-    PAUSE_OFF = 0,
-    PAUSE_ON = 1,
-    PAUSE_ENDING = 2 /* unpaused, but the primary has not reported yet that its guard is armed */
-};
+/* PAUSE_ENDING: unpaused, but the primary has not reported yet that its guard is armed. */
+enum pause_state { PAUSE_OFF = 0, PAUSE_ON = 1, PAUSE_ENDING = 2 };
+
 struct cluster {
     uint64_t cluster_id; /* 0: not founded */
     uint64_t system_identifier;

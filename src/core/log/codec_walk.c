@@ -216,11 +216,12 @@ void walk_profile(struct walk *walk, struct node_profile *profile)
 /* The first logs had `being_removed` alone in this byte. */
 static void walk_member_flags(struct walk *walk, struct member *member)
 {
-    enum { BEING_REMOVED = 1, DISCONNECTED = 2, NOMINATED = 4, ALL = 7 };
+    enum { BEING_REMOVED = 1, DISCONNECTED = 2, NOMINATED = 4, ALL_OF_1 = 7, DETACHED = 8, ALL = 15 };
     uint32_t bits = (member->being_removed ? BEING_REMOVED : 0) | (member->disconnected ? DISCONNECTED : 0) |
-                    (member->nominated ? NOMINATED : 0);
+                    (member->nominated ? NOMINATED : 0) | (member->detached && walk->format >= 2 ? DETACHED : 0);
 
-    walk_small(walk, &bits, ALL);
+    walk_small(walk, &bits, walk->format >= 2 ? ALL : ALL_OF_1);
+    member->detached = bits & DETACHED;
     member->being_removed = bits & BEING_REMOVED;
     member->disconnected = bits & DISCONNECTED;
     member->nominated = bits & NOMINATED;

@@ -1,5 +1,5 @@
 /*
- * rules_operations.c - which node is primary: FENCE, ELECT, PROMOTED, RESTART, SWITCHOVER, CALL_OFF, PAUSE.
+ * rules_operations.c - which node is primary: FENCE, ELECT, PROMOTED, RESTART, SWITCHOVER, CALL_OFF, PAUSE, DETACH.
  *
  * A token belongs to one node. ELECT is accepted once per token, and another attempt begins with a new FENCE (R13).
  * Timeline numbers are given out once (rules_timelines.c). Only ELECT and RESTART permit a start as primary (G2).
@@ -277,6 +277,7 @@ enum apply_result rules_pause(struct cluster *cluster, const struct command *com
 {
     const struct command_pause *wanted = &command->pause;
     const struct member *proposer = cluster_member_by_raft(cluster, command->raft_id);
+    struct member *primary = rules_member(cluster, cluster->primary.node_id);
 
     if (wanted->state == PAUSE_ON) {
         if (cluster->operation.kind != OPERATION_NONE)
@@ -285,6 +286,7 @@ enum apply_result rules_pause(struct cluster *cluster, const struct command *com
             return APPLY_NOTHING;
         if (wanted->pause_version != cluster->pause_version)
             return rules_refuse(reason, "another operator has paused or unpaused the cluster at the same time");
+        primary->detached = false;
         cluster->pause = PAUSE_ON;
         cluster->pause_version = cluster->version;
         rules_record(cluster, command, 0, RECORD_PAUSE, "%s", "automatic failover is paused");
@@ -295,6 +297,12 @@ enum apply_result rules_pause(struct cluster *cluster, const struct command *com
             return APPLY_NOTHING;
         if (wanted->pause_version != cluster->pause_version)
             return rules_refuse(reason, "another operator has paused or unpaused the cluster at the same time");
+        /* A failover would begin that no report can end. The primary's own daemon calls the detach off. */
+        if (primary->detached && proposer != primary)
+            return rules_refuse(reason,
+                                "node %d, the primary, was detached: run 'rmctl detach' on each other node. If its "
+                                "raftmgrd still runs, 'rmctl unpause' there calls that off",
+                                primary->node_id);
         cluster->pause = PAUSE_ENDING;
         cluster->pause_version = cluster->version;
         rules_record(cluster, command, 0, RECORD_UNPAUSE, "%s", "automatic failover is active again");
@@ -307,5 +315,24 @@ enum apply_result rules_pause(struct cluster *cluster, const struct command *com
     if (wanted->pause_version != cluster->pause_version)
         return rules_refuse(reason, "the report about the guard belongs to an earlier pause");
     cluster->pause = PAUSE_OFF;
+    return APPLY_OK;
+}
+
+void fields_detach(struct walk *walk, struct command *command)
+{
+    (void)walk;
+    (void)command;
+}
+
+/* The proposer's daemon is about to end for good, and its server goes on as the primary (`rmctl detach`). */
+enum apply_result rules_detach(struct cluster *cluster, const struct command *command, char *reason)
+{
+    struct member *primary = rules_member(cluster, cluster->primary.node_id);
+
+    if (cluster->format < 2 || cluster->pause != PAUSE_ON || primary->raft_id != command->raft_id)
+        return rules_refuse(reason, "only the primary of a paused cluster is detached");
+    if (primary->detached)
+        return APPLY_NOTHING;
+    primary->detached = true;
     return APPLY_OK;
 }

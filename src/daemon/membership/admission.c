@@ -4,6 +4,7 @@
 #include "daemon/membership/admission.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "core/log/codec.h"
 #include "daemon/membership/join_message.h"
 
@@ -101,6 +102,11 @@ static void admission_admit(struct admission *admission, struct net_reply *reply
 
     command->join.config_version = manager_snapshot(manager).cluster->config_version;
     admission_explain(entry, &command->join, reason);
+    /* The node has lost its log, so nothing shows whether it was promoted. */
+    if (entry.verdict == JOINING_UNSETTLED && manager_find_awaited(manager, now_us))
+        (void)text_print(reason, sizeof reason,
+                         "the other node waits for this one, and starts no primary. If this node was not promoted "
+                         "since that one was last the primary, run \"rmctl failover start-alone\" there");
     if (entry.verdict != JOINING_GRANTED || !admission_is_acceptable(admission, command, reason)) {
         admission_refuse(reply, reason);
     } else {

@@ -7,23 +7,50 @@
 #include "pg/files/detached.h"
 
 #include "base/file.h"
+#include "pg/connections/conninfo.h"
+#include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
 
-static void detached_keep_setting(const char *old, const char *name, struct buf *text)
+static void detached_put_setting(struct buf *text, const char *name, const char *value)
 {
-    char value[SETTINGS_CONNINFO_MAX];
-
-    settings_text_find(old, name, value, sizeof value);
-    if (!value[0])
-        return;
     buf_put(text, name, strlen(name));
     buf_put(text, " = ", 3);
     settings_text_put_quoted(text, value);
     buf_put(text, "\n", 1);
 }
 
-int detached_write(const char *data_directory, bool standby, struct err *err)
+/* False: it is not set. */
+static bool detached_keep_setting(const char *old, const char *name, struct buf *text)
+{
+    char value[SETTINGS_CONNINFO_MAX];
+
+    settings_text_find(old, name, value, sizeof value);
+    if (value[0])
+        detached_put_setting(text, name, value);
+    return value[0];
+}
+
+int detached_make_upstream(const struct settings *settings, const char *conninfo, const char *slot,
+                           struct buf *ret_text, struct err *err)
+{
+    char other[CONNINFO_SIZE];
+    AUTO(buf) upstream;
+
+    buf_init(&upstream, SETTINGS_CONNINFO_MAX);
+    (void)text_copy(other, sizeof other, conninfo);
+    conninfo_take_own_files(other, settings->conninfo);
+    int failed = conninfo_for_upstream(other, settings->node_name, settings->replication_user, settings->passfile,
+                                       programs_major(settings->data_directory), &upstream, err);
+    if (failed)
+        return failed;
+    buf_put_u8(&upstream, 0);
+    detached_put_setting(ret_text, "primary_conninfo", (const char *)upstream.bytes);
+    detached_put_setting(ret_text, "primary_slot_name", slot);
+    return 0;
+}
+
+int detached_write(const char *data_directory, bool standby, const char *upstream, struct err *err)
 {
     static const char note[] = "# raftmgr does not manage this server any more (rmctl detach).\n";
     char path[FILE_PATH_SIZE];
@@ -36,10 +63,10 @@ int detached_write(const char *data_directory, bool standby, struct err *err)
     if (failed)
         return failed;
     buf_put(&text, note, strlen(note));
-    if (standby) {
-        detached_keep_setting((const char *)old.bytes, "primary_conninfo", &text);
-        detached_keep_setting((const char *)old.bytes, "primary_slot_name", &text);
-    }
+    if (standby && detached_keep_setting((const char *)old.bytes, "primary_conninfo", &text))
+        (void)detached_keep_setting((const char *)old.bytes, "primary_slot_name", &text);
+    else if (standby)
+        buf_put(&text, upstream, strlen(upstream));
     failed = data_directory_write(data_directory, path, text.bytes, text.length, err);
     if (!failed && !standby) { /* recovery.signal stays: it asks for a recovery to a point in time */
         (void)snprintf(path, sizeof path, "%s/standby.signal", data_directory);

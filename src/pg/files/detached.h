@@ -2,12 +2,19 @@
 #ifndef RAFTMGR_PG_FILES_DETACHED_H
 #define RAFTMGR_PG_FILES_DETACHED_H
 
+#include "base/buf.h"
 #include "base/err.h"
+#include "core/settings.h"
 
 /*
  * Replaces raftmgr's settings file, which postgresql.conf goes on including, and removes the directory's identity.
  * standby: the server stays a standby of the same upstream. Otherwise it also removes standby.signal. Can be repeated.
+ * upstream: the settings for a standby that a failover has disconnected; may be empty.
  */
-int detached_write(const char *data_directory, bool standby, struct err *err);
+int detached_write(const char *data_directory, bool standby, const char *upstream, struct err *err);
+
+/* Makes such settings, for this node and the server of this conninfo. ERR_CONFIG. */
+int detached_make_upstream(const struct settings *settings, const char *conninfo, const char *slot,
+                           struct buf *ret_text, struct err *err);
 
 #endif

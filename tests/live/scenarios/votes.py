@@ -103,9 +103,8 @@ def two_nodes_power_cut(trial):
     for node in trial.cluster.nodes:
         trial.fault(node.host.kill())
     old.boot()
-    wait_for("a status that names the way out", lambda: "rmctl config set start_alone yes" in old.status_text(), MOVES_S)
+    wait_for("a status that names the way out", lambda: "rmctl failover start-alone" in old.status_text(), MOVES_S)
     if old.in_recovery() is False:
         raise Failure(f"{old.name} has started as primary, though the other node may have been promoted")
-    old.rmctl("config", "set", "start_alone", "yes")
+    old.rmctl("failover", "start-alone")
     trial.writes_again()
-    old.rmctl("config", "set", "start_alone", "ask")

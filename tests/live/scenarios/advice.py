@@ -1,0 +1,163 @@
+"""An operator does what raftmgr advises, or makes an ordinary mistake: nothing is lost silently, and there is a way on."""
+
+import re
+import shutil
+
+from scenarios.majority import PROMOTE_S, REGISTER_S, code_of, rejoin
+from scenarios.votes import wait_votes
+from shell import Failure, now_us, wait_for
+from trial import scenario
+
+TOLD_S = 30
+UNREACHED_S = 8  # a node that starts alone does so in less time
+WIDE = {"failure_timeout": "3s", "lease_ttl": "5s"}
+
+
+def said(done):
+    """What a command has printed, in one line."""
+    return " ".join((done.stdout + done.stderr).split())
+
+
+def expect_refusal(node, words, text):
+    """Holds that the command fails with this text."""
+    done = node.rmctl(*words, check=False)
+    if done.returncode == 0 or text not in said(done):
+        raise Failure(f"rmctl {' '.join(words)} on {node.name} was to fail with '{text}': {said(done)}")
+
+
+def expect_problem(node, text):
+    """Waits until status names this problem, and holds that it does not end with 0."""
+    wait_for(f"{node.name} to name '{text}'", lambda: text in " ".join((node.status() or {}).get("problems", [])), TOLD_S)
+    if node.rmctl("status", check=False).returncode == 0:
+        raise Failure(f"status ends with 0, although it names '{text}'")
+
+
+def follow_start_advice(node):
+    """Runs the command that status names for a node that waits for the other one."""
+    def advised():
+        problems = " ".join(text + "\n" for text in (node.status() or {}).get("problems", []))
+        return re.search(r"you did not promote it, run: rmctl (.*)", problems)
+    node.rmctl(*wait_for("a status that names the way out", advised, TOLD_S).group(1).split())
+
+
+@scenario(root=True, data=2, witnesses=0, **WIDE)
+def start_alone_once(trial):
+    """the advice to start alone is followed; after a later promotion, the node boots without a network, and waits"""
+    cluster, old, other = trial.cluster, trial.primary, trial.standbys[0]
+    wait_votes(cluster, old)
+    for node in cluster.nodes:
+        trial.fault(node.host.kill())
+    old.boot()
+    follow_start_advice(old)
+    trial.writes_again()
+    other.boot()
+    cluster.wait_settled()
+    trial.fault(old.host.kill())
+    wait_for("the survivor to miss the majority", lambda: "This node waits for" in other.status_text(), TOLD_S)
+    other.rmctl("standby", "promote", f"--confirm={code_of(other, trial)}", timeout_s=PROMOTE_S)
+    trial.failover()
+    old.host.link(False)
+    old.boot()
+    trial.silence(UNREACHED_S)
+    if old.in_recovery() is False:
+        raise Failure(f"{old.name} has started as a second primary")
+    other.host.kill()
+    other.boot()
+    old.host.link(True)
+    rejoin(old)
+
+
+@scenario(root=True, data=2, witnesses=0, **WIDE)
+def start_alone_risks(trial):
+    """a node that has lost its state is told the way on; start_alone = yes is a problem, also for standby promote"""
+    cluster, old, other = trial.cluster, trial.primary, trial.standbys[0]
+    wait_votes(cluster, old)
+    expect_refusal(old, ["failover", "start-alone"], "does not wait")
+    for node in cluster.nodes:
+        trial.fault(node.host.kill())
+    shutil.rmtree(other.host.path("state"))
+    other.configure(join=[old])
+    for node in cluster.nodes:
+        node.boot()
+        cluster.wait_control(node)
+    expect_problem(old, "start-alone")
+    expect_refusal(other, ["standby", "register", "--force"], "rmctl failover start-alone")
+    follow_start_advice(old)
+    trial.writes_again()
+    other.rmctl("standby", "register", "--force", timeout_s=REGISTER_S)
+    cluster.wait_settled()
+
+    old.rmctl("config", "set", "start_alone", "yes")
+    expect_problem(other, "two primaries")
+    old.host.kill()
+    wait_for("standby promote to name the risk",
+             lambda: "start_alone is yes" in said(other.rmctl("standby", "promote", check=False)), TOLD_S, 0.5)
+    old.boot()
+    trial.writes_again()
+    old.rmctl("config", "set", "start_alone", "ask")
+
+
+@scenario(root=True, data=2, witnesses=0, durability=("strict",), **WIDE)
+def strict_after_promote(trial):
+    """standby promote says that strict is suspended, and status calls that a problem until a standby is back"""
+    cluster, old, survivor = trial.cluster, trial.primary, trial.standbys[0]
+    wait_votes(cluster, old)
+    trial.fault(old.host.kill())
+    wait_for("standby promote to speak of strict",
+             lambda: "strict is suspended" in said(survivor.rmctl("standby", "promote", check=False)), TOLD_S, 0.5)
+    survivor.rmctl("standby", "promote", f"--confirm={code_of(survivor, trial)}", timeout_s=PROMOTE_S)
+    expect_problem(survivor, "strict is suspended")
+    old.boot()
+    rejoin(old)
+    wait_for("the end of the problem", lambda: "strict is suspended" not in survivor.status_text(), TOLD_S)
+    if not survivor.value("SHOW synchronous_standby_names"):
+        raise Failure("commits wait for no standby")
+
+
+def detach(node):
+    """Both runs of rmctl detach."""
+    node.rmctl("detach")
+    node.stop_daemon()
+    node.rmctl("detach")
+
+
+def detach_others(cluster, primary):
+    """Detaches standby and witness. The standby has to stream afterwards."""
+    for node in cluster.others(primary):
+        detach(node)
+    mark = f"detached_{now_us()}"
+    primary.sql(f"CREATE TABLE {mark} ()")
+    for node in cluster.data_nodes:
+        wait_for(f"{node.name} to have the new table",
+                 lambda node=node: node.value(f"SELECT to_regclass('{mark}') IS NOT NULL") == "t", TOLD_S)
+    cluster.claim_tested = True  # no cluster is left
+
+
+@scenario(root=True, durability=(), bare="it ends without a cluster")
+def unpause_after_detach(stage, _note):
+    """after the primary was detached, unpause is refused, and status names the way on"""
+    cluster = stage.new_cluster(**WIDE)
+    cluster.found()
+    primary, standby = cluster.data_nodes
+    primary.rmctl("pause")
+    detach(primary)
+    expect_refusal(standby, ["unpause"], "was detached")
+    expect_problem(standby, '"rmctl detach" on each other node')
+    detach_others(cluster, primary)
+
+
+@scenario(root=True, durability=(), bare="it ends without a cluster")
+def fenced_after_detach(stage, _note):
+    """unpause follows a detach that the others missed: host-off is refused, and the fenced standby can be detached"""
+    cluster = stage.new_cluster(**WIDE)
+    cluster.found()
+    primary, standby = cluster.data_nodes
+    primary.rmctl("pause")
+    primary.host.cut([node.host for node in cluster.others(primary)])
+    wait_for("the primary to miss the Raft leader", lambda: not primary.status()["raft"]["leader"], TOLD_S)
+    detach(primary)
+    primary.host.heal()
+    standby.rmctl("unpause")
+    wait_for("the standby to be fenced", lambda: standby.value("SELECT current_setting('primary_conninfo') = ''") == "t", TOLD_S)
+    expect_refusal(standby, ["failover", "host-off", primary.name], "accepts writes: its host is not off")
+    detach_others(cluster, primary)
