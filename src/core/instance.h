@@ -7,6 +7,7 @@
 #ifndef RAFTMGR_INSTANCE_H
 #define RAFTMGR_INSTANCE_H
 
+#include "core/module_status.h"
 #include "core/wal_status.h"
 #include "core/walsender.h"
 
@@ -110,6 +111,7 @@ struct pg_status {
     struct walsender_status walsenders[MEMBERS_MAX];
     struct standby_room room; /* STANDBY */
     struct wal_status wal;
+    struct module_status module;
 
     bool conf_present;                  /* raftmgr's own settings file is there and readable */
     struct pg_conf conf;                /* what it says; upstream_conninfo and name are not read back */

@@ -123,7 +123,6 @@ struct report {
     struct reported_lsn reported_lsn; /* voter: how far the lease holder had come */
     int64_t primary_seen_us;          /* age of the last renewal by a healthy primary of the current token; -1: never */
     struct fence_report fence;
-
     enum restart_need restart_need;
     int64_t server_started_us; /* wall clock of its host: tells one start of the server from another; 0: unknown */
     enum act_kind acting;      /* the action that runs on its PostgreSQL */
@@ -137,6 +136,7 @@ struct report {
     struct release release;
     struct wal_report wal;
     struct login_report logins;
+    enum module_state module;
     struct problems problems; /* the last field: see report_size() */
 };
 

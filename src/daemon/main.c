@@ -118,6 +118,8 @@ static void main_reload_settings(struct daemon *daemon)
     if (settings_need_restart(&daemon->settings, fresh, names, sizeof names))
         event_log(EVENT_CONFIG_NOTICE, "text=\"these settings need a restart of raftmgrd: %s\"", names);
     settings_reload(&daemon->settings, fresh);
+    if (daemon->pg)
+        pg_set_module(daemon->pg, &daemon->settings);
     daemon->certificate_keeper.loaded_at_us = 0;
     post_promote_repeat(daemon->post_promote);
     role_change_repeat(daemon->role_change);

@@ -94,6 +94,8 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
             ") does not return, and PostgreSQL would wait for it when it stops: repair the archive, or end the "
             "process",
             pg->archive_hangs);
+    if (pg->module.state == MODULE_FAILED)
+        problems_add(problems, PROBLEM_OTHER, "%s", pg->module.problem);
     if (known && !pg->can_rewind)
         problems_add(problems, PROBLEM_NO_REWIND,
                      "could not be rewound after a failure: it has no data checksums, and wal_log_hints takes effect "

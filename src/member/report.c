@@ -291,6 +291,7 @@ static void report_postgres(struct manager *manager, struct report *report, int6
     report->following = node_follows(cluster, pg);
     report->checkpointed = token_is(manager->node.checkpointed_under, cluster->token);
     report->restart_need = report_restart_need(pg);
+    report->module = pg->module.state;
     report->server_started_us = pg->postmaster_started_us;
     if (pg->state == PG_PRIMARY) {
         report->failover_slots = pg->failover_slots;

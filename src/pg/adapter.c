@@ -218,6 +218,11 @@ void pg_set_pace(struct pg *pg, unsigned query_ms, unsigned knock_ms, unsigned p
     probe_set_pace(&pg->probe, query_ms, knock_ms, patience_ms);
 }
 
+void pg_set_module(struct pg *pg, const struct settings *settings)
+{
+    pg->config.fence_module = settings->fence_module;
+}
+
 void pg_set_paused(struct pg *pg, bool paused)
 {
     pg->probe.paused = paused;

@@ -71,6 +71,9 @@ void pg_set_pace(struct pg *pg, unsigned query_ms, unsigned knock_ms, unsigned p
 /* Whether failover is paused. The server's users see it soon (status_query.h). */
 void pg_set_paused(struct pg *pg, bool paused);
 
+/* Takes the settings of the fence module after a reload. */
+void pg_set_module(struct pg *pg, const struct settings *settings);
+
 /* Begins an action; the value is copied. One at a time: must not be called before the last one's done(). */
 void pg_act(struct pg *pg, const struct pg_action *action);
 

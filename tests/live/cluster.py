@@ -403,7 +403,10 @@ class Cluster:
         self.make_secret()
         first.start_daemon()
         self.wait_control(first)
-        return first.rmctl("primary", "register", timeout_s=REGISTER_S).stderr
+        said = first.rmctl("primary", "register", timeout_s=REGISTER_S).stderr
+        if self.settings.get("fence_module") == "on":  # only a server that raftmgrd has started has it
+            first.rmctl("restart", timeout_s=REGISTER_S)
+        return said
 
     def make_secret(self):
         """One secret for all, made by rmctl; none where certificates take its place."""

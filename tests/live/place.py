@@ -349,7 +349,8 @@ class Place:
         """Copies the programs to where the test's user can run them; returns that directory."""
         directory = os.path.join(self.directory, "bin")
         os.mkdir(directory, 0o755)
-        for name in ("raftmgrd", "rmctl", "raftmgr-guard", "writer", "disk.so"):
+        modules = [name for name in os.listdir(os.path.join(build, "bin")) if name.startswith("raftmgr-fence-")]
+        for name in ("raftmgrd", "rmctl", "raftmgr-guard", "writer", "disk.so", *modules):
             shutil.copy2(os.path.join(build, "bin", name), directory)
             os.chmod(os.path.join(directory, name), 0o755)
         return directory

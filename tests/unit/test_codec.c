@@ -81,6 +81,7 @@ static void fill_wal_report(struct wal_report *wal)
 static void fill_report_of_2(struct report *report)
 {
     fill_release(&report->release);
+    report->module = (enum module_state)number_to(MODULE_ON);
     fill_wal_report(&report->wal);
     FILL(report, logins.loaded);
     report->logins.known = number_to(1);
@@ -522,7 +523,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 2536);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 21592); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 21680); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

@@ -28,6 +28,7 @@ static const struct {
                          "writing the settings file\n"
                          "writing pg_hba.conf for the agent only\n"
                          "reading the primary's parameters\n"
+                         "looking for the fence module\n"
                          "starting the server\n"
                          "waiting for the server to accept connections\n"
                          "removing what a rewind has saved\n"
@@ -36,6 +37,7 @@ static const struct {
                          "writing the settings file\n"
                          "removing standby.signal\n"
                          "writing pg_hba.conf for the agent only\n"
+                         "looking for the fence module\n"
                          "starting the server\n"
                          "waiting for the server to accept connections\n"
                          "confirming the settings\n" },
@@ -63,6 +65,7 @@ static const struct {
                    "making standby.signal\n"
                    "writing the settings file\n"
                    "reading the primary's parameters\n"
+                   "looking for the fence module\n"
                    "starting the server\n"
                    "waiting for the server to accept connections\n"
                    "checking synchronous_standby_names\n"

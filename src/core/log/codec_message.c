@@ -195,6 +195,7 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_release(walk, &report->release);
     walk_wal(walk, &report->wal);
     walk_logins(walk, &report->logins);
+    WALK_ENUM(walk, &report->module, MODULE_ON);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

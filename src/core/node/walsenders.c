@@ -62,6 +62,10 @@ void node_observe_walsenders(struct node_view *view, const struct cluster *clust
                              int64_t now_us)
 {
     observe_replies(view, seen, now_us);
+    if (seen->module.refused.pid != 0) {
+        view->foreign_last = seen->module.refused;
+        view->foreign_last_us = seen->at_us;
+    }
     if (seen->at_us != view->pg.at_us)
         observe_foreign(view, cluster, seen);
 }

@@ -167,6 +167,7 @@ static const struct step promote_steps[] = {
     { "making standby.signal", start_make_signal, promote_begins_stopped },
     { "writing the settings file", start_write_settings, promote_begins_stopped },
     { "reading the primary's parameters", start_read_parameters, promote_begins_stopped },
+    { "looking for the fence module", start_find_module, promote_begins_stopped },
     { "starting the server", start_launch, promote_begins_stopped },
     { "waiting for the server to accept connections", start_await_server, promote_begins_stopped },
     { "checking synchronous_standby_names", promote_check_settings, promote_begins_stopped },

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "fence/protocol.h"
 #include "pg/actions/stale_locks.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
@@ -94,6 +95,7 @@ static void server_reset_oom_score(pid_t pid)
 static struct server *server_spawn(struct action *action, char **args, int log, int *ret_failed)
 {
     char file[FILE_PATH_SIZE];
+    char variable[sizeof FENCE_DIRECTORY_VARIABLE + PATH_SIZE];
     AUTO(environment) environment = { 0 };
     struct server *server = calloc(1, sizeof *server);
     uv_stdio_container_t stdio[3] = {
@@ -114,6 +116,9 @@ static struct server *server_spawn(struct action *action, char **args, int log, 
     assert(server);
     settings_file_environment_path(action->config, file, sizeof file);
     environment_of_server(&environment, file, action->config->data_directory);
+    (void)snprintf(variable, sizeof variable, FENCE_DIRECTORY_VARIABLE "=%s", action->config->runtime_directory);
+    if (action->config->fence_module)
+        environment_put(&environment, variable);
     options.env = environment.pairs;
     server->pool = action->probe->pool;
     server->probe = action->probe;

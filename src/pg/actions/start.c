@@ -6,6 +6,7 @@
  * the action ends in any other way.
  */
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -160,6 +161,34 @@ int start_read_parameters(struct action *action, struct err *err)
     return action_run(action, argv, NULL, start_have_parameters);
 }
 
+/* A list that cannot be read is left as it is: the server then starts without the module, or names the error. */
+static int start_have_libraries(struct action *action, const struct child_end *end, struct err *err)
+{
+    struct start *start = action->state;
+    char libraries[FENCE_MODULE_ARGUMENT_SIZE];
+    char path[PATH_SIZE];
+    struct err problem = { 0 };
+
+    size_t length = end->problem[0] ? 0 : strlen(end->output);
+    if (length > 0 && fence_module_find(programs_major(action->config->data_directory), path, NULL) == 0) {
+        (void)snprintf(libraries, sizeof libraries, "%.*s", (int)length - 1, end->output);
+        (void)fence_module_argument(libraries, path, start->libraries, &problem);
+    }
+    fence_module_note_error(action->config, problem.text);
+    return start->launched ? start_again(action, err) : 0;
+}
+
+/* After a start that has failed, this also starts the server again. */
+int start_find_module(struct action *action, struct err *err)
+{
+    struct start *start = action->state;
+
+    start->libraries[0] = '\0';
+    if (action->config->fence_module && !start->module_failed)
+        return action_read_setting(action, FENCE_MODULE_SETTING, start_have_libraries);
+    return start->launched ? start_again(action, err) : 0;
+}
+
 /* --- the start --- */
 
 static int64_t start_control_changed_us(const struct action *action)
@@ -177,16 +206,21 @@ int start_launch(struct action *action, struct err *err)
 {
     struct start *start = action->state;
 
-    const char *args[ARRAY_LEN(start->hba.args) + ARRAY_LEN(start->parameters.args)];
+    const char *args[ARRAY_LEN(start->hba.args) + ARRAY_LEN(start->parameters.args) + 2];
     size_t used = 0;
 
     for (const char **at = start->hba.args; *at; at++)
         args[used++] = *at;
     for (const char **at = start->parameters.args; *at; at++)
         args[used++] = *at;
+    if (start->libraries[0]) {
+        args[used++] = "-c";
+        args[used++] = start->libraries;
+    }
     args[used] = NULL;
     start_release(start); /* an earlier try's lock file */
     start->has_lock_file = false;
+    start->launched = true;
     start->control_changed_us = start_control_changed_us(action);
     action->replayed.at = 0;
     return server_start(action, args, err);
@@ -240,6 +274,16 @@ static bool start_ended_early(const struct action *action)
            !(start->has_lock_file && start_read_lock_file(start->lock_file, &file) && file.recovering);
 }
 
+/* The server has refused the library, or has crashed as it does with a damaged one. */
+static bool start_failed_by_module(const struct action *action, const char *reason)
+{
+    const struct start *start = action->state;
+    int signal = -server_status(action);
+    bool crashed = signal == SIGSEGV || signal == SIGBUS || signal == SIGILL || signal == SIGABRT;
+
+    return start->libraries[0] && (crashed || (start_ended_early(action) && fence_module_is_named(reason)));
+}
+
 static int start_server_ended(struct action *action, struct err *err)
 {
     struct start *start = action->state;
@@ -251,8 +295,13 @@ static int start_server_ended(struct action *action, struct err *err)
         start->locks_removed++;
         return start_again(action, err);
     }
+    if (start_failed_by_module(action, reason)) {
+        start->module_failed = true;
+        fence_module_note_error(action->config, server_status(action) < 0 ? "the server crashed with it" : reason);
+        return start_find_module(action, err);
+    }
     if (start_ended_early(action) && start_use_accepted(action, reason))
-        return start_again(action, err);
+        return start_find_module(action, err);
     if (!start->raised && action->what.kind != ACT_START_PRIMARY && server_log_names_parameter(action->probe)) {
         start->raised = true;
         return start_read_parameters(action, err);
@@ -316,6 +365,7 @@ static const struct step start_standby_steps[] = {
     { "writing the settings file", start_write_settings, ALWAYS },
     { "writing pg_hba.conf for the agent only", start_write_hba, start_is_agent_only },
     { "reading the primary's parameters", start_read_parameters, ALWAYS },
+    { "looking for the fence module", start_find_module, ALWAYS },
     { "starting the server", start_launch, ALWAYS },
     { "waiting for the server to accept connections", start_await_server, ALWAYS },
     { "removing what a rewind has saved", rewind_again_clear, start_can_rewind_again },
@@ -327,6 +377,7 @@ static const struct step start_primary_steps[] = {
     { "writing the settings file", start_write_settings, ALWAYS },
     { "removing standby.signal", start_remove_signal, ALWAYS },
     { "writing pg_hba.conf for the agent only", start_write_hba, start_is_agent_only },
+    { "looking for the fence module", start_find_module, ALWAYS },
     { "starting the server", start_launch, ALWAYS },
     { "waiting for the server to accept connections", start_await_server, ALWAYS },
     { "confirming the settings", step_confirm_settings, ALWAYS },

@@ -4,16 +4,20 @@
 #define RAFTMGR_PG_ACTIONS_START_H
 
 #include "pg/actions/action.h"
+#include "pg/files/fence_module.h"
 
 /* What these steps remember: the state of their action. */
 struct start {
     bool accepted;    /* the last accepted configuration is used instead of the operator's files */
     bool last_resort; /* it has been replaced by that of the last start */
     unsigned locks_removed;
-    bool raised;                       /* the server ended for low parameters, and has got the primary's */
-    struct hba_args hba;               /* more arguments for the server; none without agent_only */
-    struct parameters_args parameters; /* likewise; none for a primary */
-    int64_t control_changed_us;        /* as it was before the start */
+    bool raised;                                /* the server ended for low parameters, and has got the primary's */
+    struct hba_args hba;                        /* more arguments for the server; none without agent_only */
+    struct parameters_args parameters;          /* likewise; none for a primary */
+    char libraries[FENCE_MODULE_ARGUMENT_SIZE]; /* likewise, with the fence module; "": the server starts without it */
+    bool module_failed;                         /* the server has not started with it */
+    int64_t control_changed_us;                 /* as it was before the start */
+    bool launched;
     bool signal_is_back;
     bool has_lock_file;
     int lock_file; /* postmaster.pid of this server: kept open, because the server removes the file when it ends */
@@ -25,6 +29,7 @@ int start_check_directory(struct action *action, struct err *err);
 int start_make_signal(struct action *action, struct err *err);
 int start_write_settings(struct action *action, struct err *err);
 int start_read_parameters(struct action *action, struct err *err);
+int start_find_module(struct action *action, struct err *err);
 int start_launch(struct action *action, struct err *err);
 int start_await_server(struct action *action, struct err *err);
 

@@ -17,6 +17,7 @@ void pg_config_take(struct pg_config *config, const struct settings *settings)
 {
     config->node_id = settings->node_id;
     config->start_latch = settings->start_latch;
+    config->fence_module = settings->fence_module;
     (void)text_copy(config->node_name, sizeof config->node_name, settings->node_name);
     (void)text_copy(config->data_directory, sizeof config->data_directory, settings->data_directory);
     (void)text_copy(config->config_directory, sizeof config->config_directory, settings->config_directory);

@@ -31,7 +31,8 @@ struct pg_config {
     char restore_command[CONNINFO_SIZE]; /* of a standby; empty: that of postgresql.conf */
     char archive_cleanup_command[CONNINFO_SIZE]; /* likewise */
     struct clone_config clone;
-    bool start_latch; /* the server starts only once raftmgrd wrote the latch file in this boot */
+    bool start_latch;  /* the server starts only once raftmgrd wrote the latch file in this boot */
+    bool fence_module; /* a start loads the fence module */
 };
 
 /* Takes PostgreSQL's part of the settings. */

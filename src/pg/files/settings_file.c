@@ -133,7 +133,8 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
 {
     char path[FILE_PATH_SIZE];
     char latch[FILE_PATH_SIZE];
-    struct settings_extra extra = { .written = rand_identity(),
+    struct settings_extra extra = { .fence_module = config->fence_module,
+                                    .written = rand_identity(),
                                     .keep_restore = keep_restore,
                                     .restore_command = config->restore_command,
                                     .archive_cleanup_command = config->archive_cleanup_command,

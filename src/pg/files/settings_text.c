@@ -8,6 +8,7 @@
 #include "base/ini.h"
 #include "base/state_file.h"
 #include "base/text.h"
+#include "fence/protocol.h"
 #include "pg/connections/conninfo.h"
 
 #define NOTE "# raftmgr: "
@@ -120,6 +121,21 @@ static void settings_text_put_logical(struct buf *text, const struct pg_conf *co
     }
 }
 
+/* By this list the fence module knows the standbys from other programs with their names. */
+static void settings_text_put_slots(struct buf *text, const struct pg_conf *conf)
+{
+    char list[SETTINGS_VALUE_MAX + MEMBERS_MAX * (NAME_SIZE + 1)] = "";
+
+    for (uint32_t i = 0; i < conf->sync_slot_count && i < MEMBERS_MAX; i++) {
+        (void)text_append(list, sizeof list, i > 0 ? ",\"" : "\"");
+        for (const char *at = conf->sync_names[i]; *at; at++)
+            (void)text_append(list, sizeof list, *at == '"' ? "\"\"" : (char[]){ *at, '\0' });
+        (void)text_append(list, sizeof list, "\",");
+        (void)text_append(list, sizeof list, conf->sync_slots[i]);
+    }
+    settings_text_put_setting(text, FENCE_SLOTS_SETTING, list);
+}
+
 void settings_text_write(const struct pg_conf *conf, const struct settings_extra *extra, struct buf *text)
 {
     char value[SETTINGS_VALUE_MAX];
@@ -157,6 +173,8 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
         settings_text_put_logical(text, conf);
     if (extra->major >= SHUTDOWN_TIMEOUT_MAJOR)
         settings_text_put_setting(text, "wal_sender_shutdown_timeout", SHUTDOWN_TIMEOUT);
+    if (extra->fence_module)
+        settings_text_put_slots(text, conf);
     settings_text_sync_names(conf, value, sizeof value);
     settings_text_put_setting(text, "synchronous_standby_names", value);
     (void)snprintf(value, sizeof value, "%" PRIu32 "ms", conf->apply_delay_ms);

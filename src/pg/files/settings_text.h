@@ -26,6 +26,7 @@ struct settings_extra {
     const char *restore_command;         /* of a standby; NULL or empty: the operator's stays in force */
     const char *archive_cleanup_command; /* likewise */
     unsigned major;                      /* of the data directory's PostgreSQL; 0: unknown, taken for a new one */
+    bool fence_module;                   /* the server may have the fence module */
     uint64_t written;                    /* names this writing; a session shows it as raftmgr.written */
 };
 

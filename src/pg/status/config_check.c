@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "fence/protocol.h"
 #include "pg/connections/programs.h"
 #include "pg/files/last_start.h"
 #include "pg/files/settings_file.h"
@@ -22,6 +23,11 @@
 #define TLS_SETTINGS "ssl_cert_file ssl_key_file ssl_ca_file ssl_crl_file ssl"
 #define INSUFFICIENT_PRIVILEGE "42501"
 
+/* The fence module is named on the command line, and gives the setting the value of the files back. PostgreSQL then
+ * shows another value in the files, but not that the line is gone. */
+#define LIBRARIES_OF_FILES                                                                                             \
+    "(s.name = 'shared_preload_libraries' AND current_setting('" FENCE_STATE_SETTING "', true) IS NOT NULL)"
+
 /*
  * A setting that needs a restart is shown with an error as well, but is none: pending_restart tells them apart. The
  * copy has the value in effect for it, because no server has run with the new one yet.
@@ -34,13 +40,16 @@
 #define CHECK_SQL                                                                                                      \
     "SET LOCAL lock_timeout = '500ms'; "                                                                               \
     "WITH f AS MATERIALIZED (SELECT f.*, s.setting AS present, coalesce(s.pending_restart, false) AS waits"            \
-    ", s.source FROM pg_file_settings AS f LEFT JOIN pg_settings AS s ON lower(s.name) = lower(f.name)),"              \
+    ", CASE WHEN " LIBRARIES_OF_FILES " THEN 'configuration file' ELSE s.source END AS source"                         \
+    " FROM pg_file_settings AS f LEFT JOIN pg_settings AS s ON lower(s.name) = lower(f.name)),"                        \
     " bad AS (SELECT * FROM f WHERE error IS NOT NULL AND NOT waits AND error !~ 'without restarting the server$'),"   \
     " own AS (SELECT DISTINCT ON (lower(name)) name, CASE WHEN waits AND source <> 'command line' THEN present"        \
     "   ELSE setting END AS value FROM f"                                                                              \
     "  WHERE name IS NOT NULL AND sourcefile !~ '/raftmgr\\.[a-z]+\\.conf$'"                                           \
     "  ORDER BY lower(name), seqno DESC),"                                                                             \
-    " removed AS (SELECT name, setting FROM pg_settings WHERE pending_restart AND source = 'configuration file'"       \
+    " removed AS (SELECT name, setting FROM pg_settings AS s WHERE ((pending_restart AND source = 'configuration "     \
+    "file')"                                                                                                           \
+    "  OR (" LIBRARIES_OF_FILES " AND setting <> ''))"                                                                 \
     "  AND lower(name) NOT IN (SELECT lower(name) FROM f WHERE name IS NOT NULL))"                                     \
     ", five AS (SELECT name, source, setting::numeric AS now, CASE WHEN value ~ '^[0-9]+$' THEN value::numeric END"    \
     "  AS own FROM (SELECT s.*, coalesce((SELECT setting FROM f WHERE lower(f.name) = s.name ORDER BY seqno DESC"      \
@@ -60,11 +69,13 @@
     ", current_setting('hba_file')"                                                                                    \
     ", (SELECT concat_ws(' ', line_number, error) FROM pg_hba_file_rules WHERE error IS NOT NULL"                      \
     "  AND type IS NULL ORDER BY line_number LIMIT 1)"                                                                 \
-    ", (SELECT string_agg(name, ' ' ORDER BY name) FROM five WHERE source = 'command line'"                            \
-    "  AND (own > now OR (own < now AND NOT pg_is_in_recovery())))"                                                    \
+    ", (SELECT string_agg(name, ' ' ORDER BY name) FROM (SELECT name FROM five WHERE source = 'command line'"          \
+    "  AND (own > now OR (own < now AND NOT pg_is_in_recovery()))"                                                     \
+    "  UNION SELECT name FROM removed AS s WHERE " LIBRARIES_OF_FILES ") AS p)"                                        \
     ", (SELECT bool_or(own < now) FROM five) AND NOT pg_is_in_recovery()"                                              \
-    ", (SELECT string_agg(name, ' ' ORDER BY name) FROM pg_settings WHERE pending_restart AND source <> 'command "     \
-    "line')"                                                                                                           \
+    ", (SELECT string_agg(name, ' ' ORDER BY name) FROM pg_settings AS s WHERE pending_restart"                        \
+    "  AND (" LIBRARIES_OF_FILES " OR source <> 'command "                                                             \
+    "line'))"                                                                                                          \
     ", coalesce((SELECT setting ~* '^(on|1|t.*|y.*)$' FROM f WHERE lower(name) = 'ssl' ORDER BY seqno DESC LIMIT 1), " \
     "false)"                                                                                                           \
     ", (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint"                                             \

@@ -18,6 +18,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "pg/connections/postmaster.h"
+#include "pg/files/fence_module.h"
 #include "pg/files/received.h"
 #include "pg/files/restored.h"
 #include "pg/files/rewound.h"
@@ -78,12 +79,26 @@ static void pg_status_find_reason_without_wal(struct probe *probe)
     }
 }
 
+/* The newest answer is always of the present postmaster, and the module stays in a server for its life. */
+static void pg_status_check_module(struct probe *probe)
+{
+    struct module_status *module = &probe->status.module;
+
+    *module = (struct module_status){ 0 };
+    if (!probe->postmaster.role_known)
+        return;
+    module->state = fence_module_judge(probe->config, probe->answer.module_on, module->problem);
+    if (probe->conn)
+        module->refused = probe->answer.refused;
+}
+
 void pg_status_report(struct probe *probe)
 {
     struct pg_status *status = &probe->status;
 
     health_judge(probe);
     pg_status_check_room(probe);
+    pg_status_check_module(probe);
     wal_watch_files(&probe->wal_watch, probe->config, status);
     pg_status_find_reason_without_wal(probe);
     status->at_us = probe->status_at_us;

@@ -17,6 +17,8 @@
 #include <unistd.h>
 
 #include "core/log/cluster.h"
+#include "fence/protocol.h"
+#include "pg/files/fence_module.h"
 #include "pg/status/wal_watch.h"
 
 #define US "* 1000000)::bigint"
@@ -59,6 +61,10 @@
     ", current_setting('max_wal_senders')::int - (SELECT count(*) FROM pg_stat_get_wal_senders()"                      \
     " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE state = 'streaming'"                              \
     " AND temporary IS NOT TRUE AND coalesce(slot_name, '') !~ '" SLOT_PATTERN "')) END"
+/* NULL: the fence module is not in force. */
+#define STATUS_MODULE                                                                                                  \
+    "CASE WHEN current_setting('" FENCE_STATE_SETTING "', true) = '" FENCE_ON "' || pg_backend_pid()"                  \
+    " THEN current_setting('" FENCE_REFUSED_SETTING "') END"
 /* hba_file and the parameters may be on raftmgrd's command line. Then they differ from the files, which is no reason
  * for a restart (hba.h, parameters.h). */
 #define STATUS_PENDING                                                                                                 \
@@ -85,16 +91,18 @@ enum {
     COLUMN_WALSENDERS,
     COLUMN_ROOM,
     COLUMN_READ_ONLY,
+    COLUMN_MODULE,
     COLUMN_PENDING,
     COLUMN_WAL,
 };
 
 void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE])
 {
-    int length = snprintf(ret_sql, STATUS_QUERY_SIZE, "SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s",
-                          getpid(), name->node_id, name->upstream, name->paused ? " paused" : "",
-                          STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY, full ? ", (" STATUS_PENDING ")" : ", NULL",
-                          ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r");
+    int length =
+        snprintf(ret_sql, STATUS_QUERY_SIZE, "SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s", getpid(),
+                 name->node_id, name->upstream, name->paused ? " paused" : "",
+                 STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", " STATUS_MODULE,
+                 full ? ", (" STATUS_PENDING ")" : ", NULL", ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r");
 
     assert(length < STATUS_QUERY_SIZE);
 }
@@ -224,6 +232,8 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     }
     answer.segment_bytes = status_query_number(rows, COLUMN_SEGMENT);
     answer.read_only = status_query_truth(rows, COLUMN_READ_ONLY);
+    answer.module_on = !PQgetisnull(rows, 0, COLUMN_MODULE);
+    fence_module_parse_refused(status_query_text(rows, COLUMN_MODULE), &answer.refused);
     answer.can_rewind = status_query_truth(rows, COLUMN_REWIND);
     answer.room.known = sscanf(status_query_text(rows, COLUMN_ROOM), "%" SCNd32 " %" SCNd32, &answer.room.slots,
                                &answer.room.walsenders) == 2;

@@ -49,6 +49,8 @@ struct status_answer {
     char primary_slot_name[NAME_SIZE];
     char pending_restart[TEXT_SIZE]; /* asked on a new connection only */
     struct wal_status wal;           /* its settings and slots */
+    bool module_on;                  /* the fence module says that it is in force */
+    struct walsender_status refused; /* by it */
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
 };

@@ -1,0 +1,23 @@
+/* module_status.h - the fence module in a running server (src/fence), as a status query shows it. */
+#ifndef RAFTMGR_CORE_MODULE_STATUS_H
+#define RAFTMGR_CORE_MODULE_STATUS_H
+
+#include "core/walsender.h"
+
+/* The numbers are part of the messages between members. */
+enum module_state {
+    MODULE_UNKNOWN = 0, /* no session has answered since the server started */
+    MODULE_OFF = 1,
+    MODULE_PENDING = 2, /* the next start loads it */
+    MODULE_FAILED = 3,  /* it is wanted, and cannot be loaded */
+    MODULE_ON = 4,      /* the server itself has said that it is in force */
+};
+
+struct module_status {
+    enum module_state state;
+    uint32_t grace_ms;               /* how long a primary with it may outlive its lease */
+    char problem[TEXT_SIZE];         /* FAILED: why */
+    struct walsender_status refused; /* pid, name and address of a foreign connection that it has just refused */
+};
+
+#endif

@@ -1,0 +1,101 @@
+/* fence_module.c - see fence_module.h. */
+#include "pg/files/fence_module.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "fence/protocol.h"
+#include "pg/connections/programs.h"
+#include "pg/files/data_directory.h"
+
+#define QUOTE_SIZE 140 /* of PostgreSQL's error: the remedy behind it has to fit into a problem */
+
+int fence_module_find(unsigned major, char *ret_path, struct err *err)
+{
+    static const char *const places[] = { "", "/../lib/raftmgr" };
+    char directory[PATH_SIZE] = "";
+
+    char *slash = readlink("/proc/self/exe", directory, sizeof directory - 1) > 0 ? strrchr(directory, '/') : NULL;
+    if (slash)
+        *slash = '\0';
+    for (size_t i = 0; slash && i < ARRAY_LEN(places); i++) {
+        (void)text_print(ret_path, PATH_SIZE, "%s%s/" FENCE_LIBRARY "%u.so", directory, places[i], major);
+        if (access(ret_path, R_OK) == 0)
+            return 0;
+    }
+    return err_set(err, ERR_NOT_FOUND, FENCE_LIBRARY "%u.so is not installed", major);
+}
+
+int fence_module_argument(const char *libraries, const char *path, char ret[FENCE_MODULE_ARGUMENT_SIZE],
+                          struct err *err)
+{
+    bool others = libraries[strspn(libraries, " \t\r\n\f")] != '\0';
+
+    int length = snprintf(ret, FENCE_MODULE_ARGUMENT_SIZE, FENCE_MODULE_SETTING "=%s%s\"%s\"", others ? libraries : "",
+                          others ? "," : "", path);
+    if (length < FENCE_MODULE_ARGUMENT_SIZE && !strchr(path, '"'))
+        return 0;
+    ret[0] = '\0';
+    return err_set(err, ERR_TOO_BIG, "'%s' cannot be added to " FENCE_MODULE_SETTING, path);
+}
+
+bool fence_module_is_named(const char *error)
+{
+    return strstr(error, "/" FENCE_LIBRARY) != NULL;
+}
+
+static void fence_module_error_path(const struct pg_config *config, char *path)
+{
+    (void)snprintf(path, FILE_PATH_SIZE, "%s/fence-error-%" PRId32, config->runtime_directory, config->node_id);
+}
+
+void fence_module_note_error(const struct pg_config *config, const char *error)
+{
+    char path[FILE_PATH_SIZE];
+
+    fence_module_error_path(config, path);
+    if (error[0])
+        (void)file_replace(path, error, strlen(error), 0600, NULL); /* without it, status asks for a restart only */
+    else
+        (void)unlink(path);
+}
+
+enum module_state fence_module_judge(const struct pg_config *config, bool in_force, char ret_problem[TEXT_SIZE])
+{
+    char path[FILE_PATH_SIZE];
+    char error[QUOTE_SIZE];
+    struct err err = { 0 };
+
+    ret_problem[0] = '\0';
+    if (in_force || !config->fence_module)
+        return in_force ? MODULE_ON : MODULE_OFF;
+    if (fence_module_find(programs_major(config->data_directory), path, &err) < 0) {
+        (void)text_print(ret_problem, TEXT_SIZE,
+                         "runs without the fence module, because %s: install raftmgr for this version of PostgreSQL, "
+                         "or set fence_module = off",
+                         err.text);
+        return MODULE_FAILED;
+    }
+    fence_module_error_path(config, path);
+    if (file_read_start(AT_FDCWD, path, error, sizeof error) <= 0)
+        return MODULE_PENDING;
+    (void)text_print(ret_problem, TEXT_SIZE,
+                     "runs without the fence module: %s; install raftmgr again, and run \"rmctl restart\"", error);
+    return MODULE_FAILED;
+}
+
+void fence_module_parse_refused(const char *text, struct walsender_status *ret)
+{
+    char *at;
+
+    *ret = (struct walsender_status){ .pid = (int32_t)strtol(text, &at, 10) };
+    if (*at++ != ' ')
+        return;
+    int length = (int)strcspn(at, " ");
+    if (at[0] != '[') /* "[local]" */
+        (void)text_print(ret->address, sizeof ret->address, "%.*s", length, at);
+    (void)text_copy(ret->name, sizeof ret->name, at + length + (at[length] == ' '));
+}

@@ -1,0 +1,35 @@
+/*
+ * fence_module.h - the fence inside the database (src/fence), as raftmgrd sees it: where its library is, how a server
+ * gets it, and why a running server lacks it.
+ */
+#ifndef RAFTMGR_PG_FILES_FENCE_MODULE_H
+#define RAFTMGR_PG_FILES_FENCE_MODULE_H
+
+#include "base/err.h"
+#include "core/instance.h"
+#include "pg/files/config.h"
+
+#define FENCE_MODULE_SETTING "shared_preload_libraries"
+#define FENCE_MODULE_ARGUMENT_SIZE (4 * PATH_SIZE)
+
+/* Finds the library for this major version: beside this program, or in ../lib/raftmgr. Size PATH_SIZE. ERR_NOT_FOUND.
+ */
+int fence_module_find(unsigned major, char *ret_path, struct err *err);
+
+/* The argument of -c that loads the operator's libraries and then this one. ERR_TOO_BIG. */
+int fence_module_argument(const char *libraries, const char *path, char ret[FENCE_MODULE_ARGUMENT_SIZE],
+                          struct err *err);
+
+/* A server has ended at its start with this error, and the library is the cause. */
+bool fence_module_is_named(const char *error);
+
+/* Notes why the server is being started without the library, also for later daemons. "": there is no such reason. */
+void fence_module_note_error(const struct pg_config *config, const char *error);
+
+/* Compares the running server with the setting. ret_problem says why a restart would not help; "": it would. */
+enum module_state fence_module_judge(const struct pg_config *config, bool in_force, char ret_problem[TEXT_SIZE]);
+
+/* Reads what the module says of a connection that it has refused. pid 0: there is none. */
+void fence_module_parse_refused(const char *text, struct walsender_status *ret);
+
+#endif
