@@ -106,10 +106,8 @@ static int dump_config(struct cli *cli, struct err *err)
 {
     char value[SETTING_TEXT_SIZE];
 
-    if (cli_load_settings(cli, err) < 0) {
-        say(SAY_ERROR, "%s", err->text);
-        return err_exit_status(err->code);
-    }
+    if (cli_load_settings(cli, err) < 0)
+        return -(int)err->code;
     for (size_t i = 0; settings_row(i); i++) {
         settings_get(&cli->settings, settings_row(i), value, sizeof value);
         printf("%s|%s\n", settings_row(i)->name, value);
@@ -154,18 +152,18 @@ int cli_main(int argc, char **argv)
         command_help(cli.command, stdout);
         return 0;
     }
-    if (cli.options.dump_config)
-        return dump_config(&cli, &err);
-    if (cli.command->children) {
+    if (cli.command->children && !cli.options.dump_config) {
         command_help(cli.command, stderr);
         return err_exit_status(ERR_USAGE);
     }
-    repmgr_say_unneeded(&cli);
-    int status = cli.command->run(&cli, &err);
-    if (status >= 0 && fflush(stdout) == 0)
+    if (!cli.options.dump_config)
+        repmgr_say_unneeded(&cli);
+    int status = cli.options.dump_config ? dump_config(&cli, &err) : cli.command->run(&cli, &err);
+    int number = fflush(stdout) == 0 ? EIO : errno; /* an earlier write may have failed, and left nothing to flush */
+    if (status >= 0 && !ferror(stdout))
         return status;
     if (status >= 0)
-        status = err_set_errno(&err, errno, "could not write to standard output");
+        status = err_set_errno(&err, number, "could not write to standard output");
     if (status == -(int)ERR_USAGE && !cli.hint[0])
         return usage_failed(&cli, &err);
     say(SAY_ERROR, "%s", err.text);

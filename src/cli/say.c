@@ -16,6 +16,7 @@ static const char *const names[] = {
 static struct {
     enum say_level least;
     bool terse;
+    bool hushed;
     bool shown;
 } terminal = { .least = SAY_INFO, .shown = true };
 
@@ -26,13 +27,18 @@ void say_configure(enum say_level least, bool terse)
     terminal.shown = true;
 }
 
+void say_hush(bool hushed)
+{
+    terminal.hushed = hushed;
+}
+
 void say(enum say_level level, const char *format, ...)
 {
     va_list args;
     char *text;
 
     if (level < SAY_DETAIL)
-        terminal.shown = level >= terminal.least;
+        terminal.shown = level >= terminal.least && !(terminal.hushed && level == SAY_INFO);
     if (!terminal.shown || (level >= SAY_DETAIL && terminal.terse))
         return;
     (void)fflush(stdout);

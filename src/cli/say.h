@@ -10,6 +10,9 @@ enum say_level { SAY_DEBUG, SAY_INFO, SAY_NOTICE, SAY_WARNING, SAY_ERROR, SAY_DE
 /* least: the lowest level to show. terse: hides DETAIL and HINT. */
 void say_configure(enum say_level least, bool terse);
 
+/* Hides INFO for a while, or shows it again as configured. */
+void say_hush(bool hushed);
+
 void say(enum say_level level, const char *format, ...) PRINTF_LIKE(2, 3);
 
 /* Finds a level by its name, such as "NOTICE", in upper or lower case. False: there is none. */

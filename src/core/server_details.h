@@ -8,7 +8,7 @@
 
 #include "core/types.h"
 
-#define DETAILS_SLOTS_MAX 64
+#define DETAILS_SLOTS_MAX 1024
 
 struct server_details {
     char problem[TEXT_SIZE]; /* why nothing else is known; "": it is */
@@ -22,6 +22,7 @@ struct server_details {
     int32_t slots_max;
     int64_t replay_age_ms; /* standby: time since the last replayed commit; -1: there was none */
     int64_t size_bytes;    /* of all databases; -1: not asked for, or the answer took too long */
+    bool more_slots;       /* than there is room for */
     uint32_t slot_count;   /* physical slots, those of nodes first; those that raftmgr keeps for itself are left out */
     struct {
         char name[NAME_SIZE];

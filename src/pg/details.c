@@ -59,6 +59,7 @@ void details_parse_slots(const char *text, struct server_details *details)
         text += strcspn(text, "\n");
         text += *text == '\n';
     }
+    details->more_slots = *text != '\0';
 }
 
 static void details_parse(const PGresult *rows, struct server_details *details)
@@ -108,7 +109,9 @@ static void details_answered(void *ctx, const struct conn_answer *answer)
     }
     details_parse(answer->rows, &pg->details.details);
     details_add_watched(&pg->probe, &pg->details.details);
-    if (pg->details.with_size)
+    if (pg->details.details.more_slots)
+        details_finish(pg, "the server has more physical slots than the 1024 that raftmgr can show");
+    else if (pg->details.with_size)
         conn_query(pg->details.conn, SIZE_SQL, SIZE_MS, details_have_size, pg);
     else
         details_finish(pg, "");

@@ -26,7 +26,7 @@
 #define PAUSING "0.03125"
 #define SET_SETTLED "SET server_login_retry = '" SETTLED "'"
 #define SET_PAUSING "SET server_login_retry = '" PAUSING "'"
-#define COMMAND_SIZE (PATH_SIZE + 32)
+#define COMMAND_SIZE (2 * PATH_SIZE + 32) /* each character of a path may be a quote */
 
 struct pgbouncer {
     struct pool pool;

@@ -26,12 +26,13 @@ static void registers(void)
     SAYS("NOTICE: primary node record (ID: 2) updated\n");
 
     RMCTL("{\"ok\":true,\"result\":{\"upstream\":{\"node_id\":1,\"node_name\":\"node1\"}}}\n", "standby", "register");
-    CU_ASSERT_STRING_EQUAL(run.errors,
-                           "INFO: connecting to local node \"node2\" (ID: 2)\n"
-                           "INFO: connecting to primary database\n"
-                           "WARNING: --upstream-node-id not supplied, assuming upstream node is primary (node ID: 1)\n"
-                           "INFO: standby registration complete\n"
-                           "NOTICE: standby node \"node2\" (ID: 2) successfully registered\n");
+    CU_ASSERT_STRING_EQUAL(
+        run.errors, "INFO: connecting to local node \"node2\" (ID: 2)\n"
+                    "INFO: connecting to primary database\n"
+                    "INFO: --upstream-node-id not supplied, assuming upstream node is primary (node ID: 1)\n"
+                    "INFO: standby registration complete\n"
+                    "NOTICE: standby node \"node2\" (ID: 2) successfully registered\n"
+                    "HINT: the connection string of \"rmctl dsn\" now names this node too: give it to your clients\n");
     CU_ASSERT_EQUAL(run.status, 0);
     CU_ASSERT_STRING_EQUAL(run.out, "");
 

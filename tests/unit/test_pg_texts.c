@@ -372,7 +372,7 @@ static uint64_t last_record(const char *errors)
 static void reads_slots(void)
 {
     struct server_details details = { 0 };
-    char many[4096] = "";
+    static char many[16384];
 
     details_parse_slots("", &details);
     CU_ASSERT_EQUAL(details.slot_count, 0);
@@ -380,10 +380,14 @@ static void reads_slots(void)
     CU_ASSERT_EQUAL(details.slot_count, 2);
     CU_ASSERT_STRING_EQUAL(details.slots[1].name, "other");
     CU_ASSERT(details.slots[0].active && !details.slots[1].active);
-    for (int i = 0; i < 2 * DETAILS_SLOTS_MAX; i++)
+    for (int i = 0; i < 300; i++)
         (void)text_append(many, sizeof many, "many t\n");
     details_parse_slots(many, &details);
-    CU_ASSERT_EQUAL(details.slot_count, DETAILS_SLOTS_MAX);
+    CU_ASSERT(details.slot_count == 302 && !details.more_slots);
+    for (int i = 0; i < DETAILS_SLOTS_MAX; i++)
+        (void)text_append(many, sizeof many, "many t\n");
+    details_parse_slots(many, &details);
+    CU_ASSERT(details.slot_count == DETAILS_SLOTS_MAX && details.more_slots);
 }
 
 static void understands_pg_waldump(void)

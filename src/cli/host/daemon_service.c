@@ -149,14 +149,18 @@ static int daemon_order(struct cli *cli, bool up, struct err *err)
     int failed = daemon_choose_command(cli, up, &command, err);
     if (failed)
         return failed;
+    bool needs_root = command != configured && geteuid() != 0;
     if (options->dry_run) {
         say(SAY_INFO, "would execute \"%s\"", command);
+        if (needs_root)
+            say(SAY_WARNING, "systemd refuses this to other users than root, unless a rule of polkit allows it");
         return 0;
     }
     say(SAY_DEBUG, "executing \"%s\"", command);
     const char *const argv[] = { "sh", "-c", command, NULL };
     if (system_run(argv, NULL) < 0) {
-        (void)snprintf(cli->hint, sizeof cli->hint, "run rmctl as root, or set %s in raftmgr.conf",
+        (void)snprintf(cli->hint, sizeof cli->hint, "%s%.100s%s %s in raftmgr.conf", needs_root ? "run \"sudo " : "",
+                       needs_root ? command : "", needs_root ? "\", or set" : "look at the log of raftmgrd, and at",
                        up ? "repmgrd_service_start_command" : "repmgrd_service_stop_command");
         return err_set(err, ERR_DAEMON, "the command \"%s\" failed", command);
     }

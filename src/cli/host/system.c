@@ -10,6 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/text.h"
+
 #define SYSTEMD_RUNS "/run/systemd/system"
 
 static int system_take_user(const struct passwd *found, const char *name, struct system_user *ret, struct err *err)
@@ -111,7 +113,27 @@ bool system_has_service(const char *config_path)
            !strcmp(config_path, SYSTEM_SERVICE_CONFIG);
 }
 
+static bool system_runs_service(const char *config_path)
+{
+    return system_has_service(config_path) && access(SYSTEMD_RUNS, F_OK) == 0;
+}
+
+const char *system_start_command(const char *config_path, char ret[SYSTEM_START_SIZE])
+{
+    if (system_runs_service(config_path))
+        (void)text_copy(ret, SYSTEM_START_SIZE, "sudo systemctl start raftmgrd");
+    else
+        (void)text_print(ret, SYSTEM_START_SIZE, "%sraftmgrd -f %s", geteuid() == 0 ? "sudo -u postgres " : "",
+                         config_path);
+    return ret;
+}
+
+bool system_can_start_daemon(const char *config_path)
+{
+    return geteuid() == 0 && system_runs_service(config_path);
+}
+
 bool system_start_daemon(const char *config_path)
 {
-    return geteuid() == 0 && system_has_service(config_path) && system_control("start", "raftmgrd", NULL) == 0;
+    return system_can_start_daemon(config_path) && system_control("start", "raftmgrd", NULL) == 0;
 }

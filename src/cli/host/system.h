@@ -47,4 +47,10 @@ bool system_has_service(const char *config_path);
 /* Root starts the service raftmgrd, if it is the one that uses this configuration. True: it runs now. */
 bool system_start_daemon(const char *config_path);
 
+#define SYSTEM_START_SIZE 400
+/* The command by which a person starts raftmgrd with this file, for a hint. Returns ret. */
+const char *system_start_command(const char *config_path, char ret[SYSTEM_START_SIZE]);
+/* True when `rmctl ... register` of this user starts raftmgrd by itself. */
+bool system_can_start_daemon(const char *config_path);
+
 #endif

@@ -1,4 +1,5 @@
 /* restart.c - rmctl restart: one node, or all of them one after the other, as core/operate/rolling.h decides. */
+#include "base/text.h"
 #include "cli/await.h"
 #include "cli/control.h"
 #include "cli/operate/interrupted.h"
@@ -136,7 +137,9 @@ static int restart_next(struct cli *cli, const struct interval *interval, struct
     if (rolling_way(&interval->rolling) == ROLLING_RESTART)
         return restart_node(cli, node_name, err);
     cli->options.to = NULL;
+    say_hush(!cli->options.verbose && !cli->options.dry_run); /* the checks that pass */
     int failed = run_switchover(cli, err);
+    say_hush(false);
     if (failed)
         (void)snprintf(cli->hint, sizeof cli->hint, "\"rmctl restart %s\" restarts the primary without a switchover",
                        node_name);
@@ -167,6 +170,20 @@ static int restart_in_order(struct cli *cli, const struct status *status, struct
     return 0;
 }
 
+static int restart_check_omitted(struct cli *cli, const struct interval *interval, struct err *err)
+{
+    for (uint32_t i = 0; i < interval->rolling.omitted_count; i++) {
+        if (interval->rolling.omitted[i].why != ROLLING_SILENT)
+            continue;
+        const char *name = interval_name(interval, interval->rolling.omitted[i].node_id);
+        (void)text_print(cli->hint, sizeof cli->hint,
+                         "when it is back, \"rmctl status\" says whether it needs a restart");
+        return err_set(err, ERR_NODE_STATUS, "PostgreSQL on node \"%s\" %s: it does not answer", name,
+                       cli->options.dry_run ? "would not be restarted" : "was not restarted");
+    }
+    return 0;
+}
+
 static int restart_all(struct cli *cli, struct err *err)
 {
     struct interval interval = { 0 };
@@ -190,7 +207,7 @@ static int restart_all(struct cli *cli, struct err *err)
         if (failed)
             interrupted_tell();
         if (failed || !interval.again)
-            return failed;
+            return failed ? failed : restart_check_omitted(cli, &interval, err);
     }
     (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" names the nodes that wait for a restart");
     return err_set(err, ERR_REFUSED, "not all nodes are restarted: %s", interval.again);

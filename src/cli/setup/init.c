@@ -90,12 +90,23 @@ static int init_find_names(struct init *init, struct err *err)
     return init->node_id > 0 ? 0 : err_set(err, ERR_USAGE, "name the number of this node with --node-id");
 }
 
+static int init_find_witness_user(struct init *init, struct err *err)
+{
+    int failed = system_find_user("postgres", &init->owner, err);
+
+    if (failed)
+        (void)text_copy(init->cli->hint, sizeof init->cli->hint,
+                        "raftmgrd runs as this user. After \"make install\", \"systemd-sysusers\" makes it; so does "
+                        "\"useradd --system --user-group postgres\"");
+    return failed;
+}
+
 static int init_find_server(struct init *init, struct err *err)
 {
     const struct options *options = &init->cli->options;
 
     if (options->witness)
-        return system_find_user("postgres", &init->owner, err);
+        return init_find_witness_user(init, err);
     int failed = debian_find_server(options->pgdata, &init->server, err);
     if (failed == -(int)ERR_NOT_FOUND)
         (void)snprintf(init->cli->hint, sizeof init->cli->hint,
@@ -157,6 +168,19 @@ static int init_look_at_server(struct init *init, struct err *err)
 
 /* -- changing ----------------------------------------------------------------------------------------------------- */
 
+/* Each change is told at once: the command may fail after it. */
+static void init_tell_sql(const char *change)
+{
+    say(SAY_NOTICE, "changed in PostgreSQL: %s", change);
+}
+
+static int init_tell_file(int failed, const char *what, const char *path)
+{
+    if (!failed)
+        say(SAY_NOTICE, "wrote %s: '%s'", what, path);
+    return failed;
+}
+
 /* As in packaging/raftmgr.tmpfiles, which a package has put into effect. */
 static int init_make_directories(const struct init *init, struct err *err)
 {
@@ -182,7 +206,7 @@ static int init_make_password(char *ret, size_t size, struct err *err)
     if (!file_exists(PASSFILE)) {
         int length = snprintf(ret, size, PASSFILE_START "%016" PRIx64 "%016" PRIx64 "%016" PRIx64 "\n", rand_identity(),
                               rand_identity(), rand_identity());
-        failed = file_replace(PASSFILE, ret, (size_t)length, 0600, err);
+        failed = init_tell_file(file_replace(PASSFILE, ret, (size_t)length, 0600, err), "a new password", PASSFILE);
     }
     if (!failed)
         failed = file_read_text(PASSFILE, PASSFILE_BYTES_MAX, &text, err);
@@ -198,10 +222,32 @@ static int init_write_secrets(const struct init *init, struct err *err)
     const struct invitation *invitation = &init->invitation;
 
     if (!init->cli->options.join)
-        return file_exists(SECRET_FILE) ? 0 : secret_create(SECRET_FILE, err);
-    int failed = file_replace(SECRET_FILE, invitation->secret, strlen(invitation->secret), 0600, err);
+        return file_exists(SECRET_FILE)
+                   ? 0
+                   : init_tell_file(secret_create(SECRET_FILE, err), "the cluster's secret", SECRET_FILE);
+    int failed = init_tell_file(file_replace(SECRET_FILE, invitation->secret, strlen(invitation->secret), 0600, err),
+                                "the cluster's secret", SECRET_FILE);
     if (!failed && !init->cli->options.witness && invitation->passfile[0])
-        failed = file_replace(PASSFILE, invitation->passfile, strlen(invitation->passfile), 0600, err);
+        failed = init_tell_file(file_replace(PASSFILE, invitation->passfile, strlen(invitation->passfile), 0600, err),
+                                "the password", PASSFILE);
+    return failed;
+}
+
+static int init_change_files(const struct init *init, struct err *err)
+{
+    const struct debian_server *server = &init->server;
+    int added = prepare_hba(server->hba_file, init->invitation.dbname, init->invitation.user, err);
+
+    if (added > 0)
+        say(SAY_NOTICE,
+            "added a rule at the top of '%s': role \"%s\" may log in with its password from the networks of this host",
+            server->hba_file, init->invitation.user);
+    if (added < 0 || !init->cli->options.join)
+        return added < 0 ? added : 0;
+    int failed = debian_keep_from_starting(server->config_directory, err);
+    if (!failed)
+        say(SAY_NOTICE, "Debian does not start this PostgreSQL at a boot any more: see '%s/start.conf'",
+            server->config_directory);
     return failed;
 }
 
@@ -214,18 +260,17 @@ static int init_change_server(const struct init *init, struct err *err)
 
     int failed = joins ? 0 : init_make_password(password, sizeof password, err);
     if (!failed && !joins)
-        failed = prepare_server(server->port, init->owner.name, password, err);
+        failed = prepare_server(server->port, init->owner.name, password, init_tell_sql, err);
     if (!failed)
-        failed = prepare_hba(server->hba_file, init->invitation.dbname, init->invitation.user, err);
-    if (!failed && joins)
-        failed = debian_keep_from_starting(server->config_directory, err);
+        failed = init_change_files(init, err);
     if (failed)
         return failed;
     system_act_as_root();
-    if (!joins)
-        failed = debian_control(server, init->facts.needs_restart ? "restart" : "reload", err);
-    else if (server->runs)
-        failed = debian_control(server, "stop", err);
+    const char *action = joins ? "stop" : init->facts.needs_restart ? "restart" : "reload";
+    if (server->runs)
+        failed = debian_control(server, action, err);
+    if (!failed && server->runs)
+        say(SAY_NOTICE, "ran \"pg_ctlcluster %s %s %s\"", server->version, server->name, action);
     if (!failed)
         failed = system_control("daemon-reload", NULL, err);
     return failed ? failed : system_act_as(&init->owner, err);
@@ -306,8 +351,10 @@ static void init_say_next(const struct init *init)
     char command[INVITED_COMMAND_SIZE];
 
     system_act_as_root();
-    if (system_control("enable", "raftmgrd", NULL) < 0)
+    if (!system_can_start_daemon(CONFIG_FILE) || system_control("enable", "raftmgrd", NULL) < 0)
         say(SAY_WARNING, "raftmgrd will not start at a boot: this host has no unit for it");
+    else
+        say(SAY_NOTICE, "enabled the service raftmgrd, which starts at a boot");
     if (options->join && !options->witness && !init->invitation.passfile[0])
         say(SAY_WARNING, "put the password of role \"%s\" into ~%s/.pgpass, as on the other hosts",
             init->invitation.user, init->owner.name);
@@ -353,7 +400,8 @@ int run_init(struct cli *cli, struct err *err)
     if (!failed && !cli->options.witness)
         failed = init_change_server(init, err);
     if (!failed)
-        failed = file_replace(CONFIG_FILE, config.bytes, config.length, 0644, err);
+        failed = init_tell_file(file_replace(CONFIG_FILE, config.bytes, config.length, 0644, err), "the configuration",
+                                CONFIG_FILE);
     if (!failed)
         init_say_next(init);
     explicit_bzero(init, sizeof *init);

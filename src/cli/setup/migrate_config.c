@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/writable.h"
 #include "cli/old_path.h"
 #include "cli/repmgr.h"
 #include "cli/say.h"
@@ -281,6 +282,9 @@ int migrate_write_config(struct migration *migration, struct err *err)
     failed = migrate_check_text(&text, migration->target, &migration->written, err);
     if (!failed && file_exists(migration->target))
         failed = err_set(err, ERR_REFUSED, "'%s' exists already", migration->target);
+    if (!failed && !writable_path(migration->target, false))
+        failed = err_set(err, ERR_SYSTEM, "this user cannot write '%s': make its directory, owned by this user",
+                         migration->target);
     if (!failed && !migration->cli->options.dry_run)
         failed = file_replace(migration->target, text.bytes, text.length, migration->mode, err);
     if (!failed)
@@ -292,7 +296,13 @@ int migrate_make_secret(struct migration *migration, struct err *err)
 {
     struct invitation invitation = { .secret = "" };
 
-    if (file_exists(migration->secret) || migration->cli->options.dry_run)
+    if (file_exists(migration->secret))
+        return 0;
+    if (migration->cli->options.dry_run && migration->self.role != REPMGR_ROLE_PRIMARY) {
+        say(SAY_NOTICE, "would ask for an invitation, on the terminal or on standard input");
+        say(SAY_HINT, "\"rmctl member invite\" on the primary prints it");
+    }
+    if (migration->cli->options.dry_run)
         return 0;
     if (migration->self.role == REPMGR_ROLE_PRIMARY)
         return secret_create(migration->secret, err);

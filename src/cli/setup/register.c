@@ -1,6 +1,8 @@
 /* register.c - rmctl primary register, standby register and witness register, with repmgr's messages. */
 #include <unistd.h>
 
+#include "base/file.h"
+#include "base/text.h"
 #include "cli/clone/clone_settings.h"
 #include "cli/control.h"
 #include "cli/host/debian.h"
@@ -22,6 +24,23 @@ static int register_load_settings(struct cli *cli, enum repmgr_role role, struct
                    cli->settings.node_kind == NODE_WITNESS ? "witness" : "data");
 }
 
+/* A first dry run has not written raftmgr.conf, so no daemon can be started yet. */
+static void register_name_start(struct cli *cli)
+{
+    char start[SYSTEM_START_SIZE];
+
+    (void)system_start_command(cli->config_path, start);
+    if (cli->options.dry_run && system_can_start_daemon(cli->config_path))
+        (void)text_copy(cli->hint, sizeof cli->hint,
+                        "raftmgrd makes the other checks. Without --dry-run, this command starts it");
+    else if (!file_exists(cli->config_path))
+        (void)text_print(cli->hint, sizeof cli->hint,
+                         "raftmgrd makes the other checks. Without --dry-run, this command asks you to run: %s", start);
+    else
+        (void)text_print(cli->hint, sizeof cli->hint, "start raftmgrd, then repeat this command. To start it: %s",
+                         start);
+}
+
 /* On a new host the daemon does not run yet. Root's command starts it. */
 static int register_ask(struct cli *cli, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
                         struct err *err)
@@ -31,6 +50,8 @@ static int register_ask(struct cli *cli, const char *name, json_t *arguments, in
     if (failed == -(int)ERR_DAEMON && !cli->options.dry_run && system_start_daemon(cli->config_path))
         failed = control_command(cli, name, json_incref(arguments), wait_ms, ret_result, err);
     json_decref(arguments);
+    if (failed == -(int)ERR_DAEMON && cli->hint[0])
+        register_name_start(cli);
     return failed;
 }
 
@@ -114,11 +135,14 @@ int run_standby_register(struct cli *cli, struct err *err)
         return failed;
     bool cascaded = clone_settings_hand_over(cli);
     if (cli->options.upstream_id == 0 && !cascaded)
-        say(SAY_WARNING, "--upstream-node-id not supplied, assuming upstream node is primary (node ID: %" PRId64 ")",
+        say(cli->as_repmgr ? SAY_WARNING : SAY_INFO,
+            "--upstream-node-id not supplied, assuming upstream node is primary (node ID: %" PRId64 ")",
             result_number(json_object_get(result, "upstream"), "node_id", 0));
     say(SAY_INFO, "standby registration complete");
     say(SAY_NOTICE, "standby node \"%s\" (ID: %d) successfully registered", cli->settings.node_name,
         (int)cli->settings.node_id);
+    if (!result_true(result, "updated"))
+        say(SAY_HINT, "the connection string of \"rmctl dsn\" now names this node too: give it to your clients");
     json_decref(result);
     register_take_server(&cli->settings);
     return 0;

@@ -7,8 +7,8 @@
 #include "base/file.h"
 #include "pg/actions/prepare.h"
 #include "pg/connections/client.h"
+#include "pg/files/settings_text.h"
 
-#define HBA_BYTES_MAX (1024u << 10)
 #define HBA_RULE_MAX 256
 
 /* Settings that other nodes need, and when they are changed. listen_addresses stays if an operator has chosen it. */
@@ -86,7 +86,17 @@ int prepare_read(int port, const char *user, struct prepare_facts *ret, struct e
     return failed;
 }
 
-static int prepare_role(PGconn *connection, const char *password, struct err *err)
+static int prepare_change(PGconn *connection, const char *sql, const char *shown, prepare_told_fn *told,
+                          struct err *err)
+{
+    int failed = prepare_run(connection, sql, NULL, err);
+
+    if (!failed)
+        told(shown ? shown : sql);
+    return failed;
+}
+
+static int prepare_role(PGconn *connection, const char *password, prepare_told_fn *told, struct err *err)
 {
     char sql[512];
     unsigned count = 0;
@@ -101,27 +111,27 @@ static int prepare_role(PGconn *connection, const char *password, struct err *er
     /* The hash is printable text without quotes (RFC 5803). */
     (void)snprintf(sql, sizeof sql, "CREATE ROLE " PREPARE_ROLE " SUPERUSER LOGIN PASSWORD '%s'", hash);
     PQfreemem(hash);
-    return prepare_run(connection, sql, NULL, err);
+    return prepare_change(connection, sql, "CREATE ROLE " PREPARE_ROLE " SUPERUSER LOGIN, with a password", told, err);
 }
 
-int prepare_server(int port, const char *user, const char *password, struct err *err)
+int prepare_server(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err)
 {
     unsigned count = 0;
     AUTO_CONNECTION connection = prepare_connect(port, user, err);
 
     if (!connection)
         return -(int)ERR_DB_CONN;
-    int failed = prepare_role(connection, password, err);
+    int failed = prepare_role(connection, password, told, err);
     if (!failed)
         failed =
             prepare_run(connection, "SELECT count(*) FROM pg_database WHERE datname = '" PREPARE_ROLE "'", &count, err);
     if (!failed && !count)
-        failed = prepare_run(connection, "CREATE DATABASE " PREPARE_ROLE " OWNER " PREPARE_ROLE, NULL, err);
+        failed = prepare_change(connection, "CREATE DATABASE " PREPARE_ROLE " OWNER " PREPARE_ROLE, NULL, told, err);
     for (size_t i = 0; i < ARRAY_LEN(prepare_settings) && !failed; i++) {
         bool wrong = false;
         failed = prepare_check_setting(connection, i, &wrong, err);
         if (wrong)
-            failed = prepare_run(connection, prepare_settings[i].change, NULL, err);
+            failed = prepare_change(connection, prepare_settings[i].change, NULL, told, err);
     }
     return failed;
 }
@@ -135,13 +145,14 @@ int prepare_hba(const char *path, const char *dbname, const char *role, struct e
     AUTO(buf) old;
     AUTO(buf) text;
 
-    buf_init(&text, HBA_BYTES_MAX + sizeof comment + sizeof rule);
-    int failed = file_read_text(path, HBA_BYTES_MAX, &old, err);
+    buf_init(&text, SETTINGS_BYTES_MAX + sizeof comment + sizeof rule);
+    int failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
     if (failed)
         return failed;
     (void)snprintf(rule, sizeof rule, "host %s,replication %s samenet scram-sha-256\n", dbname, role);
-    if (strstr((const char *)old.bytes, rule))
-        return 0;
+    for (const char *at = (const char *)old.bytes; (at = strstr(at, rule)) != NULL; at++)
+        if (at == (const char *)old.bytes || at[-1] == '\n') /* not in a comment */
+            return 0;
     buf_put(&text, comment, strlen(comment));
     buf_put(&text, rule, strlen(rule));
     buf_put(&text, old.bytes, strlen((const char *)old.bytes));
@@ -150,5 +161,6 @@ int prepare_hba(const char *path, const char *dbname, const char *role, struct e
     /* A link stays a link. */
     if (!realpath(path, target) || stat(target, &found) < 0)
         return err_set_errno(err, errno, "could not look at '%s'", path);
-    return file_replace(target, text.bytes, text.length, found.st_mode & 0777, err);
+    failed = file_replace(target, text.bytes, text.length, found.st_mode & 0777, err);
+    return failed ? failed : 1;
 }

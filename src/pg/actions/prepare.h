@@ -21,12 +21,16 @@ struct prepare_facts {
 /* user: the owner of the server, which is its first superuser. ERR_DB_CONN, ERR_DB_QUERY. */
 int prepare_read(int port, const char *user, struct prepare_facts *ret, struct err *err);
 
+/* Gets a sentence for each change that was made. */
+typedef void prepare_told_fn(const char *change);
+
 /* Makes the role and the database if they are missing, and changes the settings that prepare_read() looked at. The
  * server gets only a hash of the password. */
-int prepare_server(int port, const char *user, const char *password, struct err *err);
+int prepare_server(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err);
 
 /* Puts a rule at the beginning of pg_hba.conf that lets the role in from the networks of this host, with its password.
- * Does nothing if the rule is there. It takes effect at the next start or reload. The names are plain words. */
+ * Does nothing if the rule is there. It takes effect at the next start or reload. The names are plain words.
+ * Returns 1 if it has added the rule. */
 int prepare_hba(const char *path, const char *dbname, const char *role, struct err *err);
 
 #endif

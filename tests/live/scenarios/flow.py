@@ -47,7 +47,7 @@ NO_SLOT = r"""ERROR: no free replication slot on the source node
 HINT: drop unused slots of the source node, or increase "max_replication_slots" \(\d+\)"""
 STANDBY_REGISTER = r"""INFO: connecting to local node "n2" \(ID: 2\)
 INFO: connecting to primary database
-WARNING: --upstream-node-id not supplied, assuming upstream node is primary \(node ID: 1\)
+INFO: --upstream-node-id not supplied, assuming upstream node is primary \(node ID: 1\)
 INFO: standby registration complete
 NOTICE: standby node "n2" \(ID: 2\) successfully registered"""
 SHOW_HEAD = r""" ID \| Name \| Role    \| Status    \| Upstream \| Location \| Priority \| Timeline \| Connection .*
