@@ -142,7 +142,7 @@ int store_check(const char *directory, struct err *err)
         return consensus_set_lost(err, directory,
                                   "the raft log in '%s' has lost its metadata files, and with them this member's votes",
                                   directory);
-    return 0;
+    return open_segments_check(directory, err);
 }
 
 int store_failure(const char *directory, int status, const char *detail, struct err *err)

@@ -2,6 +2,8 @@
  * test_consensus_store.c - the log on disk: after many segments, at founding, damaged, and on a disk that cannot be
  * written.
  */
+#include "base/file.h"
+#include "base/text.h"
 #include "raft_drive.h"
 
 #include "consensus/envelope.h"
@@ -102,6 +104,68 @@ static void damage_is_refused_with_advice(void)
     CU_ASSERT_EQUAL(open_consensus(&members[0], &err), -ERR_CORRUPT);
     CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "metadata"));
     members[0].consensus = NULL;
+    end_all();
+}
+
+/* Makes the newest closed segment an open one again, as a crash leaves it. Returns the length of its batches. */
+static size_t reopen_segment(const char *directory, struct buf *ret_bytes)
+{
+    char newest[256] = "";
+    char path[1200];
+    DIR *files = opendir(directory);
+
+    for (struct dirent *entry; (entry = readdir(files));)
+        if (entry->d_name[0] == '0' && strcmp(entry->d_name, newest) > 0)
+            (void)text_copy(newest, sizeof newest, entry->d_name);
+    (void)closedir(files);
+    (void)text_print(path, sizeof path, "%s/%s", directory, newest);
+    CU_ASSERT_FATAL(file_read(path, ret_bytes, NULL) == 0 && unlink(path) == 0);
+    size_t length = ret_bytes->length;
+    while (ret_bytes->length < length + 4096)
+        buf_put_u64(ret_bytes, 0);
+    return length;
+}
+
+static int open_with_segment(const char *name, const struct buf *bytes)
+{
+    char path[1200];
+    struct err err;
+    int failed;
+
+    (void)text_print(path, sizeof path, "%s/%s", members[0].directory, name);
+    CU_ASSERT_EQUAL(file_replace(path, bytes->bytes, bytes->length, 0600, NULL), 0);
+    RUN_UNTIL((failed = open_consensus(&members[0], &err)) != -ERR_REFUSED);
+    return failed;
+}
+
+/* libraft alone would go on with the entries before the damage. */
+static void only_a_torn_end_is_cut_off(void)
+{
+    char path[1200];
+    struct outcomes outcomes = { 0 };
+    AUTO(buf) bytes;
+
+    buf_init(&bytes, 1u << 21);
+    open_group(1);
+    for (unsigned i = 1; i <= 5; i++) {
+        propose(&members[0], "an entry in a batch of its own", &outcomes);
+        RUN_UNTIL(members[0].applied == i);
+    }
+    close_consensus(&members[0]);
+    size_t end = reopen_segment(members[0].directory, &bytes);
+    const size_t places[] = { 8, 16, 36, end / 2, end - 9 };
+    for (size_t i = 0; i < ARRAY_LEN(places); i++) {
+        bytes.bytes[places[i]] ^= 1;
+        CU_ASSERT_EQUAL_FATAL(open_with_segment("open-1", &bytes), -ERR_CORRUPT);
+        bytes.bytes[places[i]] ^= 1;
+    }
+    (void)text_print(path, sizeof path, "%s/open-2", members[0].directory);
+    CU_ASSERT_EQUAL(file_replace(path, bytes.bytes, bytes.length, 0600, NULL), 0);
+    memset(bytes.bytes + end - 24, 0, 24);
+    CU_ASSERT_EQUAL_FATAL(open_with_segment("open-1", &bytes), -ERR_CORRUPT); /* it is not the last write */
+    CU_ASSERT_EQUAL(unlink(path), 0);
+    CU_ASSERT_EQUAL_FATAL(open_with_segment("open-1", &bytes), 0);
+    RUN_UNTIL(members[0].applied == 4);
     end_all();
 }
 
@@ -265,6 +329,7 @@ static const struct unit_test tests[] = {
     { "an interrupted founding can be repeated", an_interrupted_founding_is_repeated },
     { "where only a vote is left, the log was lost", a_vote_alone_is_no_log },
     { "a damaged log is refused with advice", damage_is_refused_with_advice },
+    { "a damaged open segment is refused, and a torn end is cut off", only_a_torn_end_is_cut_off },
     { "a failing disk ends a member in order, with a reason", a_failing_disk_ends_it_in_order },
     { "a vote that cannot be written is not cast", a_vote_that_cannot_be_written_is_not_cast },
 };
