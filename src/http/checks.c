@@ -1,6 +1,10 @@
 /* checks.c - see checks.h. */
 #include "http/checks.h"
 
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "base/text.h"
 #include "core/settings.h"
 
 #define YES 200
@@ -162,16 +166,30 @@ static struct check_node check_seen_by(const struct check_node *node, const char
     return seen;
 }
 
+/* As Patroni: a size may have a fraction, and any other text sets no limit. */
+static uint64_t check_read_lag(const char *text)
+{
+    char one[32];
+    char *unit = NULL;
+    uint64_t bytes = UINT64_MAX;
+
+    if (!text || !isdigit((unsigned char)text[0]))
+        return UINT64_MAX;
+    double count = strtod(text, &unit);
+    if (!text_print(one, sizeof one, "1%s", unit) || !settings_read_size(one, &bytes) ||
+        count * (double)bytes >= (double)INT64_MAX)
+        return UINT64_MAX;
+    return (uint64_t)(count * (double)bytes);
+}
+
 unsigned check_status(const struct check_node *node, const char *path, const struct check_query *query)
 {
     const struct check_node seen = check_seen_by(node, path, query);
-    uint64_t lag_max = UINT64_MAX;
+    uint64_t lag_max = check_read_lag(query->lag);
 
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
         if (strcmp(checks[i].path, path) != 0)
             continue;
-        if (query->lag && !settings_read_size(query->lag, &lag_max))
-            return 400;
         return checks[i].holds(&seen, lag_max) && !(checks[i].tags && query->other_tags) ? YES : NO;
     }
     return 404;

@@ -175,12 +175,20 @@ static void http_note_request(struct MHD_Connection *connection)
 }
 
 /* Called when the head of a request is complete. Answers at once, so the body of a request is never read. */
-static enum MHD_Result http_answer(void *ctx, struct MHD_Connection *connection, const char *path, const char *method,
+static enum MHD_Result http_answer(void *ctx, struct MHD_Connection *connection, const char *url, const char *method,
                                    const char *version, const char *body, size_t *body_size, void **request)
 {
     struct http_server *server = ctx;
     struct status_facts facts;
+    char path[64];
+    size_t length = strlen(url);
 
+    while (length > 1 && url[length - 1] == '/')
+        length--;
+    if (length >= sizeof path)
+        length = 0;
+    memcpy(path, url, length);
+    path[length] = '\0';
     (void)version;
     (void)body;
     *body_size = 0; /* nothing of it is left to read */

@@ -134,7 +134,22 @@ static void cookies_do_not_matter(void)
     close_server();
 }
 
+static void a_path_may_end_with_a_slash(void)
+{
+    static const char request[] = "GET /liveness/?lag=much HTTP/1.1\r\nHost: test\r\n\r\n";
+    char answer[64];
+
+    open_server();
+    int balancer = connect_from(1);
+    CU_ASSERT_EQUAL(write(balancer, request, sizeof request - 1), (ssize_t)sizeof request - 1);
+    (void)wait_for_answer(balancer, answer, sizeof answer);
+    CU_ASSERT_EQUAL(strncmp(answer, "HTTP/1.1 200", 12), 0);
+    (void)close(balancer);
+    close_server();
+}
+
 static const struct unit_test tests[] = {
+    { "a path may end with a slash, as with Patroni", a_path_may_end_with_a_slash },
     { "idle clients of many addresses hide nothing", idle_clients_hide_nothing },
     { "8 kB of cookies are taken", cookies_do_not_matter },
     { "a client without a request is closed soon", a_silent_client_soon_leaves },
