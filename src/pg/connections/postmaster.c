@@ -99,11 +99,6 @@ static bool postmaster_title_is_archiver(const char *title)
     return strstr(title, ": archiver") != NULL;
 }
 
-static bool postmaster_title_is_held(const char *title)
-{
-    return postmaster_title_is_startup(title) && strstr(title, " waiting") != NULL;
-}
-
 bool postmaster_title_is_session(const char *title)
 {
     const char *port = strchr(title, '(');
@@ -219,11 +214,30 @@ bool postmaster_startup_runs_program(pid_t postmaster)
     return startup > 0 && postmaster_find_children(startup, NULL, 0, &count) > 0;
 }
 
+/* With update_process_title = off, the title names no activity. But a startup process that replays does not sleep. */
+static bool postmaster_startup_is_held(pid_t startup)
+{
+    static const char name[] = ": startup";
+    char path[64];
+    char text[TITLE_SIZE];
+
+    (void)snprintf(path, sizeof path, "/proc/%d/cmdline", (int)startup);
+    const char *activity = file_read_start(AT_FDCWD, path, text, sizeof text) > 0 ? strstr(text, name) : NULL;
+    if (!activity)
+        return false;
+    activity += strlen(name);
+    if (activity[strspn(activity, " ")] != '\0')
+        return strstr(activity, " waiting") != NULL;
+    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)startup);
+    const char *state = file_read_start(AT_FDCWD, path, text, sizeof text) > 0 ? strrchr(text, ')') : NULL;
+    return state && strncmp(state, ") S", 3) == 0;
+}
+
 int postmaster_end_blockers(pid_t postmaster)
 {
-    int count;
+    int count = 0;
 
-    if (postmaster_find_children(postmaster, postmaster_title_is_held, 0, &count) > 0)
+    if (postmaster_startup_is_held(postmaster_find_startup(postmaster)))
         (void)postmaster_find_children(postmaster, postmaster_title_is_session, SIGTERM, &count);
     return count;
 }

@@ -50,7 +50,7 @@ pid_t postmaster_find_archive_command(pid_t postmaster);
 /* The startup process waits for a program of the operator, such as restore_command. */
 bool postmaster_startup_runs_program(pid_t postmaster);
 /* If the startup process waits for a session before it replays more WAL, ends all sessions of clients. Returns their
- * number. PostgreSQL shows that it waits in its title, unless update_process_title is off. */
+ * number. */
 int postmaster_end_blockers(pid_t postmaster);
 /* The title is that of a client's session. */
 bool postmaster_title_is_session(const char *title);

@@ -107,3 +107,13 @@ def replay_held(trial):
     trial.writes_again()
     lose_primary(trial)
     standby.sql("ALTER SYSTEM RESET max_standby_streaming_delay", database="postgres")
+
+
+@scenario(fresh=True)
+def replay_held_without_titles(trial):
+    """the same with update_process_title = off, so that no title tells what the standby waits for"""
+    standby = trial.standbys[0]
+    standby.sql("ALTER SYSTEM SET update_process_title = off", database="postgres")
+    standby.rmctl("restart", timeout_s=90)
+    trial.cluster.wait_settled()
+    replay_held(trial)
