@@ -278,9 +278,14 @@ static void peer_message(void *ctx, const struct net_hello *from, const uint8_t 
 {
     struct daemon *daemon = ctx;
     struct message message;
+    struct err err;
 
-    if (daemon->closing || !daemon->consensus || message_decode(bytes, length, &message, NULL) < 0)
+    if (daemon->closing || !daemon->consensus)
         return;
+    if (message_decode(bytes, length, &message, &err) < 0) {
+        (void)unreadable_note(&daemon->unreadable, from->raft_id, err.text, clock_boot_us());
+        return;
+    }
     /* libraft may be the one that waits. The proposer asks again. */
     if (disk_calls_are_waiting() && message.kind == MESSAGE_FORWARD)
         return;
