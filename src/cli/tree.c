@@ -237,6 +237,12 @@ static const struct command node_commands[] = {
       .more =
           "stop: another node becomes primary first, and raftmgrd is stopped too. promote: a switchover to this node.",
       .run = run_node_service },
+    { .name = "claim",
+      .takes = TAKES(CONFIG_FILE),
+      .brief = "take the running server out of the distribution's unit",
+      .more = "An upgrade of PostgreSQL's package then does not stop it. It needs root. A registration by root does it "
+              "too.",
+      .run = run_node_claim },
     END,
 };
 

@@ -4,10 +4,12 @@
 #include "base/text.h"
 #include "pg/connections/environment.h"
 #include "pg/files/own_files.h"
+#include "pg/files/package.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/volumes.h"
 
 #define LOOK_EVERY_US (10 * INT64_C(1000000))
+#define UNIT_EVERY_US INT64_C(500000)
 
 static void data_keeper_tell(const struct data_keeper *keeper, enum problem_source source, const char *effect,
                              const char *reason)
@@ -44,6 +46,19 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
     data_keeper_tell(keeper, SOURCE_ENVIRONMENT, "PostgreSQL would start without some variables", environment.text);
 }
 
+static void data_keeper_look_at_unit(const struct data_keeper *keeper, bool managed)
+{
+    char unit[PACKAGE_UNIT_SIZE];
+    char text[TEXT_SIZE] = "";
+
+    if (managed && package_find_unit(keeper->settings->data_directory, unit))
+        (void)text_print(text, sizeof text,
+                         "an upgrade of PostgreSQL's package would stop its server, which belongs to %s: run \"rmctl "
+                         "node claim\" there as root",
+                         unit);
+    manager_problem(keeper->manager, SOURCE_UNIT, text);
+}
+
 void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
 {
     const struct node_view *node = manager_snapshot(keeper->manager).node;
@@ -51,9 +66,15 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
     bool runs = own && (node->pg.state == PG_PRIMARY || node->pg.state == PG_STANDBY);
     bool busy = node->acting == ACT_REWIND || node->acting == ACT_CLONE || node->acting == ACT_PROMOTE;
 
+    /* The problem ends as soon as the command has run. */
+    if (manager_problem_text(keeper->manager, SOURCE_UNIT)[0] && now_us - keeper->unit_at_us >= UNIT_EVERY_US) {
+        keeper->unit_at_us = now_us;
+        data_keeper_look_at_unit(keeper, runs);
+    }
     if (busy || node->pg.state == PG_UNKNOWN || (now_us < keeper->next_at_us && (keeper->ran || !runs)))
         return;
     keeper->next_at_us = now_us + LOOK_EVERY_US;
     keeper->ran = runs;
     data_keeper_look(keeper, node->pg.state != PG_ABSENT);
+    data_keeper_look_at_unit(keeper, runs && node->pg.conf_present);
 }

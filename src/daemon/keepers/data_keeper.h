@@ -11,6 +11,7 @@
 struct data_keeper {
     struct manager *manager;
     const struct settings *settings;
+    int64_t unit_at_us; /* when a unit that status names was looked at last */
     int64_t next_at_us;
     bool ran; /* the server, at the last look */
 };

@@ -1,0 +1,76 @@
+/*
+ * node_claim.c - rmctl node claim. See node_claim.h.
+ *
+ * An upgrade of PostgreSQL's package stops its active units, which would be a failover. So the unit is stopped now,
+ * with settings under which that ends no process. They lie in /run, and are removed at once.
+ */
+#include "cli/host/node_claim.h"
+
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "cli/command.h"
+#include "cli/host/system.h"
+#include "cli/say.h"
+#include "pg/files/package.h"
+
+/* With PIDFile, systemd would remove the file by which Debian's tools know that the server runs. */
+static const char harmless_stop[] = "[Service]\nExecStop=\nExecStopPost=\nPIDFile=\nKillMode=none\n";
+
+static int node_claim_stop_unit(const char *unit, struct err *err)
+{
+    char directory[PATH_SIZE];
+    char path[PATH_SIZE];
+
+    (void)text_print(directory, sizeof directory, "/run/systemd/system/%s.d", unit);
+    (void)text_print(path, sizeof path, "%s/zz-raftmgr.conf", directory); /* the last one wins */
+    int failed = file_make_directory(directory, 0755, err);
+    if (!failed)
+        failed = file_replace(path, harmless_stop, strlen(harmless_stop), 0644, err);
+    if (!failed)
+        failed = system_control("daemon-reload", NULL, err);
+    if (!failed)
+        failed = system_control("stop", unit, err);
+    (void)unlink(path);
+    (void)rmdir(directory);
+    (void)system_control("daemon-reload", NULL, NULL);
+    return failed;
+}
+
+int node_claim_server(const char *data_directory, struct err *err)
+{
+    struct system_user owner;
+    char unit[PACKAGE_UNIT_SIZE];
+    bool as_root = geteuid() == 0;
+
+    if (!package_find_unit(data_directory, unit))
+        return 0;
+    if (getuid() != 0)
+        return err_set(err, ERR_REFUSED, "only root can take the server out of %s: run \"rmctl node claim\" as root",
+                       unit);
+    int failed = as_root ? 0 : system_find_owner(data_directory, &owner, err);
+    if (failed)
+        return failed;
+    system_act_as_root();
+    failed = node_claim_stop_unit(unit, err);
+    int lost = as_root ? 0 : system_act_as(&owner, failed ? NULL : err);
+    if (!failed)
+        say(SAY_INFO, "PostgreSQL goes on outside of %s, so an upgrade of its package does not stop it", unit);
+    return failed ? failed : lost;
+}
+
+int run_node_claim(struct cli *cli, struct err *err)
+{
+    char path[PATH_SIZE + 16];
+
+    int failed = cli_load_settings(cli, err);
+    if (failed)
+        return failed;
+    if (cli->settings.node_kind == NODE_WITNESS)
+        return err_set(err, ERR_REFUSED, "a witness has no PostgreSQL");
+    (void)text_print(path, sizeof path, "%s/member", cli->settings.state_directory);
+    if (!file_exists(path))
+        return err_set(err, ERR_REFUSED, "this node is no member of a cluster: register it first");
+    return node_claim_server(cli->settings.data_directory, err);
+}
