@@ -171,6 +171,7 @@ static void an_old_report_means_unreachable(void)
     CU_ASSERT_STRING_EQUAL(text(a, "pg"), "unknown");
     CU_ASSERT_STRING_EQUAL(text(a, "lsn"), "0/5000148"); /* the last one known */
     CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(a, "problems"), 0)), "no sign of its daemon for 4.2 s");
+    CU_ASSERT_STRING_EQUAL(text(of_node(at(status, "candidates"), A), "why"), "is unreachable"); /* no failover yet */
     json_decref(status);
 }
 

@@ -42,7 +42,7 @@ def boot_without_address(trial):
             node.boot()
         if address_is_there:
             trial.primary = cluster.wait_settled()
-    trial.token = trial.primary_token()
+            trial.token = trial.primary_token()
 
 
 def writes_at_conninfo(node):
