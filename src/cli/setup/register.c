@@ -6,6 +6,7 @@
 #include "cli/clone/clone_settings.h"
 #include "cli/control.h"
 #include "cli/host/debian.h"
+#include "cli/host/node_claim.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
 #include "cli/setup/first_use.h"
@@ -85,6 +86,8 @@ void register_take_server(const struct settings *settings)
     struct system_user owner;
     bool root = geteuid() == 0;
 
+    if (node_claim_server(settings->data_directory, &err) < 0)
+        say(SAY_WARNING, "an upgrade of PostgreSQL's package would stop the server: %s", err.text);
     if (!settings->config_directory[0])
         return;
     int failed = root ? system_find_owner(settings->data_directory, &owner, &err) : 0;
