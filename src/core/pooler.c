@@ -9,6 +9,8 @@
 #define SERVE_US 500000LL
 /* Linux repeats the data of a connection for about so long. */
 #define MARK_KEPT_US 1000000000LL
+/* So many connections miss one of four processes once in 25 million times, and one of eight once in 600 times. */
+#define SWEEPS 64
 
 /* Replaces each %a in the pattern by the name of the primary. */
 static void pooler_expand(const char *pattern, const char *name, char *ret_path, size_t size)
@@ -65,14 +67,29 @@ enum pooler_task pooler_decide(const struct pooler *pooler, const struct pooler_
         return POOLER_LEAD;
     if (role->own && pooler->resume_due)
         return POOLER_RESUME;
+    if (pooler->sampled)
+        return POOLER_CHECK;
+    if (role->own && pooler->hurried && !pooler->failed && now_us - pooler->led_at_us >= CHECK_EVERY_US)
+        return POOLER_RESTORE;
+    if (role->own && pooler->shared && !pooler->failed && (pooler->sweeps > 0 || rested_us >= CHECK_EVERY_US))
+        return POOLER_CONNECT;
     return rested_us >= CHECK_EVERY_US ? POOLER_CHECK : POOLER_REST;
 }
 
 void pooler_observe_begin(struct pooler *pooler, const struct pooler_role *role, enum pooler_task task, int64_t now_us)
 {
     pooler->task = task;
-    pooler->resume_due = false;
+    pooler->resume_due = pooler->hurried = false;
+    /* Without a file of its own, a process does not show whether it was led. So each one of a sweep is. */
+    pooler->sampled = task == POOLER_CONNECT && pooler->connected && (role->config[0] || pooler->sweeps == 0);
+    if (task == POOLER_CONNECT && pooler->sweeps > 0)
+        pooler->sweeps--;
+    if (task == POOLER_RESTORE && pooler->shared && role->config[0])
+        pooler->sweeps = SWEEPS;
     if (task == POOLER_LEAD) {
+        if (role->config[0] || pooler->paused_for != 0 || !token_is(pooler->swept_under, role->lead_under))
+            pooler->sweeps = SWEEPS;
+        pooler->swept_under = role->lead_under;
         pooler->leading_under = role->lead_under;
         pooler->marked_at_us = 0;
     }
@@ -93,7 +110,7 @@ void pooler_observe_end(struct pooler *pooler, bool connected, bool done, int64_
     pooler->failed = !done;
     pooler->ended_at_us = now_us;
     /* A PgBouncer that was restarted has another configuration, and does not know of its pause. */
-    if (task == POOLER_CONNECT)
+    if (task == POOLER_CONNECT && !pooler->sampled)
         pooler->led_under = (struct token){ 0 };
     /* A pause that was not complete in time lasts, although its connection is closed. */
     if (task == POOLER_PAUSE && !connected)
@@ -103,6 +120,19 @@ void pooler_observe_end(struct pooler *pooler, bool connected, bool done, int64_
         pooler->led_at_us = now_us;
         pooler->led_under = pooler->leading_under;
     }
+}
+
+void pooler_observe_settings(struct pooler *pooler, bool shared, bool hurried)
+{
+    pooler->shared = shared;
+    pooler->hurried = hurried;
+    if (!shared)
+        pooler->sweeps = 0;
+}
+
+void pooler_observe_outage(struct pooler *pooler)
+{
+    pooler->led_under = pooler->swept_under = (struct token){ 0 };
 }
 
 void pooler_observe_loss(struct pooler *pooler)

@@ -10,6 +10,9 @@
  * confirmed. The mark stays until a RESUME has ended a pause, and the primary resumes at each check that finds it.
  * While the mark says that no pause of raftmgr is open, a pause is an operator's, and is left alone.
  *
+ * With so_reuseport, several processes share the port, and each connection reaches any one of them. The primary then
+ * connects many times after a change, and anew for each check, and leads each process that it finds astray.
+ *
  * Leases, fences and elections never wait for a PgBouncer.
  */
 #ifndef RAFTMGR_CORE_POOLER_H
@@ -24,6 +27,7 @@ enum pooler_task {
     POOLER_PAUSE,
     POOLER_LEAD, /* to the primary, and resume it */
     POOLER_RESUME,
+    POOLER_RESTORE, /* it gets the operator's server_login_retry back */
 };
 
 /* What a PgBouncer shows about the pauses of raftmgr. */
@@ -54,6 +58,11 @@ struct pooler {
     int64_t led_at_us;    /* 0: this node has not led it */
     int64_t marked_at_us; /* since when the primary finds POOLER_MARK_PAUSING; 0: it does not */
     bool resume_due;      /* the last check has found that mark */
+    bool hurried;         /* it has raftmgr's server_login_retry, and the operator's is known */
+    bool shared;          /* other processes may listen on its port */
+    bool sampled;         /* this connection was opened to reach another one of them, and is not checked yet */
+    uint32_t sweeps;      /* so many such connections follow without a rest */
+    struct token swept_under;
     struct token led_under;
     struct token leading_under; /* of the task that runs */
 };
@@ -72,6 +81,11 @@ void pooler_observe_loss(struct pooler *pooler);
 /* The PgBouncer uses this configuration file, and has this mark. */
 void pooler_observe_config(struct pooler *pooler, const struct pooler_role *role, const char *config,
                            enum pooler_mark mark, int64_t now_us);
+
+/* A check or a lead has shown these: see struct pooler. */
+void pooler_observe_settings(struct pooler *pooler, bool shared, bool hurried);
+/* The primary's server does not run. PgBouncer may fail to connect meanwhile, so it is led again afterwards. */
+void pooler_observe_outage(struct pooler *pooler);
 
 /* The mark is so old that its PAUSE will not arrive any more. */
 bool pooler_mark_is_stale(const struct pooler *pooler, int64_t now_us);

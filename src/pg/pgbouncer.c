@@ -6,8 +6,9 @@
  * have replaced.
  *
  * After a failed connection to the old primary, PgBouncer lets clients wait for server_login_retry, 15 s by default,
- * before it tries the new one. The mark of core/pooler.h is a short value of this setting, until the next RELOAD.
- * PgBouncer 1.18 does not show whether it is paused: only the answers to PAUSE and RESUME tell.
+ * before it tries the new one. The mark of core/pooler.h is a short value of this setting. When clients are
+ * served again, the operator's value comes back, and the settled mark moves to suspend_timeout, as one millisecond
+ * more. PgBouncer 1.18 does not show whether it is paused: only the answers to PAUSE and RESUME tell.
  */
 #include "pg/pgbouncer.h"
 
@@ -26,6 +27,7 @@
 #define PAUSING "0.03125"
 #define SET_SETTLED "SET server_login_retry = '" SETTLED "'"
 #define SET_PAUSING "SET server_login_retry = '" PAUSING "'"
+#define MARK_MS 1                         /* the last digit of suspend_timeout */
 #define COMMAND_SIZE (2 * PATH_SIZE + 32) /* each character of a path may be a quote */
 
 struct pgbouncer {
@@ -42,6 +44,10 @@ struct pgbouncer {
     bool trusts_mark;       /* a settled mark means that a pause is an operator's */
     bool awaits_pause;      /* the PAUSE of an earlier mark may still arrive */
     bool resumed;
+    bool shared;             /* so_reuseport, over TCP */
+    bool hurried;            /* server_login_retry is SETTLED */
+    char own_retry[24];      /* the operator's server_login_retry; "": it was never seen */
+    int64_t suspend_ms;      /* suspend_timeout; -1: it has no such setting */
     enum pooler_mark mark;   /* as it was last shown or set */
     int64_t pause_ms;        /* the time limit of PAUSE; no other command gets more */
     char problem[TEXT_SIZE]; /* of the first one that has failed */
@@ -67,6 +73,8 @@ static void pgbouncer_end(struct pgbouncer *bouncer)
         .connected = conn_is_idle(bouncer->conn),
         .config = bouncer->config,
         .mark = bouncer->mark,
+        .shared = bouncer->shared,
+        .hurried = bouncer->hurried && bouncer->own_retry[0],
         .resumed = bouncer->resumed,
     };
 
@@ -85,17 +93,30 @@ static bool pgbouncer_was_needless(const char *command, const char *problem)
            (strcmp(command, "RESUME") == 0 && strstr(problem, "not paused"));
 }
 
+/* "": it has no such setting. */
+static const char *pgbouncer_find_setting(const PGresult *rows, const char *name)
+{
+    for (int row = 0; row < PQntuples(rows) && PQnfields(rows) >= 2; row++)
+        if (strcmp(PQgetvalue(rows, row, 0), name) == 0)
+            return PQgetvalue(rows, row, 1);
+    return "";
+}
+
 static void pgbouncer_read_config(struct pgbouncer *bouncer, const PGresult *rows)
 {
-    for (int row = 0; row < PQntuples(rows) && PQnfields(rows) >= 2; row++) {
-        const char *value = PQgetvalue(rows, row, 1);
-        if (strcmp(PQgetvalue(rows, row, 0), "conffile") == 0)
-            (void)text_copy(bouncer->config, sizeof bouncer->config, value);
-        if (strcmp(PQgetvalue(rows, row, 0), "server_login_retry") == 0)
-            bouncer->mark = strcmp(value, PAUSING) == 0   ? POOLER_MARK_PAUSING
-                            : strcmp(value, SETTLED) == 0 ? POOLER_MARK_SETTLED
-                                                          : POOLER_MARK_NONE;
-    }
+    const char *retry = pgbouncer_find_setting(rows, "server_login_retry");
+    const char *suspend = pgbouncer_find_setting(rows, "suspend_timeout");
+
+    (void)text_copy(bouncer->config, sizeof bouncer->config, pgbouncer_find_setting(rows, "conffile"));
+    bouncer->shared =
+        bouncer->address.target.hostaddr[0] && strcmp(pgbouncer_find_setting(rows, "so_reuseport"), "1") == 0;
+    bouncer->suspend_ms = suspend[0] ? (int64_t)(strtod(suspend, NULL) * 1000 + 0.5) : -1;
+    bouncer->hurried = strcmp(retry, SETTLED) == 0;
+    bouncer->mark = strcmp(retry, PAUSING) == 0                               ? POOLER_MARK_PAUSING
+                    : bouncer->hurried || bouncer->suspend_ms % 10 == MARK_MS ? POOLER_MARK_SETTLED
+                                                                              : POOLER_MARK_NONE;
+    if (!bouncer->hurried && bouncer->mark != POOLER_MARK_PAUSING && !retry[strspn(retry, "0123456789.")])
+        (void)text_copy(bouncer->own_retry, sizeof bouncer->own_retry, retry);
 }
 
 static void pgbouncer_add(struct pgbouncer *bouncer, const char *command)
@@ -128,6 +149,20 @@ static void pgbouncer_plan_lead(struct pgbouncer *bouncer)
         pgbouncer_add(bouncer, "RESUME");
 }
 
+static void pgbouncer_plan_restore(struct pgbouncer *bouncer)
+{
+    int64_t marked_ms = bouncer->suspend_ms / 10 * 10 + MARK_MS;
+    char set[COMMAND_SIZE];
+
+    if (bouncer->suspend_ms >= 0) {
+        (void)text_print(set, sizeof set, "SET suspend_timeout = '%" PRId64 ".%03" PRId64 "'", marked_ms / 1000,
+                         marked_ms % 1000);
+        pgbouncer_add(bouncer, set);
+    }
+    (void)text_print(set, sizeof set, "SET server_login_retry = '%s'", bouncer->own_retry);
+    pgbouncer_add(bouncer, set);
+}
+
 /* The first command of a task has shown the mark. */
 static void pgbouncer_plan(struct pgbouncer *bouncer)
 {
@@ -137,6 +172,8 @@ static void pgbouncer_plan(struct pgbouncer *bouncer)
     } else if (bouncer->task == POOLER_PAUSE) {
         pgbouncer_add(bouncer, SET_PAUSING);
         pgbouncer_add(bouncer, "PAUSE");
+    } else if (bouncer->task == POOLER_RESTORE && bouncer->hurried) {
+        pgbouncer_plan_restore(bouncer);
     }
 }
 
@@ -149,7 +186,7 @@ static void pgbouncer_take(struct pgbouncer *bouncer, const char *command, const
         pgbouncer_read_config(bouncer, rows);
         if (bouncer->next == 1)
             pgbouncer_plan(bouncer);
-        else if (bouncer->mark != POOLER_MARK_NONE && !bouncer->problem[0])
+        else if ((bouncer->hurried || bouncer->mark == POOLER_MARK_PAUSING) && !bouncer->problem[0])
             (void)text_print(bouncer->problem, sizeof bouncer->problem, "could not load %s: its log says why",
                              bouncer->config);
     } else if (strcmp(command, SET_PAUSING) == 0 || strcmp(command, SET_SETTLED) == 0) {
@@ -207,6 +244,11 @@ static void pgbouncer_run(struct pgbouncer *bouncer, enum pooler_task task, cons
 void pgbouncer_check(struct pgbouncer *bouncer)
 {
     pgbouncer_run(bouncer, POOLER_CHECK, "SHOW CONFIG");
+}
+
+void pgbouncer_restore(struct pgbouncer *bouncer)
+{
+    pgbouncer_run(bouncer, POOLER_RESTORE, "SHOW CONFIG");
 }
 
 void pgbouncer_pause(struct pgbouncer *bouncer, int64_t timeout_ms)

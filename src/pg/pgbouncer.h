@@ -18,6 +18,8 @@ struct pgbouncer_end {
     bool connected;        /* the next task can use the connection */
     const char *config;    /* after a check or a lead: the configuration file that the PgBouncer uses; otherwise "" */
     enum pooler_mark mark; /* with config: the mark that the task has left */
+    bool shared;           /* with config: other processes may listen on its port */
+    bool hurried;          /* with config: pgbouncer_restore() has something to do */
     bool resumed;          /* the task has ended a pause */
 };
 
@@ -44,6 +46,8 @@ void pgbouncer_pause(struct pgbouncer *bouncer, int64_t timeout_ms);
 void pgbouncer_lead(struct pgbouncer *bouncer, const char *config, bool trust_mark);
 /* Ends a pause, and then settles the mark. settle: also if there is no pause. */
 void pgbouncer_resume(struct pgbouncer *bouncer, bool settle);
+/* Gives it the operator's server_login_retry back. Its mark stays settled. */
+void pgbouncer_restore(struct pgbouncer *bouncer);
 
 /* Frees it when its handles are closed. The end of a running task is not reported. Accepts NULL. */
 void pgbouncer_close(struct pgbouncer *bouncer);

@@ -189,7 +189,37 @@ static void the_primary_resumes_while_a_pause_may_arrive(void)
     CU_ASSERT_EQUAL(pooler_decide(&pooler, &role, NOW), POOLER_REST);
 }
 
+/* The sweep ends, and begins anew when it finds a process that is astray. */
+static void processes_on_one_port_are_swept(void)
+{
+    unsigned connections = 0;
+
+    begin();
+    pooler_observe_settings(&pooler, true, false);
+    for (; connections < 1000 && do_task(NOW, true, true) == POOLER_CONNECT; connections++)
+        CU_ASSERT_EQUAL(do_task(NOW, true, true), POOLER_CHECK);
+    CU_ASSERT(connections >= 32 && connections < 1000);
+    CU_ASSERT_EQUAL(do_task(NOW + 5 * SECOND, true, true), POOLER_CONNECT);
+    CU_ASSERT_EQUAL(do_task(NOW + 5 * SECOND, true, true), POOLER_CHECK);
+    pooler_observe_config(&pooler, &role, "/etc/pgbouncer/other.ini", POOLER_MARK_NONE, NOW + 5 * SECOND);
+    CU_ASSERT_EQUAL(do_task(NOW + 5 * SECOND, true, true), POOLER_LEAD);
+    CU_ASSERT_EQUAL(do_task(NOW + 5 * SECOND, true, true), POOLER_CONNECT);
+}
+
+static void the_operators_setting_comes_back(void)
+{
+    begin();
+    pooler_observe_settings(&pooler, false, true);
+    CU_ASSERT_EQUAL(do_task(NOW + SECOND, true, true), POOLER_REST);
+    CU_ASSERT_EQUAL(do_task(NOW + 5 * SECOND, true, true), POOLER_RESTORE);
+    CU_ASSERT_EQUAL(do_task(NOW + 5 * SECOND, true, true), POOLER_REST);
+    pooler_observe_outage(&pooler);
+    CU_ASSERT_EQUAL(do_task(NOW + 5 * SECOND, true, true), POOLER_LEAD);
+}
+
 static const struct unit_test tests[] = {
+    { "several processes on one port are all led", processes_on_one_port_are_swept },
+    { "the operator's server_login_retry comes back", the_operators_setting_comes_back },
     { "the primary resumes at each check while a PAUSE may still arrive",
       the_primary_resumes_while_a_pause_may_arrive },
     { "the primary leads clients to itself, again after a restart of the PgBouncer", the_primary_leads_to_itself },

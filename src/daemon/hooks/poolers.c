@@ -63,8 +63,10 @@ static void poolers_task_ended(void *context, const struct pgbouncer_end *end)
     bool done = end->problem[0] == '\0';
 
     pooler_observe_end(&entry->memory, end->connected, done, now_us);
-    if (end->config[0] && (task == POOLER_CHECK || task == POOLER_LEAD))
+    if (end->config[0] && (task == POOLER_CHECK || task == POOLER_LEAD)) {
         pooler_observe_config(&entry->memory, &poolers->role, end->config, end->mark, now_us);
+        pooler_observe_settings(&entry->memory, end->shared, end->hurried);
+    }
     if (done)
         poolers_log_success(entry, task, end->resumed, now_us);
     /* A new connection does not prove that the command which failed before works now. */
@@ -145,6 +147,8 @@ static void poolers_begin_task(struct poolers_entry *entry, enum pooler_task tas
         pgbouncer_check(entry->bouncer);
     else if (task == POOLER_PAUSE)
         pgbouncer_pause(entry->bouncer, poolers_pause_ms(poolers));
+    else if (task == POOLER_RESTORE)
+        pgbouncer_restore(entry->bouncer);
     else if (task == POOLER_RESUME)
         pgbouncer_resume(entry->bouncer, pooler_mark_is_stale(&entry->memory, now_us));
     else
@@ -182,6 +186,8 @@ bool poolers_turn(struct poolers *poolers, uint64_t pause_for, int64_t now_us)
             continue;
         if (entry->memory.connected && pgbouncer_is_lost(entry->bouncer))
             pooler_observe_loss(&entry->memory);
+        if (manager_snapshot(manager).node->pg.state != PG_PRIMARY)
+            pooler_observe_outage(&entry->memory);
         poolers_begin_task(entry, pooler_decide(&entry->memory, &poolers->role, now_us), now_us);
         ready = ready && pooler_is_ready(&entry->memory, &poolers->role);
     }
