@@ -18,6 +18,7 @@ struct clone_call {
     struct clone_options options;
     struct clone_places places;
     struct clone_facts facts;
+    bool register_starts;      /* the `standby register` of this user will start raftmgrd */
     struct clone_files *files; /* the source's configuration */
     struct clone_tls tls;      /* that this configuration names */
     bool keeps_config;         /* this node uses the configuration that is there */
@@ -50,5 +51,10 @@ int clone_call_show_command(const struct clone_call *call, const char *before, s
 /* Makes the copy, unless there is one already, and a standby of it. If that fails, the replication slot is dropped
  * again. */
 int clone_call_copy(struct clone_call *call, struct err *err);
+
+/* This user can write to all places of the copy, and owns the data directory if there is one. */
+int clone_call_check_rights(const struct clone_call *call, struct err *err);
+/* ERR_REFUSED with a hint, if this user cannot write to the directory or make it. */
+int clone_call_check_writable(const struct clone_call *call, const char *directory, struct err *err);
 
 #endif

@@ -1,5 +1,9 @@
 /* clone_checks.c - checks before a clone, with repmgr's words. See clone_call.h. */
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "base/file.h"
+#include "base/writable.h"
 #include "cli/clone/clone_call.h"
 #include "cli/say.h"
 #include "core/units.h"
@@ -54,6 +58,32 @@ int clone_call_check_directory(struct clone_call *call, struct err *err)
         return 0;
     (void)snprintf(cli->hint, sizeof cli->hint, "use -F/--force to move it aside and clone");
     return err_set(err, ERR_REFUSED, "directory \"%s\" holds the data of a PostgreSQL server", directory);
+}
+
+int clone_call_check_writable(const struct clone_call *call, const char *directory, struct err *err)
+{
+    if (writable_path(directory, true))
+        return 0;
+    (void)snprintf(call->cli->hint, sizeof call->cli->hint, "run as root: install -d -o %u -g %u '%.400s'",
+                   (unsigned)geteuid(), (unsigned)getegid(), directory);
+    return err_set(err, ERR_REFUSED, "this user cannot write to '%s'", directory);
+}
+
+int clone_call_check_rights(const struct clone_call *call, struct err *err)
+{
+    const char *directory = call->config.data_directory;
+    struct stat found;
+
+    /* Old data is moved aside. An empty directory stays, and only its owner can give it PostgreSQL's mode. */
+    if (call->directory == CLONE_DIRECTORY_EMPTY && stat(directory, &found) == 0 && found.st_uid != geteuid()) {
+        (void)snprintf(call->cli->hint, sizeof call->cli->hint, "run as root: chown %u:%u '%.400s'",
+                       (unsigned)geteuid(), (unsigned)getegid(), directory);
+        return err_set(err, ERR_REFUSED, "directory \"%s\" belongs to another user", directory);
+    }
+    int failed = clone_call_check_writable(call, directory, err);
+    for (unsigned i = 0; i < call->places.outside_count && !failed; i++)
+        failed = clone_call_check_writable(call, call->places.outside[i].path, err);
+    return failed;
 }
 
 /* If no directory is set, uses the programs of the source's major version. */

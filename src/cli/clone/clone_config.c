@@ -43,22 +43,6 @@ static int clone_config_check_place(const struct clone_call *call, struct err *e
                    wanted);
 }
 
-/* The nearest directory that exists must be writable. */
-static int clone_config_check_writable(const struct clone_call *call, struct err *err)
-{
-    char path[PATH_SIZE];
-    const char *target = call->files->target;
-
-    (void)text_copy(path, sizeof path, target);
-    while (access(path, F_OK) < 0 && strrchr(path, '/') != path)
-        *strrchr(path, '/') = '\0';
-    if (access(path, W_OK | X_OK) == 0)
-        return 0;
-    (void)snprintf(call->cli->hint, sizeof call->cli->hint, "run as root: install -d -o %u -g %u '%.400s'",
-                   (unsigned)geteuid(), (unsigned)getegid(), target);
-    return err_set(err, ERR_REFUSED, "the source's configuration files cannot be written to '%s'", target);
-}
-
 static void clone_config_explain_rights(const struct clone_call *call)
 {
     (void)snprintf(call->cli->hint, sizeof call->cli->hint,
@@ -95,7 +79,7 @@ static int clone_config_choose(struct clone_call *call, struct err *err)
     if (!failed)
         failed = clone_files_read(files, &call->options, err);
     if (!failed)
-        failed = clone_config_check_writable(call, err);
+        failed = clone_call_check_writable(call, files->target, err);
     if (failed == -ERR_DB_QUERY || failed == -ERR_DB_CONN)
         clone_config_explain_rights(call);
     if (failed && there && !asked) {

@@ -203,12 +203,27 @@ static int clone_copy_prepare_places(struct clone_call *call, struct err *err)
 /* --- the copy --- */
 
 /*
- * The standby gets no upstream here: raftmgrd sets it when it knows the agreed state of the cluster. raftmgrd also sets
- * the start latch. Until then, standby.signal prevents a start as a primary.
+ * A member gets no upstream here, since its name may confirm commits: raftmgrd sets it when it knows the agreed state
+ * of the cluster. A new node streams from the primary if it is started by hand, as repmgr's quick start does it. Not so
+ * a delayed one, whose delay raftmgrd sets.
  */
+static struct pg_conf clone_copy_upstream(const struct clone_call *call)
+{
+    const struct clone_facts *facts = &call->facts;
+    struct pg_conf conf = { .upstream = 0 };
+
+    if (call->offline || facts->has_node || call->later.apply_delay[0] || call->cli->settings.recovery_min_apply_delay)
+        return conf;
+    conf.upstream = facts->primary_id;
+    (void)text_copy(conf.upstream_conninfo, sizeof conf.upstream_conninfo, facts->primary_conninfo);
+    (void)text_copy(conf.slot, sizeof conf.slot, call->options.slot);
+    return conf;
+}
+
+/* raftmgrd sets the start latch. Until then, standby.signal prevents a start as a primary. */
 static int clone_copy_finish(const struct clone_call *call, struct err *err)
 {
-    struct pg_conf conf = { .upstream = 0 };
+    const struct pg_conf conf = clone_copy_upstream(call);
     struct token token = { 0 };
     char what[UNFINISHED_WHAT_SIZE];
     bool keeps_own = !call->cli->options.conf_only && !call->cli->options.copy_config &&
@@ -304,7 +319,10 @@ static int clone_copy_data(struct clone_call *call, struct err *err)
 {
     bool slow = !call->options.fast_checkpoint && !clone_is_restore(&call->options.how);
 
-    say(SAY_INFO, "creating directory \"%s\"...", call->config.data_directory);
+    say(SAY_INFO,
+        call->directory == CLONE_DIRECTORY_EMPTY ? "checking and correcting permissions on existing directory \"%s\"..."
+                                                 : "creating directory \"%s\"...",
+        call->config.data_directory);
     say(SAY_NOTICE, "starting backup (using %s)...", clone_method(&call->options.how));
     say(SAY_HINT,
         slow ? "this may take some time; consider using the -c/--fast-checkpoint option" : "this may take some time");

@@ -1,7 +1,7 @@
 /*
  * standby_clone.c - rmctl standby clone: repmgr's checks and messages around the steps of pg/clone/clone.h.
  *
- * The command runs before raftmgrd on this host. The result is a stopped standby without an upstream. After this node
+ * The command runs before raftmgrd on this host. The result is a stopped standby. After this node
  * has been admitted, raftmgrd sets the upstream and starts the server. An existing data directory is moved aside, never
  * deleted. If the clone fails, the replication slot that was made for it is dropped.
  */
@@ -17,23 +17,34 @@
 #include "cli/say.h"
 #include "cli/setup/first_use.h"
 
+static void standby_clone_tell_next(const struct clone_call *call)
+{
+    char start[SYSTEM_START_SIZE];
+
+    if (call->register_starts) {
+        say(SAY_HINT, "after the clone, \"rmctl standby register\" starts raftmgrd and PostgreSQL");
+        return;
+    }
+    say(SAY_HINT, "after the clone, start raftmgrd, which starts PostgreSQL: %s",
+        system_start_command(call->cli->config_path, start));
+    say(SAY_HINT, "then register this standby with \"rmctl standby register\"");
+}
+
 static int standby_clone_dry_run(struct clone_call *call, struct err *err)
 {
-    if (call->offline || call->cli->options.conf_only) {
-        int shown = call->cli->options.conf_only ? 0 : clone_call_show_command(call, "would execute:", err);
-        if (!shown)
-            say(SAY_INFO, "all prerequisites for \"standby clone\" are met");
-        return shown;
+    if (!call->offline && !call->cli->options.conf_only) {
+        say(SAY_INFO, "replication slots will be created by user \"%s\"", call->facts.user);
+        say(SAY_NOTICE, "standby will attach to upstream node %d",
+            (int)(call->later.upstream_id ? call->later.upstream_id : call->facts.primary_id));
+        if (!call->options.fast_checkpoint && !clone_is_restore(&call->options.how))
+            say(SAY_HINT, "consider using the -c/--fast-checkpoint option");
     }
-    say(SAY_INFO, "replication slots will be created by user \"%s\"", call->facts.user);
-    say(SAY_NOTICE, "standby will attach to upstream node %d",
-        (int)(call->later.upstream_id ? call->later.upstream_id : call->facts.primary_id));
-    if (!call->options.fast_checkpoint && !clone_is_restore(&call->options.how))
-        say(SAY_HINT, "consider using the -c/--fast-checkpoint option");
-    int failed = clone_call_show_command(call, "would execute:", err);
-    if (!failed)
-        say(SAY_INFO, "all prerequisites for \"standby clone\" are met");
-    return failed;
+    int failed = call->cli->options.conf_only ? 0 : clone_call_show_command(call, "would execute:", err);
+    if (failed)
+        return failed;
+    say(SAY_INFO, "all prerequisites for \"standby clone\" are met");
+    standby_clone_tell_next(call);
+    return 0;
 }
 
 /* A running raftmgrd would start the copy as soon as it looks complete. */
@@ -58,9 +69,8 @@ static int standby_clone_make(struct clone_call *call, struct err *err)
     else
         say(SAY_NOTICE, "standby clone (using %s) complete", clone_method(&call->options.how));
     clone_call_tell_missing_tls(call);
-    say(SAY_NOTICE, "you can now start raftmgrd, which starts your PostgreSQL server");
-    say(SAY_HINT, "for example: raftmgrd -f %s", call->cli->config_path);
-    say(SAY_HINT, "after starting it, you need to register this standby with \"rmctl standby register\"");
+    say(SAY_NOTICE, "this standby needs raftmgrd to take part in the cluster");
+    standby_clone_tell_next(call);
     return 0;
 }
 
@@ -71,6 +81,7 @@ int run_standby_clone(struct cli *cli, struct err *err)
 
     struct err cause = { .text = "" };
     int failed = first_use_load_settings(cli, REPMGR_ROLE_STANDBY, err);
+    bool register_starts = system_can_start_daemon(cli->config_path);
 
     if (!failed && geteuid() == 0 && system_become_owner(cli->settings.state_directory, &cause) < 0) {
         (void)snprintf(cli->hint, sizeof cli->hint, "run it as the user that is to own the data directory");
@@ -84,6 +95,7 @@ int run_standby_clone(struct cli *cli, struct err *err)
         return err_set(err, ERR_MEMORY, "out of memory");
     call->cli = cli;
     call->files = files;
+    call->register_starts = register_starts;
     failed = clone_call_read_options(call, err);
     if (!failed)
         failed = clone_call_check_directory(call, err);
@@ -92,6 +104,8 @@ int run_standby_clone(struct cli *cli, struct err *err)
     clone_places_recall(&call->places, &call->config);
     if (!failed && !cli->options.conf_only && !call->goes_on)
         failed = clone_places_check(&call->places, &call->config, err);
+    if (!failed)
+        failed = clone_call_check_rights(call, err);
     if (!failed && !call->offline)
         failed = clone_call_check_config(call, err);
     if (!failed)

@@ -82,10 +82,10 @@ static int node_service_release(struct cli *cli, struct err *err)
         if (failed)
             (void)text_copy(cli->hint, sizeof cli->hint,
                             "to stop PostgreSQL without a new primary, run \"rmctl pause\" first");
-        if (failed)
+        if (failed || cli->options.dry_run) /* what a stop of raftmgrd would do is known after the switchover */
             return failed;
     }
-    return cli->options.dry_run ? 0 : run_daemon_stop(cli, err);
+    return run_daemon_stop(cli, err);
 }
 
 static int node_service_stop(struct cli *cli, struct err *err)

@@ -71,23 +71,6 @@ static int rejoin_check_node(struct cli *cli, struct err *err)
 
 /* -- standby follow ----------------------------------------------------------------------------------------------- */
 
-/* For --dry-run: what raftmgrd would answer (request_check_upstream). */
-static int follow_check_upstream(struct cli *cli, struct err *err)
-{
-    int32_t id = cli->options.upstream_id;
-    AUTO(status) status = { 0 };
-
-    int failed = status_command(cli, &status, err);
-    if (failed)
-        return failed;
-    const struct status_member *row = status_member_by_id(&status, id);
-    if (id == cli->settings.node_id || !row->registered || !row->is_data)
-        failed = err_set(err, ERR_REFUSED, "node %d is not another registered node with data", (int)id);
-    else if (row->cascaded)
-        failed = err_set(err, ERR_REFUSED, "node %d streams from a standby itself", (int)id);
-    return failed;
-}
-
 /* Changes the upstream for good, if one was given. */
 static int follow_set_upstream(struct cli *cli, struct err *err)
 {
@@ -97,11 +80,11 @@ static int follow_set_upstream(struct cli *cli, struct err *err)
 
     if (options->upstream_id == 0)
         return 0;
-    if (options->dry_run)
-        return follow_check_upstream(cli, err);
     (void)snprintf(value, sizeof value, "%d", (int)options->upstream_id);
     json_t *arguments =
         json_pack("{s:s, s:s, s:s}", "node_name", cli->settings.node_name, "name", "upstream_node_id", "value", value);
+    if (options->dry_run)
+        (void)json_object_set_new(arguments, "dry_run", json_true());
     int failed = control_command(cli, "member_set", arguments, CONTROL_WAIT_MS, &result, err);
     json_decref(result);
     return failed;
@@ -172,6 +155,10 @@ int run_node_rejoin(struct cli *cli, struct err *err)
     bool answers = await_status(cli, 0, await_answers, NULL);
     if (!answers && (failed = run_daemon_start(cli, err)) != 0)
         return failed;
+    if (answers && (options->dry_run || options->no_wait))
+        (void)await_status(cli, 0, rejoin_is_done, &wait);
+    if (wait.primary)
+        return err_set(err, ERR_REJOIN, "this node is the primary");
     if (options->dry_run) {
         say(SAY_INFO, "prerequisites for executing NODE REJOIN are met");
         return 0;

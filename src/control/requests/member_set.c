@@ -8,6 +8,7 @@ struct member_set {
     char node_name[NAME_SIZE]; /* name or number */
     char name[NAME_SIZE];
     char value[SETTING_TEXT_SIZE];
+    bool dry_run;
     struct command_member_set change; /* `which` is 0 until the arguments are checked */
     char old[SETTING_TEXT_SIZE];
     char wanted[SETTING_TEXT_SIZE]; /* the new value as it is shown */
@@ -17,6 +18,7 @@ static const struct argument member_set_arguments[] = {
     { ARGUMENT(member_set, node_name, TEXT), .needed = true },
     { ARGUMENT(member_set, name, TEXT), .needed = true },
     { ARGUMENT(member_set, value, TEXT), .needed = true },
+    { ARGUMENT(member_set, dry_run, FLAG) },
     { .name = NULL },
 };
 
@@ -114,6 +116,11 @@ static void member_set_step(struct request *request)
         return;
     }
     struct command command = { .kind = COMMAND_MEMBER_SET, .member_set = set->change };
+    if (set->dry_run) {
+        if (request_try(request, &command))
+            request_answer(request, NULL);
+        return;
+    }
     request_wait(request, "the change to be committed");
     (void)request_propose(request, &command);
 }

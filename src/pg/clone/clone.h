@@ -52,6 +52,7 @@ struct clone_facts {
     bool has_slot;      /* options->slot exists already */
     bool has_nodes;     /* there is a repmgr.nodes table or view; if not, the fields below are empty */
     int32_t primary_id; /* the active primary in repmgr.nodes, 0 = none */
+    bool has_node;      /* repmgr.nodes has a node with options->slot: this one is or was a member */
     char primary_name[NAME_SIZE];
     char primary_conninfo[CONNINFO_SIZE];
 };

@@ -51,11 +51,13 @@ static int clone_source_read_server(PGconn *connection, const struct clone_optio
     return 0;
 }
 
-static int clone_source_read_nodes(PGconn *connection, struct clone_facts *facts, struct err *err)
+static int clone_source_read_nodes(PGconn *connection, const char *slot, struct clone_facts *facts, struct err *err)
 {
-    AUTO_ROWS rows = clone_query(
-        connection, "SELECT node_id, node_name, conninfo FROM repmgr.nodes WHERE type = 'primary' AND active LIMIT 1",
-        0, NULL, err);
+    AUTO_ROWS rows =
+        clone_query(connection,
+                    "SELECT node_id, node_name, conninfo, EXISTS (SELECT FROM repmgr.nodes WHERE"
+                    " 'repmgr_slot_' || node_id = $1) FROM repmgr.nodes WHERE type = 'primary' AND active LIMIT 1",
+                    1, &slot, err);
 
     if (!rows)
         return -(int)ERR_DB_QUERY;
@@ -64,6 +66,7 @@ static int clone_source_read_nodes(PGconn *connection, struct clone_facts *facts
     facts->primary_id = (int32_t)clone_source_get_number(rows, 0);
     (void)text_copy(facts->primary_name, sizeof facts->primary_name, PQgetvalue(rows, 0, 1));
     (void)text_copy(facts->primary_conninfo, sizeof facts->primary_conninfo, PQgetvalue(rows, 0, 2));
+    facts->has_node = clone_source_get_bool(rows, 3);
     return 0;
 }
 
@@ -88,7 +91,7 @@ int clone_read_source(const struct clone_options *options, struct clone_facts *r
         return -ERR_DB_CONN;
     int failed = clone_source_read_server(connection, options, &facts, err);
     if (!failed && facts.has_nodes)
-        failed = clone_source_read_nodes(connection, &facts, err);
+        failed = clone_source_read_nodes(connection, options->slot, &facts, err);
     if (!failed)
         failed = clone_source_read_places(connection, options->how.tablespace_mapping, places, err);
     if (!failed)
