@@ -12,9 +12,14 @@ static const struct {
     const char *argument;
     int64_t revision;
 } later_arguments[] = {
-    { "primary_register", "dry_run", 1 }, { "standby_register", "dry_run", 1 },
-    { "witness_register", "dry_run", 1 }, { "standby_register", "upstream_node_id", 1 },
-    { "switchover", "to_location", 1 },   { "member_set", "dry_run", 2 },
+    { "primary_register", "dry_run", 1 },
+    { "standby_register", "dry_run", 1 },
+    { "witness_register", "dry_run", 1 },
+    { "standby_register", "upstream_node_id", 1 },
+    { "switchover", "to_location", 1 },
+    { "member_set", "dry_run", 2 },
+    { "pause", "dry_run", 2 },
+    { "unpause", "dry_run", 2 },
 };
 
 int64_t revision_of_status(const struct status *status)

@@ -535,6 +535,22 @@ static void proposals_are_repeated_and_bounded(void)
     close_leads(fd);
 }
 
+static void a_dry_pause_needs_a_leader(void)
+{
+    int fd = open_member();
+
+    served.manager.lead.leaderless_since_us = 0;
+    say(fd, "{\"command\":\"pause\",\"dry_run\":true}\n");
+    expect(fd, "");
+    served.manager.lead.leaderless_since_us = served_now_us;
+    say(fd, "{\"command\":\"pause\",\"dry_run\":true}\n");
+    run_socket();
+    served_now_us += 11000000;
+    expect(fd, "TIMEOUT");
+    CU_ASSERT(proposed == 0 && served.manager.cluster.pause == PAUSE_OFF);
+    close_leads(fd);
+}
+
 static uint32_t turns_without_leader;
 
 static void elect_later(void)
@@ -560,6 +576,7 @@ static void a_switchover_waits_for_a_new_leader(void)
 static const struct unit_test tests[] = {
     { "format_max holds the format", holds_the_format },
     { "pause and unpause propose once, and wait for the state", pauses_once },
+    { "a dry run of pause changes nothing, and fails without a Raft leader", a_dry_pause_needs_a_leader },
     { "settings are proposed when they are allowed and new", sets_what_is_allowed },
     { "settings of a member change for the whole cluster", sets_a_members_settings },
     { "each condition of a switchover is asked for before anything is changed", checks_before_it_changes },

@@ -1,13 +1,19 @@
 /* pause.c - rmctl pause and unpause. */
 #include "cli/control.h"
+#include "cli/revision.h"
 #include "cli/say.h"
 
 /* repmgr lists the nodes. */
 static int show_pause(struct cli *cli, const char *verb, struct err *err)
 {
     AUTO(status) status = { 0 };
+    json_t *result = NULL;
     int failed = status_command(cli, &status, err);
 
+    if (!failed && revision_of_status(&status) >= revision_of_argument(verb, "dry_run"))
+        failed = control_ask(cli->settings.control_socket, verb, json_pack("{s:b}", "dry_run", 1), CONTROL_WAIT_MS,
+                             &result, cli->hint, err);
+    json_decref(result);
     if (failed)
         return failed;
     EACH (member, status.members)

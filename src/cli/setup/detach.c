@@ -250,6 +250,8 @@ static int detach_node(struct cli *cli, struct err *err)
         failed = system_act_as(&owner, err);
         if (failed || detach_lock(&cli->settings))
             return failed ? failed : detach_finish(cli, err);
+        (void)text_copy(cli->hint, sizeof cli->hint, "stop it, then run \"rmctl detach\" again");
+        return err_set(err, ERR_COMMAND, "this node is not detached: raftmgrd still runs after \"systemctl stop\"");
     }
     say(SAY_HINT, STOPS);
     say(SAY_HINT, "then run \"rmctl detach\" again");

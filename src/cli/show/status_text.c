@@ -77,7 +77,7 @@ static void print_verdict(const struct status *status, const struct page *page)
     const struct status_primary *primary = &status->primary;
     const struct status_operation *operation = &status->operation;
 
-    if (!status->cluster.given)
+    if (!status->cluster.given && !status->is_removed)
         page_put(page, PAGE_WARNING, "", "This node is not part of a cluster yet.");
     else if (status->is_removed || status->is_damaged || status->is_joining)
         page_put(page, PAGE_BAD, "", "This node does not take part in the cluster (%s).", status->state);
@@ -304,7 +304,8 @@ void status_text(const struct status *status, bool verbose, const struct page *p
     print_verdict(status, page);
     print_problems(status, page);
     if (status->has_waiting_for)
-        page_put(page, PAGE_PLAIN, "This node waits for: ", "%s", status->waiting_for);
+        page_put(page, PAGE_PLAIN, status->is_removed ? "Reason: " : "This node waits for: ", "%s",
+                 status->waiting_for);
     if (status->cluster.given) {
         print_operation(status, page);
         print_outlook(status, page);

@@ -9,10 +9,16 @@
 #define ARMED_PATIENCE_US 2000000 /* how long the end of a pause waits for the primary's guard */
 
 struct pause {
+    bool dry_run;
     bool begun;
     bool changed;           /* this request has changed the state */
     uint64_t pause_version; /* the version that the command is based on */
     int64_t ending_since_us;
+};
+
+static const struct argument pause_arguments[] = {
+    { ARGUMENT(pause, dry_run, FLAG) },
+    { .name = NULL },
 };
 
 static void pause_answer(struct request *request, bool paused)
@@ -52,6 +58,12 @@ static void pause_propose(struct request *request, enum pause_state state)
     }
     struct command command = { .kind = COMMAND_PAUSE,
                                .pause = { .state = state, .pause_version = pause->pause_version } };
+    if (pause->dry_run) {
+        request_wait(request, "a Raft leader, which needs a majority of the members");
+        if (request_try(request, &command) && manager_snapshot(request->control->manager).leaderless_since_us == 0)
+            pause_answer(request, cluster->pause == PAUSE_ON);
+        return;
+    }
     pause->changed = true;
     request_wait(request, state == PAUSE_ON ? "the pause to be committed" : "the end of the pause to be committed");
     (void)request_propose(request, &command);
@@ -107,7 +119,15 @@ static void detach_step(struct request *request)
 
 const struct request_kind requests_pause[] = {
     { .name = "detach", .timeout_ms = REQUEST_QUICK_MS / 2, .step = detach_step },
-    { .name = "pause", .timeout_ms = REQUEST_QUICK_MS, .task_size = sizeof(struct pause), .step = pause_step },
-    { .name = "unpause", .timeout_ms = REQUEST_QUICK_MS, .task_size = sizeof(struct pause), .step = unpause_step },
+    { .name = "pause",
+      .timeout_ms = REQUEST_QUICK_MS,
+      .arguments = pause_arguments,
+      .task_size = sizeof(struct pause),
+      .step = pause_step },
+    { .name = "unpause",
+      .timeout_ms = REQUEST_QUICK_MS,
+      .arguments = pause_arguments,
+      .task_size = sizeof(struct pause),
+      .step = unpause_step },
     { .name = NULL },
 };

@@ -66,6 +66,21 @@ static bool restart_find_node(struct request *request)
     return true;
 }
 
+/* The real restart is tried all the same: only a start shows whether a missing library is there by now. */
+static void restart_foretell(struct request *request, const struct report *report)
+{
+    const struct restart *restart = request->task;
+    const struct problem *error = problems_find(&report->problems, PROBLEM_SETTINGS_KEPT);
+
+    if (!error)
+        error = problems_find(&report->problems, PROBLEM_SETTINGS);
+    if (error)
+        request_refuse(request, ERR_CONFIG, "correct the error first",
+                       "a restart would not put the new settings into effect. %s", error->text);
+    else
+        restart_answer(request, restart->primary);
+}
+
 static void restart_begin(struct request *request)
 {
     struct restart *restart = request->task;
@@ -97,7 +112,7 @@ static void restart_begin(struct request *request)
     restart->primary = report->pg_state == PG_PRIMARY;
     restart->started_us = report->server_started_us;
     if (restart->dry_run) {
-        restart_answer(request, restart->primary);
+        restart_foretell(request, report);
         return;
     }
     restart->begun = true;
@@ -110,11 +125,12 @@ static void restart_begin(struct request *request)
 static bool restart_serves(const struct request *request, const struct report *report, bool primary)
 {
     const struct restart *restart = request->task;
+    const struct node_view *own = manager_snapshot(request->control->manager).node;
     bool serves = primary ? report->lease_valid : report_receives(report) && report->following;
 
     /* Under synchronous durability, a primary that was started in place is closed to clients at first. */
     if (primary && restart_is_local(request))
-        serves = serves && !manager_snapshot(request->control->manager).node->in_place;
+        serves = serves && !own->in_place && !own->pg.conf.agent_only;
     return report->pg_answering && serves && report->server_started_us != restart->started_us;
 }
 

@@ -32,8 +32,7 @@ def restart_with(cluster, what, rules):
     primary.sql("SELECT pg_reload_conf()")
     stays(f"no problem with {what}", lambda: "configuration" not in problems(primary), CHECK_S, 0.5)
     said = primary.rmctl("restart", timeout_s=2 * PATIENCE_S).stderr
-    wait_for("clients", lambda: client_gets_in(primary), PATIENCE_S, 0.2)
-    if cluster.primary() is not primary:
+    if not client_gets_in(primary) or cluster.primary() is not primary:
         raise Failure(f"with {what}, the primary did not come back: {said}")
     cluster.wait_settled()
 
@@ -62,6 +61,8 @@ def untidy_rules(stage, note):
     for wrong in ("host shop clerk samenet scram\n", "host all all samenet scram\n"):
         write_file(path, wrong + good, 0o600, cluster.place.owner)
         wait_for("the error in the status", lambda: f'{path}", line 1' in problems(primary), PATIENCE_S, 0.2)
+        if primary.rmctl("restart", "--dry-run", check=False).returncode == 0:
+            raise Failure("--dry-run says yes to a restart with an error in pg_hba.conf")
         primary.rmctl("restart", check=False, timeout_s=2 * PATIENCE_S)
         wait_for("clients, with the last rules that were right", lambda: client_gets_in(primary), PATIENCE_S, 0.2)
         wait_for("the error after the restart", lambda: '"scram"' in problems(primary), PATIENCE_S, 0.2)
