@@ -338,6 +338,24 @@ static bool rewind_met_link(const char *errors)
            strstr(errors, "\" is not a directory");
 }
 
+/* pg_rewind looks only at the WAL that a standby has applied. What it has received beyond the fork must go all the
+ * same. */
+static int rewind_not_required(struct action *action, struct err *err)
+{
+    struct rewind *rewind = action->state;
+    struct control control;
+
+    rewind->fork = REWIND_FORK_NONE;
+    /* The recovery in single-user mode has written WAL that no other server has. After an undone rewind, files are
+     * missing. */
+    if (rewind->wrote_checkpoint || rewind->again)
+        return err_set(err, ERR_REJOIN, "pg_rewind cannot tell this server's WAL from the primary's");
+    int failed = control_read(action->config->data_directory, &control, err);
+    if (!failed && rewind_is_unapplied(rewind->fork_at, &control))
+        rewind->fork = REWIND_FORK_UNAPPLIED;
+    return failed;
+}
+
 static int rewind_have_fork(struct action *action, const struct child_end *end, struct err *err)
 {
     struct rewind *rewind = action->state;
@@ -349,16 +367,10 @@ static int rewind_have_fork(struct action *action, const struct child_end *end, 
     }
     if (end->problem[0] && !rewind_met_link(end->errors))
         return rewind_describe_failure(end, err);
-    if (strstr(end->errors, "no rewind required") || strstr(end->output, "no rewind required")) {
-        rewind->fork = REWIND_FORK_NONE;
-        /* The recovery in single-user mode has written WAL that no other server has. After an undone rewind, files are
-         * missing. */
-        return rewind->wrote_checkpoint || rewind->again
-                   ? err_set(err, ERR_REJOIN, "pg_rewind cannot tell this server's WAL from the primary's")
-                   : 0;
-    }
     rewind->fork_at = rewind_position_behind(end, "servers diverged at WAL location ");
     rewind->shared_timeline.no = (uint32_t)rewind_number_behind(end->errors, " on timeline ");
+    if (strstr(end->errors, "no rewind required") || strstr(end->output, "no rewind required"))
+        return rewind_not_required(action, err);
     rewind->checkpoint_at = rewind_position_behind(end, "rewinding from last common checkpoint at ");
     rewind->copied_bytes = (uint64_t)rewind_number_behind(end->errors, "need to copy") << 20;
     rewind->source_bytes = (uint64_t)rewind_number_behind(end->errors, "total source directory size is") << 20;

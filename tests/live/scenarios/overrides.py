@@ -5,7 +5,7 @@ import os
 
 from acks import acknowledged, lost_rows
 from shell import Failure, now_us, wait_for
-from trial import scenario
+from trial import Trial, scenario
 
 IN_FLIGHT_US = 1_000_000    # what was sent so long before the cut has arrived
 
@@ -61,7 +61,7 @@ def only_named_loss(trial, cut_us):
     trial.check_loss = lambda: None  # the harness knows of no accepted loss
 
 
-def give_up(trial, words, name):
+def give_up(trial, words, name, come_back=Trial.heal):
     """Two are gone: this override, once confirmed, makes the cluster writable, and they come back without harm."""
     left, dead, cut_us = lose_two(trial)
     asked = trial.cluster.witnesses[0]
@@ -79,7 +79,7 @@ def give_up(trial, words, name):
     if told(asked, *words(dead), f"--confirm={shown['confirm']}", check=False):
         raise Failure("a confirmation code was accepted twice")
     trial.note(f"{name}: {shown['loss']}")
-    trial.heal()
+    come_back(trial)
     trial.cluster.wait_settled()
     only_named_loss(trial, cut_us)
 
@@ -88,6 +88,24 @@ def give_up(trial, words, name):
 def written_off(trial):
     """primary and synchronous standby are gone for good: one is written off, and does no harm when it comes back"""
     give_up(trial, lambda dead: ("write-off", dead.name), "written off")
+
+
+@scenario(data=3, witnesses=2, fresh=True, root=True)
+def written_off_unapplied(trial):
+    """the standby that is written off has crashed before it applied its WAL beyond the fork: it needs no clone"""
+    dead = trial.standbys[1]
+
+    def come_back(_trial):
+        dead.configure(recovery_min_apply_delay="1h")  # so that no recovery passes the fork by chance
+        trial.heal()
+        wait_for(f"{dead.name} to stream again",
+                 lambda: dead.sql("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'"), 60, 0.5)
+        dead.stop_daemon()
+        dead.configure(recovery_min_apply_delay=None)
+        dead.start_daemon()
+    dead.sql("SELECT pg_wal_replay_pause()")
+    trial.writes_again()
+    give_up(trial, lambda _: ("write-off", dead.name), "written off", come_back)
 
 
 @scenario(data=3, witnesses=2, fresh=True, root=True)
