@@ -13,13 +13,15 @@
 
 #define CHECK_EVERY_MS 3
 #define SENDERS_US INT64_C(1000000)         /* STOP: then a silent replication client is given up sooner */
+#define LOGINS_US (200 * INT64_C(1000))     /* STOP: between two looks for silent logins */
 #define IMMEDIATE_US (2 * INT64_C(1000000)) /* STOP: from SIGQUIT to SIGKILL */
 #define KILL_GRACE_US (100 * INT64_C(1000)) /* KILL: from SIGQUIT to SIGKILL */
 
 struct stop {
-    bool ended;   /* no process is left */
-    bool hurried; /* the walsenders have got a short timeout */
-    bool orderly; /* after the fast shutdown */
+    int64_t logins_at_us; /* when silent logins were last looked for, within the step */
+    bool ended;           /* no process is left */
+    bool hurried;         /* the walsenders have got a short timeout */
+    bool orderly;         /* after the fast shutdown */
 };
 
 static bool stop_has_processes(const struct action *action)
@@ -57,6 +59,21 @@ static void stop_hurry_senders(struct action *action)
         (void)postmaster_signal_senders(postmaster, SIGHUP);
 }
 
+/* Before PostgreSQL 18, a client that connects during the shutdown and then says nothing keeps the postmaster alive for
+ * authentication_timeout. The postmaster answers nobody meanwhile, and would count as hung. */
+static void stop_end_silent_logins(struct action *action)
+{
+    struct stop *stop = action->state;
+    struct control control;
+
+    if (!action->probe->postmaster.pid || action_step_us(action) < stop->logins_at_us + LOGINS_US)
+        return;
+    stop->logins_at_us = action_step_us(action);
+    if (control_read(action->config->data_directory, &control, NULL) == 0 &&
+        (control.state == CONTROL_SHUT_DOWN || control.state == CONTROL_SHUT_DOWN_IN_RECOVERY))
+        postmaster_end_silent_logins(action->probe->postmaster.pid);
+}
+
 /* The postmaster ends its processes itself, so they are not counted while it lives. */
 static int stop_await_shutdown(struct action *action, struct err *err)
 {
@@ -65,6 +82,7 @@ static int stop_await_shutdown(struct action *action, struct err *err)
 
     (void)err;
     stop_hurry_senders(action);
+    stop_end_silent_logins(action);
     if (stop_postmaster_lives(action) ? !out_of_time : !stop_check_processes(action, out_of_time))
         return action_later(action, CHECK_EVERY_MS, stop_await_shutdown);
     stop->orderly = stop->ended;

@@ -79,6 +79,12 @@ static pid_t postmaster_parent_of(int proc, const char *pid)
 
 typedef bool (*title_fn)(const char *title);
 
+/* A child has the postmaster's command line until its client has said who it is. */
+static bool postmaster_title_is_none(const char *title)
+{
+    return strncmp(title, "postgres: ", 10) != 0;
+}
+
 static bool postmaster_title_is_receiver(const char *title)
 {
     return strstr(title, ": walreceiver") != NULL;
@@ -116,7 +122,9 @@ static bool postmaster_child_is(int proc, const char *pid, title_fn is)
     char title[TITLE_SIZE];
 
     (void)snprintf(path, sizeof path, "%s/cmdline", pid);
-    return file_read_start(proc, path, title, sizeof title) > 0 && strncmp(title, "postgres: ", 10) == 0 && is(title);
+    if (file_read_start(proc, path, title, sizeof title) <= 0)
+        return false;
+    return is == postmaster_title_is_none ? is(title) : !postmaster_title_is_none(title) && is(title);
 }
 
 /* Finds the children of a process by their titles, NULL: all of them. Sends them a signal, if it is not 0. Returns the
@@ -159,6 +167,13 @@ int postmaster_signal_senders(pid_t postmaster, int signal)
 
     (void)postmaster_find_children(postmaster, postmaster_title_is_sender, signal, &count);
     return count;
+}
+
+void postmaster_end_silent_logins(pid_t postmaster)
+{
+    int count;
+
+    (void)postmaster_find_children(postmaster, postmaster_title_is_none, SIGTERM, &count);
 }
 
 pid_t postmaster_find_startup(pid_t postmaster)

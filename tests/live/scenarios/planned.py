@@ -130,11 +130,9 @@ def switchovers_at_once(trial):
     trial.note(told[0])
 
 
-@scenario()
-def switchover_disk_hung(trial):
-    """the old primary's disk hangs in the middle, so that its shutdown does not end: writes go on within 10 s"""
+def hold_in_shutdown(trial):
+    """Begins a switchover. Returns its rmctl, and a stopped session: the shutdown checkpoint comes after that has ended."""
     old = trial.primary
-    # PostgreSQL writes its shutdown checkpoint after the last session has ended. A stopped session delays that.
     old.host.start(old.psql("app") + ["-c", "SELECT pg_sleep(600)"], "session.log", group="clients")
     session = int(wait_for("the session", lambda: old.sql(
         "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND query = 'SELECT pg_sleep(600)'"), ATTACH_S)[0][0])
@@ -142,6 +140,29 @@ def switchover_disk_hung(trial):
     trial.fault(now_us())
     process = order(trial, old, trial.standbys[0])
     wait_for("the shutdown to begin", lambda: old.host.count_in("stopping", "data", "postmaster.pid"), SWITCHOVER_S, 0.005)
+    return process, session
+
+
+@scenario()
+def switchover_silent_client(trial):
+    """a client connects while the old primary shuts down, and says nothing: the switchover is no failover"""
+    old, client = trial.primary, trial.cluster.client
+    process, session = hold_in_shutdown(trial)
+    silent = client.start(["bash", "-c", f"exec 3<>/dev/tcp/{old.host.address}/{old.pg_port}; echo open; cat <&3"], "silent.log",
+                          group="clients")
+    wait_for("the connection", lambda: client.count_in("open", "silent.log"), ATTACH_S)
+    old.host.signal(session, signal.SIGCONT)
+    wait_for("rmctl and the client to end", lambda: None not in (process.poll(), silent.poll()), SWITCHOVER_S)
+    if process.returncode != 0:
+        raise Failure(f"the switchover has ended with {process.returncode}")
+    trial.failover()
+
+
+@scenario()
+def switchover_disk_hung(trial):
+    """the old primary's disk hangs in the middle, so that its shutdown does not end: writes go on within 10 s"""
+    old = trial.primary
+    process, session = hold_in_shutdown(trial)
     old.host.hang_disk()
     old.host.signal(session, signal.SIGCONT)
     wait_for("PostgreSQL to wait for the disk", lambda: "D" in map(process_state, old.postgres_pids()), ATTACH_S)
