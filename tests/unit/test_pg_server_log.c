@@ -80,6 +80,8 @@ static void the_reason_is_found_in_each_format(void)
           "\"}\n{\"error_severity\":\"PANIC\",\"message\":\"could not write: Input/output error\"}\n"
           "{\"remote_host\":\"a\",\"error_severity\":\"FATAL\",\"message\":\"no\"}\n",
           "PANIC:  could not write", false, true, false },
+        { "stderr", "postgres: superuser_reserved_connections (70) must be less than max_connections (60)\n",
+          "postgres: superuser_reserved_connections", false, false, false },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++)

@@ -20,6 +20,7 @@
 #include "pg/status/log_words.h"
 
 #define TAIL_BYTES 16384
+#define PROGRAM_PREFIX "postgres: "
 #define SEGMENT_DIGITS 24
 #define TIMELINE_DIGITS 8
 #define ROOM_BYTES (64 * UINT64_C(1048576)) /* recovery needs at least this */
@@ -60,12 +61,17 @@ static void server_log_release(struct server_log *log)
     log_words_release(&log->words);
 }
 
-/* The last line that names a reason. Errors reported to clients do not count, nor does the end of the WAL receiver. */
+/*
+ * The last line that names a reason. Errors reported to clients do not count, nor does the end of the WAL receiver. A
+ * postmaster that ends at its first checks writes its own name in place of a severity.
+ */
 static void server_log_find_reason(struct server_log *log)
 {
     for (const char *at = log->tail; *at; at += strcspn(at, "\n"), at += *at == '\n') {
         size_t length = strcspn(at, "\n");
         const char *found = log_words_find(&log->words, LOG_MEANS_END, at, length);
+        if (!found && strncmp(at, PROGRAM_PREFIX, strlen(PROGRAM_PREFIX)) == 0)
+            found = at;
         if (found && !log_words_find(&log->words, LOG_MEANS_NO_REASON, at, length))
             log->reason = found;
     }
