@@ -19,7 +19,7 @@
 
 #define SESSION_OPTIONS                                                                                                \
     "-c synchronous_commit=local -c search_path= -c statement_timeout=60s -c "                                         \
-    "lock_timeout=10s " CONNINFO_READ_COMMITTED
+    "lock_timeout=10s -c jit=off " CONNINFO_READ_COMMITTED
 
 enum conn_state { CONN_CONNECTING, CONN_IDLE, CONN_ASKING, CONN_LOST };
 
