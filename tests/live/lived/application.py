@@ -40,6 +40,15 @@ def duration_us(text):
     return int(float(number) * {"ms": 1e3, "min": 60e6, "h": 3600e6}.get(unit, 1e6))
 
 
+def longest_run(moments):
+    """For how long the writer wrote without a break. Status may say the same in several short outages, and be right each time."""
+    longest, begun_us = 0, None
+    for before, moment in zip(moments, moments[1:]):
+        begun_us = moment if moment - before > LOOK_S * 1e6 else begun_us or before
+        longest = max(longest, moment - begun_us)
+    return longest
+
+
 class Application:
     """It logs in with SCRAM, and verifies the certificate of the server."""
 
@@ -122,11 +131,11 @@ class Application:
             for line, group in itertools.groupby(lines, key=lambda look: look[1]):
                 moments = [moment for moment, _ in group]
                 gap = longest_gap(rows, moments[0], moments[-1])[0]
-                written = [row.sent_us for row in acks if moments[0] <= row.sent_us and row.done_us <= moments[-1]]
+                written = longest_run([row.sent_us for row in acks if moments[0] <= row.sent_us and row.done_us <= moments[-1]])
                 if ACCEPTS.match(line) and gap > SILENT_US + timeouts:
                     yield f"the application could not write for {ms(gap)}, while {name} said: {line}"
-                if line.startswith(DENIES) and written and written[-1] - written[0] > DENIED_US:
-                    yield f"the application wrote for {ms(written[-1] - written[0])}, while {name} said: {line}"
+                if line.startswith(DENIES) and written > DENIED_US:
+                    yield f"the application wrote for {ms(written)}, while {name} said: {line}"
 
     def check_status(self):
         """The first line of status agreed with what the application saw: during the trial, and now."""

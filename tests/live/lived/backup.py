@@ -8,7 +8,7 @@ from cluster import pg_bindir, server_major
 from shell import Failure, wait_for, write_file
 
 ARCHIVE_S = 30      # for the archiver to take one more file
-RECOVERY_S = 90
+RECOVERY_S = 180     # after `standby promote` it fetches more than a hundred history files
 RENEW_SEGMENTS = 40  # a cluster that serves many scenarios gets a new backup after so much WAL
 TABLES = ("public.live_rows", "shop.live_rows")
 
@@ -103,7 +103,8 @@ class Repository:
         with open(os.path.join(self.restored, "postgresql.auto.conf"), "a", encoding="utf-8") as file:
             file.write(RESTORED_CONF.format(sockets=self.restored))
         write_file(self.host.path("restored.log"), "", owner=self.host.place.owner)
-        self.pg_ctl("-l", self.host.path("restored.log"), "start", check=False)
+        self.pg_ctl("-l", self.host.path("restored.log"), "--no-wait", "start")
+        wait_for("the restored server", lambda: self.host.count_in("database system", "restored.log"), RECOVERY_S, 0.1)
         wait_for("the end of the recovery", lambda: self.host.count_in("ready to accept connections", "restored.log") or
                  not os.path.exists(os.path.join(self.restored, "postmaster.pid")), RECOVERY_S, 0.1)
 
