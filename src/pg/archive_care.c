@@ -27,7 +27,7 @@
 #define ARCHIVER_SQL "SELECT archived_count, failed_count, last_archived_wal, last_failed_wal FROM pg_stat_archiver"
 
 /* What one pass over the notes has found. */
-struct survey {
+struct tally {
     struct pg *pg;
     struct archiver_look look;
     bool history_waits;   /* for the archiver */
@@ -205,15 +205,15 @@ static void archive_care_keep_doubt(struct pg *pg, const char *doubted, int64_t 
 
 static void archive_care_count(void *ctx, const char *name, enum archive_note note)
 {
-    struct survey *survey = ctx;
-    const char *directory = survey->pg->config.data_directory;
+    struct tally *tally = ctx;
+    const char *directory = tally->pg->config.data_directory;
     struct timeline timeline = archive_care_timeline(name);
     bool history = archive_care_is_history(name);
 
     if (note == NOTE_DOUBTED && !archive_notes_has(directory, name, NOTE_DONE) &&
         wal_folder_size(directory, name) >= 0) {
-        if (!survey->doubted[0] || strcmp(name, survey->doubted) < 0)
-            (void)text_copy(survey->doubted, sizeof survey->doubted, name);
+        if (!tally->doubted[0] || strcmp(name, tally->doubted) < 0)
+            (void)text_copy(tally->doubted, sizeof tally->doubted, name);
         return;
     }
     /* A checkpoint notes a file as ready that has no note of PostgreSQL's. */
@@ -222,15 +222,15 @@ static void archive_care_count(void *ctx, const char *name, enum archive_note no
         archive_notes_remove(directory, name, note);
         return;
     }
-    survey->history_pending = survey->history_pending || history;
-    survey->history_waits = survey->history_waits || (history && note == NOTE_READY);
-    if (note == NOTE_QUEUED && timeline.no > survey->queued.no)
-        survey->queued = timeline;
+    tally->history_pending = tally->history_pending || history;
+    tally->history_waits = tally->history_waits || (history && note == NOTE_READY);
+    if (note == NOTE_QUEUED && timeline.no > tally->queued.no)
+        tally->queued = timeline;
     if (note == NOTE_ASIDE)
-        (void)text_copy(survey->aside, sizeof survey->aside, name);
-    survey->look.aside += note == NOTE_ASIDE;
-    survey->look.waiting += note != NOTE_ASIDE;
-    survey->look.owed += note != NOTE_ASIDE && timeline.no < survey->pg->probe.status.timeline.no;
+        (void)text_copy(tally->aside, sizeof tally->aside, name);
+    tally->look.aside += note == NOTE_ASIDE;
+    tally->look.waiting += note != NOTE_ASIDE;
+    tally->look.owed += note != NOTE_ASIDE && timeline.no < tally->pg->probe.status.timeline.no;
 }
 
 static void archive_care_offer_again(void *ctx, const char *name, enum archive_note note)
@@ -242,19 +242,25 @@ static void archive_care_offer_again(void *ctx, const char *name, enum archive_n
                                    archive_care_is_history(name) ? NOTE_QUEUED : NOTE_READY);
 }
 
+static bool archive_care_is_behind_mark(const struct wal_status *wal, const char *name)
+{
+    const struct archive_mark *mark = &wal->archive.mark;
+    struct lsn at;
+
+    return wal_folder_position(name, wal->room.segment_bytes, &at)
+               ? at.at < mark->wal.at && (at.at < mark->gap_from.at || at.at >= mark->gap_to.at)
+               : archive_care_timeline(name).no <= mark->histories.no;
+}
+
 /* Without archive_mode = always, a standby never archives what it has left as the primary, or got by a rewind. */
 static void archive_care_tick_off(void *ctx, const char *name, enum archive_note note)
 {
-    struct survey *survey = ctx;
-    const struct wal_status *wal = &survey->pg->probe.status.wal;
-    const struct archive_mark *mark = &wal->archive.mark;
-    struct lsn at;
-    bool archived = wal_folder_position(name, wal->room.segment_bytes, &at)
-                        ? at.at < mark->wal.at && (at.at < mark->gap_from.at || at.at >= mark->gap_to.at)
-                        : archive_care_timeline(name).no <= mark->histories.no;
+    struct tally *tally = ctx;
+    const struct wal_status *wal = &tally->pg->probe.status.wal;
+    bool archived = archive_care_is_behind_mark(wal, name);
 
-    if (archived && (note != NOTE_READY || wal->archive.mode == ARCHIVE_ON) && survey->changed++ < NOTES_MAX)
-        (void)archive_notes_change(survey->pg->config.data_directory, name, note, NOTE_DONE);
+    if (archived && (note != NOTE_READY || wal->archive.mode == ARCHIVE_ON) && tally->changed++ < NOTES_MAX)
+        (void)archive_notes_change(tally->pg->config.data_directory, name, note, NOTE_DONE);
 }
 
 /* --- the archiver --- */
@@ -279,6 +285,9 @@ static void archive_care_take_step(struct pg *pg, enum archive_step step, const 
         archive_notes_remove(directory, failed, NOTE_READY);
         if (!pg->archive_care.proof.name[0])
             archive_proof_begin(pg, failed, archive_care_proved);
+    } else if (step == ARCHIVE_PUT_ASIDE && archive_care_is_behind_mark(&pg->probe.status.wal, failed)) {
+        /* A clone's last segment has no note, so a checkpoint offers it. */
+        (void)archive_notes_change(directory, failed, NOTE_READY, NOTE_DONE);
     } else if (step == ARCHIVE_PUT_ASIDE) {
         (void)archive_notes_change(directory, failed, NOTE_READY, NOTE_ASIDE);
         pg->archive_care.settles = false; /* this file has been refused only once */
@@ -342,31 +351,31 @@ static void archive_care_watch(struct pg *pg, int64_t now_us)
 {
     struct archive_care *care = &pg->archive_care;
     struct pg_status *status = &pg->probe.status;
-    struct survey survey = { .pg = pg };
+    struct tally tally = { .pg = pg };
     char name[NAME_SIZE];
     bool waited = care->look.waiting + care->look.aside > 0;
 
-    if (!archive_notes_each(pg->config.data_directory, archive_care_count, &survey))
+    if (!archive_notes_each(pg->config.data_directory, archive_care_count, &tally))
         return;
-    care->look = survey.look;
-    care->settles = care->settles && survey.aside[0];
+    care->look = tally.look;
+    care->settles = care->settles && tally.aside[0];
     if (care->settles && !care->proof.name[0])
-        archive_proof_begin(pg, survey.aside, archive_care_proved);
+        archive_proof_begin(pg, tally.aside, archive_care_proved);
     if (status->state == PG_PRIMARY && !archive_is_unclaimed(status))
-        archive_care_keep_doubt(pg, survey.doubted, now_us);
-    if (status->state == PG_PRIMARY && !survey.history_pending && !archive_is_unclaimed(status))
+        archive_care_keep_doubt(pg, tally.doubted, now_us);
+    if (status->state == PG_PRIMARY && !tally.history_pending && !archive_is_unclaimed(status))
         status->wal.archive.mark.histories = status->timeline;
-    if (status->state == PG_PRIMARY && survey.queued.no != 0 && !survey.history_waits) {
-        (void)archive_notes_change(pg->config.data_directory, archive_care_history_name(survey.queued, name),
+    if (status->state == PG_PRIMARY && tally.queued.no != 0 && !tally.history_waits) {
+        (void)archive_notes_change(pg->config.data_directory, archive_care_history_name(tally.queued, name),
                                    NOTE_QUEUED, NOTE_READY);
         archive_care_wake(pg, now_us);
         care->hurry_until_us = now_us + HURRY_US;
     }
-    if (survey.queued.no != 0 && now_us < care->hurry_until_us)
+    if (tally.queued.no != 0 && now_us < care->hurry_until_us)
         care->next_at_us = now_us + HURRY_EVERY_US;
-    if (survey.look.waiting + survey.look.aside == 0 || conn_is_lost(care->conn))
+    if (tally.look.waiting + tally.look.aside == 0 || conn_is_lost(care->conn))
         archive_care_rest(pg);
-    status->wal.archive.waiting = survey.look.waiting + survey.look.aside;
+    status->wal.archive.waiting = tally.look.waiting + tally.look.aside;
     if (!waited || status->wal.archive.waiting == 0 || now_us - care->asked_at_us < CHECK_EVERY_US / 2)
         return;
     care->asked_at_us = now_us;
@@ -412,7 +421,7 @@ int64_t pg_care_for_archive(struct pg *pg, bool serves_writes, const struct arch
     if (primary)
         (void)archive_care_for_primary(pg, &err);
     else if (heard)
-        (void)archive_notes_each(pg->config.data_directory, archive_care_tick_off, &(struct survey){ .pg = pg });
+        (void)archive_notes_each(pg->config.data_directory, archive_care_tick_off, &(struct tally){ .pg = pg });
     (void)text_copy(archive->error, sizeof archive->error, err.text);
     if (primary || archive->mode == ARCHIVE_ALWAYS)
         archive_care_watch(pg, now_us);

@@ -78,7 +78,7 @@ class Archive:
         copy.host.run([self.cluster.program("rmctl"), "detach", copy.data])
         copy.host.run(["touch", os.path.join(copy.data, "recovery.signal")])
         with open(os.path.join(copy.data, "postgresql.conf"), "a", encoding="utf-8") as file:
-            file.write(f"archive_mode = off\nrestore_command = 'cp {self.folder}/%f %p'\n")
+            file.write(f"include '../local.conf'\narchive_mode = off\nrestore_command = 'cp {self.folder}/%f %p'\n")
         self.cluster.start_plain(copy)
         wait_for("the end of the recovery", lambda: copy.in_recovery() is False, RECOVERY_S, 0.2)
         found, wanted = copy.value(COUNT), primary.value(COUNT)

@@ -4,9 +4,9 @@ import os
 
 from scenarios.archives import ARCHIVE_S, Archive, lose, pending
 from scenarios.settings import problems
-from shell import wait_for
+from shell import Failure, wait_for
 from trial import scenario
-from wal import BARE, is_well, write_segments
+from wal import BARE, is_well, switch_to, write_segments
 
 
 def leave_copies(archive, primary):
@@ -43,5 +43,30 @@ def archive_half_written(stage, note):
     await_doubt(cluster, second, half)
     note("named")
     os.unlink(os.path.join(archive.folder, half))
+    is_well(second)
+    archive.check_restore(second)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_unreadable(stage, note):
+    """a script's archive cannot be read: a switchover leaves no doubt, and that of a failover lasts until a base backup"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    first, second = cluster.data_nodes
+    archive.found()
+    switch_to(cluster, second)
+    archive.await_all(second)
+    if "refuses" in second.status_text():
+        raise Failure(second.status_text())
+    half = leave_copies(archive, second)
+    os.unlink(os.path.join(archive.folder, pending(second)[0][:24]))
+    lose(cluster, second)
+    archive.set("down", False)
+    second.boot()
+    await_doubt(cluster, first, half)
+    note("named")
+    switch_to(cluster, second)
+    await_doubt(cluster, second, half)
+    archive.back_up(second)
     is_well(second)
     archive.check_restore(second)
