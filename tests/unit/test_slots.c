@@ -308,6 +308,24 @@ static void status_names_a_logical_slot_that_a_standby_has_left(void)
     CU_ASSERT_FALSE(says(""));
 }
 
+static void a_left_logical_slot_goes_when_its_client_has_a_new_one(void)
+{
+    begin_as(B);
+    view.pg.version_number = 150018;
+    view.pg.history = (struct history){ .count = 1, .rows = { { { 1 }, { 995 * MB } } } };
+    struct slot_status *slot = has("feed", 990);
+    slot->kind = SLOT_LOGICAL;
+    slot->idle_since_us = NOW - SLOT_IDLE_US;
+    CU_ASSERT(is_ordered("feed", SLOT_KEEP, 0));
+    struct reported_slot *next = lists(&primary, "feed", 992);
+    next->logical = true;
+    CU_ASSERT(is_ordered("feed", SLOT_KEEP, 0)); /* an extension has copied it there */
+    next->from.at = 996 * MB;
+    CU_ASSERT(is_ordered("feed", SLOT_DROP, 0));
+    view.pg.version_number = 160000;
+    CU_ASSERT(is_ordered("feed", SLOT_KEEP, 0));
+}
+
 static void each_slot_that_a_failover_would_lose_is_named(void)
 {
     static struct report standby;
@@ -342,6 +360,8 @@ static const struct unit_test tests[] = {
     { "WAL that is not archived is kept", wal_that_is_not_archived_is_kept },
     { "each slot that a failover would lose is named", each_slot_that_a_failover_would_lose_is_named },
     { "only the maker of a mark reports it", only_the_maker_of_a_mark_reports_it },
+    { "a left logical slot goes when its client has a new one",
+      a_left_logical_slot_goes_when_its_client_has_a_new_one },
     { "status names what endangers the archive", status_names_what_endangers_the_archive },
     { "status names a logical slot that a standby has left", status_names_a_logical_slot_that_a_standby_has_left },
 };

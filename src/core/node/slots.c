@@ -6,6 +6,7 @@
 
 #define URGENT_EVERY_US INT64_C(1000000)
 #define FETCH_AFTER_US INT64_C(2000000) /* mostly the primary is just archiving what a new clone lacks */
+#define DECODING_STANDBY_VERSION 160000 /* from this version on a client can read a logical slot on a standby */
 
 _Static_assert(REMOVED_MAX <= MEMBERS_MAX, "an action has room for the slots of so many removed nodes");
 
@@ -211,6 +212,21 @@ static void slots_plan_on_primary(struct planner *planner, const struct slot_sta
     slots_share(planner, slot->name, slot->shared);
 }
 
+/*
+ * A former primary has left this logical slot, and its client has got a new one. No client can read the rest here. The
+ * slot holds WAL and old rows, and would take the new one's place at the next promotion.
+ */
+static bool slots_is_superseded(const struct planner *planner, const struct slot_status *slot)
+{
+    const struct pg_status *pg = &planner->view->pg;
+    const struct reported_slot *next = planner->primary ? slots_find_reported(planner->primary, slot->name) : NULL;
+
+    if (!next || !next->logical || pg->history.count == 0 || pg->version_number >= DECODING_STANDBY_VERSION)
+        return false;
+    struct lsn fork = pg->history.rows[pg->history.count - 1].end;
+    return !slot->used && slots_is_idle(planner, slot) && slot->from.at < fork.at && next->from.at >= fork.at;
+}
+
 static void slots_plan_missing_copies(struct planner *planner)
 {
     for (uint32_t i = 0; planner->primary && i < planner->primary->slot_count; i++) {
@@ -259,7 +275,8 @@ static void slots_plan_one(struct planner *planner, const struct slot_status *sl
         slots_plan_on_standby(planner, slot);
     else if (slot->kind == SLOT_PHYSICAL)
         slots_plan_on_primary(planner, slot);
-    else if (strcmp(slot->name, REWIND_SLOT) == 0 && (planner->standby || slot->lost))
+    else if ((strcmp(slot->name, REWIND_SLOT) == 0 && (planner->standby || slot->lost)) ||
+             (slot->kind == SLOT_LOGICAL && slots_is_superseded(planner, slot)))
         slots_order(planner, slot->name, SLOT_DROP, (struct lsn){ 0 });
 }
 

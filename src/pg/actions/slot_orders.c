@@ -21,6 +21,10 @@
 #define LSN_PARTS(lsn) (uint32_t)((lsn).at >> 32), (uint32_t)(lsn).at
 
 #define UNUSED_SLOT " FROM pg_replication_slots WHERE slot_name = '%s' AND slot_type = 'physical' AND NOT active"
+/* Before PostgreSQL 16, nobody can have made a logical slot on a standby since the order was given. */
+#define DROP_ANY_SQL                                                                                                   \
+    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '%s' AND NOT active"       \
+    " AND (slot_type = 'physical' OR (pg_is_in_recovery() AND current_setting('server_version_num')::int < 160000))"
 #define DROP_SQL "SELECT pg_drop_replication_slot(slot_name)" UNUSED_SLOT
 #define MAKE_SQL                                                                                                       \
     "SELECT pg_create_physical_replication_slot('%s', %s)"                                                             \
@@ -137,7 +141,7 @@ int slot_orders_run(struct action *action, struct err *err)
     if (order->deed == SLOT_ADVANCE)
         (void)snprintf(sql, sizeof sql, ADVANCE_SQL, LSN_PARTS(order->to), order->name, LSN_PARTS(order->to));
     else if (order->deed == SLOT_DROP)
-        (void)snprintf(sql, sizeof sql, DROP_SQL, order->name);
+        (void)snprintf(sql, sizeof sql, DROP_ANY_SQL, order->name);
     else
         (void)snprintf(sql, sizeof sql, DROP_SQL "; " MAKE_SQL, order->name, order->name,
                        order->deed == SLOT_RENEW ? "true" : "false", order->name);
