@@ -6,17 +6,25 @@
  *
  * One node is tried every few seconds. A switchover needs newer results, so it raises a number that the reports spread.
  * Each node then tries all others without a pause.
+ *
+ * A connection outlives a change of its password. So the present upstream is tried too, but seldom.
  */
 #include "member/parts.h"
 
 #include "core/assess/assess.h"
 
 #define TRY_EVERY_US 10000000
+#define TRY_OWN_US 60000000
 #define TRY_AGAIN_US 2000000
 #define TRY_SOON_US 500000 /* the same while a switchover waits */
 #define FAILURES_TOLD 2    /* a server that has just been started again may refuse one connection */
 
-/* The member's server should accept standbys, and this node does not stream from it anyway. */
+static bool upstream_is_own(const struct manager *manager, int32_t node_id)
+{
+    return manager->node.pg.receiver_streaming && manager->node.pg.conf.upstream == node_id;
+}
+
+/* The member's server should accept standbys. */
 static bool upstream_can_be_tried(const struct manager *manager, const struct member *member, int64_t now_us)
 {
     const struct node_view *node = &manager->node;
@@ -24,7 +32,7 @@ static bool upstream_can_be_tried(const struct manager *manager, const struct me
 
     return member->kind == NODE_DATA && member->registered && member->node_id != node->node_id && report &&
            report->pg_answering && (report->pg_state == PG_STANDBY || report->pg_state == PG_PRIMARY) &&
-           !(node->pg.receiver_streaming && node->pg.conf.upstream == member->node_id);
+           (!upstream_is_own(manager, member->node_id) || now_us >= manager->upstreams.own_at_us);
 }
 
 /* The next member after the last one that was tried. Forgets the failures of those that cannot be tried now. */
@@ -53,6 +61,10 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
 {
     struct upstream_trials *trials = &manager->upstreams;
 
+    if (!manager->node.pg.receiver_streaming)
+        trials->own_at_us = 0;
+    else if (trials->own_at_us == 0)
+        trials->own_at_us = now_us + TRY_OWN_US;
     if (!manager->ports.try_upstream || manager->node.kind != NODE_DATA || !manager->node.hello ||
         manager->cluster.operation.kind != OPERATION_NONE || trials->trying ||
         (now_us < trials->next_at_us && trials->begun == trials->wanted))
@@ -82,6 +94,11 @@ void manager_tried_upstream(struct manager *manager, const char *reason, int64_t
     struct upstream_failure *failure = &trials->failures[trials->index];
 
     trials->trying = false;
+    /* The present connection has its walsender, and would give it back. */
+    if (upstream_is_own(manager, failure->node_id) && (!reason[0] || strstr(reason, "max_wal_senders"))) {
+        reason = "";
+        trials->own_at_us = now_us + TRY_OWN_US;
+    }
     failure->count = reason[0] ? failure->count + 1 : 0;
     (void)text_copy(failure->reason, sizeof failure->reason, reason);
     if (failure->count > 0 && failure->count < FAILURES_TOLD) {
@@ -102,6 +119,11 @@ void manager_list_refusals(const struct manager *manager, struct problems *probl
         uint32_t before = problems->count;
         if (failure->count < FAILURES_TOLD || failure->node_id != member->node_id)
             continue;
+        if (upstream_is_own(manager, member->node_id)) {
+            problems_add(problems, PROBLEM_OTHER, "streams from %s, but could not connect to it again: %s",
+                         member->name, failure->reason);
+            continue;
+        }
         problems_add(problems, PROBLEM_UPSTREAM, "could not stream from %s, if that became the primary: %s",
                      member->name, failure->reason);
         if (problems->count > before)

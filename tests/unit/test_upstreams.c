@@ -122,7 +122,7 @@ static void a_refusal_stays_with_its_node(void)
     CU_ASSERT_EQUAL(refusals()->count, 0);
 }
 
-static void a_standby_does_not_try_its_own_upstream(void)
+static void a_standby_seldom_tries_its_own_upstream(void)
 {
     begin();
     world.manager.node.pg.receiver_streaming = true;
@@ -131,6 +131,16 @@ static void a_standby_does_not_try_its_own_upstream(void)
     expect_trial(C, "");
     pass(10);
     expect_trial(C, "");
+    pass(50);
+    expect_trial(B, "password authentication failed");
+    pass(2);
+    expect_trial(B, "password authentication failed");
+    CU_ASSERT(refusals()->count == 1 && !problems_upstream(refusals(), B));
+    pass(10);
+    expect_trial(C, "");
+    pass(10);
+    expect_trial(B, "");
+    CU_ASSERT_EQUAL(refusals()->count, 0);
 }
 
 static const struct unit_test tests[] = {
@@ -138,7 +148,7 @@ static const struct unit_test tests[] = {
     { "a refusal is told when it lasts, until the node is admitted", a_refusal_is_told_when_it_lasts },
     { "nothing is known of a member that is silent", nothing_is_known_of_a_silent_member },
     { "a refusal stays with its node when a member is removed", a_refusal_stays_with_its_node },
-    { "a standby does not try the server that it streams from", a_standby_does_not_try_its_own_upstream },
+    { "a standby seldom tries the server that it streams from", a_standby_seldom_tries_its_own_upstream },
 };
 
 const struct unit_suite suite_upstreams = UNIT_SUITE("upstreams", tests);
