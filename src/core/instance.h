@@ -154,7 +154,7 @@ struct pg_action {
     bool rest_archiver;   /* CHECKPOINT, STOP: the archiver begins no further file; its backlog is for the next start */
     bool read_end;        /* STOP: then find the end of WAL on disk */
     bool stopped;         /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
-    struct timeline timeline;            /* PROMOTE: the reserved number */
+    struct timeline timeline;            /* PROMOTE: the reserved number. START_STANDBY: the primary's, or 0 */
     struct token token;                  /* names the directory for a diverged tail: diverged/<token>/ */
     char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */
     bool from_standby;                   /* CLONE: or a standby that follows it */

@@ -319,6 +319,7 @@ static void standby_start_server(struct node_turn *turn)
     if (follow) {
         node_conf_follow(turn, &conf);
         struct pg_action *start = node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf);
+        start->timeline = turn->cluster->primary.timeline;
         start->cut_wal = view->pg.needs_wal && !standby_is_attached(turn);
         /* A server that takes no login may need WAL that is gone. So the action ends, and a clone can follow. */
         start->confirm_us = RELOAD_TIMEOUT_US;

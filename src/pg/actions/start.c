@@ -18,6 +18,7 @@
 #include "pg/actions/start.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/foreign_timeline.h"
 #include "pg/files/last_start.h"
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
@@ -74,6 +75,7 @@ int start_make_signal(struct action *action, struct err *err)
 int start_write_settings(struct action *action, struct err *err)
 {
     config_check_note_start(action->probe, "");
+    foreign_timeline_forget(action->config);
     int failed = start_file_write(action->config, false, err);
     if (!failed)
         failed = settings_file_strip_auto_conf(action->config, err);
@@ -305,6 +307,12 @@ static int start_server_ended(struct action *action, struct err *err)
     if (!start->raised && action->what.kind != ACT_START_PRIMARY && server_log_names_parameter(action->probe)) {
         start->raised = true;
         return start_read_parameters(action, err);
+    }
+    if (action->what.kind == ACT_START_STANDBY && start_ended_in_recovery(action) &&
+        foreign_timeline_noted(action->config, action->what.conf.token).no == 0 &&
+        foreign_timeline_leave(action->config, action->what.timeline, action->what.conf.token)) {
+        int failed = step_write_settings(action, err);
+        return failed ? failed : start_again(action, err);
     }
     start_file_bring_back_alter_system(action->config);
     action->result.ended_in_recovery = start_ended_in_recovery(action);

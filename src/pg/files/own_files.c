@@ -8,12 +8,14 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/file_tree.h"
 #include "pg/files/named_paths.h"
 
 #define ENTRIES_MAX 20000 /* that are looked at: the loop waits meanwhile */
+#define IN_PLACE_MAJOR 17 /* from this version on pg_rewind knows tablespaces in the data directory */
 
 struct search {
     struct own_files *files;
@@ -137,6 +139,10 @@ static void own_files_look_at(struct search *search, const char *path)
         own_files_note(files->unreadable, path, "may not be read by PostgreSQL's user: allow that, or move it out");
     if (strcmp(name, search->log_directory) == 0 && !S_ISLNK(found.st_mode))
         return;
+    if (S_ISSOCK(found.st_mode) || S_ISFIFO(found.st_mode))
+        own_files_note(
+            files->special, path,
+            "is a socket or a pipe, which pg_rewind cannot copy: move it out, or see unix_socket_directories");
     if (S_ISDIR(found.st_mode))
         own_files_look_at_directory(search, path, &found);
     bool locked = S_ISREG(found.st_mode) && (found.st_uid != geteuid() || !(found.st_mode & S_IWUSR));
@@ -172,17 +178,37 @@ static void own_files_add_log(struct search *search, const char *path)
         (void)own_files_add(search->files, name, OWN_LOG);
 }
 
+static void own_files_look_at_tablespaces(const struct search *search)
+{
+    char path[PATH_MAX + NAME_MAX + 16];
+    struct stat found;
+
+    (void)text_print(path, sizeof path, "%s/pg_tblspc", search->data);
+    DIR *directory = programs_major(search->data) < IN_PLACE_MAJOR ? opendir(path) : NULL;
+    if (!directory)
+        return;
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+        (void)text_print(path, sizeof path, "%s/pg_tblspc/%s", search->data, entry->d_name);
+        if (entry->d_name[0] != '.' && lstat(path, &found) == 0 && S_ISDIR(found.st_mode))
+            own_files_note(search->files->obstacle, path,
+                           "is a directory, where pg_rewind needs a link: move its tables to a tablespace with a "
+                           "LOCATION, and drop this one");
+    }
+    (void)closedir(directory);
+}
+
 void own_files_find(const struct pg_config *config, struct own_files *ret)
 {
     struct search search = { .files = ret };
     char path[FILE_PATH_SIZE + OWN_NAME_SIZE];
 
     ret->count = 0;
-    ret->obstacle[0] = ret->unreadable[0] = '\0';
+    ret->obstacle[0] = ret->unreadable[0] = ret->special[0] = '\0';
     if (!realpath(config->data_directory, search.data))
         return;
     named_paths_visit(config, own_files_named, &search);
     own_files_scan(&search, search.data);
+    own_files_look_at_tablespaces(&search);
     (void)snprintf(path, sizeof path, "%s/%s", config->data_directory, search.log_directory);
     own_files_add_log(&search, path);
     (void)snprintf(path, sizeof path, "%s/raftmgr-server.log", config->data_directory);

@@ -27,6 +27,7 @@ struct own_files {
     unsigned count;
     char obstacle[TEXT_SIZE];   /* what keeps this node from being rewound, and the remedy; empty: nothing */
     char unreadable[TEXT_SIZE]; /* likewise: what keeps other nodes from being rewound or cloned from this one */
+    char special[TEXT_SIZE];    /* likewise: what keeps them from being rewound only */
 };
 
 void own_files_find(const struct pg_config *config, struct own_files *ret);

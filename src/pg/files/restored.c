@@ -1,7 +1,10 @@
 /* restored.c - see restored.h. */
 #include "pg/files/restored.h"
 
+#include <sys/stat.h>
+
 #include "base/file.h"
+#include "base/state_file.h"
 #include "pg/files/data_directory.h"
 
 bool restored_is_unstarted(const char *data_directory)
@@ -21,4 +24,47 @@ bool restored_needs_wal(const char *data_directory, const struct control *contro
         return false;
     return wal_segment_bytes(data_directory, &segment_bytes, NULL) < 0 ||
            !wal_exists(data_directory, control->timeline, control->redo, segment_bytes);
+}
+
+struct own_label {
+    char path[FILE_PATH_SIZE];
+    char note[FILE_PATH_SIZE];
+    char text[NAME_SIZE * 2]; /* "": there is no label */
+    bool noted;
+};
+
+static void restored_look_at_label(const struct pg_config *config, struct own_label *ret)
+{
+    struct stat file;
+    AUTO(buf) noted = { 0 };
+
+    *ret = (struct own_label){ 0 };
+    (void)snprintf(ret->path, sizeof ret->path, "%s/backup_label", config->data_directory);
+    (void)snprintf(ret->note, sizeof ret->note, "%s/backup-label", config->state_directory);
+    if (stat(ret->path, &file) < 0)
+        return;
+    (void)snprintf(ret->text, sizeof ret->text, "inode %" PRIx64 "\nchanged %" PRIx64 "\n", (uint64_t)file.st_ino,
+                   (uint64_t)file.st_ctim.tv_sec * 1000000000 + (uint64_t)file.st_ctim.tv_nsec);
+    ret->noted = state_file_read(ret->note, &noted, NULL) == 0 &&
+                 strncmp((const char *)noted.bytes, ret->text, strlen(ret->text)) == 0;
+}
+
+void restored_note_own_label(const struct pg_config *config)
+{
+    struct own_label label;
+
+    restored_look_at_label(config, &label);
+    if (label.text[0] && !label.noted)
+        (void)state_file_write(label.note, label.text, NULL, NULL);
+}
+
+void restored_remove_own_label(const struct pg_config *config)
+{
+    struct own_label label;
+    char old[FILE_PATH_SIZE + 8];
+
+    restored_look_at_label(config, &label);
+    (void)snprintf(old, sizeof old, "%s.old", label.path);
+    if (label.noted && rename(label.path, old) == 0)
+        (void)file_sync_parent(old, NULL);
 }

@@ -7,11 +7,20 @@
 #ifndef RAFTMGR_PG_FILES_RESTORED_H
 #define RAFTMGR_PG_FILES_RESTORED_H
 
+#include "pg/files/config.h"
 #include "pg/files/wal.h"
 
 /* The directory is a backup on which no server has run yet. */
 bool restored_is_unstarted(const char *data_directory);
 /* True while the server is not consistent, and the WAL that it starts with is not in pg_wal. */
 bool restored_needs_wal(const char *data_directory, const struct control *control);
+
+/*
+ * Up to PostgreSQL 14, an exclusive backup puts backup_label into the data directory of the running primary. After a
+ * crash that directory would look like the backup. So the very file is noted while the primary runs, and is renamed
+ * when the server has stopped, as a shutdown does. A restored label is another file, and stays.
+ */
+void restored_note_own_label(const struct pg_config *config);
+void restored_remove_own_label(const struct pg_config *config);
 
 #endif

@@ -12,6 +12,7 @@
 #include "base/rand.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
+#include "pg/files/foreign_timeline.h"
 #include "pg/files/settings_text.h"
 
 #define STAND_IN_NOTE "# Written by raftmgrd for pg_rewind, which looks nowhere else.\n"
@@ -144,6 +145,8 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
 
     buf_init(&conninfo, SETTINGS_CONNINFO_MAX);
     buf_init(&text, SETTINGS_BYTES_MAX);
+    if (conf->upstream && foreign_timeline_noted(config, conf->token).no != 0)
+        extra.restore_command = "false";
     if (conf->upstream) {
         int failed = conninfo_for_upstream(conf->upstream_conninfo, conf->name[0] ? conf->name : config->node_name,
                                            config->replication_user, config->passfile, extra.major, &conninfo, err);

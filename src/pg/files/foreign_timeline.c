@@ -1,0 +1,83 @@
+/* foreign_timeline.c - see foreign_timeline.h. */
+#include "pg/files/foreign_timeline.h"
+
+#include <glob.h>
+#include <unistd.h>
+
+#include "base/state_file.h"
+#include "base/text.h"
+#include "pg/files/archive_notes.h"
+#include "pg/files/data_directory.h"
+#include "pg/files/wal.h"
+
+#define SEGMENT_REST "????????????????"
+
+static const char *foreign_timeline_path(const struct pg_config *config, char path[FILE_PATH_SIZE])
+{
+    (void)text_print(path, FILE_PATH_SIZE, "%s/foreign-timeline-%" PRId32, config->runtime_directory, config->node_id);
+    return path;
+}
+
+static bool foreign_timeline_has_wal(const struct pg_config *config, struct timeline timeline)
+{
+    char pattern[FILE_PATH_SIZE];
+    glob_t found = { 0 };
+
+    (void)text_print(pattern, sizeof pattern, "%s/pg_wal/%08" PRIX32 SEGMENT_REST, config->data_directory, timeline.no);
+    bool none = glob(pattern, GLOB_NOESCAPE, NULL, &found) == GLOB_NOMATCH;
+    globfree(&found);
+    return !none;
+}
+
+/* A start keeps only the history file that it wants to follow, so numbers may be missing before it. */
+static struct timeline foreign_timeline_find(const struct pg_config *config, struct timeline after)
+{
+    for (struct timeline at = { after.no + 1 }; at.no <= after.no + HISTORY_MAX; at.no++)
+        if (history_exists(config->data_directory, at))
+            return at;
+    return (struct timeline){ 0 };
+}
+
+bool foreign_timeline_leave(const struct pg_config *config, struct timeline primary, struct token token)
+{
+    struct timeline first = foreign_timeline_find(config, primary);
+    struct control control;
+    char path[FILE_PATH_SIZE];
+    char text[NAME_SIZE];
+
+    if (primary.no == 0 || first.no == 0 || control_read(config->data_directory, &control, NULL) < 0 ||
+        control.timeline.no > primary.no || control.minimum_timeline.no > primary.no)
+        return false;
+    for (struct timeline at = first; at.no != 0; at = foreign_timeline_find(config, at))
+        if (foreign_timeline_has_wal(config, at))
+            return false;
+    for (struct timeline at = first; at.no != 0; at = foreign_timeline_find(config, at)) {
+        (void)text_print(text, sizeof text, "%08" PRIX32 ".history", at.no);
+        (void)text_print(path, sizeof path, "%s/pg_wal/%s", config->data_directory, text);
+        (void)unlink(path);
+        archive_notes_remove(config->data_directory, text, NOTE_DONE);
+    }
+    (void)text_print(text, sizeof text, "token %" PRIx64 "\ntimeline %" PRIx32 "\n", token.no, first.no);
+    return state_file_write(foreign_timeline_path(config, path), text, NULL, NULL) == 0;
+}
+
+struct timeline foreign_timeline_noted(const struct pg_config *config, struct token token)
+{
+    char path[FILE_PATH_SIZE];
+    uint64_t noted = 0;
+    uint64_t timeline = 0;
+    AUTO(buf) text = { 0 };
+
+    if (state_file_read(foreign_timeline_path(config, path), &text, NULL) < 0 ||
+        !state_file_number(&text, "token", &noted) || noted != token.no ||
+        !state_file_number(&text, "timeline", &timeline))
+        return (struct timeline){ 0 };
+    return (struct timeline){ (uint32_t)timeline };
+}
+
+void foreign_timeline_forget(const struct pg_config *config)
+{
+    char path[FILE_PATH_SIZE];
+
+    (void)unlink(foreign_timeline_path(config, path));
+}

@@ -1,0 +1,22 @@
+/*
+ * foreign_timeline.h - a timeline in the archive that no primary of the cluster has begun.
+ *
+ * A restored copy that keeps its archive_command puts its history file there. A standby with restore_command takes that
+ * for the newest timeline, and ends with "not a child of this server's history". So it is started without the archive.
+ * A note in the runtime directory says so, until the next start or the next token.
+ */
+#ifndef RAFTMGR_PG_FILES_FOREIGN_TIMELINE_H
+#define RAFTMGR_PG_FILES_FOREIGN_TIMELINE_H
+
+#include "pg/files/config.h"
+
+/*
+ * After a failed start: removes the history files beyond the primary's timeline from pg_wal, and makes the note. False:
+ * there are none, or the server has WAL of such a timeline.
+ */
+bool foreign_timeline_leave(const struct pg_config *config, struct timeline primary, struct token token);
+/* The first of these timelines, if the note is about this token; otherwise 0. */
+struct timeline foreign_timeline_noted(const struct pg_config *config, struct token token);
+void foreign_timeline_forget(const struct pg_config *config);
+
+#endif
