@@ -31,12 +31,14 @@ enum problem_kind {
     PROBLEM_READ_ONLY = 14,  /* primary: transactions are read-only by default, which is no reason for a failover */
     PROBLEM_HBA = 15,        /* applications might be refused after a change of the primary (logins.h) */
     PROBLEM_UNHEARD = 16,    /* PostgreSQL does not listen at the address of `conninfo` (node/listening.h) */
+    PROBLEM_UNLIKE = 17,     /* a change of the primary would damage data or backups (traits.h) */
+    PROBLEM_NOTE = 18,       /* it would change something that may be meant so. Status ends with 0 nevertheless */
     PROBLEM_KINDS
 };
 
 struct problem {
     enum problem_kind kind;
-    int32_t node_id; /* UPSTREAM, HBA: the other node */
+    int32_t node_id; /* UPSTREAM, HBA, UNLIKE, NOTE: the other node, if there is one */
     char text[TEXT_SIZE];
 };
 

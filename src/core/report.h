@@ -11,7 +11,10 @@
 
 #include "core/instance.h"
 #include "core/logins.h"
+#include "core/reach.h"
 #include "core/releases.h"
+#include "core/traits.h"
+#include "core/value_check.h"
 
 /* How far a member has come under a FENCE that it has applied (R4, R5). */
 struct fence_report {
@@ -54,19 +57,6 @@ struct reported_lsn {
     uint64_t round;
     struct lsn lsn;    /* 0: no renewal has reported a position */
     uint64_t voted_at; /* not sent. config_version by which it got its vote, if `known` rests on that alone */
-};
-
-/*
- * Which members reach which others: the daemon there answers, and its server accepts connections. Only shown to people.
- * Bit j of a row stands for the node of row j. A member knows its own row, and passes on those of the others.
- */
-struct reach {
-    uint32_t count;
-    struct reach_row {
-        int32_t node_id;
-        bool known;
-        uint32_t reached;
-    } rows[MEMBERS_MAX];
 };
 
 struct report {
@@ -137,6 +127,8 @@ struct report {
     struct wal_report wal;
     struct login_report logins;
     enum module_state module;
+    struct trait_report traits;
+    struct value_check check;
     struct problems problems; /* the last field: see report_size() */
 };
 

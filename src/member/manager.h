@@ -63,6 +63,10 @@ void manager_problem(struct manager *manager, enum problem_source source, const 
 const char *manager_problem_text(const struct manager *manager, enum problem_source source);
 /* Where this node's rules of pg_hba.conf and pg_ident.conf are. They are borrowed, and read in each turn. */
 void manager_logins(struct manager *manager, const struct login_rules *rules);
+/* Likewise the traits of its server. */
+void manager_traits(struct manager *manager, const struct traits *traits);
+/* What this member's report asks and answers from now on. */
+void manager_check(struct manager *manager, const struct value_check *check);
 
 /*
  * Applies the next agreed command, or a whole state from a snapshot (also at start). Returns -ERR_STALE, and changes

@@ -48,6 +48,8 @@ struct manager {
     struct pg_result failed_action;         /* the newest one, until an action succeeds; then its code is 0 */
     struct upstream_trials upstreams;
     const struct login_rules *logins; /* NULL: not known */
+    const struct traits *traits;      /* likewise */
+    struct value_check check;
     uint64_t action_id;
     int64_t refusal_at_us;            /* last event about a command that may not be proposed; 0: never */
     int64_t hello_at_us;              /* when HELLO was last proposed */

@@ -24,16 +24,30 @@ void manager_logins(struct manager *manager, const struct login_rules *rules)
     manager->logins = rules;
 }
 
-/* The primary compares its rules with those of each standby that may be elected, and such a standby with the primary's.
- */
-static void problems_of_logins(const struct manager *manager, struct problems *problems)
+void manager_traits(struct manager *manager, const struct traits *traits)
+{
+    manager->traits = traits;
+}
+
+void manager_check(struct manager *manager, const struct value_check *check)
+{
+    manager->check = *check;
+}
+
+/* The primary compares itself with each standby that may be elected, and such a standby with the primary. */
+static void problems_of_differences(const struct manager *manager, struct problems *problems)
 {
     const struct cluster *cluster = &manager->cluster;
     const struct member *self = cluster_member(cluster, manager->node.node_id);
     bool primary = cluster_is_primary(cluster, manager->node.node_id);
+    /* A program of format 1 would show a note as a problem. */
+    const struct traits *traits = cluster->format >= 2 ? manager->traits : NULL;
 
     if (!manager->logins || !self)
         return;
+    if (traits)
+        traits_list_own(traits, primary && manager->node.pg.state == PG_PRIMARY,
+                        cluster->policy.durability != DURABILITY_ASYNC, problems);
     if (manager->logins->problem[0])
         problems_add(problems, PROBLEM_HBA, "%s", manager->logins->problem);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
@@ -42,8 +56,11 @@ static void problems_of_logins(const struct manager *manager, struct problems *p
         if (primary == cluster_is_primary(cluster, other->node_id) || standby->priority == 0 || standby->being_removed)
             continue;
         const struct report *report = manager_recent_report(manager, other, manager->turned_at_us);
-        if (report && report->pg_answering)
-            logins_compare(manager->logins, primary, &report->logins, other->node_id, other->name, problems);
+        if (!report || !report->pg_answering)
+            continue;
+        logins_compare(manager->logins, primary, &report->logins, other->node_id, other->name, problems);
+        if (traits)
+            traits_compare(traits, primary, &report->traits, other->node_id, other->name, problems);
     }
 }
 
@@ -199,8 +216,8 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     else
         problems_of_server(pg, problems);
     problems_of_room(manager, problems);
-    problems_of_logins(manager, problems);
     wal_report_problems(&manager->cluster, &manager->node, problems);
     problems_of_membership(manager, problems);
     manager_list_refusals(manager, problems);
+    problems_of_differences(manager, problems);
 }

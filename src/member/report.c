@@ -300,6 +300,8 @@ static void report_postgres(struct manager *manager, struct report *report, int6
     wal_report_make(pg, &report->wal);
     if (manager->logins)
         logins_report(manager->logins, &report->logins);
+    if (manager->traits)
+        traits_report(manager->traits, &report->traits);
     report_walsenders(manager, report, now_us);
 }
 
@@ -340,6 +342,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     (void)text_copy(report->waiting, sizeof report->waiting,
                     manager->node_plan.waiting[0] ? manager->node_plan.waiting : why_text(manager->node_plan.why));
     manager_list_problems(manager, &report->problems);
+    report->check = manager->check;
     report->daemon_pid = manager->config.daemon_pid;
     report->trials_wanted = manager->upstreams.wanted;
     report->trials_done = manager->upstreams.done;

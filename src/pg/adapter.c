@@ -201,6 +201,7 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     details_end(pg);
     archive_care_end(pg);
     archive_proof_end(pg);
+    survey_end(pg);
     try_upstream_end(pg);
     parameter_trial_end(pg);
     server_forget(&pg->action);

@@ -2,8 +2,8 @@
  * adapter.h - the struct that pg_open() returns. Only the files of this folder use it.
  *
  * These parts run beside each other on the loop: the probe, at most one action, at most one schema run, at most one
- * query for details, and one about the archive. Each has connections of its own. pool counts everything that is open on
- * the loop; the memory is freed when all of it is closed.
+ * query for details, one about the archive, and a survey. Each has connections of its own. pool counts everything that
+ * is open on the loop; the memory is freed when all of it is closed.
  */
 #ifndef RAFTMGR_PG_ADAPTER_H
 #define RAFTMGR_PG_ADAPTER_H
@@ -13,6 +13,7 @@
 #include "pg/archive_proof.h"
 #include "pg/pg.h"
 #include "pg/status/probe.h"
+#include "pg/survey.h"
 
 struct schema_run {
     bool running;
@@ -53,6 +54,7 @@ struct pg {
     struct schema_run schema;
     struct details_run details;
     struct archive_care archive_care;
+    struct survey survey;
     struct child *upstream_trial;  /* try_upstream.c */
     struct child *parameter_trial; /* shared.c */
     bool parameters_shared;        /* since the start of raftmgrd: shared.c */

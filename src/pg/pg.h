@@ -16,6 +16,7 @@
 #include "core/logins.h"
 #include "core/server_details.h"
 #include "core/shared_parameters.h"
+#include "core/traits.h"
 #include "pg/files/config.h"
 #include "pg/repmgr/schema.h"
 
@@ -116,5 +117,8 @@ int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct e
 void pg_share_rules(struct pg *pg, uint64_t cluster_id, const struct shared_parameters *shared);
 /* Reads this server's rules again. They are valid until pg_close(). Call it every second. */
 const struct login_rules *pg_read_rules(struct pg *pg);
+/* Reads this server's traits now and then, soon if its settings have changed, and at once for a new round of trials.
+ * They are valid until pg_close(). Call it in every turn. */
+const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed);
 
 #endif

@@ -76,6 +76,9 @@ static void fill_wal_report(struct wal_report *wal)
     }
     FILL4(&wal->archive, timeline, histories, wal, gap_from);
     FILL(&wal->archive, gap_to);
+    fill_text(wal->archive.doubted, sizeof wal->archive.doubted);
+    FILL(&wal->archive, doubted_to);
+    FILL(&wal->archive, doubter);
 }
 
 static void fill_report_of_2(struct report *report)
@@ -88,6 +91,18 @@ static void fill_report_of_2(struct report *report)
     report->logins.count = number_to(LOGIN_RULES_MAX);
     for (uint32_t i = 0; i < report->logins.count; i++)
         FILL(report, logins.digests[i]);
+    report->traits.surveys = number_to(1);
+    FILL(report, traits.round);
+    report->traits.known = number_to(1);
+    report->traits.count = number_to(TRAITS_MAX);
+    for (uint32_t i = 0; i < report->traits.count; i++)
+        FILL(report, traits.list[i]);
+    FILL(report, check.asked);
+    FILL(report, check.checker);
+    FILL(report, check.answered);
+    fill_text(report->check.row.name, sizeof report->check.row.name);
+    fill_text(report->check.row.value, sizeof report->check.row.value);
+    fill_text(report->check.refusal, sizeof report->check.refusal);
     FILL(report, problems.unlisted);
 }
 
@@ -523,7 +538,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 2536);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 21680); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 24160); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

@@ -68,14 +68,19 @@ static void switchover_warn_of_poolers(struct request *request, const struct sig
 }
 
 /* Hosts may differ on purpose, so this is no condition. other_id: the node at the other end of the switchover. */
-static void switchover_warn_of_logins(struct request *request, const struct sight *sight, const struct member *member,
-                                      int32_t other_id)
+static void switchover_warn_of_differences(struct request *request, const struct sight *sight,
+                                           const struct member *member, int32_t other_id)
 {
     const struct report *report = assessment_report(sight->members, member->node_id);
 
     for (uint32_t i = 0; report && i < report->problems.count; i++) {
         const struct problem *problem = &report->problems.list[i];
-        if (problem->kind == PROBLEM_HBA && (problem->node_id == other_id || problem->node_id == 0))
+        if (problem->node_id != other_id && problem->node_id != 0)
+            continue;
+        if (problem->kind == PROBLEM_UNLIKE || problem->kind == PROBLEM_NOTE)
+            request_tell(request, problem->kind == PROBLEM_NOTE ? "NOTICE" : "WARNING", "node \"%s\" says: %s",
+                         member->name, problem->text);
+        if (problem->kind == PROBLEM_HBA)
             request_tell(request, "WARNING", "applications may be refused after the switchover. Node \"%s\" says: %s",
                          member->name, problem->text);
     }
@@ -150,7 +155,8 @@ static const struct member *switchover_find_target(struct request *request)
 
 /* -- steps -------------------------------------------------------------------------------------------------------- */
 
-/* pg_hba.conf may have changed a moment ago. So the nodes try their replication connections before the checks. */
+/* pg_hba.conf may have changed a moment ago. So the nodes try their replication connections, and read their traits,
+ * before the checks. */
 static void switchover_try(struct request *request)
 {
     struct switchover *switchover = request->task;
@@ -166,7 +172,8 @@ static void switchover_try(struct request *request)
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = request_report(request, cluster->members[i].node_id);
         if (cluster->members[i].kind == NODE_DATA && report && report->hello &&
-            report->trials_done < switchover->trials)
+            (report->trials_done < switchover->trials ||
+             (report->traits.surveys && report->traits.round < switchover->trials)))
             done = false;
     }
     if (done || cluster->operation.kind != OPERATION_NONE || request->now_us >= switchover->trials_until_us)
@@ -206,8 +213,8 @@ static void switchover_check(struct request *request)
         switchover_warn_of_others(request, &sight, from, to);
         switchover_warn_of_poolers(request, &sight, from);
         switchover_warn_of_poolers(request, &sight, to);
-        switchover_warn_of_logins(request, &sight, from, to->node_id);
-        switchover_warn_of_logins(request, &sight, to, from->node_id);
+        switchover_warn_of_differences(request, &sight, from, to->node_id);
+        switchover_warn_of_differences(request, &sight, to, from->node_id);
     }
     if (conditions.failed || !to) {
         request_refuse(request, ERR_REFUSED, "solve the problems above, then try again",

@@ -149,6 +149,9 @@ static void walk_wal(struct walk *walk, struct wal_report *wal)
     walk_lsn(walk, &wal->archive.wal);
     walk_lsn(walk, &wal->archive.gap_from);
     walk_lsn(walk, &wal->archive.gap_to);
+    walk_text(walk, wal->archive.doubted, sizeof wal->archive.doubted);
+    walk_lsn(walk, &wal->archive.doubted_to);
+    walk_timeline(walk, &wal->archive.doubter);
 }
 
 static void walk_logins(struct walk *walk, struct login_report *logins)
@@ -158,6 +161,28 @@ static void walk_logins(struct walk *walk, struct login_report *logins)
     walk_small(walk, &logins->count, LOGIN_RULES_MAX);
     for (uint32_t i = 0; i < logins->count; i++)
         walk_u32(walk, &logins->digests[i]);
+}
+
+static void walk_traits(struct walk *walk, struct trait_report *traits)
+{
+    walk_bool(walk, &traits->surveys);
+    walk_u64(walk, &traits->round);
+    walk_bool(walk, &traits->known);
+    walk_small(walk, &traits->count, TRAITS_MAX);
+    for (uint32_t i = 0; i < traits->count; i++) {
+        walk_u32(walk, &traits->list[i].key);
+        walk_u32(walk, &traits->list[i].value);
+    }
+}
+
+static void walk_check(struct walk *walk, struct value_check *check)
+{
+    walk_u64(walk, &check->asked);
+    walk_i32(walk, &check->checker);
+    walk_text(walk, check->row.name, sizeof check->row.name);
+    walk_text(walk, check->row.value, sizeof check->row.value);
+    walk_u64(walk, &check->answered);
+    walk_text(walk, check->refusal, sizeof check->refusal);
 }
 
 static void walk_report(struct walk *walk, struct report *report)
@@ -196,6 +221,8 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_wal(walk, &report->wal);
     walk_logins(walk, &report->logins);
     WALK_ENUM(walk, &report->module, MODULE_ON);
+    walk_traits(walk, &report->traits);
+    walk_check(walk, &report->check);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

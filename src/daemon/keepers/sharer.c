@@ -1,9 +1,12 @@
 /* sharer.c - see sharer.h. */
 #include "daemon/keepers/sharer.h"
 
+#include "base/clock.h"
+#include "base/rand.h"
 #include "daemon/common/event_log.h"
 
 #define CHECK_EVERY_US 1000000
+#define ASK_US 8000000 /* longer than the other node's trial */
 
 /* An action may replace the configuration files, and a directory without raftmgr's settings is not under management. */
 static bool sharer_may_write(const struct sharer *sharer)
@@ -28,6 +31,72 @@ static void sharer_read_rules(struct sharer *sharer, int64_t now_us)
     manager_logins(sharer->manager, pg_read_rules(sharer->pg));
 }
 
+static void sharer_end_question(struct sharer *sharer, const char *refusal)
+{
+    sharer->check = (struct value_check){ 0 };
+    manager_check(sharer->manager, &sharer->check);
+    sharer_tried(sharer, refusal);
+}
+
+/* The primary is asked, if its server answers. */
+static void sharer_ask(struct sharer *sharer, const struct shared_parameter *row)
+{
+    const struct cluster *cluster = manager_snapshot(sharer->manager).cluster;
+    int64_t now_us = clock_boot_us();
+
+    sharer->check = (struct value_check){ .asked = rand_identity(), .row = *row };
+    sharer->asked_until_us = now_us + ASK_US;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        const struct report *report = manager_recent_report(sharer->manager, member, now_us);
+        if (report && report->pg_answering && (!sharer->check.checker || cluster_is_primary(cluster, member->node_id)))
+            sharer->check.checker = member->node_id;
+    }
+    manager_check(sharer->manager, &sharer->check);
+    crank_wake(sharer->crank);
+    if (cluster->format < 2)
+        sharer_end_question(sharer, "a witness has no PostgreSQL that could check the value, and can ask another node "
+                                    "only from format 2 on: run the command on another node");
+    else if (!sharer->check.checker)
+        sharer_end_question(sharer, "no node has a PostgreSQL that answers and could check the value");
+}
+
+static void sharer_await_answer(struct sharer *sharer, int64_t now_us)
+{
+    const struct member *checker = cluster_member(manager_snapshot(sharer->manager).cluster, sharer->check.checker);
+    const struct report *report = checker ? manager_recent_report(sharer->manager, checker, now_us) : NULL;
+
+    if (report && report->check.answered == sharer->check.asked)
+        sharer_end_question(sharer, report->check.refusal);
+    else if (now_us > sharer->asked_until_us)
+        sharer_end_question(sharer, "the node that was asked to check the value has not answered: try again");
+}
+
+/* One question at a time: the answer stays in the report until that witness has withdrawn its question. */
+static void sharer_answer(struct sharer *sharer, int64_t now_us)
+{
+    struct manager_snapshot manager = manager_snapshot(sharer->manager);
+    const struct value_check *question = NULL;
+
+    for (uint32_t i = 0; i < manager.cluster->member_count; i++) {
+        const struct report *report = manager_recent_report(sharer->manager, &manager.cluster->members[i], now_us);
+        if (!report || report->check.asked == 0 || report->check.checker != manager.node->node_id)
+            continue;
+        if (report->check.asked == sharer->check.answered)
+            return;
+        question = question ? question : &report->check;
+    }
+    if (!question || !shared_name_is_valid(question->row.name) || !shared_value_is_valid(question->row.value))
+        return;
+    const char *refusal = sharer_try(sharer, &question->row);
+    if (!refusal)
+        return;
+    sharer->check = (struct value_check){ .answered = question->asked };
+    (void)text_copy(sharer->check.refusal, sizeof sharer->check.refusal, refusal);
+    manager_check(sharer->manager, &sharer->check);
+    crank_wake(sharer->crank);
+}
+
 void sharer_turn(struct sharer *sharer, int64_t now_us)
 {
     const struct shared_parameters *shared = &manager_snapshot(sharer->manager).cluster->shared;
@@ -36,6 +105,10 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     bool changed = false;
 
     sharer_read_rules(sharer, now_us);
+    if (sharer->check.asked != 0)
+        sharer_await_answer(sharer, now_us);
+    if (sharer->pg)
+        sharer_answer(sharer, now_us);
     if (!sharer->pg || (now_us < sharer->next_at_us && sharer->version == shared->version) || !sharer_may_write(sharer))
         return;
     sharer->next_at_us = now_us + CHECK_EVERY_US;
@@ -52,8 +125,6 @@ const char *sharer_try(struct sharer *sharer, const struct shared_parameter *row
 {
     struct err err = { 0 };
 
-    if (!sharer->pg)
-        return "a witness has no PostgreSQL that could check the value: run the command on another node";
     if (sharer->trying)
         return NULL;
     if (strcmp(sharer->tried.name, row->name) == 0 && strcmp(sharer->tried.value, row->value) == 0) {
@@ -62,7 +133,9 @@ const char *sharer_try(struct sharer *sharer, const struct shared_parameter *row
     }
     sharer->tried = *row;
     sharer->trying = true;
-    if (pg_try_parameter(sharer->pg, row, &err) < 0)
+    if (!sharer->pg)
+        sharer_ask(sharer, row);
+    else if (pg_try_parameter(sharer->pg, row, &err) < 0)
         sharer_tried(sharer, err.text);
     return NULL;
 }

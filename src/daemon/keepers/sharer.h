@@ -1,6 +1,7 @@
 /*
  * sharer.h - the parameters of PostgreSQL that all nodes share: keeps them in this node's configuration, and has
  * PostgreSQL try new values before an operator's change is proposed. The same for the rules of pg_hba.conf.
+ * It also hands the manager what the nodes compare.
  */
 #ifndef RAFTMGR_DAEMON_SHARER_H
 #define RAFTMGR_DAEMON_SHARER_H
@@ -20,7 +21,9 @@ struct sharer {
     char problem[TEXT_SIZE];
     struct shared_parameter tried; /* the newest value that PostgreSQL has tried or is trying */
     bool trying;
-    char refusal[TEXT_SIZE]; /* why it was refused; "": it is accepted */
+    char refusal[TEXT_SIZE];  /* why it was refused; "": it is accepted */
+    struct value_check check; /* what a witness asks, or what a data node has answered */
+    int64_t asked_until_us;
 };
 
 /* Call after every turn of the manager. */

@@ -15,6 +15,11 @@
 #include "core/types.h"
 #include "pg/connections/pool.h"
 
+/* Keeps a superuser's session out of the server's log. */
+#define CONN_QUIET_SQL                                                                                                 \
+    "SET log_statement = none; SET log_duration = off; SET log_min_duration_statement = -1; "                          \
+    "SET log_min_duration_sample = -1; SET log_transaction_sample_rate = 0"
+
 struct conn;
 
 struct conn_target {

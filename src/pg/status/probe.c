@@ -43,9 +43,6 @@
 #define WAKE_AFTER_US (1 * INT64_C(1000000))
 #define WAKE_EVERY_MS 15
 #define DEFER_MS 2 /* the delay of a requested query, so that several requests count as one */
-#define QUIET_SQL                                                                                                      \
-    "SET log_statement = none; SET log_duration = off; SET log_min_duration_statement = -1; "                          \
-    "SET log_min_duration_sample = -1; SET log_transaction_sample_rate = 0"
 
 static void probe_check_server(struct probe *probe);
 
@@ -459,7 +456,7 @@ static void probe_new_opened(void *ctx, const struct conn_answer *answer)
     const char *superuser = answer->problem[0] ? NULL : PQparameterStatus(conn_pq(probe->new_conn), "is_superuser");
 
     if (superuser && strcmp(superuser, "on") == 0)
-        conn_query(probe->new_conn, QUIET_SQL, probe_attempt_ms(probe), probe_new_ready, probe);
+        conn_query(probe->new_conn, CONN_QUIET_SQL, probe_attempt_ms(probe), probe_new_ready, probe);
     else
         probe_new_ready(probe, answer);
 }

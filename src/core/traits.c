@@ -1,0 +1,167 @@
+/* traits.c - see traits.h. */
+#include "core/traits.h"
+
+#define DIGEST_BEGIN 2166136261U /* FNV-1a */
+#define DIGEST_PRIME 16777619U
+#define MORE ", ..."
+
+static uint32_t traits_digest(uint32_t digest, const char *text)
+{
+    for (; *text; text++)
+        digest = (digest ^ (uint8_t)*text) * DIGEST_PRIME;
+    return digest;
+}
+
+void traits_add(struct traits *traits, enum trait_kind kind, const char *name, const char *value)
+{
+    struct trait trait = { .digest = { traits_digest(DIGEST_BEGIN + kind, name), traits_digest(DIGEST_BEGIN, value) },
+                           .kind = kind };
+    uint32_t at = traits->count;
+
+    if (at == TRAITS_MAX)
+        return;
+    (void)text_copy(trait.name, sizeof trait.name, name);
+    for (; at > 0 && traits->list[at - 1].digest.key > trait.digest.key; at--)
+        traits->list[at] = traits->list[at - 1];
+    traits->list[at] = trait;
+    traits->count++;
+}
+
+void traits_add_name(char names[TRAITS_NAMES_SIZE], const char *name)
+{
+    size_t used = strlen(names);
+
+    if (used >= strlen(MORE) && strcmp(names + used - strlen(MORE), MORE) == 0)
+        return;
+    if (used == 0) {
+        (void)text_copy(names, TRAITS_NAMES_SIZE - strlen(MORE), name);
+        return;
+    }
+    (void)text_append(names, TRAITS_NAMES_SIZE, ", ");
+    (void)text_append(names, TRAITS_NAMES_SIZE,
+                      used + 2 + strlen(name) + sizeof MORE <= TRAITS_NAMES_SIZE ? name : "...");
+}
+
+void traits_report(const struct traits *traits, struct trait_report *ret_report)
+{
+    ret_report->surveys = true;
+    ret_report->round = traits->round;
+    ret_report->known = traits->known;
+    ret_report->count = traits->known ? traits->count : 0;
+    for (uint32_t i = 0; i < ret_report->count; i++)
+        ret_report->list[i] = traits->list[i].digest;
+}
+
+/* found: the other node has this trait, with another value. */
+static bool traits_matters(const struct trait *trait, bool primary, bool found)
+{
+    switch (trait->kind) {
+    case TRAIT_SETTING:
+        return primary || !found;
+    case TRAIT_EXTENSION:
+        return primary;
+    case TRAIT_ARCHIVER:
+        return primary && found && trait->digest.value == traits_digest(DIGEST_BEGIN, "t");
+    case TRAIT_COLLATION:
+    case TRAIT_LOGICAL:
+        return primary && found;
+    }
+    return false;
+}
+
+static void traits_tell(enum trait_kind kind, const char *names, const char *other, struct problems *problems)
+{
+    switch (kind) {
+    case TRAIT_SETTING:
+        problems_add(problems, PROBLEM_NOTE,
+                     "%s has other values of %s. \"rmctl config set --postgresql\" sets one on all nodes", other,
+                     names);
+        break;
+    case TRAIT_EXTENSION:
+        problems_add(
+            problems, PROBLEM_NOTE,
+            "%s lacks extensions of this host, or has other versions: %s. Install those that your databases use", other,
+            names);
+        break;
+    case TRAIT_COLLATION:
+        problems_add(
+            problems, PROBLEM_UNLIKE,
+            "%s has another collation version (%s), so its indexes on text may give wrong results: run the same "
+            "release of the operating system on all nodes",
+            other, names);
+        break;
+    case TRAIT_ARCHIVER:
+        problems_add(problems, PROBLEM_UNLIKE,
+                     "%s would archive no WAL as the primary: set archive_command or archive_library there, and reload",
+                     other);
+        break;
+    case TRAIT_LOGICAL:
+        problems_add(problems, PROBLEM_UNLIKE,
+                     "%s could not serve logical slots as the primary: set wal_level = logical there, and run \"rmctl "
+                     "restart %s\"",
+                     other, other);
+        break;
+    }
+}
+
+void traits_compare(const struct traits *own, bool primary, const struct trait_report *other, int32_t other_id,
+                    const char *other_name, struct problems *problems)
+{
+    char names[TRAIT_LOGICAL + 1][TRAITS_NAMES_SIZE] = { "" };
+    uint32_t before = problems->count;
+    uint32_t at = 0;
+
+    if (!own->known || !other->known)
+        return;
+    for (uint32_t i = 0; i < own->count; i++) {
+        const struct trait *trait = &own->list[i];
+        while (at < other->count && other->list[at].key < trait->digest.key)
+            at++;
+        bool found = at < other->count && other->list[at].key == trait->digest.key;
+        /* A full report may lack traits that the node has. */
+        bool differs = found ? other->list[at].value != trait->digest.value : other->count < TRAITS_MAX;
+        if (differs && traits_matters(trait, primary, found))
+            traits_add_name(names[trait->kind], trait->name);
+    }
+    for (enum trait_kind kind = TRAIT_SETTING; kind <= TRAIT_LOGICAL; kind++)
+        if (names[kind][0])
+            traits_tell(kind, names[kind], other_name, problems);
+    for (; before < problems->count; before++)
+        problems->list[before].node_id = other_id;
+}
+
+void traits_list_own(const struct traits *own, bool primary, bool synchronous, struct problems *problems)
+{
+    if (!own->known)
+        return;
+    if (own->locale_error[0])
+        problems_add(problems, PROBLEM_UNLIKE,
+                     "lacks the locale of a database, so no client can connect to that one: install the locale (%s)",
+                     own->locale_error);
+    if (own->limits[0])
+        problems_add(problems, PROBLEM_NOTE,
+                     "its next start lowers limits of PostgreSQL to those of raftmgrd: set %s by \"systemctl edit "
+                     "raftmgrd\", and restart raftmgrd",
+                     own->limits);
+    if (!primary)
+        return;
+    if (own->unlogged[0])
+        problems_add(
+            problems, PROBLEM_NOTE,
+            "a failover or switchover empties the unlogged tables and resets the unlogged sequences in database "
+            "%s. \"ALTER TABLE ... SET LOGGED\" keeps one",
+            own->unlogged);
+    if (synchronous && own->unconfirmed[0])
+        problems_add(problems, PROBLEM_NOTE,
+                     "a failover can lose acknowledged commits, because synchronous_commit is off or local for %s",
+                     own->unconfirmed);
+    if (synchronous && own->subscriptions[0])
+        problems_add(problems, PROBLEM_NOTE,
+                     "a failover can lose rows of the subscription %s for good: run \"ALTER SUBSCRIPTION ... SET "
+                     "(synchronous_commit = on)\"",
+                     own->subscriptions);
+    if (own->unanalyzed)
+        problems_add(problems, PROBLEM_NOTE,
+                     "autovacuum does not know the changes from before the promotion: run \"vacuumdb --all "
+                     "--analyze-only\"");
+}

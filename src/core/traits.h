@@ -1,0 +1,72 @@
+/*
+ * traits.h - what a server is to its applications beside its data: settings, extensions, sort order, archiving.
+ *
+ * None of this is replicated, so a standby may differ from the primary. A member reports only digests, since a value
+ * may be a secret. So the member that has a trait is the one that can name it. Hosts may differ on purpose: a
+ * difference is a problem only if it damages data or backups, and otherwise a note.
+ */
+#ifndef RAFTMGR_CORE_TRAITS_H
+#define RAFTMGR_CORE_TRAITS_H
+
+#include "core/problems.h"
+
+#define TRAITS_MAX 200
+#define TRAITS_NAMES_SIZE 112
+
+enum trait_kind {
+    TRAIT_SETTING,   /* of the configuration files, other than the default, and not one of a host */
+    TRAIT_EXTENSION, /* that is installed on the host, with its version */
+    TRAIT_COLLATION, /* the version of a library by which a database sorts */
+    TRAIT_ARCHIVER,  /* archive_mode is not off; the value says whether the command does something */
+    TRAIT_LOGICAL,   /* wal_level, on a standby, and on a primary with logical slots */
+};
+
+struct trait_digest {
+    uint32_t key; /* of kind and name */
+    uint32_t value;
+};
+
+struct trait {
+    struct trait_digest digest;
+    enum trait_kind kind;
+    char name[NAME_SIZE];
+};
+
+/* What a node knows of its own server. Each text is a list of names; "": there is none. */
+struct traits {
+    uint64_t round; /* of the switchover's trials, before which they were read */
+    bool known;
+    uint32_t count;
+    struct trait list[TRAITS_MAX]; /* by key */
+
+    char unlogged[TRAITS_NAMES_SIZE];      /* databases with unlogged tables or sequences */
+    char unconfirmed[TRAITS_NAMES_SIZE];   /* for which synchronous_commit is off or local */
+    char subscriptions[TRAITS_NAMES_SIZE]; /* likewise */
+    char limits[TRAITS_NAMES_SIZE];        /* of systemd, that are higher for the server than for raftmgrd */
+    char locale_error[TRAITS_NAMES_SIZE];  /* why the locale of a database cannot be loaded */
+    bool unanalyzed;                       /* primary: no ANALYZE has run since its promotion */
+};
+
+/* What it tells the others. */
+struct trait_report {
+    bool surveys; /* `round` follows the trials */
+    uint64_t round;
+    bool known;
+    uint32_t count;
+    struct trait_digest list[TRAITS_MAX];
+};
+
+/* Does nothing if the list is full. */
+void traits_add(struct traits *traits, enum trait_kind kind, const char *name, const char *value);
+/* Appends to one of the lists of names. One that is full ends with "...". */
+void traits_add_name(char names[TRAITS_NAMES_SIZE], const char *name);
+void traits_report(const struct traits *traits, struct trait_report *ret_report);
+
+/* A primary names its traits that a standby lacks. A standby names its settings that the other node, the primary,
+ * lacks. */
+void traits_compare(const struct traits *own, bool primary, const struct trait_report *other, int32_t other_id,
+                    const char *other_name, struct problems *problems);
+/* What this server shows by itself. synchronous: the cluster promises to lose no acknowledged commit. */
+void traits_list_own(const struct traits *own, bool primary, bool synchronous, struct problems *problems);
+
+#endif

@@ -1,0 +1,28 @@
+/* survey.h - reads the traits of the server (core/traits.h) every few seconds, over a connection of its own. */
+#ifndef RAFTMGR_PG_SURVEY_H
+#define RAFTMGR_PG_SURVEY_H
+
+#include "core/instance.h"
+#include "core/traits.h"
+#include "pg/connections/child.h"
+#include "pg/connections/conn.h"
+
+struct pg;
+
+struct survey {
+    struct traits traits; /* of the last survey that has ended */
+    enum pg_state state;  /* of the server that they are about, */
+    int64_t started_us;   /* and its start */
+    int64_t next_at_us;
+
+    /* Of the survey that is under way. */
+    int64_t begun_us; /* 0: there is none */
+    struct traits found;
+    unsigned step;
+    struct conn *conn;
+    struct child *child;
+};
+
+void survey_end(struct pg *pg);
+
+#endif

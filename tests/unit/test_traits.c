@@ -1,0 +1,100 @@
+/* test_traits.c - members name what differs between their servers, and only what harms data or backups is a problem. */
+#include "core/traits.h"
+#include "unit.h"
+
+static struct traits own;
+static struct traits other;
+static struct problems problems;
+
+static void begin(void)
+{
+    own = other = (struct traits){ .known = true };
+}
+
+static uint32_t compare(bool primary)
+{
+    struct trait_report report = { 0 };
+
+    problems.count = 0;
+    traits_report(&other, &report);
+    traits_compare(&own, primary, &report, 2, "db2", &problems);
+    return problems.count;
+}
+
+static void differences_have_their_weight(void)
+{
+    static const struct {
+        enum trait_kind kind;
+        const char *own;
+        const char *other; /* NULL: it lacks the trait */
+        bool primary;
+        enum problem_kind told; /* PROBLEM_OTHER: nothing is */
+    } rows[] = {
+        { TRAIT_SETTING, "1", "1", true, PROBLEM_OTHER },    { TRAIT_SETTING, "1", "2", true, PROBLEM_NOTE },
+        { TRAIT_SETTING, "1", NULL, true, PROBLEM_NOTE },    { TRAIT_SETTING, "1", "2", false, PROBLEM_OTHER },
+        { TRAIT_SETTING, "1", NULL, false, PROBLEM_NOTE },   { TRAIT_EXTENSION, "1", NULL, true, PROBLEM_NOTE },
+        { TRAIT_EXTENSION, "1", "2", true, PROBLEM_NOTE },   { TRAIT_EXTENSION, "1", NULL, false, PROBLEM_OTHER },
+        { TRAIT_COLLATION, "1", "2", true, PROBLEM_UNLIKE }, { TRAIT_COLLATION, "1", NULL, true, PROBLEM_OTHER },
+        { TRAIT_ARCHIVER, "t", "f", true, PROBLEM_UNLIKE },  { TRAIT_ARCHIVER, "f", "t", true, PROBLEM_OTHER },
+        { TRAIT_LOGICAL, "t", "f", true, PROBLEM_UNLIKE },   { TRAIT_LOGICAL, "f", "t", false, PROBLEM_OTHER },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        begin();
+        traits_add(&own, TRAIT_SETTING, "a", "1");
+        traits_add(&own, rows[i].kind, "name", rows[i].own);
+        if (rows[i].other)
+            traits_add(&other, rows[i].kind, "name", rows[i].other);
+        traits_add(&other, TRAIT_SETTING, "a", "1");
+        CU_ASSERT_EQUAL(compare(rows[i].primary), rows[i].told != PROBLEM_OTHER);
+        CU_ASSERT(problems.count == 0 || (problems.list[0].kind == rows[i].told && problems.list[0].node_id == 2));
+    }
+}
+
+static void many_differences_keep_their_remedy(void)
+{
+    char name[NAME_SIZE];
+
+    begin();
+    for (unsigned i = 0; i < TRAITS_MAX + 5; i++) {
+        (void)snprintf(name, sizeof name, "a_long_setting_%u", i);
+        traits_add(&own, TRAIT_SETTING, name, "1");
+    }
+    CU_ASSERT_EQUAL(compare(true), 1);
+    CU_ASSERT(strstr(problems.list[0].text, ", ...") && strstr(problems.list[0].text, "on all nodes"));
+}
+
+static void what_is_not_known_is_not_named(void)
+{
+    begin();
+    traits_add(&own, TRAIT_EXTENSION, "postgis", "3");
+    other.known = false;
+    CU_ASSERT_EQUAL(compare(true), 0);
+    other.known = true;
+    CU_ASSERT(compare(true) == 1 && strstr(problems.list[0].text, "postgis"));
+    while (other.count < TRAITS_MAX)
+        traits_add(&other, TRAIT_SETTING, "a", "1");
+    CU_ASSERT_EQUAL(compare(true), 0);
+}
+
+static void an_asynchronous_cluster_promises_no_commit(void)
+{
+    begin();
+    traits_add_name(own.unconfirmed, "role app");
+    traits_add_name(own.subscriptions, "feed");
+    problems.count = 0;
+    traits_list_own(&own, true, false, &problems);
+    traits_list_own(&own, false, true, &problems);
+    CU_ASSERT_EQUAL(problems.count, 0);
+    traits_list_own(&own, true, true, &problems);
+    CU_ASSERT_EQUAL(problems.count, 2);
+}
+
+static const struct unit_test tests[] = {
+    { "a difference is a problem, a note, or nothing", differences_have_their_weight },
+    { "a long list of names is cut before the remedy", many_differences_keep_their_remedy },
+    { "an unknown or full report lacks nothing", what_is_not_known_is_not_named },
+    { "synchronous_commit matters on the primary of a synchronous cluster",
+      an_asynchronous_cluster_promises_no_commit },
+};
+const struct unit_suite suite_traits = UNIT_SUITE("traits", tests);
