@@ -96,7 +96,10 @@ UNIT_BIN := $(BUILD)/bin/unit$(if $(T),-$(T))
 
 # The simulator runs the real core and the files of the daemon that reach the world through its ports alone.
 SIM_BIN := $(BUILD)/bin/raftmgr-sim
-SIM_OBJECTS = $(call tests,sim) $(MEMBER) $(CORE) $(BASE)
+# Its operator reads the real texts of status.
+SIM_VIEW := $(filter $(addprefix $(BUILD)/obj/,view/overview.o view/overview_%.o view/status.o view/notes.o \
+	view/repmgr_rows.o pg/connections/conninfo.o),$(SHELL_PARTS) $(PG))
+SIM_OBJECTS = $(call tests,sim) $(SIM_VIEW) $(MEMBER) $(CORE) $(BASE)
 
 # Each C file of the live tests, the demonstration and the measurements is a program of its own.
 HELPER_FILES := $(wildcard tests/live/*.c tests/demo/*.c tests/bench/*.c)
@@ -295,7 +298,7 @@ sim-bin: $(SIM_BIN)
 $(SIM_BIN): $(SIM_OBJECTS)
 	@mkdir -p $(@D)
 	$(call says,LD)
-	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^
+	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIB_PQ)
 
 # --- live tests, demonstration, measurements -------------------------------------------------------------------------
 

@@ -199,7 +199,30 @@ static void anew_switch_missing_off(struct host *host, const struct sight *sight
             world_trace(other, "operator: is switched off");
             anew_hold_host(other);
         }
+        /* The command asks for this if it was run on that host too. */
+        if (other != host && other->held && other->alone && host->world->advice.acts) {
+            world_trace(other, "operator: moves its state directory away");
+            other->wiped_raft_id = other->raft.raft_id;
+            other->raft.exists = other->joined = other->alone = false;
+            other->epoch = host->epoch;
+        }
     }
+}
+
+/* The power of the only other member returns by itself, and its network comes later. No operator can prevent that. */
+static void anew_let_boot(struct host *host, struct host *other)
+{
+    struct world *world = host->world;
+    int64_t off_us = rand_between(&world->anew.rand, SEC, 4 * SEC);
+    int64_t until_us = world->now_us + off_us + rand_between(&world->anew.rand, 0, 4 * SEC);
+
+    if (other->up || until_us >= world->heal_us)
+        return;
+    other->held = false;
+    world_put(other, AT_POWER, off_us, 0, 0);
+    for (uint32_t traffic = 0; traffic < TRAFFIC_COUNT; traffic++)
+        world->cut_until_us[host->index][other->index][traffic] =
+            world->cut_until_us[other->index][host->index][traffic] = until_us;
 }
 
 static void anew_promote(struct host *host, const struct sight *sight)
@@ -209,6 +232,8 @@ static void anew_promote(struct host *host, const struct sight *sight)
     if (!world->anew.errs && !misuse_is_under_way(world) && !world->story)
         anew_switch_missing_off(host, sight);
     world_trace(host, "operator: standby promote");
+    if (world->advice.acts && world->profile.hosts == 2)
+        anew_let_boot(host, &world->hosts[1 - host->index]);
     host->kept = host_wal(host);
     removal_leave_members(host, sight->cluster);
     /* A paused primary writes without a lease until its new daemon stops it. */

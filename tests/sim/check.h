@@ -13,6 +13,7 @@
  *   LIVE    after healing: no primary, a standby that does not stream, an open operation, no acknowledgement
  *   CALM    a healthy cluster replaces its primary
  *   ROLL    `rmctl restart --all` in a healthy cluster stalls, or takes two servers away at once (planned.c)
+ *   ADVICE  status names a command that is not known, is refused or changes nothing (advice.h)
  *   CLAIM   "one more failure: survivable" was not true (claim.c)
  *   STATE   two nodes differ after the same entry
  *   FORMAT  a newer format is written before every member can read it (versions.c)

@@ -268,6 +268,7 @@ void operator_moment(struct world *world)
         misuse_moment(world);
         versions_moment(world);
         planned_moment(world);
+        advice_moment(world);
     }
     if (!world->complete)
         operator_check_complete(world);

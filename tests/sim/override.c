@@ -220,19 +220,27 @@ static bool override_ask(const struct host *host, const struct situation *situat
     return obstacle == OVERRIDE_POSSIBLE;
 }
 
-void words_say(struct host *leader, enum command_kind kind, const struct member *member)
+bool words_say(struct host *leader, enum command_kind kind, const struct member *member)
 {
     struct world *world = leader->world;
     const struct situation *situation = override_look(leader);
     struct command command;
 
     if (!situation || !override_ask(leader, situation, kind, member, &command))
-        return;
+        return false;
     override_note_meaning(world, situation->cluster, kind, &command.override, situation->best->node_id);
     plant_word(world, &command.kind, &command.override);
     world_trace(leader, "operator: %s n%d, keeps %" PRIX64, command_name(command.kind), command.override.node_id,
                 command.override.position.at);
-    (void)operator_submit(leader, &command);
+    return operator_submit(leader, &command);
+}
+
+bool override_give_up_data(struct host *host, enum command_kind kind)
+{
+    const struct situation *situation = override_look(host);
+    const struct member *member = situation ? override_find_missing(host->world, situation) : NULL;
+
+    return (member || kind == COMMAND_ACCEPT_LOSS) && words_say(host, kind, member);
 }
 
 static void override_decide_data(struct world *world, struct host *leader)
@@ -246,13 +254,13 @@ static void override_decide_data(struct world *world, struct host *leader)
         return;
     int32_t best = situation->best->node_id;
     bool all = !member || leader->manager.leader_plan.why == WHY_NO_CANDIDATE || world_permille(world, 350);
-    words_say(leader, all ? COMMAND_ACCEPT_LOSS : COMMAND_WRITE_OFF, member);
+    (void)words_say(leader, all ? COMMAND_ACCEPT_LOSS : COMMAND_WRITE_OFF, member);
     /* The most advanced member was just shown to the operator. A failure at this moment is the worst case. */
     if (world_permille(world, 200))
         override_switch_off(world_host(world, best), override_draw_end(world, SEC, 10 * SEC));
 }
 
-void words_say_off(struct host *leader)
+bool words_say_off(struct host *leader)
 {
     struct world *world = leader->world;
     const struct situation *situation = override_look(leader);
@@ -260,15 +268,15 @@ void words_say_off(struct host *leader)
     struct command command;
 
     if (!member)
-        return;
+        return false;
     const struct host *host = world_host(world, member->node_id);
     bool replaced = host->wiped_raft_id == member->raft_id; /* the old machine is gone */
     if (host->up && !replaced && world->plant != PLANT_NOT_OFF)
-        return;
+        return false;
     if (!override_ask(leader, situation, COMMAND_HOST_OFF, member, &command))
-        return;
+        return false;
     world_trace(leader, "operator: n%d is off", member->node_id);
-    (void)operator_submit(leader, &command);
+    return operator_submit(leader, &command);
 }
 
 /*
@@ -278,7 +286,6 @@ void words_say_off(struct host *leader)
 static void override_start_alone(struct world *world, struct host *leader)
 {
     const struct cluster *cluster = &leader->manager.cluster;
-    struct command command = { .kind = COMMAND_POLICY, .policy = { cluster->policy, cluster->policy_version, { 0 } } };
 
     if (!world->healed || leader->manager.leader_plan.why != WHY_ALONE)
         return;
@@ -286,9 +293,9 @@ static void override_start_alone(struct world *world, struct host *leader)
     bool lost = world->seed >= FIRST_PLANNED_SEED && missing && override_data_is_lost(world, missing->node_id);
     if (!lost && !override_is_needed(world))
         return;
-    world_trace(leader, "operator: start_alone = yes");
-    command.policy.policy.start_alone = START_ALONE_YES;
-    (void)operator_submit(leader, &command);
+    world_trace(leader, "operator: failover start-alone");
+    manager_start_alone(&leader->manager, clock_of(leader));
+    host_turn(leader);
 }
 
 void override_moment(struct world *world)
@@ -300,7 +307,8 @@ void override_moment(struct world *world)
         override_start_alone(world, leader);
     /* Early faults may keep the cluster from ever becoming complete. After the repairs it needs its operator all the
      * same. */
-    if (!(world->profile.speaks || override_is_needed(world)) || !(world->complete || world->healed))
+    if (!(world->profile.speaks || override_is_needed(world) || (world->advice.commands > 0 && world->healed)) ||
+        !(world->complete || world->healed))
         return;
     if (world->overrides.next_us == 0)
         world->overrides.next_us = world->now_us + world_chance(world, SEC, 10 * SEC);
@@ -320,7 +328,7 @@ void override_moment(struct world *world)
         return;
     enum why why = leader->manager.leader_plan.why;
     if (why == WHY_WRITER_LIVE && leader->manager.cluster.pause != PAUSE_OFF)
-        words_say_off(leader);
+        (void)words_say_off(leader);
     else if ((why == WHY_REQUIREMENTS_UNMET || why == WHY_LESS_THAN_AGREED || why == WHY_NO_CANDIDATE) &&
              override_is_wanted(world, leader))
         override_decide_data(world, leader);

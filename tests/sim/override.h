@@ -28,10 +28,13 @@ struct override_said {
 };
 
 void override_moment(struct world *world);
-/* An operator agrees to what the leader shows: WRITE_OFF of this member, or ACCEPT_LOSS, where it does not matter. */
-void words_say(struct host *leader, enum command_kind kind, const struct member *member);
+/* An operator agrees to what the leader shows: WRITE_OFF of this member, or ACCEPT_LOSS, where it does not matter.
+ * False, here and below: it is refused. */
+bool words_say(struct host *leader, enum command_kind kind, const struct member *member);
 /* An operator says that the host of the replaced primary is off. */
-void words_say_off(struct host *leader);
+bool words_say_off(struct host *leader);
+/* Such an override on any host; WRITE_OFF is for one of the missing members. */
+bool override_give_up_data(struct host *host, enum command_kind kind);
 void override_committed(struct world *world, const struct command *command); /* it has taken effect */
 /* The newest override about data that took effect under this token; NULL: there is none. */
 const struct meant *override_under(const struct world *world, uint64_t token);

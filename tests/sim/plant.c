@@ -33,8 +33,13 @@ const char *plant_finders(enum plant plant)
 uint64_t plant_likely_seed(enum plant plant)
 {
     static const uint64_t seeds[PLANT_COUNT] = {
-        [PLANT_EARLY_REPORT] = 498, [PLANT_SHORT_MEMORY] = 345, [PLANT_MUTE_SWITCHOVER] = 669,
-        [PLANT_NO_SIGNAL] = 214,    [PLANT_NO_FLOOR] = 1091,    [PLANT_WIDE_WORD] = 177,
+        [PLANT_EARLY_REPORT] = 498,
+        [PLANT_SHORT_MEMORY] = 345,
+        [PLANT_MUTE_SWITCHOVER] = 669,
+        [PLANT_NO_SIGNAL] = 214,
+        [PLANT_NO_FLOOR] = 1091,
+        [PLANT_WIDE_WORD] = 177,
+        [PLANT_LASTING_ADVICE] = 151000585,
     };
 
     return seeds[plant] != 0 ? seeds[plant] : 1;
@@ -204,6 +209,15 @@ void plant_word(const struct world *world, enum command_kind *kind, struct comma
     }
     if (world->plant == PLANT_WIDE_WORD && *kind == COMMAND_WRITE_OFF)
         *kind = COMMAND_ACCEPT_LOSS;
+}
+
+const char *plant_advice(const struct world *world, const char *text)
+{
+    if (world->plant != PLANT_LASTING_ADVICE)
+        return text;
+    if (strcmp(text, "failover start-alone") == 0)
+        return "config set start_alone yes";
+    return strcmp(text, "config set start_alone ask") == 0 ? NULL : text;
 }
 
 bool plant_drops(struct host *host, const uint8_t *bytes, size_t length)

@@ -40,6 +40,7 @@
     PLANT(NO_FLOOR, "word-keeps-nothing", "G3", "a word does not say what is kept")                                    \
     PLANT(WIDE_WORD, "word-too-wide", "G3", "who writes one member off gives all up (R30)")                            \
     PLANT(HASTY_FORMAT, "hasty-format", "FORMAT", "a program that does not name itself passes for a new one")          \
+    PLANT(LASTING_ADVICE, "lasting-advice", "G1 G2 G3", "status advises start_alone = yes, and then is silent (R51)")  \
     PLANT(DOUBLE_VOTE, "double-vote", "RAFT", "a Raft server votes twice in a term")
 
 enum plant {
@@ -68,6 +69,8 @@ void plant_action(struct host *host, struct pg_action *action);
 void plant_look(struct host *host, struct pg_status *seen);
 /* An operator's override about data, just before it is submitted. */
 void plant_word(const struct world *world, enum command_kind *kind, struct command_override *override);
+/* A command that status names, as the operator reads it; NULL: it is not there. */
+const char *plant_advice(const struct world *world, const char *text);
 /* This proposal is lost. */
 bool plant_drops(struct host *host, const uint8_t *bytes, size_t length);
 

@@ -95,7 +95,7 @@ void removal_moment(struct world *world)
 {
     bool asks = !world->story && world->seed % REMOVALS_EVERY == 0 && world->complete;
 
-    if (!asks && world->check.epoch == 0)
+    if (!asks && world->check.epoch == 0 && world->advice.commands == 0)
         return;
     if (asks && !world->healed && world->check.reference.member_count == world->profile.hosts &&
         world_permille(world, 150))

@@ -258,7 +258,7 @@ static bool happen_loss_accepted(struct story *story, struct host *node)
     (void)node;
     if (!leader || !cluster_fenced(&leader->manager.cluster))
         return false;
-    words_say(leader, COMMAND_ACCEPT_LOSS, NULL);
+    (void)words_say(leader, COMMAND_ACCEPT_LOSS, NULL);
     return true;
 }
 
@@ -268,7 +268,7 @@ static bool happen_host_off(struct story *story, struct host *node)
 
     if (!leader || node->up || leader->manager.cluster.primary.node_id != node->node_id)
         return false;
-    words_say_off(leader);
+    (void)words_say_off(leader);
     return true;
 }
 
@@ -276,6 +276,12 @@ static bool happen_alone(struct story *story, struct host *node)
 {
     (void)story;
     return anew_go_on_alone(node);
+}
+
+static bool happen_advised(struct story *story, struct host *node)
+{
+    (void)story;
+    return advice_follow(node);
 }
 
 static bool happen_pause(struct story *story, enum pause_state pause)
@@ -362,6 +368,7 @@ static const struct {
     { "the operator accepts the loss", happen_loss_accepted },
     { "the operator confirms that the host of NODE is off", happen_host_off },
     { "the operator lets NODE go on alone", happen_alone },
+    { "the operator runs the command that status on NODE names", happen_advised },
     { "the operator pauses the cluster", happen_paused },
     { "the operator ends the pause", happen_unpaused },
     { "somebody promotes NODE by hand", happen_promoted_by_hand },

@@ -215,6 +215,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     misuse_draw(world);
     versions_draw(world);
     planned_draw(world);
+    advice_draw(world);
     agenda_clear(&world->agenda);
     world->free_count = SLOTS_MAX;
     for (uint32_t i = 0; i < SLOTS_MAX; i++)

@@ -6,6 +6,7 @@
 #define RAFTMGR_SIM_WORLD_H
 
 #include "absence.h"
+#include "advice.h"
 #include "agenda.h"
 #include "anew.h"
 #include "base/rand.h"
@@ -128,6 +129,7 @@ struct world {
     struct anew anew;
     struct misuse misuse;
     struct planned planned;
+    struct advice advice;
     struct versions versions;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
