@@ -249,6 +249,23 @@ static void overview_add_waiting_commits(struct overview *overview, const struct
                   requirement->k, confirming);
 }
 
+/* The founder's former synchronous standbys are no members, so only its own daemon sees them. */
+static void overview_add_inherited(struct overview *overview)
+{
+    const struct pg_status *pg = &manager_snapshot(overview->facts->manager).node->pg;
+    uint32_t confirming = 0;
+
+    if (!sync_set_is_inherited(overview->cluster) || pg->state != PG_PRIMARY || !pg->answering)
+        return;
+    for (uint32_t i = 0; i < pg->walsender_count; i++)
+        confirming += pg->walsenders[i].synchronous;
+    if (confirming < pg->conf.sync_count)
+        notes_add(
+            &overview->problems,
+            "commits wait for the standbys that this server had before raftmgr, and too few of them stream. Bring "
+            "them back, or register a standby. To go on without one, run \"rmctl config set durability async\"");
+}
+
 /* What an operator has chosen or done, and what may cost data later. */
 static void overview_add_risks(struct overview *overview)
 {
@@ -300,6 +317,7 @@ static void overview_add_problems(struct overview *overview, const struct leader
                   "too few standbys at other locations confirm commits, so the loss of the primary's location "
                   "could lose data");
     overview_add_waiting_commits(overview, plan);
+    overview_add_inherited(overview);
     if (cluster->pause == PAUSE_ENDING)
         notes_add(problems, "the pause ends as soon as the primary reports that its guard is armed");
     const struct sight sight = status_sight(facts);

@@ -155,8 +155,11 @@ static void member_problems(const struct status_facts *facts, const struct membe
         notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");
     if (primary && member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
         status_refuses_clients(facts->manager) && !assess_is_unheard(report))
-        notes_add(list, "refuses clients until enough synchronous standbys have the WAL that it recovered. If this "
-                        "lasts, bring a standby back, or run \"rmctl config set durability quorum\"");
+        notes_add(list,
+                  "refuses clients until enough synchronous standbys have the WAL that it recovered. If this "
+                  "lasts, bring a standby back%s",
+                  cluster->policy.durability == DURABILITY_STRICT ? ", or run \"rmctl config set durability quorum\""
+                                                                  : "");
     if (primary && cluster->pause == PAUSE_OFF && !status_leased(facts, NULL))
         notes_add(list, "has no valid lease");
 }

@@ -103,11 +103,14 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
     }
     if (!cluster_fenced(cluster))
         return;
-    if (plan->why == WHY_WRITER_LIVE && cluster->pause != PAUSE_OFF && from && !status_fresh(facts, from))
+    if (plan->why == WHY_WRITER_LIVE && cluster->pause != PAUSE_OFF && from && !status_fresh(facts, from)) {
         notes_add(list,
                   "failover was paused, so only %s itself can report that it has stopped; if its host is off for "
                   "sure, run: rmctl failover host-off %s",
                   from->name, from->name);
+        notes_add(list, "if %s was detached, and its PostgreSQL goes on, run \"rmctl detach\" on each other node",
+                  from->name);
+    }
     if (plan->why == WHY_LESS_THAN_AGREED || (plan->why == WHY_REQUIREMENTS_UNMET && (away || !plan->waiting[0])))
         notes_add(list, "if the missing nodes are lost for good, run \"rmctl failover accept-loss\" or \"rmctl "
                         "failover write-off NODE\": both first print what would be lost");

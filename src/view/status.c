@@ -113,6 +113,9 @@ enum writes status_writes(const struct status_facts *facts)
     }
     if (status_cut_off_us(facts) != 0 || !manager_snapshot(facts->manager).node->hello)
         return WRITES_UNKNOWN;
+    if (cluster_fenced(cluster) && cluster->pause != PAUSE_OFF && !cluster->operation.overrides.host_off &&
+        !status_fresh(facts, primary))
+        return WRITES_UNKNOWN;
     bool silent = cluster->primary.phase == PRIMARY_ACTIVE && !cluster_fenced(cluster) && !status_fresh(facts, primary);
     bool may_go_on =
         cluster->pause != PAUSE_OFF || status_leader_judges(facts) || status_primary_is_away(facts, primary);

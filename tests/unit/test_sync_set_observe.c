@@ -244,7 +244,30 @@ static void a_former_server_confirms_no_commit(void)
     CU_ASSERT(progress.settled == cluster.requirement_version);
 }
 
+static void the_founder_keeps_its_synchronous_standbys(void)
+{
+    static struct pg_status seen = {
+        .conf.sync_count = 3,
+        .walsender_count = 3,
+        .walsenders = { { .name = "a", .synchronous = true }, { .name = "b" }, { .name = "c", .synchronous = true } },
+    };
+    struct pg_conf conf = { 0 }, again = { 0 };
+
+    sync_set_inherit(&seen, &conf);
+    CU_ASSERT(conf.sync_count == 2 && conf.sync_name_count == 2);
+    CU_ASSERT_STRING_EQUAL(conf.sync_names[1], "c");
+    seen.walsender_count = 0;
+    sync_set_inherit(&seen, &again); /* commits would wait for ever */
+    CU_ASSERT_EQUAL(again.sync_count, 0);
+    seen.conf = conf;
+    seen.conf_present = true;
+    sync_set_inherit(&seen, &again); /* they have left after the adoption */
+    CU_ASSERT_EQUAL(again.sync_count, 2);
+    CU_ASSERT_STRING_EQUAL(again.sync_names[0], "a");
+}
+
 static const struct unit_test tests[] = {
+    { "the founder keeps its synchronous standbys", the_founder_keeps_its_synchronous_standbys },
     { "after an override the requirement is met anew", an_override_begins_anew },
     { "broken connections are forgotten", broken_connections_are_forgotten },
     { "only the newest requirement's settings show a change", only_the_newest_settings_show_a_change },

@@ -29,7 +29,8 @@ void migrate_print_plan(const struct migration *migration, const struct settings
     say(SAY_INFO, "would stop repmgrd on this host, and register this node as a %s of raftmgr",
         migrate_role_name(role));
     if (role == REPMGR_ROLE_PRIMARY && settings->policy.durability != DURABILITY_ASYNC)
-        say(SAY_INFO, "commits will wait for a standby as soon as one has moved; "
+        say(SAY_INFO, "commits will wait for a standby as soon as one has moved, and until then for the present "
+                      "synchronous standbys; "
                       "\"rmctl config set durability async\" changes that");
 }
 

@@ -6,6 +6,8 @@
  */
 #include "control/request.h"
 
+#include "core/assess/sync_set.h"
+
 #define PATIENCE_US 5000000 /* how long a primary may refuse connections before the request fails */
 
 enum primary_register_step { PRIMARY_REGISTER_BEGIN, PRIMARY_REGISTER_FOUNDED, PRIMARY_REGISTER_SCHEMA };
@@ -50,6 +52,28 @@ static bool primary_register_server_fits(struct request *request)
     return false;
 }
 
+/* What becomes of the server's own synchronous_standby_names. */
+static void primary_register_tell_standbys(struct request *request)
+{
+    const struct pg_status *seen = request->control->pg_status;
+    const struct policy *policy = &request->control->settings->policy;
+    struct pg_conf kept = { 0 };
+
+    if (seen->conf.sync_count == 0)
+        return;
+    sync_set_inherit(seen, &kept);
+    if (policy->durability == DURABILITY_ASYNC || kept.sync_count == 0) {
+        request_tell(request, "WARNING", "synchronous_standby_names is emptied, because %s",
+                     kept.sync_count == 0 ? "none of those standbys is connected" : "durability is async");
+        return;
+    }
+    request_tell(request, kept.sync_count > 1 || kept.sync_count < seen->conf.sync_count ? "WARNING" : "NOTICE",
+                 "commits go on waiting for %" PRIu32 " of the synchronous standbys that are connected now. When a "
+                 "standby is registered, only registered ones count, by the settings synchronous_count (%" PRIu32
+                 ") and durability. With quorum, commits go on when the last of them is lost; with strict, they wait",
+                 kept.sync_count, policy->synchronous_count);
+}
+
 static void primary_register_found(struct request *request)
 {
     struct primary_register *task = request->task;
@@ -64,6 +88,7 @@ static void primary_register_found(struct request *request)
     }
     if (!primary_register_server_fits(request))
         return;
+    primary_register_tell_standbys(request);
     if (task->dry_run) {
         request_answer(request, NULL);
         return;

@@ -187,6 +187,9 @@ static void promote_tell(struct request *request, const struct status_facts *fac
     request_tell(request, "INFO",
                  "keep raftmgrd off on a host that comes back until it can reach this node: \"systemctl disable "
                  "raftmgrd\"; then run \"rmctl standby register --force\" there");
+    request_tell(request, "INFO",
+                 "if you have promoted a missing node before, empty its state directory before its raftmgrd starts. "
+                 "Otherwise it may replace this node, and what this node has written is lost");
     promote_tell_risks(request, &cluster->policy);
     if (survivor->wal.timeline.no == 0)
         request_tell(request, "WARNING",

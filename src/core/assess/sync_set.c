@@ -172,7 +172,8 @@ bool sync_set_wanted(const struct cluster *cluster, const struct assessment *ass
     if (!assessment_report(assessment, cluster->primary.node_id) || !newest)
         return false;
     sync_set_choose(cluster, assessment, &requirement);
-    if (policy->durability == DURABILITY_STRICT && requirement.count < requirement.k)
+    /* With too few members, strict asks for all that there are, and never for fewer than before. */
+    if (policy->durability == DURABILITY_STRICT && requirement.count < requirement.k && requirement.count < newest->k)
         return false;
     if (requirement.k > requirement.count)
         requirement.k = requirement.count;
@@ -182,6 +183,11 @@ bool sync_set_wanted(const struct cluster *cluster, const struct assessment *ass
         return false;
     *ret_requirement = requirement;
     return true;
+}
+
+bool sync_set_is_inherited(const struct cluster *cluster)
+{
+    return cluster->requirement_version == 1 && cluster->policy.durability != DURABILITY_ASYNC;
 }
 
 static const struct member *walsender_member(const struct cluster *cluster, const struct walsender_status *walsender)
@@ -269,6 +275,8 @@ static bool progress_shown_by_all(struct sync_progress *progress, const struct c
     const struct requirement *older = cluster->requirement_count == REQUIREMENTS_MAX ? &cluster->requirements[0] : NULL;
     bool all = true;
 
+    if (sync_set_is_inherited(cluster))
+        return true; /* the requirement promises nothing */
     progress_forget_closed(progress, seen);
     for (uint32_t i = 0; i < seen->walsender_count; i++) {
         const struct walsender_status *walsender = &seen->walsenders[i];
@@ -340,6 +348,21 @@ void sync_set_observe(struct sync_progress *progress, const struct cluster *clus
     }
     if (newest->k == 0 || sync_set_count_flushed(cluster, newest, seen, progress->position) >= newest->k)
         progress->settled = newest->version;
+}
+
+void sync_set_inherit(const struct pg_status *seen, struct pg_conf *conf)
+{
+    if (seen->conf_present) {
+        conf->sync_count = seen->conf.sync_count;
+        conf->sync_name_count = seen->conf.sync_name_count;
+        memcpy(conf->sync_names, seen->conf.sync_names, sizeof conf->sync_names);
+        return;
+    }
+    conf->sync_name_count = 0;
+    for (uint32_t i = 0; i < seen->walsender_count && conf->sync_name_count < MEMBERS_MAX; i++)
+        if (seen->walsenders[i].synchronous && seen->conf.sync_count > 0)
+            (void)text_copy(conf->sync_names[conf->sync_name_count++], NAME_SIZE, seen->walsenders[i].name);
+    conf->sync_count = seen->conf.sync_count < conf->sync_name_count ? seen->conf.sync_count : conf->sync_name_count;
 }
 
 void sync_set_conf(const struct cluster *cluster, int32_t self_node_id, struct pg_conf *conf)

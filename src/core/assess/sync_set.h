@@ -72,4 +72,15 @@ bool sync_set_names_former(const struct cluster *cluster, const struct pg_status
 /* Fills in the synchronous standbys that this node's server must have in its settings: the newest {S, k}, as names. */
 void sync_set_conf(const struct cluster *cluster, int32_t self_node_id, struct pg_conf *conf);
 
+/*
+ * No member has been a synchronous standby since the founding. Until one is, the founder's server keeps the synchronous
+ * standbys that it had: they may be nodes that have not moved to raftmgr yet.
+ */
+bool sync_set_is_inherited(const struct cluster *cluster);
+/*
+ * Puts those into *conf. Before the server is adopted, they are the connected standbys that its own setting names, and
+ * seen->conf.sync_count says for how many a commit waits. Afterwards the settings file has them.
+ */
+void sync_set_inherit(const struct pg_status *seen, struct pg_conf *conf);
+
 #endif

@@ -57,6 +57,8 @@ void node_conf_detached(const struct node_turn *turn, struct pg_conf *conf)
     /* A replaced primary may be elected again, and then its recovery must not wait. */
     if (turn->cluster->primary.node_id != turn->view->node_id)
         conf->apply_delay_ms = turn->self->replication.apply_delay_ms;
+    else if (sync_set_is_inherited(turn->cluster))
+        sync_set_inherit(&turn->view->pg, conf);
 }
 
 static uint64_t mix_text(uint64_t mix, const char *text)

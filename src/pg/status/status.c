@@ -11,6 +11,7 @@
  */
 #include "pg/status/status.h"
 
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
@@ -453,6 +454,17 @@ static void pg_status_check_program(struct probe *probe)
         (void)text_print(pending + used, TEXT_SIZE - used, "%s%s", used ? " " : "", words);
 }
 
+/* For how many standbys a commit waits, by any value of synchronous_standby_names. Without a number, for one. */
+static uint32_t pg_status_count_awaited(const char *names)
+{
+    const char *list = strchr(names, '(');
+    const char *number = names + strcspn(names, "0123456789\"");
+
+    if (!names[strspn(names, " ")])
+        return 0;
+    return list && number < list && *number != '"' ? (uint32_t)strtoul(number, NULL, 10) : 1;
+}
+
 void pg_status_from_answer(struct probe *probe, const struct status_answer *answer, bool new_conn)
 {
     struct pg_status *status = &probe->status;
@@ -495,6 +507,8 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
         status->end_final = false;
         pg_status_set_timeline(probe, answer->inserting);
     }
+    if (!status->conf_present && !answer->in_recovery)
+        status->conf.sync_count = pg_status_count_awaited(answer->sync_names); /* for sync_set_inherit() */
     status->walsender_count = answer->walsender_count;
     memcpy(status->walsenders, answer->walsenders, sizeof status->walsenders);
     wal_watch_answer(&probe->wal_watch, probe->config, &answer->wal, status);

@@ -209,6 +209,31 @@ def pair_from_repmgr(stage, note):
     move_and_fail(cluster, note, lambda primary: primary.kill_postmaster())
 
 
+@scenario(durability=(), root=True, repmgr=True, witnesses=0, bare="repmgr makes the installation")
+def synchronous_from_repmgr(stage, _note):
+    """commits of a synchronous repmgr cluster wait for its standby while only the primary has moved"""
+    cluster, _ = begin(stage, witnesses=0)
+    first, second = cluster.nodes
+    first.sql("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'")
+    first.sql("SELECT pg_reload_conf()")
+
+    def synchronous():
+        return first.sql("SELECT application_name FROM pg_stat_replication WHERE sync_priority > 0") == [[second.name]]
+    wait_for("a synchronous standby", synchronous, FORWARD_S)
+    said = move(first)
+    if not synchronous():
+        raise Failure("the move of the primary has ended synchronous replication")
+    expect(said, "commits go on waiting for 1")
+    second.pg_ctl("stop", "-m", "fast")
+    first.rmctl("restart", timeout_s=FORWARD_S)
+    wait_for("status to say why commits wait", lambda: "before raftmgr" in first.status_text(), FORWARD_S)
+    cluster.start_plain(second)
+    wait_for("the standby to be synchronous again", synchronous, FORWARD_S)
+    cluster.share_secret()
+    move(second)
+    cluster.wait_settled()
+
+
 BAD_RECORDS = (  # node_name and conninfo as SQL, and what rmctl has to say
     ("'n''9'", "'host=db9'", "the name of node 9 in repmgr.nodes cannot be used"),
     (r"E'n9\npost_promote=INJECTED'", "'host=db9'", "the name of node 9 in repmgr.nodes cannot be used"),
