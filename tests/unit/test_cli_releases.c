@@ -69,7 +69,8 @@ static void overrides_have_both_names(void)
     expect_request("{\"command\":\"write_off\",\"protocol\":1,\"node_name\":\"node1\",\"confirm\":\"1234abcd\","
                    "\"word\":\"1234abcd\",\"dry_run\":false}");
     rmctl((const char *const[]){ RESULT("\"version\":1"), RESULT("\"committed\":true"), NULL },
-          (const char *const[]){ "failover", "host-off", "node1", "--is-off", "77", NULL });
+          (const char *const[]){ "failover", "host-off", "node1", "--is-off", "77", "--json", NULL });
+    CU_ASSERT_STRING_EQUAL(run.out, "{\n  \"committed\": true\n}\n");
     CU_ASSERT_PTR_NOT_NULL(strstr(run.request, "\"confirm\":\"77\""));
     CU_ASSERT_EQUAL(run.status, 0);
 }

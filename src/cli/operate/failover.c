@@ -79,8 +79,10 @@ int run_accept_loss(struct cli *cli, struct err *err)
 static int failover_ask_servers(struct cli *cli, bool of_primary, enum other_server refused, struct err *err)
 {
     AUTO(status) status = { 0 };
-    int failed = status_command(cli, &status, err);
+    int failed = cli_load_settings(cli, err);
 
+    if (!failed)
+        failed = status_ask(cli, &status, cli->hint, err);
     if (failed)
         return failed;
     EACH (member, status.members) {

@@ -90,7 +90,7 @@ static void detach_tell_members(struct cli *cli)
     struct err err = { 0 };
     json_t *result = NULL;
 
-    if (control_command(cli, "detach", NULL, CONTROL_WAIT_MS, &result, &err) < 0) {
+    if (control_ask(cli->settings.control_socket, "detach", NULL, CONTROL_WAIT_MS, &result, cli->hint, &err) < 0) {
         say(SAY_WARNING, "the other nodes do not learn that the primary is detached: %s", err.text);
         say(SAY_HINT, "do not run \"rmctl unpause\" there");
         cli->hint[0] = '\0';
