@@ -73,6 +73,8 @@ BASE := $(call objects,base) $(REPORTS)
 CORE := $(call objects,core)
 CONSENSUS := $(call objects,consensus)
 NET := $(call objects,net)
+# With these, the check of a configuration loads certificates and tries addresses.
+NET_CHECKS := $(addprefix $(BUILD)/obj/net/,tls.o certificate.o address.o)
 PG := $(call objects,pg)
 MEMBER := $(call objects,member)
 SHELL_PARTS := $(call objects,control) $(call objects,view) $(call objects,http)
@@ -162,10 +164,10 @@ $(BUILD)/bin/raftmgrd: $(DAEMON_MAIN) $(DAEMON) $(SHELL_PARTS) $(MEMBER) $(PG) $
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIBS_ALL)
 
-$(BUILD)/bin/rmctl: $(CLI_MAIN) $(CLI) $(PG) $(GUARD) $(CORE) $(BASE)
+$(BUILD)/bin/rmctl: $(CLI_MAIN) $(CLI) $(PG) $(NET_CHECKS) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $(@D)
 	$(call says,LD)
-	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIB_UV) $(LIB_PQ) $(LIB_JSON)
+	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIB_UV) $(LIB_PQ) $(LIB_JSON) $(LIB_TLS)
 
 # Static: the guard needs no library while memory is short, and half the memory.
 $(BUILD)/bin/raftmgr-guard: PIE := $(if $(SANITIZE),-no-pie,-static-pie)
@@ -305,10 +307,10 @@ $(SIM_BIN): $(SIM_OBJECTS)
 helpers: $(HELPERS)
 
 define helper_rule
-$(BUILD)/bin/$(basename $(notdir $(1))): $(patsubst tests/%.c,$(BUILD)/test/%.o,$(1)) $(PG) $(GUARD) $(CORE) $(BASE)
+$(BUILD)/bin/$(basename $(notdir $(1))): $(patsubst tests/%.c,$(BUILD)/test/%.o,$(1)) $(PG) $(NET_CHECKS) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $$(@D)
 	$$(call says,LD)
-	$$(Q)$$(CC) $$(LDFLAGS_ALL) -o $$@ $$^ $$(LIB_PQ) $$(LIB_JSON) $$(LIB_UV)
+	$$(Q)$$(CC) $$(LDFLAGS_ALL) -o $$@ $$^ $$(LIB_PQ) $$(LIB_JSON) $$(LIB_UV) $$(LIB_TLS)
 endef
 $(foreach file,$(HELPER_FILES),$(eval $(call helper_rule,$(file))))
 
@@ -437,6 +439,7 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 
 test-hosts: deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
 	HOSTS="$(HOSTS)" tests/packages/run $(BUILD)/raftmgr_$(VERSION)_*.deb
+	HOSTS="$(HOSTS)" tests/packages/quick-start $(BUILD)/raftmgr_$(VERSION)_*.deb
 
 dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 	@mkdir -p $(BUILD)

@@ -62,8 +62,9 @@ int secret_create(const char *path, struct err *err)
 }
 
 /* Checks that an open file may hold a secret. closed_to: the bits of its mode that are forbidden. */
-static int check_file(int fd, const char *what, const char *path, mode_t closed_to, uid_t user, struct err *err)
+static int check_file(int fd, const char *what, const char *path, mode_t closed_to, struct err *err)
 {
+    uid_t user = geteuid();
     struct stat found;
 
     if (fstat(fd, &found) < 0)
@@ -80,20 +81,15 @@ static int check_file(int fd, const char *what, const char *path, mode_t closed_
     return 0;
 }
 
-int secret_check_key_for(const char *path, uid_t user, struct err *err)
+int secret_check_key(const char *path, struct err *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
     if (fd < 0)
         return err_set_errno(err, errno, "could not open private key '%s'", path);
-    int failed = check_file(fd, "private key", path, 037, user, err);
+    int failed = check_file(fd, "private key", path, 037, err);
     (void)close(fd);
     return failed;
-}
-
-int secret_check_key(const char *path, struct err *err)
-{
-    return secret_check_key_for(path, geteuid(), err);
 }
 
 /* Removes blanks from both ends, checks the rest and copies it. */
@@ -122,7 +118,7 @@ static int take_text(const char *bytes, size_t length, const char *path, char *r
     return 0;
 }
 
-static int secret_read_for(const char *path, uid_t user, char *ret_text, struct err *err)
+int secret_read(const char *path, char *ret_text, struct err *err)
 {
     char bytes[2 * SECRET_TEXT_MAX];
     size_t length = 0;
@@ -135,7 +131,7 @@ static int secret_read_for(const char *path, uid_t user, char *ret_text, struct 
             err->code = ERR_CONFIG;
         return -(int)ERR_CONFIG;
     }
-    int failed = check_file(fd, "secret", path, 077, user, err);
+    int failed = check_file(fd, "secret", path, 077, err);
     while (!failed && length < sizeof bytes) {
         ssize_t got = read(fd, bytes + length, sizeof bytes - length);
         if (got < 0 && errno == EINTR)
@@ -150,19 +146,5 @@ static int secret_read_for(const char *path, uid_t user, char *ret_text, struct 
     if (!failed)
         failed = take_text(bytes, length, path, ret_text, err);
     secret_wipe(bytes, sizeof bytes);
-    return failed;
-}
-
-int secret_read(const char *path, char *ret_text, struct err *err)
-{
-    return secret_read_for(path, geteuid(), ret_text, err);
-}
-
-int secret_check_for(const char *path, uid_t user, struct err *err)
-{
-    char text[SECRET_TEXT_MAX];
-    int failed = secret_read_for(path, user, text, err);
-
-    secret_wipe(text, sizeof text);
     return failed;
 }

@@ -25,10 +25,6 @@ int secret_read(const char *path, char *ret_text, struct err *err);
  * PostgreSQL (ssl-cert). ERR_CONFIG, or ERR_SYSTEM when it cannot be opened. */
 int secret_check_key(const char *path, struct err *err);
 
-/* Whether these two would succeed for this user, who need not be ours. */
-int secret_check_for(const char *path, uid_t user, struct err *err);
-int secret_check_key_for(const char *path, uid_t user, struct err *err);
-
 /* Overwrites the text. The compiler cannot remove this step. */
 void secret_wipe(char *text, size_t size);
 

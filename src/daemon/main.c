@@ -233,6 +233,11 @@ static int read_arguments(int argc, char **argv, const char **ret_path, bool *re
     return -1;
 }
 
+static void main_print_remark(const char *text)
+{
+    (void)fprintf(stderr, "WARNING: %s\n", text);
+}
+
 /* Prints what is wrong. check: also what would only stop the daemon later, or keep it from its PostgreSQL. */
 static int main_load_settings(struct daemon *daemon, const char *path, bool check, struct err *err)
 {
@@ -248,8 +253,8 @@ static int main_load_settings(struct daemon *daemon, const char *path, bool chec
     if (reads_literally)
         (void)fputs("WARNING: this node is a member, so raftmgrd starts all the same, and takes the file literally\n",
                     stderr);
-    failed =
-        check ? node_config_check_files(&daemon->settings, err) : required_files_of_members(&daemon->settings, err);
+    failed = check ? node_config_check_host(&daemon->settings, main_print_remark, err)
+                   : required_files_of_members(&daemon->settings, err);
     /* A member still votes while PostgreSQL cannot be reached. */
     if (failed || (!check && required_files_of_conninfo(&daemon->settings, err) < 0))
         (void)fprintf(stderr, "ERROR: %s\n", err->text);

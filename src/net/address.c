@@ -82,7 +82,7 @@ static int address_listen_on(const struct addrinfo *at, int backlog)
     (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (at->ai_family == AF_INET6) /* [::] must accept IPv4 connections too */
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
-    if (bind(fd, at->ai_addr, at->ai_addrlen) < 0 || listen(fd, backlog) < 0) {
+    if (bind(fd, at->ai_addr, at->ai_addrlen) < 0 || (backlog >= 0 && listen(fd, backlog) < 0)) {
         int number = errno;
         (void)close(fd);
         return -number;
@@ -101,6 +101,7 @@ static const char *address_of_all(void)
     return "::";
 }
 
+/* A backlog below 0 only binds, and to any port. */
 int address_listen(const char *text, int backlog, struct err *err)
 {
     const struct addrinfo hints = { .ai_flags = AI_PASSIVE | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM };
@@ -113,7 +114,7 @@ int address_listen(const char *text, int backlog, struct err *err)
         return failed;
     if (strcmp(address.host, "*") == 0)
         (void)text_copy(address.host, sizeof address.host, address_of_all());
-    int looked_up = getaddrinfo(address.host, address.port, &hints, &found);
+    int looked_up = getaddrinfo(address.host, backlog < 0 ? "0" : address.port, &hints, &found);
     if (looked_up)
         return err_set(err, ERR_CONFIG, "could not look '%s' up to listen on: %s", address.host,
                        gai_strerror(looked_up));
@@ -121,4 +122,13 @@ int address_listen(const char *text, int backlog, struct err *err)
         fd = address_listen_on(at, backlog);
     freeaddrinfo(found);
     return fd < 0 ? err_set_errno(err, -fd, "could not listen on '%s'", text) : fd;
+}
+
+int address_check_listen(const char *text, struct err *err)
+{
+    int fd = address_listen(text, -1, err);
+
+    if (fd >= 0)
+        (void)close(fd);
+    return fd < 0 ? fd : 0;
 }

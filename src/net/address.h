@@ -23,6 +23,8 @@ bool address_literal(const struct address *address, struct sockaddr_storage *ret
 /* Returns a socket that listens on host:port, which the caller closes, or a negative code: ERR_CONFIG, ERR_SYSTEM. A
  * host name is looked up, which may block. The host * stands for all addresses of this host. */
 int address_listen(const char *text, int backlog, struct err *err);
+/* The same errors, except for that of the port, which a running daemon has. It takes no connection. */
+int address_check_listen(const char *text, struct err *err);
 
 /* Writes host:port of a socket address. */
 void address_text(const struct sockaddr *socket, socklen_t length, char *text, size_t size);

@@ -193,6 +193,21 @@ int tls_init(struct tls *tls, const struct net_config *config, struct err *err)
     return failed;
 }
 
+int tls_check(const struct net_config *config, struct err *ret_remark, struct err *err)
+{
+    struct tls tls;
+
+    int failed = tls_init(&tls, config, err);
+    if (failed)
+        return failed;
+    if (!tls.by_secret)
+        failed = certificate_check(tls.dialler, config->cert_file, err);
+    if (!tls.by_secret && !failed)
+        (void)certificate_check_end(tls.dialler, config->cert_file, ret_remark);
+    tls_release(&tls);
+    return failed;
+}
+
 int tls_load_certificate(struct tls *tls, const struct net_config *config, struct err *err)
 {
     struct tls fresh;

@@ -29,6 +29,10 @@ int tls_init(struct tls *tls, const struct net_config *config, struct err *err);
  * file is bad, or other members would refuse the certificate. Then *tls is unchanged. */
 int tls_load_certificate(struct tls *tls, const struct net_config *config, struct err *err);
 /* Accepts zeroed storage. */
+/* Loads the secret or the certificates, and forgets them. ERR_CONFIG, also if members would refuse the certificate.
+ * *ret_remark is set if the certificate ends soon. */
+int tls_check(const struct net_config *config, struct err *ret_remark, struct err *err);
+
 void tls_release(struct tls *tls);
 
 /* A session on a connected, non-blocking socket. NULL when memory ran out. */

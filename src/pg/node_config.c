@@ -3,11 +3,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
-
-#include "base/secret.h"
-#include "pg/connections/required_files.h"
 
 int node_config_path(const char *given, char *ret_path, struct err *err)
 {
@@ -43,29 +39,4 @@ bool node_config_read_literally(const char *path, struct settings *ret)
     free(reader);
     (void)snprintf(member, sizeof member, "%s/member", ret->state_directory);
     return read && (access(member, F_OK) == 0 || errno == EACCES);
-}
-
-/* raftmgrd's user owns the state directory. Before there is one, it is taken to be the owner of the file. */
-static int node_config_check_secret(const struct settings *settings, const char *path,
-                                    int (*check)(const char *path, uid_t user, struct err *err), struct err *err)
-{
-    struct stat found;
-
-    if (!path[0])
-        return 0;
-    bool known = stat(settings->state_directory, &found) == 0 && found.st_uid != 0;
-    if (access(path, R_OK) < 0 && !(known && found.st_uid == geteuid()))
-        return 0;
-    return check(path, known || stat(path, &found) == 0 ? found.st_uid : geteuid(), err);
-}
-
-int node_config_check_files(const struct settings *settings, struct err *err)
-{
-    int failed = required_files_of_members(settings, err);
-
-    if (!failed)
-        failed = node_config_check_secret(settings, settings->secret_file, secret_check_for, err);
-    if (!failed)
-        failed = node_config_check_secret(settings, settings->tls_key_file, secret_check_key_for, err);
-    return failed ? failed : required_files_of_conninfo(settings, err);
 }

@@ -18,8 +18,11 @@ int node_config_read(const char *path, struct settings *ret, struct settings_rea
  */
 bool node_config_read_literally(const char *path, struct settings *ret);
 
-/* What raftmgrd would miss or refuse on this host: the secret, certificates, conninfo and its files. ERR_CONFIG. What
- * this user may not read passes, unless the user owns the state directory. */
-int node_config_check_files(const struct settings *settings, struct err *err);
+/*
+ * What raftmgrd would miss or refuse on this host: the secret, certificates, its address, its directories, conninfo and
+ * PostgreSQL's programs. ERR_CONFIG. remark() gets what keeps no daemon from starting, and what this user cannot check.
+ * Root becomes the user of raftmgrd, for good.
+ */
+int node_config_check_host(const struct settings *settings, void (*remark)(const char *text), struct err *err);
 
 #endif

@@ -4,6 +4,7 @@
  */
 #include <sys/stat.h>
 
+#include "certificates.h"
 #include "played_daemon.h"
 
 #define SERVER "node_id=2\nnode_name=node2\nconninfo='host=h'\ndata_directory='/nowhere/d'\n"
@@ -20,8 +21,9 @@ static void put_config(const char *name, const char *more)
 {
     static char text[16384];
 
-    (void)snprintf(text, sizeof text, SERVER "peer_advertise='h:1'\nsecret_file='%s'\nstate_directory='%s'\n%s",
-                   path_of("secret"), path_of("state"), more);
+    (void)snprintf(text, sizeof text,
+                   SERVER "peer_advertise='h:1'\nsecret_file='%s'\nstate_directory='%s'\n%s\nruntime_directory='%s'\n",
+                   path_of("secret"), path_of("state"), more, path_of("run"));
     put_file(name, text, 0600);
     put_file("secret", SECRET "\n", 0600);
 }
@@ -86,6 +88,47 @@ static void the_secret_is_read(void)
         CU_ASSERT_EQUAL(run.status, rows[i].status);
         PRINTS(rows[i].status ? path_of("secret") : "is valid");
     }
+}
+
+/* The lines of a node with a certificate, and with this key. */
+static void check_certificate(const char *key, int status, const char *said)
+{
+    char lines[4096];
+
+    (void)snprintf(lines, sizeof lines, "secret_file=''\ntls_cert_file='%s'\n", path_of("node.crt"));
+    (void)snprintf(lines + strlen(lines), sizeof lines - strlen(lines), "tls_key_file='%s'\ntls_ca_file='%s'",
+                   path_of(key), path_of("ca.crt"));
+    check(lines, status, said);
+}
+
+static void certificates_are_loaded(void)
+{
+    char directory[PATH_SIZE];
+
+    (void)text_copy(directory, sizeof directory, path_of("."));
+    certificate_make(directory, "ca", "ca", -400, 400);
+    certificate_make(directory, "other", "other", -400, 400);
+    certificate_make(directory, "node", "ca", -1, 300);
+    check_certificate("node.key", 0, "is valid");
+    check_certificate("other.key", 1, "could not use private key");
+    certificate_make(directory, "node", "ca", -300, 3);
+    check_certificate("node.key", 0, "WARNING: ");
+    certificate_make(directory, "node", "ca", -300, -1);
+    check_certificate("node.key", 1, "node.crt");
+    certificate_make(directory, "node", "other", -1, 300);
+    check_certificate("node.key", 1, "node.crt");
+    put_file("node.crt", "no certificate\n", 0600);
+    check_certificate("node.key", 1, "could not use certificate");
+}
+
+static void the_host_is_tried(void)
+{
+    check("peer_listen = '192.0.2.1:7654'", 1, "peer_listen: could not listen");
+    check("http_listen = '192.0.2.1:8008'", 0, "WARNING: http_listen: could not listen");
+    check("state_directory = '/nowhere/state'", 1, "cannot write or make state_directory");
+    check("log_file = '/nowhere/daemon.log'", 1, "cannot write or make log_file");
+    check("pg_bindir = '/nowhere/bin'", 1, "there is no pg_ctl");
+    check("passfile = '/nowhere/pgpass'", 0, "WARNING: passfile '/nowhere/pgpass' is not used");
 }
 
 static void files_of_repmgr(void)
@@ -153,6 +196,8 @@ static const struct unit_test tests[] = {
     { "a value that is hardly meant is an error with its line", doubtful_values },
     { "ordinary values are accepted", ordinary_values },
     { "a secret that raftmgrd would refuse is an error", the_secret_is_read },
+    { "certificates and keys are loaded, and judged as members judge them", certificates_are_loaded },
+    { "addresses, directories and programs of this host are tried", the_host_is_tried },
     { "a repmgr.conf passes if it can be migrated", files_of_repmgr },
     { "included files are looked for beside a link", includes_lie_beside_the_link },
     { "a file is read up to the limit only", an_endless_file },

@@ -1,5 +1,6 @@
 /* config_check.c - rmctl config check: errors of a configuration file, and what becomes of repmgr's parameters. */
 #include "cli/repmgr.h"
+#include "cli/say.h"
 #include "cli/setup/migrate.h"
 #include "pg/connections/conninfo.h"
 #include "pg/node_config.h"
@@ -76,6 +77,11 @@ static int config_check_accept(void *context, const struct ini_entry *entry, str
     return 0;
 }
 
+static void config_check_remark(const char *text)
+{
+    say(SAY_WARNING, "%s", text);
+}
+
 /* Returns the verdict. *ret_well: it is a good one. */
 static const char *config_check_judge(struct cli *cli, struct config_check *check, bool *ret_well)
 {
@@ -92,7 +98,7 @@ static const char *config_check_judge(struct cli *cli, struct config_check *chec
         return "this configuration has an error. A member's raftmgrd starts with it all the same, and may misread it";
     if (failed || (check->repmgrs && conninfo_read(cli->settings.conninfo, &facts, &check->problem) < 0))
         return "raftmgrd refuses this configuration";
-    if (!check->repmgrs && node_config_check_files(&cli->settings, &check->problem) < 0)
+    if (!check->repmgrs && node_config_check_host(&cli->settings, config_check_remark, &check->problem) < 0)
         return "raftmgrd cannot work with this configuration on this host";
     *ret_well = true;
     return check->repmgrs

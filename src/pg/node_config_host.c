@@ -1,0 +1,138 @@
+/* node_config_host.c - tries on this host what raftmgrd would do with its settings at a start. See node_config.h. */
+#include <errno.h>
+#include <grp.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "base/writable.h"
+#include "net/address.h"
+#include "net/tls.h"
+#include "pg/connections/programs.h"
+#include "pg/connections/required_files.h"
+#include "pg/node_config.h"
+
+typedef void remark_fn(const char *text);
+
+/* A daemon that has run has left a file. Before that, its user is the owner of what it needs. */
+static uid_t host_find_user(const struct settings *settings)
+{
+    const char *const owned[] = { settings->node_kind == NODE_DATA ? settings->data_directory : "",
+                                  settings->state_directory, settings->secret_file, settings->tls_key_file };
+    char member[PATH_SIZE + 16];
+    struct stat found;
+
+    (void)snprintf(member, sizeof member, "%s/member", settings->state_directory);
+    if (lstat(member, &found) == 0 && (found.st_uid != 0 || settings->node_kind != NODE_DATA))
+        return found.st_uid;
+    for (size_t i = 0; i < ARRAY_LEN(owned); i++)
+        if (stat(owned[i], &found) == 0 && found.st_uid != 0)
+            return found.st_uid;
+    return geteuid();
+}
+
+static int host_become(uid_t user, struct err *err)
+{
+    const struct passwd *entry = getpwuid(user);
+    gid_t group = entry ? entry->pw_gid : (gid_t)user;
+
+    if ((entry ? initgroups(entry->pw_name, group) : setgroups(0, NULL)) < 0 || setresgid(group, group, group) < 0 ||
+        setresuid(user, user, user) < 0)
+        return err_set_errno(err, errno, "could not become user %u", (unsigned)user);
+    return 0;
+}
+
+static int host_check_net(const struct settings *settings, remark_fn *remark, struct err *err)
+{
+    const struct net_config config = {
+        .secret_file = settings->secret_file[0] ? settings->secret_file : NULL,
+        .cert_file = settings->tls_cert_file[0] ? settings->tls_cert_file : NULL,
+        .key_file = settings->tls_key_file[0] ? settings->tls_key_file : NULL,
+        .ca_file = settings->tls_ca_file[0] ? settings->tls_ca_file : NULL,
+    };
+    struct err noted = { .code = ERR_OK };
+
+    int failed = tls_check(&config, &noted, err);
+    if (noted.code != ERR_OK)
+        remark(noted.text);
+    if (settings->http_listen[0] && address_check_listen(settings->http_listen, &noted) < 0) {
+        (void)err_wrap(&noted, "http_listen");
+        remark(noted.text);
+    }
+    if (!failed && address_check_listen(settings->peer_listen, err) < 0)
+        return err_wrap(err, "peer_listen");
+    return failed;
+}
+
+static int host_check_places(const struct settings *settings, struct err *err)
+{
+    bool socket_apart =
+        strncmp(settings->control_socket, settings->runtime_directory, strlen(settings->runtime_directory)) != 0;
+    const char *const places[][2] = {
+        { "state_directory", settings->state_directory },
+        { "runtime_directory", settings->runtime_directory },
+        { "control_socket", socket_apart ? settings->control_socket : "" },
+        { "log_file", settings->log_file },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(places); i++)
+        if (places[i][1][0] && !writable_path(places[i][1], false))
+            return err_set(err, ERR_CONFIG, "the user of raftmgrd (%u) cannot write or make %s '%s'",
+                           (unsigned)geteuid(), places[i][0], places[i][1]);
+    return 0;
+}
+
+static int host_check_server(const struct settings *settings, remark_fn *remark, struct err *err)
+{
+    char bindir[PATH_SIZE];
+    char text[ERR_TEXT_MAX];
+    unsigned major = 0;
+    struct stat found;
+
+    if (settings->passfile[0] && (stat(settings->passfile, &found) < 0 || found.st_mode & (S_IRWXG | S_IRWXO) ||
+                                  access(settings->passfile, R_OK) < 0)) {
+        (void)text_print(
+            text, sizeof text,
+            "passfile '%s' is not used: it must exist, have the mode 0600, and belong to the user of raftmgrd",
+            settings->passfile);
+        remark(text);
+    }
+    if (stat(settings->data_directory, &found) == 0 && (found.st_uid != geteuid() || found.st_uid == 0))
+        return err_set(err, ERR_CONFIG, "data directory '%s' must belong to the user of raftmgrd, which is not root",
+                       settings->data_directory);
+    int failed = programs_find(settings->pg_bindir, settings->data_directory, bindir, err);
+    if (failed || geteuid() == 0) /* root runs no program that the file names */
+        return failed;
+    failed = programs_version(bindir, &major, err);
+    return failed ? failed : programs_match(settings->data_directory, bindir, major, err);
+}
+
+static int host_check_as_user(const struct settings *settings, remark_fn *remark, struct err *err)
+{
+    uid_t user = host_find_user(settings);
+
+    if (user != geteuid() && geteuid() != 0) {
+        remark("only root and the user of raftmgrd can check its secret, certificates, directories and programs");
+        return 0;
+    }
+    int failed = user == geteuid() ? 0 : host_become(user, err);
+    if (!failed)
+        failed = host_check_net(settings, remark, err);
+    if (!failed)
+        failed = host_check_places(settings, err);
+    return failed || settings->node_kind != NODE_DATA ? failed : host_check_server(settings, remark, err);
+}
+
+int node_config_check_host(const struct settings *settings, void (*remark)(const char *text), struct err *err)
+{
+    int failed = required_files_of_members(settings, err);
+
+    if (!failed)
+        failed = required_files_of_conninfo(settings, err);
+    if (!failed)
+        failed = host_check_as_user(settings, remark, err);
+    if (failed)
+        err->code = ERR_CONFIG;
+    return failed ? -(int)ERR_CONFIG : 0;
+}
