@@ -56,5 +56,7 @@ int clone_call_copy(struct clone_call *call, struct err *err);
 int clone_call_check_rights(const struct clone_call *call, struct err *err);
 /* ERR_REFUSED with a hint, if this user cannot write to the directory or make it. */
 int clone_call_check_writable(const struct clone_call *call, const char *directory, struct err *err);
+/* The program that copies is there, and its options are understood. */
+int clone_call_check_program(const struct clone_call *call, struct err *err);
 
 #endif

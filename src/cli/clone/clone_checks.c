@@ -1,8 +1,10 @@
 /* clone_checks.c - checks before a clone, with repmgr's words. See clone_call.h. */
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "base/writable.h"
 #include "cli/clone/clone_call.h"
 #include "cli/say.h"
@@ -84,6 +86,35 @@ int clone_call_check_rights(const struct clone_call *call, struct err *err)
     for (unsigned i = 0; i < call->places.outside_count && !failed; i++)
         failed = clone_call_check_writable(call, call->places.outside[i].path, err);
     return failed;
+}
+
+/* The file of the server's environment may set another PATH, so with such a file any name passes. */
+static bool clone_checks_finds(const struct clone_call *call, const char *program)
+{
+    char path[2 * PATH_SIZE];
+    const char *at = getenv("PATH");
+
+    if (strchr(program, '/'))
+        return access(program, X_OK) == 0;
+    if (!at || file_exists(call->options.environment_file))
+        return true;
+    for (; *at; at += strcspn(at, ":"), at += *at == ':') {
+        (void)text_print(path, sizeof path, "%.*s/%s", (int)strcspn(at, ":"), at, program);
+        if (access(path, X_OK) == 0)
+            return true;
+    }
+    return false;
+}
+
+int clone_call_check_program(const struct clone_call *call, struct err *err)
+{
+    struct clone_command command;
+
+    int failed = clone_command_make(&command, &call->options, err);
+    if (failed || clone_checks_finds(call, command.words.items[0]))
+        return failed;
+    return err_set(err, ERR_COMMAND, "the program '%s', which would make the copy, is missing or cannot be run",
+                   command.words.items[0]);
 }
 
 /* If no directory is set, uses the programs of the source's major version. */

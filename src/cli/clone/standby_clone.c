@@ -106,6 +106,8 @@ int run_standby_clone(struct cli *cli, struct err *err)
         failed = clone_places_check(&call->places, &call->config, err);
     if (!failed)
         failed = clone_call_check_rights(call, err);
+    if (!failed && !cli->options.conf_only)
+        failed = clone_call_check_program(call, err);
     if (!failed && !call->offline)
         failed = clone_call_check_config(call, err);
     if (!failed)

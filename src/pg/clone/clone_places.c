@@ -76,7 +76,8 @@ int clone_places_add(struct clone_places *places, const char *row, const char *m
         return 0;
     }
     if (places->outside_count == CLONE_OUTSIDE_MAX)
-        return err_set(err, ERR_REFUSED, "the source has more than %d tablespaces", CLONE_OUTSIDE_MAX - 1);
+        return err_set(err, ERR_REFUSED, "a clone takes %d tablespaces, a WAL directory included: the source has more",
+                       CLONE_OUTSIDE_MAX);
     struct clone_outside *outside = &places->outside[places->outside_count++];
     outside->bytes = bytes;
     outside->own = false;

@@ -85,6 +85,8 @@ static void event_table_copy_text(char *to, size_t size, const char *text, const
             to[used] = text[used];
     }
     to[used] = '\0';
+    if (text[used])
+        memcpy(to + size - sizeof "...", "...", sizeof "...");
 }
 
 int event_table_read(const char *conninfo, const char *passfile, const struct event_table_filter *filter,

@@ -31,6 +31,11 @@ def quick_start(stage, _note):
     cluster.initdb(first)
     cluster.begin(first)
     refuse_a_foreign_directory(cluster, second)
+    for command in ("/nowhere/restore %d", "no-such-restore %d"):
+        second.configure(join=[first], clone_command=command, restore_command="false")
+        if "is missing" not in cluster.clone(second, first, "--dry-run", check=False).stderr:
+            raise Failure(f"a dry run passes the clone_command {command}")
+    second.configure(join=[first], clone_command=None, restore_command=None)
     cluster.clone(second, first, "--fast-checkpoint")
     cluster.start_plain(second)
     wait_for("the standby to stream", lambda: second.sql(RECEIVES), PATIENCE_S, 0.2)
