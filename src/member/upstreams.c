@@ -113,11 +113,14 @@ void manager_tried_upstream(struct manager *manager, const char *reason, int64_t
 
 void manager_list_refusals(const struct manager *manager, struct problems *problems)
 {
+    /* A switchover may not wait for the second failure of a slow round. */
+    uint32_t told = manager->upstreams.done != manager->upstreams.begun ? 1 : FAILURES_TOLD;
+
     for (uint32_t i = 0; i < manager->cluster.member_count; i++) {
         const struct member *member = &manager->cluster.members[i];
         const struct upstream_failure *failure = &manager->upstreams.failures[i];
         uint32_t before = problems->count;
-        if (failure->count < FAILURES_TOLD || failure->node_id != member->node_id)
+        if (failure->count < told || failure->node_id != member->node_id)
             continue;
         if (upstream_is_own(manager, member->node_id)) {
             problems_add(problems, PROBLEM_OTHER, "streams from %s, but could not connect to it again: %s",

@@ -93,6 +93,18 @@ static void a_refusal_is_told_when_it_lasts(void)
     CU_ASSERT_EQUAL(refusals()->count, 0);
 }
 
+static void one_refusal_counts_while_a_switchover_waits(void)
+{
+    begin();
+    (void)manager_ask_for_trials(&world.manager);
+    pass(0);
+    expect_trial(B, "no entry");
+    CU_ASSERT_PTR_NOT_NULL(problems_upstream(refusals(), B));
+    pass(1);
+    expect_trial(B, "");
+    CU_ASSERT_EQUAL(refusals()->count, 0);
+}
+
 /* Its server is down, say. There is another message for that. */
 static void nothing_is_known_of_a_silent_member(void)
 {
@@ -148,6 +160,7 @@ static const struct unit_test tests[] = {
     { "a refusal is told when it lasts, until the node is admitted", a_refusal_is_told_when_it_lasts },
     { "nothing is known of a member that is silent", nothing_is_known_of_a_silent_member },
     { "a refusal stays with its node when a member is removed", a_refusal_stays_with_its_node },
+    { "one refusal counts while a switchover waits", one_refusal_counts_while_a_switchover_waits },
     { "a standby seldom tries the server that it streams from", a_standby_seldom_tries_its_own_upstream },
 };
 
