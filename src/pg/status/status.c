@@ -100,6 +100,8 @@ void pg_status_report(struct probe *probe)
     health_judge(probe);
     pg_status_check_room(probe);
     pg_status_check_module(probe);
+    if (status->state == PG_PRIMARY && !status->from_files)
+        restored_note_own_label(probe->config);
     wal_watch_files(&probe->wal_watch, probe->config, status);
     pg_status_find_reason_without_wal(probe);
     status->at_us = probe->status_at_us;
@@ -195,6 +197,7 @@ static void pg_status_from_control(struct probe *probe, const struct control *co
     status->clean = control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUT_DOWN_IN_RECOVERY;
     status->was_primary = control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUTTING_DOWN ||
                           control->state == CONTROL_IN_PRODUCTION;
+    restored_remove_own_label(probe->config);
     status->unstarted_copy = restored_is_unstarted(probe->config->data_directory);
     pg_status_set_newest_record(probe, control);
     if (wal_end_of_stopped(probe)) {
