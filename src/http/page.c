@@ -129,6 +129,15 @@ static void page_put_operation(FILE *out, const struct overview *overview)
     (void)fputs("</section>\n", out);
 }
 
+static void page_put_notes(FILE *out, const struct overview *overview)
+{
+    if (overview->notes.count == 0)
+        return;
+    (void)fputs("<section><h2>Notes</h2>\n", out);
+    page_put_list(out, &overview->notes);
+    (void)fputs("</section>\n", out);
+}
+
 static void page_put_problems(FILE *out, const struct overview *overview)
 {
     if (overview->problems.count == 0)
@@ -300,6 +309,7 @@ static void page_put_state(FILE *out, const struct status_facts *facts, const st
     page_put_operation(out, &overview);
     page_put_problems(out, &overview);
     page_put_members(out, &overview);
+    page_put_notes(out, &overview);
     page_put_plot(out, &overview, lag);
     page_put_events(out, &overview);
     (void)fputs("<footer>As ", out);

@@ -335,6 +335,17 @@ static void overview_add_problems(struct overview *overview, const struct leader
     overview_add_risks(overview);
 }
 
+static void overview_add_notes(struct overview *overview)
+{
+    for (uint32_t i = 0; i < overview->member_count; i++) {
+        const struct overview_member *row = &overview->members[i];
+        uint32_t count = row->last && status_fresh(overview->facts, row->member) ? row->last->problems.count : 0;
+        for (uint32_t at = 0; at < count; at++)
+            if (row->last->problems.list[at].kind == PROBLEM_NOTE)
+                notes_add(&overview->notes, "%s: %s", row->member->name, row->last->problems.list[at].text);
+    }
+}
+
 void overview_make(const struct status_facts *facts, struct overview *ret)
 {
     const struct cluster *cluster = status_cluster(facts);
@@ -356,6 +367,7 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     overview_add_guard(ret);
     overview_add_primary(ret);
     overview_add_members(ret);
+    overview_add_notes(ret);
     overview_add_lease(ret);
     overview_add_requirements(ret);
     overview_add_operation(ret, &plan);

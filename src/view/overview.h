@@ -142,6 +142,7 @@ struct overview {
     enum writes writes;
     int64_t cut_off_ms;    /* how long it has known no Raft leader; NOT_KNOWN: it takes part */
     struct notes problems; /* of the cluster as a whole */
+    struct notes notes;    /* what a change of the primary would change, and may be meant so */
     struct overview_raft raft;
     struct overview_primary primary; /* agreed is NULL: there is none */
     struct overview_lease lease;

@@ -131,7 +131,8 @@ static void member_problems(const struct status_facts *facts, const struct membe
     if (trouble_text(report->trouble))
         notes_add(list, "%s", trouble_text(report->trouble));
     for (uint32_t i = 0; i < report->problems.count; i++)
-        notes_add(list, "%s", report->problems.list[i].text);
+        if (report->problems.list[i].kind != PROBLEM_NOTE)
+            notes_add(list, "%s", report->problems.list[i].text);
     if (report->problems.unlisted > 0)
         notes_add(list, "%" PRIu32 " further problems are shown when these are repaired", report->problems.unlisted);
     if (!report->hello)

@@ -107,14 +107,18 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     sharer_read_rules(sharer, now_us);
     if (sharer->check.asked != 0)
         sharer_await_answer(sharer, now_us);
-    if (sharer->pg)
+    if (sharer->pg) {
         sharer_answer(sharer, now_us);
+        manager_traits(sharer->manager, pg_survey(sharer->pg, sharer->trials, false));
+    }
     if (!sharer->pg || (now_us < sharer->next_at_us && sharer->version == shared->version) || !sharer_may_write(sharer))
         return;
     sharer->next_at_us = now_us + CHECK_EVERY_US;
     sharer->version = shared->version;
     pg_share_rules(sharer->pg, manager_snapshot(sharer->manager).cluster->cluster_id, shared);
     (void)pg_share_parameters(sharer->pg, shared, &changed, &err);
+    if (changed)
+        (void)pg_survey(sharer->pg, sharer->trials, true);
     if (changed || strcmp(sharer->problem, err.text) != 0)
         event_log(EVENT_PG_PARAMETERS, "node=%d error=%s", manager_snapshot(sharer->manager).node->node_id,
                   log_quoted(quoted, sizeof quoted, err.text));
