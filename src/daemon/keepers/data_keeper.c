@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "pg/connections/environment.h"
+#include "pg/files/foreign_timeline.h"
 #include "pg/files/own_files.h"
 #include "pg/files/package.h"
 #include "pg/files/settings_file.h"
@@ -19,6 +20,19 @@ static void data_keeper_tell(const struct data_keeper *keeper, enum problem_sour
     if (reason[0])
         (void)text_print(text, sizeof text, "%s: %s", effect, reason);
     manager_problem(keeper->manager, source, text);
+}
+
+static void data_keeper_tell_timeline(const struct data_keeper *keeper, const struct pg_config *config)
+{
+    struct timeline foreign = foreign_timeline_noted(config, manager_snapshot(keeper->manager).node->pg.conf.token);
+    char text[TEXT_SIZE] = "";
+
+    if (foreign.no != 0)
+        (void)text_print(text, sizeof text,
+                         "%08" PRIX32 ".history in the archive is not this cluster's, and would mislead a restore too. "
+                         "Move the files of that timeline out of the archive, and run \"rmctl restart\" on that node",
+                         foreign.no);
+    data_keeper_tell(keeper, SOURCE_TIMELINE, "does not use restore_command", text);
 }
 
 static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
@@ -43,6 +57,8 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
     data_keeper_tell(keeper, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
     data_keeper_tell(keeper, SOURCE_REWIND, "could not be rewound after a failure", files.obstacle);
     data_keeper_tell(keeper, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);
+    data_keeper_tell(keeper, SOURCE_SPECIAL, "no node could be rewound from it", files.special);
+    data_keeper_tell_timeline(keeper, &config);
     data_keeper_tell(keeper, SOURCE_ENVIRONMENT, "PostgreSQL would start without some variables", environment.text);
 }
 
