@@ -87,7 +87,7 @@ CLI := $(filter-out $(CLI_MAIN),$(call objects,cli))
 
 COMMANDS := $(BUILD)/gen/cli/commands.inc
 
-BINS := $(addprefix $(BUILD)/bin/,raftmgrd rmctl raftmgr-guard)
+BINS := $(addprefix $(BUILD)/bin/,raftmgrd rmctl raftmgr-guard raftmgr-address)
 
 # What unit tests may link; a suite of the inner layers runs alone with fewer (UNIT_DIRS="base core" T=lease).
 UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli
@@ -122,7 +122,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 
 include tools/fence.mk
 
-all: $(BINS) ## build raftmgrd, rmctl, raftmgr-guard and the fence module into build/bin
+all: $(BINS) ## build the programs and the fence module into build/bin
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## /{printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -172,6 +172,11 @@ $(BUILD)/bin/rmctl: $(CLI_MAIN) $(CLI) $(PG) $(NET_CHECKS) $(GUARD) $(CORE) $(BA
 # Static: the guard needs no library while memory is short, and half the memory.
 $(BUILD)/bin/raftmgr-guard: PIE := $(if $(SANITIZE),-no-pie,-static-pie)
 $(BUILD)/bin/raftmgr-guard: $(GUARD_MAIN) $(GUARD) $(BASE)
+	@mkdir -p $(@D)
+	$(call says,LD)
+	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^
+
+$(BUILD)/bin/raftmgr-address: $(call objects,address) $(CORE) $(BASE)
 	@mkdir -p $(@D)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^
@@ -402,6 +407,7 @@ cover: ## how much of each file unit tests and some seeds reach
 # --- installing and packing ------------------------------------------------------------------------------------------
 
 INSTALL_ROOT := $(DESTDIR)$(PREFIX)
+UNITS := raftmgrd.service raftmgr-address.service
 part = $(word $(1),$(subst :, ,$(file)))
 man_file = share/man/man$(subst .,,$(suffix $(1)))/$(notdir $(1))
 # What is installed: the file, its place below $(DESTDIR)$(PREFIX), its mode.
@@ -417,13 +423,12 @@ INSTALLED := $(foreach bin,$(BINS),$(bin):bin/$(notdir $(bin)):755) \
 	packaging/rmctl.zsh:share/zsh/site-functions/_rmctl:644 \
 	packaging/raftmgr.sysusers:lib/sysusers.d/raftmgr.conf:644 \
 	packaging/raftmgr.tmpfiles:lib/tmpfiles.d/raftmgr.conf:644 \
-	packaging/raftmgrd.service:lib/systemd/system/raftmgrd.service:644
-UNIT_FILE := $(INSTALL_ROOT)/lib/systemd/system/raftmgrd.service
+	$(foreach unit,$(UNITS),packaging/$(unit):lib/systemd/system/$(unit):644)
 
 install: all ## install programs, unit, manual and completion below $(DESTDIR)$(PREFIX)
 	@$(foreach file,$(INSTALLED),install -D -m $(call part,3) $(call part,1) $(INSTALL_ROOT)/$(call part,2) &&) :
 	@tools/install-docs.sh $(INSTALL_ROOT)/share/doc/raftmgr
-	@sed -i 's,/usr/local/bin,$(PREFIX)/bin,' $(UNIT_FILE)
+	@sed -i 's,/usr/local/bin,$(PREFIX)/bin,' $(UNITS:%=$(INSTALL_ROOT)/lib/systemd/system/%)
 	@echo "installed below $(INSTALL_ROOT)"
 
 uninstall: ## remove what install has put there

@@ -5,6 +5,7 @@
  */
 #include "core/settings.h"
 
+#include "base/ip.h"
 #include "base/text.h"
 #include "base/words.h"
 #include "core/shell_quotes.h"
@@ -202,6 +203,15 @@ static int check_traffic(const struct settings *settings, struct err *err)
     return 0;
 }
 
+static int check_virtual_address(const struct settings *settings, struct err *err)
+{
+    struct ip_list list;
+
+    if (settings->virtual_address[0] && settings->node_kind == NODE_WITNESS)
+        return err_set(err, ERR_CONFIG, "a witness never has the primary's address: remove virtual_address");
+    return ip_list_read(settings->virtual_address, &list, err) < 0 ? err_wrap(err, "virtual_address") : 0;
+}
+
 static int check_limits(const struct settings *settings, struct err *err)
 {
     if (settings->archive_ready_critical <= settings->archive_ready_warning)
@@ -243,6 +253,8 @@ int settings_check(const struct settings *settings, struct err *err)
         failed = check_traffic(settings, err);
     if (!failed)
         failed = check_limits(settings, err);
+    if (!failed)
+        failed = check_virtual_address(settings, err);
     if (!failed)
         failed = shell_template_check(settings->event_notification_command, err);
     if (!failed && strlen(settings->control_socket) > (size_t)settings_find("control_socket")->max)

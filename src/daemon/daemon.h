@@ -18,6 +18,7 @@
 #include "daemon/hooks/post_promote.h"
 #include "daemon/hooks/preparation.h"
 #include "daemon/hooks/role_change.h"
+#include "daemon/keepers/address_keeper.h"
 #include "daemon/keepers/certificate_keeper.h"
 #include "daemon/keepers/data_keeper.h"
 #include "daemon/keepers/guard_keeper.h"
@@ -63,6 +64,7 @@ struct daemon {
     struct control control;
     struct control_socket *control_socket;
     struct control_socket *status_socket; /* NULL: only the owner may read the status */
+    struct address_keeper address_keeper;
     struct http_keeper http_keeper;
     struct hook *hook;
     struct post_promote *post_promote; /* NULL on a witness */
@@ -102,6 +104,8 @@ static inline void daemon_wake(struct daemon *daemon)
 
 /* The daemon cannot continue: logs the error, and ends with exit status 1 or err's. PostgreSQL and the guard go on. */
 void daemon_fail(struct daemon *daemon, const struct err *err);
+/* Ends the daemon if it has lost its Raft log, or another daemon has taken over its guard. True if it ends. */
+bool daemon_end_if_broken(struct daemon *daemon);
 
 /* Ends in good order: hands leadership over, closes everything, leaves PostgreSQL and guard alone. */
 void daemon_stop(struct daemon *daemon);

@@ -139,6 +139,7 @@ static void port_guard(void *ctx, enum guard_wish wish, int64_t kill_at_us, int6
     struct daemon *daemon = ctx;
 
     guard_keeper_order(&daemon->guard_keeper, wish, kill_at_us, fast_us, token);
+    address_keeper_order(&daemon->address_keeper, clock_boot_us()); /* also while no turn ends: manager_keep_up() */
 }
 
 static int port_save_directory(void *ctx, struct directory_id directory)

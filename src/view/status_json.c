@@ -58,6 +58,7 @@ static json_t *json_cluster(const struct cluster *cluster)
     (void)snprintf(text, sizeof text, "%" PRIu64, cluster->system_identifier);
     json_put_text(part, "system_identifier", text);
     json_put_number(part, "epoch", cluster->epoch);
+    json_put_number(part, "failure_timeout_ms", cluster->policy.failure_timeout_ms);
     return part;
 }
 

@@ -2,6 +2,7 @@
 #include "core/epoch.h"
 #include "core/log/apply.h"
 #include "core/log/codec.h"
+#include "core/node/address.h"
 #include "log.h"
 #include "world.h"
 
@@ -267,6 +268,21 @@ static void check_lease(struct host *host)
                        host->index + 1, manager->cluster.token.no, i + 1, check->lease_until_us[i] - world->now_us);
 }
 
+/* A host that serves writes has the virtual address, and no host has it for longer than its lease. */
+static void check_address(struct host *host)
+{
+    const struct manager *manager = &host->manager;
+    int64_t until_us = node_address_until_us(&manager->node, &manager->cluster, clock_of(host));
+    bool has = until_us > clock_of(host);
+
+    if (!has && until_us != ADDRESS_AS_BEFORE && manager->cluster.pause != PAUSE_ENDING &&
+        manager_serves_writes(manager, clock_of(host)))
+        check_fail(host->world, "LIVE", "n%u serves writes without the virtual address", host->index + 1);
+    if (has && manager->cluster.pause != PAUSE_ON && !anew_is_waived(host) &&
+        clock_until(host, until_us) > host->world->check.lease_end_us[host->index] - host->world->now_us + 2 * SLACK_US)
+        check_fail(host->world, "G1", "n%u has the virtual address for longer than its lease", host->index + 1);
+}
+
 void check_cranked(struct host *host)
 {
     struct check *check = &host->world->check;
@@ -280,6 +296,7 @@ void check_cranked(struct host *host)
     check->last_node_why[host->index] = node;
     check->last_lead_why[host->index] = lead;
     check_lease(host);
+    check_address(host);
 }
 
 /* The guard begins guard_kill_time before the lease's end, or now. */

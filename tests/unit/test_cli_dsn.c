@@ -20,7 +20,8 @@
                                   "{\"node_id\":3,\"kind\":\"data\",\"registered\":false,\"conninfo\":\"host=db3\"}]"
 #define DELAYED                                                                                                        \
     "[" MEMBER("1", "data", "host=db1", "") "," MEMBER("2", "data", "host=db2", ",\"apply_delay_ms\":3600000") "]"
-#define LIMITS " connect_timeout=2 keepalives_idle=3 keepalives_interval=1 tcp_user_timeout=5000"
+#define LIMITS " connect_timeout=2 keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=1000"
+#define URI "postgresql://db1:5432,db2:5432/?target_session_attrs=read-write"
 
 static const struct row {
     const char *members;
@@ -34,26 +35,64 @@ static const struct row {
     { OTHER_PORTS, { 0 }, "host=db1,fd00::2 port=5433,5432 target_session_attrs=read-write" LIMITS },
     { DELAYED, { 0 }, "host=db1,db2 port=5432 target_session_attrs=read-write" LIMITS },
     { DELAYED, { .read_only = true }, "host=db1 port=5432 target_session_attrs=prefer-standby" LIMITS },
-    { TWO, { .uri = true }, "postgresql://db1:5432,db2:5432/?target_session_attrs=read-write" },
+    { TWO, { .uri = true }, URI },
+    { TWO, { .driver = "asyncpg" }, URI },
+    { TWO, { .driver = "pgx" }, URI "&connect_timeout=2" },
+    { TWO,
+      { .driver = "libpq", .uri = true, .silence_s = 30 },
+      URI "&connect_timeout=2&keepalives_idle=15&keepalives_interval=1&tcp_user_timeout=30000" },
+    { TWO, { .driver = "node-postgres" }, "host=db1,db2 port=5432 target_session_attrs=read-write" LIMITS },
+    { OTHER_PORTS,
+      { .driver = "Npgsql", .username = "app", .dbname = "a;\"b" },
+      "Host=db1:5433,[fd00::2]:5432;Username=app;Database=\"a;\"\"b\";Target Session Attributes=read-write;"
+      "Host Recheck Seconds=1;Timeout=2;Tcp Keepalive=true;Tcp Keepalive Interval=1;Tcp Keepalive Time=1" },
     { OTHER_PORTS,
       { .uri = true, .read_only = true, .username = "a@b", .dbname = "x/y" },
       "postgresql://a%40b@db1:5433,[fd00::2]:5432/x%2Fy?target_session_attrs=prefer-standby" },
     { TWO,
       { .jdbc = true, .username = "app", .dbname = "app" },
       "jdbc:postgresql://db1:5432,db2:5432/app?user=app&targetServerType=primary&connectTimeout=2"
-      "&hostRecheckSeconds=1" },
+      "&hostRecheckSeconds=1&tcpKeepAlive=true&sslResponseTimeout=2000" },
     { TWO,
       { .jdbc = true, .read_only = true },
       "jdbc:postgresql://db1:5432,db2:5432/?targetServerType=preferSecondary&loadBalanceHosts=true&connectTimeout=2"
-      "&hostRecheckSeconds=1" },
+      "&hostRecheckSeconds=1&tcpKeepAlive=true&sslResponseTimeout=2000" },
     { "[" MEMBER("1", "witness", "", "") "]", { 0 }, NULL },
 };
+
+static json_t *status_with(const char *members, int failure_timeout_ms)
+{
+    return json_pack("{s:o,s:{s:i}}", "members", json_loads(members, 0, NULL), "cluster", "failure_timeout_ms",
+                     failure_timeout_ms);
+}
+
+static void timeouts_follow_the_cluster(void)
+{
+    static const struct {
+        int failure_timeout_ms;
+        const char *text;
+    } cases[] = {
+        { 200, LIMITS },
+        { 7500, " connect_timeout=8 keepalives_idle=4 keepalives_interval=1 tcp_user_timeout=7500" },
+        { 0, " connect_timeout=2 keepalives_idle=3 keepalives_interval=1 tcp_user_timeout=5000" }, /* an older daemon */
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        json_t *status = status_with(TWO, cases[i].failure_timeout_ms);
+        AUTO(buf) text;
+
+        buf_init(&text, 4096);
+        CU_ASSERT_EQUAL(dsn_make(decoded(status), &(struct options){ 0 }, &text, NULL), 0);
+        CU_ASSERT(strstr((const char *)text.bytes, cases[i].text) != NULL);
+        json_decref(status);
+    }
+}
 
 static void each_format(void)
 {
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         const struct row *row = &rows[i];
-        json_t *status = json_pack("{s:o}", "members", json_loads(row->members, 0, NULL));
+        json_t *status = status_with(row->members, 1000);
         struct conninfo_facts facts;
         struct err err = { .text = "" };
         AUTO(buf) text;
@@ -62,7 +101,7 @@ static void each_format(void)
         CU_ASSERT_EQUAL(dsn_make(decoded(status), &row->options, &text, &err), row->text ? 0 : -ERR_CONFIG);
         if (row->text) {
             CU_ASSERT_STRING_EQUAL((const char *)text.bytes, row->text);
-            if (!row->options.jdbc)
+            if (!row->options.jdbc && row->text[0] != 'H')
                 CU_ASSERT_EQUAL(conninfo_read(row->text, &facts, &err), 0);
         }
         json_decref(status);
@@ -71,6 +110,7 @@ static void each_format(void)
 
 static const struct unit_test tests[] = {
     { "each format is exact", each_format },
+    { "timeouts follow the cluster", timeouts_follow_the_cluster },
 };
 
 const struct unit_suite suite_cli_dsn = UNIT_SUITE("cli_dsn", tests);

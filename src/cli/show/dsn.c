@@ -7,14 +7,22 @@
  */
 #include "cli/show/dsn.h"
 
+#include "base/text.h"
 #include "cli/control.h"
+#include "cli/say.h"
 #include "core/types.h"
 #include "pg/connections/conninfo.h"
 
 #define DSN_BYTES_MAX 8192
 #define PORT_DEFAULT "5432"
+#define SILENCE_MIN_MS 1000     /* TCP repeats the first packet of a connection after a second */
+#define SILENCE_UNKNOWN_MS 5000 /* an older daemon does not name failure_timeout */
+#define CONNECT_MIN_S 2         /* libpq takes no less */
 
 struct dsn {
+    const struct options *options;
+    int64_t silence_ms; /* after so long without a packet, a host counts as lost */
+    int64_t connect_s;  /* for a login at each host */
     size_t count;
     struct conninfo_facts servers[MEMBERS_MAX];
 };
@@ -46,6 +54,31 @@ static int dsn_find_servers(const struct status *status, const struct options *o
     return ret->count ? 0 : err_set(err, ERR_CONFIG, "no PostgreSQL node is registered");
 }
 
+/* A client that gives up sooner than the cluster gains nothing, and one that waits longer adds that twice: for its
+ * session, and for the lost host in the list. */
+static void dsn_find_timeouts(const struct status *status, struct dsn *dsn)
+{
+    int64_t failure_ms = status->cluster.failure_timeout_ms ? status->cluster.failure_timeout_ms : SILENCE_UNKNOWN_MS;
+
+    dsn->silence_ms = failure_ms > SILENCE_MIN_MS ? failure_ms : SILENCE_MIN_MS;
+    if (dsn->options->silence_s)
+        dsn->silence_ms = dsn->options->silence_s * INT64_C(1000);
+    dsn->connect_s = (status->cluster.failure_timeout_ms + 999) / 1000;
+    if (dsn->connect_s < CONNECT_MIN_S)
+        dsn->connect_s = CONNECT_MIN_S;
+}
+
+/* Probes begin after this time, and follow each second. */
+static int64_t dsn_idle_s(const struct dsn *dsn)
+{
+    return (dsn->silence_ms + 1999) / 2000;
+}
+
+static const char *dsn_target(const struct dsn *dsn)
+{
+    return dsn->options->read_only ? "prefer-standby" : "read-write";
+}
+
 /* -- libpq -------------------------------------------------------------------------------------------------------- */
 
 /* libpq takes a single port for all hosts. */
@@ -57,8 +90,11 @@ static bool dsn_has_one_port(const struct dsn *dsn)
     return true;
 }
 
-static int dsn_put_conninfo(const struct dsn *dsn, const struct options *options, struct buf *ret, struct err *err)
+static int dsn_put_conninfo(const struct dsn *dsn, struct buf *ret, struct err *err)
 {
+    char connect[24];
+    char idle[24];
+    char silence[24];
     char hosts[MEMBERS_MAX * ADDRESS_SIZE] = "";
     char ports[MEMBERS_MAX * sizeof dsn->servers[0].port] = "";
 
@@ -69,16 +105,19 @@ static int dsn_put_conninfo(const struct dsn *dsn, const struct options *options
         if (i == 0 || !dsn_has_one_port(dsn))
             (void)snprintf(ports + used, sizeof ports - used, "%s%s", i ? "," : "", dsn->servers[i].port);
     }
+    (void)snprintf(connect, sizeof connect, "%" PRId64, dsn->connect_s);
+    (void)snprintf(idle, sizeof idle, "%" PRId64, dsn_idle_s(dsn));
+    (void)snprintf(silence, sizeof silence, "%" PRId64, dsn->silence_ms);
     const struct conninfo_pair pairs[] = {
         { "host", hosts },
         { "port", ports },
-        { "user", options->username },
-        { "dbname", options->dbname },
-        { "target_session_attrs", options->read_only ? "prefer-standby" : "read-write" },
-        { "connect_timeout", "2" }, /* the minimum of libpq, for each host */
-        { "keepalives_idle", "3" },
+        { "user", dsn->options->username },
+        { "dbname", dsn->options->dbname },
+        { "target_session_attrs", dsn_target(dsn) },
+        { "connect_timeout", connect },
+        { "keepalives_idle", idle },
         { "keepalives_interval", "1" },
-        { "tcp_user_timeout", "5000" },
+        { "tcp_user_timeout", silence },
     };
     return conninfo_change("", pairs, ARRAY_LEN(pairs), ret, err);
 }
@@ -101,8 +140,17 @@ static void dsn_put_encoded(struct buf *ret, const char *text)
     }
 }
 
-/* "db1:5432,[fd00::2]:5432/app" */
-static void dsn_put_servers(const struct dsn *dsn, const struct options *options, struct buf *ret)
+static void dsn_put_number(struct buf *ret, const char *before, int64_t number)
+{
+    char text[24];
+
+    (void)snprintf(text, sizeof text, "%" PRId64, number);
+    dsn_put(ret, before);
+    dsn_put(ret, text);
+}
+
+/* "db1:5432,[fd00::2]:5432" */
+static void dsn_put_servers(const struct dsn *dsn, struct buf *ret)
 {
     for (size_t i = 0; i < dsn->count; i++) {
         const struct conninfo_facts *server = &dsn->servers[i];
@@ -113,52 +161,143 @@ static void dsn_put_servers(const struct dsn *dsn, const struct options *options
         dsn_put(ret, ipv6 ? "]:" : ":");
         dsn_put(ret, server->port);
     }
-    dsn_put(ret, "/");
-    dsn_put_encoded(ret, options->dbname ? options->dbname : "");
 }
 
-static void dsn_put_uri(const struct dsn *dsn, const struct options *options, struct buf *ret)
+static void dsn_put_database(const struct dsn *dsn, struct buf *ret)
+{
+    dsn_put(ret, "/");
+    dsn_put_encoded(ret, dsn->options->dbname ? dsn->options->dbname : "");
+    dsn_put(ret, "?");
+}
+
+/* Every driver that knows several hosts takes this. */
+static void dsn_put_uri(const struct dsn *dsn, struct buf *ret)
 {
     dsn_put(ret, "postgresql://");
-    if (options->username) {
-        dsn_put_encoded(ret, options->username);
+    if (dsn->options->username) {
+        dsn_put_encoded(ret, dsn->options->username);
         dsn_put(ret, "@");
     }
-    dsn_put_servers(dsn, options, ret);
-    dsn_put(ret, options->read_only ? "?target_session_attrs=prefer-standby" : "?target_session_attrs=read-write");
+    dsn_put_servers(dsn, ret);
+    dsn_put_database(dsn, ret);
+    dsn_put(ret, "target_session_attrs=");
+    dsn_put(ret, dsn_target(dsn));
+}
+
+static void dsn_put_pgx(const struct dsn *dsn, struct buf *ret)
+{
+    dsn_put_uri(dsn, ret);
+    dsn_put_number(ret, "&connect_timeout=", dsn->connect_s);
+}
+
+static void dsn_put_libpq_uri(const struct dsn *dsn, struct buf *ret)
+{
+    dsn_put_pgx(dsn, ret);
+    dsn_put_number(ret, "&keepalives_idle=", dsn_idle_s(dsn));
+    dsn_put_number(ret, "&keepalives_interval=1&tcp_user_timeout=", dsn->silence_ms);
 }
 
 /* The driver remembers for hostRecheckSeconds which host was a standby. After a failover that is wrong. */
-static void dsn_put_jdbc(const struct dsn *dsn, const struct options *options, struct buf *ret)
+static void dsn_put_jdbc(const struct dsn *dsn, struct buf *ret)
 {
     dsn_put(ret, "jdbc:postgresql://");
-    dsn_put_servers(dsn, options, ret);
-    dsn_put(ret, "?");
-    if (options->username) {
+    dsn_put_servers(dsn, ret);
+    dsn_put_database(dsn, ret);
+    if (dsn->options->username) {
         dsn_put(ret, "user=");
-        dsn_put_encoded(ret, options->username);
+        dsn_put_encoded(ret, dsn->options->username);
         dsn_put(ret, "&");
     }
-    dsn_put(ret,
-            options->read_only ? "targetServerType=preferSecondary&loadBalanceHosts=true" : "targetServerType=primary");
-    dsn_put(ret, "&connectTimeout=2&hostRecheckSeconds=1");
+    dsn_put(ret, dsn->options->read_only ? "targetServerType=preferSecondary&loadBalanceHosts=true"
+                                         : "targetServerType=primary");
+    dsn_put_number(ret, "&connectTimeout=", dsn->connect_s);
+    dsn_put(ret, "&hostRecheckSeconds=1");
+    dsn_put_number(ret, "&tcpKeepAlive=true&sslResponseTimeout=", dsn->connect_s * 1000);
+}
+
+/* -- Npgsql ------------------------------------------------------------------------------------------------------- */
+
+static void dsn_put_quoted(struct buf *ret, const char *before, const char *text)
+{
+    if (!text)
+        return;
+    const char *quote = strpbrk(text, ";='\" ") ? "\"" : "";
+    dsn_put(ret, before);
+    dsn_put(ret, quote);
+    for (; *text; text++) {
+        buf_put(ret, text, 1);
+        dsn_put(ret, *text == '"' ? "\"" : "");
+    }
+    dsn_put(ret, quote);
+}
+
+/* It refuses Target Session Attributes with a single host. */
+static void dsn_put_npgsql(const struct dsn *dsn, struct buf *ret)
+{
+    dsn_put(ret, "Host=");
+    dsn_put_servers(dsn, ret);
+    dsn_put_quoted(ret, ";Username=", dsn->options->username);
+    dsn_put_quoted(ret, ";Database=", dsn->options->dbname);
+    if (dsn->count > 1) {
+        dsn_put(ret, ";Target Session Attributes=");
+        dsn_put(ret, dsn_target(dsn));
+        dsn_put(ret, ";Host Recheck Seconds=1");
+    }
+    dsn_put_number(ret, ";Timeout=", dsn->connect_s);
+    dsn_put_number(ret, ";Tcp Keepalive=true;Tcp Keepalive Interval=1;Tcp Keepalive Time=", dsn_idle_s(dsn));
 }
 
 /* -- the command -------------------------------------------------------------------------------------------------- */
 
+static const struct dsn_driver {
+    const char *name;
+    void (*put)(const struct dsn *dsn, struct buf *ret); /* NULL: libpq's words */
+    const char *lacks;                                   /* what the string cannot say */
+} dsn_drivers[] = {
+    { "libpq", NULL, NULL },
+    { "jdbc", dsn_put_jdbc, "add &socketTimeout=SECONDS, longer than your longest statement" },
+    { "pgx", dsn_put_pgx, "give each query a context with a deadline" },
+    { "asyncpg", dsn_put_uri,
+      "pass command_timeout to connect(). A lost host at the head of the list is never passed over: use a virtual "
+      "address, PgBouncer or HAProxy" },
+    { "npgsql", dsn_put_npgsql, "add ;Command Timeout=SECONDS, if your statements are much shorter than 30 s" },
+    { "node-postgres", NULL,
+      "pass it to pg.native as nativeConnectionString. Without pg-native the driver knows one host alone: use a "
+      "virtual address, PgBouncer or HAProxy" },
+};
+
+static int dsn_find_driver(const struct options *options, struct dsn_driver *ret, struct err *err)
+{
+    const char *name = options->driver ? options->driver : options->jdbc ? "jdbc" : "libpq";
+
+    if (options->jdbc && (options->uri || options->driver))
+        return err_set(err, ERR_USAGE, "only one of --jdbc and %s can be used", options->uri ? "--uri" : "--driver");
+    for (size_t i = 0; i < ARRAY_LEN(dsn_drivers); i++) {
+        *ret = dsn_drivers[i];
+        if (!text_is_same(ret->name, name))
+            continue;
+        if (options->uri && !ret->put)
+            ret->put = options->driver ? dsn_put_libpq_uri : dsn_put_uri;
+        return 0;
+    }
+    return err_set(err, ERR_USAGE, "--driver is libpq, jdbc, pgx, asyncpg, npgsql or node-postgres, not '%s'", name);
+}
+
 int dsn_make(const struct status *status, const struct options *options, struct buf *ret, struct err *err)
 {
-    struct dsn dsn = { 0 };
+    struct dsn dsn = { .options = options };
+    struct dsn_driver driver = { 0 };
 
-    int failed = dsn_find_servers(status, options, &dsn, err);
+    int failed = dsn_find_driver(options, &driver, err);
+    if (!failed)
+        failed = dsn_find_servers(status, options, &dsn, err);
     if (failed)
         return failed;
-    if (options->jdbc)
-        dsn_put_jdbc(&dsn, options, ret);
-    else if (options->uri)
-        dsn_put_uri(&dsn, options, ret);
+    dsn_find_timeouts(status, &dsn);
+    if (driver.put)
+        driver.put(&dsn, ret);
     else
-        failed = dsn_put_conninfo(&dsn, options, ret, err);
+        failed = dsn_put_conninfo(&dsn, ret, err);
     buf_put_u8(ret, 0);
     return failed || !ret->failed ? failed : err_set(err, ERR_TOO_BIG, "connection string is too long");
 }
@@ -167,14 +306,17 @@ int run_dsn(struct cli *cli, struct err *err)
 {
     AUTO(buf) text;
     AUTO(status) status = { 0 };
+    struct dsn_driver driver = { 0 };
 
     buf_init(&text, DSN_BYTES_MAX);
-    if (cli->options.jdbc && cli->options.uri)
-        return err_set(err, ERR_USAGE, "only one of --jdbc and --uri can be used");
-    int failed = status_command(cli, &status, err);
+    int failed = dsn_find_driver(&cli->options, &driver, err);
+    if (!failed)
+        failed = status_command(cli, &status, err);
     if (!failed)
         failed = dsn_make(&status, &cli->options, &text, err);
     if (!failed)
         puts((const char *)text.bytes);
+    if (!failed && cli->options.driver && driver.lacks)
+        say(SAY_NOTICE, "%s", driver.lacks);
     return failed;
 }

@@ -1,0 +1,141 @@
+/*
+ * main.c - raftmgr-address: gives the host the addresses of the setting virtual_address while raftmgrd orders it.
+ *
+ * It is a process of its own because it needs CAP_NET_ADMIN and CAP_NET_RAW, which no other one should have. It takes
+ * the addresses from the configuration file alone. So whoever cannot write that file can only turn them on and off.
+ */
+#include <errno.h>
+#include <grp.h>
+#include <linux/capability.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "address/holder.h"
+#include "address/order.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "core/settings.h"
+
+#define CAPABILITIES (1U << CAP_NET_ADMIN | 1U << CAP_NET_RAW)
+#define SLEEP_MAX_MS 1000
+
+static struct settings settings;
+static struct holder holder = { .postmaster = -1, .data_directory = settings.data_directory };
+
+/* A mistake in another setting does not matter here. */
+static int read_addresses(const char *path, struct err *err)
+{
+    static struct settings_reader reader;
+    static struct settings fresh;
+    struct ip_list addresses;
+
+    settings_begin(&reader, &fresh);
+    int failed = ini_load(path, settings_accept, &reader, err);
+    if (!failed)
+        failed = ip_list_read(fresh.virtual_address, &addresses, err);
+    if (failed)
+        return failed;
+    if (!settings.runtime_directory[0])
+        settings = fresh;
+    (void)text_copy(settings.virtual_address, sizeof settings.virtual_address, fresh.virtual_address);
+    holder_change(&holder, &addresses);
+    return 0;
+}
+
+/* Root becomes the user of raftmgrd. Every user keeps the two capabilities, and no other. */
+static int drop_rights(struct err *err)
+{
+    struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
+    struct __user_cap_data_struct sets[2] = { { .effective = CAPABILITIES, .permitted = CAPABILITIES } };
+    struct stat owner;
+
+    if (stat(settings.runtime_directory, &owner) < 0)
+        return err_set_errno(err, errno, "could not look at runtime_directory '%s'", settings.runtime_directory);
+    if (geteuid() == 0 && (prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) < 0 || setgroups(0, NULL) < 0 ||
+                           setgid(owner.st_gid) < 0 || setuid(owner.st_uid) < 0))
+        return err_set_errno(err, errno, "could not become the owner of '%s'", settings.runtime_directory);
+    if (syscall(SYS_capset, &header, sets) < 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
+        return err_set(err, ERR_REFUSED, "CAP_NET_ADMIN and CAP_NET_RAW are needed: start it as root, or by its unit");
+    return 0;
+}
+
+/* Returns the socket, or a negative code. */
+static int open_socket(struct err *err)
+{
+    struct sockaddr_un name;
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+    if (!order_socket(settings.runtime_directory, &name))
+        return err_set(err, ERR_CONFIG, "the path of runtime_directory is too long");
+    if (fd >= 0 && connect(fd, (struct sockaddr *)&name, sizeof name) == 0)
+        return err_set(err, ERR_REFUSED, "another raftmgr-address has the socket '%s'", name.sun_path);
+    (void)umask(0077);
+    (void)unlink(name.sun_path);
+    if (fd < 0 || bind(fd, (struct sockaddr *)&name, sizeof name) < 0)
+        return err_set_errno(err, errno, "could not open the socket '%s'", name.sun_path);
+    return fd;
+}
+
+/* A daemon with other addresses has loaded the file again. */
+static void take_order(int fd, const char *path)
+{
+    struct sockaddr_un from;
+    socklen_t from_length = sizeof from;
+    char text[ORDER_SIZE];
+    struct err err = { 0 };
+    char *rest;
+
+    ssize_t length = recvfrom(fd, text, sizeof text - 1, 0, (struct sockaddr *)&from, &from_length);
+    if (length <= 0)
+        return;
+    text[length] = '\0';
+    int64_t until_us = strtoll(text, &rest, 10);
+    if (*rest++ != ' ')
+        return;
+    if (strcmp(rest, settings.virtual_address) != 0 && read_addresses(path, &err) == 0 &&
+        strcmp(rest, settings.virtual_address) != 0)
+        (void)err_set(&err, ERR_CONFIG, "'%s' names other addresses than raftmgrd has: reload raftmgrd", path);
+    holder_order(&holder, until_us);
+    (void)holder_turn(&holder, clock_boot_us());
+    size_t used = text_print(text, sizeof text, "%d %s", holder.held, err.text[0] ? err.text : holder.problem.text);
+    (void)sendto(fd, text, used, 0, (struct sockaddr *)&from, from_length);
+}
+
+static void serve(int fd, const char *path)
+{
+    while (holder.addresses.count > 0) {
+        int64_t now_us = clock_boot_us();
+        int64_t wait_ms = (holder_turn(&holder, now_us) - now_us) / 1000 + 1;
+        struct pollfd watched[] = { { .fd = fd, .events = POLLIN }, { .fd = holder.postmaster, .events = POLLIN } };
+
+        if (poll(watched, ARRAY_LEN(watched), wait_ms < SLEEP_MAX_MS ? (int)wait_ms : SLEEP_MAX_MS) > 0)
+            take_order(fd, path);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    struct err err = { 0 };
+
+    if (argc != 3 || strcmp(argv[1], "-f") != 0) {
+        (void)fputs("usage: raftmgr-address -f FILE\n", stderr);
+        return err_exit_status(ERR_USAGE);
+    }
+    int result = read_addresses(argv[2], &err);
+    if (result == 0 && holder.addresses.count == 0)
+        return 0;
+    if (result == 0)
+        result = drop_rights(&err);
+    if (result == 0)
+        result = open_socket(&err);
+    if (result < 0) {
+        (void)fprintf(stderr, "raftmgr-address: %s\n", err.text);
+        return err_exit_status(err.code);
+    }
+    serve(result, argv[2]);
+    return 0;
+}

@@ -1,0 +1,80 @@
+/* server.c - see server.h. */
+#include "address/server.h"
+
+#include <limits.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/linux.h"
+
+enum { LINE_PID = 1, LINE_PORT = 4, LINE_STATUS = 8 };
+
+struct server {
+    long pid;
+    long port;
+    bool started; /* it has opened its sockets, and not begun to stop */
+};
+
+static struct server server_read(const char *data_directory)
+{
+    struct server server = { 0 };
+    char text[PATH_MAX];
+
+    (void)snprintf(text, sizeof text, "%s/postmaster.pid", data_directory);
+    FILE *file = fopen(text, "re");
+    if (!file)
+        return server;
+    for (int line = 1; fgets(text, sizeof text, file); line++) {
+        if (line == LINE_PID)
+            server.pid = strtol(text, NULL, 10);
+        else if (line == LINE_PORT)
+            server.port = strtol(text, NULL, 10);
+        else if (line == LINE_STATUS)
+            server.started = strncmp(text, "ready", 5) == 0 || strncmp(text, "standby", 7) == 0;
+    }
+    (void)fclose(file);
+    return server;
+}
+
+int server_open_postmaster(const char *data_directory)
+{
+    struct server server = server_read(data_directory);
+
+    return server.pid > 0 ? pidfd_open((pid_t)server.pid, 0) : -1;
+}
+
+/* With SO_REUSEADDR, only a listener stands in the way of this socket, and it stands in nobody's way. */
+static bool server_port_is_free(const struct ip *ip, uint16_t port)
+{
+    struct sockaddr_in v4 = { .sin_family = AF_INET, .sin_port = htons(port) };
+    struct sockaddr_in6 v6 = { .sin6_family = AF_INET6, .sin6_port = htons(port) };
+    int on = 1;
+
+    memcpy(&v4.sin_addr, ip->bytes, sizeof v4.sin_addr);
+    memcpy(&v6.sin6_addr, ip->bytes, sizeof v6.sin6_addr);
+    int fd = socket(ip->is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    bool is_free =
+        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
+        setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on) == 0 &&
+        (ip->is_v6 ? bind(fd, (struct sockaddr *)&v6, sizeof v6) : bind(fd, (struct sockaddr *)&v4, sizeof v4)) == 0;
+    (void)close(fd);
+    return is_free;
+}
+
+int server_check_listening(const char *data_directory, const struct ip *ip, struct err *err)
+{
+    struct server server = server_read(data_directory);
+
+    if (!server.started || !server_port_is_free(ip, (uint16_t)server.port))
+        return 0;
+    int postmaster = server_open_postmaster(data_directory); /* the file may be left from a crash */
+    if (postmaster < 0)
+        return 0;
+    (void)close(postmaster);
+    return err_set(err, ERR_CONFIG,
+                   "PostgreSQL does not listen at %s: set listen_addresses = '*', and run 'rmctl restart'", ip->text);
+}
