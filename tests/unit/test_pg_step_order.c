@@ -22,7 +22,8 @@ static const struct {
                  "making standby.signal\n"
                  "loading the settings\n"
                  "confirming the settings\n" },
-    { ACT_START_STANDBY, "checking the data directory\n"
+    { ACT_START_STANDBY, "waiting for dpkg\n"
+                         "checking the data directory\n"
                          "removing WAL that the primary may not have\n"
                          "making standby.signal\n"
                          "writing the settings file\n"
@@ -33,7 +34,8 @@ static const struct {
                          "waiting for the server to accept connections\n"
                          "removing what a rewind has saved\n"
                          "confirming the settings\n" },
-    { ACT_START_PRIMARY, "checking the data directory\n"
+    { ACT_START_PRIMARY, "waiting for dpkg\n"
+                         "checking the data directory\n"
                          "writing the settings file\n"
                          "removing standby.signal\n"
                          "writing pg_hba.conf for the agent only\n"

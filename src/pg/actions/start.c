@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "pg/actions/await_package.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/rewind.h"
@@ -367,6 +368,7 @@ static bool start_can_rewind_again(const struct action *action)
 }
 
 static const struct step start_standby_steps[] = {
+    { "waiting for dpkg", step_await_package, ALWAYS },
     { "checking the data directory", start_check_directory, ALWAYS },
     { "removing WAL that the primary may not have", start_cut_wal, start_cuts_wal },
     { "making standby.signal", start_make_signal, ALWAYS },
@@ -381,6 +383,7 @@ static const struct step start_standby_steps[] = {
 };
 
 static const struct step start_primary_steps[] = {
+    { "waiting for dpkg", step_await_package, ALWAYS },
     { "checking the data directory", start_check_directory, ALWAYS },
     { "writing the settings file", start_write_settings, ALWAYS },
     { "removing standby.signal", start_remove_signal, ALWAYS },
