@@ -100,6 +100,7 @@ struct wal_report {
     struct reported_slot slots[REPORTED_SLOTS_MAX];
     bool archives;               /* archive_mode is not off */
     bool has_unarchived;         /* standby: it has all WAL that the primary has not archived */
+    struct lsn oldest;           /* primary: its pg_wal has nothing before this; 0: not known */
     struct archive_mark archive; /* only from the server that made it */
 };
 

@@ -76,6 +76,7 @@ static void fill_wal_report(struct wal_report *wal)
     }
     FILL4(&wal->archive, timeline, histories, wal, gap_from);
     FILL(&wal->archive, gap_to);
+    FILL(wal, oldest);
     fill_text(wal->archive.doubted, sizeof wal->archive.doubted);
     FILL(&wal->archive, doubted_to);
     FILL(&wal->archive, doubter);
@@ -538,7 +539,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 2536);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 24160); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 24168); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

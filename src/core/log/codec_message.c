@@ -144,6 +144,7 @@ static void walk_wal(struct walk *walk, struct wal_report *wal)
     }
     walk_bool(walk, &wal->archives);
     walk_bool(walk, &wal->has_unarchived);
+    walk_lsn(walk, &wal->oldest);
     walk_timeline(walk, &wal->archive.timeline);
     walk_timeline(walk, &wal->archive.histories);
     walk_lsn(walk, &wal->archive.wal);

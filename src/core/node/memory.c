@@ -2,6 +2,7 @@
 #include "core/node/memory.h"
 
 #include "core/node/node.h"
+#include "core/node/wal_report.h"
 
 #define CASCADE_PATIENCE_US INT64_C(5000000)
 #define CASCADE_AGAIN_US INT64_C(60000000)
@@ -116,14 +117,21 @@ static bool promoted_unseen(const struct node_view *view, const struct cluster *
            !cluster_adopts_wal_of(cluster, view->node_id) && !promoted_by_election(view, cluster, seen);
 }
 
-/* A cascaded server receives nothing, though its upstream seems to be well. So it tries the primary for a while. */
+/*
+ * Notes since when the server gets no WAL. A cascaded one then tries the primary for a while, though its upstream seems
+ * to be well. Another one may have lost its WAL (wal_report_shows_gone()).
+ */
 static void observe_upstream(struct node_view *view, const struct pg_status *seen, int64_t now_us)
 {
-    if (seen->state != PG_STANDBY || !seen->conf.cascaded || seen->receiver_streaming)
+    bool waits = seen->conf.cascaded ? seen->state == PG_STANDBY
+                                     : is_running(seen->state) && seen->conf.upstream == view->pg.conf.upstream &&
+                                           seen->replayed.at == view->pg.replayed.at;
+
+    if (!waits || seen->receiver_streaming)
         view->silent_since_us = 0;
-    else if (view->silent_since_us == 0)
+    else if (view->silent_since_us == 0 || seen->conf.cascaded != view->pg.conf.cascaded)
         view->silent_since_us = now_us;
-    else if (now_us - view->silent_since_us > CASCADE_PATIENCE_US)
+    else if (seen->conf.cascaded && now_us - view->silent_since_us > CASCADE_PATIENCE_US)
         view->direct_until_us = now_us + CASCADE_AGAIN_US;
 }
 
@@ -166,7 +174,7 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     listening_observe(view, seen, ran && !runs, now_us);
     if (!seen->stopping && seen->at_us > view->guard_due_us)
         view->guard_due_us = 0;
-    if (seen->wal_gone && !seen->conf.cascaded)
+    if ((seen->wal_gone && !seen->conf.cascaded) || wal_report_shows_gone(view, seen))
         view->wal_gone_under = cluster->primary.token;
     else if (seen->receiver_streaming)
         view->wal_gone_under.no = 0;

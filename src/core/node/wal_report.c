@@ -9,6 +9,7 @@
 #define STALLED_US INT64_C(30000000) /* an archiver may take so long for a file, */
 #define FAILING_US INT64_C(10000000) /* or fail for so long */
 #define LACKS_US INT64_C(30000000)   /* a new clone lacks what the primary is just archiving */
+#define STARVED_US INT64_C(10000000) /* restore_command may still bring the WAL */
 #define SIZE_TEXT 32
 
 void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
@@ -17,6 +18,8 @@ void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
 
     if (wal->archive.own)
         ret->archive = wal->archive.mark;
+    if (pg->state == PG_PRIMARY)
+        ret->oldest = wal->room.oldest;
     if (!slots_are_known(pg))
         return;
     ret->listed = true;
@@ -41,8 +44,20 @@ void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
     }
 }
 
+bool wal_report_shows_gone(const struct node_view *view, const struct pg_status *seen)
+{
+    const struct report *primary = view->primary;
+    /* Without a session, `end` may be old. After a rewind, the server needs WAL from before it. */
+    bool placed = seen->needs_wal || (seen->state == PG_STANDBY && !seen->from_files && seen->replay_starved);
+    bool starved = view->silent_since_us != 0 && seen->at_us - view->silent_since_us >= STARVED_US;
+
+    return starved && placed && !seen->end_hidden && primary && primary->node_id == seen->conf.upstream &&
+           seen->end.at != 0 && lsn_cmp(seen->end, primary->wal.oldest) < 0;
+}
+
 void wal_report_keep_essence(struct wal_report *report)
 {
+    report->oldest.at = 0;
     for (uint32_t i = 0; i < report->slot_count; i++)
         report->slots[i].from.at = report->slots[i].from.at != 0;
 }

@@ -9,6 +9,8 @@
 void wal_report_make(const struct pg_status *pg, struct wal_report *ret);
 /* Clears the positions that always move. */
 void wal_report_keep_essence(struct wal_report *report);
+/* This standby waits for WAL that the primary has removed. It needs no log of the server, which may go to syslog. */
+bool wal_report_shows_gone(const struct node_view *view, const struct pg_status *seen);
 
 /* What the primary says about the archive, if that is another node; NULL: nothing. All zero: it does not archive. */
 const struct archive_mark *wal_report_heard_mark(const struct node_view *view);

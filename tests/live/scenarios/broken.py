@@ -157,3 +157,11 @@ def wal_gone(trial):
     trial.writes_again()
     trial.note("said with rejoin=rewind")
     allow_clone(trial, node)
+
+
+@scenario(fresh=True, bare="the lived-in standby would find the WAL in its archive")
+def wal_gone_with_syslog(trial):
+    """the same for a server whose log raftmgrd cannot read"""
+    trial.primary.rmctl("config", "set", "--postgresql", "log_destination", "syslog")
+    wait_for("the setting", lambda: trial.standbys[0].value("SHOW log_destination") == "syslog", SAY_S)
+    wal_gone(trial)

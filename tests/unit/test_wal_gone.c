@@ -1,0 +1,46 @@
+/* test_wal_gone.c - a standby learns from the primary's report that the WAL which it needs is gone. */
+#include "core/node/memory.h"
+
+#include "agreed_steps.h"
+
+#define SECOND_US INT64_C(1000000)
+
+/* The server is seen like this for 20 s. step: what it replays in each second. */
+static bool is_found_gone(struct pg_status seen, uint64_t oldest, uint64_t step)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct report primary;
+
+    agreed_four(&cluster, 1);
+    primary = (struct report){ .node_id = A, .wal.oldest.at = oldest };
+    view = (struct node_view){ .node_id = B, .primary = &primary };
+    for (int64_t second = 1; second <= 20; second++) {
+        seen.at_us = second * SECOND_US;
+        seen.replayed.at += step;
+        node_observe_status(&view, &cluster, &seen, seen.at_us);
+        CU_ASSERT(second > 10 || view.wal_gone_under.no == 0);
+    }
+    return token_is(view.wal_gone_under, cluster.primary.token);
+}
+
+static void only_a_starved_standby_has_lost_its_wal(void)
+{
+    struct pg_status seen = { .state = PG_STANDBY, .replay_starved = true, .end.at = 0x3000100, .conf.upstream = A };
+
+    CU_ASSERT_TRUE(is_found_gone(seen, 0x4000000, 0));
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x3000000, 0)); /* the primary has the segment */
+    CU_ASSERT_FALSE(is_found_gone(seen, 0, 0));         /* it does not say */
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 8)); /* an archive has it */
+    seen.conf.upstream = C;
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0));
+    seen.conf.upstream = A;
+    seen.from_files = true;
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0));
+}
+
+static const struct unit_test tests[] = {
+    { "only a standby that gets no WAL from anywhere has lost it", only_a_starved_standby_has_lost_its_wal },
+};
+
+const struct unit_suite suite_wal_gone = UNIT_SUITE("wal_gone", tests);
