@@ -86,7 +86,7 @@ struct daemon {
     struct unreadable unreadable;
     struct data_keeper data_keeper;
     char policy_notice[2 * TEXT_SIZE]; /* how the file's cluster settings differ, as last logged */
-    uint64_t detach_checked;           /* pause_version + 1 for which the note of `rmctl detach` was removed */
+    uint64_t detach_checked;           /* the state for which the note of `rmctl detach` was removed */
     bool member_compared;              /* this node's settings too */
     uint64_t policy_compared;          /* policy_version of the last comparison; the file's settings do not change */
 };
