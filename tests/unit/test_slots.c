@@ -348,7 +348,19 @@ static void each_slot_that_a_failover_would_lose_is_named(void)
     CU_ASSERT(lost.count == 1 && strcmp(lost.list[0].name, "plain") == 0);
 }
 
+static void status_names_more_slots_than_are_copied(void)
+{
+    begin_as(A);
+    for (int i = 0; i < REPORTED_SLOTS_MAX; i++)
+        (void)has("backup", 990);
+    (void)has(SLOT_OF_C, 990);
+    CU_ASSERT_FALSE(says("more than 24 physical slots"));
+    (void)has("one_more", 990);
+    CU_ASSERT(says("more than 24 physical slots"));
+}
+
 static const struct unit_test tests[] = {
+    { "status names more slots than standbys copy", status_names_more_slots_than_are_copied },
     { "a standby keeps WAL for nodes that are away", a_standby_keeps_wal_for_nodes_that_are_away },
     { "a moved slot holds no xmin", a_moved_slot_holds_no_xmin },
     { "slots are given up beyond the limit", slots_are_given_up_beyond_the_limit },

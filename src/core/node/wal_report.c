@@ -247,9 +247,18 @@ static void wal_report_archive(const struct node_view *view, struct problems *pr
 
 void wal_report_problems(const struct cluster *cluster, const struct node_view *view, struct problems *problems)
 {
+    uint32_t physical = 0;
+
     if (!slots_are_known(&view->pg))
         return;
     wal_report_archive(view, problems);
-    for (uint32_t i = 0; i < view->pg.wal.slot_count; i++)
+    for (uint32_t i = 0; i < view->pg.wal.slot_count; i++) {
         wal_report_slot(cluster, view, &view->pg.wal.slots[i], problems);
+        physical += view->pg.wal.slots[i].kind == SLOT_PHYSICAL;
+    }
+    if (view->pg.state == PG_PRIMARY && physical > REPORTED_SLOTS_MAX)
+        problems_add(problems, PROBLEM_OTHER,
+                     "other programs have more than %d physical slots here, and a failover would lose the further "
+                     "ones: drop those that are not used",
+                     REPORTED_SLOTS_MAX);
 }

@@ -34,6 +34,9 @@ def restart_with(cluster, what, rules):
     said = primary.rmctl("restart", timeout_s=2 * PATIENCE_S).stderr
     if not client_gets_in(primary) or cluster.primary() is not primary:
         raise Failure(f"with {what}, the primary did not come back: {said}")
+    for words in ('user "repmgr", database', "could not load pg_hba.conf"):
+        if primary.host.count_in(words, "log", "postgresql.log"):
+            raise Failure(f"with {what}, raftmgrd was locked out: the server's log has '{words}'")
     cluster.wait_settled()
 
 
