@@ -22,6 +22,7 @@
 
 #define BUFFER_BYTES 8192 /* PQ_SEND_BUFFER_SIZE: the buffer is never smaller */
 #define HEADER_BYTES 5
+#define ERROR_MESSAGE 'E'
 #define SMALL_BYTES 1024         /* an early flush for such a message costs less than a check for each */
 #define LOGIN_PATIENCE_US 500000 /* well below the shortest connect_timeout of libpq */
 #define END_PATIENCE_US 100000   /* for the last words of a session that is being ended */
@@ -33,6 +34,7 @@ static PQcommMethods methods;
 static size_t buffered; /* the buffer holds at most so many bytes; BUFFER_BYTES: not known */
 static bool exempt;
 static bool cut_off;
+static bool last_words; /* the session reports the error with which it ends */
 
 bool fence_output_is_exempt(void)
 {
@@ -67,7 +69,7 @@ static void await_permission(void)
         return;
     int64 since_us = fence_now_us();
     do {
-        bool ends = ProcDiePending || proc_exit_inprogress;
+        bool ends = ProcDiePending || last_words || proc_exit_inprogress;
         if (must_end_at_once() || (ends && fence_now_us() - since_us >= END_PATIENCE_US)) {
             (void)shutdown(MyProcPort->sock, SHUT_RDWR);
             cut_off = true;
@@ -92,10 +94,21 @@ static int output_flush_if_writable(void)
     return next_methods->flush_if_writable();
 }
 
+/* Only the message tells: PostgreSQL clears ProcDiePending before it, and begins the exit after it. */
+static bool is_last_error(const char *fields, size_t length)
+{
+    for (size_t at = 0; at < length && fields[at]; at += strlen(fields + at) + 1)
+        if (fields[at] == PG_DIAG_SEVERITY_NONLOCALIZED)
+            return strcmp(fields + at + 1, "ERROR") != 0;
+    return false;
+}
+
 static int output_put(char type, const char *bytes, size_t length)
 {
     size_t size = HEADER_BYTES + length;
 
+    if (unlikely(type == ERROR_MESSAGE) && is_last_error(bytes, length))
+        last_words = true;
     if (unlikely(am_walsender))
         fence_standby_note_message(type);
     if (unlikely(buffered + size >= BUFFER_BYTES)) {
