@@ -200,6 +200,16 @@ static const char *restart_name(const struct report *report)
     return report ? names[report->restart_need] : NULL;
 }
 
+/* NULL: not known. */
+static const char *module_name(const struct report *report)
+{
+    static const char *const names[] = {
+        [MODULE_OFF] = "off", [MODULE_PENDING] = "pending", [MODULE_FAILED] = "failed", [MODULE_ON] = "on"
+    };
+
+    return report ? names[report->module] : NULL;
+}
+
 static json_t *json_member(const struct overview_member *row)
 {
     json_t *part = json_object();
@@ -224,6 +234,7 @@ static json_t *json_member(const struct overview_member *row)
     json_put_number(part, "lease_left_ms", row->lease_left_ms);
     json_put(part, "guard_armed", row->pg && row->report ? json_boolean(row->report->guard_armed) : NULL);
     json_put_text(part, "restart", restart_name(row->report));
+    json_put_text(part, "fence_module", module_name(row->report));
     json_put_text(part, "action", row->action);
     json_put(part, "cannot_stream_from", json_refusals(row->report));
     put_notes(part, "problems", &row->problems);

@@ -18,6 +18,7 @@
 #include "cli/setup/host_address.h"
 #include "cli/setup/invitation.h"
 #include "pg/actions/prepare.h"
+#include "pg/files/fence_module.h"
 
 #define CONFIG_DIRECTORY "/etc/raftmgr"
 #define CONFIG_FILE CONFIG_DIRECTORY "/raftmgr.conf"
@@ -295,6 +296,13 @@ static void init_put(struct buf *text, const char *name, const char *value)
     buf_put(text, "'\n", 2);
 }
 
+static int init_find_module(const struct init *init, struct err *err)
+{
+    char path[PATH_SIZE];
+
+    return fence_module_find((unsigned)strtoul(init->server.version, NULL, 10), path, err);
+}
+
 static void init_make_config(const struct init *init, struct buf *text)
 {
     static const char heading[] = "# Written by rmctl init. raftmgr.conf(5) describes all settings.\n";
@@ -319,6 +327,7 @@ static void init_make_config(const struct init *init, struct buf *text)
         init_put(text, "passfile", invitation->join[0] && !invitation->passfile[0] ? "" : PASSFILE);
         init_put(text, "data_directory", init->server.data_directory);
         init_put(text, "config_directory", init->server.config_directory);
+        init_put(text, "fence_module", init_find_module(init, NULL) == 0 ? "on" : "");
     }
     host_address_for_peers(init->address, address, sizeof address);
     init_put(text, "peer_listen", "*"); /* the default is IPv4 alone, which this host may not have */
@@ -349,6 +358,7 @@ static void init_say_next(const struct init *init)
 {
     const struct options *options = &init->cli->options;
     char command[INVITED_COMMAND_SIZE];
+    struct err absent = { 0 };
 
     system_act_as_root();
     if (!system_can_start_daemon(CONFIG_FILE) || system_control("enable", "raftmgrd", NULL) < 0)
@@ -358,6 +368,8 @@ static void init_say_next(const struct init *init)
     if (options->join && !options->witness && !init->invitation.passfile[0])
         say(SAY_WARNING, "put the password of role \"%s\" into ~%s/.pgpass, as on the other hosts",
             init->invitation.user, init->owner.name);
+    if (!options->witness && init_find_module(init, &absent) < 0)
+        say(SAY_NOTICE, "PostgreSQL will run without the fence module: %s", absent.text);
     say(SAY_NOTICE, "this host is ready as node \"%s\" (ID: %d), at the address %s", init->node_name,
         (int)init->node_id, init->address);
     if (options->witness)

@@ -280,6 +280,36 @@ static void print_synchronous(const struct status *status, const struct page *pa
     }
 }
 
+/* Nothing while no node has asked for the module. */
+static void print_module(const struct status *status, const struct page *page)
+{
+    static const struct {
+        const char *state, *words;
+    } rows[] = { { "on", "in force on" },
+                 { "pending", "after \"rmctl restart\" on" },
+                 { "failed", "NOT LOADED on" },
+                 { "off", "off on" },
+                 { "", "not known of" } };
+    char text[2048] = "";
+    size_t used = 0;
+    bool wanted = false;
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        bool first = true;
+        EACH (member, status->members) {
+            if (!member->is_data || strcmp(member->fence_module, rows[i].state) != 0)
+                continue;
+            if (first)
+                used += text_print(text + used, sizeof text - used, "%s%s", used ? "; " : "", rows[i].words);
+            used += text_print(text + used, sizeof text - used, "%s %s", first ? "" : ",", member->node_name);
+            wanted = wanted || (member->fence_module[0] && strcmp(member->fence_module, "off") != 0);
+            first = false;
+        }
+    }
+    if (wanted)
+        page_put(page, PAGE_PLAIN, "Fence module: ", "%s", text);
+}
+
 /* Only while the members differ, or the format is not the newest. --verbose always shows the versions. */
 static void print_upgrade(const struct status *status, const struct page *page)
 {
@@ -312,6 +342,7 @@ void status_text(const struct status *status, bool verbose, const struct page *p
         print_members(status, page);
         print_synchronous(status, page);
         print_candidates(status, page);
+        print_module(status, page);
         print_upgrade(status, page);
     }
     if (verbose)
