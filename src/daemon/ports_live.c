@@ -134,11 +134,12 @@ static void port_query_status(void *ctx)
         pg_refresh(daemon->pg);
 }
 
-static void port_guard(void *ctx, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us, struct token token)
+static void port_guard(void *ctx, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us, int64_t grace_us,
+                       struct token token)
 {
     struct daemon *daemon = ctx;
 
-    guard_keeper_order(&daemon->guard_keeper, wish, kill_at_us, fast_us, token);
+    guard_keeper_order(&daemon->guard_keeper, wish, kill_at_us, fast_us, grace_us, token);
     address_keeper_order(&daemon->address_keeper, clock_boot_us()); /* also while no turn ends: manager_keep_up() */
 }
 
@@ -510,8 +511,9 @@ static void pg_has_status(void *ctx, const struct pg_status *status)
     struct daemon *daemon = ctx;
 
     daemon->seen = *status;
+    daemon->seen.module.grace_ms = daemon->settings.fence_module_grace;
     if (daemon_is_managed(daemon))
-        manager_pg_status(daemon->manager, status, clock_boot_us());
+        manager_pg_status(daemon->manager, &daemon->seen, clock_boot_us());
     daemon_wake(daemon);
 }
 

@@ -73,6 +73,7 @@ static int guard_claim(struct guard *guard, struct err *err)
     guard->sequence = page_read_order(guard->page, &guard->last);
     struct guard_order same = guard->last;
     same.fast_time_us = guard->fast_time_us = 0;
+    guard->grace_us = same.grace_us;
     /* Gives the same order a new number, so that a pending order of another daemon fails. */
     if (!guard_publish_order(guard, &same))
         return err_set(err, ERR_STALE, "another daemon controls the guard");
@@ -340,14 +341,20 @@ void guard_set_times(struct guard *guard, int64_t kill_time_us, int64_t fast_tim
     guard->fast_time_us = fast_time_us;
 }
 
+void guard_set_grace(struct guard *guard, int64_t grace_us)
+{
+    guard->grace_us = grace_us;
+}
+
 /* True when the guard must be woken for the new order. By itself it wakes only when the stop begins that it knows of.
  * If that moment has passed or is very near, the guard may already be stopping PostgreSQL, and must see the new order
  * at once. */
 static bool guard_needs_wake(const struct guard_order *old, const struct guard_order *new)
 {
-    int64_t begins_us = old->kill_at_us - old->fast_time_us;
+    int64_t begins_us = old->kill_at_us + old->grace_us - old->fast_time_us;
 
-    if (old->mode != new->mode || old->kill_time_us != new->kill_time_us || old->fast_time_us != new->fast_time_us)
+    if (old->mode != new->mode || old->kill_time_us != new->kill_time_us || old->fast_time_us != new->fast_time_us ||
+        old->grace_us != new->grace_us)
         return true;
     return new->mode == GUARD_PRIMARY && (new->kill_at_us < old->kill_at_us || begins_us < clock_boot_us() + NEAR_US);
 }
@@ -360,6 +367,7 @@ int guard_set(struct guard *guard, enum guard_mode mode, int64_t kill_at_us, uin
         .kill_time_us = guard->kill_time_us,
         .fast_time_us = mode == GUARD_PRIMARY ? guard->fast_time_us : 0,
         .token = token,
+        .grace_us = mode == GUARD_PRIMARY ? guard->grace_us : 0,
     };
 
     if (!guard_alive(guard))

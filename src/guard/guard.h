@@ -22,6 +22,7 @@ struct guard {
     int pidfd;
     int64_t kill_time_us;
     int64_t fast_time_us;
+    int64_t grace_us;
     uint64_t sequence;       /* the number of our last order */
     uint64_t kicked;         /* the number of the last order that the guard must have seen to be armed */
     struct guard_order last; /* the order in force */
@@ -58,6 +59,9 @@ int guard_renew(struct guard *guard, const char *binary, const char *runtime_dir
 /* Changes guard_kill_time, and how long before kill_at_us a fast shutdown begins (0: none), from the next guard_set on.
  */
 void guard_set_times(struct guard *guard, int64_t kill_time_us, int64_t fast_time_us);
+
+/* From the next guard_set on, the stop begins so long after kill_at_us. A takeover keeps the grace in force. */
+void guard_set_grace(struct guard *guard, int64_t grace_us);
 
 /*
  * Puts an order in force, atomically. Wakes the guard if it would otherwise see the order too late (another mode, an

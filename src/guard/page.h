@@ -24,6 +24,7 @@ struct guard_order {
     int64_t kill_time_us; /* how long the stop may take: SIGQUIT at kill_at_us, SIGKILL after half of this time */
     int64_t fast_time_us; /* a fast shutdown begins so long before kill_at_us; 0: none (R47) */
     uint64_t token;       /* the token of the lease; the guard only reports it */
+    int64_t grace_us;     /* the stop begins so much later, because the fence module keeps the server silent */
 };
 
 /* The guard's report about itself. */

@@ -51,6 +51,12 @@ struct guard_slot {
     _Atomic uint64_t token;       /* of the lease */
 };
 
+/* The fence module closes at kill_at_us of an order, and the guard begins its stop so much later. */
+struct guard_grace {
+    _Atomic uint64_t sequence; /* of the order. For any other one there is no grace */
+    _Atomic int64_t grace_us;
+};
+
 struct guard_page {
     /* Written once, before the page is shared. The first two fields have this place in every version. */
     uint64_t magic;
@@ -90,7 +96,8 @@ struct guard_page {
     _Atomic int32_t oom_score_adj;
 
     uint8_t spare_of_guard[728];
-    uint8_t spare_of_daemon[1024];
+    struct guard_grace graces[2]; /* written by the daemon, beside the slot of the same index */
+    uint8_t spare_of_daemon[992];
     uint8_t spare_of_server[1024];
 };
 
@@ -127,7 +134,9 @@ GUARD_PAGE_AT(guard_page, memory_locked, 1304);
 GUARD_PAGE_AT(guard_page, real_time, 1308);
 GUARD_PAGE_AT(guard_page, own_group, 1312);
 GUARD_PAGE_AT(guard_page, oom_score_adj, 1316);
-GUARD_PAGE_AT(guard_page, spare_of_daemon, 2048);
+GUARD_PAGE_AT(guard_page, graces[0], 2048);
+GUARD_PAGE_AT(guard_page, graces[1], 2064);
+GUARD_PAGE_AT(guard_page, spare_of_daemon, 2080);
 GUARD_PAGE_AT(guard_page, spare_of_server, 3072);
 #undef GUARD_PAGE_AT
 _Static_assert(sizeof(struct guard_page) == GUARD_PAGE_BYTES, "the struct is the whole page");

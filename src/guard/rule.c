@@ -21,11 +21,13 @@ static void end_deadline(struct rule *rule)
 
 static void take_deadline(struct rule *rule, const struct guard_order *order, int64_t now_us)
 {
+    int64_t deadline_us = order->kill_at_us + (order->grace_us > 0 ? order->grace_us : 0);
+
     rule->standby_wanted = false;
     /* During a stop, another deadline in the past must not go back from SIGKILL to SIGQUIT. */
-    if (rule->stopping && order->kill_at_us <= now_us)
+    if (rule->stopping && deadline_us <= now_us)
         return;
-    rule->deadline_us = order->kill_at_us;
+    rule->deadline_us = deadline_us;
     rule->kill_time_us = order->kill_time_us > 0 ? order->kill_time_us : 0;
     rule->fast_time_us = order->fast_time_us > 0 ? order->fast_time_us : 0;
     rule->stopping = false;

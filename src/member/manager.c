@@ -208,7 +208,8 @@ static void set_guard(struct manager *manager, int64_t now_us)
     struct node_view *node = &manager->node;
     struct node_plan *plan = &manager->node_plan;
 
-    if (!node_order_guard(&manager->cluster, node, now_us, plan))
+    bool due = node_order_guard(&manager->cluster, node, now_us, plan);
+    if (!node_order_grace(node, plan) && !due)
         return;
     if (plan->guard != node->guard_mode)
         manager_event(manager, EVENT_GUARD_MODE, "node=%d mode=%s", node->node_id,
@@ -218,8 +219,9 @@ static void set_guard(struct manager *manager, int64_t now_us)
     node->guard_mode = plan->guard;
     node->guard_kill_at_us = plan->guard_kill_at_us;
     node->guard_fast_us = plan->guard_fast_us;
+    node->guard_grace_us = plan->guard_grace_us;
     manager->ports.guard(manager->ports.ctx, plan->guard, plan->guard_kill_at_us, plan->guard_fast_us,
-                         manager->cluster.token);
+                         plan->guard_grace_us, manager->cluster.token);
 }
 
 static void start_action(struct manager *manager, int64_t now_us)

@@ -33,7 +33,8 @@ struct ports {
     void (*try_upstream)(void *ctx, const char *conninfo);
     /* Query PostgreSQL's status again soon; manager_pg_status() follows. */
     void (*query_status)(void *ctx);
-    void (*guard)(void *ctx, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us, struct token token);
+    void (*guard)(void *ctx, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us, int64_t grace_us,
+                  struct token token);
     /* The data directory's identity, durably; 0 removes it. Returns 0 or a negative error code. */
     int (*save_directory)(void *ctx, struct directory_id directory);
     /* 64 unpredictable bits, never 0. */

@@ -77,6 +77,7 @@ static int64_t step_start(struct host *host, bool as_primary)
         server->signal = !as_primary;
         check_start(host, as_primary);
         server_start(host, as_primary);
+        module_load(host);
         act->step = 1;
         return POLL_US;
     }

@@ -412,7 +412,7 @@ static void check_alone(struct host *host)
     for (uint32_t i = 0; i < world->profile.data && !check_waives_writers(world) && !anew_is_waived(host); i++) {
         const struct host *other = &world->hosts[i];
         if (other != host && other->up && server_writable(other) && !host_frozen(other) && !anew_is_waived(other) &&
-            !check_is_excused(other) && !check_is_excused(host))
+            !check_is_excused(other) && !check_is_excused(host) && !module_is_closed(other) && !module_is_closed(host))
             check_fail(world, "G1", "n%u and n%u are writable at once", host->index + 1, i + 1);
     }
 }

@@ -15,6 +15,7 @@
  *   ROLL    `rmctl restart --all` in a healthy cluster stalls, or takes two servers away at once (planned.c)
  *   ADVICE  status names a command that is not known, is refused or changes nothing (advice.h)
  *   CLAIM   "one more failure: survivable" was not true (claim.c)
+ *   STALE   a server with the fence module answered without a lease, or after its successor had opened (module.c)
  *   STATE   two nodes differ after the same entry
  *   FORMAT  a newer format is written before every member can read it (versions.c)
  *   RAFT    the simulator's own small Raft is wrong

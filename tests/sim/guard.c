@@ -50,10 +50,10 @@ void guard_order(struct host *host, enum guard_wish mode, int64_t kill_at_us, in
             world_put(host, AT_GUARD, 0, guard->life, 0);
     } else if (mode == WISH_PRIMARY) {
         guard->standby_wanted = false;
-        if (guard->stopping && kill_at_us <= clock_of(host))
+        if (guard->stopping && kill_at_us + host->server.page.grace_us <= clock_of(host))
             return;
         guard->stopping = false;
-        guard->deadline_us = kill_at_us;
+        guard->deadline_us = kill_at_us + host->server.page.grace_us;
         guard->fast_us = fast_us;
         guard->life++;
         alarm_at(host);

@@ -68,9 +68,11 @@ static void port_query_status(void *ctx)
     host_look(ctx);
 }
 
-static void port_guard(void *ctx, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us, struct token token)
+static void port_guard(void *ctx, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us, int64_t grace_us,
+                       struct token token)
 {
     (void)token;
+    module_order(ctx, wish, kill_at_us - fast_us, grace_us);
     guard_order(ctx, wish, kill_at_us, fast_us);
 }
 
@@ -228,6 +230,7 @@ static void on_look(struct host *host, const struct moment *moment)
         return;
     }
     server_look(host, &host->seen);
+    module_look(host, &host->seen);
     plant_look(host, &host->seen);
     world_put(host, AT_LOOKED, hung ? 300 * MS : world_chance(host->world, 300, 4 * MS), 0, 0);
 }
@@ -293,6 +296,7 @@ void host_daemon_start(struct host *host)
     if (!host->guard.alive && host->data) {
         guard_die(host);
         host->guard.alive = true;
+        module_order(host, WISH_STANDBY, 0, 0);
     }
     /* These must be in place, whatever happened while the daemon was down. */
     if (server_runs(&host->server))
@@ -415,6 +419,7 @@ static void guard_told(struct host *host, bool replaced)
 
     if (replaced && !host->guard.alive) {
         host->guard.alive = true;
+        module_order(host, node->guard_mode, node->guard_kill_at_us, node->guard_grace_us);
         guard_order(host, node->guard_mode, node->guard_kill_at_us, 0);
     }
     manager_guard(&host->manager, host->guard.alive, node->guard_mode, node->guard_kill_at_us, clock_of(host));

@@ -15,6 +15,8 @@
     PLANT(VOTER_FORGETS, "voter-forgets", "G1", "a voter says at once that its grants have ended (R12)")               \
     PLANT(LONG_LEASE_FORGOTTEN, "long-lease-forgotten", "G1", "a voter counts a long lease as one of lease_ttl")       \
     PLANT(NO_GUARD, "no-guard", "G1", "the guard does nothing")                                                        \
+    PLANT(MODULE_LATE, "module-late", "STALE", "the fence module stays open during the guard's grace")                 \
+    PLANT(MODULE_UNPROVEN, "module-unproven", "G1", "a server without the fence module passes for one with it")        \
     PLANT(STALE_START, "stale-start", "G1 G2", "a restarted daemon acts before its HELLO is applied (R10)")            \
     PLANT(ROGUE_PROMOTE, "rogue-promote", "G2", "a standby promotes that nobody elected")                              \
     PLANT(NO_PLACEHOLDERS, "no-placeholders", "G2", "a promotion takes the next number that it knows of (R9)")         \

@@ -153,6 +153,7 @@ void server_start(struct host *host, bool as_primary)
     server->run++;
     server->state = SERVER_STARTING;
     server->starting_primary = as_primary;
+    server->module = false;
     server->promoting = false;
     server->by_hand = server->system != SYSTEM_OWN; /* another database system: our clients do not write there */
     server->orphans = false;
@@ -414,7 +415,10 @@ void server_client(struct host *host, const struct moment *moment)
     if (!server_writable(host) || (moment->b != server->run && !server->orphans))
         return;
     bool refused = server->agent_only || server_hangs(host, HANG_DISK) || server_hangs(host, HANG_WHOLLY) ||
-                   world->now_us < server->read_only_until_us || server_listening(host) != LISTENING_YES;
+                   world->now_us < server->read_only_until_us || server_listening(host) != LISTENING_YES ||
+                   module_is_closed(host);
+    if (!module_is_closed(host))
+        module_check_answer(host);
     if (client->waits_for != 0 && world->now_us - client->since_us > CLIENT_PATIENCE_US)
         client->waits_for = 0;
     if (client->waits_for == 0 && !refused)

@@ -10,6 +10,7 @@
 #define RAFTMGR_SIM_SERVER_H
 
 #include "core/instance.h"
+#include "module.h"
 
 #define BRANCHES_MAX 1024
 #define SENDERS_MAX 12
@@ -97,6 +98,8 @@ struct server {
     /* its processes */
     enum server_state state, stopping_from;
     bool starting_primary, promoting, by_hand;
+    bool module; /* the fence module is in force */
+    struct module_page page;
     uint64_t run; /* counts starts and ends */
     int64_t started_us;
     bool orphans, orphans_write; /* only those of a primary write. Those of a standby prevent a start */

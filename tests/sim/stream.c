@@ -455,7 +455,7 @@ void stream_release(struct host *host, const struct sender *by)
     struct server *server = &host->server;
     uint64_t up_to = by ? synchronous_up_to(host, by) : UINT64_MAX;
 
-    if (!server_writable(host))
+    if (!server_writable(host) || module_is_closed(host))
         return;
     for (uint32_t i = 0; i < CLIENTS; i++) {
         struct client *client = &server->clients[i];

@@ -132,6 +132,30 @@ static void the_next_daemon_ends_the_fast_shutdown(void)
     end_guard(&next);
 }
 
+/* A daemon of format 1 knows no grace, so its orders have none. */
+static void a_grace_belongs_to_one_order(void)
+{
+    struct fake fake;
+    struct guard guard = { 0 };
+    struct guard next = { 0 };
+    struct guard_order order;
+
+    fake_init(&fake, "guard-grace");
+    attach_guard(&guard, &fake, false);
+    guard_set_grace(&guard, 10 * LATER_US);
+    int64_t kill_at_us = set_primary(&guard, -SOON_US);
+    attach_guard(&next, &fake, true);
+    CU_ASSERT_EQUAL(state_of(&next).wake_at_us, kill_at_us + 10 * LATER_US);
+    next.page->sequence += 2;
+    CU_ASSERT(guard_read(&next, &order) && order.kill_at_us == kill_at_us && order.grace_us == 0);
+    next.page->sequence -= 2;
+    guard_set_grace(&next, 0);
+    (void)set_primary(&next, -SOON_US);
+    FAKE_AWAIT(state_of(&next).stopping);
+    guard_forget(&guard);
+    end_guard(&next);
+}
+
 /* Children of a non-interactive shell ignore SIGQUIT, as a stubborn backend does. */
 static void kills_a_slow_server(void)
 {
@@ -531,6 +555,7 @@ static void says_why_it_did_not_start(void)
 static const struct unit_test tests[] = {
     { "stops the instance at the deadline, and no bystander", stops_at_the_deadline },
     { "shuts PostgreSQL down before the deadline, where it may", shuts_down_before_the_deadline },
+    { "a grace belongs to one order", a_grace_belongs_to_one_order },
     { "the next daemon ends the order for a fast shutdown", the_next_daemon_ends_the_fast_shutdown },
     { "kills a server that still runs after half of the kill time", kills_a_slow_server },
     { "spares a server whose lease was renewed, without a wake-up", lets_a_renewed_lease_live },

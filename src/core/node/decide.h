@@ -70,10 +70,11 @@ struct node_view {
     bool guard_alive;
     enum guard_wish guard_mode; /* what the guard's page says */
     int64_t guard_kill_at_us;
-    int64_t guard_fast_us; /* of the newest order: see the plan */
-    enum act_kind acting;  /* the newest action, until a status query shows its effect; ACT_NONE */
-    int64_t acted_at_us;   /* when it ended; 0: it runs */
-    enum act_kind unseen;  /* the action before a kill, until a status query shows its effect; ACT_NONE */
+    int64_t guard_fast_us;  /* of the newest order: see the plan */
+    int64_t guard_grace_us; /* likewise */
+    enum act_kind acting;   /* the newest action, until a status query shows its effect; ACT_NONE */
+    int64_t acted_at_us;    /* when it ended; 0: it runs */
+    enum act_kind unseen;   /* the action before a kill, until a status query shows its effect; ACT_NONE */
     struct pg_conf acting_conf;
     bool acting_cancelled;
     int64_t acting_since_us;
@@ -147,6 +148,7 @@ struct node_plan {
     enum guard_wish guard;
     int64_t guard_kill_at_us;
     int64_t guard_fast_us;       /* the guard begins with a fast shutdown, so long before that moment; 0: it does not */
+    int64_t guard_grace_us;      /* the guard does all that so much later, because the fence module is in force */
     bool forget_directory;       /* the identity is removed before a rewind or clone begins */
     bool mark_unpermitted;       /* the server is a primary without permission: only a rewind or clone repairs this */
     struct fence_report fence;   /* to be reported from now on */
@@ -168,6 +170,8 @@ void node_decide(const struct cluster *cluster, const struct node_view *view, in
  */
 bool node_order_guard(const struct cluster *cluster, const struct node_view *view, int64_t now_us,
                       struct node_plan *plan);
+/* Then adds the grace for a server with the fence module. Returns whether the order has to be sent for that. */
+bool node_order_grace(const struct node_view *view, struct node_plan *plan);
 
 /* The daemon waits for its disk, so this plan is its last for now. May it still renew the lease and move the deadline?
  */

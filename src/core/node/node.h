@@ -78,6 +78,13 @@ enum trouble node_trouble(const struct node_turn *turn);
 /* Has a server restarted or replaced that no client reaches (listening.h). */
 void node_keep_listening(struct node_turn *turn);
 
+/* How long after the guard's deadline the running primary may live on, silent; 0: it has no fence module (module.c). */
+int64_t node_module_grace_us(const struct node_view *view);
+/* The module keeps its clients waiting now. */
+bool node_module_is_closed(const struct node_turn *turn);
+/* Asks for the short lease, where the module allows it. */
+void node_module_shorten_lease(struct node_turn *turn);
+
 /* The proposals and the lease of a primary whose daemon ends, or has been away (leave.h). */
 void node_leave(struct node_turn *turn);
 /* The guard's time to stop the server has come, its fast shutdown included. */

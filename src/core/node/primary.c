@@ -206,26 +206,29 @@ void node_elected(struct node_turn *turn)
 
 bool node_guard_is_due(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
 {
-    return view->guard_mode == WISH_PRIMARY &&
-           now_us >= view->guard_kill_at_us - (int64_t)cluster->policy.guard_kill_time_ms * 1000 / 2;
+    return view->guard_mode == WISH_PRIMARY && now_us >= view->guard_kill_at_us + view->guard_grace_us -
+                                                             (int64_t)cluster->policy.guard_kill_time_ms * 1000 / 2;
 }
 
 bool node_keeps_lease(const struct cluster *cluster, const struct node_view *view, const struct node_plan *plan,
                       int64_t now_us)
 {
-    return plan->lease && cluster_is_primary(cluster, view->node_id) && lease_valid(&view->lease, cluster, now_us) &&
-           view->guard_alive && view->guard_mode == WISH_PRIMARY && view->guard_kill_at_us > now_us;
+    bool leased = lease_valid(&view->lease, cluster, now_us) || (view->guard_grace_us > 0 && !view->lease.refused);
+
+    return plan->lease && cluster_is_primary(cluster, view->node_id) && leased && view->guard_alive &&
+           view->guard_mode == WISH_PRIMARY && view->guard_kill_at_us + view->guard_grace_us > now_us;
 }
 
 bool node_lease_missed(const struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
-    int64_t grace_us = (int64_t)turn->cluster->policy.lease_ttl_ms * 1000 / 2;
+    int64_t module_us = node_module_grace_us(view);
+    int64_t grace_us = (int64_t)turn->cluster->policy.lease_ttl_ms * 1000 / 2 + module_us;
 
     if (node_lease_valid(turn))
         return false;
     if (view->lease.end_us != 0 || view->lease.refused)
-        return true;
+        return module_us == 0 || turn->now_us >= view->lease.end_us + module_us;
     /*
      * After a restart of the daemon, the guard keeps the deadline on its page until the first lease renewal is granted.
      */
@@ -322,7 +325,7 @@ bool node_commits_may_wait(const struct cluster *cluster, const struct pg_status
  */
 static void give_up(struct node_turn *turn)
 {
-    int64_t left_us = lease_kill_at_us(&turn->view->lease) - turn->now_us;
+    int64_t left_us = lease_kill_at_us(&turn->view->lease) + node_module_grace_us(turn->view) - turn->now_us;
 
     turn->plan->trouble = TROUBLE_GIVING_UP;
     if (node_commits_may_wait(turn->cluster, &turn->view->pg)) {
@@ -350,7 +353,7 @@ static void primary_running(struct node_turn *turn)
         node_kill(turn, WHY_PRIMARY_NO_LEASE);
         return;
     }
-    int64_t give_up_us = lease_give_up_at_us(&view->lease);
+    int64_t give_up_us = lease_give_up_at_us(&view->lease) + node_module_grace_us(view);
     if (view->lease.end_us != 0 && turn->now_us >= give_up_us) {
         give_up(turn);
         return;
@@ -365,6 +368,9 @@ static void primary_running(struct node_turn *turn)
             .token = turn->cluster->token,
         };
     keep_primary(turn);
+    node_module_shorten_lease(turn);
+    if (node_module_is_closed(turn) && turn->plan->action.kind == ACT_NONE)
+        node_because(turn, WHY_PRIMARY, "its lease is not renewed, so the fence module keeps its clients waiting");
 }
 
 static void primary_down(struct node_turn *turn)

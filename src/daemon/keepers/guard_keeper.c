@@ -197,7 +197,7 @@ static bool guard_keeper_wait_armed(const struct guard_keeper *keeper)
 }
 
 void guard_keeper_order(struct guard_keeper *keeper, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us,
-                        struct token token)
+                        int64_t grace_us, struct token token)
 {
     struct err err = { 0 };
     struct guard_order before = { .mode = GUARD_STANDBY };
@@ -207,6 +207,7 @@ void guard_keeper_order(struct guard_keeper *keeper, enum guard_wish wish, int64
     (void)guard_read(&keeper->guard, &before);
     guard_set_times(&keeper->guard,
                     (int64_t)manager_snapshot(keeper->manager).cluster->policy.guard_kill_time_ms * 1000, fast_us);
+    guard_set_grace(&keeper->guard, grace_us);
     int failed = guard_set(&keeper->guard, guard_keeper_mode(wish), kill_at_us, token.no, &err);
     bool passed = wish == WISH_PRIMARY && kill_at_us <= clock_boot_us();
     if (failed || (before.mode != guard_keeper_mode(wish) && wish == WISH_PRIMARY && !passed &&

@@ -27,7 +27,7 @@ struct guard_keeper {
 /* Starts a guard, or takes over the running one. The caller has set the first four members. */
 int guard_keeper_start(struct guard_keeper *keeper, struct err *err);
 void guard_keeper_order(struct guard_keeper *keeper, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us,
-                        struct token token);
+                        int64_t grace_us, struct token token);
 /* Call before every turn of the crank: checks the guard, and replaces a dead one. Returns the latest time for the next
  * call. */
 int64_t guard_keeper_turn(struct guard_keeper *keeper, int64_t now_us);

@@ -35,7 +35,8 @@ class Session:
                 env=host.environment(), start_new_session=True, bufsize=0)
         host.children.append(self.process)
         self.begin = 0
-        self.ask("SELECT 'ready'", "ready")
+        self.ask("SELECT pg_backend_pid(), 'ready'", "ready")
+        self.pid = int(self.answer().split("|")[0])
 
     def send(self, statement):
         self.begin = os.path.getsize(self.path)
@@ -108,17 +109,18 @@ def stale_read(trial):
     late = [old.daemon.pid, *old.guard_pids()]
     trial.fault(old.host.freeze())
     signal_all(old, late, signal.SIGSTOP)
-    trial.failover().sql("UPDATE owner SET name = 'new'", database="app")
-    read.send("TABLE owner")
-    in_transaction.send("TABLE owner")
-    many.send("SELECT name FROM owner, generate_series(1, 100000)")
-    copy.send("COPY (SELECT repeat(name, 10000) FROM owner, generate_series(1, 3)) TO STDOUT")
-    write.send("UPDATE owner SET name = 'lost'")
-    old.host.thaw()
     try:
+        trial.failover().sql("UPDATE owner SET name = 'new'", database="app")
+        read.send("TABLE owner")
+        in_transaction.send("TABLE owner")
+        many.send("SELECT name FROM owner, generate_series(1, 100000)")
+        copy.send("COPY (SELECT repeat(name, 10000) FROM owner, generate_series(1, 3)) TO STDOUT")
+        write.send("UPDATE owner SET name = 'lost'")
+        old.host.thaw()
         stay_silent("the replaced primary has answered", *sessions)
         check_refused(old)
     finally:
+        old.host.thaw()
         signal_all(old, late, signal.SIGCONT)
     for session in sessions:
         session.wait_ended()
@@ -176,12 +178,12 @@ def canceled_commit(stage, note):
     session = interrupt_and_repeat(primary, receiver, 1, INSERT.format(1), "pg_cancel_backend")
     session.expect("INSERT 0 1")
     session.ask("SELECT 'goes on'", "goes on")
-    interrupt_and_repeat(primary, receiver, 2, INSERT.format(2), "pg_terminate_backend")
+    session = interrupt_and_repeat(primary, receiver, 2, INSERT.format(2), "pg_terminate_backend")
+    wait_for("the termination after the commit", lambda: not primary.sql(
+        f"SELECT pid FROM pg_stat_activity WHERE pid = {session.pid}"), ANSWER_S)
     interrupt_and_repeat(primary, receiver, 3, "COMMIT PREPARED 'p'", "pg_cancel_backend").expect("COMMIT PREPARED")
     procedure = f"DO $$ BEGIN {INSERT.format(4)}; COMMIT; PERFORM pg_sleep(60); END $$"
     interrupt_and_repeat(primary, receiver, 4, procedure, None).expect("statement timeout")
-    if primary.host.count_in("terminating connection due to administrator command", "log", "postgresql.log") == 0:
-        raise Failure("pg_terminate_backend() has had no effect after the commit")
     note("cancel, terminate, COMMIT PREPARED and a timeout in a procedure")
 
 
@@ -235,6 +237,6 @@ def standbys_name(stage, note):
         f"SELECT pid FROM pg_stat_replication WHERE application_name = '{name}' AND state = 'streaming'")) == 2, ANSWER_S)
     cluster.config_set("durability", "strict")
     wait_for("the end of the program", lambda: impostor.poll() is not None, ANSWER_S)
-    if primary.host.count_in("belongs to a synchronous standby", "log", "postgresql.log") != 2:
-        raise Failure("the module has not ended the program when its name became synchronous")
+    wait_for("the module, not the daemon, to have ended it",
+             lambda: primary.host.count_in("belongs to a synchronous standby", "log", "postgresql.log") == 2, ANSWER_S)
     note("refused when its stream began, and when its name became synchronous")

@@ -1,0 +1,168 @@
+"""The fence module through the life of a node: how it is loaded, and when it must let clients through."""
+
+import os
+import signal
+
+from cluster import server_major
+from releases import FORMAT_1, PATIENCE_S, TODAY, MixedCluster
+from scenarios.fence_module import ANSWER_S, Session, check_refused, signal_all, stay_silent, wait_module
+from shell import Failure, stays, wait_for, write_file
+from trial import LEASE_S, scenario
+
+LIBRARIES = "shared_preload_libraries"
+WIDE = {"failure_timeout": "5s", "lease_ttl": "10s"}
+
+
+def library(cluster):
+    return cluster.program(f"raftmgr-fence-{server_major()}.so")
+
+
+def wait_says(node, words):
+    def says():
+        if words not in node.status_text():
+            raise Failure(node.status_text())
+        return True
+    wait_for(f"status to say {words!r}", says, ANSWER_S)
+
+
+def restart(node, state, libraries, check=True):
+    node.rmctl("restart", check=check, timeout_s=PATIENCE_S)
+    wait_module(node, state)
+    if node.sql(f"SELECT '<' || current_setting('{LIBRARIES}') || '>'") != [[f"<{libraries}>"]]:
+        raise Failure(f"{LIBRARIES} is {node.sql(f'SHOW {LIBRARIES}')}, not {libraries!r}")
+
+
+def ask_for_module(node, value):
+    node.configure(fence_module=value)
+    node.daemon.send_signal(signal.SIGHUP)
+
+
+def alter_libraries(node, how):
+    node.sql(f"ALTER SYSTEM {how}")
+    node.sql("SELECT pg_reload_conf()")
+    wait_says(node, f'"rmctl restart"): {LIBRARIES}')
+
+
+def check_operators_libraries(node):
+    alter_libraries(node, f"SET {LIBRARIES} = pg_stat_statements, auto_explain")
+    restart(node, "on", "pg_stat_statements, auto_explain")
+    node.sql("SELECT pg_reload_conf(), current_setting('pg_stat_statements.max')")
+    stays("no wish for a restart", lambda: "needs a restart" not in node.status_text(), 3, 0.5)
+    alter_libraries(node, f"SET {LIBRARIES} = no_such_library")
+    restart(node, "on", "pg_stat_statements, auto_explain", check=False)
+    wait_says(node, "no_such_library")
+    alter_libraries(node, f"RESET {LIBRARIES}")
+    restart(node, "on", "")
+
+
+@scenario(durability=None, bare="it sets the libraries of the server itself")
+def fence_loading(stage, note):
+    """the module comes at a restart, beside the operator's libraries; without a usable library the server starts"""
+    cluster = stage.new_cluster(fence_module="off", **WIDE)
+    cluster.found()
+    primary, standby = cluster.data_nodes
+    wait_module(standby, "off")
+    ask_for_module(standby, "on")
+    wait_says(primary, f'Fence module: after "rmctl restart" on {standby.name}; off on {primary.name}')
+    restart(standby, "on", "")
+    check_operators_libraries(standby)
+
+    path = library(cluster)
+    os.rename(path, path + ".good")
+    write_file(path, "no library", 0o755)  # as an upgrade, this leaves the running server alone
+    if not standby.value("SHOW raftmgr.fence").startswith("on"):
+        raise Failure("a new session has lost the module with its file")
+    restart(standby, "failed", "")
+    wait_says(primary, "could not load library")
+    os.remove(path)
+    restart(standby, "failed", "")
+    wait_says(primary, "is not installed")
+    os.rename(path + ".good", path)
+    restart(standby, "on", "")
+
+    cluster.wait_settled()
+    primary.rmctl("propose-switchover", "--to", standby.name, timeout_s=PATIENCE_S)
+    cluster.wait_settled()
+    Session(standby).ask("CREATE TABLE after_a_promotion ()", "CREATE TABLE")
+    note("a standby without the module follows a primary with it")
+
+
+def kill_daemon_and_guard(node):
+    guards = node.guard_pids()
+    node.stop_daemon(signal.SIGKILL)
+    signal_all(node, guards, signal.SIGKILL)
+
+
+def goes_on(session, seconds):
+    def answers():
+        session.ask("SELECT 'here'", "here")
+        return True
+    stays("an open fence", answers, seconds, 0.2)
+
+
+@scenario(durability=None, root=True, bare="it takes the cluster apart")
+def fence_in_a_pause(stage, note):
+    """a pause opens the fence also without daemon and guard; the next guard's page counts; detach opens it for good"""
+    cluster = stage.new_cluster(fence_module="on", failure_timeout="20s")
+    cluster.found()
+    cluster.claim_tested = True
+    primary, standby = cluster.data_nodes
+    session = Session(primary)
+    primary.rmctl("pause")
+    wait_for("the guard to pause", lambda: primary.host.count_in("mode=paused", "daemon.log"), ANSWER_S)
+    kill_daemon_and_guard(primary)
+    goes_on(session, LEASE_S + 1)
+    primary.start_daemon()
+    cluster.wait_control(primary)
+    cluster.wait_settled()
+    primary.rmctl("unpause")
+    goes_on(session, 1)
+
+    held = [primary.daemon.pid, *primary.guard_pids()]  # the old page still says "paused"
+    signal_all(primary, held, signal.SIGSTOP)
+    wait_for("the end of the lease", lambda: primary.in_recovery() is None, ANSWER_S)
+    stay_silent("the pause of an earlier guard still counts", session.send("SELECT 'late'"))
+    signal_all(primary, held, signal.SIGCONT)
+    session.expect("late")
+    cluster.wait_settled()
+
+    primary.rmctl("pause")
+    for node in (standby, primary):
+        node.rmctl("detach")
+        node.stop_daemon()
+        node.rmctl("detach")
+    standby.pg_ctl("promote")
+    for node in (primary, standby):
+        Session(node).ask("CREATE TABLE detached ()", "CREATE TABLE")
+    note("the detached standby was promoted by hand, and answers")
+
+
+@scenario(long=True, durability=None, root=True, bare="the programs of an earlier release take part")
+def upgrade_1_fence(stage, note):
+    """the module beside members of format 1, and under a daemon that goes back to it"""
+    cluster = MixedCluster(stage.new_place(), FORMAT_1, failure_timeout="2s", lease_ttl="5s")
+    cluster.found()
+    cluster.start_load()
+    node = cluster.primary()
+    os.link(library(cluster), node.host.path("bin", os.path.basename(library(cluster))))
+    node.configure(fence_module="on")
+    cluster.replace(node, TODAY)
+    cluster.wait_settled(PATIENCE_S)
+    restart(node, "on", "")
+    cluster.wait_settled(PATIENCE_S)
+    cluster.writes_go_on()
+    postmaster, session = node.postmaster(), Session(node)
+    cluster.replace(node, FORMAT_1)
+    goes_on(session, 20)  # longer than the lease for the restart
+    if node.postmaster() != postmaster:
+        raise Failure("the way back has restarted the server")
+    cluster.writes_go_on()
+
+    held = [node.daemon.pid, *node.guard_pids()]
+    signal_all(node, held, signal.SIGSTOP)
+    cluster.wait_primary(not_node=node, deadline_s=PATIENCE_S)
+    stay_silent("the fence is open under the older daemon", session.send("SELECT 'stale'"))
+    check_refused(node)
+    signal_all(node, held, signal.SIGCONT)
+    cluster.wait_settled(PATIENCE_S)
+    note(cluster.check_rows())

@@ -1,0 +1,116 @@
+/* test_node_module.c - grace and short lease: only for a running primary that has said that its module is in force. */
+#include "node_views.h"
+
+#define MS 1000LL
+#define GRACE_US (5000 * MS)
+
+static struct cluster cluster;
+static struct node_view view;
+static struct node_plan plan;
+
+static void renew(int64_t now_us)
+{
+    struct lease_ask ask;
+    struct lease_voter voter = { 0 };
+
+    lease_renew(&view.lease, &cluster, A, view.start_no, true, now_us, &ask);
+    for (uint32_t i = 0; i < cluster.member_count; i++) {
+        struct lease_reply reply = lease_voter_answer(&voter, &cluster, cluster.members[i].node_id, true, &ask, now_us);
+        lease_take(&view.lease, &cluster, view.start_no, &reply);
+    }
+}
+
+/* Returns whether the guard gets an order. */
+static bool turn(int64_t now_us)
+{
+    node_decide(&cluster, &view, now_us, &plan);
+    node_observe_plan(&view, &cluster, &plan, now_us);
+    bool due = node_order_guard(&cluster, &view, now_us, &plan);
+    if (!node_order_grace(&view, &plan) && !due)
+        return false;
+    view.guard_mode = plan.guard;
+    view.guard_kill_at_us = plan.guard_kill_at_us;
+    view.guard_fast_us = plan.guard_fast_us;
+    view.guard_grace_us = plan.guard_grace_us;
+    return true;
+}
+
+static void serve(enum module_state state)
+{
+    active(&cluster);
+    cluster.policy.guard_kill_time_ms = 250;
+    choose_view(0, &cluster, A, &view);
+    view.pg.state = PG_PRIMARY;
+    view.pg.timeline = cluster.primary.timeline;
+    view.pg.module = (struct module_status){ .state = state, .grace_ms = GRACE_US / MS };
+    view.guard_alive = true;
+    renew(NOW);
+    (void)turn(NOW);
+}
+
+static bool stops(int64_t now_us)
+{
+    (void)turn(now_us);
+    return plan.action.kind == ACT_KILL || plan.action.kind == ACT_STOP;
+}
+
+static void both_need_the_servers_word(void)
+{
+    for (enum module_state state = MODULE_UNKNOWN; state <= MODULE_ON; state++) {
+        bool on = state == MODULE_ON;
+        serve(state);
+        CU_ASSERT_EQUAL(view.guard_grace_us, on ? GRACE_US : 0);
+        CU_ASSERT_EQUAL(plan.lease_us, on ? cluster.policy.failure_timeout_ms * MS : 0);
+        CU_ASSERT_EQUAL(stops(view.lease.end_us), !on);
+    }
+}
+
+static void both_end_with_the_server(void)
+{
+    serve(MODULE_ON);
+    view.pg.state = PG_STARTING;
+    CU_ASSERT(turn(NOW) && view.guard_grace_us == 0 && plan.lease_us == 0);
+    serve(MODULE_ON);
+    view.pg.module.grace_ms = 0;
+    CU_ASSERT(turn(NOW) && view.guard_grace_us == 0 && plan.lease_us == 0);
+}
+
+static void a_silent_primary_asks_for_the_usual_lease(void)
+{
+    serve(MODULE_ON);
+    int64_t late_us = view.lease.end_us + GRACE_US / 2;
+    CU_ASSERT(!stops(late_us) && plan.lease && plan.healthy && plan.lease_us == 0 && view.guard_grace_us == GRACE_US);
+    CU_ASSERT(node_keeps_lease(&cluster, &view, &plan, late_us));
+    renew(late_us);
+    CU_ASSERT(turn(late_us) && view.guard_kill_at_us > late_us && plan.lease_us != 0);
+    CU_ASSERT(stops(view.guard_kill_at_us + GRACE_US));
+}
+
+static void a_newer_token_ends_the_grace(void)
+{
+    serve(MODULE_ON);
+    int64_t late_us = view.lease.end_us + MS;
+    view.lease.refused = true;
+    CU_ASSERT(turn(late_us) && plan.action.kind == ACT_KILL);
+    CU_ASSERT(view.guard_kill_at_us == late_us && view.guard_grace_us == 0);
+}
+
+static void the_short_lease_has_bounds(void)
+{
+    serve(MODULE_ON);
+    cluster.policy.failure_timeout_ms = 200;
+    (void)turn(NOW);
+    CU_ASSERT_EQUAL(plan.lease_us, 4 * MS * cluster.policy.guard_kill_time_ms);
+    cluster.policy.failure_timeout_ms = cluster.policy.lease_ttl_ms + 1;
+    (void)turn(NOW);
+    CU_ASSERT_EQUAL(plan.lease_us, 0);
+}
+
+static const struct unit_test tests[] = {
+    { "both need the server's word", both_need_the_servers_word },
+    { "both end with the server", both_end_with_the_server },
+    { "a silent primary asks for the usual lease", a_silent_primary_asks_for_the_usual_lease },
+    { "a newer token ends the grace", a_newer_token_ends_the_grace },
+    { "the short lease has bounds", the_short_lease_has_bounds },
+};
+const struct unit_suite suite_node_module = UNIT_SUITE("node_module", tests);
