@@ -85,7 +85,7 @@ def address_stays_away(trial):
     trial.fault(now_us())
 
 
-@scenario(fresh=True, root=True, **SLOW)
+@scenario(fresh=True, root=True, bare="it changes the hosts' own settings on purpose", **SLOW)
 def listens_on_localhost(trial):
     """a wrong listen_addresses: no next primary, no loop of restarts, and rmctl restart works when it is corrected"""
     standby, primary = trial.standbys[0], trial.primary

@@ -109,7 +109,7 @@ def replay_held(trial):
     standby.sql("ALTER SYSTEM RESET max_standby_streaming_delay", database="postgres")
 
 
-@scenario(fresh=True)
+@scenario(fresh=True, bare="it changes a host's own settings on purpose")
 def replay_held_without_titles(trial):
     """the same with update_process_title = off, so that no title tells what the standby waits for"""
     standby = trial.standbys[0]
