@@ -96,6 +96,7 @@ static void a_start_in_place_hides_unconfirmed_commits(void)
     view.in_place = false;
     CU_ASSERT(decide_at(NOW) == ACT_CONFIGURE && !plan.action.conf.agent_only);
     agreed_four(&cluster, 0); /* with {none; 0} there is no standby to wait for */
+    sync_set_conf(&cluster, A, &view.pg.conf);
     view.pg.state = PG_STOPPED;
     CU_ASSERT(decide_at(NOW) == ACT_START_PRIMARY && !plan.action.conf.agent_only);
 }
