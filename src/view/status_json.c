@@ -379,6 +379,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put_flag(status, "pause_ending", founded && overview.cluster->pause == PAUSE_ENDING);
     json_put_number(status, "seen_by", founded ? facts->settings->node_id : 0);
     put_notes(status, "problems", &overview.problems);
+    put_notes(status, "notes", &overview.notes);
     json_put(status, "cluster", founded ? json_cluster(overview.cluster) : NULL);
     json_put(status, "format", founded ? json_format(&overview) : NULL);
     json_put(status, "node", json_node(facts));

@@ -327,6 +327,10 @@ static void print_upgrade(const struct status *status, const struct page *page)
     if (status->format.has_waiting_for)
         page_put(page, PAGE_PLAIN, "Upgrade: ", "the cluster has format %" PRId64 ". Format %" PRId64 " waits for %s",
                  status->format.agreed, status->format.newest, status->format.waiting_for);
+    if (status->format.has_waiting_for && status->format.agreed < 2)
+        page_put(page, PAGE_PLAIN, "Until format 2: ",
+                 "a change of the primary can leave a gap in the WAL archive, and loses the slots of backup programs. "
+                 "The nodes' rules and settings are not compared.");
 }
 
 void status_text(const struct status *status, bool verbose, const struct page *page)
@@ -344,6 +348,9 @@ void status_text(const struct status *status, bool verbose, const struct page *p
         print_candidates(status, page);
         print_module(status, page);
         print_upgrade(status, page);
+        if (status->notes.count)
+            page_put(page, PAGE_PLAIN, "", "Notes:");
+        print_list(&status->notes, "  ", page);
     }
     if (verbose)
         status_details(status, page);
