@@ -1,0 +1,244 @@
+"""Set-ups from reports of other failover managers' users, which must outlive each change of the primary."""
+
+import os
+
+from cluster import server_major
+from scenarios.archives import Archive
+from scenarios.hba import LATER, RULE, logs_in
+from scenarios.rewinds import actions
+from scenarios.settings import named
+from shell import Failure, wait_for, write_file
+from trial import scenario
+from wal import is_well, new_cluster, says, slots, switch_to, write_segments
+
+BARE = "it has a set-up of its own"
+WAIT_S = 90
+IN_PLACE_MAJOR = 17
+DECODING_STANDBY_MAJOR = 16
+
+
+def diverge(cluster, node):
+    """The primary's host dies with WAL that no standby has. Returns the next primary."""
+    wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], WAIT_S, 0.2)
+    node.host.cut([other.host for other in cluster.others(node)])
+    node.sql("SET synchronous_commit = local; CREATE TABLE own AS SELECT 1", database="app")
+    node.host.kill()
+    following = cluster.wait_primary(not_node=node, deadline_s=WAIT_S)
+    node.host.heal()
+    return following
+
+
+def come_back_rewound(cluster, node):
+    before = actions(node, "rewind")
+    node.boot()
+    cluster.wait_settled(WAIT_S)
+    if actions(node, "rewind") == before:
+        raise Failure(f"{node.name} was not rewound")
+
+
+def clone_anew(cluster, node):
+    node.host.kill()
+    cluster.clone(node, cluster.primary(), "--force", "--fast-checkpoint")
+    node.boot()
+    cluster.wait_settled(WAIT_S)
+
+
+def expect(node, query, wanted, database="app"):
+    found = node.value(query, database=database)
+    if found != wanted:
+        raise Failure(f"{query} gives {found} on {node.name}, not {wanted}")
+
+
+@scenario(durability=(), bare=BARE, root=True)
+def odd_data_directory(stage, note):
+    """a socket or tablespace in the data directory is named; a prepared transaction and ALTER SYSTEM outlive each change"""
+    cluster = new_cluster(stage, "max_prepared_transactions = 2\nallow_in_place_tablespaces = on\n"
+                                 "track_commit_timestamp = on\nexternal_pid_file = 'other.pid'\n")
+    first, second = cluster.data_nodes
+    cluster.found()
+    second.write_local_conf(f"unix_socket_directories = '{second.host.path('sockets')},{second.data}'\n")
+    second.rmctl("restart", timeout_s=WAIT_S)
+    named(cluster, second, "no node could be rewound from it", ".s.PGSQL", deadline_s=WAIT_S)
+    second.write_local_conf()
+    for node in cluster.data_nodes:
+        node.sql(f"ALTER SYSTEM SET work_mem = '1{node.number}MB'")
+    first.sql("CREATE TABLESPACE inside LOCATION ''")
+    first.sql("CREATE TABLE placed TABLESPACE inside AS SELECT 7 AS n", database="app")
+    first.sql("CREATE UNLOGGED TABLE carts AS SELECT 1", database="app")
+    for node in (second, first):
+        node.rmctl("restart", timeout_s=WAIT_S)
+        cluster.wait_settled()
+    expect(first, "SELECT count(*) FROM carts", "1")
+    if server_major() < IN_PLACE_MAJOR:
+        named(cluster, first, "could not be rewound", "pg_tblspc", deadline_s=WAIT_S)
+        first.sql("ALTER TABLE placed SET TABLESPACE pg_default", database="app")
+        first.sql("DROP TABLESPACE inside", timeout_s=WAIT_S)
+    first.sql("BEGIN; INSERT INTO placed VALUES (1); PREPARE TRANSACTION 'open'", database="app")
+    committed = first.value("SELECT pg_xact_commit_timestamp(xmin) FROM placed", database="app")
+
+    diverge(cluster, first)
+    come_back_rewound(cluster, first)
+    expect(first, "SHOW work_mem", "11MB")
+    note("rewound")
+    second.sql("ALTER SYSTEM SET recovery_target_action = 'promote'")    # as a restore leaves them
+    second.sql("ALTER SYSTEM SET recovery_target = 'immediate'")
+    clone_anew(cluster, first)
+    note("cloned")
+    switch_to(cluster, first)
+    expect(first, "SELECT pg_xact_commit_timestamp(xmin) FROM placed", committed)
+    first.sql("COMMIT PREPARED 'open'", database="app")
+    expect(first, "SELECT sum(n) FROM placed", "8")
+    expect(second, "SHOW work_mem", "12MB")
+    is_well(first)
+
+
+@scenario(durability=(), bare=BARE, root=True)
+def rules_over_rewind_and_clone(stage, note):
+    """rules of rmctl hba reach a node that is rewound or cloned, and stay on a detached one"""
+    cluster = new_cluster(stage)
+    first, second = cluster.data_nodes
+    client = cluster.witnesses[0]
+    cluster.found()
+    first.sql("CREATE ROLE clerk LOGIN")
+    first.rmctl("hba", "add", RULE)
+
+    diverge(cluster, first)
+    second.rmctl("hba", "add", LATER)
+    second.rmctl("hba", "remove", RULE)
+    come_back_rewound(cluster, first)
+    wait_for("the rewound node to follow", lambda: logs_in(client, first, "postgres") and not logs_in(client, first),
+             WAIT_S, 0.5)
+    note("rewound")
+
+    first.host.kill()
+    second.rmctl("hba", "add", RULE)
+    second.rmctl("hba", "remove", LATER)
+    clone_anew(cluster, first)
+    wait_for("the clone to follow", lambda: logs_in(client, first) and not logs_in(client, first, "postgres"), WAIT_S, 0.5)
+    is_well(first)
+    note("cloned")
+
+    first.host.kill()
+    first.host.run([cluster.program("rmctl"), "detach", first.data])
+    cluster.start_plain(first)
+    if not logs_in(client, first):
+        raise Failure("the detached server has lost the rule")
+
+
+def begin_slow_backup(cluster, node):
+    backup = cluster.client.start([os.path.join(cluster.pg, "pg_basebackup"), "-D", cluster.client.path("slow"), "-c", "fast",
+                                   "-r", "32k", "-d", f"{node.conninfo} password={cluster.password}"], "backup.log")
+    wait_for("the backup to copy", lambda: node.sql("SELECT 1 FROM pg_stat_progress_basebackup WHERE backup_streamed > 0"),
+             WAIT_S, 0.2)
+    return backup
+
+
+@scenario(durability=(), bare=BARE)
+def backup_during_switchover(stage, note):
+    """archive_library archives over a switchover, which a running base backup does not hold up; that backup fails"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    first, second = cluster.data_nodes
+    if os.path.exists(os.path.join(cluster.pg, "..", "lib", "basic_archive.so")):
+        cluster.conf += ("archive_command = ''\narchive_library = 'basic_archive'\n"
+                         f"basic_archive.archive_directory = '{archive.folder}'\n")
+    else:
+        note("left out: archive_library, which needs basic_archive")
+    archive.found()
+    os.chmod(archive.folder, 0o500)
+    write_segments(first, 3)
+    named(cluster, first, "archiving of WAL keeps failing", deadline_s=WAIT_S)
+    backup = begin_slow_backup(cluster, first)
+    switch_to(cluster, second)
+    wait_for("the backup to end", lambda: backup.poll() is not None, WAIT_S, 0.2)
+    if backup.returncode == 0:
+        raise Failure("the interrupted backup claims to be whole")
+    os.chmod(archive.folder, 0o700)
+    archive.check_restore(second)
+    is_well(second)
+
+
+@scenario(durability=(), bare=BARE)
+def replication_password_changed(stage, note):
+    """the password of the replication role changes, and a standby that still streams has the old one: status says so"""
+    cluster = new_cluster(stage)
+    first, second = cluster.data_nodes
+    cluster.found()
+    first.sql("CREATE ROLE carrier LOGIN REPLICATION PASSWORD 'old'")
+    first.rmctl("hba", "add", "host replication carrier all scram-sha-256")
+
+    def write_password(node, password):
+        write_file(node.host.path("passfile"), f"*:*:*:repmgr:{cluster.password}\n*:*:*:carrier:{password}\n", 0o600,
+                   cluster.place.owner)
+    for node in (first, second):
+        node.configure(join=[] if node is first else [first], replication_user="carrier")
+        write_password(node, "old")
+        node.stop_daemon()
+        node.start_daemon()
+        cluster.wait_control(node)
+        cluster.wait_settled()
+    second.rmctl("restart", timeout_s=WAIT_S)
+    wait_for("the standby to use the role", lambda: ["carrier"] in first.sql("SELECT usename FROM pg_stat_replication"), WAIT_S)
+    note("streams")
+    first.sql("ALTER ROLE carrier PASSWORD 'new'")
+    write_password(first, "new")
+    named(cluster, second, "password authentication failed", deadline_s=2 * WAIT_S)
+    write_password(second, "new")
+    is_well(second)
+
+
+def subscribe(cluster, publisher, name, options):
+    for node in (publisher, cluster.primary()):
+        node.sql(f"CREATE TABLE {name} (n int)", database="app")
+    publisher.sql(f"CREATE PUBLICATION {name} FOR TABLE {name}; INSERT INTO {name} VALUES (1)", database="app")
+    cluster.primary().sql(f"CREATE SUBSCRIPTION {name} CONNECTION '{publisher.conninfo} dbname=app"
+                          f" password={cluster.password}' PUBLICATION {name} {options}", database="app", timeout_s=WAIT_S)
+
+
+@scenario(durability=(), bare=BARE, root=True)
+def cluster_as_subscriber(stage, note):
+    """status names the subscription that loses rows at a failover, and one that follows its advice loses none"""
+    cluster = new_cluster(stage, "wal_level = logical\nwal_sender_timeout = 5s\n")
+    first, second = cluster.data_nodes
+    cluster.found()
+    publisher = cluster.stranger(9, "publisher")
+    publisher.configure()
+    cluster.initdb(publisher)
+    subscribe(cluster, publisher, "loose", "")
+    subscribe(cluster, publisher, "safe", "WITH (synchronous_commit = on)")
+    wait_for("the first rows", lambda: second.value("SELECT count(*) FROM pg_subscription_rel WHERE srsubstate = 'r'",
+                                                    database="app") == "2", WAIT_S, 0.2)
+    says(first, "rows of the subscription loose for good", "One more failure: survivable")
+
+    first.host.cut([other.host for other in cluster.others(first)])
+    end = publisher.value("INSERT INTO loose VALUES (2); INSERT INTO safe VALUES (2); SELECT pg_current_wal_insert_lsn()",
+                          database="app")
+    confirmed = f"SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '{end}'"
+    wait_for("the row to be confirmed", lambda: publisher.sql(confirmed) or not first.postmaster(), WAIT_S, 0.1)
+    first.host.kill()
+    cluster.wait_primary(not_node=first, deadline_s=WAIT_S)
+    first.host.heal()
+    publisher.sql("INSERT INTO loose VALUES (4); INSERT INTO safe VALUES (4)", database="app")
+    wait_for("the later rows", lambda: second.sql("SELECT 1 FROM loose, safe WHERE loose.n = 4 AND safe.n = 4",
+                                                  database="app"), WAIT_S, 0.2)
+    expect(second, "SELECT sum(n) FROM safe", "7")
+    note(f"the other one has {second.value('SELECT count(*) FROM loose', database='app')} of 3 rows")
+    publisher.host.kill()
+
+
+@scenario(durability=(), bare=BARE)
+def logical_slot_left_behind(stage, note):
+    """a former primary drops its logical slot when the new primary has one of that name, unless it can still be read"""
+    cluster = new_cluster(stage, "wal_level = logical\n")
+    first, second = cluster.data_nodes
+    cluster.found()
+    create = "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')"
+    first.sql(create)
+    switch_to(cluster, second)
+    second.sql(create)
+    if server_major() >= DECODING_STANDBY_MAJOR:
+        says(first, "pg_drop_replication_slot('feed')")
+        note("named")
+        return
+    wait_for("the old slot to go", lambda: "feed" not in slots(first), WAIT_S, 0.5)
+    expect(second, "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'feed'", "1")

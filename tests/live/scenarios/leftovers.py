@@ -1,0 +1,60 @@
+"""What backups and restores leave behind must not keep a node from coming back."""
+
+import os
+
+from cluster import server_major
+from scenarios.archives import Archive
+from scenarios.habits import BARE, WAIT_S, come_back_rewound, diverge, expect
+from scenarios.settings import named
+from shell import wait_for
+from trial import scenario
+from wal import is_well, new_cluster, switch_to, write_segments
+
+NO_EXCLUSIVE_MAJOR = 15
+
+
+@scenario(durability=(), bare=BARE)
+def foreign_timeline_in_archive(stage, note):
+    """a restored copy has archived a timeline of its own: a standby with restore_command starts, and status names it"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    first, second = cluster.data_nodes
+    cluster.conf += f"restore_command = 'cp {archive.folder}/%f %p'\n"
+    archive.found()
+    archive.check_restore(first)
+    history = os.path.join(cluster.place.directory, "copy1", "data", "pg_wal", "00000002.history")
+    write_segments(first, 3)
+    for node in (first, second):
+        node.sql("CHECKPOINT")
+    first.host.run(["cp", history, archive.folder])
+    second.host.kill()
+    second.boot()
+    cluster.wait_settled()
+    named(cluster, second, "00000002.history", deadline_s=WAIT_S)
+    note("streams")
+    os.unlink(os.path.join(archive.folder, "00000002.history"))
+    second.rmctl("restart", timeout_s=WAIT_S)
+    is_well(second)
+    expect(second, "SHOW restore_command", f"cp {archive.folder}/%f %p")
+    switch_to(cluster, second)
+    archive.check_restore(second)
+
+
+@scenario(durability=(), bare=BARE, root=True)
+def crash_in_exclusive_backup(stage, note):
+    """a primary dies between pg_start_backup() and pg_stop_backup(), and comes back although backup_label is there"""
+    if server_major() >= NO_EXCLUSIVE_MAJOR:
+        note("left out: only PostgreSQL 13 and 14 have exclusive backups")
+        return
+    cluster = new_cluster(stage)
+    first = cluster.nodes[0]
+    cluster.found()
+    first.sql("SELECT pg_start_backup('nightly', true)")
+    write_segments(first, 3)
+    first.sql("CHECKPOINT")
+    second = diverge(cluster, first)
+    come_back_rewound(cluster, first)
+    note("rewound")
+    switch_to(cluster, first)
+    wait_for("all rows", lambda: first.value("SELECT count(*) FROM public.marks") == "3", WAIT_S)
+    is_well(second)
