@@ -158,7 +158,8 @@ def upgrade_1_fence(stage, note):
         raise Failure("the way back has restarted the server")
     cluster.writes_go_on()
 
-    held = [node.daemon.pid, *node.guard_pids()]
+    with open(node.host.path("run", "guard.lock"), encoding="ascii") as lock:  # the guard's program file is replaced
+        held = [node.daemon.pid, int(lock.read().split()[0])]
     signal_all(node, held, signal.SIGSTOP)
     cluster.wait_primary(not_node=node, deadline_s=PATIENCE_S)
     stay_silent("the fence is open under the older daemon", session.send("SELECT 'stale'"))
