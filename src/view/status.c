@@ -100,6 +100,16 @@ static bool status_primary_is_away(const struct status_facts *facts, const struc
     return last && last->leaving && status_leased(facts, NULL);
 }
 
+/* The other node of a pair may have been promoted while this one was away (core/leader/alone.h). */
+static bool status_waits_alone(const struct status_facts *facts)
+{
+    struct leader_plan plan;
+
+    status_plan(facts, &plan);
+    return plan.why == WHY_ALONE && plan.waiting[0] &&
+           status_cluster(facts)->primary.node_id == facts->settings->node_id;
+}
+
 enum writes status_writes(const struct status_facts *facts)
 {
     const struct cluster *cluster = status_cluster(facts);
@@ -119,7 +129,7 @@ enum writes status_writes(const struct status_facts *facts)
     bool silent = cluster->primary.phase == PRIMARY_ACTIVE && !cluster_fenced(cluster) && !status_fresh(facts, primary);
     bool may_go_on =
         cluster->pause != PAUSE_OFF || status_leader_judges(facts) || status_primary_is_away(facts, primary);
-    return silent && may_go_on ? WRITES_UNKNOWN : WRITES_NO;
+    return (silent && may_go_on) || status_waits_alone(facts) ? WRITES_UNKNOWN : WRITES_NO;
 }
 
 void status_plan(const struct status_facts *facts, struct leader_plan *ret_plan)

@@ -47,6 +47,9 @@ static void print_unknown(const struct status *status, const struct page *page)
     else if (cut_off)
         page_put(page, PAGE_BAD, "", "This node has been cut off from the cluster for %s. Other nodes may know more.",
                  age);
+    else if (primary == status->node.node_id)
+        page_put(page, PAGE_BAD, "",
+                 "This node accepts no writes, and does not reach the other one. That one may have been promoted.");
     else if (status->pause_ending)
         page_put(page, PAGE_BAD, "",
                  "The primary's raftmgrd does not answer. Its PostgreSQL may go on, because failover was paused: start "

@@ -61,6 +61,8 @@ def start_alone_once(trial):
     trial.silence(UNREACHED_S)
     if old.in_recovery() is False:
         raise Failure(f"{old.name} has started as a second primary")
+    if "may have been promoted" not in (shown := old.status_text()):
+        raise Failure(f"{other.name} accepts writes, and {old.name} says: {shown}")
     other.host.kill()
     other.boot()
     old.host.link(True)
