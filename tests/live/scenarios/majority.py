@@ -158,7 +158,7 @@ def promoted_apart(trial):
 
 def allow_checkpoints(node, allowed):
     """A checkpoint fails if it cannot list this directory. The server goes on."""
-    os.chmod(os.path.join(node.data, "pg_logical", "snapshots"), 0o700 if allowed else 0)
+    os.chmod(os.path.join(node.data, "pg_logical", "snapshots"), os.stat(node.data).st_mode & 0o777 if allowed else 0)
 
 
 def lose_all_but(trial, primary, behind):
