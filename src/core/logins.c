@@ -51,10 +51,14 @@ void logins_compare(const struct login_rules *own, bool primary, const struct lo
     /* A full report may lack rules that the node has. Those of the first half would be in it. */
     uint32_t limit = other->count == LOGIN_RULES_MAX ? LOGIN_RULES_MAX / 2 : LOGIN_RULES_MAX;
     const struct login_rule *first = NULL;
-    uint32_t before = problems->count;
     uint32_t count = 0;
     char more[32] = "";
 
+    if (primary && own->known && other->known && own->count == LOGIN_RULES_MAX)
+        problems_add(problems, PROBLEM_NOTE,
+                     "has more rules for logins than raftmgr compares: compare pg_hba.conf and pg_ident.conf with %s's",
+                     other_name);
+    uint32_t before = problems->count;
     if (!own->known || !other->known || logins_are_equal(own, other))
         return;
     for (uint32_t i = 0; i < own->count && i < limit; i++) {

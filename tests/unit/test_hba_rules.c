@@ -99,6 +99,17 @@ static void differences_are_named(void)
     expect_named("host shop app all reject", "", false, false, "remove 'host shop app all reject'");
 }
 
+static void rules_that_are_not_compared_are_named(void)
+{
+    static struct login_rules rules = { .known = true, .count = LOGIN_RULES_MAX };
+    static struct problems problems;
+    struct login_report report;
+
+    logins_report(&rules, &report);
+    logins_compare(&rules, true, &report, 2, "db2", &problems);
+    CU_ASSERT(problems.count == 1 && problems.list[0].kind == PROBLEM_NOTE);
+}
+
 static void other_differences_are_not(void)
 {
     expect_named(APP " # a\n# b\n", ALL "\nhost  shop \\\n app\tsamenet md5\n", true, false, NULL);
@@ -125,6 +136,7 @@ static const struct unit_test tests[] = {
     { "what is not one rule is refused", other_texts_are_refused },
     { "raftmgr and standbys are not locked out", raftmgr_is_not_locked_out },
     { "rules that differ are named", differences_are_named },
+    { "rules that are not compared are named", rules_that_are_not_compared_are_named },
     { "spacing, replication and a standby's further rules are not", other_differences_are_not },
     { "rules for groups of the agent admit it alone", groups_of_the_agent_count },
 };
