@@ -98,8 +98,8 @@ def written_off_unapplied(trial):
     def come_back(_trial):
         dead.configure(recovery_min_apply_delay="1h")  # so that no recovery passes the fork by chance
         trial.heal()
-        wait_for(f"{dead.name} to stream again",
-                 lambda: dead.sql("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'"), 60, 0.5)
+        wait_for(f"{dead.name} to get WAL again", lambda: trial.cluster.primary().sql(
+            f"SELECT 1 FROM pg_replication_slots WHERE active AND slot_name LIKE 'repmgr_slot_{dead.number}%'"), 60, 0.5)
         dead.stop_daemon()
         dead.configure(recovery_min_apply_delay=None)
         dead.start_daemon()
