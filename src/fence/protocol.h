@@ -2,6 +2,8 @@
 #ifndef RAFTMGR_FENCE_PROTOCOL_H
 #define RAFTMGR_FENCE_PROTOCOL_H
 
+#include <stddef.h> /* ISO C wants a declaration in each file */
+
 /* The file of the module is this, the major version of PostgreSQL, and ".so". */
 #define FENCE_LIBRARY "raftmgr-fence-"
 
