@@ -25,6 +25,8 @@ def three_of_five_lost(trial):
     living = list(cluster.nodes)
     wait_votes(cluster, *living)
     for votes in (3, 3, 0):
+        wait_for("one more failure to be survivable",
+                 lambda: ((cluster.status() or {}).get("survivable") or {}).get("one_more_failure"), MOVES_S, 0.1)
         trial.fault(trial.primary.host.kill())
         living.remove(trial.primary)
         trial.primary = trial.failover()
