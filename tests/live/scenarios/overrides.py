@@ -39,6 +39,7 @@ def lose_two(trial):
         return len(requirements) == 1 and requirements[0]["members"] == [dead.number]
     wait_for(f"{dead.name} alone to be synchronous", alone, 30, 0.1)
     trial.writes_again()
+    trial.primary.host.freeze()  # or it may report the loss of the other one
     dead.host.kill()
     trial.fault(trial.primary.host.kill())
     left.host.heal()
