@@ -142,6 +142,10 @@ static void primary_out_of_reach(void)
 
     (void)json_object_set_new(status, "writable", json_null());
     char *text = rendered_with(status, false, false);
+    CU_ASSERT_PTR_EQUAL(strstr(text, "This node accepts no writes, and does not reach the other one."), text);
+    free(text);
+    (void)json_object_set_new(json_object_get(status, "node"), "node_id", json_integer(2));
+    text = rendered_with(status, false, false);
     CU_ASSERT_PTR_EQUAL(strstr(text, "This node does not reach the primary, node1."), text);
     free(text);
     json_decref(status);

@@ -3,6 +3,7 @@
 
 #include <sched.h>
 
+#include "base/file.h"
 #include "fake_postgres.h"
 
 static void finds_servers_only(void)
@@ -138,7 +139,16 @@ static pid_t run_unseen(const struct fake *fake, const char *option, const char 
         _exit(127);
     }
     (void)close(executed[1]);
-    return read(executed[0], &nothing, 1) == 0 ? pid : -1;
+    if (read(executed[0], &nothing, 1) != 0)
+        return -1;
+    /* The kernel closes the pipe before the process has its new name and arguments. */
+    char path[32];
+    char name[16] = "";
+    (void)snprintf(path, sizeof path, "/proc/%d/cmdline", (int)pid);
+    for (int tries = 0; tries < 5000 && strcmp(name, "postgres") != 0; tries++)
+        if (usleep(1000) < 0 || file_read_start(AT_FDCWD, path, name, sizeof name) < 0)
+            return -1;
+    return pid;
 }
 
 #define STRANGERS 1000000u /* no user has a number above this one */

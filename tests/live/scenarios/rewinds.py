@@ -119,15 +119,15 @@ def rewind_interrupted(stage, note):
     trial = Trial(cluster, "quorum", note)
     try:
         node = trial.primary
-        node.sql(BULK, database="app")
+        node.sql(BULK, database="app", timeout_s=60)
         programs.cut_short()
         source = lose_with_wal_of_its_own(trial)
-        source.sql("UPDATE bulk SET text = 'new' WHERE id % 7 = 0", database="app")
+        source.sql("UPDATE bulk SET text = 'new' WHERE id % 7 = 0", database="app", timeout_s=60)
         node.boot()
         wait_for("two rewinds to be cut short", lambda: programs.count_killed() >= 2, REWIND_S)
         source.host.kill()
         third = cluster.wait_primary(source)
-        third.sql("UPDATE bulk SET text = 'newer' WHERE id % 5 = 0", database="app")
+        third.sql("UPDATE bulk SET text = 'newer' WHERE id % 5 = 0", database="app", timeout_s=60)
         killed = programs.count_killed()
         wait_for("a rewind from the next primary to be cut short", lambda: programs.count_killed() > killed, REWIND_S)
         programs.hurry()
@@ -167,7 +167,7 @@ def away_over_a_failover(trial):
 def link_flaps(trial):
     """the replaced primary's link fails again and again for a minute, also during its rewind: it rejoins by itself"""
     node = trial.primary
-    node.sql(BULK, database="app")
+    node.sql(BULK, database="app", timeout_s=60)
     trial.fault(node.host.cut([other.host for other in trial.cluster.others(node)]))
     node.sql("SET synchronous_commit = local; CREATE TABLE own AS SELECT 1", database="app")
     following = trial.failover()
