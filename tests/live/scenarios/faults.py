@@ -4,7 +4,7 @@ import json
 import signal
 
 from shell import Failure, ms, now_us, wait_for
-from trial import BOTH, LEASE_S, scenario
+from trial import BOTH, LEASE_S, LIVED_IN, scenario
 
 CUT_S = 12                 # long enough for lease, fence and promotion
 FROZEN_S = 30
@@ -54,7 +54,7 @@ def postmaster_hung(trial):
     trial.writes_again()
 
 
-@scenario(quick=True, durability=BOTH)
+@scenario(quick=LIVED_IN, durability=BOTH)
 def host_killed(trial):
     """every process of the primary's host is killed at once; the host boots after the failover"""
     trial.fault(trial.primary.host.kill())
