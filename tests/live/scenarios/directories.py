@@ -217,7 +217,7 @@ def data_disk_full(stage, note):
         trial.finish()
 
 
-@scenario(durability=(), root=True)
+@scenario(durability=(), root=True, bare="the check of the room adds up the disks of data, WAL and tablespaces")
 def rewind_without_room(stage, note):
     """the new primary has more files than fit on the old one: no rewind begins, status says why, and it goes on later"""
     cluster = stage.new_cluster(data=2, witnesses=1)

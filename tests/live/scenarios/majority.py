@@ -67,7 +67,9 @@ def preallocate_wal(node):
     """Adds segments of zeros, as PostgreSQL does. pg_waldump fails if the first file that it finds is one of them."""
     size = "1M" if node.cluster.lived_in else "16M"
     for number in range(8):
-        node.host.run(["truncate", "-s", size, os.path.join(node.data, "pg_wal", f"00000001000000FF{number:08X}")])
+        path = os.path.join(node.data, "pg_wal", f"00000001000000FF{number:08X}")
+        node.host.run(["truncate", "-s", size, path])
+        os.chmod(path, os.stat(node.data).st_mode & 0o660)
 
 
 @scenario(root=True, data=3, witnesses=2, fresh=True)
