@@ -105,10 +105,7 @@ def parameters_of_a_new_node(stage, note):
     first.configure()
     late.configure(join=[first])
     cluster.initdb(first)
-    cluster.make_secret()
-    first.start_daemon()
-    cluster.wait_control(first)
-    first.rmctl("primary", "register", timeout_s=RESTARTS_S)
+    cluster.begin(first)
     for name, value in (("work_mem", "5MB"), ("max_connections", "150")):
         first.rmctl("config", "set", "--postgresql", name, value)
     cluster.join(late)
