@@ -38,6 +38,16 @@ static int node_claim_stop_unit(const char *unit, struct err *err)
     return failed;
 }
 
+/* Root that acts as the owner of the data directory, as in `rmctl migrate`, has only its saved id left. */
+static bool node_claim_may_be_root(void)
+{
+    uid_t real;
+    uid_t effective;
+    uid_t saved;
+
+    return getresuid(&real, &effective, &saved) == 0 && saved == 0;
+}
+
 int node_claim_server(const char *data_directory, struct err *err)
 {
     struct system_user owner;
@@ -46,7 +56,7 @@ int node_claim_server(const char *data_directory, struct err *err)
 
     if (!package_find_unit(data_directory, unit))
         return 0;
-    if (getuid() != 0)
+    if (!node_claim_may_be_root())
         return err_set(err, ERR_REFUSED, "only root can take the server out of %s: run \"rmctl node claim\" as root",
                        unit);
     int failed = as_root ? 0 : system_find_owner(data_directory, &owner, err);
