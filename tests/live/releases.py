@@ -101,7 +101,9 @@ class MixedCluster(Cluster):
 
     def live_through_history(self):
         """A changed setting, a switchover and a failover."""
-        self.config_set("raft_heartbeat", f"{60 + self.status()['primary']['token']}ms")
+        value = f"{60 + self.status()['primary']['token']}ms"
+        # A node that has not applied the last change of a setting yet refuses the next one.
+        wait_for("a setting to change", lambda: self.config_set("raft_heartbeat", value) is None, PATIENCE_S)
         del self.settings["raft_heartbeat"]
         self.switch_over()
         self.fail_over()
