@@ -173,8 +173,7 @@ bool node_order_guard(const struct cluster *cluster, const struct node_view *vie
 /* Then adds the grace for a server with the fence module. Returns whether the order has to be sent for that. */
 bool node_order_grace(const struct node_view *view, struct node_plan *plan);
 
-/* The daemon waits for its disk, so this plan is its last for now. May it still renew the lease and move the deadline?
- */
+/* The daemon waits for its disk, and makes no new plan. May it still renew the lease and move the deadline? */
 bool node_keeps_lease(const struct cluster *cluster, const struct node_view *view, const struct node_plan *plan,
                       int64_t now_us);
 
