@@ -115,7 +115,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
-.PHONY: all deps deps-all need-deps test test-all check demo bench install uninstall deb tarball test-hosts dist clean help helpers FORCE
+.PHONY: all deps deps-all need-deps test test-all check demo bench bench-peers install uninstall deb tarball test-hosts dist clean help helpers FORCE
 .PHONY: layers circles purity hdr-check man-check references texts format format-check limits examples schemas monitoring commands unit unit-bin sim sim-bin \
 	sim-many sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
@@ -345,6 +345,11 @@ demo: ## a cluster on this machine that loses its primary before your eyes; sets
 bench: deps ## measure failover, switchover and what the lease costs
 	+@$(MAKE) $(PARALLEL) all helpers
 	tests/bench/bench
+
+bench-peers: deps ## measure raftmgr beside Patroni, repmgr and pg_auto_failover, which it installs (ARGS=--help)
+	@tools/deps.sh peers
+	+@$(MAKE) $(PARALLEL) all helpers
+	tests/bench/bench-peers $(ARGS)
 
 # --- everything ------------------------------------------------------------------------------------------------------
 

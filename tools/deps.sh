@@ -1,8 +1,8 @@
 #!/bin/sh
-# deps.sh [demo|package|routes] - installs what building and testing needs, with apt, and has libraft built. Quick when nothing
+# deps.sh [demo|package|routes|peers] - installs what building and testing needs, with apt, and has libraft built. Quick when nothing
 # is missing. With "demo", only what the demonstration needs. With "package", only what building a package needs. With "routes",
 # only promtool, Barman, Chromium, and the programs by which clients find the primary in a live test: they are large, so only
-# `make test-all` installs them.
+# `make test-all` installs them. With "peers", only the other failover managers and what else `make bench-peers` needs.
 #
 # Debian's server package would create a cluster "main" and start it. A setting forbids that for as long as the
 # installation takes, so that this machine is left with no PostgreSQL server of ours; clusters that exist are not touched.
@@ -37,25 +37,29 @@ server_package() {
     esac
 }
 
+newest_major() {
+    find /usr/lib/postgresql -mindepth 1 -maxdepth 1 -printf '%f\n' | sort -n | tail -1
+}
+
 # The client of repmgr for the newest server, unless it is there or Debian has none. A live test compares it with rmctl. The
 # package leaves repmgrd off (/etc/default/repmgrd).
 client_package() {
-    newest=$(find /usr/lib/postgresql -mindepth 1 -maxdepth 1 -printf '%f\n' | sort -n | tail -1)
+    newest=$(newest_major)
     if [ ! -e "/usr/lib/postgresql/$newest/bin/repmgr" ]; then
         apt-cache pkgnames "postgresql-$newest-repmgr" | head -1
     fi
 }
 
-# Installs a package whose programs the tests use. Debian's package would start its service, now and at each boot.
+# install_stopped PACKAGE [SERVICE]: the tests use its programs. Debian's package would start its service, now and at each boot.
 install_stopped() {
     [ -n "$(missing "$1")" ] || return 0
     if [ -d /run/systemd/system ]; then
-        as_root systemctl mask --runtime --quiet "$1"
+        as_root systemctl mask --runtime --quiet "${2-$1}"
     fi
     install "$1"
     if [ -d /run/systemd/system ]; then
-        as_root systemctl disable --quiet "$1"
-        as_root systemctl unmask --runtime --quiet "$1"
+        as_root systemctl unmask --runtime --quiet "${2-$1}"
+        as_root systemctl disable --quiet "${2-$1}"
     fi
 }
 
@@ -87,11 +91,22 @@ if [ "${1-}" = routes ]; then
     exec "$HERE/tools/vip-manager.sh"
 fi
 
+if [ "${1-}" = peers ]; then
+    absent=$(missing python3-etcd python3-matplotlib openssh-client pg-auto-failover-cli "postgresql-$(newest_major)-auto-failover")
+    # shellcheck disable=SC2086 # a list of words
+    [ -z "$absent" ] || install $absent
+    install_stopped haproxy
+    install_stopped etcd-server etcd
+    install_stopped patroni
+    install_stopped openssh-server ssh # for repmgr's switchover
+    exit
+fi
+
 case ${1-} in
 "") wanted="$BUILD_PACKAGES $DEMO_PACKAGES $TEST_PACKAGES $CHECK_PACKAGES" ;;
 demo) wanted="$BUILD_PACKAGES $DEMO_PACKAGES" ;;
 package) wanted="$BUILD_PACKAGES $DEBIAN_PACKAGES" ;;
-*) die "'$1' is none of demo, package and routes" ;;
+*) die "'$1' is none of demo, package, routes and peers" ;;
 esac
 case $RELEASE in
 13) wanted="$wanted libraft-dev" ;;

@@ -18,6 +18,11 @@ STOP_S = 10
 Row = namedtuple("Row", "id sent_us done_us outcome host server timeline code")
 
 
+def parse_row(line):
+    number, sent, done, outcome, host, server, timeline, code = line.split()
+    return Row(int(number), int(sent), int(done), outcome, host, server, int(timeline), code)
+
+
 def read_rows(path):
     """(rows, events) of a writer's record; a last line that is not complete yet is left out."""
     rows, events = [], []
@@ -27,8 +32,7 @@ def read_rows(path):
     except FileNotFoundError:
         return rows, events
     for line in text[:text.rfind("\n") + 1].splitlines():
-        number, sent, done, outcome, host, server, timeline, code = line.split(" ")
-        row = Row(int(number), int(sent), int(done), outcome, host, server, int(timeline), code)
+        row = parse_row(line)
         (rows if row.id else events).append(row)
     return rows, events
 

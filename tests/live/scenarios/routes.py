@@ -48,14 +48,21 @@ class Application(Client):
         return self
 
 
-def example(trial, name, directory, more=""):
-    """Writes docs/examples/NAME with the addresses of this cluster; returns the path."""
+def example_text(cluster, name, more=""):
+    """docs/examples/NAME with the addresses of this cluster. Further nodes get a line like HAProxy's for db2."""
     with open(os.path.join(TOP, "docs", "examples", name), encoding="utf-8") as file:
         text = file.read() + more
-    for number, node in enumerate(trial.cluster.data_nodes, 1):
+    text = re.sub(r" *server db2 .*\n", lambda line: "".join(
+        line[0].replace("db2", f"db{number}") for number in range(2, len(cluster.data_nodes) + 1)), text)
+    for number, node in enumerate(cluster.data_nodes, 1):
         text = re.sub(rf"\bdb{number}:", f"{node.host.address}:", text)
+    return text.replace("10.0.0.100", VIRTUAL)
+
+
+def example(trial, name, directory, more=""):
+    """Writes example_text() into the directory; returns the path."""
     path = os.path.join(directory, name)
-    write_file(path, text.replace("10.0.0.100", VIRTUAL), owner=trial.cluster.place.owner)
+    write_file(path, example_text(trial.cluster, name, more), owner=trial.cluster.place.owner)
     return path
 
 

@@ -1,0 +1,97 @@
+"""Patroni in synchronous mode, with a member of etcd on each host."""
+
+import json
+
+from cluster import Node
+from peers.contender import FOUND_S, Contender, package_version
+from scenarios.routes import HAPROXY, HTTP_PORT
+from shell import wait_for
+
+ETCD_PORT = 2379
+ETCD_PEER_PORT = 2380
+# The least that Patroni's manual allows, since 3.1. With primary_start_timeout 0, a crash causes a failover.
+TUNED = {"ttl": 20, "loop_wait": 1, "retry_timeout": 3, "primary_start_timeout": 0}
+CHECKS = "inter 3s fall 3 rise 2"  # as in Patroni's example
+CHECKS_TUNED = "inter 500ms fall 3 rise 1"
+HAPROXY_CONFIG = """defaults
+    mode tcp
+    timeout connect 4s
+    timeout check 5s
+    timeout client 30m
+    timeout server 30m
+listen primary
+    bind :5000
+    option httpchk OPTIONS /primary
+    default-server {checks} on-marked-down shutdown-sessions
+"""
+
+
+class Patroni(Contender):
+    programs = ("/usr/bin/patroni", "/usr/bin/etcd", HAPROXY)
+
+    def version(self) -> str:
+        return f"Patroni {package_version('patroni')} with etcd {package_version('etcd-server')}"
+
+    def configure(self, node: Node) -> None:
+        """YAML includes JSON. The watchdog is off, since it would reset the machine that runs the benchmark."""
+        address = node.host.address
+        login = {"username": "repmgr", "password": self.cluster.password}
+        parameters = {name: value for name, value in self.database.parameters.items() if name != "listen_addresses"}
+        etcd = {"hosts": [f"{other.host.address}:{ETCD_PORT}" for other in self.nodes]}
+        if self.tuned:  # it never waits for the member on a lost host
+            etcd = {"hosts": [f"{address}:{ETCD_PORT}"], "use_proxies": True}
+        self.write(node.host, "patroni.yml", json.dumps({
+            "scope": "bench", "name": node.name, "etcd3": etcd, "watchdog": {"mode": "off"},
+            "restapi": {"listen": f"{address}:{HTTP_PORT}", "connect_address": f"{address}:{HTTP_PORT}"},
+            "bootstrap": {"dcs": {"synchronous_mode": True, **(TUNED if self.tuned else {}),
+                                  "postgresql": {"use_pg_rewind": True, "parameters": parameters}}},
+            "postgresql": {"listen": f"{address}:{node.pg_port}", "connect_address": f"{address}:{node.pg_port}",
+                           "data_dir": node.data, "bin_dir": self.cluster.pg, "pgpass": node.host.path("pgpass"),
+                           "authentication": {"superuser": login, "replication": login},
+                           "basebackup": {"checkpoint": "fast"}, "remove_data_directory_on_rewind_failure": True}}))
+
+    def start_etcd(self, node: Node) -> None:
+        peers = {other.name: f"http://{other.host.address}:{ETCD_PEER_PORT}" for other in self.nodes}
+        clients = f"http://{node.host.address}:{ETCD_PORT}"
+        node.host.start(["etcd", "--name", node.name, "--data-dir", node.host.path("etcd"),
+                         "--listen-client-urls", clients, "--advertise-client-urls", clients,
+                         "--listen-peer-urls", peers[node.name], "--initial-advertise-peer-urls", peers[node.name],
+                         "--initial-cluster", ",".join(f"{name}={url}" for name, url in peers.items())], "etcd.log")
+
+    @staticmethod
+    def start_patroni(node: Node) -> None:
+        node.host.start(["patroni", node.host.path("patroni.yml")], "patroni.log")
+
+    def ask(self, node: Node, path: str) -> str:
+        url = f"http://{node.host.address}:{HTTP_PORT}{path}"
+        return self.cluster.client.run(["curl", "-sSf", "-m", "5", url]).stdout
+
+    def found(self) -> None:
+        first = self.nodes[0]
+        for node in self.nodes:
+            self.configure(node)
+            self.start_etcd(node)
+        self.database.copy_to(first)
+        self.start_patroni(first)
+        wait_for("Patroni to lead", lambda: self.ask(first, "/primary"), FOUND_S, 0.3)
+        for node in self.nodes[1:]:
+            self.start_patroni(node)
+
+    def is_ready(self, primary: Node) -> bool:
+        members = json.loads(self.ask(primary, "/cluster"))["members"]
+        return sorted(member["role"] for member in members) == ["leader", "replica", "sync_standby"] and \
+            all(member["state"] in ("running", "streaming") for member in members)
+
+    def switchover(self, primary: Node, target: Node) -> list[str]:
+        """What patronictl sends, without the time that it needs to start."""
+        return ["curl", "-sSf", "-d", json.dumps({"leader": primary.name, "candidate": target.name}),
+                f"http://{primary.host.address}:{HTTP_PORT}/switchover"]
+
+    def boot(self, node: Node) -> None:
+        self.start_etcd(node)
+        self.start_patroni(node)
+
+    def open_routes(self) -> dict[str, str]:
+        servers = [f"    server {node.name} {node.host.address}:{node.pg_port} check port {HTTP_PORT}" for node in self.nodes]
+        config = HAPROXY_CONFIG.format(checks=CHECKS_TUNED if self.tuned else CHECKS)
+        return {"haproxy": self.start_haproxy(config + "\n".join([*servers, ""]))}

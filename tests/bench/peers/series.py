@@ -1,0 +1,74 @@
+"""All trials of one contender under one load. They share a cluster for as long as it becomes whole again."""
+
+import os
+import sys
+import time
+from dataclasses import dataclass
+
+from cluster import Node, server_version
+from peers.contender import FOUND_S, Contender
+from peers.database import Database
+from peers.faults import Caps, Trial
+from peers.results import Result
+from place import Namespaces
+from shell import Failure, run
+
+
+@dataclass(frozen=True)
+class Entry:
+    kind: type[Contender]
+    build: str
+    tuned: bool
+
+
+def machine() -> str:
+    files = run(["stat", "-f", "-c", "%T", os.environ.get("TMPDIR", "/tmp")]).stdout.strip()
+    return f"{os.cpu_count()} cores, data on {files}, PostgreSQL {server_version().split()[2]}"
+
+
+class Series:
+    def __init__(self, entry: Entry, database: Database, caps: Caps, keep: bool) -> None:
+        self.entry = entry
+        self.database = database
+        self.caps = caps
+        self.keep = keep
+        self.place: Namespaces | None = None
+        self.contender: Contender | None = None
+        self.routes: dict[str, str] = {}
+
+    def whole_cluster(self) -> Node:
+        """Returns its primary."""
+        if self.contender:
+            try:
+                return self.contender.wait_ready(self.caps.outage)
+            except Failure as failure:
+                print(f"  founding a new cluster: {failure}", file=sys.stderr, flush=True)
+                self.close()
+        self.place = Namespaces("raftmgr-peers")
+        self.contender = self.entry.kind(self.place, self.entry.build, self.database, self.entry.tuned)
+        self.contender.found()
+        primary = self.contender.wait_ready(FOUND_S)
+        self.routes = self.contender.open_routes()
+        run(["sync", "-f", self.place.directory], timeout_s=FOUND_S)  # the copies must not slow the first trial down
+        return primary
+
+    def play(self, result: Result) -> None:
+        """Fills the result in. Whatever the contender does is a result."""
+        began = time.monotonic()
+        try:
+            primary = self.whole_cluster()
+            result.version = self.contender.version()
+            result.by_hand = self.contender.rejoins_by_hand and result.fault != "switchover"
+            Trial(self.contender, self.routes, primary, result.fault, self.caps).measure(result)
+        except Failure as failure:
+            result.problem = " ".join(str(failure).split())[-400:]
+        if result.problem or result.redundancy.capped:
+            self.close()
+        result.took_s = time.monotonic() - began
+
+    def close(self) -> None:
+        if self.place:
+            self.place.close(self.keep)
+            if self.keep:
+                print(f"  kept {self.place.directory}", file=sys.stderr, flush=True)
+        self.place = self.contender = None
