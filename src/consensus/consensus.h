@@ -74,6 +74,9 @@ struct consensus_callbacks {
     /* Role, term, leader or members changed: read consensus_status. The call is deferred, and may stand for several
      * changes. */
     void (*changed)(void *ctx);
+    /* That member has asked for a vote in another one's name, and does not get it. Like apply(), it is called during
+     * libraft's work. May be NULL. */
+    void (*forged)(void *ctx, uint64_t id);
     /* Opens a raft stream to another member. Call done exactly once, later, with an fd (libraft closes it) or -1. */
     void (*dial)(void *ctx, uint64_t id, const char *address, void (*done)(void *dial_ctx, int fd), void *dial_ctx);
 };

@@ -152,6 +152,12 @@ void guard_receive(struct raft_io *io, struct raft_message *message)
         consensus->far_term_at = uv_now(consensus->loop);
         *term = 0; /* libraft refuses an old term, and frees the data of the message */
     }
+    /* The stream proves server_id. libraft would give its vote to candidate_id. */
+    if (message->type == RAFT_REQUEST_VOTE && message->request_vote.candidate_id != message->server_id) {
+        if (consensus->callbacks.forged)
+            consensus->callbacks.forged(consensus->callbacks.ctx, message->server_id);
+        return;
+    }
     if (message->type == RAFT_APPEND_ENTRIES || message->type == RAFT_INSTALL_SNAPSHOT)
         consensus->leader_heard_at = uv_now(consensus->loop);
     if (message->type == RAFT_REQUEST_VOTE)
@@ -309,8 +315,8 @@ static void guard_report_problem(struct consensus *consensus, bool slow)
     consensus->problem[0] = '\0';
     if (kind == PROBLEM_FAR_TERM) {
         (void)snprintf(consensus->problem, sizeof consensus->problem,
-                       "a message with Raft term %llu was refused, because this member's term is %llu: a program with "
-                       "the cluster's secret forges messages, or a member's state directory is damaged",
+                       "a message with Raft term %llu was refused, because this member's term is %llu: another member "
+                       "forges messages, or a member's state directory is damaged",
                        consensus->far_term, consensus->raft.current_term);
     } else if (slow) {
         unsigned long long free_bytes =

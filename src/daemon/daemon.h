@@ -12,6 +12,7 @@
 #include "consensus/consensus.h"
 #include "control/socket.h"
 #include "core/settings.h"
+#include "daemon/common/refusals.h"
 #include "daemon/common/unreadable.h"
 #include "daemon/departure.h"
 #include "daemon/hooks/hook.h"
@@ -84,6 +85,7 @@ struct daemon {
     struct inspector inspector;
     struct sharer sharer;
     struct unreadable unreadable;
+    struct refusals refusals;
     struct data_keeper data_keeper;
     char policy_notice[2 * TEXT_SIZE]; /* how the file's cluster settings differ, as last logged */
     uint64_t detach_checked;           /* the state for which the note of `rmctl detach` was removed */

@@ -12,8 +12,8 @@ void manager_sign(struct manager *manager, struct command *command);
 void manager_send(struct manager *manager, uint64_t raft_id, struct message *message);
 /* Notes what a message, or a forwarded command, shows of the program that its sender runs. */
 void manager_note_release(struct manager *manager, uint64_t raft_id, uint64_t start_no, const struct release *release);
-/* The sender is a member, and does not claim to be another member. */
-bool manager_believes(const struct manager *manager, uint64_t from_raft_id, const struct message *message);
+/* The sender is a member, and does not claim to be another member. An event tells of such a claim. */
+bool manager_believes(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us);
 /* The leader may put this command into the log. Otherwise an event says why not. */
 bool manager_may_propose(struct manager *manager, const struct command *command, uint64_t proposer_raft_id,
                          int64_t now_us);

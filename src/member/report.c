@@ -103,7 +103,7 @@ static void take_forward(struct manager *manager, uint64_t from_raft_id, const s
 
 void manager_message(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us)
 {
-    if (!manager_believes(manager, from_raft_id, message))
+    if (!manager_believes(manager, from_raft_id, message, now_us))
         return;
     switch (message->kind) {
     case MESSAGE_REPORT:

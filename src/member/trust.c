@@ -2,8 +2,8 @@
  * trust.c - what other daemons may do here: which ones may open a Raft stream, which messages count, and which commands
  * the Raft leader takes from them.
  *
- * TLS proves that a peer has the cluster's secret, not which member it is. So the peer's claims must at least fit the
- * agreed state: only messages of members count, and each member reports only about itself.
+ * The connection proves which member the peer is. Only messages of members count, and each member
+ * speaks only about itself.
  */
 #include "member/parts.h"
 
@@ -29,28 +29,44 @@ struct admit_answer manager_admit(const struct manager *manager, const struct ad
     return admit_peer(&manager->cluster, &manager->lead.raft, hears_leader(manager, now_us), call);
 }
 
-bool manager_believes(const struct manager *manager, uint64_t from_raft_id, const struct message *message)
+/* What the message claims to be in another member's name; NULL: it is in the sender's own. */
+static const char *trust_find_forgery(const struct member *sender, const struct message *message)
+{
+    switch (message->kind) {
+    case MESSAGE_REPORT:
+        return message->report.raft_id == sender->raft_id && message->report.node_id == sender->node_id ? NULL
+                                                                                                        : "a report";
+    case MESSAGE_LEASE_ASK:
+        return message->ask.node_id == sender->node_id ? NULL : "a request for a lease";
+    case MESSAGE_LEASE_REPLY:
+        return message->reply.node_id == sender->node_id ? NULL : "a grant of a lease";
+    case MESSAGE_RELEASE:
+    case MESSAGE_FORWARD: /* manager_may_propose() looks into the command */
+        return NULL;
+    }
+    return "a message";
+}
+
+static bool trust_may_tell(struct manager *manager, int64_t now_us)
+{
+    if (manager->refusal_at_us != 0 && now_us - manager->refusal_at_us < REFUSAL_EVERY_US)
+        return false;
+    manager->refusal_at_us = now_us;
+    return true;
+}
+
+bool manager_believes(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us)
 {
     const struct cluster *cluster = message->kind == MESSAGE_REPORT || message->kind == MESSAGE_RELEASE
                                         ? manager_known_cluster(manager)
                                         : &manager->cluster;
     const struct member *sender = cluster_member_by_raft(cluster, from_raft_id);
+    const char *forgery = sender ? trust_find_forgery(sender, message) : NULL;
 
-    if (!sender)
-        return false;
-    switch (message->kind) {
-    case MESSAGE_REPORT:
-        return message->report.raft_id == from_raft_id && message->report.node_id == sender->node_id;
-    case MESSAGE_LEASE_ASK:
-        return message->ask.node_id == sender->node_id;
-    case MESSAGE_LEASE_REPLY:
-        return message->reply.node_id == sender->node_id;
-    case MESSAGE_RELEASE:
-        return true;
-    case MESSAGE_FORWARD:
-        return true; /* manager_may_propose() looks into the command */
-    }
-    return false;
+    if (forgery && trust_may_tell(manager, now_us))
+        manager_event(manager, EVENT_PEER_REFUSED, "raft_id=%" PRIu64 " reason=\"%s in the name of another member\"",
+                      from_raft_id, forgery);
+    return sender && !forgery;
 }
 
 /* BEGIN_ANEW removes all members but one, so no other member may send it, and no larger group may agree to it. */
@@ -64,22 +80,29 @@ static bool leads_alone(const struct manager *manager, uint64_t proposer_raft_id
     return proposer_raft_id == manager->node.raft_id && raft->leader && voters == 1;
 }
 
+static int trust_check_proposal(const struct manager *manager, const struct command *command, uint64_t proposer_raft_id,
+                                struct err *err)
+{
+    const struct member *sender = cluster_member_by_raft(&manager->cluster, proposer_raft_id);
+
+    if (command->kind == COMMAND_BEGIN_ANEW && !leads_alone(manager, proposer_raft_id))
+        return err_set(err, ERR_REFUSED, "only a member that is its group's only voter begins the cluster anew");
+    int failed = proposal_check(&manager->cluster, command, proposer_raft_id, err);
+    if (failed || proposer_raft_id == manager->node.raft_id)
+        return failed;
+    return sender ? proposal_check_sender(sender, command, err) : err_set(err, ERR_REFUSED, "the sender is no member");
+}
+
 bool manager_may_propose(struct manager *manager, const struct command *command, uint64_t proposer_raft_id,
                          int64_t now_us)
 {
     struct err err = { 0 };
 
-    if (command->kind == COMMAND_BEGIN_ANEW && !leads_alone(manager, proposer_raft_id))
-        (void)err_set(&err, ERR_REFUSED, "only a member that is its group's only voter begins the cluster anew");
-    else if (command->kind == COMMAND_FORMAT && proposer_raft_id != manager->node.raft_id)
-        (void)err_set(&err, ERR_REFUSED, "only the Raft leader raises the format");
-    else if (proposal_check(&manager->cluster, command, proposer_raft_id, &err) == 0)
+    if (trust_check_proposal(manager, command, proposer_raft_id, &err) == 0)
         return true;
-    if (manager->refusal_at_us == 0 || now_us - manager->refusal_at_us >= REFUSAL_EVERY_US) {
-        manager->refusal_at_us = now_us;
+    if (trust_may_tell(manager, now_us))
         manager_event(manager, EVENT_PROPOSAL_REFUSED, "command=%s by=%" PRIu64 " reason=\"%s\"",
                       command_name(command->kind), proposer_raft_id, err.text);
-    }
     return false;
 }
 

@@ -1,18 +1,20 @@
 /*
  * accept.c - the listening socket, and inbound connections until they have an owner.
  *
- * Connections from strangers cost little. At most NET_UNPROVEN_MAX handshakes run at a time, and a new one replaces the
- * oldest, so a flood of idle connections does not keep members out for long. Each handshake has a limit of
- * NET_ESTABLISH_MS.
+ * Connections from strangers cost little. At most NET_UNPROVEN_MAX wait for their welcome, each for NET_ESTABLISH_MS. A
+ * new one replaces one of the address that has most of them, and first one that has sent nothing. So a flood displaces
+ * its own connections, and a member has all its time for the handshake.
  */
 #include "net/address.h"
 #include "net/hello.h"
 #include "net/private.h"
 
 #include <errno.h>
+#include <netinet/in.h>
 #include <unistd.h>
 
-#define BACKLOG 128
+#define BACKLOG 1024
+#define SILENT_WEIGHT 8 /* more than the connections that a member opens at once */
 #define ACCEPTS_PER_TURN 16
 #define ACCEPT_PAUSE_MS 100
 
@@ -88,24 +90,51 @@ static const struct conn_ops establish_ops = {
     .frame = accept_read_hello,
 };
 
+/* An IPv4 address, or the first half of an IPv6 address: one host can use all addresses that begin alike. */
+static uint64_t accept_source(const struct sockaddr_storage *from)
+{
+    const struct in6_addr *v6 = &((const struct sockaddr_in6 *)from)->sin6_addr;
+    uint64_t source = 0;
+
+    if (from->ss_family == AF_INET)
+        return ((const struct sockaddr_in *)from)->sin_addr.s_addr;
+    memcpy(&source, v6->s6_addr + (IN6_IS_ADDR_V4MAPPED(v6) ? sizeof source : 0), sizeof source);
+    return source;
+}
+
+/* The connection that gives way. The list begins with the newest, so the oldest one loses among equals. */
+static struct conn *accept_find_greediest(struct conn *const *waiting, unsigned count)
+{
+    struct conn *greediest = NULL;
+    unsigned most = 0;
+
+    for (unsigned i = 0; i < count; i++) {
+        unsigned weight = BIO_number_read(SSL_get_rbio(waiting[i]->ssl)) == 0 ? SILENT_WEIGHT : 0;
+        for (unsigned j = 0; j < count; j++)
+            weight += waiting[j]->source == waiting[i]->source;
+        if (weight >= most) {
+            most = weight;
+            greediest = waiting[i];
+        }
+    }
+    return greediest;
+}
+
 /* Makes room for one more connection. False when too many members are connected. */
 static bool accept_make_room(struct net *net)
 {
+    struct conn *waiting[NET_UNPROVEN_MAX];
     unsigned unproven = 0, proven = 0;
-    struct conn *oldest = NULL;
 
     for (struct conn *conn = net->conns; conn; conn = conn->next) {
-        if (!conn->inbound)
-            continue;
-        if (conn->phase <= CONN_HANDSHAKE) {
-            unproven++;
-            oldest = conn; /* the list begins with the newest */
-        } else {
+        if (conn->inbound && conn->phase == CONN_UP)
             proven++;
-        }
+        else if (conn->inbound && unproven < NET_UNPROVEN_MAX)
+            waiting[unproven++] = conn;
     }
-    if (unproven >= NET_UNPROVEN_MAX)
-        conn_close(oldest, ERR_REFUSED, "too many connections from programs that are not members");
+    if (unproven == NET_UNPROVEN_MAX)
+        conn_close(accept_find_greediest(waiting, unproven), ERR_REFUSED,
+                   "too many connections from programs that are not members");
     return proven < NET_INBOUND_MAX;
 }
 
@@ -122,7 +151,9 @@ static void listener_ready(void *owner, int events)
 
     (void)events; /* An error of the listening socket shows in accept4. */
     for (unsigned i = 0; i < ACCEPTS_PER_TURN; i++) {
-        int fd = accept4(net->listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        struct sockaddr_storage from = { 0 };
+        socklen_t length = sizeof from;
+        int fd = accept4(net->listener->fd, (struct sockaddr *)&from, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd < 0 && (errno == EAGAIN || errno == EINTR || errno == ECONNABORTED))
             return;
         if (fd < 0) {
@@ -137,6 +168,7 @@ static void listener_ready(void *owner, int events)
         }
         socket_options(fd);
         struct conn *conn = conn_new(net, &establish_ops, true);
+        conn->source = accept_source(&from);
         conn_start(conn, fd, false);
         conn_deadline(conn, NET_ESTABLISH_MS);
     }

@@ -51,6 +51,7 @@ struct conn {
     bool close_when_drained;
     enum net_kind kind;
     uint64_t peer_id;       /* the member that we dialled, or the id in its hello */
+    uint64_t source;        /* inbound: stands for the host that it comes from */
     struct net_hello hello; /* inbound: the hello of the other side */
     struct watch *watch;    /* the socket; NULL while there is none */
     SSL *ssl;

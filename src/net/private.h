@@ -6,7 +6,7 @@
 #include "net/net.h"
 
 #define NET_ESTABLISH_MS 2000 /* connect, handshake and hello together, either side */
-#define NET_UNPROVEN_MAX 64   /* inbound connections in the handshake; a new one replaces the oldest */
+#define NET_UNPROVEN_MAX 64   /* inbound connections before their welcome; a new one replaces one of them */
 #define NET_INBOUND_MAX 256   /* authenticated inbound connections */
 
 struct peer;

@@ -84,6 +84,7 @@ static inline int open_consensus(struct member *member, struct err *err)
                                              .restore = restore,
                                              .logged = logged,
                                              .changed = changed,
+                                             .forged = forged,
                                              .dial = dial };
 
     member->log_length = member->applied = member->restored = 0;

@@ -23,6 +23,7 @@ struct member {
     unsigned applied, restored;
     struct consensus_status told; /* at the newest call of changed() */
     unsigned logged;              /* commands that the log held when it was opened, those in the snapshot included */
+    uint64_t forger;              /* has asked for a vote in another one's name */
     bool net_closed, consensus_closed;
 };
 
@@ -32,6 +33,11 @@ static bool upgraded; /* to that version */
 static struct member members[4]; /* index 0 is member 1 */
 
 /* --- the state machine, and the network around a member --- */
+
+static inline void forged(void *ctx, uint64_t id)
+{
+    ((struct member *)ctx)->forger = id;
+}
 
 static inline int apply(void *ctx, const uint8_t *bytes, size_t length, struct err *err)
 {

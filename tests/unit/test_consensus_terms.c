@@ -10,9 +10,9 @@
 #define DISRUPT_LEADER 1 /* a member that has a leader listens all the same */
 
 /* A message as libraft reads it: type, length of the rest, term, candidate, its last entry's index and term, flags. */
-static int forge_vote_request(struct member *to, uint64_t term)
+static int ask_for_vote(struct member *to, uint64_t term, uint64_t candidate)
 {
-    uint64_t words[] = { VOTE_REQUEST, 40, term, 99, (uint64_t)1 << 40, (uint64_t)1 << 40, DISRUPT_LEADER };
+    uint64_t words[] = { VOTE_REQUEST, 40, term, candidate, (uint64_t)1 << 40, (uint64_t)1 << 40, DISRUPT_LEADER };
     int fds[2];
 
     for (size_t i = 0; i < ARRAY_LEN(words); i++)
@@ -21,6 +21,11 @@ static int forge_vote_request(struct member *to, uint64_t term)
     consensus_accept(to->consensus, 99, "127.0.0.1:1", fds[0]);
     CU_ASSERT_EQUAL(write(fds[1], words, sizeof words), (ssize_t)sizeof words);
     return fds[1];
+}
+
+static int forge_vote_request(struct member *to, uint64_t term)
+{
+    return ask_for_vote(to, term, 99);
 }
 
 static struct member *leader(void)
@@ -86,7 +91,20 @@ static void an_empty_log_takes_an_honest_term(void)
     end_all();
 }
 
+static void a_vote_is_asked_for_the_sender(void)
+{
+    open_group(1);
+    uint64_t term = status_of(&members[0]).term;
+    int stream = ask_for_vote(&members[0], term + 5, 2);
+    RUN_UNTIL(members[0].forger == 99);
+    commit_one();
+    CU_ASSERT_EQUAL(status_of(&members[0]).term, term);
+    (void)close(stream);
+    end_all();
+}
+
 static const struct unit_test tests[] = {
+    { "a request for a vote in another member's name changes nothing", a_vote_is_asked_for_the_sender },
     { "a forged message does not use up the terms", the_last_term_is_refused },
     { "an empty log takes the high term of an old group", an_empty_log_takes_an_honest_term },
 };

@@ -7,7 +7,7 @@
 
 struct heard_here {
     uint32_t proposals;
-    uint32_t refusals;
+    uint32_t refusals, forgeries;
     struct lease_reply reply;
 };
 
@@ -34,6 +34,7 @@ static void count_refusal(void *ctx, enum event event, const char *text)
 
     (void)text;
     here->refusals += event == EVENT_PROPOSAL_REFUSED;
+    here->forgeries += event == EVENT_PEER_REFUSED;
 }
 
 static int64_t wall_clock(void *ctx)
@@ -81,6 +82,7 @@ static void a_grant_counts_for_its_sender(void)
         receive_message(&world, raft_id_of(&world, W), &grant);
     }
     CU_ASSERT_EQUAL(manager->node.lease.grant_count, 0);
+    CU_ASSERT_EQUAL(here.forgeries, 1);
     CU_ASSERT_FALSE(lease_valid(&manager->node.lease, &manager->cluster, WORLD_NOW_US));
     for (int32_t node_id = A; node_id <= C; node_id++) {
         grant.reply.node_id = node_id;
@@ -164,6 +166,36 @@ static void the_leader_checks_each_proposal(void)
     CU_ASSERT_EQUAL(manager_submit(&world.manager, &anew, WORLD_NOW_US, NULL), -(int)ERR_REFUSED);
     CU_ASSERT_EQUAL(manager_submit(&world.manager, &policy, WORLD_NOW_US, NULL), -(int)ERR_REFUSED);
     CU_ASSERT_EQUAL(here.proposals, 1);
+}
+
+/* What the leader decides is not taken from others. An operator's wish is, on any host. */
+static void a_member_forwards_only_what_is_its_own(void)
+{
+    static const struct {
+        int32_t sender;
+        enum command_kind kind;
+        bool taken;
+    } rows[] = {
+        { B, COMMAND_FENCE, false },      { B, COMMAND_ELECT, false },   { B, COMMAND_VOTER, false },
+        { B, COMMAND_ADD, false },        { B, COMMAND_END, false },     { B, COMMAND_RESTART, false },
+        { B, COMMAND_CONNECTION, false }, { B, COMMAND_REGISTER, true }, { B, COMMAND_RESERVE, true },
+        { W, COMMAND_FENCE, false },      { W, COMMAND_RESERVE, false }, { W, COMMAND_LEASE_MAX, false },
+        { W, COMMAND_REGISTER, false },   { W, COMMAND_HELLO, true },    { W, COMMAND_PAUSE, true },
+    };
+    static struct world world;
+    struct heard_here here;
+
+    make_world(&world, &here);
+    world.manager.lead.raft.leader = true;
+    world.manager.node.raft_id = raft_id_of(&world, C);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct command command = agreed_by(&world.manager.cluster, rows[i].sender, rows[i].kind);
+        if (command.kind == COMMAND_REGISTER)
+            command.registration.node_id = B;
+        here.proposals = 0;
+        forward_command(&world, raft_id_of(&world, rows[i].sender), &command);
+        CU_ASSERT_EQUAL(here.proposals, rows[i].taken);
+    }
 }
 
 static struct admit_answer call_from(const struct manager *manager, uint64_t raft_id, int64_t now_us)
@@ -250,6 +282,7 @@ static const struct unit_test tests[] = {
     { "only the holder asks for a lease", only_the_holder_asks_for_a_lease },
     { "a report is about its sender", a_report_is_about_its_sender },
     { "the leader checks each proposal", the_leader_checks_each_proposal },
+    { "a member forwards only what is its own", a_member_forwards_only_what_is_its_own },
     { "a Raft stream is for members, and for a leader that a lagging member does not know",
       a_raft_stream_is_for_members },
 };

@@ -86,6 +86,49 @@ static void idle_connections_do_not_lock_members_out(void)
     end_two_nodes(&first, &second);
 }
 
+/* The first record of a handshake has come, and the rest is still on its way. */
+static int begin_handshake(const struct node *node, const char *from)
+{
+    struct sockaddr_in own = { .sin_family = AF_INET, .sin_addr.s_addr = inet_addr(from) };
+    struct sockaddr_in to = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    to.sin_port = htons((uint16_t)atoi(strrchr(node->address, ':') + 1));
+    CU_ASSERT_EQUAL_FATAL(bind(fd, (struct sockaddr *)&own, sizeof own), 0);
+    CU_ASSERT_EQUAL_FATAL(connect(fd, (struct sockaddr *)&to, sizeof to), 0);
+    CU_ASSERT_EQUAL(write(fd, "\x16\x03", 2), 2);
+    (void)fcntl(fd, F_SETFL, O_NONBLOCK);
+    for (int i = 0; i < 2; i++)
+        (void)uv_run(&loop, UV_RUN_NOWAIT);
+    return fd;
+}
+
+/* 2000 connections a second are 240 while a member that is 40 ms away shakes hands. */
+static void a_flood_displaces_itself(void)
+{
+    for (int kind = 0; kind < 2; kind++) {
+        struct node node;
+        int fds[240];
+        char byte;
+
+        loop_start();
+        open_node(&node, 1, "secret");
+        int member = begin_handshake(&node, "127.0.0.1");
+        /* Idle ones from the member's own address, and others that speak from another one. */
+        for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
+            fds[i] = kind == 0 ? connect_to_node(&node) : begin_handshake(&node, "127.0.0.2");
+            (void)uv_run(&loop, UV_RUN_NOWAIT);
+        }
+        CU_ASSERT(read(member, &byte, 1) < 0 && errno == EAGAIN);
+        CU_ASSERT(read(fds[0], &byte, 1) == 0 || errno == ECONNRESET);
+        for (size_t i = 0; i < ARRAY_LEN(fds); i++)
+            (void)close(fds[i]);
+        (void)close(member);
+        close_node(&node);
+        loop_end();
+    }
+}
+
 /* Shakes hands as a client of that version, with psk or without; true when TLS came up and a byte arrived. */
 static bool client_gets_in(const struct node *node, int version)
 {
@@ -343,6 +386,7 @@ static const struct unit_test tests[] = {
     { "a TLS client without the secret gets nowhere", tls_clients_without_the_secret_fail },
     { "programs without access get no answer, not a byte", programs_without_access_get_no_answer },
     { "idle connections do not lock members out", idle_connections_do_not_lock_members_out },
+    { "a flood displaces its own connections, and not a slow member", a_flood_displaces_itself },
     { "groups that cost the loop time are refused", costly_groups_are_refused },
     { "a private key that others can read, or that has a password, is refused", keys_are_checked },
     { "a node whose certificate is refused notices it", a_refused_certificate_is_noticed },

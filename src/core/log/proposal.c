@@ -24,7 +24,7 @@ static int check_profile(const struct node_profile *profile, uint64_t raft_id, s
         return err_set(err, ERR_REFUSED, "priority %d of raft id %" PRIu64 " is out of range", profile->priority,
                        raft_id);
     if (!text_is_line(profile->address) || !text_is_line(profile->location) || !text_is_line(profile->conninfo) ||
-        !text_is_line(profile->replication_user))
+        !text_is_line(profile->replication_user) || !text_is_line(profile->config_file))
         return err_set(err, ERR_REFUSED, "a setting of raft id %" PRIu64 " contains a line break", raft_id);
     return 0;
 }
@@ -84,6 +84,50 @@ static int check_bounds(const struct command *command, struct err *err)
     default:
         return 0;
     }
+}
+
+/* The Raft leader decides these, or its own daemon does. No member has a reason to send one to it. */
+static bool proposal_is_leaders(const struct command *command)
+{
+    switch (command->kind) {
+    case COMMAND_FOUND:
+    case COMMAND_JOIN:
+    case COMMAND_VOTER:
+    case COMMAND_FENCE:
+    case COMMAND_ELECT:
+    case COMMAND_RESTART:
+    case COMMAND_ADD:
+    case COMMAND_END:
+    case COMMAND_CONNECTION:
+    case COMMAND_FORMAT:
+    case COMMAND_BEGIN_ANEW:
+        return true;
+    case COMMAND_REMOVE:
+        return command->remove.finish;
+    default:
+        return false;
+    }
+}
+
+/* These tell what the sender's PostgreSQL has done or needs. */
+static bool proposal_needs_server(const struct command *command)
+{
+    enum command_kind kind = command->kind;
+
+    return kind == COMMAND_DIRECTORY || kind == COMMAND_PROMOTED || kind == COMMAND_RESERVE ||
+           kind == COMMAND_LEASE_MAX || kind == COMMAND_CALL_OFF || kind == COMMAND_DETACH;
+}
+
+int proposal_check_sender(const struct member *sender, const struct command *command, struct err *err)
+{
+    if (proposal_is_leaders(command))
+        return err_set(err, ERR_REFUSED, "only the Raft leader decides this");
+    if (sender->kind == NODE_WITNESS && proposal_needs_server(command))
+        return err_set(err, ERR_REFUSED, "node %d is a witness, and has no PostgreSQL", sender->node_id);
+    if (command->kind == COMMAND_REGISTER && command->registration.node_id != sender->node_id)
+        return err_set(err, ERR_REFUSED, "node %d cannot register node %d", sender->node_id,
+                       command->registration.node_id);
+    return 0;
 }
 
 int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err)

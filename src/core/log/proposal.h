@@ -21,7 +21,13 @@
  */
 int proposal_check(const struct cluster *cluster, const struct command *command, uint64_t proposer_raft_id,
                    struct err *err);
-/* The part of it that every proposer checks: only FORMAT may be the first entry that an older program cannot read. */
+/*
+ * For a command that another member forwards, besides proposal_check(): it is about the sender itself, or it is a wish
+ * that an operator may state on any host. Otherwise returns -ERR_REFUSED.
+ */
+int proposal_check_sender(const struct member *sender, const struct command *command, struct err *err);
+/* The part of proposal_check() that every proposer checks: only FORMAT may be the first entry that an older program
+ * cannot read. */
 int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err);
 
 #endif
