@@ -183,7 +183,7 @@ make_roles() {
     password=$(read_variable POSTGRESQL_PASSWORD '')
     admin_password=$(read_variable POSTGRESQL_POSTGRES_PASSWORD '')
     database=$(read_variable POSTGRESQL_DATABASE postgres)
-    echo "CREATE ROLE $(identifier "$ROLE") SUPERUSER LOGIN PASSWORD $(literal "$ROLE_PASSWORD");"
+    echo "CREATE ROLE $(identifier "$ROLE") REPLICATION LOGIN PASSWORD $(literal "$ROLE_PASSWORD");"
     echo "CREATE DATABASE $(identifier "$ROLE_DATABASE") OWNER $(identifier "$ROLE");"
     if [ "$user" = postgres ]; then
         admin_password=${admin_password:-$password}
@@ -264,11 +264,19 @@ prepare_standby() {
 }
 
 # A node that has lost its volume is known already. Then only --force admits it.
+register_once() {
+    if [ "$1" = primary ]; then
+        rmctl primary register --superuser postgres
+    else
+        rmctl "$1" register || rmctl "$1" register --force
+    fi
+}
+
 register() {
     until [ -S "$RUN/control.sock" ]; do
         sleep 0.1
     done
-    until rmctl "$1" register || { [ "$1" != primary ] && rmctl "$1" register --force; }; do
+    until register_once "$1"; do
         sleep $PAUSE_S
     done
     : >"$REGISTERED"

@@ -33,12 +33,13 @@
 
 static const struct command primary_commands[] = {
     { .name = "register",
-      .takes = TAKES_CONFIG | TAKES(FORCE) | TAKES(DRY_RUN),
-      .unneeded = TAKES(REPLUSER) | TAKES(SUPERUSER),
+      .takes = TAKES_CONFIG | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(SUPERUSER),
+      .unneeded = TAKES(REPLUSER),
       .brief = "found a cluster; the running PostgreSQL of this host becomes its primary",
       .more =
           "The daemon of this host must run, with an empty state directory and without \"join\" in its configuration.\n"
-          "PostgreSQL goes on running. --force writes the record of a registered primary again.",
+          "PostgreSQL goes on running. --force writes the record of a registered primary again. --superuser\n"
+          "gives the role of conninfo the rights that it lacks.",
       .run = run_primary_register },
     { .name = "unregister",
       .takes = TAKES_UNREGISTER,
@@ -448,14 +449,15 @@ static const struct command top_commands[] = {
     { .name = "migrate",
       .args = "[FILE]",
       .args_max = 1,
-      .takes = TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(FORCE) | TAKES(TIMEOUT),
+      .takes = TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(FORCE) | TAKES(TIMEOUT) | TAKES(SUPERUSER),
       .brief = "move this node from repmgr to raftmgr, while PostgreSQL goes on",
       .more = "FILE is the repmgr.conf of this node (/etc/repmgr.conf). Run it as root, on the primary first. It "
               "checks the\n"
               "cluster, writes raftmgr.conf, starts raftmgrd, stops repmgrd and registers the node. The other nodes "
               "ask for\n"
               "an invitation. The owner of PostgreSQL may run it too: then start raftmgrd yourself, and run it again.\n"
-              "--force goes on although a node of repmgr does not answer.",
+              "--force goes on although a node of repmgr does not answer. On the primary, --superuser gives the\n"
+              "role of conninfo the rights that it lacks.",
       .run = run_migrate },
     { .name = "detach",
       .args = "[DIRECTORY]",
@@ -504,12 +506,13 @@ static const struct command top_commands[] = {
     { .name = "unpause", .takes = TAKES_CONFIG | TAKES(DRY_RUN), .brief = "end the pause", .run = run_unpause },
     { .name = "init",
       .takes = TAKES(JOIN) | TAKES(WITNESS) | TAKES(NODE_ID) | TAKES(NODE_NAME) | TAKES(ADDRESS) | TAKES(PGDATA) |
-               TAKES(FORCE),
+               TAKES(FORCE) | TAKES(SUPERUSER),
       .brief = "prepare this host for a cluster, and write its raftmgr.conf",
       .more =
           "Run it as root. Without --join it prepares the first host, whose PostgreSQL keeps its data. It asks before "
           "it\n"
-          "disturbs clients of PostgreSQL; --force answers yes.",
+          "disturbs clients of PostgreSQL; --force answers yes. A role repmgr that exists gets further rights\n"
+          "only with --superuser.",
       .run = run_init },
     { .name = "config", .brief = "show and change settings", .children = config_commands },
     { .name = "hba", .brief = "keep rules of pg_hba.conf on all nodes", .children = hba_commands },

@@ -130,6 +130,14 @@ void traits_compare(const struct traits *own, bool primary, const struct trait_r
         problems->list[before].node_id = other_id;
 }
 
+void traits_list_rights(const struct traits *own, bool notes, struct problems *problems)
+{
+    for (uint32_t i = 0; own->known && i < own->rights.count; i++)
+        if (own->rights.list[i].needed || notes)
+            problems_add(problems, own->rights.list[i].needed ? PROBLEM_OTHER : PROBLEM_NOTE, "%s",
+                         own->rights.list[i].text);
+}
+
 void traits_list_own(const struct traits *own, bool primary, bool synchronous, struct problems *problems)
 {
     if (!own->known)

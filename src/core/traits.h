@@ -32,6 +32,15 @@ struct trait {
     char name[NAME_SIZE];
 };
 
+/* Rights that raftmgr's role lacks, each with the statement that gives it. */
+struct lacking_rights {
+    uint32_t count;
+    struct {
+        bool needed; /* by a change of the primary, or after it */
+        char text[TEXT_SIZE];
+    } list[12];
+};
+
 /* What a node knows of its own server. Each text is a list of names; "": there is none. */
 struct traits {
     uint64_t round; /* of the switchover's trials, before which they were read */
@@ -45,6 +54,7 @@ struct traits {
     char limits[TRAITS_NAMES_SIZE];        /* of systemd, that are higher for the server than for raftmgrd */
     char locale_error[TRAITS_NAMES_SIZE];  /* why the locale of a database cannot be loaded */
     bool unanalyzed;                       /* primary: no ANALYZE has run since its promotion */
+    struct lacking_rights rights;
 };
 
 /* What it tells the others. */
@@ -66,6 +76,8 @@ void traits_report(const struct traits *traits, struct trait_report *ret_report)
  * lacks. */
 void traits_compare(const struct traits *own, bool primary, const struct trait_report *other, int32_t other_id,
                     const char *other_name, struct problems *problems);
+/* notes: the cluster's format has them. */
+void traits_list_rights(const struct traits *own, bool notes, struct problems *problems);
 /* What this server shows by itself. synchronous: the cluster promises to lose no acknowledged commit. */
 void traits_list_own(const struct traits *own, bool primary, bool synchronous, struct problems *problems);
 

@@ -45,6 +45,8 @@ static void problems_of_differences(const struct manager *manager, struct proble
 
     if (!manager->logins || !self)
         return;
+    if (primary && manager->traits) /* the standbys have the same roles */
+        traits_list_rights(manager->traits, traits != NULL, problems);
     if (traits)
         traits_list_own(traits, primary && manager->node.pg.state == PG_PRIMARY,
                         cluster->policy.durability != DURABILITY_ASYNC, problems);

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "pg/adapter.h"
+#include "pg/connections/rights.h"
 #include "pg/files/data_directory.h"
 
 #define EVERY_US INT64_C(15000000)
@@ -249,16 +250,39 @@ static void survey_answered(void *ctx, const struct conn_answer *answer)
     survey_ask(pg);
 }
 
+/* The check of the configuration rests after a refusal, until its right has come. */
+static void survey_have_rights(void *ctx, const struct conn_answer *answer)
+{
+    struct pg *pg = ctx;
+    struct rights rights;
+
+    if (rights_read(answer->rows, &rights)) {
+        rights_tell(&rights, &pg->survey.found.rights);
+        pg->probe.config_check.refused = pg->probe.config_check.refused && rights.lacks[RIGHT_FILE_VIEWS];
+    } else if (strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) != 0) {
+        survey_finish(pg, false);
+        return;
+    }
+    survey_ask(pg);
+}
+
+/* The first question is for a superuser alone. Another role is asked for its rights instead. */
 static void survey_opened(void *ctx, const struct conn_answer *answer)
 {
     struct pg *pg = ctx;
-    const char *superuser = answer->problem[0] ? NULL : PQparameterStatus(conn_pq(pg->survey.conn), "is_superuser");
+    AUTO(buf) sql;
 
-    pg->survey.step = superuser && strcmp(superuser, "on") == 0 ? 0 : 1;
-    if (answer->problem[0])
+    buf_init(&sql, RIGHTS_SQL_MAX);
+    if (answer->problem[0]) {
         survey_finish(pg, false);
-    else
+    } else if (rights_is_superuser(conn_pq(pg->survey.conn))) {
+        pg->survey.step = 0;
         survey_ask(pg);
+    } else {
+        pg->survey.step = 1;
+        rights_query("current_user", &sql);
+        conn_query(pg->survey.conn, (const char *)sql.bytes, QUERY_MS, survey_have_rights, pg);
+    }
 }
 
 const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)

@@ -46,9 +46,8 @@ static int clone_config_check_place(const struct clone_call *call, struct err *e
 static void clone_config_explain_rights(const struct clone_call *call)
 {
     (void)snprintf(call->cli->hint, sizeof call->cli->hint,
-                   "connect as a superuser with -S, or run on the source: GRANT pg_read_all_settings, "
-                   "pg_read_server_files TO \"%.63s\", and GRANT EXECUTE on pg_read_binary_file(text, bigint, bigint, "
-                   "boolean) and pg_ls_dir(text, boolean, boolean); or copy the files to '%.100s' yourself",
+                   "connect as a superuser with -S, or give role \"%.63s\" its rights by \"rmctl primary register "
+                   "--force --superuser postgres\" on the primary; or copy the files to '%.100s' yourself",
                    call->facts.user, call->files->target);
 }
 

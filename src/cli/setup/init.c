@@ -140,12 +140,17 @@ static int init_confirm(struct init *init, const char *consequence, struct err *
     return err_set(err, ERR_REFUSED, "nothing was changed");
 }
 
+static const char *init_superuser(const struct init *init)
+{
+    return init->cli->options.superuser ? init->cli->options.superuser : init->owner.name;
+}
+
 static int init_look_at_server(struct init *init, struct err *err)
 {
     bool joins = init->cli->options.join;
 
     if (init->server.runs) {
-        int failed = prepare_read(init->server.port, init->owner.name, &init->facts, err);
+        int failed = prepare_read(init->server.port, init_superuser(init), &init->facts, err);
         if (failed)
             return failed;
     } else if (!joins) {
@@ -261,7 +266,9 @@ static int init_change_server(const struct init *init, struct err *err)
 
     int failed = joins ? 0 : init_make_password(password, sizeof password, err);
     if (!failed && !joins)
-        failed = prepare_server(server->port, init->owner.name, password, init_tell_sql, err);
+        failed = prepare_server(server->port, init_superuser(init), password, init_tell_sql, err);
+    if (!failed && !joins && init->facts.has_role && init->cli->options.superuser)
+        failed = prepare_rights(server->port, init_superuser(init), init_tell_sql, err);
     if (!failed)
         failed = init_change_files(init, err);
     if (failed)

@@ -19,6 +19,7 @@
 #include "cli/control.h"
 #include "cli/say.h"
 #include "cli/setup/register.h"
+#include "cli/setup/role.h"
 #include "pg/node_config.h"
 
 #define END_TRIES 100 /* for the end of repmgrd */
@@ -98,6 +99,17 @@ static int migrate_look(struct migration *migration, struct err *err)
             migration->primary = &old->nodes[i];
     }
     return migrate_find_role(migration, err);
+}
+
+/* The checks need some of the rights: the server names its postgresql.conf only to a role that may monitor it. */
+static void migrate_give_rights(struct migration *migration)
+{
+    const struct options *options = &migration->cli->options;
+
+    if (migration->self.role != REPMGR_ROLE_PRIMARY || (!options->superuser && !options->dry_run))
+        return;
+    role_give_rights(migration->cli, &migration->settings);
+    repmgr_node_look(&migration->old, &migration->self);
 }
 
 /* -- the end of repmgrd ------------------------------------------------------------------------------------------- */
@@ -267,6 +279,8 @@ static int migrate_run(struct migration *migration, struct err *err)
     }
     if (!failed)
         failed = migrate_look(migration, err);
+    if (!failed)
+        migrate_give_rights(migration);
     if (!failed)
         failed = migrate_check_self(migration, err);
     if (failed)

@@ -11,6 +11,7 @@
 #include "cli/say.h"
 #include "cli/setup/first_use.h"
 #include "cli/setup/register.h"
+#include "cli/setup/role.h"
 
 static int register_load_settings(struct cli *cli, enum repmgr_role role, struct err *err)
 {
@@ -109,6 +110,7 @@ int run_primary_register(struct cli *cli, struct err *err)
     if (failed)
         return failed;
     say(SAY_INFO, "connecting to primary database...");
+    role_give_rights(cli, &cli->settings);
     failed = register_send_request(cli, "primary_register", &result, err);
     if (failed || !result)
         return failed;

@@ -4,12 +4,13 @@
  * The action writes the settings file and the include line, and makes standby.signal. ALTER SYSTEM may have put
  * settings of raftmgr into postgresql.auto.conf, which would override the settings file. The server resets them itself,
  * because it may be writing postgresql.auto.conf at this moment. With allow_alter_system = off (from PostgreSQL 17 on)
- * the server refuses the reset, and never writes that file. Then the action removes the settings from it. Settings that
- * a reload cannot change show as pending_restart afterwards.
+ * the server refuses the reset, and never writes that file. It also refuses a role that is no superuser. Then the
+ * action removes the settings from the file. Settings that a reload cannot change show as pending_restart afterwards.
  */
 #include "base/file.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
+#include "pg/connections/rights.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/signal_files.h"
@@ -53,7 +54,8 @@ static int adopt_alter_system_answered(struct action *action, const struct conn_
 
     if (answer->problem[0])
         return err_set(err, ERR_DB_QUERY, "%s", answer->problem);
-    adopt->may_alter_system = strcmp(PQgetvalue(answer->rows, 0, 0), "off") != 0;
+    adopt->may_alter_system =
+        strcmp(PQgetvalue(answer->rows, 0, 0), "off") != 0 && rights_is_superuser(conn_pq(action->conn));
     return 0;
 }
 

@@ -12,6 +12,7 @@
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/connections/postmaster.h"
+#include "pg/connections/rights.h"
 #include "pg/files/settings_file.h"
 
 #define CHECK_EVERY_MS 2
@@ -109,7 +110,7 @@ static int checkpoint_answered(struct action *action, const struct conn_answer *
 static int checkpoint_run(struct action *action, struct err *err)
 {
     (void)err;
-    return action_query_patiently(action, "SET statement_timeout = 0; CHECKPOINT", checkpoint_answered);
+    return action_query_patiently(action, rights_checkpoint_sql(action->conn), checkpoint_answered);
 }
 
 static bool checkpoint_rests_archiver(const struct action *action)

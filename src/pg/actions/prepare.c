@@ -5,11 +5,13 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "pg/actions/grant.h"
 #include "pg/actions/prepare.h"
 #include "pg/connections/client.h"
 #include "pg/files/settings_text.h"
 
 #define HBA_RULE_MAX 256
+#define GIVE_DATABASE "ALTER DATABASE " PREPARE_ROLE " OWNER TO " PREPARE_ROLE
 
 /* Settings that other nodes need, and when they are changed. listen_addresses stays if an operator has chosen it. */
 static const struct {
@@ -22,11 +24,11 @@ static const struct {
       "ALTER SYSTEM SET wal_log_hints = on" },
 };
 
-static PGconn *prepare_connect(int port, const char *user, struct err *err)
+static PGconn *prepare_connect(int port, const char *user, const char *dbname, struct err *err)
 {
     char number[16];
     const char *const keys[] = { "port", "user", "dbname", "options", NULL };
-    const char *const values[] = { number, user, "postgres", "-c search_path=", NULL };
+    const char *const values[] = { number, user, dbname, "-c search_path= -c client_min_messages=error", NULL };
 
     (void)snprintf(number, sizeof number, "%d", port);
     return client_connect(keys, values, "PostgreSQL", err);
@@ -57,7 +59,7 @@ int prepare_read(int port, const char *user, struct prepare_facts *ret, struct e
 {
     unsigned roles = 0;
     unsigned standby = 0;
-    AUTO_CONNECTION connection = prepare_connect(port, user, err);
+    AUTO_CONNECTION connection = prepare_connect(port, user, "postgres", err);
 
     *ret = (struct prepare_facts){ 0 };
     if (!connection)
@@ -86,53 +88,80 @@ int prepare_read(int port, const char *user, struct prepare_facts *ret, struct e
     return failed;
 }
 
-static int prepare_change(PGconn *connection, const char *sql, const char *shown, prepare_told_fn *told,
-                          struct err *err)
+static int prepare_change(PGconn *connection, const char *sql, prepare_told_fn *told, struct err *err)
 {
     int failed = prepare_run(connection, sql, NULL, err);
 
     if (!failed)
-        told(shown ? shown : sql);
+        told(sql);
     return failed;
 }
 
-static int prepare_role(PGconn *connection, const char *password, prepare_told_fn *told, struct err *err)
+/* The role and its rights come in one transaction: after an interruption, a role that exists is left as it is. Rights
+ * on functions belong to a database, so this one is made before. owns: it is to be the role's. */
+static int prepare_role(int port, const char *user, const char *password, bool owns, prepare_told_fn *told,
+                        struct err *err)
 {
+    struct rights given = { 0 };
     char sql[512];
-    unsigned count = 0;
+    AUTO_CONNECTION connection = prepare_connect(port, user, PREPARE_ROLE, err);
 
-    int failed =
-        prepare_run(connection, "SELECT count(*) FROM pg_roles WHERE rolname = '" PREPARE_ROLE "'", &count, err);
-    if (failed || count > 0)
-        return failed;
+    if (!connection)
+        return -(int)ERR_DB_CONN;
     char *hash = PQencryptPasswordConn(connection, password, PREPARE_ROLE, "scram-sha-256");
     if (!hash)
         return client_set_error(err, ERR_DB_QUERY, "could not hash a password", PQerrorMessage(connection));
     /* The hash is printable text without quotes (RFC 5803). */
-    (void)snprintf(sql, sizeof sql, "CREATE ROLE " PREPARE_ROLE " SUPERUSER LOGIN PASSWORD '%s'", hash);
+    (void)snprintf(sql, sizeof sql, "CREATE ROLE " PREPARE_ROLE " LOGIN PASSWORD '%s'%s", hash,
+                   owns ? "; " GIVE_DATABASE : "");
     PQfreemem(hash);
-    return prepare_change(connection, sql, "CREATE ROLE " PREPARE_ROLE " SUPERUSER LOGIN, with a password", told, err);
+    int failed = grant_in_session(connection, PREPARE_ROLE, sql, &given, err);
+    if (failed)
+        return failed;
+    told("CREATE ROLE " PREPARE_ROLE " LOGIN, with a password");
+    if (owns)
+        told(GIVE_DATABASE);
+    grant_tell(&given, told);
+    return 0;
 }
 
 int prepare_server(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err)
 {
+    unsigned roles = 0;
     unsigned count = 0;
-    AUTO_CONNECTION connection = prepare_connect(port, user, err);
+    AUTO_CONNECTION connection = prepare_connect(port, user, "postgres", err);
 
     if (!connection)
         return -(int)ERR_DB_CONN;
-    int failed = prepare_role(connection, password, told, err);
+    int failed =
+        prepare_run(connection, "SELECT count(*) FROM pg_roles WHERE rolname = '" PREPARE_ROLE "'", &roles, err);
     if (!failed)
         failed =
             prepare_run(connection, "SELECT count(*) FROM pg_database WHERE datname = '" PREPARE_ROLE "'", &count, err);
     if (!failed && !count)
-        failed = prepare_change(connection, "CREATE DATABASE " PREPARE_ROLE " OWNER " PREPARE_ROLE, NULL, told, err);
+        failed = prepare_change(connection,
+                                roles ? "CREATE DATABASE " PREPARE_ROLE " OWNER " PREPARE_ROLE
+                                      : "CREATE DATABASE " PREPARE_ROLE,
+                                told, err);
+    if (!failed && !roles)
+        failed = prepare_role(port, user, password, !count, told, err);
     for (size_t i = 0; i < ARRAY_LEN(prepare_settings) && !failed; i++) {
         bool wrong = false;
         failed = prepare_check_setting(connection, i, &wrong, err);
         if (wrong)
-            failed = prepare_change(connection, prepare_settings[i].change, NULL, told, err);
+            failed = prepare_change(connection, prepare_settings[i].change, told, err);
     }
+    return failed;
+}
+
+int prepare_rights(int port, const char *user, prepare_told_fn *told, struct err *err)
+{
+    struct rights given = { 0 };
+    AUTO_CONNECTION connection = prepare_connect(port, user, PREPARE_ROLE, err);
+
+    int failed = connection ? grant_in_session(connection, PREPARE_ROLE, NULL, &given, err) : -(int)ERR_DB_CONN;
+    if (!failed)
+        grant_tell(&given, told);
     return failed;
 }
 

@@ -24,9 +24,12 @@ int prepare_read(int port, const char *user, struct prepare_facts *ret, struct e
 /* Gets a sentence for each change that was made. */
 typedef void prepare_told_fn(const char *change);
 
-/* Makes the role and the database if they are missing, and changes the settings that prepare_read() looked at. The
- * server gets only a hash of the password. */
+/* Makes the role and the database if they are missing, and changes the settings that prepare_read() looked at. A
+ * new role is no superuser, and gets the rights of rights.h. The server gets only a hash of the password. */
 int prepare_server(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err);
+
+/* Gives a role that was there before the rights that it lacks. */
+int prepare_rights(int port, const char *user, prepare_told_fn *told, struct err *err);
 
 /* Puts a rule at the beginning of pg_hba.conf that lets the role in from the networks of this host, with its password.
  * Does nothing if the rule is there. It takes effect at the next start or reload. The names are plain words.

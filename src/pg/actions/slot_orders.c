@@ -10,6 +10,7 @@
 #include <signal.h>
 
 #include "base/file.h"
+#include "pg/connections/rights.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_file.h"
 
@@ -261,7 +262,7 @@ bool slot_orders_want_checkpoint(const struct action *action)
 int slot_orders_checkpoint(struct action *action, struct err *err)
 {
     (void)err;
-    conn_drop_after(action->conn, "CHECKPOINT");
+    conn_drop_after(action->conn, rights_checkpoint_sql(action->conn));
     action->conn = NULL;
     return 0;
 }

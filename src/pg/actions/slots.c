@@ -21,6 +21,7 @@
 #include "pg/actions/fetch_wal.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/slot_orders.h"
+#include "pg/connections/postmaster.h"
 
 #define SQL_MAX 8192
 
@@ -192,6 +193,14 @@ static bool slots_has_foreign_walsender(const struct action *action)
     return action->what.foreign_walsender.pid != 0;
 }
 
+/* pg_terminate_backend() would refuse a superuser's connection to any other role. */
+static int slots_found_foreign_walsender(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    if (answer->rows && PQntuples(answer->rows) == 1)
+        postmaster_end_child(action->probe->postmaster.pid, action->what.foreign_walsender.pid);
+    return slot_orders_answered(action, answer, err);
+}
+
 static int slots_end_foreign_walsender(struct action *action, struct err *err)
 {
     const struct connection_id *foreign = &action->what.foreign_walsender;
@@ -199,13 +208,12 @@ static int slots_end_foreign_walsender(struct action *action, struct err *err)
 
     (void)err;
     (void)snprintf(sql, sizeof sql,
-                   "SELECT pg_terminate_backend(pid) FROM pg_stat_replication WHERE pid = %" PRId32
+                   "SELECT FROM pg_stat_replication WHERE pid = %" PRId32
                    " AND (extract(epoch FROM backend_start) * 1000000)::bigint = %" PRId64,
                    foreign->pid, foreign->started_us);
-    return action_query(action, sql, slot_orders_answered);
+    return action_query(action, sql, slots_found_foreign_walsender);
 }
 
-/* The slots come first: a user without the right to end the connection still gets them. */
 static const struct step slots_steps[] = {
     { "noting shared slots and archived WAL", slot_orders_note, ALWAYS },
     { "connecting", step_connect, ALWAYS },

@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "pg/clone/clone_connection.h"
+#include "pg/connections/rights_functions.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/hba.h"
 #include "pg/files/settings_file.h"
@@ -16,6 +17,7 @@
 #include "pg/files/start_file.h"
 
 #define NAME_MAIN "postgresql.conf"
+#define INCLUDED_NAMES " WHERE name ~ '^[^.].*[.]conf$'"
 #define IS_A_DIRECTORY "42809" /* SQLSTATE */
 
 /* One reading of a file and of those that it includes. */
@@ -46,6 +48,17 @@ static void clone_files_cut_directory(const char *path, char *ret)
     (void)snprintf(ret, PATH_SIZE, "%.*s", slash ? (int)(slash - path) : 0, path);
 }
 
+/* The role may not read all files of the server, and has the function that reads the configuration. */
+static bool clone_files_need_function(PGconn *connection)
+{
+    AUTO_ROWS rows = clone_query(connection,
+                                 "SELECT WHERE NOT pg_has_role('pg_read_server_files', 'USAGE')"
+                                 " AND " RIGHTS_MAY_CALL("current_user", "read_configuration"),
+                                 0, NULL, NULL);
+
+    return rows && PQntuples(rows) == 1;
+}
+
 /* Appends the file's content. *ret_missing: there is no such file. */
 static int clone_files_fetch(PGconn *connection, const char *path, struct buf *ret, bool *ret_missing, struct err *err)
 {
@@ -53,6 +66,8 @@ static int clone_files_fetch(PGconn *connection, const char *path, struct buf *r
     char sql[128];
 
     (void)snprintf(sql, sizeof sql, "SELECT pg_read_binary_file($1, 0, %u, true)", SETTINGS_BYTES_MAX);
+    if (clone_files_need_function(connection))
+        (void)text_copy(sql, sizeof sql, "SELECT (SELECT content FROM raftmgr.read_configuration($1))");
     AUTO_ROWS rows = PQexecParams(connection, sql, 1, NULL, values, NULL, NULL, 1);
     const char *state = PQresultErrorField(rows, PG_DIAG_SQLSTATE);
     *ret_missing = state && strcmp(state, IS_A_DIRECTORY) == 0; /* include_dir passes over a directory */
@@ -197,7 +212,9 @@ static int clone_files_read_directory(const struct clone_reader *reader, const c
     if (!clone_files_add(reader->files, child, err))
         return -ERR_TOO_BIG;
     AUTO_ROWS rows = clone_query(reader->connection,
-                                 "SELECT name FROM pg_ls_dir($1, true, false) AS name WHERE name ~ '^[^.].*[.]conf$'",
+                                 clone_files_need_function(reader->connection)
+                                     ? "SELECT name FROM raftmgr.read_configuration($1 || '/')" INCLUDED_NAMES
+                                     : "SELECT name FROM pg_ls_dir($1, true, false) AS name" INCLUDED_NAMES,
                                  1, values, err);
     if (!rows)
         return -ERR_DB_QUERY;

@@ -25,6 +25,7 @@ enum conn_state { CONN_CONNECTING, CONN_IDLE, CONN_ASKING, CONN_LOST };
 
 struct conn {
     struct pool *pool;
+    struct conn_target target;
     PGconn *pq;
     uv_poll_t *poll; /* its own memory: closed and replaced while connecting */
     uv_timer_t timer;
@@ -42,6 +43,7 @@ struct conn {
 
 static void conn_continue_connecting(struct conn *conn);
 static void conn_continue_query(struct conn *conn, int events);
+static bool conn_start(struct conn *conn, const struct conn_target *target);
 static void conn_polled(uv_poll_t *handle, int status, int events);
 
 static void conn_poll_freed(uv_handle_t *handle)
@@ -164,6 +166,21 @@ static void conn_polled(uv_poll_t *handle, int status, int events)
         conn_watch(conn);
 }
 
+static bool conn_may_use_walsender(const struct conn *conn)
+{
+    return !conn->target.walsender && !conn->target.lasting && refusal_is_of_reserve(PQerrorMessage(conn->pq));
+}
+
+/* The deadline stays. */
+static void conn_start_walsender(struct conn *conn)
+{
+    conn_poll_drop(conn);
+    PQfinish(conn->pq);
+    conn->target.walsender = true;
+    if (!conn_start(conn, &conn->target))
+        conn_lost(conn);
+}
+
 static void conn_continue_connecting(struct conn *conn)
 {
     if (conn->poll)
@@ -175,6 +192,8 @@ static void conn_continue_connecting(struct conn *conn)
             conn_hand_over(conn, CONN_IDLE, false);
         else
             conn_lost(conn);
+    } else if (status == PGRES_POLLING_FAILED && conn_may_use_walsender(conn)) {
+        conn_start_walsender(conn);
     } else if (status == PGRES_POLLING_FAILED ||
                !conn_poll_for(conn, status == PGRES_POLLING_READING ? UV_READABLE : UV_WRITABLE)) {
         char text[PROBLEM_SIZE];
@@ -270,6 +289,12 @@ static void conn_timer_fired(uv_timer_t *timer)
     conn_hand_over(conn, CONN_LOST, true);
 }
 
+static void conn_ignore_notice(void *ctx, const PGresult *notice)
+{
+    (void)ctx; /* no action needed for "already exists, skipping" and the like */
+    (void)notice;
+}
+
 static bool conn_start(struct conn *conn, const struct conn_target *target)
 {
     const char *session_options =
@@ -307,13 +332,8 @@ static bool conn_start(struct conn *conn, const struct conn_target *target)
     if (!conn->pq || PQstatus(conn->pq) == CONNECTION_BAD)
         return false;
     (void)PQsetErrorVerbosity(conn->pq, PQERRORS_VERBOSE); /* for refusal_text() */
+    (void)PQsetNoticeReceiver(conn->pq, conn_ignore_notice, NULL);
     return conn_poll_for(conn, UV_WRITABLE);
-}
-
-static void conn_ignore_notice(void *ctx, const PGresult *notice)
-{
-    (void)ctx; /* no action needed for "already exists, skipping" and the like */
-    (void)notice;
 }
 
 struct conn *conn_open(struct pool *pool, const struct conn_target *target, int64_t timeout_ms, conn_answer_fn opened,
@@ -323,6 +343,7 @@ struct conn *conn_open(struct pool *pool, const struct conn_target *target, int6
 
     assert(conn && opened); /* out of memory: a crashed daemon is as safe as a slow one */
     conn->pool = pool;
+    conn->target = *target;
     conn->answer = opened;
     conn->ctx = ctx;
     pool_add(pool);
@@ -331,8 +352,6 @@ struct conn *conn_open(struct pool *pool, const struct conn_target *target, int6
     if (!conn_start(conn, target)) {
         conn->state = CONN_LOST;
         timeout_ms = MORE_MS;
-    } else {
-        (void)PQsetNoticeReceiver(conn->pq, conn_ignore_notice, NULL);
     }
     (void)uv_timer_start(&conn->timer, conn_timer_fired, (uint64_t)timeout_ms, 0);
     return conn;

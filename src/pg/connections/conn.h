@@ -6,6 +6,9 @@
  * standby (R38). It accepts a primary or a standby, whatever target_session_attrs a conninfo asks for. An object lives
  * from conn_open to conn_drop; its memory is freed when its handles are closed. Callbacks never come from within the
  * call that asked for them, and never after conn_drop.
+ *
+ * A role that is no superuser is refused when clients have taken all connections but the reserved ones. Then the
+ * connection is made as a walsender: these have places of their own.
  */
 #ifndef RAFTMGR_PG_CONNECTIONS_CONN_H
 #define RAFTMGR_PG_CONNECTIONS_CONN_H
@@ -28,6 +31,7 @@ struct conn_target {
     char host[PATH_SIZE];        /* a socket directory to be used instead; empty: as conninfo says */
     char passfile[PATH_SIZE];    /* empty: libpq's default */
     bool walsender;              /* a walsender, which runs SQL as well: for a server whose connections are all taken */
+    bool lasting;                /* it stays open for long, so it does not become a walsender by itself */
     bool as_client;              /* it keeps the server's default_transaction_read_only, so that it can ask for it */
     bool pgbouncer;              /* the admin console of a PgBouncer, which is no PostgreSQL server */
     bool unresolved;             /* its host is a name, and no address is known: a connection fails at once */

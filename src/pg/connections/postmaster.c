@@ -169,6 +169,15 @@ int postmaster_signal_senders(pid_t postmaster, int signal)
     return count;
 }
 
+void postmaster_end_child(pid_t postmaster, pid_t child)
+{
+    char path[32];
+
+    (void)snprintf(path, sizeof path, "/proc/%d", (int)child);
+    if (postmaster > 0 && child > 0 && postmaster_parent_of(AT_FDCWD, path) == postmaster)
+        (void)kill(child, SIGTERM);
+}
+
 void postmaster_end_silent_logins(pid_t postmaster)
 {
     int count;

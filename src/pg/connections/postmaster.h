@@ -36,6 +36,8 @@ bool postmaster_is_outdated(pid_t postmaster);
 int postmaster_signal_receivers(pid_t postmaster, int signal);
 /* The same for its walsenders. */
 int postmaster_signal_senders(pid_t postmaster, int signal);
+/* Ends the session of this process, if it is a child of the postmaster. */
+void postmaster_end_child(pid_t postmaster, pid_t child);
 /* Ends the connections whose clients have not sent their first message. */
 void postmaster_end_silent_logins(pid_t postmaster);
 /* The startup process of this postmaster; 0: there is none. */

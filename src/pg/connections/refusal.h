@@ -2,10 +2,14 @@
 #ifndef RAFTMGR_PG_CONNECTIONS_REFUSAL_H
 #define RAFTMGR_PG_CONNECTIONS_REFUSAL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Turns libpq's message about a failed connection, taken with PQERRORS_VERBOSE, into the ordinary one. A refusal for
  * which login_explain() knows a remedy gets PostgreSQL's English words. user, database: those of the connection. */
 void refusal_text(const char *verbose, const char *user, const char *database, char *text, size_t size);
+
+/* By the same message: the connections that are left are reserved for superusers. */
+bool refusal_is_of_reserve(const char *verbose);
 
 #endif

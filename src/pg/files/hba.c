@@ -7,13 +7,14 @@
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
+#include "pg/connections/rights_functions.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
 
 #define CONTINUES_MAJOR 14 /* the first version in which a backslash joins lines */
 #define LIST_FILES_MAX 100 /* for one list */
 #define PATH_MAX_OURS (2 * PATH_SIZE + 64)
-#define FROM "# Written by raftmgrd from: " /* first line of raftmgr's file; the operator's path follows */
+#define FROM HBA_COPY_FROM
 
 static void hba_put(struct buf *text, const char *string)
 {

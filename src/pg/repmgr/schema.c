@@ -166,7 +166,9 @@ void pg_schema(struct pg *pg, const struct pg_schema *schema)
     }
     schema_close(run);
     server_address_guess(&pg->probe.address);
-    run->conn = conn_open(&pg->pool, &pg->probe.address.target, CONNECT_MS, schema_opened, pg);
+    struct conn_target target = pg->probe.address.target;
+    target.lasting = true;
+    run->conn = conn_open(&pg->pool, &target, CONNECT_MS, schema_opened, pg);
 }
 
 void pg_schema_rest(struct pg *pg)

@@ -17,6 +17,7 @@
 #include "base/linux.h"
 #include "guard/process.h"
 #include "pg/connections/postmaster.h"
+#include "pg/connections/rights.h"
 #include "pg/connections/server_address.h"
 #include "pg/files/settings_file.h"
 #include "pg/status/control_data.h"
@@ -453,9 +454,8 @@ static void probe_new_ready(void *ctx, const struct conn_answer *answer)
 static void probe_new_opened(void *ctx, const struct conn_answer *answer)
 {
     struct probe *probe = ctx;
-    const char *superuser = answer->problem[0] ? NULL : PQparameterStatus(conn_pq(probe->new_conn), "is_superuser");
 
-    if (superuser && strcmp(superuser, "on") == 0)
+    if (!answer->problem[0] && rights_is_superuser(conn_pq(probe->new_conn)))
         conn_query(probe->new_conn, CONN_QUIET_SQL, probe_attempt_ms(probe), probe_new_ready, probe);
     else
         probe_new_ready(probe, answer);
@@ -487,7 +487,7 @@ static void probe_open_new(struct probe *probe, int64_t now_us)
 {
     struct conn_target target = probe->address.target;
 
-    target.as_client = true;
+    target.as_client = target.lasting = true;
     target.walsender = !probe->conn && probe->refused % 2 == 1;
     probe->tried_at_us = now_us;
     probe->new_conn = conn_open(probe->pool, &target, probe_attempt_ms(probe), probe_new_opened, probe);

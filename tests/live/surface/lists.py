@@ -59,7 +59,13 @@ def gone(listed, found):
     def is_null_once(subject, word):
         key, _, kind = word.partition("=")
         return (subject, key) in keys and (kind == "null" or (subject, f"{key}=null") in found)
-    return {item for item in listed - found if not is_null_once(*item)}
+
+    # Help shows a flag without effect without its value, though a flag that takes one does so with every command.
+    valued = {word for subject, word in listed if subject.startswith("command ")}
+
+    def has_got_effect(subject, word):
+        return subject.startswith("command ") and word + "=" in valued and (subject, word + "=") in found
+    return {item for item in listed - found if not is_null_once(*item) and not has_got_effect(*item)}
 
 
 def renamed(notes, found):
