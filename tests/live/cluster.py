@@ -296,6 +296,7 @@ class Cluster:
 
     node_type = Node
     lived_in = False
+    superuser = bool(os.environ.get("LIVE_SUPERUSER"))  # raftmgr's role is one
 
     def __init__(self, place, build, data=2, witnesses=1, debug=False, **settings):
         self.place = place
@@ -355,12 +356,21 @@ class Cluster:
         self.drop_default_hba(node)
         self.before_first_start(node)
         self.start_plain(node)
-        node.sql(f"CREATE ROLE repmgr SUPERUSER LOGIN PASSWORD '{self.password}'", database="postgres")
+        node.sql(f"CREATE ROLE repmgr LOGIN PASSWORD '{self.password}'", database="postgres")
         node.sql("CREATE ROLE writer LOGIN", database="postgres")
         node.sql("CREATE DATABASE repmgr OWNER repmgr", database="postgres")
+        self.give_rights(node)
         node.sql("CREATE DATABASE app OWNER writer", database="postgres")
         node.sql("CREATE TABLE live_rows (id bigint PRIMARY KEY, sent_us bigint NOT NULL, host text NOT NULL);"
                  " ALTER TABLE live_rows OWNER TO writer", database="app")
+
+    def give_rights(self, node):
+        """Runs the statements of the manual. What they leave out comes with `primary register --superuser`."""
+        with open(os.path.join(os.path.dirname(__file__), "../../docs/role.md"), encoding="utf-8") as file:
+            lines = re.findall(r"^    ((?:ALTER ROLE|GRANT) .*;)(?: -- PostgreSQL (\d+) and later)?$", file.read(), re.M)
+        major = int(node.value("SHOW server_version_num")) // 10000
+        node.sql("ALTER ROLE repmgr SUPERUSER" if self.superuser else
+                 " ".join(statement for statement, since in lines if major >= int(since or 0)))
 
     def initdb_options(self, _node):
         return []
@@ -403,7 +413,7 @@ class Cluster:
         self.make_secret()
         first.start_daemon()
         self.wait_control(first)
-        said = first.rmctl("primary", "register", timeout_s=REGISTER_S).stderr
+        said = first.rmctl("primary", "register", "--superuser", "postgres", timeout_s=REGISTER_S).stderr
         if self.settings.get("fence_module") == "on":  # only a server that raftmgrd has started has it
             first.rmctl("restart", timeout_s=REGISTER_S)
         return said

@@ -27,6 +27,8 @@ def programs_of(release):
 class MixedCluster(Cluster):
     """Each host has its own programs. All begin with those of one release."""
 
+    superuser = True
+
     def __init__(self, place, release, data=2, witnesses=1, **settings):
         super().__init__(place, build_directory(), data, witnesses, **settings)
         self.load = None

@@ -41,6 +41,7 @@ class Database:
         place = Namespaces("raftmgr-peers")
         try:
             cluster = Cluster(place, self.build, data=1, witnesses=0)
+            cluster.superuser = True  # Patroni and repmgr need one
             node = cluster.nodes[0]
             node.write_local_conf()
             cluster.initdb(node)

@@ -84,7 +84,8 @@ class Subscriber:
     def start(self, primary):
         self.host.run([os.path.join(self.cluster.pg, "pg_ctl"), "-D", self.data, "-l", self.host.path("subscriber.log"),
                        "start"])
-        primary.sql("CREATE PUBLICATION reports FOR TABLE shop.live_rows", database="app")
+        primary.sql("CREATE PUBLICATION reports FOR TABLE shop.live_rows; GRANT USAGE ON SCHEMA shop TO repmgr;"
+                    " GRANT SELECT ON shop.live_rows TO repmgr", database="app")
         self.script("CREATE SCHEMA shop", "CREATE TABLE shop.live_rows (id bigint PRIMARY KEY, sent_us bigint, host text)")
         self.subscribe()
 

@@ -256,7 +256,7 @@ def clone_from_standby(stage, note):
     cluster.make_secret()
     first.start_daemon()
     cluster.wait_control(first)
-    first.rmctl("primary", "register", timeout_s=60)
+    first.rmctl("primary", "register", "--superuser", "postgres", timeout_s=60)
     cluster.join(second)
 
     refused = cluster.clone(cascaded, second, "--upstream-node-id", "77", check=False)

@@ -258,7 +258,7 @@ def clone_from_pgbackrest(stage, note):
     cluster.make_secret()
     first.start_daemon()
     cluster.wait_control(first)
-    first.rmctl("primary", "register")
+    first.rmctl("primary", "register", "--superuser", "postgres")
     first.host.run([*program.split(), "stanza-create"])
     # The new segment wakes the archiver, which has failed until now.
     first.sql("CREATE TABLE public.used AS SELECT generate_series(1, 1000) AS n; SELECT pg_switch_wal()")

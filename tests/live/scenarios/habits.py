@@ -190,7 +190,8 @@ def replication_password_changed(stage, note):
 def subscribe(cluster, publisher, name, options):
     for node in (publisher, cluster.primary()):
         node.sql(f"CREATE TABLE {name} (n int)", database="app")
-    publisher.sql(f"CREATE PUBLICATION {name} FOR TABLE {name}; INSERT INTO {name} VALUES (1)", database="app")
+    publisher.sql(f"CREATE PUBLICATION {name} FOR TABLE {name}; INSERT INTO {name} VALUES (1);"
+                  f" GRANT SELECT ON {name} TO repmgr", database="app")
     cluster.primary().sql(f"CREATE SUBSCRIPTION {name} CONNECTION '{publisher.conninfo} dbname=app"
                           f" password={cluster.password}' PUBLICATION {name} {options}", database="app", timeout_s=WAIT_S)
 

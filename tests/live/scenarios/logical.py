@@ -35,7 +35,7 @@ def subscribe(cluster, primary, options):
     subscriber.configure()
     cluster.initdb(subscriber)
     hosts = ",".join(node.host.address for node in cluster.data_nodes)
-    primary.sql("CREATE PUBLICATION live FOR TABLE live_rows", database="app")
+    primary.sql("CREATE PUBLICATION live FOR TABLE live_rows; GRANT SELECT ON live_rows TO repmgr", database="app")
     subscriber.sql(f"CREATE SUBSCRIPTION live CONNECTION 'host={hosts} port={primary.pg_port} dbname=app user=repmgr"
                    f" password={cluster.password} connect_timeout=2 target_session_attrs=read-write'"
                    f" PUBLICATION live {options}", database="app", timeout_s=30)

@@ -89,6 +89,7 @@ def repmgr_dropped(trial):
     lose_primary(trial)
     kept_without_login(trial, 'CREATE DATABASE "repmgr"')
     trial.primary.sql("CREATE DATABASE repmgr OWNER repmgr", database="postgres")
+    trial.primary.rmctl("primary", "register", "--force", "--superuser", "postgres")  # rights were in that database
 
 
 @scenario()

@@ -31,6 +31,8 @@ FORWARD_S = 60
 class Hosts(DebianCluster):
     """Debian's layout, which repmgr.conf does not describe."""
 
+    superuser = True    # repmgr makes its extension
+
     def start_plain(self, node):
         """repmgr clones only the data directory: the operator copies the configuration."""
         if not node.is_data:

@@ -15,11 +15,11 @@ HELD_S = 9          # longer than it takes to replace a primary that hangs
 class Session:
     """A superuser's connection over the server's own socket, without a program."""
 
-    def __init__(self, node):
+    def __init__(self, node, user="postgres"):
         self.stream = socket.socket(socket.AF_UNIX)
         self.stream.settimeout(10)
         self.stream.connect(os.path.join(node.host.path("sockets"), f".s.PGSQL.{node.pg_port}"))
-        body = struct.pack(">I", 3 << 16) + b"user\0postgres\0database\0postgres\0\0"
+        body = struct.pack(">I", 3 << 16) + f"user\0{user}\0database\0postgres\0\0".encode()
         self.stream.sendall(struct.pack(">I", len(body) + 4) + body)
         self.open = self.wait_ready()
 
@@ -55,11 +55,11 @@ class Session:
         self.stream.close()
 
 
-def take_connections(node):
+def take_connections(node, user="postgres"):
     """Opens sessions until the server has no place left."""
     sessions = []
     while True:
-        session = Session(node)
+        session = Session(node, user)
         if not session.open:
             session.close()
             return sessions

@@ -53,7 +53,7 @@ def typed_configuration(stage, _note):
     cluster.initdb(node)
     node.start_daemon()
     cluster.wait_control(node)
-    node.rmctl("primary", "register", timeout_s=PATIENCE_S)
+    node.rmctl("primary", "register", "--superuser", "postgres", timeout_s=PATIENCE_S)
     link_to("two", "include_if_exists 'beside.conf'\npre_demote = '/bin/true two'\n")
     reload_until(node, "the second file", lambda: setting("pre_demote") == "/bin/true two")
     if setting("post_promote") != "/bin/true beside":

@@ -53,7 +53,7 @@ def found_again(cluster, first):
     cluster.start_plain(first)
     first.start_daemon()
     cluster.wait_control(first)
-    first.rmctl("primary", "register", timeout_s=60)
+    first.rmctl("primary", "register", "--superuser", "postgres", timeout_s=60)
     for node in cluster.others(first):
         cluster.join(node)
     cluster.wait_settled()

@@ -1,0 +1,225 @@
+"""raftmgr's role is no superuser: how it gets its rights, what status says without them, and what it cannot do."""
+
+import os
+import re
+
+from cluster import Cluster, server_major
+from scenarios import migration
+from scenarios.layout import FreshHosts, lose_daemon, went_well
+from scenarios.settings import named, problems
+from scenarios.sick import take_connections
+from shell import Failure, now_us, run, wait_for, write_file
+from trial import Trial, scenario
+
+SURVEY_S = 45       # the daemon looks at the rights every 15 s
+WIDE = {"failure_timeout": "3s", "lease_ttl": "8s"}
+INSUFFICIENT_PRIVILEGE = "42501"
+BARE = "it founds the cluster with a role of its own"
+GIVE_ALL = "primary register --force --superuser postgres"
+REMEDY = re.compile(rf'As a superuser, in database repmgr: (.*)|run "rmctl ({GIVE_ALL})"')
+
+# rmctl init writes into /etc, /run and /var/lib. Here these belong to the host, and so do Debian's tools.
+OWN_ROOT = """
+for place in /etc /var/lib; do
+    mkdir -p "root$place" "work$place"
+    mount -t overlay overlay -o "lowerdir=$place,upperdir=$PWD/root$place,workdir=$PWD/work$place" "$place" || exit
+done
+mount -t tmpfs tmpfs /run && PATH=$PWD/tools:$PATH PGHOST=$PWD/sockets exec "$@"
+"""
+
+
+class PlainRole(Cluster):
+    """The role can log in, and owns its database."""
+
+    def give_rights(self, node):
+        pass
+
+
+def as_role(node, query):
+    return node.host.run(["env", f"PGPASSFILE={node.host.path('passfile')}", os.path.join(node.cluster.pg, "psql"),
+                          "-XAtq", "-v", "VERBOSITY=sqlstate", node.conninfo, "-c", query], check=False)
+
+
+def is_superuser(node):
+    return node.value("SELECT rolsuper FROM pg_roles WHERE rolname = 'repmgr'") == "t"
+
+
+def texts_of(node):
+    """The problems and notes of the primary about its role."""
+    status = node.status() or {}
+    texts = [text for member in status.get("members") or [] for text in member["problems"]] + status.get("notes", [])
+    return [text for text in texts if "role repmgr " in text]
+
+
+def follow_advice(node):
+    """Does what status says, to the letter. Returns what that was."""
+    remedies = [REMEDY.search(text) for text in wait_for("status to miss rights", lambda: texts_of(node), SURVEY_S)]
+    if not all(remedies):
+        raise Failure(f"a right is missed without a remedy: {texts_of(node)}")
+    for statement, command in (remedy.groups() for remedy in remedies):
+        if statement:
+            node.sql(statement)
+        else:
+            node.rmctl(*command.split())
+    wait_for("status to miss no right", lambda: not texts_of(node), SURVEY_S)
+    return " ".join(remedy.group(0) for remedy in remedies)
+
+
+@scenario(durability=(), bare=BARE)
+def rights_named(stage, note):
+    """a role without rights: status names each statement, and after them hba, a switchover and a rewind work"""
+    cluster = PlainRole(stage.new_place(), stage.build, debug=stage.debug, **WIDE)
+    first, second = cluster.data_nodes
+    for node in cluster.nodes:
+        node.configure(join=[] if node is first else [first])
+    cluster.initdb(first)
+    first.sql("ALTER SYSTEM SET hot_standby = on")  # raftmgr owns it, and the role may not reset it
+    first.sql("ALTER ROLE repmgr SET log_duration = on")
+    cluster.make_secret()
+    first.start_daemon()
+    cluster.wait_control(first)
+    said = " ".join(first.rmctl("primary", "register", timeout_s=60).stderr.split())
+    migration.expect(said, "GRANT pg_monitor TO repmgr", GIVE_ALL)
+    migration.expect(follow_advice(first), "ALTER ROLE repmgr REPLICATION", "GRANT pg_monitor", "pg_read_binary_file",
+                     "pg_hba_file_rules", "GRANT pg_checkpoint" if server_major() >= 15 else GIVE_ALL)
+    if is_superuser(first) or first.value("SELECT pg_read_file('postgresql.auto.conf') ~ 'hot_standby'") == "t":
+        raise Failure("the role is a superuser, or postgresql.auto.conf still overrides raftmgr")
+    for node in cluster.nodes[1:]:
+        cluster.join(node)
+    cluster.wait_settled()
+    first.rmctl("hba", "add", "host app writer 192.0.2.0/24 scram-sha-256", timeout_s=60)
+    second.rmctl("propose-switchover", "--to", second.name, timeout_s=90)
+    trial = Trial(cluster, "quorum", note)
+    try:
+        lose_daemon(trial)
+        trial.finish(next_failure=False)
+    finally:
+        trial.stop()
+    if not went_well(second, "rewind"):
+        raise Failure("the old primary came back without a rewind")
+
+
+class Including(FreshHosts):
+    """The rules name a file of users. A key lies beside the configuration."""
+
+    def start_plain(self, node):
+        write_file(node.host.path("etc", "admins"), "writer\n", 0o640, self.place.owner)
+        write_file(node.host.path("etc", "server.key"), "secret\n", 0o600, self.place.owner)
+        with open(os.path.join(node.data, "pg_hba.conf"), "a", encoding="utf-8") as file:
+            file.write("# include server.key\nhost app @admins 192.0.2.0/24 scram-sha-256\n")
+        super().start_plain(node)
+
+
+@scenario(durability=(), bare="its configuration lies where Debian puts it")
+def rights_end(stage, _note):
+    """the role copies the configuration, but reads no secret, runs no program and changes no setting"""
+    cluster = Including(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug, **WIDE)
+    cluster.found()
+    first, second = cluster.data_nodes
+    if not os.path.exists(second.host.path("etc", "admins")):
+        raise Failure("the clone lacks a file that pg_hba.conf names")
+    etc = first.host.path("etc")
+    paths = [first.host.path("secret"), first.conf, f"{etc}/server.key", f"{etc}/../secret", f"{etc}/../raftmgr.conf",
+             first.host.path("state") + "/"]
+    for query in [*(f"SELECT {function}('{path}')" for path in paths
+                    for function in ("raftmgr.read_configuration", "pg_read_binary_file")),
+                  "COPY (SELECT 1) TO PROGRAM 'true'", "ALTER SYSTEM SET work_mem = '1MB'", "CREATE ROLE other",
+                  "ALTER ROLE repmgr SUPERUSER", "ALTER FUNCTION raftmgr.read_configuration RESET ALL"]:
+        said = as_role(first, query).stderr
+        if INSUFFICIENT_PRIVILEGE not in said:
+            raise Failure(f"{query} is not refused for lack of rights: {said}")
+    if first.value("SELECT has_function_privilege('writer', 'raftmgr.read_configuration(text)', 'EXECUTE')") != "f":
+        raise Failure("other roles may read the configuration")
+
+
+@scenario(bare="it takes all connections")
+def only_reserve_left(trial):
+    """clients take all connections that are not a superuser's: commits still begin to wait, which needs a checkpoint"""
+    cluster = trial.cluster
+    trial.fault(now_us())
+    cluster.config_set("durability", "async")
+    cluster.wait_settled()
+    sessions = take_connections(trial.primary, "writer")
+    try:
+        named(cluster, trial.primary, "remaining connection slots are reserved", deadline_s=SURVEY_S)
+        sessions += take_connections(trial.primary, "writer")
+        before = trial.primary.value("SELECT checkpoint_lsn FROM pg_control_checkpoint()")
+        cluster.config_set("durability", "quorum")
+        wait_for("a checkpoint", lambda: trial.primary.value(
+            f"SELECT checkpoint_lsn > '{before}' FROM pg_control_checkpoint()") == "t", SURVEY_S, 0.5)
+        cluster.wait_settled()
+    finally:
+        for session in sessions:
+            session.close()
+    trial.no_failover()
+
+
+@scenario(bare="it adds a replication client of its own")
+def superuser_as_standby(trial):
+    """a superuser streams under the name of the standby: the daemon ends it, though its own role may not"""
+    primary = trial.primary
+    trial.fault(now_us())
+    program = primary.host.start(
+        [os.path.join(trial.cluster.pg, "pg_receivewal"), "--no-loop", "--synchronous",
+         "-D", primary.host.mkdir(f"wal-{now_us()}"), "-d",
+         f"host={primary.host.path('sockets')} port={primary.pg_port} user=postgres"
+         f" application_name={trial.standbys[0].name}"], "receiver.log")
+    wait_for("the end of the program", lambda: program.poll() is not None, SURVEY_S)
+    wait_for("status to name it", lambda: "application_name" in problems(trial.cluster, primary), SURVEY_S)
+    primary.stop_daemon()  # it would name the program for five minutes
+    primary.start_daemon()
+
+
+@scenario(durability=(), root=True, repmgr=True, bare="it begins as a repmgr cluster")
+def migrate_plain_role(stage, _note):
+    """repmgr's role is no superuser: migrate names what it lacks, and gives it with --superuser"""
+    cluster, _ = migration.begin(stage, witnesses=0)
+    first = cluster.nodes[0]
+    first.sql("ALTER ROLE repmgr NOSUPERUSER REPLICATION")
+    migration.expect(migration.migrate(first, "--dry-run", check=False), "GRANT pg_monitor TO repmgr")
+    migration.expect(migration.migrate(first, "--dry-run", "-S", "postgres", check=False), "would change in PostgreSQL")
+    if first.value("SELECT pg_has_role('repmgr', 'pg_monitor', 'USAGE')") != "f":
+        raise Failure("a dry run has given a right")
+    migration.expect(migration.migrate(first, "-S", "postgres"), "changed in PostgreSQL: GRANT pg_monitor", "is written")
+    os.unlink(first.conf)
+    for node in cluster.nodes:
+        migration.move(node)
+        cluster.share_secret()
+    cluster.wait_settled()
+    cluster.nodes[1].rmctl("propose-switchover", "--to", cluster.nodes[1].name, timeout_s=90)
+    if is_superuser(cluster.wait_settled()):
+        raise Failure("the role is a superuser")
+
+
+def init(node, *words):
+    """Runs rmctl init as root, and takes its configuration away again. Returns what it says."""
+    line = f"{server_major()} main {node.pg_port} online postgres {node.data}"
+    for name, text in {"pg_lsclusters": f"echo '{line}'", "pg_ctlcluster": "",
+                       "pg_conftool": f'[ "$5" != hba_file ] || echo {node.data}/pg_hba.conf'}.items():
+        write_file(os.path.join(node.host.mkdir("tools"), name), f"#!/bin/sh\n{text}\n", 0o755)
+    command = ["unshare", "--mount", "sh", "-c", OWN_ROOT, "sh", node.cluster.program("rmctl"), "init", "--force",
+               "--node-id=1", "--node-name=n1", "--address", node.host.address, *words]
+    said = run(node.host.wrap(command, as_root=True), cwd=node.host.directory).stderr
+    os.unlink(node.host.path("root", "etc", "raftmgr", "raftmgr.conf"))
+    return " ".join(said.split())
+
+
+@scenario(durability=(), root=True, bare=BARE)
+def init_makes_role(stage, _note):
+    """rmctl init makes a role that is no superuser and lacks nothing; one that exists changes only with --superuser"""
+    cluster = PlainRole(stage.new_place(), stage.build, data=1, witnesses=0, debug=stage.debug)
+    node = cluster.nodes[0]
+    node.configure()
+    cluster.initdb(node)
+    node.sql("DROP DATABASE repmgr", database="postgres")
+    node.sql("DROP ROLE repmgr", database="postgres")
+    migration.expect(init(node), "CREATE ROLE repmgr LOGIN", "OWNER TO repmgr", "GRANT pg_monitor TO repmgr")
+    if is_superuser(node) or "changed in PostgreSQL" in init(node, "--superuser", "postgres"):
+        raise Failure("the new role is a superuser, or it lacks a right")
+    node.sql("REVOKE pg_monitor FROM repmgr")
+    if "changed in PostgreSQL" in init(node):
+        raise Failure("a role that existed was changed")
+    migration.expect(init(node, "--superuser", "postgres"), "changed in PostgreSQL: GRANT pg_monitor TO repmgr")
+    node.sql("REVOKE pg_monitor FROM repmgr; ALTER ROLE repmgr SUPERUSER")
+    if "changed in PostgreSQL" in init(node, "--superuser", "postgres") or not is_superuser(node):
+        raise Failure("a superuser was changed")
