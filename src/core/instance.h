@@ -75,6 +75,7 @@ struct pg_status {
     int64_t full_since_us;   /* the data directory has been full since (CLOCK_BOOTTIME); 0: not full, or unknown */
     char problem[TEXT_SIZE]; /* why not answering or not writable, for people */
     bool login_refused;      /* the server has refused the newest connection, and `problem` says why */
+    bool resting;            /* nobody has written for a while (pg/status/rest.h) */
     bool from_files;         /* STANDBY, PRIMARY: no session answers, so positions and walsenders are out of date */
 
     enum listening listening;
@@ -152,6 +153,7 @@ struct pg_action {
     int64_t confirm_us;   /* START: how long the running server may take to confirm its settings; 0: timeout_us */
     int64_t stop_fast_us; /* STOP: how long a fast shutdown may take */
     bool rest_archiver;   /* CHECKPOINT, STOP: the archiver begins no further file; its backlog is for the next start */
+    bool hands_over;      /* CHECKPOINT, STOP: for a switchover. source_conninfo and slots[0] are the target's */
     bool read_end;        /* STOP: then find the end of WAL on disk */
     bool stopped;         /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
     struct timeline timeline;            /* PROMOTE: the reserved number. START_STANDBY: the primary's, or 0 */

@@ -5,6 +5,7 @@
 #include "daemon/common/event_log.h"
 #include "daemon/disk_calls.h"
 #include "daemon/notify.h"
+#include "daemon/priority.h"
 #include "daemon/restart.h"
 #include "daemon/run.h"
 #include "guard/launch.h"
@@ -294,6 +295,7 @@ int main(int argc, char **argv)
     }
     if (daemon.settings.log_file[0])
         log_warnings();
+    priority_raise();
     launch_keep_privileges();
     daemon_end_process(main_run_daemon(&daemon, argv));
 }

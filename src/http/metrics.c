@@ -162,6 +162,9 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
     metrics_put(metrics, "raftmgr_survives_one_more_failure",
                 overview->takes_part ? overview->survives_one_more : NOT_KNOWN,
                 "Value is 1 if the cluster goes on after the loss of one more host.");
+    metrics_put_ms(metrics, "raftmgr_failover_estimate_seconds",
+                   overview->takes_part ? overview->host_failover_ms : NOT_KNOWN,
+                   "About how long a failover would take if the primary's host were lost now.");
     metrics_put(metrics, "raftmgr_raft_leader", manager_snapshot(overview->facts->manager).raft->leader,
                 "Value is 1 if this node is the Raft leader.");
     metrics_put(metrics, "raftmgr_raft_term", (int64_t)overview->raft.term, "Term of the Raft group.");

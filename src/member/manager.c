@@ -383,8 +383,9 @@ int manager_apply(struct manager *manager, const uint8_t *bytes, size_t length, 
                       "command=%s by=%" PRIu64 " reason=\"%s\"", command_name(command->kind), command->raft_id,
                       applied.reason);
     }
-    if (manager->lead.raft.leader && (command->kind == COMMAND_FENCE || command->kind == COMMAND_ELECT ||
-                                      command->kind == COMMAND_SWITCHOVER || command->kind == COMMAND_PROMOTED))
+    if (manager->lead.raft.leader &&
+        (command->kind == COMMAND_FENCE || command->kind == COMMAND_ELECT || command->kind == COMMAND_SWITCHOVER ||
+         command->kind == COMMAND_PROMOTED || command->kind == COMMAND_ADD))
         manager->ports.flush(manager->ports.ctx);
     return 0;
 }

@@ -378,6 +378,10 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
         return;
     overview_add_candidates(ret, &plan);
     ret->survives_one_more = outlook_survives_one_more(cluster, &plan.members, ret->survives_why);
+    struct outlook_time time = outlook_time(cluster, &plan.members);
+    ret->crash_failover_ms = time.crash_ms < 0 ? NOT_KNOWN : time.crash_ms;
+    ret->host_failover_ms = time.host_ms < 0 ? NOT_KNOWN : time.host_ms;
+    ret->failover_replay_bytes = time.replay_bytes;
     const struct report *primary = assessment_report(&plan.members, cluster->primary.node_id);
     (void)text_copy(ret->lost_slot, sizeof ret->lost_slot, primary ? primary->lost_slot : "");
     wal_report_find_lost(cluster, &plan.members, &ret->lost_slots);

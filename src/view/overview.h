@@ -157,7 +157,10 @@ struct overview {
     struct overview_candidate candidates[MEMBERS_MAX];
     bool survives_one_more;
     char survives_why[OUTLOOK_WHY_SIZE]; /* it does not */
-    char lost_slot[NAME_SIZE];           /* a logical slot that a failover would lose; "": none */
+    int64_t crash_failover_ms;           /* this and the next two: see struct outlook_time. NOT_KNOWN in place of -1 */
+    int64_t host_failover_ms;
+    uint64_t failover_replay_bytes;
+    char lost_slot[NAME_SIZE]; /* a logical slot that a failover would lose; "": none */
     struct lost_slots lost_slots;
     struct upgrade upgrade;
     char upgrade_waits_for[NOTE_SIZE]; /* "": no upgrade is under way */

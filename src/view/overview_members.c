@@ -147,7 +147,8 @@ static void member_problems(const struct status_facts *facts, const struct membe
     if (!primary && !(report->pg_state == PG_STANDBY && report->following && report_receives(report)))
         notes_add(list, "does not stream from the primary: %s", report->waiting);
     else if (!primary && report->upstream == cluster->primary.node_id &&
-             sync_set_is_silent(cluster, &manager_snapshot(facts->manager).members->members[member - cluster->members]))
+             manager_snapshot(facts->manager).members->members[member - cluster->members].unseen_us >
+                 assess_current_us(cluster))
         notes_add(list,
                   "the primary does not see it stream: its disk or its WAL receiver hangs, or it is catching up. If "
                   "this lasts, repair the disk, or run: rmctl restart %s",

@@ -25,6 +25,7 @@ from shell import Failure, now_us, run, wait_for
 FREEZER = "/sys/fs/cgroup/freezer"
 MARK = "RAFTMGR_LIVE_HOST"
 KILL_S = 10
+CAP_SYS_NICE = 23
 
 
 def account():
@@ -33,6 +34,12 @@ def account():
         return os.geteuid(), os.getegid(), os.path.expanduser("~")
     entry = pwd.getpwnam("postgres")
     return entry.pw_uid, entry.pw_gid, entry.pw_dir
+
+
+def may_raise_priority():
+    """This process has CAP_SYS_NICE."""
+    with open("/proc/self/status", encoding="ascii") as file:
+        return bool(int(file.read().split("CapEff:")[1].split()[0], 16) >> CAP_SYS_NICE & 1)
 
 
 def process_state(pid):
@@ -164,6 +171,8 @@ class NamespaceHost(Host):
         join = f'echo $$ > {self.cgroup}/{group}/cgroup.procs && exec "$@"'
         user = [] if as_root else ["setpriv", f"--reuid={self.place.user}", f"--regid={self.place.owner[1]}",
                                    "--init-groups", "--"]
+        if user and os.path.basename(argv[0]) == "raftmgrd" and may_raise_priority():  # as its unit does
+            user[1:1] = ["--inh-caps=+sys_nice", "--ambient-caps=+sys_nice"]
         return ["sh", "-c", join, "sh", "nsenter", f"--net=/run/netns/{self.namespace}", *user, *argv]
 
     def inside(self, argv, **kwargs):

@@ -177,6 +177,9 @@ static void each_step_of_a_shutdown_has_an_aim_and_a_limit(void)
     struct manager *manager = world_be(&world, A);
 
     CU_ASSERT(waits_in(DEPARTURE_HAND_OVER, 0) && !waits_in(DEPARTURE_RELEASE, 0));
+    manager->cluster.primary.phase = PRIMARY_ELECTED; /* the target shuts down too */
+    CU_ASSERT_FALSE(waits_in(DEPARTURE_HAND_OVER, 0));
+    manager->cluster.primary.phase = PRIMARY_ACTIVE;
     manager->lead.leaderless_since_us = WORLD_NOW_US - SECOND;
     CU_ASSERT_FALSE(waits_in(DEPARTURE_HAND_OVER, 0));
     manager = world_be(&world, B);

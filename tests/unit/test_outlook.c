@@ -168,7 +168,79 @@ static void a_primary_without_sessions_counts(void)
         why, "if node1 fails, no standby is promoted, because the primary's last WAL position is unknown");
 }
 
+#define MB (UINT64_C(1) << 20)
+
+static int32_t next_primary(void)
+{
+    world_link(&world);
+    return outlook_lose(&world.manager.cluster, &world.manager.leader_plan.members, 1).winner;
+}
+
+static struct report *unreplayed(int32_t node_id, uint64_t bytes)
+{
+    struct report *report = world_hear(&world, node_id, 0);
+
+    report->replayed.at = report->end.at - bytes;
+    return report;
+}
+
+static void less_to_replay_goes_first(void)
+{
+    world_make(&world);
+    world.manager.cluster.members[2].priority = world.manager.cluster.members[1].priority;
+    (void)unreplayed(B, 2 * MB);
+    CU_ASSERT_EQUAL(next_primary(), B);
+    (void)unreplayed(B, 40 * MB);
+    CU_ASSERT_EQUAL(next_primary(), C);
+    world.manager.cluster.members[1].priority++;
+    CU_ASSERT_EQUAL(next_primary(), B);
+}
+
+static struct outlook_time failover_time(void)
+{
+    world_link(&world);
+    return outlook_time(&world.manager.cluster, &world.manager.leader_plan.members);
+}
+
+static void a_failover_takes_the_lease_or_the_replay(void)
+{
+    world_make(&world);
+    world.manager.cluster.policy.failure_timeout_ms = 1000;
+    world_hear(&world, A, 0)->lease_length_us = 2500000;
+    CU_ASSERT(failover_time().crash_ms == 200 && failover_time().host_ms == 2700 && failover_time().replay_bytes == 0);
+    world_hear(&world, A, 0)->lease_length_us = 1000000;
+    CU_ASSERT_EQUAL(failover_time().host_ms, 1200);
+    unreplayed(B, 40 * MB)->replay_lag_us = unreplayed(C, 40 * MB)->replay_lag_us = 8000000;
+    CU_ASSERT(failover_time().crash_ms == 8200 && failover_time().host_ms == 8200);
+    CU_ASSERT_EQUAL(failover_time().replay_bytes, 40 * MB);
+    world.manager.cluster.members[3].voter = false;
+    world.manager.cluster.members[2].voter = false; /* without the primary's host, no majority is left */
+    CU_ASSERT(failover_time().crash_ms == 8200 && failover_time().host_ms == -1);
+    world.manager.cluster.pause = PAUSE_ON;
+    CU_ASSERT(failover_time().crash_ms == -1 && failover_time().host_ms == -1);
+}
+
+static void a_standby_that_has_just_connected_is_not_blamed(void)
+{
+    static struct overview overview;
+    struct leader_view *view = &world.manager.lead;
+
+    for (int64_t unseen_us = 100000; unseen_us <= 5100000; unseen_us += 5000000) {
+        world_make(&world);
+        world_hear(&world, A, 0)->walsender_count = 0;
+        view->places[1] = world.manager.cluster.members[1].raft_id;
+        view->detached_since_us[1] = WORLD_NOW_US - 9000000; /* it took so long to start */
+        view->unseen_since_us[1] = WORLD_NOW_US - unseen_us;
+        world_link(&world);
+        overview_make(&world.facts, &overview);
+        CU_ASSERT_EQUAL(overview.members[1].problems.count, unseen_us > 1000000);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "between equals, the standby with less to replay goes first", less_to_replay_goes_first },
+    { "a failover takes the lease or the replay", a_failover_takes_the_lease_or_the_replay },
+    { "a standby that has just connected is not blamed", a_standby_that_has_just_connected_is_not_blamed },
     { "a standby without disk space cannot take over", a_standby_without_space_cannot_take_over },
     { "a problem of the next primary counts for the outlook", obstacles_count },
     { "the next primary is at the primary's location", the_next_primary_is_at_the_location },

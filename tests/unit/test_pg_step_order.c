@@ -130,7 +130,11 @@ static const struct {
                  "reporting a failure\n" },
     { ACT_CHECKPOINT, "connecting\n"
                       "running CHECKPOINT\n"
-                      "letting the archiver end its file\n" },
+                      "waiting for the target to replay\n"
+                      "running CHECKPOINT on the target\n"
+                      "letting the archiver end its file\n"
+                      "repeating CHECKPOINT until it is short\n"
+                      "waiting for the target to replay the rest\n" },
     { ACT_RECEIVE, "finding the end of the WAL on disk\n"
                    "choosing where to begin\n"
                    "receiving WAL\n" },

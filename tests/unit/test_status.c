@@ -249,7 +249,7 @@ static void tells_what_a_failover_waits_for(void)
 static void names_a_standby_that_hangs(void)
 {
     world_make(&world);
-    world.manager.leader_plan.members.members[2].detached_us = 60000000;
+    world.manager.leader_plan.members.members[2].unseen_us = 60000000;
     json_t *status = status_json(&world.facts);
     const json_t *members = at(status, "members");
     const char *problem = json_string_value(json_array_get(at(of_node(members, C), "problems"), 0));

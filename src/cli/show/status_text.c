@@ -228,6 +228,31 @@ static void print_members(const struct status *status, const struct page *page)
 }
 
 /* The candidates by rank, then the nodes that cannot be elected, with the reason. A working primary is not listed. */
+/* An estimate has no more digits than it can keep. */
+static void estimate_text(int64_t ms, char *text, size_t size)
+{
+    duration_text(ms - ms % (ms < 10000 ? 100 : 1000), text, size);
+}
+
+static void print_failover_time(const struct status_survivable *outlook, const struct page *page)
+{
+    char crash[48];
+    char figure[48];
+    char host[96] = "";
+    char replay[96] = "";
+
+    if (!outlook->has_crash_failover_ms)
+        return;
+    estimate_text(outlook->crash_failover_ms, crash, sizeof crash);
+    estimate_text(outlook->host_failover_ms, figure, sizeof figure);
+    if (outlook->has_host_failover_ms)
+        (void)snprintf(host, sizeof host, ", %s if its host is lost", figure);
+    bytes_text(outlook->failover_replay_bytes, figure, sizeof figure);
+    if (outlook->failover_replay_bytes > 0)
+        (void)snprintf(replay, sizeof replay, "; the next primary has %s of WAL to replay", figure);
+    page_put(page, PAGE_PLAIN, "Failover time: ", "about %s if PostgreSQL fails%s%s", crash, host, replay);
+}
+
 static void print_candidates(const struct status *status, const struct page *page)
 {
     size_t count = status->candidates.count;
@@ -251,6 +276,7 @@ static void print_candidates(const struct status *status, const struct page *pag
         if (!one->rank && id != working)
             page_put(page, PAGE_PLAIN, "  not ", "%s: %s", status_node_name(status, id, name), one->why);
     }
+    print_failover_time(&status->survivable, page);
 }
 
 /* The names for a list of node ids: "node1, node2". */

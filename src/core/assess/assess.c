@@ -100,6 +100,7 @@ static void assess_member(const struct cluster *cluster, const struct member *me
     if (row->report)
         row->fence = row->report->fence;
     row->detached_us = peer->detached_us;
+    row->unseen_us = peer->unseen_us;
     row->unfit_us = peer->unfit_us;
     row->verdict = judge_data(cluster, row);
     row->holds_data = row->verdict == VERDICT_READY;
@@ -157,4 +158,11 @@ const char *verdict_text(enum verdict verdict)
 
     assert((size_t)verdict < ARRAY_LEN(texts));
     return texts[verdict];
+}
+
+uint64_t assess_unreplayed(const struct report *report)
+{
+    bool known = report && report->pg_state == PG_STANDBY && report->replayed.at != 0;
+
+    return known && report->end.at > report->replayed.at ? report->end.at - report->replayed.at : 0;
 }

@@ -16,6 +16,7 @@ struct peer_report {
     const struct report *report; /* NULL: never received */
     int64_t age_us;
     int64_t detached_us; /* how long its server has not streamed from the primary, as the primary sees it; 0: it does */
+    int64_t unseen_us;   /* for how much of that time it has said that it does stream */
     int64_t unfit_us;    /* how long it has not been fit for a failover (assess_is_fit()); 0: it is */
 };
 
@@ -50,7 +51,8 @@ struct assessed {
     bool primary;                /* the log names it as primary, also while it is being replaced */
     bool holds_data;             /* its WAL counts if the primary is replaced now */
     bool streams;                /* its server receives WAL from the primary */
-    int64_t detached_us;         /* this and the next one: see struct peer_report */
+    int64_t detached_us;         /* this and the next two: see struct peer_report */
+    int64_t unseen_us;
     int64_t unfit_us;
     enum verdict verdict; /* if the primary were lost now: VERDICT_READY, or why it would not be elected */
 };
@@ -93,5 +95,8 @@ enum verdict member_may_be_primary(const struct member *member);
 enum verdict member_may_be_elected(const struct member *member);
 
 const char *verdict_text(enum verdict verdict);
+
+/* How many bytes of its WAL a standby has to replay before a promotion; 0 also where that is not known. */
+uint64_t assess_unreplayed(const struct report *report);
 
 #endif

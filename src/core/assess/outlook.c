@@ -9,6 +9,7 @@
 
 #define COMMITS_WAIT "commits wait, because durability is strict"
 #define SAME_WAL_BYTES (1024u * 1024u) /* reports of standbys that receive at the same pace differ by less */
+#define PROMOTION_MS 200               /* from the election to the first commit, if there is nothing to replay */
 
 struct outlook {
     const struct cluster *cluster;
@@ -120,7 +121,7 @@ bool outlook_prefers(const struct cluster *cluster, const struct assessment *mem
 
     if (left_behind != outlook_is_behind(members, right))
         return !left_behind;
-    return ranking_prefers(cluster, left, right);
+    return ranking_prefers(cluster, members, left, right);
 }
 
 /* This member may be the most advanced one when the other member is lost. */
@@ -246,6 +247,34 @@ struct outlook_loss outlook_lose(const struct cluster *cluster, const struct ass
     /* In a pause the primary needs no majority. */
     return (struct outlook_loss){ .primary_stays = loss.primary_stays,
                                   .problem = loss.primary_stays ? NULL : outlook_pause_text(cluster) };
+}
+
+/* A standby needs about as long for what it has not replayed as it is behind in time. */
+struct outlook_time outlook_time(const struct cluster *cluster, const struct assessment *members)
+{
+    const struct outlook outlook = { .cluster = cluster, .members = members };
+    const struct assessed *primary = assessment_member(members, cluster->primary.node_id);
+    struct outlook_time time = { .crash_ms = -1, .host_ms = -1 };
+    int32_t winner = 0;
+
+    if (cluster->pause != PAUSE_OFF || !primary || !primary_stays(&outlook, 0) || !majority_without(&outlook, 0))
+        return time;
+    uint32_t lost = 1u << (primary - members->members);
+    if (outlook_try_election(&outlook, lost, &winner) || winner == 0)
+        return time;
+    const struct report *next = assessment_report(members, winner);
+    if (assess_unreplayed(next) > SAME_WAL_BYTES)
+        time.replay_bytes = assess_unreplayed(next);
+    int64_t replay_ms = time.replay_bytes && next->replay_lag_us > 0 ? next->replay_lag_us / 1000 : 0;
+    int64_t wait_ms = cluster->policy.failure_timeout_ms;
+    bool waits_for_lease = cluster->policy.fence_wait == FENCE_WAIT_LEASE || cluster_is_async(cluster);
+    if (waits_for_lease && primary->report->lease_length_us / 1000 > wait_ms)
+        wait_ms = primary->report->lease_length_us / 1000;
+    time.crash_ms = PROMOTION_MS + replay_ms;
+    /* The replay goes on during that wait. */
+    if (majority_without(&outlook, lost))
+        time.host_ms = PROMOTION_MS + (replay_ms > wait_ms ? replay_ms : wait_ms);
+    return time;
 }
 
 /* "db2, db3 are unreachable; ": nothing for an empty set. */

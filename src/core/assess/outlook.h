@@ -34,6 +34,15 @@ struct outlook_loss outlook_lose(const struct cluster *cluster, const struct ass
  */
 bool outlook_prefers(const struct cluster *cluster, const struct assessment *members, uint32_t left, uint32_t right);
 
+/* About how long clients could not write if the primary were lost now. A time of -1: no failover would end that. */
+struct outlook_time {
+    int64_t crash_ms;      /* PostgreSQL fails */
+    int64_t host_ms;       /* its host is lost */
+    uint64_t replay_bytes; /* what the next primary has to replay first; 0: too little to count */
+};
+
+struct outlook_time outlook_time(const struct cluster *cluster, const struct assessment *members);
+
 /* Two data nodes without a witness: only the primary's node votes. */
 bool outlook_is_pair(const struct cluster *cluster);
 

@@ -4,6 +4,8 @@
 #include "core/history.h"
 #include "core/wal_held.h"
 
+#define REPLAY_STEP_BYTES (16u << 20) /* less than this is replayed in a moment */
+
 /* The WAL that this member reported is the cluster's own. Its history comes from a separate status query, which may be
  * newer, so the history counts only if it is of the same timeline. */
 static bool ranking_owns_wal(const struct cluster *cluster, const struct assessed *row)
@@ -64,6 +66,7 @@ static bool ranking_check_coverage(const struct cluster *cluster, enum verdict v
 
 struct order {
     const struct cluster *cluster;
+    const struct assessment *assessment;
     int32_t preferred;
     uint32_t avoid;
     char location[NAME_SIZE]; /* of the replaced primary */
@@ -73,7 +76,7 @@ struct order {
  * Of two members with the same WAL, the left one is preferred. The old primary's location comes before the priority:
  * its clients are near, and priorities then order the standbys of each location. So a standby elsewhere wins only if it
  * has more WAL, if an operator wants it, or if no standby at that location can be elected or the one there has just
- * failed.
+ * failed. Where the settings prefer neither, the one with less WAL to replay is promoted sooner.
  */
 static bool ranking_goes_first(const struct order *order, uint32_t left, uint32_t right)
 {
@@ -85,6 +88,8 @@ static bool ranking_goes_first(const struct order *order, uint32_t left, uint32_
     bool b_plain = member_may_confirm(b) && b->replication.upstream == 0;
     bool a_avoid = order->avoid >> left & 1;
     bool b_avoid = order->avoid >> right & 1;
+    uint64_t a_steps = assess_unreplayed(order->assessment->members[left].report) / REPLAY_STEP_BYTES;
+    uint64_t b_steps = assess_unreplayed(order->assessment->members[right].report) / REPLAY_STEP_BYTES;
 
     if (a_avoid != b_avoid)
         return b_avoid;
@@ -96,12 +101,15 @@ static bool ranking_goes_first(const struct order *order, uint32_t left, uint32_
         return a->priority > b->priority;
     if (a_plain != b_plain)
         return a_plain;
+    if (a_steps != b_steps)
+        return a_steps < b_steps;
     return a->node_id < b->node_id;
 }
 
-static struct order ranking_make_order(const struct cluster *cluster, int32_t preferred, uint32_t avoid)
+static struct order ranking_make_order(const struct cluster *cluster, const struct assessment *assessment,
+                                       int32_t preferred, uint32_t avoid)
 {
-    struct order order = { .cluster = cluster, .preferred = preferred, .avoid = avoid };
+    struct order order = { .cluster = cluster, .assessment = assessment, .preferred = preferred, .avoid = avoid };
     const struct member *replaced = cluster_member(cluster, cluster->primary.node_id);
 
     if (replaced)
@@ -109,9 +117,9 @@ static struct order ranking_make_order(const struct cluster *cluster, int32_t pr
     return order;
 }
 
-bool ranking_prefers(const struct cluster *cluster, uint32_t left, uint32_t right)
+bool ranking_prefers(const struct cluster *cluster, const struct assessment *assessment, uint32_t left, uint32_t right)
 {
-    struct order order = ranking_make_order(cluster, 0, 0);
+    struct order order = ranking_make_order(cluster, assessment, 0, 0);
 
     return ranking_goes_first(&order, left, right);
 }
@@ -231,7 +239,7 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
                   int32_t preferred, uint32_t avoid, struct lsn async_lsn, struct ranking *ret_ranking)
 {
     struct ranking ranking = { 0 };
-    struct order order = ranking_make_order(cluster, preferred, avoid);
+    struct order order = ranking_make_order(cluster, assessment, preferred, avoid);
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         ranking.verdicts[i] = judge_report(cluster, &assessment->members[i], fence_token);

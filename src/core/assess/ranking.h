@@ -30,7 +30,7 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
                   int32_t preferred, uint32_t avoid, struct lsn async_lsn, struct ranking *ret_ranking);
 
 /* Where two members have the same WAL, the left one (index in cluster->members) is preferred to the right one. */
-bool ranking_prefers(const struct cluster *cluster, uint32_t left, uint32_t right);
+bool ranking_prefers(const struct cluster *cluster, const struct assessment *assessment, uint32_t left, uint32_t right);
 
 /*
  * The most advanced member of those that have reported under the current fence. The requirements do not matter here:

@@ -181,6 +181,19 @@ static int64_t observed_wait_us(const struct cluster *cluster, const struct repo
     return 0;
 }
 
+/* A standby that has just connected may say so before the primary does. */
+static void observe_unseen(struct leader_view *view, uint32_t index, int64_t waited_us, int64_t now_us)
+{
+    const struct report *own = view->peers[index].report;
+    int64_t *since_us = &view->unseen_since_us[index];
+
+    if (view->detached_since_us[index] == 0 || !own || !own->following || !own->receiver_streaming)
+        *since_us = 0;
+    else if (*since_us == 0)
+        *since_us = now_us - waited_us;
+    view->peers[index].unseen_us = *since_us ? now_us - *since_us : 0;
+}
+
 static void observe_walsenders(struct leader_view *view, const struct cluster *cluster, const struct report *primary,
                                int64_t now_us)
 {
@@ -192,6 +205,7 @@ static void observe_walsenders(struct leader_view *view, const struct cluster *c
         else if (view->detached_since_us[i] == 0)
             view->detached_since_us[i] = now_us - observed_wait_us(cluster, primary, i);
         view->peers[i].detached_us = view->detached_since_us[i] ? now_us - view->detached_since_us[i] : 0;
+        observe_unseen(view, i, known ? observed_wait_us(cluster, primary, i) : 0, now_us);
         if (!known || observed_connection(view, cluster, i) != cluster->members[i].disconnected)
             view->changed_since_us[i] = 0;
         else if (view->changed_since_us[i] == 0)
@@ -239,6 +253,7 @@ static void observe_places(struct leader_view *view, const struct cluster *clust
         if (view->places[i] == cluster->members[i].raft_id)
             continue;
         view->places[i] = cluster->members[i].raft_id;
+        view->unseen_since_us[i] = 0;
         view->detached_since_us[i] = view->absent_since_us[i] = view->unfit_since_us[i] = view->changed_since_us[i] = 0;
     }
 }

@@ -296,6 +296,24 @@ static bool prepares_stop(struct node_turn *turn)
     return true;
 }
 
+/* The checkpoint, or else the shutdown, of a switchover. Each may take half of the time limit. */
+static void hand_over(struct node_turn *turn, enum act_kind kind)
+{
+    const struct operation *operation = &turn->cluster->operation;
+    const struct member *target = cluster_member(turn->cluster, operation->to);
+    int64_t half_us = (int64_t)operation->timeout_ms * 500;
+    struct pg_action *action = node_want(turn, kind, kind == ACT_STOP ? STOP_TIMEOUT_US : half_us, NULL);
+
+    action->stop_fast_us = kind == ACT_STOP ? half_us : 0;
+    action->rest_archiver = wal_report_takes_archive(turn->cluster, turn->view, operation->to);
+    action->hands_over = target != NULL;
+    if (target) {
+        (void)text_copy(action->source_conninfo, sizeof action->source_conninfo, target->conninfo);
+        member_slot(target, action->slots[action->slot_count++]);
+    }
+    node_because(turn, WHY_SWITCHOVER_STOP, kind == ACT_STOP ? NULL : "writes a checkpoint before the shutdown");
+}
+
 /*
  * During a switchover the old primary keeps its lease while it writes a checkpoint and shuts down. It reports the stop
  * under the reserved token. If the stop was not clean, the report says so, and the leader elects the old primary again
@@ -328,18 +346,10 @@ void node_switchover_primary(struct node_turn *turn)
             node_kill(turn, WHY_PRIMARY_NO_LEASE);
             return;
         }
-        bool handed_over = wal_report_takes_archive(turn->cluster, view, operation->to);
-        if (view->pg.state == PG_PRIMARY && view->checkpointed_for != operation->at) {
-            node_want(turn, ACT_CHECKPOINT, (int64_t)operation->timeout_ms * 500, NULL)->rest_archiver = handed_over;
-            node_because(turn, WHY_SWITCHOVER_STOP, "writes a checkpoint before the shutdown");
-            return;
-        }
-        if (view->pg.state == PG_PRIMARY && prepares_stop(turn))
-            return;
-        struct pg_action *stop = node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL);
-        stop->stop_fast_us = (int64_t)operation->timeout_ms * 500;
-        stop->rest_archiver = handed_over;
-        node_because(turn, WHY_SWITCHOVER_STOP, NULL);
+        if (view->pg.state == PG_PRIMARY && view->checkpointed_for != operation->at)
+            hand_over(turn, ACT_CHECKPOINT);
+        else if (view->pg.state != PG_PRIMARY || !prepares_stop(turn))
+            hand_over(turn, ACT_STOP);
         return;
     }
     if (view->acting == ACT_NONE) {

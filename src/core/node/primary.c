@@ -9,6 +9,7 @@
 #include "core/units.h"
 
 #define REPLAY_TOLD_BYTES (16u << 20)
+#define CLIENTS_FIRST_US 250000 /* after a promotion, the disk is for the first commits */
 
 static void arm_guard(struct node_turn *turn)
 {
@@ -263,6 +264,18 @@ enum trouble node_trouble(const struct node_turn *turn)
     return pg->no_xids ? TROUBLE_NO_XIDS : TROUBLE_NONE;
 }
 
+/* Until a checkpoint of the new timeline is in pg_control, pg_rewind takes this server to be on the old one. */
+static bool first_checkpoint_is_due(struct node_turn *turn)
+{
+    int64_t due_us = turn->view->primary_since_us + CLIENTS_FIRST_US;
+
+    if (token_is(turn->view->checkpointed_under, turn->cluster->token))
+        return false;
+    if (turn->now_us < due_us && due_us < turn->plan->wake_at_us)
+        turn->plan->wake_at_us = due_us;
+    return turn->now_us >= due_us;
+}
+
 /* The housekeeping of a healthy primary, most urgent first. */
 static void keep_primary(struct node_turn *turn)
 {
@@ -291,8 +304,7 @@ static void keep_primary(struct node_turn *turn)
         node_because(turn, WHY_PRIMARY_CHECKPOINT, NULL);
     } else if (node_keep_slots(turn, WHY_PRIMARY_SLOTS)) {
         return;
-    } else if (!token_is(view->checkpointed_under, turn->cluster->token)) {
-        /* Until a checkpoint of the new timeline is in pg_control, pg_rewind takes this server to be on the old one. */
+    } else if (first_checkpoint_is_due(turn)) {
         (void)node_want(turn, ACT_CHECKPOINT, CHECKPOINT_TIMEOUT_US, &conf);
         node_because(turn, WHY_PRIMARY_CHECKPOINT, NULL);
     } else {

@@ -41,9 +41,11 @@ static bool shutdown_is_required(const struct sight *sight)
 bool shutdown_waits(const struct sight *sight, enum departure_step step, int64_t waited_us)
 {
     assert(step >= DEPARTURE_HAND_OVER && step <= DEPARTURE_RELEASE);
-    /* All hosts may be shutting down. Then no node takes over, and the server has to stop before its lease ends. */
+    /* All hosts may be shutting down. Then no node takes over, and the server has to stop before its lease ends. A node
+     * that is elected again would only be promoted to stop a moment later. */
     if (step == DEPARTURE_HAND_OVER)
-        return shutdown_is_primary(sight) && sight_leaderless_us(sight) < LEADERLESS_MAX_US;
+        return shutdown_is_primary(sight) && sight->applied->primary.phase == PRIMARY_ACTIVE &&
+               sight_leaderless_us(sight) < LEADERLESS_MAX_US;
     if (step == DEPARTURE_STOP)
         return !shutdown_has_stopped(sight->node) && waited_us <= STOP_MAX_US;
     if (step == DEPARTURE_VOTE)

@@ -33,7 +33,9 @@ static void publisher_publish(struct publisher *publisher, int64_t now_us)
     repmgr_rows_make(publisher->manager, &publisher->published, now_us, &wanted);
     bool changed = !repmgr_rows_equal(&wanted, &publisher->published);
     bool progress = publisher_owes_progress(publisher, now_us);
-    if (!changed && !progress && now_us < publisher->verify_at_us)
+    /* On a server at rest, nobody has changed the rows. */
+    bool verify = now_us >= publisher->verify_at_us && !manager_snapshot(publisher->manager).node->pg.resting;
+    if (!changed && !progress && !verify)
         return;
     publisher->published = wanted;
     publisher->verify_at_us = now_us + VERIFY_EVERY_US;

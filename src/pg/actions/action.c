@@ -19,6 +19,7 @@
 
 #define CONNECT_MS 3000 /* for one attempt; other attempts follow until the action's deadline */
 #define QUERY_MS 60000
+#define ENDING_EVERY_MS 10
 
 /* Stops everything that the action has started. Nothing of it calls back afterwards. */
 static void action_release(struct action *action)
@@ -144,8 +145,9 @@ static void action_out_of_time(uv_timer_t *timer)
 
 static int action_start(struct action *action, struct err *err)
 {
-    (void)action;
     (void)err;
+    if (action->what.kind != ACT_KILL && probe_server_is_ending(action->probe))
+        return action_later(action, ENDING_EVERY_MS, action_start);
     return 0;
 }
 
@@ -154,6 +156,8 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     assert(!action->running && procedure->step_count > 0);
     action->running = true;
     action->what = *what;
+    if (what->kind != ACT_SLOTS)
+        rest_end(&action->probe->rest);
     conninfo_take_own_files(action->what.source_conninfo, action->config->conninfo);
     conninfo_take_own_files(action->what.conf.upstream_conninfo, action->config->conninfo);
     action->result = (struct pg_result){ .id = what->id, .kind = what->kind };
@@ -164,6 +168,7 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     action->waits[0] = '\0';
     action->while_silent = false;
     action->until = NULL;
+    action->run_limit_us = 0;
     action->standby_signal_owed = false;
     action->changed = false;
     action->settings_written = 0;
@@ -264,7 +269,9 @@ int action_run(struct action *action, const char *const *argv, const char *env, 
         .argv = argv,
         .environment_file = file,
         .env = { "LC_ALL=C", action->mark, env },
-        .timeout_ms = action->what.timeout_us / 1000 + 1000, /* the action's deadline comes first */
+        /* Without a limit, the action's deadline comes first. */
+        .timeout_ms =
+            action->run_limit_us > 0 ? action->run_limit_us / 1000 + 1 : action->what.timeout_us / 1000 + 1000,
         .while_silent = action->while_silent,
         .until = action->until,
         .group = true,
@@ -272,6 +279,7 @@ int action_run(struct action *action, const char *const *argv, const char *env, 
 
     settings_file_environment_path(action->config, file, sizeof file);
     action->until = NULL;
+    action->run_limit_us = 0;
     action->on_end = fn;
     action->child = child_run(action->probe->pool, &spec, action_program_ended, action);
     return STEP_WAITS;

@@ -69,6 +69,7 @@ struct action {
     bool while_silent;         /* the last output of the action's program is a sign of progress */
     struct lsn replayed;       /* how far recovery had come at the last look */
     const char *until;         /* the next program is ended once it has written this; NULL: it ends by itself */
+    int64_t run_limit_us;      /* the next program is ended after so long; 0: by the action's deadline */
     bool standby_signal_owed;  /* standby.signal must be there when the action ends */
     bool changed;              /* a rewind or clone has begun to change the data directory */
     uint64_t settings_written; /* the number of the settings file that this action wrote */

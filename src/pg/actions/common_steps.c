@@ -11,6 +11,8 @@
 
 #define CONFIRM_EVERY_MS 5
 #define SESSION_EVERY_MS 20
+#define SESSION_FIRST_US 40000 /* a login costs more than the answers of an open session */
+#define SESSION_FIRST_EVERY_MS 1
 #define FAILED_EVERY_MS 10
 /* After so many failures the cause will probably last, and so will a login that the server has refused before (a wrong
  * password, say). Each further attempt adds a line to the server's log, so attempts become rare. */
@@ -109,14 +111,17 @@ static int confirm_connected(struct action *action, const struct conn_answer *an
                         confirm_answered);
 }
 
+static bool confirm_is_done(const struct action *action)
+{
+    return action->probe->settings_loaded == action->settings_written && action->probe->as_written;
+}
+
 /* A standby may refuse new connections, or not answer them. Then its open session, which the probe asks, can confirm
  * the settings too. */
 static int confirm_by_session(struct action *action, struct err *err)
 {
-    const struct probe *probe = action->probe;
-
     (void)err;
-    if (probe->settings_loaded == action->settings_written && probe->as_written)
+    if (confirm_is_done(action))
         return 0;
     probe_refresh(action->probe);
     return action_later(action, SESSION_EVERY_MS, confirm_by_session);
@@ -128,6 +133,12 @@ int step_confirm_settings(struct action *action, struct err *err)
 
     if (action->what.confirm_us > 0)
         action_limit_step(action, action->what.confirm_us);
+    if (action->probe->conn && action->probe->status.state == PG_STANDBY && action_step_us(action) < SESSION_FIRST_US) {
+        if (confirm_is_done(action))
+            return 0;
+        probe_refresh(action->probe);
+        return action_later(action, SESSION_FIRST_EVERY_MS, step_confirm_settings);
+    }
     if (probe_find_postmaster(action->probe)) {
         (void)action_connect(action, confirm_connected);
         return action->tries > 0 ? confirm_by_session(action, err)

@@ -1,5 +1,5 @@
 /*
- * configure.c - ACT_CONFIGURE, ACT_DETACH, ACT_CHECKPOINT: change a running server.
+ * configure.c - ACT_CONFIGURE, ACT_DETACH: change a running server.
  *
  * A reload alone does not detach a standby from its upstream (R4). While replay is paused or blocked, the WAL receiver
  * goes on acknowledging WAL: the startup process ends it only when it next asks for WAL. So the action ends the
@@ -12,7 +12,6 @@
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/connections/postmaster.h"
-#include "pg/connections/rights.h"
 #include "pg/files/settings_file.h"
 
 #define CHECK_EVERY_MS 2
@@ -95,50 +94,3 @@ static const struct step detach_steps[] = {
 };
 
 const struct procedure detach_procedure = { detach_steps, ARRAY_LEN(detach_steps), 0, NULL };
-
-/* --- checkpoint --- */
-
-#define ARCHIVER_US INT64_C(10000000)
-#define ARCHIVER_EVERY_MS 50
-
-static int checkpoint_answered(struct action *action, const struct conn_answer *answer, struct err *err)
-{
-    (void)action;
-    return answer->problem[0] ? err_set(err, ERR_DB_QUERY, "%s", answer->problem) : 0;
-}
-
-static int checkpoint_run(struct action *action, struct err *err)
-{
-    (void)err;
-    return action_query_patiently(action, rights_checkpoint_sql(action->conn), checkpoint_answered);
-}
-
-static bool checkpoint_rests_archiver(const struct action *action)
-{
-    return action->what.rest_archiver && action->probe->postmaster.pid != 0;
-}
-
-/* The shutdown would wait for the present file. Now clients still write. */
-static int checkpoint_await_archiver(struct action *action, struct err *err)
-{
-    bool runs = postmaster_find_archive_command(action->probe->postmaster.pid) != 0;
-
-    (void)err;
-    return runs && action_step_us(action) < ARCHIVER_US
-               ? action_later(action, ARCHIVER_EVERY_MS, checkpoint_await_archiver)
-               : 0;
-}
-
-static int checkpoint_rest_archiver(struct action *action, struct err *err)
-{
-    postmaster_rest_archiver(action->probe->postmaster.pid);
-    return checkpoint_await_archiver(action, err);
-}
-
-static const struct step checkpoint_steps[] = {
-    { "connecting", step_connect, ALWAYS },
-    { "running CHECKPOINT", checkpoint_run, ALWAYS },
-    { "letting the archiver end its file", checkpoint_rest_archiver, checkpoint_rests_archiver },
-};
-
-const struct procedure checkpoint_procedure = { checkpoint_steps, ARRAY_LEN(checkpoint_steps), 0, NULL };

@@ -22,6 +22,7 @@ struct stop {
     bool ended;           /* no process is left */
     bool hurried;         /* the walsenders have got a short timeout */
     bool orderly;         /* after the fast shutdown */
+    bool hands_over;      /* for a switchover, and the server was a running primary */
 };
 
 static bool stop_has_processes(const struct action *action)
@@ -45,6 +46,13 @@ static bool stop_postmaster_lives(struct action *action)
     return probe_signal_postmaster(action->probe, 0);
 }
 
+static bool stop_control_says(const struct action *action, enum control_state state)
+{
+    struct control control;
+
+    return control_read(action->config->data_directory, &control, NULL) == 0 && control.state == state;
+}
+
 /* A shutdown waits for each replication client, up to the operator's wal_sender_timeout. The postmaster passes no
  * reload on any more. */
 static void stop_hurry_senders(struct action *action)
@@ -64,14 +72,22 @@ static void stop_hurry_senders(struct action *action)
 static void stop_end_silent_logins(struct action *action)
 {
     struct stop *stop = action->state;
-    struct control control;
 
     if (!action->probe->postmaster.pid || action_step_us(action) < stop->logins_at_us + LOGINS_US)
         return;
     stop->logins_at_us = action_step_us(action);
-    if (control_read(action->config->data_directory, &control, NULL) == 0 &&
-        (control.state == CONTROL_SHUT_DOWN || control.state == CONTROL_SHUT_DOWN_IN_RECOVERY))
+    if (stop_control_says(action, CONTROL_SHUT_DOWN) || stop_control_says(action, CONTROL_SHUT_DOWN_IN_RECOVERY))
         postmaster_end_silent_logins(action->probe->postmaster.pid);
+}
+
+/* The shutdown checkpoint is written and sent, and the postmaster starts nothing any more. It only gives its shared
+ * memory back, which takes a third of a second for each gigabyte. A switchover does not wait for that. */
+static bool stop_is_as_good_as_done(const struct action *action)
+{
+    const struct stop *stop = action->state;
+
+    return stop->hands_over && stop_control_says(action, CONTROL_SHUT_DOWN) &&
+           postmaster_is_alone(action->probe->postmaster.pid);
 }
 
 /* The postmaster ends its processes itself, so they are not counted while it lives. */
@@ -83,6 +99,11 @@ static int stop_await_shutdown(struct action *action, struct err *err)
     (void)err;
     stop_hurry_senders(action);
     stop_end_silent_logins(action);
+    if (stop_postmaster_lives(action) && stop_is_as_good_as_done(action)) {
+        probe_let_server_end(action->probe);
+        stop->orderly = stop->ended = true;
+        return 0;
+    }
     if (stop_postmaster_lives(action) ? !out_of_time : !stop_check_processes(action, out_of_time))
         return action_later(action, CHECK_EVERY_MS, stop_await_shutdown);
     stop->orderly = stop->ended;
@@ -91,6 +112,9 @@ static int stop_await_shutdown(struct action *action, struct err *err)
 
 static int stop_shut_down(struct action *action, struct err *err)
 {
+    struct stop *stop = action->state;
+
+    stop->hands_over = action->what.hands_over && stop_control_says(action, CONTROL_IN_PRODUCTION);
     if (probe_find_postmaster(action->probe) && action->what.rest_archiver)
         postmaster_rest_archiver(action->probe->postmaster.pid);
     (void)probe_signal_postmaster(action->probe, SIGINT);

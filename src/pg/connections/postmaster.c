@@ -13,6 +13,7 @@
 
 #define LINES 8
 #define TITLE_SIZE 256
+#define CHILDREN_BYTES_MAX (1 << 20)
 
 static enum postmaster_status postmaster_parse_status(const char *word)
 {
@@ -105,6 +106,11 @@ static bool postmaster_title_is_archiver(const char *title)
     return strstr(title, ": archiver") != NULL;
 }
 
+static bool postmaster_title_is_no_logger(const char *title)
+{
+    return strstr(title, ": logger") == NULL;
+}
+
 bool postmaster_title_is_session(const char *title)
 {
     const char *port = strchr(title, '(');
@@ -127,30 +133,74 @@ static bool postmaster_child_is(int proc, const char *pid, title_fn is)
     return is == postmaster_title_is_none ? is(title) : !postmaster_title_is_none(title) && is(title);
 }
 
+struct child_search {
+    int proc;
+    title_fn is;
+    int signal;
+    int count;
+    pid_t last;
+};
+
+static void postmaster_meet_child(struct child_search *search, const char *pid)
+{
+    if (search->is && !postmaster_child_is(search->proc, pid, search->is))
+        return;
+    search->count++;
+    search->last = (pid_t)strtol(pid, NULL, 10);
+    if (search->signal)
+        (void)kill(search->last, search->signal);
+}
+
+/* Appends the numbers of a process's children, with a blank after each. The kernel's own list costs less than a look
+ * at each process, but it skips a child if another one ends meanwhile. So it has to be the same twice. */
+static bool postmaster_list_children(pid_t parent, struct buf *ret_list)
+{
+    char path[64];
+    AUTO(buf) again;
+
+    buf_init(&again, CHILDREN_BYTES_MAX);
+    (void)snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)parent, (int)parent);
+    if (file_read(path, ret_list, NULL) < 0 || file_read(path, &again, NULL) < 0 || again.length != ret_list->length ||
+        (again.length > 0 && memcmp(again.bytes, ret_list->bytes, again.length) != 0))
+        return false;
+    buf_put_u8(ret_list, 0);
+    return !ret_list->failed;
+}
+
 /* Finds the children of a process by their titles, NULL: all of them. Sends them a signal, if it is not 0. Returns the
  * number of the last one, and counts them. */
 static pid_t postmaster_find_children(pid_t parent, title_fn is, int signal, int *ret_count)
 {
-    pid_t last = 0;
     struct dirent *entry;
+    char *rest;
     DIR *directory = opendir("/proc");
+    AUTO(buf) list;
 
+    buf_init(&list, CHILDREN_BYTES_MAX);
     *ret_count = 0;
     if (!directory)
         return 0;
-    while ((entry = readdir(directory)) != NULL) {
-        if (entry->d_name[0] < '1' || entry->d_name[0] > '9')
-            continue;
-        if (postmaster_parent_of(dirfd(directory), entry->d_name) != parent ||
-            (is && !postmaster_child_is(dirfd(directory), entry->d_name, is)))
-            continue;
-        (*ret_count)++;
-        last = (pid_t)strtol(entry->d_name, NULL, 10);
-        if (signal)
-            (void)kill(last, signal);
+    struct child_search search = { .proc = dirfd(directory), .is = is, .signal = signal };
+    if (postmaster_list_children(parent, &list)) {
+        for (char *pid = strtok_r((char *)list.bytes, " \n", &rest); pid; pid = strtok_r(NULL, " \n", &rest))
+            postmaster_meet_child(&search, pid);
+    } else {
+        while ((entry = readdir(directory)) != NULL)
+            if (entry->d_name[0] >= '1' && entry->d_name[0] <= '9' &&
+                postmaster_parent_of(search.proc, entry->d_name) == parent)
+                postmaster_meet_child(&search, entry->d_name);
     }
     (void)closedir(directory);
-    return last;
+    *ret_count = search.count;
+    return search.last;
+}
+
+bool postmaster_is_alone(pid_t postmaster)
+{
+    int count;
+
+    (void)postmaster_find_children(postmaster, postmaster_title_is_no_logger, 0, &count);
+    return count == 0;
 }
 
 int postmaster_signal_receivers(pid_t postmaster, int signal)

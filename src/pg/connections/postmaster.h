@@ -40,6 +40,8 @@ int postmaster_signal_senders(pid_t postmaster, int signal);
 void postmaster_end_child(pid_t postmaster, pid_t child);
 /* Ends the connections whose clients have not sent their first message. */
 void postmaster_end_silent_logins(pid_t postmaster);
+/* It has no child but the logging collector, and connections that it refuses. */
+bool postmaster_is_alone(pid_t postmaster);
 /* The startup process of this postmaster; 0: there is none. */
 pid_t postmaster_find_startup(pid_t postmaster);
 /* The archiver looks now for files that are ready, and not up to a minute later. */

@@ -16,7 +16,7 @@
 #include "pg/files/tls_files.h"
 #include "pg/status/probe.h"
 
-#define CHECK_EVERY_US 2000000
+#define CHECK_EVERY_MS 2000
 #define PROGRAM_EVERY_US 5000000 /* starting a program costs more than a query */
 #define PROGRAM_MS 10000
 #define QUOTE_SIZE 124 /* of PostgreSQL's error: the remedy behind it has to fit into a problem */
@@ -38,7 +38,6 @@
  * A rule of pg_hba.conf that has a type is loaded. Its error is only a remark: hostssl while TLS is off.
  */
 #define CHECK_SQL                                                                                                      \
-    "SET LOCAL lock_timeout = '500ms'; "                                                                               \
     "WITH f AS MATERIALIZED (SELECT f.*, s.setting AS present, coalesce(s.pending_restart, false) AS waits"            \
     ", CASE WHEN " LIBRARIES_OF_FILES " THEN 'configuration file' ELSE s.source END AS source"                         \
     " FROM pg_file_settings AS f LEFT JOIN pg_settings AS s ON lower(s.name) = lower(f.name)),"                        \
@@ -112,7 +111,8 @@ bool config_check_is_due(const struct probe *probe)
 {
     const struct config_check *check = &probe->config_check;
 
-    return !check->refused && clock_boot_us() - check->checked_at_us >= CHECK_EVERY_US;
+    return !check->refused && clock_boot_us() - check->checked_at_us >=
+                                  rest_pace_ms(&probe->rest, CHECK_EVERY_MS, REST_CONFIG_MS) * INT64_C(1000);
 }
 
 void config_check_begin(struct probe *probe)

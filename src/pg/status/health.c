@@ -15,7 +15,7 @@
 #include "pg/status/status.h"
 
 #define MS INT64_C(1000)
-#define COMMIT_SQL "SET LOCAL lock_timeout = '500ms'; SELECT pg_logical_emit_message(true, 'raftmgr', '')"
+#define COMMIT_SQL "SELECT pg_logical_emit_message(true, 'raftmgr', '')"
 #define COMMIT_KEPT_MS (3600 * MS) /* a commit that returns after all shows that the server works again */
 #define LOCK_NOT_AVAILABLE "55P03"
 #define LIMIT_EXCEEDED "54000"
@@ -103,6 +103,7 @@ void health_test_commit(struct probe *probe)
     /* If a commit hung in the session before, the time goes on. */
     if (probe->commit_since_us == 0)
         probe->commit_since_us = clock_boot_us();
+    probe->rest.own_commits++;
     conn_query(probe->conn, COMMIT_SQL, COMMIT_KEPT_MS, health_committed, probe);
 }
 
@@ -123,7 +124,8 @@ static void health_greeted(void *ctx, bool answered)
 void health_greet(struct probe *probe, int64_t now_us)
 {
     listening_watch(probe, now_us);
-    if (probe->greeting || now_us - probe->greeted_at_us < probe->knock_ms * MS)
+    if (probe->greeting ||
+        now_us - probe->greeted_at_us < rest_pace_ms(&probe->rest, probe->knock_ms, REST_KNOCK_MS) * MS)
         return;
     probe->greeted_at_us = now_us;
     probe->greeting = greeting_begin(probe->pool, probe->config->data_directory, probe->address.target.hostaddr,

@@ -40,10 +40,8 @@
 #define PATIENCE_MS_MIN 500
 #define RENEW_US (20 * INT64_C(1000000))
 #define ARCHIVE_HANGS_US (30 * INT64_C(1000000)) /* so long archive_command may take */
-#define WAKE_US (10 * INT64_C(1000000))
-#define WAKE_AFTER_US (1 * INT64_C(1000000))
-#define WAKE_EVERY_MS 15
-#define DEFER_MS 2 /* the delay of a requested query, so that several requests count as one */
+#define LOGGER_US (1 * INT64_C(1000000))         /* so long the logging collector may outlive its postmaster */
+#define DEFER_MS 1 /* the delay of a requested query, so that several requests count as one */
 
 static void probe_check_server(struct probe *probe);
 
@@ -92,6 +90,7 @@ static void probe_drop_connections(struct probe *probe)
     probe->conn = NULL;
     probe->new_conn = NULL;
     health_forget(probe);
+    rest_end(&probe->rest);
 }
 
 /* This process may have started the postmaster before it executed itself anew. In that case libuv does not wait for the
@@ -110,6 +109,8 @@ static void probe_postmaster_died(uv_poll_t *handle, int status, int events)
 
     (void)status;
     (void)events;
+    if (probe->ending_until_us != 0)
+        probe->ending_until_us = clock_boot_us() + LOGGER_US;
     probe_reap_postmaster(probe);
     probe_release_postmaster(probe);
     probe_drop_connections(probe);
@@ -137,6 +138,7 @@ static bool probe_take_postmaster(struct probe *probe, pid_t pid)
     *postmaster = (struct postmaster_process){ .pid = pid, .pidfd = pidfd, .death = death };
     (void)uv_poll_start(death, UV_READABLE, probe_postmaster_died);
     probe->launching = false;
+    probe->ending_until_us = 0;
     probe->status.system_identifier = 0;
     probe->status.replayed.at = 0;
     probe->status.stored = (struct stored_wal){ 0 };
@@ -167,63 +169,19 @@ bool probe_signal_postmaster(struct probe *probe, int signal)
     return probe->postmaster.pid && pidfd_send_signal(probe->postmaster.pidfd, signal, NULL, 0) == 0;
 }
 
-void probe_wake_startup(struct probe *probe)
+void probe_let_server_end(struct probe *probe)
 {
-    if (probe->answer.startup == 0)
-        probe->answer.startup = postmaster_find_startup(probe->postmaster.pid);
-    pid_t startup = probe->answer.startup;
-
-    if (startup > 0 && instance_has(&probe->instance, startup))
-        (void)kill(startup, SIGHUP);
+    probe->postmaster.role_known = false;
+    probe->ending_until_us = INT64_MAX;
+    probe_drop_connections(probe);
 }
 
-/* Goes on for a moment after the stream is there: an upstream that is promoted meanwhile ends the stream of its old
- * timeline once more. */
-static void probe_startup_timer(uv_timer_t *timer)
+bool probe_server_is_ending(struct probe *probe)
 {
-    struct probe *probe = timer->data;
-    int64_t now = clock_boot_us();
-    bool streams = probe->postmaster.role_known && probe->status.receiver_streaming;
-
-    if (now >= probe->wake_until_us) {
-        (void)uv_timer_stop(timer);
-        return;
-    }
-    if (streams && probe->wake_until_us > now + WAKE_AFTER_US)
-        probe->wake_until_us = now + WAKE_AFTER_US;
-    if (!streams && probe->postmaster.role_known && probe->status.state == PG_STANDBY)
-        probe_wake_startup(probe);
-    probe_refresh(probe);
-}
-
-void probe_settings_written(struct probe *probe, uint64_t written)
-{
-    probe->settings_mtime = (struct timespec){ 0 };
-    pg_status_read_settings(probe);
-    probe->settings_written = written;
-    probe->settings_loaded = 0;
-    if (!probe->status.conf.upstream)
-        return;
-    probe->status.receiver_streaming = false; /* it was the former upstream's; a query will report the new one */
-    probe->wake_until_us = clock_boot_us() + WAKE_US;
-    (void)uv_timer_start(&probe->wake_timer, probe_startup_timer, WAKE_EVERY_MS, WAKE_EVERY_MS);
-}
-
-void probe_settings_loaded(struct probe *probe, uint64_t written)
-{
-    probe->settings_loaded = written;
-    probe->as_written = true;
-}
-
-struct timeline probe_timeline(struct probe *probe)
-{
-    struct control control;
-
-    if (probe->postmaster.role_known && probe->status.timeline.no)
-        return probe->status.timeline;
-    if (control_read(probe->config->data_directory, &control, NULL) == 0)
-        return control.timeline;
-    return (struct timeline){ 0 };
+    if (probe->ending_until_us != 0 && !probe->postmaster.pid &&
+        (clock_boot_us() >= probe->ending_until_us || instance_count(&probe->instance, NULL) == 0))
+        probe->ending_until_us = 0;
+    return probe->ending_until_us != 0;
 }
 
 /* --- without a server --- */
@@ -272,8 +230,12 @@ static void probe_query_status(struct probe *probe, struct conn *conn, bool full
                                       .upstream = probe->status.conf.upstream,
                                       .paused = probe->paused };
     char sql[STATUS_QUERY_SIZE];
+    bool named = !full && name.node_id == probe->named.node_id && name.upstream == probe->named.upstream &&
+                 name.paused == probe->named.paused;
 
-    status_query_write(&name, full, sql);
+    status_query_write(named ? NULL : &name, full, sql);
+    if (!full)
+        probe->named = name;
     conn_query(conn, sql, probe_attempt_ms(probe), answered, probe);
 }
 
@@ -335,6 +297,7 @@ static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
     struct status_answer row;
 
     if (health_met_lock(answer)) {
+        probe->named.node_id = 0; /* a SET is undone with the statement that has failed */
         probe_note_problem(probe, answer->problem);
         probe_query_if_owed(probe);
         return;
@@ -345,6 +308,7 @@ static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
     }
     probe->status_at_us = probe->asked_at_us;
     probe_watch_standbys(probe, &row);
+    rest_observe(&probe->rest, &probe->answer, &row, probe->asked_at_us);
     pg_status_from_answer(probe, &row, false);
     wal_end_find(probe, &row);
     if (probe->commit_owed)
@@ -368,7 +332,7 @@ static bool probe_has_session(struct probe *probe)
 
 void probe_report_files(struct probe *probe)
 {
-    if (probe->closed || !probe->postmaster.pid || probe_has_session(probe))
+    if (probe->closed || !probe->postmaster.pid || probe_server_is_ending(probe) || probe_has_session(probe))
         return;
     pg_status_from_files(probe);
     pg_status_report(probe);
@@ -380,6 +344,7 @@ static void probe_new_failed(struct probe *probe, const struct conn_answer *answ
 
     conn_drop(probe->new_conn);
     probe->new_conn = NULL;
+    rest_end(&probe->rest);
     probe_note_problem(probe, answer->problem);
     if (!probe_has_session(probe) || answer->timed_out)
         status->answering = false;
@@ -428,6 +393,8 @@ static void probe_new_answered(void *ctx, const struct conn_answer *answer)
         return;
     }
     probe->postmaster.role_known = true;
+    probe->named.node_id = 0;
+    rest_observe(&probe->rest, &probe->answer, &row, probe->new_asked_at_us);
     probe->status.version_number = conn_version(probe->new_conn);
     probe->status_at_us = probe->new_asked_at_us;
     pg_status_from_answer(probe, &row, true);
@@ -509,7 +476,7 @@ static void probe_with_server(struct probe *probe)
 {
     int64_t now = clock_boot_us();
     bool hurry = probe->standby_silent && probe->conn && probe->query_ms > SILENT_STANDBY_MS;
-    unsigned every_ms = hurry ? SILENT_STANDBY_MS : probe->query_ms;
+    unsigned every_ms = hurry ? SILENT_STANDBY_MS : rest_pace_ms(&probe->rest, probe->query_ms, REST_QUERY_MS);
 
     (void)probe_has_session(probe);
     probe_await_login(probe, now);
@@ -533,7 +500,7 @@ static void probe_check_server(struct probe *probe)
 {
     if (probe->closed)
         return;
-    if (probe_find_postmaster(probe))
+    if (probe_find_postmaster(probe) && !probe_server_is_ending(probe))
         probe_with_server(probe);
     else
         probe_without_server(probe);

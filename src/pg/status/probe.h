@@ -19,6 +19,7 @@
 #include "pg/status/config_check.h"
 #include "pg/status/disk_wait.h"
 #include "pg/status/hba_share.h"
+#include "pg/status/rest.h"
 #include "pg/status/status_query.h"
 #include "pg/status/wal_watch.h"
 
@@ -53,14 +54,17 @@ struct probe {
     unsigned knock_ms;
     unsigned patience_ms; /* for the postmaster's first answer; twice as long for a connection or a statement */
 
-    bool paused; /* failover is paused: for the name of the session */
+    bool paused;              /* failover is paused: for the name of the session */
+    struct daemon_name named; /* the name that the open session has; node_id 0: not known */
+    struct rest rest;
 
     struct instance instance;
     struct server_address address;
     struct hba hba;
-    pid_t child;    /* a postmaster that this process started: libuv waits for its end. 0: none */
-    bool launching; /* that one runs, and has not written postmaster.pid yet */
-    off_t log_from; /* where the log of the server that was started last begins */
+    pid_t child;             /* a postmaster that this process started: libuv waits for its end. 0: none */
+    bool launching;          /* that one runs, and has not written postmaster.pid yet */
+    int64_t ending_until_us; /* see probe_let_server_end(); 0: processes of the instance count */
+    off_t log_from;          /* where the log of the server that was started last begins */
 
     uv_timer_t timer;
     bool query_soon;  /* probe_refresh() was called: do not wait for the next regular query */
@@ -132,6 +136,10 @@ void probe_query_if_owed(struct probe *probe);
 bool probe_find_postmaster(struct probe *probe);
 /* Sends a signal to the postmaster, never to a later process with its number. False when the postmaster is gone. */
 bool probe_signal_postmaster(struct probe *probe, int signal);
+/* The server has shut down, and only its memory is left to be freed: it counts as stopped from now on. */
+void probe_let_server_end(struct probe *probe);
+/* Its last processes are still there. */
+bool probe_server_is_ending(struct probe *probe);
 /* Wakes the startup process out of its sleep between two attempts to get WAL (R41): a SIGHUP to it alone. */
 void probe_wake_startup(struct probe *probe);
 

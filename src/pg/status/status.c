@@ -105,6 +105,7 @@ void pg_status_report(struct probe *probe)
     wal_watch_files(&probe->wal_watch, probe->config, status);
     pg_status_find_reason_without_wal(probe);
     status->at_us = probe->status_at_us;
+    status->resting = probe->rest.resting;
     status->conf_loaded =
         status->conf_present && probe->settings_loaded == probe->settings_written && probe->as_written;
     if (!probe->closed && probe->report)
@@ -329,7 +330,7 @@ void pg_status_without_server(struct probe *probe)
     struct token token;
     struct err err = { 0 };
     char what[16];
-    int left = instance_count(&probe->instance, &err);
+    int left = probe_server_is_ending(probe) ? 0 : instance_count(&probe->instance, &err);
 
     pg_status_clear_running(status);
     status->end_hidden = received_exists(probe->config->data_directory);

@@ -25,7 +25,6 @@
 #define SLOT_PATTERN "^repmgr_slot_[0-9]+(_[0-9]+)?$"
 
 #define STATUS_SQL                                                                                                     \
-    "SET LOCAL lock_timeout = '1s'; "                                                                                  \
     "SELECT CASE WHEN r THEN (SELECT concat_ws(' ', pid, wait_event) FROM pg_stat_get_activity(NULL)"                  \
     " WHERE backend_type = 'startup') END"                                                                             \
     ", r, (extract(epoch FROM pg_postmaster_start_time()) " US                                                         \
@@ -65,6 +64,7 @@
 #define STATUS_MODULE                                                                                                  \
     "CASE WHEN current_setting('" FENCE_STATE_SETTING "', true) = '" FENCE_ON "' || pg_backend_pid()"                  \
     " THEN current_setting('" FENCE_REFUSED_SETTING "') END"
+#define STATUS_XID "pg_snapshot_xmax(pg_current_snapshot())"
 /* hba_file and the parameters may be on raftmgrd's command line. Then they differ from the files, which is no reason
  * for a restart (hba.h, parameters.h). */
 #define STATUS_PENDING                                                                                                 \
@@ -92,18 +92,21 @@ enum {
     COLUMN_ROOM,
     COLUMN_READ_ONLY,
     COLUMN_MODULE,
+    COLUMN_XID,
     COLUMN_PENDING,
     COLUMN_WAL,
 };
 
 void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE])
 {
-    int length =
-        snprintf(ret_sql, STATUS_QUERY_SIZE, "SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s", getpid(),
-                 name->node_id, name->upstream, name->paused ? " paused" : "",
-                 STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", " STATUS_MODULE,
-                 full ? ", (" STATUS_PENDING ")" : ", NULL", ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r");
+    int length = !name ? 0
+                       : snprintf(ret_sql, STATUS_QUERY_SIZE,
+                                  "SET lock_timeout = '500ms'; SET application_name = '" DAEMON_NAME_FORMAT "'; ",
+                                  getpid(), name->node_id, name->upstream, name->paused ? " paused" : "");
 
+    length += snprintf(ret_sql + length, STATUS_QUERY_SIZE - (size_t)length, "%s%s%s",
+                       STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", " STATUS_MODULE ", " STATUS_XID,
+                       full ? ", (" STATUS_PENDING ")" : ", NULL", ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r");
     assert(length < STATUS_QUERY_SIZE);
 }
 
@@ -231,6 +234,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
             return false;
     }
     answer.segment_bytes = status_query_number(rows, COLUMN_SEGMENT);
+    answer.next_xid = status_query_number(rows, COLUMN_XID);
     answer.read_only = status_query_truth(rows, COLUMN_READ_ONLY);
     answer.module_on = !PQgetisnull(rows, 0, COLUMN_MODULE);
     fence_module_parse_refused(status_query_text(rows, COLUMN_MODULE), &answer.refused);

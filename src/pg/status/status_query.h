@@ -39,6 +39,7 @@ struct status_answer {
     bool receiver_streaming;
     struct timeline receiver_timeline;
     uint64_t segment_bytes;
+    uint64_t next_xid; /* behind the newest transaction that has ended */
     bool can_rewind;
     bool read_only; /* primary: by default, for clients */
     struct standby_room room;
@@ -55,8 +56,8 @@ struct status_answer {
     struct walsender_status walsenders[MEMBERS_MAX];
 };
 
-/* Writes the statement, which also renames the session. A full one also asks for the settings that wait for a
- * restart, which costs a millisecond more. */
+/* Writes the statement, which with a name also sets the session up and renames it. A full one also asks for the
+ * settings that wait for a restart, which costs a millisecond more. */
 #define STATUS_QUERY_SIZE 8192
 void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE]);
 

@@ -115,6 +115,21 @@ def loss_accepted(trial):
     give_up(trial, lambda dead: ("accept-loss",), "accepted")
 
 
+@scenario(data=3, witnesses=2, fresh=True, root=True, fence_wait="none", lease_ttl="20s")
+def write_off_while_writing(trial):
+    """with fence_wait = none, no write-off is offered while the old primary and that standby still acknowledge commits"""
+    left, away = trial.standbys
+    side = [trial.primary.host, away.host]
+    for node in [left, *trial.cluster.witnesses]:
+        trial.fault(node.host.cut(side))
+    waits(left, away.name)
+    offered = told(left, "write-off", away.name, check=False)
+    trial.load.pinned(trial.primary).wait_acks(20, now_us())
+    if offered:
+        raise Failure(f"{trial.primary.name} still acknowledges commits, and a loss is named: {offered['loss']}")
+    wait_for("the offer after the lease's end", lambda: told(left, "write-off", away.name, check=False), 40, 1)
+
+
 @scenario()
 def host_off(trial):
     """a paused primary's host dies: the failover waits for its end until an operator says that it is off"""

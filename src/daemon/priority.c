@@ -1,0 +1,37 @@
+/*
+ * priority.c - see priority.h.
+ *
+ * Leases are renewed while all processors are busy. And when a postmaster dies, hundreds of sessions end at once: at
+ * their priority, the daemon would learn of it half a second late.
+ */
+#include "daemon/priority.h"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#define NICE (-15)
+#define NICE_TEXT "-15"
+
+/* Without a control group for processors, Linux shares them among sessions, and each process of PostgreSQL has its own.
+ * So has each program that the daemon starts. */
+static void priority_raise_session(void)
+{
+    int fd = getsid(0) == getpid() ? open("/proc/self/autogroup", O_WRONLY | O_CLOEXEC) : -1;
+
+    if (fd < 0)
+        return;
+    (void)!write(fd, NICE_TEXT, sizeof NICE_TEXT - 1);
+    (void)close(fd);
+}
+
+void priority_raise(void)
+{
+    const struct sched_param none = { 0 };
+
+    if (getpriority(PRIO_PROCESS, 0) != 0 || sched_getscheduler(0) != SCHED_OTHER)
+        return;
+    if (sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &none) == 0 && setpriority(PRIO_PROCESS, 0, NICE) == 0)
+        priority_raise_session();
+}

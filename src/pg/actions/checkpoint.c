@@ -1,0 +1,204 @@
+/*
+ * checkpoint.c - ACT_CHECKPOINT, and what makes the outage of a switchover short while clients still write.
+ *
+ * The shutdown writes each page that has changed since the last checkpoint. The target replays what it has not replayed
+ * yet, and then writes its own changed pages, while the first commits need its disk. So all three are done before, as
+ * far as time allows. None of it is a condition: the switchover goes on whatever fails here.
+ */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "pg/actions/common_steps.h"
+#include "pg/actions/procedures.h"
+#include "pg/connections/conninfo.h"
+#include "pg/connections/postmaster.h"
+#include "pg/connections/programs.h"
+#include "pg/connections/rights.h"
+#include "pg/files/settings_text.h"
+
+#define ARCHIVER_US INT64_C(10000000)
+#define ARCHIVER_EVERY_MS 50
+#define SHORT_US INT64_C(100000) /* another checkpoint would not be worth it */
+#define REPLAY_EVERY_MS 20
+#define REPLAY_NEAR_BYTES (1 << 20)
+#define REPLAY_STUCK_US INT64_C(1000000) /* a target that has not come nearer for so long will not */
+
+struct checkpoint {
+    int64_t begun_us;
+    int64_t took_us;     /* the last checkpoint */
+    int64_t before_us;   /* the one before it; 0: there was none */
+    int64_t least_bytes; /* the target's smallest lag in this step, */
+    int64_t least_at_us; /* and when it was seen, within the step */
+};
+
+static int64_t checkpoint_left_us(const struct action *action)
+{
+    return action->ends_us - clock_boot_us();
+}
+
+static int checkpoint_answered(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    struct checkpoint *checkpoint = action->state;
+
+    checkpoint->before_us = checkpoint->took_us;
+    checkpoint->took_us = clock_boot_us() - checkpoint->begun_us;
+    return answer->problem[0] ? err_set(err, ERR_DB_QUERY, "%s", answer->problem) : 0;
+}
+
+static int checkpoint_send(struct action *action, answer_fn fn)
+{
+    struct checkpoint *checkpoint = action->state;
+
+    checkpoint->begun_us = clock_boot_us();
+    return action_query_patiently(action, rights_checkpoint_sql(action->conn), fn);
+}
+
+static int checkpoint_run(struct action *action, struct err *err)
+{
+    (void)err;
+    return checkpoint_send(action, checkpoint_answered);
+}
+
+/* --- the target --- */
+
+static bool checkpoint_hands_over(const struct action *action)
+{
+    return action->what.hands_over;
+}
+
+static int checkpoint_await_replay(struct action *action, struct err *err);
+
+static int checkpoint_have_lag(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    struct checkpoint *checkpoint = action->state;
+
+    (void)err;
+    if (answer->problem[0] || PQntuples(answer->rows) != 1)
+        return 0;
+    int64_t bytes = strtoll(PQgetvalue(answer->rows, 0, 0), NULL, 10);
+    int64_t step_us = action_step_us(action);
+    if (action->tries++ == 0 || bytes < checkpoint->least_bytes) {
+        checkpoint->least_bytes = bytes;
+        checkpoint->least_at_us = step_us;
+    }
+    if (bytes <= REPLAY_NEAR_BYTES || step_us - checkpoint->least_at_us >= REPLAY_STUCK_US ||
+        step_us >= checkpoint_left_us(action))
+        return 0;
+    return action_later(action, REPLAY_EVERY_MS, checkpoint_await_replay);
+}
+
+static int checkpoint_await_replay(struct action *action, struct err *err)
+{
+    char sql[256 + NAME_SIZE];
+
+    (void)err;
+    (void)snprintf(sql, sizeof sql,
+                   "SELECT pg_current_wal_flush_lsn() - replay_lsn FROM pg_stat_get_wal_senders()"
+                   " JOIN pg_get_replication_slots() ON active_pid = pid WHERE slot_name = '%s'",
+                   action->what.slots[0]);
+    return action_query(action, sql, checkpoint_have_lag);
+}
+
+/* The server is busy, and there is time for the same again, on each side. */
+static bool checkpoint_was_long(const struct action *action)
+{
+    const struct checkpoint *checkpoint = action->state;
+
+    return action->what.hands_over && checkpoint->took_us >= SHORT_US &&
+           checkpoint_left_us(action) > 2 * checkpoint->took_us;
+}
+
+static int checkpoint_target_ended(struct action *action, const struct child_end *end, struct err *err)
+{
+    (void)action;
+    (void)end;
+    (void)err;
+    return 0;
+}
+
+/* psql connects, because libpq would look a host name up while the loop waits. The pause lets the target replay the
+ * checkpoint's record, without which it has nothing to do. */
+static int checkpoint_on_target(struct action *action, struct err *err)
+{
+    const struct checkpoint *checkpoint = action->state;
+    char program[PROGRAM_PATH_SIZE];
+    char password[CONNINFO_ENV_SIZE] = "";
+    AUTO(buf) target;
+
+    (void)err;
+    buf_init(&target, SETTINGS_CONNINFO_MAX);
+    if (conninfo_for_program(action->what.source_conninfo, "", action->config->passfile, &target, password, NULL) < 0)
+        return 0;
+    const char *argv[] = { action_program(action, "psql", program),
+                           "--no-psqlrc",
+                           "--no-password",
+                           "--command=SET default_transaction_isolation = 'read committed'",
+                           "--command=SELECT pg_catalog.pg_sleep(0.1)",
+                           "--command",
+                           rights_checkpoint_sql(action->conn),
+                           (const char *)target.bytes,
+                           NULL };
+    int64_t usual_us = 2 * checkpoint->took_us + REPLAY_STUCK_US;
+    int64_t most_us = checkpoint_left_us(action) / 2;
+    action->run_limit_us = usual_us < most_us ? usual_us : most_us;
+    return action_run(action, argv, password[0] ? password : NULL, checkpoint_target_ended);
+}
+
+/* --- the archiver --- */
+
+static bool checkpoint_rests_archiver(const struct action *action)
+{
+    return action->what.rest_archiver && action->probe->postmaster.pid != 0;
+}
+
+/* The shutdown would wait for the present file. Now clients still write. */
+static int checkpoint_await_archiver(struct action *action, struct err *err)
+{
+    bool runs = postmaster_find_archive_command(action->probe->postmaster.pid) != 0;
+
+    (void)err;
+    return runs && action_step_us(action) < ARCHIVER_US
+               ? action_later(action, ARCHIVER_EVERY_MS, checkpoint_await_archiver)
+               : 0;
+}
+
+static int checkpoint_rest_archiver(struct action *action, struct err *err)
+{
+    postmaster_rest_archiver(action->probe->postmaster.pid);
+    return checkpoint_await_archiver(action, err);
+}
+
+/* --- the last checkpoints --- */
+
+/* Each checkpoint writes what has changed during the one before. That ends where they get no shorter. */
+static int checkpoint_repeated(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    const struct checkpoint *checkpoint = action->state;
+
+    int failed = checkpoint_answered(action, answer, err);
+    if (failed || !checkpoint_was_long(action) || 4 * checkpoint->took_us > 3 * checkpoint->before_us)
+        return failed;
+    return checkpoint_send(action, checkpoint_repeated);
+}
+
+static int checkpoint_repeat(struct action *action, struct err *err)
+{
+    struct checkpoint *checkpoint = action->state;
+
+    (void)err;
+    checkpoint->took_us = INT32_MAX; /* the steps between have taken their time too */
+    return checkpoint_send(action, checkpoint_repeated);
+}
+
+static const struct step checkpoint_steps[] = {
+    { "connecting", step_connect, ALWAYS },
+    { "running CHECKPOINT", checkpoint_run, ALWAYS },
+    { "waiting for the target to replay", checkpoint_await_replay, checkpoint_hands_over },
+    { "running CHECKPOINT on the target", checkpoint_on_target, checkpoint_was_long },
+    { "letting the archiver end its file", checkpoint_rest_archiver, checkpoint_rests_archiver },
+    { "repeating CHECKPOINT until it is short", checkpoint_repeat, checkpoint_was_long },
+    { "waiting for the target to replay the rest", checkpoint_await_replay, checkpoint_hands_over },
+};
+
+const struct procedure checkpoint_procedure = { checkpoint_steps, ARRAY_LEN(checkpoint_steps),
+                                                sizeof(struct checkpoint), NULL };

@@ -1,0 +1,72 @@
+/* probe_settings.c - the settings file that the server is to load, and the startup process that has to act on it. See
+ * probe.h. */
+#include "pg/status/probe.h"
+
+#include <signal.h>
+
+#include "base/clock.h"
+#include "pg/connections/postmaster.h"
+#include "pg/status/status.h"
+
+#define WAKE_US (10 * INT64_C(1000000))
+#define WAKE_AFTER_US (1 * INT64_C(1000000))
+#define WAKE_EVERY_MS 15
+
+void probe_wake_startup(struct probe *probe)
+{
+    if (probe->answer.startup == 0)
+        probe->answer.startup = postmaster_find_startup(probe->postmaster.pid);
+    pid_t startup = probe->answer.startup;
+
+    if (startup > 0 && instance_has(&probe->instance, startup))
+        (void)kill(startup, SIGHUP);
+}
+
+/* Goes on for a moment after the stream is there: an upstream that is promoted meanwhile ends the stream of its old
+ * timeline once more. */
+static void probe_startup_timer(uv_timer_t *timer)
+{
+    struct probe *probe = timer->data;
+    int64_t now = clock_boot_us();
+    bool streams = probe->postmaster.role_known && probe->status.receiver_streaming;
+
+    if (now >= probe->wake_until_us) {
+        (void)uv_timer_stop(timer);
+        return;
+    }
+    if (streams && probe->wake_until_us > now + WAKE_AFTER_US)
+        probe->wake_until_us = now + WAKE_AFTER_US;
+    if (!streams && probe->postmaster.role_known && probe->status.state == PG_STANDBY)
+        probe_wake_startup(probe);
+    probe_refresh(probe);
+}
+
+void probe_settings_written(struct probe *probe, uint64_t written)
+{
+    probe->settings_mtime = (struct timespec){ 0 };
+    pg_status_read_settings(probe);
+    probe->settings_written = written;
+    probe->settings_loaded = 0;
+    if (!probe->status.conf.upstream)
+        return;
+    probe->status.receiver_streaming = false; /* it was the former upstream's; a query will report the new one */
+    probe->wake_until_us = clock_boot_us() + WAKE_US;
+    (void)uv_timer_start(&probe->wake_timer, probe_startup_timer, WAKE_EVERY_MS, WAKE_EVERY_MS);
+}
+
+void probe_settings_loaded(struct probe *probe, uint64_t written)
+{
+    probe->settings_loaded = written;
+    probe->as_written = true;
+}
+
+struct timeline probe_timeline(struct probe *probe)
+{
+    struct control control;
+
+    if (probe->postmaster.role_known && probe->status.timeline.no)
+        return probe->status.timeline;
+    if (control_read(probe->config->data_directory, &control, NULL) == 0)
+        return control.timeline;
+    return (struct timeline){ 0 };
+}
