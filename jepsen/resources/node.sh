@@ -1,0 +1,150 @@
+#!/bin/bash
+# node.sh VERB [ARGUMENT...] - what the suite does on a host, as root. The functions below are the verbs.
+#
+# A process is found by the cgroup of raftmgr's unit, which also holds the guard and PostgreSQL.
+set -euo pipefail
+shopt -s nullglob
+
+HERE=$(dirname "$(realpath "$0")")
+CONF=/etc/raftmgr/raftmgr.conf
+UNIT=/sys/fs/cgroup/system.slice/raftmgrd.service
+DISKS=(postgresql:2G raftmgr:2G) # below /var/lib
+export DEBIAN_FRONTEND=noninteractive
+
+die() {
+    echo "$*" >&2
+    exit 1
+}
+
+# --- setting up ------------------------------------------------------------------------------------------------------
+
+is_loop_disk() {
+    [[ $(findmnt --noheadings --output SOURCE --mountpoint "/var/lib/$1") == /dev/loop* ]]
+}
+
+# Removes raftmgr and all data of PostgreSQL.
+wipe() {
+    thaw
+    for disk in "${DISKS[@]%:*}"; do
+        free-disk "$disk"
+    done
+    for table in $(nft list tables 2>/dev/null | awk '$3 ~ /^jepsen_/ { print $3 }'); do
+        nft delete table inet "$table"
+    done
+    [ -e /usr/bin/rmctl ] || [ -d /etc/raftmgr ] || [ -n "$(echo /etc/postgresql/*)" ] || return 0
+    halt
+    systemctl stop haproxy pgbouncer 'postgresql@*' || true
+    dpkg --purge raftmgr
+    rm -rf /etc/raftmgr /run/raftmgr /etc/postgresql/* /var/lib/{postgresql,raftmgr}/* /var/log/postgresql/*
+}
+
+# Data and Raft log get disks of their own, so that these can hang and fill up.
+prepare() {
+    local packages=(nftables e2fsprogs postgresql haproxy pgbouncer)
+    if ! dpkg --status "${packages[@]}" >/dev/null 2>&1; then
+        apt-get update -q
+        apt-get install -qy "${packages[@]}"
+        wipe
+    fi
+    for disk in "${DISKS[@]}"; do
+        if ! is_loop_disk "${disk%:*}"; then
+            mkfs.ext4 -q -F -m 0 "$HERE/${disk%:*}.disk" "${disk#*:}"
+            mount --mkdir -o loop,noatime "$HERE/${disk%:*}.disk" "/var/lib/${disk%:*}"
+        fi
+        rm -rf "/var/lib/${disk%:*}/lost+found"
+        chown postgres: "/var/lib/${disk%:*}"
+    done
+    date +%s >"$HERE/began"
+}
+
+# The empty server that Debian's package makes when it is installed.
+create-server() {
+    pg_createcluster --start "$(find /usr/lib/postgresql -mindepth 1 -maxdepth 1 -printf '%f\n' | sort -n | tail -n 1)" main
+}
+
+# configure NAME VALUE...
+configure() {
+    while [ $# -gt 0 ]; do
+        sed -i "/^$1 *=/d" $CONF
+        echo "$1 = '$2'" >>$CONF
+        shift 2
+    done
+}
+
+collect-logs() {
+    journalctl --no-pager --output short-precise --since "@$(<"$HERE/began")" --unit 'raftmgr*' >"$HERE/raftmgrd.log"
+    cat /dev/null /var/log/postgresql/postgresql-*.log >"$HERE/postgresql.log"
+}
+
+# --- faults ----------------------------------------------------------------------------------------------------------
+
+# signal SIGNAL PROGRAM: prints how many processes got it.
+signal() {
+    local count=0 program pids=()
+    [ ! -d $UNIT ] || mapfile -t pids <$UNIT/cgroup.procs
+    for pid in "${pids[@]}"; do
+        read -r program 2>/dev/null <"/proc/$pid/comm" || continue
+        if [ "$program" = "$2" ] && kill -s "$1" "$pid" 2>/dev/null; then
+            count=$((count + 1))
+        fi
+    done
+    echo "$count processes"
+}
+
+# tell_units FILE VALUE
+tell_units() {
+    for unit in "${UNIT%/*}"/raftmgr{d,-address}.service; do
+        [ ! -d "$unit" ] || echo "$2" >"$unit/$1"
+    done
+}
+
+freeze() {
+    tell_units cgroup.freeze 1
+}
+
+thaw() {
+    tell_units cgroup.freeze 0
+}
+
+# For a host whose power the suite cannot cut.
+halt() {
+    tell_units cgroup.kill 1
+    systemctl stop raftmgrd raftmgr-address || true
+}
+
+hang-disk() {
+    is_loop_disk "$1" || die "/var/lib/$1 is no disk of the suite"
+    fsfreeze --freeze "/var/lib/$1"
+}
+
+fill-disk() {
+    is_loop_disk "$1" || die "/var/lib/$1 is no disk of the suite"
+    fallocate --length "$(df --block-size=1 --output=avail "/var/lib/$1" | tail -n 1)" "/var/lib/$1/ballast" 2>/dev/null || true
+    cat /dev/zero >>"/var/lib/$1/ballast" 2>/dev/null || true
+    # The clients write too little to reach the next segment of WAL in time.
+    if [ "$1" = postgresql ]; then
+        timeout 2 runuser -u postgres -- psql -Xqc 'SELECT pg_switch_wal()' >/dev/null 2>&1 || true
+    fi
+}
+
+free-disk() {
+    is_loop_disk "$1" || return 0
+    fsfreeze --unfreeze "/var/lib/$1" 2>/dev/null || true
+    rm -f "/var/lib/$1/ballast"
+}
+
+# drop NAME MATCH...: drops arriving packets, until "pass NAME".
+drop() {
+    {
+        echo "table inet jepsen_$1 { chain input { type filter hook input priority 0"
+        printf '%s drop\n' "${@:2}"
+        echo "}; }"
+    } | nft --file -
+}
+
+pass() {
+    nft delete table inet "jepsen_$1" 2>/dev/null || true
+}
+
+[ "$(type -t "${1-}")" = function ] || die "'${1-}' is no verb of $0"
+"$@"

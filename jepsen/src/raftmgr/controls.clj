@@ -1,0 +1,29 @@
+(ns raftmgr.controls
+  "Tests that must find an anomaly. Each gives up one protection, and so shows that the suite would notice its failure.
+  Needs no Jepsen.")
+
+(defn- lost? [results]
+  (pos? (get-in results [:workload :durable :lost-count] 0)))
+
+(defn- stale?
+  "Only the order in real time is broken, and nothing is lost."
+  [results]
+  (let [{:keys [elle durable]} (:workload results)]
+    (and (true? (:valid? durable))
+         (boolean (some #{:G-single-realtime :G-single-item-realtime} (:anomaly-types elle))))))
+
+(def all
+  {:async  {:expected "acknowledged appends are lost"
+            :found?   lost?
+            :options  {:workload :append, :durability :async, :faults [:partition]
+                       ;; This keeps the long lease: a primary that is cut off acknowledges for 2 s, and not for 0.6 s.
+                       :set      {:fence_module_grace "0"}}}
+   :thaw   {:expected "a thawed primary answers stale reads"
+            :found?   stale?
+            :options  {:workload :append, :fence false, :model :strict-serializable, :faults [:freeze-host]}}
+   :cancel {:expected "an insert that was repeated after a cancel is lost"
+            :found?   lost?
+            :options  {:workload :repeat, :fence false, :faults [:partition]}}})
+
+(defn options [control]
+  (merge {:aim :primary, :at-once 1} (:options (all control))))

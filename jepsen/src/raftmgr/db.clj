@@ -1,0 +1,142 @@
+(ns raftmgr.db
+  "Installs the package, and founds the cluster with the README's commands."
+  (:require [clojure.java.io :as io]
+            [clojure.string :as str]
+            [clojure.tools.logging :refer [info]]
+            [jepsen.control :as c]
+            [jepsen.db :as db]
+            [jepsen.util :as util]
+            [raftmgr.hosts :as hosts]
+            [raftmgr.manual :as manual]
+            [raftmgr.plan :as plan]
+            [raftmgr.routes :as routes]))
+
+(defn status
+  "rmctl status on this host, as :exit and :out."
+  []
+  (select-keys (c/ssh* {:cmd "timeout 2 rmctl status 2>&1"}) [:exit :out]))
+
+(defn primary
+  "The node that accepts writes, according to the first of these hosts that names one."
+  [test asked]
+  (some #(second (re-find #"accepts writes on ([^\s,]+?)[.,]?\s" (:out (hosts/on test % (status)))))
+        (shuffle asked)))
+
+(defn patiently
+  "Repeats f until it throws nothing, for up to so many seconds."
+  [seconds f]
+  (util/await-fn f {:timeout (* 1000 seconds), :retry-interval 1000, :log-interval (* 1000 seconds)}))
+
+(defn await-whole!
+  "Returns this host's status, as soon as it shows no problem."
+  [seconds]
+  (patiently seconds #(c/exec :timeout 5 :rmctl :status)))
+
+(defn upload-package! [path]
+  (hosts/shell! "rm -f raftmgr_*.deb" "")
+  (c/upload path (str hosts/directory "/" (.getName (io/file path)))))
+
+(defn- commands [test member]
+  (manual/commands (slurp (:readme test)) (:role member) (first (:nodes test))))
+
+(defn- settings [test member]
+  (cond-> {}
+    (= :sites (:shape test))       (assoc :location (:site member), :synchronous_locations "other")
+    (not= :witness (:role member)) (merge (routes/settings test) {:durability (name (:durability test))})
+    ;; With the module, the default of rmctl init stays. Release 0.1.0 has no such setting.
+    (not (or (:fence test) (:upgrade-from test))) (assoc :fence_module "off")
+    true                           (merge (:set test))))
+
+(defn- join!
+  "Runs a member's commands after the installation. Returns the invitation."
+  [test member invitation]
+  (reduce (fn [invitation command]
+            (info (str (:host member) "# " command))
+            (let [output (hosts/shell! command (str invitation "\n"))]
+              (when (= :init (manual/step command))
+                (apply hosts/node! :configure (mapcat identity (settings test member)))
+                (when (:pgbouncer (settings test member))
+                  (routes/allow-console!)))
+              (if (= :invite (manual/step command)) output invitation)))
+          invitation
+          (remove #(= :install (manual/step %)) (commands test member))))
+
+(defn readmit!
+  "Lets a removed node join again. One that lacks the secret needs a new invitation. A removal that has reported an error may
+  have happened all the same, so this is also called for nodes that are still members."
+  [test host]
+  (let [leading  (or (primary test (:nodes test)) (throw (ex-info "no node accepts writes" {})))
+        kind     (if (some #{host} (plan/data-hosts (:members test))) "standby" "witness")
+        register #(hosts/on test host (hosts/shell! (str "timeout 30 rmctl " kind " register --force" %1) %2))
+        invite   (first (filter #(= :invite (manual/step %)) (commands test (first (:members test)))))]
+    (when (not= host leading)
+      (try (register "" "")
+           (catch Exception _
+             (register " --join" (str (hosts/on test leading (hosts/shell! invite "")) "\n")))))))
+
+(defn- psql! [database & statements]
+  (hosts/shell! (str "runuser -u postgres -- psql -XqAt -v ON_ERROR_STOP=1 -d " database) (str/join ";\n" statements)))
+
+(def ^:private rule "host shop app samenet scram-sha-256")
+
+(defn- create-application!
+  "No standby answers a serializable transaction. So a client that gets an answer has it from a primary."
+  [test]
+  (psql! "postgres"
+         (str "CREATE ROLE app LOGIN PASSWORD '" routes/password "'")
+         "ALTER ROLE app SET default_transaction_isolation = serializable"
+         "CREATE DATABASE shop OWNER app")
+  (apply psql! "shop" "SET ROLE app" (:schema test))
+  ;; Release 0.1.0 has no rmctl hba. Its clones copy the file.
+  (if (:upgrade-from test)
+    (do (hosts/shell! (str "cat >>" (psql! "postgres" "SHOW hba_file")) (str rule "\n"))
+        (psql! "postgres" "SELECT pg_reload_conf()"))
+    (patiently 30 #(c/exec :rmctl :hba :add rule))))
+
+(defn- check-fence!
+  "A test must not pass, or fail, with another fence than it claims."
+  [test]
+  (doseq [host (plan/data-hosts (:members test))]
+    (let [shown (hosts/on test host (patiently 30 #(psql! "postgres" "SELECT current_setting('raftmgr.fence', true)")))]
+      (when (not= (:fence test) (str/starts-with? shown "on"))
+        (throw (ex-info (str "raftmgr.fence is '" shown "' on " host) {:fence (:fence test)}))))))
+
+(defn- found! [test]
+  (let [[founder & others] (:members test)
+        invitation         (join! test founder "")]
+    (create-application! test)
+    ;; This loads the fence module, and leaves every server in raftmgr's unit.
+    (patiently 60 #(c/exec :rmctl :restart))
+    (doseq [member others]
+      (hosts/on test (:host member) (join! test member invitation)))
+    (routes/start-proxies! test)
+    (info (str "\n" (await-whole! 120)))
+    (check-fence! test)
+    (deliver (:dsn test) (c/exec :rmctl :dsn :--jdbc :-U :app :-d :shop))))
+
+(defrecord Cluster []
+  db/DB
+  (setup! [_ test host]
+    (let [member (first (filter #(= host (:host %)) (:members test)))]
+      (hosts/node! :prepare)
+      (when (not= :witness (:role member))
+        (hosts/node! :create-server))
+      (upload-package! (or (:upgrade-from test) (:package test)))
+      (doseq [command (commands test member), :when (= :install (manual/step command))]
+        (hosts/shell! command ""))))
+
+  (teardown! [_ _ _]
+    (hosts/bring-script!)
+    (hosts/node! :wipe))
+
+  db/Primary
+  (setup-primary! [_ test _]
+    (found! test))
+
+  (primaries [_ test]
+    (remove nil? [(primary test (:nodes test))]))
+
+  db/LogFiles
+  (log-files [_ _ _]
+    (hosts/node! :collect-logs)
+    (into {} (for [file ["raftmgrd.log" "postgresql.log"]] [(str hosts/directory "/" file) file]))))

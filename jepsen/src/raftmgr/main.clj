@@ -1,0 +1,151 @@
+(ns raftmgr.main
+  "The command line, and the test that it describes."
+  (:require [clojure.java.io :as io]
+            [clojure.string :as str]
+            [jepsen.checker :as checker]
+            [jepsen.cli :as cli]
+            [jepsen.core :as jepsen]
+            [jepsen.generator :as gen]
+            [jepsen.history :as h]
+            [jepsen.tests :as tests]
+            [raftmgr.client :as client]
+            [raftmgr.controls :as controls]
+            [raftmgr.db :as db]
+            [raftmgr.hosts :as hosts]
+            [raftmgr.nemesis :as nemesis]
+            [raftmgr.plan :as plan]
+            [raftmgr.routes :as routes]
+            [raftmgr.workloads :as workloads]))
+
+(defn- by-route
+  "Jepsen's statistics for each route. They are invalid if nothing has ever succeeded by one of them."
+  []
+  (reify checker/Checker
+    (check [_ test history options]
+      (checker/check (checker/stats) test (h/map #(assoc % :f (:route %)) (h/filter :route history)) options))))
+
+(defn- checkers [workload]
+  (checker/compose
+    {:workload   (:checker workload)
+     :recovery   (nemesis/recovery)
+     :routes     (by-route)
+     :exceptions (checker/unhandled-exceptions)
+     :daemon     (checker/log-file-pattern #"Assertion .* failed|/(SEGV|ABRT|BUS)" "raftmgrd.log")
+     :postgresql (checker/log-file-pattern #"terminated by signal (7|11)" "postgresql.log")
+     :plots      (checker/perf {:nemeses (cons {:name "wait", :start #{}, :stop #{}, :fs #{:await-writes :await-whole}
+                                                :hidden? true}
+                                               nemesis/plot)})}))
+
+(defn- complete
+  "Fills in the options whose defaults depend on others."
+  [{:keys [shape upgrade-from] :as options}]
+  (let [local?  (= :namespaces (:hosts options))
+        members (plan/members shape (if local? (map #(str "db" %) (range 1 10)) (:nodes options)))
+        fence   (and (:fence options) (not upgrade-from))
+        address (or (:virtual-address options) (when local? (System/getenv "JEPSEN_SPARE_ADDRESS")))]
+    (merge {:model  (if fence :strict-serializable :serializable)
+            :faults (cond->> (keys plan/faults) (not= :sites shape) (remove #{:partition-site}))
+            :routes (cond upgrade-from [:dsn], address routes/all, :else (remove #{:address} routes/all))}
+           options
+           {:members members, :nodes (mapv :host members), :fence fence, :virtual-address address})))
+
+(defn raftmgr-test [options]
+  (let [options  (complete options)
+        workload ((workloads/all (:workload options)) options)
+        seats    (client/seats (:routes options) (:members options))]
+    (merge tests/noop-test
+           options
+           (:test workload)
+           {:name        (str/join "-" (map name [(:workload options) (:shape options) (:durability options)
+                                                  (if (:fence options) "fence" "no-fence")]))
+            :logging     {:overrides {"org.postgresql" :error}}
+            :remote      (hosts/remote (:hosts options))
+            :db          (db/->Cluster)
+            :schema      (:schema workload)
+            :dsn         (promise)
+            :seats       seats
+            :concurrency (count seats)
+            :client      (client/client seats (:perform workload))
+            :nemesis     (nemesis/nemesis)
+            :checker     (checkers workload)
+            :generator   (gen/phases
+                           (gen/time-limit (:time-limit options)
+                                           (gen/nemesis (nemesis/generator options)
+                                                        (workloads/generator workload seats (:rate options))))
+                           (gen/nemesis (nemesis/final-generator options))
+                           (workloads/final-generator workload))
+            :nonserializable-keys [:dsn]}
+           ;; These hosts vanish after the test.
+           (when (= :namespaces (:hosts options)) {:leave-db-running? true}))))
+
+(defn- choice [flag text choices & more]
+  (into [nil flag (str text ": " (str/join ", " (map name choices)))
+         :parse-fn keyword, :validate [(set choices) (cli/one-of choices)]]
+        more))
+
+(defn- choices [flag text all]
+  [nil flag (str text ", separated by commas: " (str/join ", " (map name all)))
+   :parse-fn #(mapv keyword (remove #{"none"} (str/split % #",")))
+   :validate [#(every? (set all) %) (cli/one-of all)]])
+
+(defn- number [flag text default]
+  [nil flag text, :default default, :parse-fn parse-long, :validate [#(some-> % pos?) "Must be a positive number"]])
+
+(defn- file [flag text & more]
+  (into [nil flag text, :validate [#(.isFile (io/file %)) "Is no file"]] more))
+
+(def ^:private option-specs
+  [(choice "--hosts KIND" "Where the hosts are" [:ssh :namespaces] :default :ssh)
+   (file "--package FILE" "raftmgr's Debian package")
+   (file "--upgrade-from FILE" "An older package to begin with. Each round upgrades one host")
+   (file "--readme FILE" "The README whose commands found the cluster" :default "../README.md")
+   (choice "--workload NAME" "The workload" (keys workloads/all) :default :append)
+   (choice "--shape NAME" "The cluster" (keys plan/shapes) :default :witness)
+   (choice "--durability NAME" "raftmgr's setting" [:quorum :strict :async] :default :quorum)
+   [nil "--[no-]fence" "Whether the servers have the fence module" :default true]
+   [nil "--set NAME=VALUE" "A further line for raftmgr.conf. May be repeated"
+    :parse-fn #(str/split % #"=" 2), :validate [second "Must be NAME=VALUE"]
+    :assoc-fn (fn [options id [setting value]] (assoc-in options [id (keyword setting)] value))]
+   (choice "--model NAME" "What Elle expects; strict only with the fence module" [:strict-serializable :serializable])
+   (choices "--routes NAMES" "How clients find the primary" routes/all)
+   [nil "--virtual-address ADDRESS" "An address that no host has, for that route"]
+   (choices "--faults NAMES" "The faults, or none" (keys plan/faults))
+   (choice "--aim HOST" "Whom every fault hits" [:primary :any])
+   (number "--at-once NUMBER" "How many faults a round has" 1)
+   (number "--fault-time SECONDS" "How long they last" 8)
+   (number "--quiet-time SECONDS" "The time between two rounds" 5)
+   (number "--rate NUMBER" "Operations in a second, without the pinned readers" 30)])
+
+(defn- check-options
+  "A test wipes its hosts. So it never falls back on Jepsen's default names."
+  [{:keys [options] :as parsed}]
+  (let [{:keys [shape nodes package routes virtual-address at-once] kind :hosts} options
+        needed (count (plan/shapes shape))
+        named? (some #(str/starts-with? % "--node") (replace {"-n" "--node"} (:argv options ["--node"])))]
+    (update parsed :errors concat
+            (keep (fn [[wrong? text]] (when wrong? text))
+                  [[(nil? package) "Name raftmgr's package with --package"]
+                   [(and (= :namespaces kind) (nil? hosts/program)) "--hosts namespaces works only below jepsen/local/run"]
+                   [(and (= :ssh kind) (or (not named?) (< (count nodes) needed)))
+                    (str "Name " needed " hosts with --nodes. The test deletes their PostgreSQL data")]
+                   [(and (= :ssh kind) (some #{:address} routes) (nil? virtual-address)) "That route needs --virtual-address"]
+                   [(= [] routes) "Name at least one route"]
+                   [(< 2 at-once) "--at-once is 1 or 2"]]))))
+
+(defn- run-control
+  "Succeeds only if the checkers find what the control expects."
+  [{:keys [options]}]
+  (let [control                   (:control options)
+        {:keys [expected found?]} (controls/all control)
+        results                   (:results (jepsen/run! (raftmgr-test (merge options (controls/options control)))))
+        failed?                   (and (false? (:valid? results)) (found? results))]
+    (println (str "The control " (name control) (if failed? " has failed as it must: " " has NOT shown that ") expected "."))
+    (System/exit (if failed? 0 1))))
+
+(defn -main [& arguments]
+  (let [commands (cli/single-test-cmd {:test-fn raftmgr-test, :opt-spec option-specs, :opt-fn check-options
+                                       :usage (cli/test-usage)})
+        control  (-> (commands "test")
+                     (update :opt-spec concat [(choice "--control NAME" "The control" (keys controls/all) :default :async)])
+                     (assoc :run run-control))]
+    (cli/run! (merge commands {"control" control} (cli/serve-cmd)) arguments)))

@@ -1,0 +1,27 @@
+(ns raftmgr.manual
+  "The commands that found a cluster, as raftmgr's README prints them. Needs no Jepsen."
+  (:require [clojure.string :as str]))
+
+(def ^:private prompts
+  {:founder "db1", :standby "db2", :witness "db3"})
+
+(defn step
+  "What a command is to the suite: :install, :init, :invite, :status or :other."
+  [command]
+  (condp #(str/starts-with? %2 %1) command
+    "apt-get install"     :install
+    "rmctl init"          :init
+    "rmctl member invite" :invite
+    "rmctl status"        :status
+    :other))
+
+(defn commands
+  "The README's commands for a :founder, :standby or :witness, in a cluster whose first host is founder."
+  [readme role founder]
+  (let [found (->> (re-seq (re-pattern (str "(?m)^ +" (prompts role) "# (.+?)(?: +#.*)?$")) readme)
+                   (map #(str/replace (second %) #"\bdb1\b" founder))
+                   (remove #(= :status (step %))))
+        needed (cond-> [:install :init] (= role :founder) (conj :invite))]
+    (when-not (every? (set (map step found)) needed)
+      (throw (ex-info (str "the README lacks a command for the " (name role)) {:needed needed, :found found})))
+    found))

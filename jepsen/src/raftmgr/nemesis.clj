@@ -1,0 +1,172 @@
+(ns raftmgr.nemesis
+  "Brings the faults of raftmgr.plan about, and ends them. It repairs only what it has broken: the cluster must recover by itself."
+  (:require [clojure.string :as str]
+            [jepsen.checker :as checker]
+            [jepsen.control :as c]
+            [jepsen.generator :as gen]
+            [jepsen.history :as h]
+            [jepsen.nemesis :as nemesis]
+            [raftmgr.db :as db]
+            [raftmgr.hosts :as hosts :refer [node! on]]
+            [raftmgr.plan :as plan])
+  (:import (java.net InetAddress)))
+
+(def ^:private programs
+  {"postgres" "postgres", "daemon" "raftmgrd", "guard" "raftmgr-guard"})
+
+(defn- program [fault]
+  (programs (second (str/split (name fault) #"-"))))
+
+(defn- table [fault]
+  (str/replace (name fault) "-" "_"))
+
+(defn- cut! [test fault victim running]
+  (let [grudge  (select-keys (plan/grudge fault (:members test) victim) running)
+        packets (plan/packets fault)
+        address #(.getHostAddress (InetAddress/getByName %))]
+    (c/on-nodes test (keys grudge)
+                (fn [_ host]
+                  (apply node! :drop (table fault) (for [peer (grudge host)] (str "ip saddr " (address peer) " " packets)))))
+    {:grudge grudge, :packets packets}))
+
+(defn- rmctl! [& arguments]
+  (apply c/exec :timeout 30 :rmctl arguments)
+  nil)
+
+(defn- begin!
+  "Runs with the victim's session. Returns what the history should say, and what end! needs."
+  [test fault victim running]
+  (case fault
+    :kill-host                                     (do (hosts/power-off! test) nil)
+    (:kill-postgres :kill-daemon :kill-guard)       {:killed (node! :signal :KILL (program fault))}
+    (:freeze-postgres :freeze-daemon :freeze-guard) {:stopped (node! :signal :STOP (program fault))}
+    :freeze-host                                   (do (node! :freeze) nil)
+    (:hang-disk :fill-disk) (let [data? (some #{victim} (plan/data-hosts (:members test)))
+                                  disk  (if data? (rand-nth [:postgresql :postgresql :raftmgr]) :raftmgr)]
+                              (node! fault disk)
+                              {:disk disk})
+    :switchover                                    (rmctl! :propose-switchover)
+    :member                                        (rmctl! :member :remove victim)
+    (cut! test fault victim running)))
+
+(defn- end! [test fault {:keys [victim disk grudge]}]
+  (case fault
+    :kill-host                                            (hosts/power-on! test)
+    (:kill-postgres :kill-daemon :kill-guard :switchover) nil
+    (:freeze-postgres :freeze-daemon :freeze-guard)       (node! :signal :CONT (program fault))
+    :freeze-host                                          (node! :thaw)
+    (:hang-disk :fill-disk)                               (some->> disk (node! :free-disk))
+    :member                                               (db/patiently 60 #(db/readmit! test victim))
+    (c/on-nodes test (keys grudge) (fn [_ _] (node! :pass (table fault))))))
+
+(defn- choose
+  "The victim among the running hosts. A fault aims at the :primary or at :any host."
+  [test fault aim primary running]
+  (let [data?    (set (plan/data-hosts (:members test)))
+        possible (case fault
+                   :member (remove #{primary} running)
+                   (:kill-postgres :freeze-postgres :kill-guard :freeze-guard) (filter data? running)
+                   running)]
+    (or (when (= :primary aim) (some #{primary} possible))
+        (rand-nth possible))))
+
+(defn- upgrade!
+  "Installs the new package on one more host, the primary last."
+  [test upgraded]
+  (let [primary (db/primary test (:nodes test))]
+    (when-let [host (first (sort-by #(= primary %) (remove @upgraded (reverse (:nodes test)))))]
+      (on test host
+        (db/upload-package! (:package test))
+        (hosts/shell! "apt-get install -y ./raftmgr_*.deb" ""))
+      (swap! upgraded conj host)
+      host)))
+
+(defn- await-writes [test]
+  (db/patiently 30 #(or (db/primary test (:nodes test)) (throw (ex-info "no node accepts writes" {})))))
+
+(defn- await-whole [test]
+  (on test (first (:nodes test))
+    (try {:whole? true, :status (db/await-whole! 120)}
+         (catch Exception _ {:whole? false, :status (:out (db/status))}))))
+
+(defn- tolerantly
+  "An operator's command may be refused while another fault lasts. The history says so."
+  [f]
+  (try (f)
+       (catch Exception e
+         (let [{:keys [out err]} (ex-data (or (ex-cause e) e))]
+           {:error (or (not-empty (str/trim (str out err))) (ex-message e))}))))
+
+(defn nemesis []
+  (let [active   (atom {})
+        upgraded (atom #{})
+        ended-by (into {} (for [fault (keys plan/faults)] [(plan/end-of fault) fault]))
+        begin    (fn [test fault aim]
+                   (let [running (remove #{(:victim (:kill-host @active))} (:nodes test))
+                         primary (or (some :primary (vals @active)) (db/primary test running))
+                         victim  (choose test fault aim primary running)
+                         done    (merge {:victim victim, :primary primary}
+                                        (tolerantly #(on test victim (begin! test fault victim running))))]
+                     (swap! active assoc fault done)
+                     done))
+        end      (fn [test fault]
+                   (when-let [begun (@active fault)]
+                     (swap! active dissoc fault)
+                     (let [result (tolerantly #(on test (:victim begun) (end! test fault begun)))]
+                       (merge (select-keys begun [:victim]) (when (:error result) result)))))]
+    (reify nemesis/Nemesis
+      (setup! [this _] this)
+
+      (invoke! [_ test {:keys [f value] :as op}]
+        (assoc op :value (cond (plan/faults f)    (begin test f value)
+                               (ended-by f)       (end test (ended-by f))
+                               (= f :upgrade)      (tolerantly #(upgrade! test upgraded))
+                               (= f :await-writes) (tolerantly #(await-writes test))
+                               (= f :await-whole)  (await-whole test))))
+
+      (teardown! [_ test]
+        (run! (partial end test) (plan/ending-order (keys @active)))))))
+
+(defn- op
+  ([f] (op f nil))
+  ([f value] {:type :info, :f f, :value value}))
+
+(defn generator
+  "Rounds: some quiet seconds, the faults, their end, and the wait until a node accepts writes."
+  [{:keys [faults at-once aim quiet-time fault-time upgrade-from]}]
+  (for [round (if (seq faults) (plan/rounds faults at-once) (repeat []))]
+    [(gen/sleep quiet-time)
+     (when upgrade-from (op :upgrade))
+     (interpose (gen/sleep (rand 2))
+                (for [fault round] (op fault (or aim (rand-nth [:primary :primary :any])))))
+     (gen/sleep fault-time)
+     (map (comp op plan/end-of) (plan/ending-order round))
+     (op :await-writes)]))
+
+(defn final-generator [{:keys [faults upgrade-from nodes]}]
+  [(map (comp op plan/end-of) (plan/ending-order faults))
+   (when upgrade-from (repeat (count nodes) (op :upgrade)))
+   (op :await-whole)])
+
+(def plot
+  (for [[row color] {:kill "#E9A4A0", :freeze "#A0B1E9", :network "#E9DCA0", :disk "#C9A0E9", :operator "#A0E9B6"}
+        :let [faults (filter #(= row (plan/faults %)) (keys plan/faults))]]
+    {:name  (name row)
+     :color color
+     :start (set faults)
+     :stop  (set (map plan/end-of faults))
+     :fs    (when (= :operator row) #{:upgrade})}))
+
+(defn recovery
+  "Valid if the cluster was whole again at the end, and if each fault could be brought about. Only rmctl may refuse."
+  []
+  (reify checker/Checker
+    (check [_ _ history _]
+      (let [done    (filter (comp map? :value) (remove h/client-op? history))
+            end     (:value (last (filter #(= :await-whole (:f %)) done)))
+            errors  (filter (comp :error :value) done)
+            botched (remove (comp #{:switchover :member :await-writes} :f) errors)]
+        {:valid?  (cond (not (:whole? end)) false, (seq botched) :unknown, :else true)
+         :faults  (frequencies (filter plan/faults (map :f (remove (comp :error :value) done))))
+         :errors  (mapv #(select-keys % [:f :value]) errors)
+         :status  (some-> (:status end) str/split-lines)}))))

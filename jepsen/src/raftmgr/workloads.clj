@@ -1,0 +1,157 @@
+(ns raftmgr.workloads
+  "Each workload has a :schema, a function to :perform operations, and a :checker. Its generators are :mixed for the clients that
+  write, :read for the pinned readers, and :final for the last read. A read is one statement: a replaced primary may have
+  only a moment to answer it."
+  (:require [clojure.string :as str]
+            [jepsen.checker :as checker]
+            [jepsen.generator :as gen]
+            [jepsen.history :as h]
+            [jepsen.tests.bank :as bank]
+            [jepsen.tests.cycle.append :as append]
+            [jepsen.tests.cycle.wr :as wr]
+            [raftmgr.client :as client :refer [query]]))
+
+(defn- durable
+  "Jepsen's checker for sets, on the numbers that (written op) gives for each write, and (found op) for the final read."
+  [written found]
+  (reify checker/Checker
+    (check [_ test history options]
+      (let [as-set (fn [op]
+                     (let [same (select-keys op [:type :process :time])]
+                       (cond (not (:final? op)) (map #(assoc same :f :add, :value %) (written op))
+                             (h/ok? op)         [(assoc same :f :read, :value (found op))])))]
+        (-> (checker/check (checker/set) test (h/history (vec (mapcat as-set (h/client-ops history)))) options)
+            (dissoc :ok :recovered))))))
+
+(defn- strict? [options]
+  (= :strict-serializable (:model options)))
+
+;; --- transactions on keys, for Elle
+
+(def ^:private writes-per-key 32)
+
+(defn- read-keys [session decode reads]
+  (let [rows (into {} (query session "SELECT k, v FROM cells WHERE k = ANY (?)" (long-array (map second reads))))]
+    (mapv (fn [[_ k]] [:r k (some-> (rows k) decode)]) reads)))
+
+(defn- keyed
+  "upsert writes a value to a key. The pinned readers ask for the keys that were written last."
+  [elle-test upsert decode]
+  (let [highest (atom 0)
+        newest  (atom [0])
+        reads   (fn [ks] {:f :txn, :value (mapv (fn [k] [:r k nil]) ks)})]
+    {:schema  ["CREATE TABLE cells (k bigint PRIMARY KEY, v text NOT NULL)"]
+     :mixed   (:generator elle-test)
+     :read    #(reads @newest)
+     :final   #(reads (range (inc @highest)))
+     :checker (:checker elle-test)
+     :perform (fn [session {steps :value, :as op}]
+                (if-let [written (seq (for [[f k] steps, :when (not= :r f)] k))]
+                  (let [_    (swap! highest #(apply max % written))
+                        step (fn [[f k v :as step]]
+                               (if (= :r f)
+                                 (first (read-keys session decode [step]))
+                                 (do (query session upsert k (str v)) step)))
+                        done (client/transaction session op #(mapv step steps))]
+                    (swap! newest #(vec (take 3 (distinct (concat written %)))))
+                    done)
+                  (assoc op :type :ok, :value (read-keys session decode steps))))}))
+
+(defn- elle-options [options]
+  {:key-count 6, :max-txn-length 4, :max-writes-per-key writes-per-key, :consistency-models [(:model options)]})
+
+(defn list-append
+  "Elle sees a lost append only if somebody has read it. So the final read is also held against all acknowledged appends."
+  [options]
+  (let [number (fn [k v] (+ (* 1000 k) v))]
+    (-> (keyed (append/test (elle-options options))
+               "INSERT INTO cells VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v = cells.v || ',' || excluded.v"
+               #(mapv parse-long (str/split % #",")))
+        (update :checker
+                #(checker/compose
+                   {:elle    %
+                    :durable (durable (fn [op] (for [[f k v] (:value op), :when (= :append f)] (number k v)))
+                                      (fn [op] (for [[_ k vs] (:value op), v vs] (number k v))))})))))
+
+(defn registers [options]
+  (keyed (wr/test (assoc (elle-options options) :wfr-keys? true, :linearizable-keys? (strict? options)))
+         "INSERT INTO cells VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v = excluded.v"
+         parse-long))
+
+;; --- sets
+
+(defn- elements [options add-op add!]
+  (let [read {:f :read}]
+    {:schema  ["CREATE TABLE elements (v bigint PRIMARY KEY)"]
+     :mixed   (map #(assoc add-op :f :add, :value %) (range))
+     :read    (fn [] read)
+     :final   (fn [] read)
+     :checker (checker/compose {:reads   (checker/set-full {:linearizable? (strict? options)})
+                                :durable (durable #(when (= :add (:f %)) [(:value %)]) :value)})
+     :perform (fn [session op]
+                (case (:f op)
+                  :add  (assoc op :type (add! session (:value op)))
+                  :read (assoc op :type :ok, :value (mapv first (query session "SELECT v FROM elements ORDER BY v")))))}))
+
+(defn insert-only [options]
+  (elements options {} #(client/commit! %1 ["INSERT INTO elements VALUES (?)" %2])))
+
+(defn repetitions
+  "A client cancels a slow insert, as a driver's time limit does, and repeats it. A repetition that finds the row writes nothing,
+  and so waits for no standby."
+  [options]
+  (elements options {:tries 4} #(client/commit! %1 ["INSERT INTO elements VALUES (?) ON CONFLICT DO NOTHING" %2] 300)))
+
+;; --- the ledger
+
+(def ^:private accounts (vec (range 5)))
+(def ^:private opening-balance 20)
+
+(def ^:private balance
+  (str opening-balance " + (SELECT coalesce(sum(CASE a WHEN payee THEN amount ELSE -amount END), 0)"
+       " FROM ledger WHERE a IN (payer, payee))"))
+
+(defn- transfer! [session {{:keys [id from to amount]} :value, :as op}]
+  (let [covered? (atom false)
+        done     (client/transaction
+                   session op
+                   (fn []
+                     (when (<= amount (ffirst (query session (str "SELECT " balance " FROM (VALUES (?)) t (a)") from)))
+                       (query session "INSERT INTO ledger VALUES (?, ?, ?, ?)" id from to amount)
+                       (reset! covered? true))
+                     (:value op)))]
+    (if @covered? done (assoc done :type :fail, :error :not-covered))))
+
+(defn ledger
+  "Transfers are rows that are only ever inserted. No account may be overdrawn, and no acknowledged transfer may be lost."
+  [_]
+  {:schema  ["CREATE TABLE ledger (id bigint PRIMARY KEY, payer int, payee int, amount int)"]
+   :test    {:accounts accounts, :total-amount (* opening-balance (count accounts))}
+   :mixed   (for [id (range), :let [[from to] (shuffle accounts)]]
+              {:f :transfer, :value {:id id, :from from, :to to, :amount (inc (rand-int opening-balance))}})
+   :read    (fn [] {:f :read})
+   :final   (fn [] {:f :entries})
+   :checker (checker/compose {:bank    (bank/checker {:negative-balances? false})
+                              :durable (durable #(when (= :transfer (:f %)) [(:id (:value %))]) :value)})
+   :perform (fn [session op]
+              (case (:f op)
+                :transfer (transfer! session op)
+                :entries  (assoc op :type :ok, :value (mapv first (query session "SELECT id FROM ledger")))
+                :read     (let [sql (str "SELECT a, " balance " FROM unnest(?) a")]
+                            (assoc op :type :ok, :value (into {} (query session sql (long-array accounts)))))))})
+
+(def all
+  {:append list-append, :register registers, :set insert-only, :repeat repetitions, :ledger ledger})
+
+(defn generator
+  "The operations of all clients. The pinned readers are the last threads."
+  [workload seats rate]
+  (gen/reserve (count (remove #(= :pinned-reader (:route %)) seats))
+               (gen/stagger (/ rate) (:mixed workload))
+               (gen/each-thread (gen/stagger 0.25 (:read workload)))))
+
+(defn final-generator [workload]
+  (->> (fn [] (assoc ((:final workload)) :final? true))
+       gen/until-ok
+       (gen/on-threads #{0})
+       (gen/time-limit 60)))
