@@ -9,6 +9,9 @@
  * before it tries the new one. The mark of core/pooler.h is a short value of this setting. When clients are
  * served again, the operator's value comes back, and the settled mark moves to suspend_timeout, as one millisecond
  * more. PgBouncer 1.18 does not show whether it is paused: only the answers to PAUSE and RESUME tell.
+ *
+ * A KILL pauses its database, so it has a mark too: a third value. It counts as the mark of a pause, and whoever finds
+ * it also resumes each database that is paused.
  */
 #include "pg/pgbouncer.h"
 
@@ -19,12 +22,15 @@
 #include "pg/connections/conn.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/server_address.h"
+#include "pg/pgbouncer_databases.h"
 
 #define CONNECT_MS 2000
 #define ANSWER_MS 2000
-#define COMMANDS_MAX 8
+#define COMMANDS_MAX 16
 #define SETTLED "0.0625" /* seconds; no file has these values */
 #define PAUSING "0.03125"
+#define KILLING "0.015625"
+#define SET_KILLING "SET server_login_retry = '" KILLING "'"
 #define SET_SETTLED "SET server_login_retry = '" SETTLED "'"
 #define SET_PAUSING "SET server_login_retry = '" PAUSING "'"
 #define MARK_MS 1                         /* the last digit of suspend_timeout */
@@ -39,10 +45,15 @@ struct pgbouncer {
     void *context;
     char commands[COMMANDS_MAX][COMMAND_SIZE]; /* of the task that runs */
     uint32_t count, next;
+    char sent[COMMAND_SIZE];              /* one of them, or one for a database, which goes before them */
+    struct pgbouncer_databases databases; /* as the task has found them */
+    struct conninfo_facts primary;        /* to which the task leads */
     enum pooler_task task;
     char wanted[PATH_SIZE]; /* the configuration file that the task loads; "": none */
     bool trusts_mark;       /* a settled mark means that a pause is an operator's */
     bool awaits_pause;      /* the PAUSE of an earlier mark may still arrive */
+    bool awaits_kill;       /* that mark is a KILL's: a database may be paused, now or later */
+    bool killing;           /* server_login_retry is KILLING */
     bool resumed;
     bool shared;             /* so_reuseport, over TCP */
     bool hurried;            /* server_login_retry is SETTLED */
@@ -56,7 +67,7 @@ struct pgbouncer {
     bool closing;
 };
 
-static void pgbouncer_send(struct pgbouncer *bouncer);
+static bool pgbouncer_send(struct pgbouncer *bouncer);
 
 static void pgbouncer_free(struct pool *pool)
 {
@@ -78,6 +89,7 @@ static void pgbouncer_end(struct pgbouncer *bouncer)
         .resumed = bouncer->resumed,
     };
 
+    pgbouncer_databases_release(&bouncer->databases);
     if (!end.connected) {
         conn_drop(bouncer->conn);
         bouncer->conn = NULL;
@@ -86,11 +98,17 @@ static void pgbouncer_end(struct pgbouncer *bouncer)
     bouncer->ended(bouncer->context, &end);
 }
 
-/* PAUSE and RESUME fail if the PgBouncer is in that state already. */
+static bool pgbouncer_is_verb(const char *command, const char *verb)
+{
+    return strncmp(command, verb, strlen(verb)) == 0;
+}
+
+/* PAUSE and RESUME fail if the PgBouncer is in that state already. KILL fails during an operator's pause. */
 static bool pgbouncer_was_needless(const char *command, const char *problem)
 {
-    return (strcmp(command, "PAUSE") == 0 && strstr(problem, "already suspended/paused")) ||
-           (strcmp(command, "RESUME") == 0 && strstr(problem, "not paused"));
+    if (pgbouncer_is_verb(command, "PAUSE") || pgbouncer_is_verb(command, "KILL"))
+        return strstr(problem, "already suspended/paused") != NULL;
+    return pgbouncer_is_verb(command, "RESUME") && strstr(problem, "not paused");
 }
 
 /* "": it has no such setting. */
@@ -112,7 +130,8 @@ static void pgbouncer_read_config(struct pgbouncer *bouncer, const PGresult *row
         bouncer->address.target.hostaddr[0] && strcmp(pgbouncer_find_setting(rows, "so_reuseport"), "1") == 0;
     bouncer->suspend_ms = suspend[0] ? (int64_t)(strtod(suspend, NULL) * 1000 + 0.5) : -1;
     bouncer->hurried = strcmp(retry, SETTLED) == 0;
-    bouncer->mark = strcmp(retry, PAUSING) == 0                               ? POOLER_MARK_PAUSING
+    bouncer->killing = strcmp(retry, KILLING) == 0;
+    bouncer->mark = strcmp(retry, PAUSING) == 0 || bouncer->killing           ? POOLER_MARK_PAUSING
                     : bouncer->hurried || bouncer->suspend_ms % 10 == MARK_MS ? POOLER_MARK_SETTLED
                                                                               : POOLER_MARK_NONE;
     if (!bouncer->hurried && bouncer->mark != POOLER_MARK_PAUSING && !retry[strspn(retry, "0123456789.")])
@@ -125,13 +144,22 @@ static void pgbouncer_add(struct pgbouncer *bouncer, const char *command)
     (void)text_copy(bouncer->commands[bouncer->count++], COMMAND_SIZE, command);
 }
 
+static const char *pgbouncer_pausing_mark(const struct pgbouncer *bouncer)
+{
+    return bouncer->awaits_kill ? SET_KILLING : SET_PAUSING;
+}
+
 /* The commands that lead it to the primary. They depend on the mark that it has. */
 static void pgbouncer_plan_lead(struct pgbouncer *bouncer)
 {
     bool resumes = !bouncer->trusts_mark || bouncer->mark != POOLER_MARK_SETTLED;
-    const char *set_mark = resumes ? SET_PAUSING : SET_SETTLED;
+    const char *set_mark = resumes ? pgbouncer_pausing_mark(bouncer) : SET_SETTLED;
+    /* A release without marks would not end the pause of a KILL. */
+    bool may_kill = bouncer->trusts_mark && bouncer->wanted[0] && strcmp(bouncer->wanted, bouncer->config) != 0;
     char set[COMMAND_SIZE];
 
+    if (may_kill || bouncer->awaits_kill)
+        pgbouncer_add(bouncer, "SHOW DATABASES");
     if (bouncer->wanted[0]) {
         (void)text_copy(set, sizeof set, "SET conffile = '");
         for (const char *at = bouncer->wanted; *at; at++)
@@ -147,6 +175,10 @@ static void pgbouncer_plan_lead(struct pgbouncer *bouncer)
     pgbouncer_add(bouncer, set_mark);
     if (resumes)
         pgbouncer_add(bouncer, "RESUME");
+    if (may_kill) {
+        pgbouncer_add(bouncer, "SHOW DATABASES");
+        pgbouncer_add(bouncer, "SHOW SERVERS");
+    }
 }
 
 static void pgbouncer_plan_restore(struct pgbouncer *bouncer)
@@ -167,14 +199,39 @@ static void pgbouncer_plan_restore(struct pgbouncer *bouncer)
 static void pgbouncer_plan(struct pgbouncer *bouncer)
 {
     bouncer->awaits_pause = bouncer->mark == POOLER_MARK_PAUSING;
+    bouncer->awaits_kill = bouncer->killing;
     if (bouncer->task == POOLER_LEAD) {
         pgbouncer_plan_lead(bouncer);
     } else if (bouncer->task == POOLER_PAUSE) {
-        pgbouncer_add(bouncer, SET_PAUSING);
+        pgbouncer_add(bouncer, pgbouncer_pausing_mark(bouncer));
         pgbouncer_add(bouncer, "PAUSE");
     } else if (bouncer->task == POOLER_RESTORE && bouncer->hurried) {
         pgbouncer_plan_restore(bouncer);
     }
+}
+
+/* Returns false for a command that is not about the databases. */
+static bool pgbouncer_take_databases(struct pgbouncer *bouncer, const char *command, const PGresult *rows,
+                                     bool needless)
+{
+    if (strcmp(command, "SHOW DATABASES") == 0 && !bouncer->databases.at) {
+        pgbouncer_databases_read(&bouncer->databases, rows, bouncer->awaits_kill);
+    } else if (strcmp(command, "SHOW DATABASES") == 0) {
+        pgbouncer_databases_compare(&bouncer->databases, rows, &bouncer->primary);
+    } else if (strcmp(command, "SHOW SERVERS") == 0) {
+        /* If the task has not settled the mark by now, a pause may still arrive. */
+        bool settles = bouncer->mark == POOLER_MARK_SETTLED || bouncer->next < bouncer->count;
+        if (pgbouncer_databases_find_stuck(&bouncer->databases, rows)) {
+            pgbouncer_add(bouncer, SET_KILLING);
+            pgbouncer_add(bouncer, settles ? SET_SETTLED : pgbouncer_pausing_mark(bouncer));
+        }
+    } else if (pgbouncer_is_verb(command, "RESUME \"")) {
+        if (bouncer->awaits_kill && !needless)
+            bouncer->awaits_kill = bouncer->awaits_pause = false;
+    } else {
+        return pgbouncer_is_verb(command, "KILL");
+    }
+    return true;
 }
 
 /* Takes note of a command that was carried out, or was needless. */
@@ -182,6 +239,8 @@ static void pgbouncer_take(struct pgbouncer *bouncer, const char *command, const
 {
     bool resume = strcmp(command, "RESUME") == 0;
 
+    if (pgbouncer_take_databases(bouncer, command, rows, needless))
+        return;
     if (strcmp(command, "SHOW CONFIG") == 0) {
         pgbouncer_read_config(bouncer, rows);
         if (bouncer->next == 1)
@@ -189,8 +248,10 @@ static void pgbouncer_take(struct pgbouncer *bouncer, const char *command, const
         else if ((bouncer->hurried || bouncer->mark == POOLER_MARK_PAUSING) && !bouncer->problem[0])
             (void)text_print(bouncer->problem, sizeof bouncer->problem, "could not load %s: its log says why",
                              bouncer->config);
-    } else if (strcmp(command, SET_PAUSING) == 0 || strcmp(command, SET_SETTLED) == 0) {
-        bouncer->mark = strcmp(command, SET_PAUSING) == 0 ? POOLER_MARK_PAUSING : POOLER_MARK_SETTLED;
+    } else if (strcmp(command, SET_PAUSING) == 0 || strcmp(command, SET_SETTLED) == 0 ||
+               strcmp(command, SET_KILLING) == 0) {
+        bouncer->mark = strcmp(command, SET_SETTLED) == 0 ? POOLER_MARK_SETTLED : POOLER_MARK_PAUSING;
+        bouncer->killing = strcmp(command, SET_KILLING) == 0;
     } else if (resume && !needless) {
         bouncer->resumed = true;
         pgbouncer_add(bouncer, SET_SETTLED);
@@ -204,7 +265,7 @@ static void pgbouncer_take(struct pgbouncer *bouncer, const char *command, const
 static void pgbouncer_answered(void *ctx, const struct conn_answer *answer)
 {
     struct pgbouncer *bouncer = ctx;
-    const char *command = bouncer->commands[bouncer->next++];
+    const char *command = bouncer->sent;
     bool needless = pgbouncer_was_needless(command, answer->problem);
 
     if (!answer->problem[0] || needless)
@@ -212,18 +273,24 @@ static void pgbouncer_answered(void *ctx, const struct conn_answer *answer)
     else if (!bouncer->problem[0])
         (void)text_print(bouncer->problem, sizeof bouncer->problem, "%.*s: %s", (int)strcspn(command, " "), command,
                          answer->problem);
-    if (bouncer->next < bouncer->count && conn_is_idle(bouncer->conn))
-        pgbouncer_send(bouncer);
-    else
+    if (!conn_is_idle(bouncer->conn) || !pgbouncer_send(bouncer))
         pgbouncer_end(bouncer);
 }
 
-static void pgbouncer_send(struct pgbouncer *bouncer)
+/* Returns false if the task has no command left. */
+static bool pgbouncer_send(struct pgbouncer *bouncer)
 {
-    const char *command = bouncer->commands[bouncer->next];
+    char *command = bouncer->sent;
+
+    if (!pgbouncer_databases_next(&bouncer->databases, bouncer->killing, command, COMMAND_SIZE)) {
+        if (bouncer->next == bouncer->count)
+            return false;
+        (void)text_copy(command, COMMAND_SIZE, bouncer->commands[bouncer->next++]);
+    }
     bool as_pause = bouncer->task == POOLER_PAUSE && (strcmp(command, "PAUSE") == 0 || bouncer->pause_ms < ANSWER_MS);
 
     conn_query(bouncer->conn, command, as_pause ? bouncer->pause_ms : ANSWER_MS, pgbouncer_answered, bouncer);
+    return true;
 }
 
 static void pgbouncer_begin(struct pgbouncer *bouncer, enum pooler_task task)
@@ -234,11 +301,13 @@ static void pgbouncer_begin(struct pgbouncer *bouncer, enum pooler_task task)
     bouncer->problem[0] = bouncer->config[0] = '\0';
 }
 
-static void pgbouncer_run(struct pgbouncer *bouncer, enum pooler_task task, const char *first_command)
+static void pgbouncer_run(struct pgbouncer *bouncer, enum pooler_task task, const char *command)
 {
     pgbouncer_begin(bouncer, task);
-    pgbouncer_add(bouncer, first_command);
-    pgbouncer_send(bouncer);
+    if (task == POOLER_RESUME && bouncer->awaits_kill)
+        pgbouncer_add(bouncer, "SHOW DATABASES");
+    pgbouncer_add(bouncer, command);
+    (void)pgbouncer_send(bouncer);
 }
 
 void pgbouncer_check(struct pgbouncer *bouncer)
@@ -257,8 +326,10 @@ void pgbouncer_pause(struct pgbouncer *bouncer, int64_t timeout_ms)
     pgbouncer_run(bouncer, POOLER_PAUSE, "SHOW CONFIG");
 }
 
-void pgbouncer_lead(struct pgbouncer *bouncer, const char *config, bool trust_mark)
+void pgbouncer_lead(struct pgbouncer *bouncer, const char *config, const char *primary, bool trust_mark)
 {
+    if (conninfo_read(primary, &bouncer->primary, NULL) < 0)
+        bouncer->primary = (struct conninfo_facts){ 0 };
     (void)text_copy(bouncer->wanted, sizeof bouncer->wanted, config);
     bouncer->trusts_mark = trust_mark;
     pgbouncer_run(bouncer, POOLER_LEAD, "SHOW CONFIG");
@@ -358,6 +429,7 @@ void pgbouncer_close(struct pgbouncer *bouncer)
     if (!bouncer)
         return;
     server_address_end(&bouncer->address);
+    pgbouncer_databases_release(&bouncer->databases);
     bouncer->closing = true; /* from here on, the last thing to be closed frees it */
     if (bouncer->pool.alive == 0)
         free(bouncer);

@@ -133,6 +133,13 @@ static bool poolers_can_serve(const struct manager *manager, int64_t now_us)
            !node_acts(manager_snapshot(manager).node, ACT_CONFIGURE);
 }
 
+static const char *poolers_primary(const struct poolers *poolers)
+{
+    const struct member *member = cluster_member(manager_snapshot(poolers->manager).cluster, poolers->role.primary);
+
+    return member ? member->conninfo : "";
+}
+
 static void poolers_begin_task(struct poolers_entry *entry, enum pooler_task task, int64_t now_us)
 {
     const struct poolers *poolers = entry->owner;
@@ -152,7 +159,7 @@ static void poolers_begin_task(struct poolers_entry *entry, enum pooler_task tas
     else if (task == POOLER_RESUME)
         pgbouncer_resume(entry->bouncer, pooler_mark_is_stale(&entry->memory, now_us));
     else
-        pgbouncer_lead(entry->bouncer, poolers->role.config, poolers->role.all_mark);
+        pgbouncer_lead(entry->bouncer, poolers->role.config, poolers_primary(poolers), poolers->role.all_mark);
 }
 
 static void poolers_tell_problem(struct poolers *poolers)

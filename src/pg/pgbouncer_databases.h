@@ -1,0 +1,36 @@
+/*
+ * pgbouncer_databases.h - which databases of a PgBouncer still wait for a replaced primary, and the commands that free
+ * them.
+ *
+ * After a RELOAD, PgBouncer keeps a server connection until its transaction ends. A lost or frozen host never ends it.
+ * Only KILL does, and KILL also closes the idle clients of the database, and pauses it. So a database is killed only if
+ * the RELOAD has changed its server, and a connection to the former one is still in use. A RESUME follows each KILL.
+ */
+#ifndef RAFTMGR_PG_PGBOUNCER_DATABASES_H
+#define RAFTMGR_PG_PGBOUNCER_DATABASES_H
+
+#include <libpq-fe.h>
+
+#include "pg/connections/conninfo.h"
+
+struct pgbouncer_database;
+
+struct pgbouncer_databases {
+    struct pgbouncer_database *at;
+    size_t count;
+};
+
+/* Takes SHOW DATABASES from before the RELOAD. resume: the databases that are paused were killed by an earlier task. */
+void pgbouncer_databases_read(struct pgbouncer_databases *databases, const PGresult *rows, bool resume);
+/* Takes SHOW DATABASES from after the RELOAD. A database that led to the present primary before is spared. */
+void pgbouncer_databases_compare(struct pgbouncer_databases *databases, const PGresult *rows,
+                                 const struct conninfo_facts *primary);
+/* Takes SHOW SERVERS after that. Returns whether there is a database to kill. */
+bool pgbouncer_databases_find_stuck(struct pgbouncer_databases *databases, const PGresult *rows);
+
+/* The next KILL or RESUME; false if there is none. may_kill: the PgBouncer has the mark that a KILL needs. */
+bool pgbouncer_databases_next(struct pgbouncer_databases *databases, bool may_kill, char *ret_command, size_t size);
+
+void pgbouncer_databases_release(struct pgbouncer_databases *databases);
+
+#endif

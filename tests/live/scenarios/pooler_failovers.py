@@ -1,0 +1,104 @@
+"""PgBouncer's connections to a primary that has become silent."""
+
+import os
+
+from acks import longest_gap
+from cluster import pg_bindir
+from scenarios.poolers import LED_S, Pooler, switch_over
+from scenarios.routes import Application
+from shell import Failure, ms, now_us, wait_for, write_file
+from trial import scenario
+
+SLOW = {"failure_timeout": "2s", "lease_ttl": "4s"}
+KILLED = "my-app"  # a name that a command must quote
+KILL_MARK = "SET server_login_retry = '0.015625'"
+
+
+class ManyDatabases(Pooler):
+    """`app`, `quiet` and KILLED follow the primary. `reads` leads to the other node, and `fixed` always to the second."""
+
+    def start(self):
+        nodes = self.cluster.data_nodes
+        for node, other in (nodes, nodes[::-1]):
+            targets = {"app": node, "quiet": node, KILLED: node, "reads": other, "fixed": nodes[1]}
+            write_file(self.host.path(f"{node.name}.ini"), f"%include {self.config}\n[databases]\n" + "".join(
+                f"{name} = host={target.host.address} dbname=app\n" for name, target in targets.items()))
+        super().start()
+
+    def psql(self, database, *commands):
+        login = self.console if database == "pgbouncer" else self.conninfo
+        return [os.path.join(pg_bindir(), "psql"), "-XAtv", "ON_ERROR_STOP=1", f"{login} dbname='{database}'",
+                *(f"--command={command}" for command in commands)]
+
+    def by_hand(self, *commands):
+        return self.cluster.client.run(self.psql("pgbouncer", *commands)).stdout
+
+    def sleeper(self, database, node):
+        """A client in a long statement on this node."""
+        query = f"SELECT pg_sleep(600), {now_us()}"
+        process = self.cluster.client.start(self.psql(database, query), "sleeper.log")
+        wait_for(f"a statement by {database}", lambda: node.sql(f"SELECT 1 FROM pg_stat_activity WHERE query = '{query}'"), LED_S)
+        return process
+
+    def idler(self, database):
+        """A client between two transactions. It ends well if its connection still works once the file `go` exists."""
+        client = self.cluster.client
+        process = client.start(self.psql(database, "SELECT 'idle'", "\\! until [ -e go ]; do sleep 0.2; done", "SELECT 1"),
+                               f"{database}.log")
+        wait_for(f"a client of {database}", lambda: client.count_in("idle", f"{database}.log"), LED_S)
+        return process
+
+
+@scenario(fresh=True, root=True, program="pgbouncer", **SLOW)
+def pooled_silent_host(trial):
+    """a failover frees PgBouncer's clients of a frozen or lost host; it spares all others, and leaves no database paused"""
+    cluster, standby = trial.cluster, trial.standbys[0]
+    pooler = ManyDatabases(cluster)
+    application = Application(trial, "pooled").write_to(pooler.conninfo)
+    application.wait_acks(5)
+    stuck = pooler.sleeper(KILLED, trial.primary)
+    spared = [pooler.sleeper("reads", standby), pooler.sleeper("fixed", standby)]
+    idle = pooler.idler("quiet")
+
+    def follows(what):
+        trial.failover()
+        application.wait_acks(5, now_us(), 4)  # it would give up by itself after 8 s
+        gaps = [ms(longest_gap(client.rows(), trial.fault_us, now_us())[0]) for client in (trial.main, application)]
+        trial.note(f"{what}: {gaps[0]}, by PgBouncer {gaps[1]}")
+
+    trial.fault(trial.primary.host.freeze())
+    follows("frozen")
+    wait_for("the end of a statement on the frozen host", lambda: stuck.poll() is not None, 2)
+    cluster.client.run(pooler.psql(KILLED, "SELECT 1"), timeout_s=LED_S)
+    write_file(cluster.client.path("go"), "")
+    if idle.wait(LED_S) != 0 or any(process.poll() is not None for process in spared):
+        raise Failure("a client that did not wait for the frozen host has lost its connection")
+    trial.thawed_us = trial.primary.host.thaw()
+    trial.primary = cluster.wait_settled()
+
+    trial.fault(trial.primary.host.link(False))
+    follows("lost")
+    trial.heal()
+    trial.primary = cluster.wait_settled()
+    application.stop()
+    pooler.close()
+
+
+@scenario(fresh=True, root=True, program="pgbouncer", **SLOW)
+def pooled_half_kill(trial):
+    """a daemon that ends between KILL and RESUME leaves no database paused; an operator's pause of a database stays"""
+    pooler = ManyDatabases(trial.cluster)
+    trial.fault(now_us())
+    pooler.by_hand(KILL_MARK, "KILL app")
+    pooler.wait_led(trial.primary)
+    wait_for("the mark to go", lambda: "0.015625" not in pooler.by_hand("SHOW CONFIG"), LED_S, 0.3)
+
+    pooler.by_hand(KILL_MARK, "KILL app")
+    switch_over(trial.standbys[0])
+    pooler.wait_led(trial.standbys[0])
+
+    pooler.by_hand("PAUSE quiet")
+    switch_over(trial.primary)
+    pooler.wait_led(trial.primary)
+    pooler.by_hand("RESUME quiet")  # it fails if the database is not paused
+    pooler.close()
