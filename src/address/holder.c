@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "address/announce.h"
+#include "address/refusal.h"
 #include "address/server.h"
 #include "base/log.h"
 #include "core/node/address.h"
@@ -16,6 +17,7 @@
  * repeated, with growing pauses, for ever: the last pause also mends what a cut network has missed. */
 #define ANNOUNCE_FIRST_US (SECOND_US / 20)
 #define ANNOUNCE_LAST_US (5 * SECOND_US)
+#define REFUSE_US (10 * SECOND_US) /* longer than most changes of the primary take */
 
 void holder_order(struct holder *holder, int64_t until_us)
 {
@@ -27,25 +29,38 @@ void holder_order(struct holder *holder, int64_t until_us)
     holder->until_us = until_us;
 }
 
-static int holder_remove(const struct ip *ip, struct err *err)
+/* ret_refusal: gets a socket if the host had the address. It may be NULL. */
+static int holder_remove(const struct ip *ip, int *ret_refusal, struct err *err)
 {
     struct interface interface;
 
     int failed = interface_find(ip, &interface, err);
     if (failed || !interface.has_address)
         return failed;
+    if (ret_refusal && *ret_refusal <= 0)
+        *ret_refusal = refusal_open(&interface, ip);
     log_line(LOG_INFO, "address.removed", "address=%s", ip->text);
     return interface_take(&interface, ip, err);
 }
 
+static void holder_end_refusals(struct holder *holder)
+{
+    for (size_t i = 0; i < IP_LIST_MAX; i++) {
+        if (holder->refusals[i] > 0)
+            (void)close(holder->refusals[i]);
+        holder->refusals[i] = 0;
+    }
+}
+
 void holder_change(struct holder *holder, const struct ip_list *addresses)
 {
+    holder_end_refusals(holder);
     for (size_t i = 0; i < holder->addresses.count; i++) {
         bool stays = false;
         for (size_t j = 0; j < addresses->count; j++)
             stays = stays || memcmp(&holder->addresses.at[i], &addresses->at[j], sizeof addresses->at[j]) == 0;
         if (!stays)
-            (void)holder_remove(&holder->addresses.at[i], NULL); /* or the kernel does it */
+            (void)holder_remove(&holder->addresses.at[i], NULL, NULL); /* or the kernel does it */
     }
     holder->addresses = *addresses;
     holder->look_at_us = 0;
@@ -95,8 +110,12 @@ static void holder_look(struct holder *holder, bool wanted, int64_t now_us)
         holder->announce_at_us = holder->announce_pause_us = 0; /* the address may be left from before */
     for (size_t i = 0; i < holder->addresses.count; i++) {
         const struct ip *ip = &holder->addresses.at[i];
-        (void)(wanted ? holder_keep(holder, ip, now_us, &problem) : holder_remove(ip, &problem));
+        (void)(wanted ? holder_keep(holder, ip, now_us, &problem) : holder_remove(ip, &holder->refusals[i], &problem));
     }
+    if (holder->held)
+        holder->refuse_until_us = now_us + REFUSE_US;
+    if (wanted || problem.text[0] || now_us >= holder->refuse_until_us)
+        holder_end_refusals(holder);
     holder->held = wanted && !problem.text[0];
     for (size_t i = 0; i < holder->addresses.count && !problem.text[0]; i++)
         (void)server_check_listening(holder->data_directory, &holder->addresses.at[i], &problem);
@@ -123,5 +142,8 @@ int64_t holder_turn(struct holder *holder, int64_t now_us)
     bool wanted = holder_wants(holder, now_us);
     if (now_us >= holder->look_at_us)
         holder_look(holder, wanted, now_us);
+    for (size_t i = 0; i < holder->addresses.count; i++)
+        if (holder->refusals[i] > 0)
+            refusal_answer(holder->refusals[i], &holder->addresses.at[i]);
     return wanted && holder->until_us < holder->look_at_us ? holder->until_us : holder->look_at_us;
 }

@@ -18,6 +18,8 @@ struct holder {
     bool held;          /* the host has all of them */
     int64_t look_at_us; /* the next look at the interfaces */
     int64_t announce_at_us, announce_pause_us;
+    int refusals[IP_LIST_MAX]; /* a socket for each address that was just removed (refusal.h); otherwise 0 */
+    int64_t refuse_until_us;
     struct err problem; /* of the last look; its text is empty if there is none */
 };
 
@@ -25,7 +27,8 @@ struct holder {
 void holder_order(struct holder *holder, int64_t until_us);
 /* Gives up the addresses that are not in the new list. */
 void holder_change(struct holder *holder, const struct ip_list *addresses);
-/* Does what is due. Returns when to call again at the latest. `postmaster` becomes readable when a call is due, too. */
+/* Does what is due. Returns when to call again at the latest. A call is also due when `postmaster` or one of
+ * `refusals` becomes readable. */
 int64_t holder_turn(struct holder *holder, int64_t now_us);
 
 #endif

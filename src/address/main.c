@@ -110,8 +110,12 @@ static void serve(int fd, const char *path)
     while (holder.addresses.count > 0) {
         int64_t now_us = clock_boot_us();
         int64_t wait_ms = (holder_turn(&holder, now_us) - now_us) / 1000 + 1;
-        struct pollfd watched[] = { { .fd = fd, .events = POLLIN }, { .fd = holder.postmaster, .events = POLLIN } };
+        struct pollfd watched[2 + IP_LIST_MAX] = { { .fd = fd, .events = POLLIN },
+                                                   { .fd = holder.postmaster, .events = POLLIN } };
 
+        for (size_t i = 0; i < IP_LIST_MAX; i++)
+            watched[2 + i] =
+                (struct pollfd){ .fd = holder.refusals[i] > 0 ? holder.refusals[i] : -1, .events = POLLIN };
         if (poll(watched, ARRAY_LEN(watched), wait_ms < SLEEP_MAX_MS ? (int)wait_ms : SLEEP_MAX_MS) > 0)
             take_order(fd, path);
     }
