@@ -3,7 +3,7 @@
 import json
 
 from cluster import Node
-from peers.contender import FOUND_S, Contender, package_version
+from peers.contender import Contender, package_version
 from place import Host
 from shell import wait_for
 
@@ -32,7 +32,7 @@ class AutoFailover(Contender):
     def create(self, host: Host, *words: str) -> None:
         """Without --hostname it would look for its address by a route to the internet."""
         host.run(self.command(host, "create", *words, "--hostname", host.address, "--pgport", "5432",
-                              "--pgctl", self.pg("pg_ctl"), "--auth", "trust", "--no-ssl"), timeout_s=FOUND_S)
+                              "--pgctl", self.pg("pg_ctl"), "--auth", "trust", "--no-ssl"), timeout_s=self.found_s)
 
     def start(self, host: Host) -> None:
         host.start(self.command(host, "run"), "pg_autoctl.log")
@@ -49,7 +49,7 @@ class AutoFailover(Contender):
             file.writelines(f"pgautofailover.{name} = {value}\n" for name, value in MONITOR_TUNED.items() if self.tuned)
         self.start(self.monitor)
         url = f"postgres://autoctl_node@{self.monitor.address}:5432/pg_auto_failover"
-        wait_for("the monitor", lambda: self.monitor.run([self.pg("pg_isready"), "-d", url]), FOUND_S, 0.2)
+        wait_for("the monitor", lambda: self.monitor.run([self.pg("pg_isready"), "-d", url]), self.found_s, 0.2)
         self.database.copy_to(self.nodes[0])
         for node in self.nodes:
             self.create(node.host, "postgres", "--name", node.name, "--monitor", url, "--dbname", "app", "--username", "postgres",

@@ -10,7 +10,6 @@ from scenarios.routes import HAPROXY
 from shell import Failure, run, wait_for, write_file
 
 NODES = 3
-FOUND_S = 600
 # What `rmctl dsn` prints with default settings. The peers' clients get the same.
 TIMEOUTS = "connect_timeout=2 keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=1000"
 # A client that knows one address, and nothing of the cluster.
@@ -33,6 +32,7 @@ class Contender(ABC):
         self.tuned = tuned
         self.cluster = Cluster(place, build, data=NODES, witnesses=0)
         self.nodes: list[Node] = self.cluster.nodes
+        self.found_s = 45 + 2 * database.scale  # for each step of the founding
         self.serial = 0  # of the next writer
         for node in self.nodes:
             self.furnish(node.host)

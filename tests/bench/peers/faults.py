@@ -124,7 +124,8 @@ class Trial:
             repaired_us = given_up_us
         self.repair()
         whole = happens(lambda: self.contender.is_redundant(self.probes.primary()), self.caps.redundancy, 0.25)
-        result.redundancy = Time((now_us() - repaired_us) / 1e6, not whole or not has_primary)
+        if has_primary:
+            result.redundancy = Time((now_us() - repaired_us) / 1e6, not whole)
         if has_primary and self.fault not in HOST_FAULTS:
             happens(self.all_served, self.caps.route)
             given_up_us = now_us()

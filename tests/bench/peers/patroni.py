@@ -3,7 +3,7 @@
 import json
 
 from cluster import Node
-from peers.contender import FOUND_S, Contender, package_version
+from peers.contender import Contender, package_version
 from scenarios.routes import HAPROXY, HTTP_PORT
 from shell import wait_for
 
@@ -62,8 +62,8 @@ class Patroni(Contender):
     def start_patroni(node: Node) -> None:
         node.host.start(["patroni", node.host.path("patroni.yml")], "patroni.log")
 
-    def ask(self, node: Node, path: str) -> str:
-        url = f"http://{node.host.address}:{HTTP_PORT}{path}"
+    def ask(self, node: Node, path: str, port: int = HTTP_PORT) -> str:
+        url = f"http://{node.host.address}:{port}{path}"
         return self.cluster.client.run(["curl", "-sSf", "-m", "5", url]).stdout
 
     def found(self) -> None:
@@ -72,8 +72,10 @@ class Patroni(Contender):
             self.configure(node)
             self.start_etcd(node)
         self.database.copy_to(first)
+        wait_for("etcd's members to agree on a version, without which Patroni ends", lambda: all(
+            "not_decided" not in self.ask(node, "/version", ETCD_PORT) for node in self.nodes), self.found_s, 0.2)
         self.start_patroni(first)
-        wait_for("Patroni to lead", lambda: self.ask(first, "/primary"), FOUND_S, 0.3)
+        wait_for("Patroni to lead", lambda: self.ask(first, "/primary"), self.found_s, 0.3)
         for node in self.nodes[1:]:
             self.start_patroni(node)
 

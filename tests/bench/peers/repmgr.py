@@ -5,13 +5,12 @@ import shlex
 from subprocess import Popen
 
 from cluster import Node, repmgr_client
-from peers.contender import FOUND_S, Contender, package_version
+from peers.contender import Contender, package_version
 
 SSHD = "/usr/sbin/sshd"
 SSH_PORT = 2222
 # Its manual sets no limits. These are the least whole numbers with which it still tries again.
-TUNED = {"monitor_interval_secs": 1, "reconnect_attempts": 1, "reconnect_interval": 1, "async_query_timeout": 1,
-         "connection_check_type": "query"}
+TUNED = {"monitor_interval_secs": 1, "reconnect_attempts": 1, "reconnect_interval": 1}
 TUNED_CONNINFO = " keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=1000"
 
 
@@ -69,7 +68,7 @@ class Repmgr(Contender):
             self.boot(node)
             if node is not first:
                 node.host.run(self.command(node, "-d", first.conninfo, "standby", "clone", "--fast-checkpoint"),
-                              timeout_s=FOUND_S)
+                              timeout_s=self.found_s)
             self.cluster.start_plain(node)
             node.host.run(self.command(node, "primary" if node is first else "standby", "register"))
         self.daemons = {node: node.host.start(self.daemon(node), "repmgrd.log") for node in self.nodes}

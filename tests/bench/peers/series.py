@@ -6,7 +6,7 @@ import time
 from dataclasses import dataclass
 
 from cluster import Node, server_version
-from peers.contender import FOUND_S, Contender
+from peers.contender import Contender
 from peers.database import Database
 from peers.faults import Caps, Trial
 from peers.results import Result
@@ -47,9 +47,10 @@ class Series:
         self.place = Namespaces("raftmgr-peers")
         self.contender = self.entry.kind(self.place, self.entry.build, self.database, self.entry.tuned)
         self.contender.found()
-        primary = self.contender.wait_ready(FOUND_S)
+        primary = self.contender.wait_ready(self.contender.found_s)
         self.routes = self.contender.open_routes()
-        run(["sync", "-f", self.place.directory], timeout_s=FOUND_S)  # the copies must not slow the first trial down
+        # The copies must not slow the first trial down.
+        run(["sync", "-f", self.place.directory], timeout_s=self.contender.found_s)
         return primary
 
     def play(self, result: Result) -> None:
@@ -62,7 +63,7 @@ class Series:
             Trial(self.contender, self.routes, primary, result.fault, self.caps).measure(result)
         except Failure as failure:
             result.problem = " ".join(str(failure).split())[-400:]
-        if result.problem or result.redundancy.capped:
+        if result.problem or not result.redundancy or result.redundancy.capped:
             self.close()
         result.took_s = time.monotonic() - began
 
