@@ -14,6 +14,7 @@ NODES = 3
 TIMEOUTS = "connect_timeout=2 keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=1000"
 # A client that knows one address, and nothing of the cluster.
 PLAIN = "user=writer dbname=app target_session_attrs=any"
+BEHIND = "SELECT bool_or(pg_current_wal_lsn() - replay_lsn > 1048576) FROM pg_stat_replication"
 
 
 def package_version(package: str) -> str:
@@ -107,6 +108,8 @@ class Contender(ABC):
                 raise Failure(f"writable are {[node.name for node in writable]}")
             if not self.is_redundant(writable[0]):
                 raise Failure("a standby is missing, or none is synchronous")
+            if writable[0].value(BEHIND) != "f":
+                raise Failure("a standby still replays the last trial")
             if not self.is_ready(writable[0]):
                 raise Failure("the manager is not ready")
             return writable[0]

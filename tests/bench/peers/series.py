@@ -40,7 +40,7 @@ class Series:
         """Returns its primary."""
         if self.contender:
             try:
-                return self.contender.wait_ready(self.caps.outage)
+                return self.contender.wait_ready(self.caps.redundancy)
             except Failure as failure:
                 print(f"  founding a new cluster: {failure}", file=sys.stderr, flush=True)
                 self.close()
