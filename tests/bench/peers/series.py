@@ -1,9 +1,11 @@
 """All trials of one contender under one load. They share a cluster for as long as it becomes whole again."""
 
 import os
+import shutil
 import sys
 import time
 from dataclasses import dataclass
+from pathlib import Path
 
 from cluster import Node, server_version
 from peers.contender import Contender
@@ -27,10 +29,12 @@ def machine() -> str:
 
 
 class Series:
-    def __init__(self, entry: Entry, database: Database, caps: Caps, keep: bool) -> None:
+    def __init__(self, entry: Entry, database: Database, caps: Caps, logs: str, keep: bool) -> None:
+        """logs: the directory that gets the logs of each cluster."""
         self.entry = entry
         self.database = database
         self.caps = caps
+        self.logs = logs
         self.keep = keep
         self.place: Namespaces | None = None
         self.contender: Contender | None = None
@@ -67,8 +71,16 @@ class Series:
             self.close()
         result.took_s = time.monotonic() - began
 
+    def save_logs(self) -> None:
+        top = Path(self.place.directory)
+        for path in [*top.glob("*/*.log"), *top.glob("*/log/*.log")]:
+            copy = Path(self.logs, self.place.prefix, path.relative_to(top))
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(path, copy)
+
     def close(self) -> None:
         if self.place:
+            self.save_logs()
             self.place.close(self.keep)
             if self.keep:
                 print(f"  kept {self.place.directory}", file=sys.stderr, flush=True)
