@@ -73,8 +73,6 @@ BASE := $(call objects,base) $(REPORTS)
 CORE := $(call objects,core)
 CONSENSUS := $(call objects,consensus)
 NET := $(call objects,net)
-# With these, the check of a configuration loads certificates and tries addresses.
-NET_CHECKS := $(addprefix $(BUILD)/obj/net/,tls.o certificate.o address.o)
 PG := $(call objects,pg)
 MEMBER := $(call objects,member)
 SHELL_PARTS := $(call objects,control) $(call objects,view) $(call objects,http)
@@ -164,7 +162,7 @@ $(BUILD)/bin/raftmgrd: $(DAEMON_MAIN) $(DAEMON) $(SHELL_PARTS) $(MEMBER) $(PG) $
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIBS_ALL)
 
-$(BUILD)/bin/rmctl: $(CLI_MAIN) $(CLI) $(PG) $(NET_CHECKS) $(GUARD) $(CORE) $(BASE)
+$(BUILD)/bin/rmctl: $(CLI_MAIN) $(CLI) $(PG) $(NET) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $(@D)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIB_UV) $(LIB_PQ) $(LIB_JSON) $(LIB_TLS)
@@ -312,7 +310,7 @@ $(SIM_BIN): $(SIM_OBJECTS)
 helpers: $(HELPERS)
 
 define helper_rule
-$(BUILD)/bin/$(basename $(notdir $(1))): $(patsubst tests/%.c,$(BUILD)/test/%.o,$(1)) $(PG) $(NET_CHECKS) $(GUARD) $(CORE) $(BASE)
+$(BUILD)/bin/$(basename $(notdir $(1))): $(patsubst tests/%.c,$(BUILD)/test/%.o,$(1)) $(PG) $(NET) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $$(@D)
 	$$(call says,LD)
 	$$(Q)$$(CC) $$(LDFLAGS_ALL) -o $$@ $$^ $$(LIB_PQ) $$(LIB_JSON) $$(LIB_UV) $$(LIB_TLS)

@@ -2,7 +2,7 @@
  * clock.h - the only file that reads a clock.
  *
  * Every interval of the protocol is measured on CLOCK_BOOTTIME, which continues while the host is suspended
- * (clock_gettime(2)). The wall clock is only for output to people. No decision depends on it.
+ * (clock_gettime(2)). The wall clock is for output to people, and for the ends of invitations and certificates.
  */
 #ifndef RAFTMGR_CLOCK_H
 #define RAFTMGR_CLOCK_H

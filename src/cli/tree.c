@@ -68,7 +68,8 @@ static const struct command standby_commands[] = {
           "data directory under another name. Run this command as the owner of the data directory.",
       .run = run_standby_clone },
     { .name = "register",
-      .takes = TAKES_CONFIG | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(WAIT_START) | TAKES(UPSTREAM_ID),
+      .takes = TAKES_CONFIG | TAKES(JOIN) | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(WAIT_START) |
+               TAKES(UPSTREAM_ID),
       .unneeded = TAKES(REPLUSER) | TAKES(WAIT_SYNC) | A_CONNECTION,
       .brief = "let this node vote and become primary",
       .more =
@@ -168,7 +169,7 @@ static const struct command daemon_commands[] = {
 
 static const struct command witness_commands[] = {
     { .name = "register",
-      .takes = TAKES_CONFIG | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = TAKES_CONFIG | TAKES(JOIN) | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .unneeded = TAKES(SUPERUSER) | A_CONNECTION,
       .brief = "let this witness vote",
       .more =
@@ -188,13 +189,28 @@ static const struct command witness_commands[] = {
 
 static const struct command member_commands[] = {
     { .name = "invite",
-      .takes = TAKES(CONFIG_FILE),
+      .takes = TAKES(CONFIG_FILE) | TAKES(EXPIRES) | TAKES(ONCE) | TAKES(WITNESS) | TAKES(REPLACE),
       .brief = "print what a new host needs to join the cluster",
-      .more =
-          "It is one line, for \"rmctl init --join\". It contains the cluster's secret and the password of the role "
-          "repmgr:\n"
-          "keep it secret.",
+      .more = "It is one line, for \"rmctl init --join\": keep it secret. With any of these options it ends, by "
+              "default after 1h.\n"
+              "Without them it never ends, and contains the cluster's secret and the password of the role repmgr.",
       .run = run_member_invite },
+    { .name = "withdraw",
+      .args = "[INVITATION]",
+      .args_max = 1,
+      .takes = TAKES_CONFIG | TAKES(ALL),
+      .brief = "end an invitation now",
+      .more = "\"rmctl member keys\" lists the invitations. Nodes that have joined stay members.",
+      .run = run_member_withdraw },
+    { .name = "keys",
+      .takes = TAKES_CONFIG,
+      .brief = "list the keys of the members, and the invitations",
+      .run = run_member_keys },
+    { .name = "new-key",
+      .takes = TAKES_CONFIG,
+      .brief = "give this node a new key, and revoke its former one",
+      .more = "The cluster goes on meanwhile. A member that is down accepts the new key when it returns.",
+      .run = run_member_new_key },
     { .name = "remove",
       .args = "NODE",
       .args_min = 1,
@@ -393,6 +409,15 @@ static const struct command secret_commands[] = {
           "Without FILE, it uses secret_file of raftmgr.conf. Copy the file to every node. It must have mode 0600 and\n"
           "belong to the user of raftmgrd.",
       .run = run_secret_create },
+    { .name = "rotate",
+      .args = "[FILE]",
+      .args_max = 1,
+      .takes = TAKES(CONFIG_FILE),
+      .brief = "give the cluster a new secret; the former one admits no node any more",
+      .more =
+          "It makes the secret in secret_file of this host, or takes the one in FILE. The members use their own keys,\n"
+          "so no other host has to change.",
+      .run = run_secret_rotate },
     END,
 };
 
@@ -435,7 +460,9 @@ static const struct command top_commands[] = {
     { .name = "standby", .brief = "add or remove a PostgreSQL node", .children = standby_commands },
     { .name = "witness", .brief = "add or remove a witness", .children = witness_commands },
     { .name = "node", .brief = "show, check and restart this node", .children = node_commands },
-    { .name = "member", .brief = "remove a node, or change its settings", .children = member_commands },
+    { .name = "member",
+      .brief = "invite or remove a node, change its settings or its key",
+      .children = member_commands },
     { .name = "cluster", .brief = "show nodes and events like repmgr", .children = cluster_commands },
     { .name = "dsn",
       .takes = TAKES(CONFIG_FILE) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(JDBC),
@@ -516,7 +543,7 @@ static const struct command top_commands[] = {
       .run = run_init },
     { .name = "config", .brief = "show and change settings", .children = config_commands },
     { .name = "hba", .brief = "keep rules of pg_hba.conf on all nodes", .children = hba_commands },
-    { .name = "secret", .brief = "make the cluster's secret", .children = secret_commands },
+    { .name = "secret", .brief = "make and change the cluster's secret", .children = secret_commands },
     { .name = "debug", .brief = "commands for developers", .hidden = true, .children = debug_commands },
     END,
 };

@@ -32,6 +32,8 @@ struct control {
     int (*found)(void *ctx, struct err *err);
     /* Asks the members of `join` to admit this node again, even if they know it already. */
     void (*join_by_force)(void *ctx);
+    /* Makes a new key for this node, unless its present one is still on its way into the log, which has `recorded`. */
+    int (*renew_key)(void *ctx, const struct key *recorded, struct key *ret_key, struct err *err);
     /* Begins the cluster anew on this node alone (R18). The daemon executes itself again after the answer. */
     int (*begin_anew)(void *ctx, struct err *err);
     /* Writes the repmgr schema again, soon. */

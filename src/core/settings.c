@@ -142,6 +142,11 @@ bool settings_read_size(const char *text, uint64_t *ret_bytes)
     return number_with_unit(text, UNITS_OF(size_units), 1, ret_bytes);
 }
 
+bool settings_read_duration(const char *text, uint64_t *ret_ms)
+{
+    return number_with_unit(text, UNITS_OF(time_units), 0, ret_ms);
+}
+
 static void number_text(uint64_t value, const struct unit *units, size_t count, char *text, size_t size)
 {
     size_t i = 0;

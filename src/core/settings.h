@@ -181,6 +181,8 @@ enum repmgr_meaning settings_repmgr_meaning(const char *name, const char *value,
 
 /* Reads a number of bytes, such as "1048576" or "10MB". */
 bool settings_read_size(const char *text, uint64_t *ret_bytes);
+/* Reads a time with its unit, such as "90min". */
+bool settings_read_duration(const char *text, uint64_t *ret_ms);
 
 /* Reads "host", "host:port" or "[v6]:port", and writes it with a port. False: it is none
  * of these, or it does not fit. */

@@ -197,6 +197,9 @@ static int check_traffic(const struct settings *settings, struct err *err)
         return err_set(err, ERR_CONFIG,
                        "neither secret_file nor certificates are set: make a secret with 'rmctl secret create FILE', "
                        "copy it to every node and set secret_file");
+    if (settings->tls_crl_file[0] && !certificates)
+        return err_set(err, ERR_CONFIG,
+                       "tls_crl_file revokes certificates, and this node has a secret: remove the setting");
     if (certificates && certificates < 3)
         return err_set(err, ERR_CONFIG,
                        "certificates need all three settings: tls_cert_file, tls_key_file and tls_ca_file");

@@ -45,10 +45,21 @@ static void control_join_by_force(void *ctx)
 
     /* The place of a removed node is free. If another host has taken it, the operator has to say so once more. */
     bool force = !daemon->identity.removed || daemon->join.started;
-    if (daemon->identity.removed && identity_forget_log(&daemon->identity, &err) < 0)
+    if ((daemon->identity.removed && identity_forget_log(&daemon->identity, &err) < 0) ||
+        keys_renew_for_join(&daemon->keys, &err) < 0)
         join_refuse(&daemon->join, err.text);
     else
         join_start(&daemon->join, force);
+}
+
+static int control_renew_key(void *ctx, const struct key *recorded, struct key *ret_key, struct err *err)
+{
+    struct daemon *daemon = ctx;
+    int failed = key_is(recorded, &daemon->keys.key) ? keys_renew(&daemon->keys, err) : 0;
+
+    *ret_key = daemon->keys.key;
+    daemon_wake(daemon);
+    return failed;
 }
 
 static int control_begin_anew(void *ctx, struct err *err)
@@ -95,6 +106,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .try_parameter = control_try_parameter,
         .found = control_found,
         .join_by_force = control_join_by_force,
+        .renew_key = control_renew_key,
         .begin_anew = control_begin_anew,
         .write_schema = control_write_schema,
         .schema_written = control_schema_written,

@@ -145,6 +145,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         if (daemon->flush_wanted)
             consensus_flush(daemon->consensus);
         daemon->flush_wanted = false;
+        keys_turn(&daemon->keys, now_us);
         live_keep_peers(daemon);
         note_policy(daemon);
         end_detach(daemon);
@@ -248,6 +249,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
         failed = open_consensus(daemon, err);
     if (failed)
         return failed;
+    keys_begin(&daemon->keys, &daemon->logged);
     if (daemon->seen.state != PG_UNKNOWN)
         manager_pg_status(daemon->manager, &daemon->seen, clock_boot_us());
     daemon_wake(daemon);
@@ -327,7 +329,10 @@ void daemon_connect(struct daemon *daemon)
     daemon->founding =
         (struct founding){ .identity = &daemon->identity, .manager = daemon->manager, .pg_status = &daemon->seen };
     daemon->addresses.directory = daemon->settings.state_directory;
+    daemon->keys = (struct keys){ .identity = &daemon->identity, .manager = daemon->manager, .net = &daemon->net };
     daemon->admission = (struct admission){ .identity = &daemon->identity,
+                                            .keys = &daemon->keys,
+                                            .refusals = &daemon->refusals,
                                             .manager = daemon->manager,
                                             .consensus = &daemon->consensus };
     daemon->address_keeper = (struct address_keeper){ .settings = &daemon->settings, .manager = daemon->manager };
@@ -337,6 +342,7 @@ void daemon_connect(struct daemon *daemon)
         .loop = &daemon->loop,
         .net = &daemon->net,
         .identity = &daemon->identity,
+        .keys = &daemon->keys,
         .pg_status = &daemon->seen,
         .crank = &daemon->crank,
         .admitted = take_admission,
@@ -378,6 +384,7 @@ int daemon_open(struct daemon *daemon, struct err *err)
         .cert_file = settings->tls_cert_file[0] ? settings->tls_cert_file : NULL,
         .key_file = settings->tls_key_file[0] ? settings->tls_key_file : NULL,
         .ca_file = settings->tls_ca_file[0] ? settings->tls_ca_file : NULL,
+        .crl_file = settings->tls_crl_file[0] ? settings->tls_crl_file : NULL,
     };
 
     uv_prepare_init(&daemon->loop, &daemon->prepare);
@@ -398,6 +405,8 @@ int daemon_open(struct daemon *daemon, struct err *err)
     }
     if (!failed)
         failed = net_open(&daemon->net, &daemon->loop, &net, &callbacks, err);
+    if (!failed)
+        failed = keys_open(&daemon->keys, err);
     if (!failed)
         addresses_recall(&daemon->addresses, daemon->net);
     if (!failed && settings->node_kind == NODE_DATA)

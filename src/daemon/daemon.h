@@ -32,6 +32,7 @@
 #include "daemon/membership/founding.h"
 #include "daemon/membership/identity.h"
 #include "daemon/membership/join.h"
+#include "daemon/membership/keys.h"
 #include "daemon/membership/older_peers.h"
 #include "member/manager.h"
 #include "net/net.h"
@@ -44,6 +45,7 @@ struct daemon {
     struct settings settings;
     struct identity identity;
     struct net *net;
+    struct keys keys;
     struct certificate_keeper certificate_keeper;
     struct consensus *consensus; /* NULL until founded or admitted */
     struct pg *pg;               /* NULL on a witness */
@@ -115,7 +117,7 @@ void daemon_stop(struct daemon *daemon);
 /* Opens everything that a member has: consensus, manager. identity must be complete. */
 int daemon_become_member(struct daemon *daemon, struct err *err);
 
-/* ports_live.c: the ports of the manager over net, consensus, pg and guard. */
+/* ports_live.c and peers_live.c: the ports of the manager over net, consensus, pg and guard. */
 struct ports live_ports(struct daemon *daemon);
 struct net_callbacks live_net_callbacks(struct daemon *daemon);
 struct consensus_callbacks live_consensus_callbacks(struct daemon *daemon);

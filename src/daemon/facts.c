@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 
 void daemon_facts(const struct daemon *daemon, int64_t now_us, struct status_facts *ret_facts)
 {
@@ -28,6 +29,9 @@ void daemon_facts(const struct daemon *daemon, int64_t now_us, struct status_fac
         ret_facts->applied_index = raft.applied_index;
         (void)text_copy(ret_facts->raft_text, sizeof ret_facts->raft_text, raft.problem);
     }
+    if (!ret_facts->raft_text[0] && daemon->net && net_distrust(daemon->net)[0])
+        (void)text_print(ret_facts->raft_text, sizeof ret_facts->raft_text, "the other members to accept this node: %s",
+                         net_distrust(daemon->net));
     if (!ret_facts->raft_text[0] && daemon->net && net_is_refused(daemon->net))
         (void)text_copy(ret_facts->raft_text, sizeof ret_facts->raft_text,
                         "connections to the other members: they fail, most likely because this node has another "

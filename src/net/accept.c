@@ -8,6 +8,7 @@
 #include "net/address.h"
 #include "net/hello.h"
 #include "net/private.h"
+#include "net/proof.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -37,7 +38,9 @@ static void accept_send_answer(struct conn *conn, enum hello_answer answer, cons
 {
     AUTO(buf) frame;
 
-    buf_init(&frame, HELLO_BYTES_MAX);
+    buf_init(&frame, PROOF_BYTES_MAX + HELLO_BYTES_MAX);
+    /* The chain names the cluster, which a stranger need not learn. */
+    proof_append(conn, answer == HELLO_WELCOME || conn->hello.cluster_id == conn->net->self.cluster_id, &frame);
     hello_answer_encode(&frame, answer, reason);
     assert(!frame.failed);
     conn_send_frame(conn, frame.bytes, frame.length);
@@ -50,26 +53,53 @@ static bool accept_expels(const struct net *net, const struct net_hello *hello)
     return net->callbacks.expels && net->callbacks.expels(net->callbacks.ctx, hello);
 }
 
+/* Judges the hello, and sends the answer. True: the connection is welcome. */
+static bool accept_answer_hello(struct conn *conn, uint64_t wanted_id)
+{
+    struct net_hello *hello = &conn->hello;
+    char reason[NET_REASON_MAX];
+    char doubt[NET_REASON_MAX];
+    bool believed =
+        (hello->kind == NET_REQUEST || hello->raft_id != 0) && proof_holds(conn, hello->raft_id, doubt, sizeof doubt);
+
+    if (hello->kind != NET_REQUEST && hello->raft_id == 0)
+        (void)text_copy(doubt, sizeof doubt, "the caller names no member");
+    hello->proof = &conn->proof;
+    hello->doubt = believed ? NULL : doubt;
+    const char *no = accept_check_hello(conn, wanted_id, reason, sizeof reason);
+    bool expelled = no && conn->phase != CONN_DOWN && accept_expels(conn->net, hello);
+    hello->doubt = NULL;
+    if (conn->phase == CONN_DOWN)
+        return false;
+    bool older = !key_is_set(&conn->proof.key) && !conn->proof.certificate;
+    if (no)
+        accept_send_answer(conn, expelled ? HELLO_EXPELLED : HELLO_REFUSED, no);
+    else if (!believed)
+        accept_send_answer(conn, older ? HELLO_REFUSED : HELLO_DOUBTED, doubt);
+    else
+        accept_send_answer(conn, HELLO_WELCOME, "");
+    return !no && believed && conn->phase != CONN_DOWN;
+}
+
 static void accept_read_hello(struct conn *conn, const uint8_t *bytes, size_t length)
 {
-    char reason[NET_REASON_MAX];
+    struct cursor from = cursor_of(bytes, length);
     uint64_t wanted_id = 0;
     struct err why;
 
     if (conn->close_when_drained)
         return;
-    if (hello_decode(&conn->hello, &wanted_id, bytes, length, &why)) {
+    if (!proof_take(conn, &from)) {
+        conn_close(conn, ERR_CONFIG, "the other side sent a damaged greeting");
+        return;
+    }
+    if (hello_decode(&conn->hello, &wanted_id, bytes + from.at, length - from.at, &why)) {
         accept_send_answer(conn, HELLO_REFUSED, why.text);
         return;
     }
     conn->kind = conn->hello.kind;
     conn->peer_id = conn->hello.raft_id;
-    const char *no = accept_check_hello(conn, wanted_id, reason, sizeof reason);
-    if (conn->phase == CONN_DOWN)
-        return;
-    bool expelled = no && accept_expels(conn->net, &conn->hello);
-    accept_send_answer(conn, !no ? HELLO_WELCOME : expelled ? HELLO_EXPELLED : HELLO_REFUSED, no ? no : "");
-    if (no || conn->phase == CONN_DOWN)
+    if (!accept_answer_hello(conn, wanted_id))
         return;
     if (conn->kind == NET_RAFT)
         stream_accepted(conn);
@@ -85,7 +115,7 @@ static void accept_secured(struct conn *conn)
 }
 
 static const struct conn_ops establish_ops = {
-    .frame_bytes_max = HELLO_BYTES_MAX,
+    .frame_bytes_max = PROOF_BYTES_MAX + HELLO_BYTES_MAX,
     .secured = accept_secured,
     .frame = accept_read_hello,
 };

@@ -3,7 +3,9 @@
 
 #include "base/clock.h"
 
+#include <openssl/err.h>
 #include <openssl/x509_vfy.h>
+#include <openssl/x509v3.h>
 #include <time.h>
 
 #define DAY_S 86400
@@ -69,4 +71,61 @@ int certificate_check_end(SSL_CTX *ctx, const char *file, struct err *err)
     int64_t soon_s = certificate_soon_s(SSL_CTX_get0_certificate(ctx));
 
     return certificate_check_at(ctx, "ssl_client", clock_wall_us() / 1000000 + soon_s, file, err);
+}
+
+/* A list that is missing, late or not readable revokes nobody else: otherwise it would lock all members out. */
+static int certificate_forgive_lists(int valid, X509_STORE_CTX *check)
+{
+    int reason = X509_STORE_CTX_get_error(check);
+
+    if (valid || reason == X509_V_ERR_CERT_REVOKED ||
+        (reason != X509_V_ERR_UNABLE_TO_GET_CRL && !X509_STORE_CTX_get0_current_crl(check)))
+        return valid;
+    X509_STORE_CTX_set_error(check, X509_V_OK);
+    return 1;
+}
+
+bool certificate_use_revocations(SSL_CTX *ctx, const char *file)
+{
+    X509_STORE *store = SSL_CTX_get_cert_store(ctx);
+
+    (void)X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
+    X509_STORE_set_verify_cb(store, certificate_forgive_lists);
+    if (!file)
+        return true;
+    X509_LOOKUP *lookup = X509_STORE_add_lookup(store, X509_LOOKUP_file());
+    return lookup && X509_load_crl_file(lookup, file, X509_FILETYPE_PEM) > 0;
+}
+
+bool certificate_is_revoked(SSL_CTX *ctx, SSL *ssl)
+{
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    bool revoked = check &&
+                   X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(ctx), SSL_get0_peer_certificate(ssl),
+                                       SSL_get_peer_cert_chain(ssl)) &&
+                   X509_verify_cert(check) <= 0 && X509_STORE_CTX_get_error(check) == X509_V_ERR_CERT_REVOKED;
+
+    X509_STORE_CTX_free(check);
+    ERR_clear_error();
+    return revoked;
+}
+
+bool certificate_revocations_are_old(SSL_CTX *ctx)
+{
+    STACK_OF(X509_OBJECT) *objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(ctx));
+
+    for (int i = 0; i < sk_X509_OBJECT_num(objects); i++) {
+        const X509_CRL *list = X509_OBJECT_get0_X509_CRL(sk_X509_OBJECT_value(objects, i));
+        if (list && X509_CRL_get0_nextUpdate(list) && X509_cmp_current_time(X509_CRL_get0_nextUpdate(list)) < 0)
+            return true;
+    }
+    return false;
+}
+
+bool certificate_has_name(void *certificate, const char *name)
+{
+    /* To OpenSSL, a name that begins with a dot means all hosts of that domain. */
+    return name[0] != '.' &&
+           X509_check_host(certificate, name, 0, X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS,
+                           NULL) == 1;
 }

@@ -14,4 +14,14 @@ int certificate_check(SSL_CTX *ctx, const char *file, struct err *err);
 /* ERR_CONFIG with the day: the certificate, or an authority that it depends on, ends soon. */
 int certificate_check_end(SSL_CTX *ctx, const char *file, struct err *err);
 
+/* Refuses the certificates that this file (may be NULL) or the file of the authorities revokes. False: it has no list.
+ */
+bool certificate_use_revocations(SSL_CTX *ctx, const char *file);
+/* The other side's certificate is revoked by the lists that ctx has now. */
+bool certificate_is_revoked(SSL_CTX *ctx, SSL *ssl);
+/* A list of ctx should have been replaced by now. It stays in force. */
+bool certificate_revocations_are_old(SSL_CTX *ctx);
+/* The name is its common name or one of its DNS names. Wildcards do not count. */
+bool certificate_has_name(void *certificate, const char *name);
+
 #endif

@@ -349,7 +349,7 @@ static void conn_handshake(struct conn *conn)
             watch_set(conn->watch, UV_READABLE);
         return;
     }
-    if (!tls_proven(&conn->net->tls, conn->ssl)) {
+    if (!tls_proven(&conn->net->tls, conn->ssl, &conn->proof)) {
         (void)err_set(&why, ERR_REFUSED, "the other side did not prove that it belongs to the cluster");
         conn_fail(conn, &why);
         return;

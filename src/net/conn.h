@@ -26,7 +26,7 @@ struct conn_ops {
     /* The socket failed before TLS was up. Returns true if another socket has been started. Only of establish; may
      * be NULL. */
     bool (*unreachable)(struct conn *conn);
-    /* The handshake has authenticated the other side. Only of establish. */
+    /* The handshake is done. Only of establish. */
     void (*secured)(struct conn *conn);
     /* A whole frame; bytes are borrowed until return. */
     void (*frame)(struct conn *conn, const uint8_t *bytes, size_t length);
@@ -53,7 +53,8 @@ struct conn {
     uint64_t peer_id;       /* the member that we dialled, or the id in its hello */
     uint64_t source;        /* inbound: stands for the host that it comes from */
     struct net_hello hello; /* inbound: the hello of the other side */
-    struct watch *watch;    /* the socket; NULL while there is none */
+    struct key_proof proof;
+    struct watch *watch; /* the socket; NULL while there is none */
     SSL *ssl;
     uv_timer_t timer;
     uint64_t establish_by; /* uv_now() at which the connection must be up */

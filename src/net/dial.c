@@ -6,6 +6,7 @@
  */
 #include "net/hello.h"
 #include "net/private.h"
+#include "net/proof.h"
 #include "net/resolve.h"
 
 #include <errno.h>
@@ -117,27 +118,50 @@ static void dial_send_hello(struct conn *conn)
 
     hello.kind = conn->kind;
     hello.apart = hello.apart && conn->kind != NET_REQUEST;
-    buf_init(&frame, HELLO_BYTES_MAX);
+    buf_init(&frame, PROOF_BYTES_MAX + HELLO_BYTES_MAX);
+    proof_append(conn, true, &frame);
     hello_encode(&frame, &hello, dial->wanted_id);
     assert(!frame.failed);
     conn_send_frame(conn, frame.bytes, frame.length);
 }
 
+/* Anybody may listen at that address. So a refusal has consequences only if a member sends it. */
+static void dial_take_refusal(struct conn *conn, struct err *why)
+{
+    struct net *net = conn->net;
+    char doubt[NET_REASON_MAX];
+    bool member = why->code != ERR_CONFIG && proof_holds(conn, 0, doubt, sizeof doubt);
+
+    if (why->code == ERR_STALE && member && net->callbacks.expelled)
+        net->callbacks.expelled(net->callbacks.ctx);
+    if (why->code == ERR_NOT_FOUND) {
+        why->code = ERR_REFUSED;
+        if (conn->kind != NET_REQUEST && member)
+            (void)snprintf(net->distrust, sizeof net->distrust, "%.*s", NET_REASON_MAX - 1, why->text);
+        else if (conn->kind != NET_REQUEST)
+            net->refused = true;
+    }
+    conn_fail(conn, why);
+}
+
 static void dial_read_answer(struct conn *conn, const uint8_t *bytes, size_t length)
 {
     struct dial *dial = conn->establish_state;
-    const struct net_callbacks *callbacks = &conn->net->callbacks;
+    struct cursor from = cursor_of(bytes, length);
+    char doubt[NET_REASON_MAX];
     struct err why;
-    int refused = hello_answer_decode(bytes, length, &why);
 
-    if (refused) {
-        if (refused == -(int)ERR_STALE && callbacks->expelled)
-            callbacks->expelled(callbacks->ctx);
-        conn_fail(conn, &why);
-        return;
+    if (!proof_take(conn, &from)) {
+        conn_close(conn, ERR_CONFIG, "the other side sent a damaged answer to the greeting");
+    } else if (hello_answer_decode(bytes + from.at, length - from.at, &why) < 0) {
+        dial_take_refusal(conn, &why);
+    } else if (!proof_holds(conn, dial->wanted_id, doubt, sizeof doubt)) {
+        conn_close(conn, ERR_REFUSED, doubt);
+    } else {
+        conn->net->distrust[0] = '\0';
+        conn_set_up(conn);
+        dial->up(conn);
     }
-    conn_set_up(conn);
-    dial->up(conn);
 }
 
 static void dial_free(struct conn *conn)
@@ -149,7 +173,7 @@ static void dial_free(struct conn *conn)
 }
 
 static const struct conn_ops establish_ops = {
-    .frame_bytes_max = HELLO_BYTES_MAX,
+    .frame_bytes_max = PROOF_BYTES_MAX + HELLO_BYTES_MAX,
     .unreachable = dial_unreachable,
     .secured = dial_send_hello,
     .frame = dial_read_answer,

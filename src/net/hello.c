@@ -64,9 +64,11 @@ int hello_answer_decode(const uint8_t *bytes, size_t length, struct err *err)
     uint16_t version = cursor_u16(&cursor);
     uint8_t answer = cursor_u8(&cursor);
     cursor_text(&cursor, reason, sizeof reason);
-    if (!cursor_done(&cursor) || magic != ANSWER_MAGIC || version == 0 || answer > HELLO_EXPELLED)
+    if (!cursor_done(&cursor) || magic != ANSWER_MAGIC || version == 0 || answer > HELLO_DOUBTED)
         return err_set(err, ERR_CONFIG, "the other side sent a damaged answer to the greeting");
     if (answer == HELLO_WELCOME)
         return 0;
+    if (answer == HELLO_DOUBTED)
+        return err_set(err, ERR_NOT_FOUND, "%s", reason);
     return err_set(err, answer == HELLO_EXPELLED ? ERR_STALE : ERR_REFUSED, "%s", reason);
 }

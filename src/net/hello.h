@@ -20,12 +20,13 @@ void hello_encode(struct buf *buf, const struct net_hello *hello, uint64_t wante
 int hello_decode(struct net_hello *ret_hello, uint64_t *ret_wanted_id, const uint8_t *bytes, size_t length,
                  struct err *err);
 
-enum hello_answer { HELLO_REFUSED = 0, HELLO_WELCOME = 1, HELLO_EXPELLED = 2 };
+/* HELLO_DOUBTED: refused for its key or certificate. Older programs do not have it. */
+enum hello_answer { HELLO_REFUSED = 0, HELLO_WELCOME = 1, HELLO_EXPELLED = 2, HELLO_DOUBTED = 3 };
 
 /* Appends an answer, with the reason of a refusal. */
 void hello_answer_encode(struct buf *buf, enum hello_answer answer, const char *reason);
 /* 0: welcome. ERR_REFUSED with the acceptor's reason. ERR_STALE: refused, since the dialler is no member any more.
- * ERR_CONFIG: damaged. */
+ * ERR_NOT_FOUND: doubted. ERR_CONFIG: damaged. */
 int hello_answer_decode(const uint8_t *bytes, size_t length, struct err *err);
 
 #endif

@@ -47,7 +47,7 @@ int net_open(struct net **ret_net, uv_loop_t *loop, const struct net_config *con
         free(net);
         return failed;
     }
-    failed = accept_open(net, config->listen, err);
+    failed = config->listen ? accept_open(net, config->listen, err) : 0;
     if (failed) {
         tls_release(&net->tls);
         free(net);
@@ -62,7 +62,16 @@ int net_open(struct net **ret_net, uv_loop_t *loop, const struct net_config *con
 
 int net_load_certificate(struct net *net, const struct net_config *config, struct err *err)
 {
-    return tls_load_certificate(&net->tls, config, err);
+    int failed = tls_load_certificate(&net->tls, config, err);
+
+    if (!failed)
+        net_judge_again(net);
+    return failed;
+}
+
+bool net_revocations_are_old(const struct net *net)
+{
+    return certificate_revocations_are_old(net->tls.dialler);
 }
 
 int net_check_certificate(const struct net *net, const struct net_config *config, struct err *err)
@@ -76,6 +85,8 @@ void net_close(struct net *net, void (*done)(void *ctx), void *ctx)
     net->closing = true;
     net->done = done;
     net->done_ctx = ctx;
+    /* Its end frees net later, also if net has no other handle. */
+    (void)conn_new(net, NULL, false);
     accept_close(net);
     peer_drop_all(net);
     while (net->conns)

@@ -2,8 +2,8 @@
  * net.h - one TCP port for each node, for raft streams, peer messages and one-shot requests. TLS 1.3 authenticates both
  * sides.
  *
- * TLS decides who may connect, before a byte of the protocol is read: by the cluster's secret or by certificates
- * (docs/decisions/0002-transport.md). The dialler's hello then names the member. admit() may still refuse it, and the
+ * TLS shows what the other side holds: a key, the cluster's secret or a certificate (docs/decisions/0002-transport.md).
+ * The dialler's hello then names the member. Each side asks believes(), and the acceptor also admit(). A refused
  * dialler receives the reason. Everything runs on the caller's loop. No function here runs a callback before it
  * returns, unless its comment says so.
  */
@@ -11,6 +11,7 @@
 #define RAFTMGR_NET_H
 
 #include "base/err.h"
+#include "base/key.h"
 
 #include <uv.h>
 
@@ -30,13 +31,26 @@ struct net_hello { /* the identity that a dialler sends */
     uint64_t start_no;
     char address[NET_ADDRESS_MAX];
     bool apart; /* net_keep_apart() */
+    /* Not sent. For admit() and expels(): */
+    const char *doubt; /* why believes() has refused the dialler; NULL: it has not */
+    const struct key_proof *proof;
+};
+
+struct net_claim { /* what the other side of a connection has to be */
+    bool request;  /* a node that may ask, or a member that answers */
+    bool inbound;
+    uint64_t raft_id; /* otherwise this member; 0: any member, also of another epoch */
+    const struct key_proof *proof;
 };
 
 /* Either secret_file or all three of cert_file, key_file and ca_file; never both. Borrowed during net_open. */
 struct net_config {
-    const char *listen;
+    const char *listen; /* NULL: it only sends requests */
     const char *secret_file;
+    const char *secret; /* the text, in place of its file */
     const char *cert_file, *key_file, *ca_file;
+    const char *crl_file; /* may be NULL */
+    const char *name;     /* that a certificate must have when it is loaded again; NULL: any */
 };
 
 struct net;
@@ -44,7 +58,12 @@ struct net_reply; /* the right and duty to answer one request */
 
 struct net_callbacks { /* bytes and hello are borrowed until return */
     void *ctx;
-    /* An authenticated dialler requests a connection. False refuses it and sends ret_reason to it. Required. */
+    /* Whether the proof fits the claim. NULL: the secret or a certificate suffices. */
+    bool (*believes)(void *ctx, const struct net_claim *claim, char *ret_reason, size_t size);
+    /* Finds the answer to a secret or an invitation that is not this node's own. May be NULL. */
+    bool (*find_answer)(void *ctx, const struct key *pass, struct key_seed *ret_answer);
+    /* A dialler requests a connection. False refuses it and sends ret_reason to it. One that is in doubt is refused
+     * in any case. Required. */
     bool (*admit)(void *ctx, const struct net_hello *hello, char *ret_reason, size_t size);
     /* Whether the dialler that was just refused is no member any more, for good. NULL: never. */
     bool (*expels)(void *ctx, const struct net_hello *hello);
@@ -71,11 +90,14 @@ struct net_callbacks { /* bytes and hello are borrowed until return */
 int net_open(struct net **ret_net, uv_loop_t *loop, const struct net_config *config,
              const struct net_callbacks *callbacks, struct err *err);
 
-/* Loads certificate, key and authorities again, for new connections; only without a secret. ERR_CONFIG: a file is bad,
- * or other members would refuse the certificate. Then the earlier ones stay in use. */
+/* Loads certificate, key, authorities and revocations again, and ends the connections of revoked certificates; only
+ * without a secret. ERR_CONFIG: a file is bad, or other members would refuse the certificate. Then nothing changes. */
 int net_load_certificate(struct net *net, const struct net_config *config, struct err *err);
 /* ERR_CONFIG with the day: the certificate in use ends within 30 days, or within the last quarter of its life. */
 int net_check_certificate(const struct net *net, const struct net_config *config, struct err *err);
+
+/* A revocation list should have been replaced by now. */
+bool net_revocations_are_old(const struct net *net);
 
 /* Closes every connection and frees net, then calls done (may be NULL), later. Before that, pending dials end with
  * -1, and pending requests with ERR_CANCELED. Each open request still needs its net_reply_send(), before or after

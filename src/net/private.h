@@ -3,7 +3,7 @@
 #define RAFTMGR_NET_PRIVATE_H
 
 #include "net/conn.h"
-#include "net/net.h"
+#include "net/net_trust.h"
 
 #define NET_ESTABLISH_MS 2000 /* connect, handshake and hello together, either side */
 #define NET_UNPROVEN_MAX 64   /* inbound connections before their welcome; a new one replaces one of them */
@@ -16,7 +16,9 @@ struct net {
     uv_loop_t *loop;
     struct net_callbacks callbacks;
     struct tls tls;
-    struct net_hello self; /* kind unused */
+    struct net_hello self;  /* kind unused */
+    struct key_chain chain; /* of this node's key */
+    char distrust[NET_REASON_MAX];
     struct watch *listener;
     uv_timer_t accept_pause; /* runs while file descriptors or memory are used up */
     char listen_address[NET_ADDRESS_MAX];

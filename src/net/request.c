@@ -118,6 +118,11 @@ void request_accepted(struct conn *conn)
     conn_deadline(conn, REQUEST_ARRIVES_MS);
 }
 
+const struct key_proof *net_reply_proof(const struct net_reply *reply)
+{
+    return &reply->conn->proof;
+}
+
 void net_reply_send(struct net_reply *reply, const uint8_t *bytes, size_t length)
 {
     struct conn *conn = reply->conn;

@@ -3,11 +3,10 @@
 
 #include "base/secret.h"
 #include "net/certificate.h"
+#include "net/sign.h"
 
 #include <errno.h>
-#include <openssl/core_names.h>
 #include <openssl/err.h>
-#include <openssl/kdf.h>
 
 #define CIPHER "TLS_AES_256_GCM_SHA384"
 #define GROUPS "X25519:P-256" /* slow groups (ffdhe8192: 0.15 s a handshake) would let strangers block the loop */
@@ -66,29 +65,6 @@ static int find_key(SSL *ssl, const unsigned char *identity, size_t length, SSL_
     return *ret_session ? 1 : 0;
 }
 
-/* Derives the key with HKDF (RFC 5869). The file may hold a long passphrase, but TLS needs an evenly random key that
- * has no other use. */
-static bool derive_key(const char *secret, uint8_t ret_key[TLS_KEY_BYTES])
-{
-    EVP_KDF *kdf = EVP_KDF_fetch(NULL, "HKDF", NULL);
-    EVP_KDF_CTX *ctx = kdf ? EVP_KDF_CTX_new(kdf) : NULL;
-    char digest[] = "SHA384";
-    char salt[] = "raftmgr transport";
-    char info[] = "tls 1.3 external psk, version 1";
-    const OSSL_PARAM params[] = {
-        OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest, 0),
-        OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_KEY, (void *)(uintptr_t)secret, strlen(secret)),
-        OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_SALT, salt, strlen(salt)),
-        OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, info, strlen(info)),
-        OSSL_PARAM_construct_end(),
-    };
-    bool derived = ctx && EVP_KDF_derive(ctx, ret_key, TLS_KEY_BYTES, params) > 0;
-
-    EVP_KDF_CTX_free(ctx);
-    EVP_KDF_free(kdf);
-    return derived;
-}
-
 /* Returns the text of OpenSSL's first error, and empties its queue of errors. */
 static const char *library_reason(void)
 {
@@ -120,21 +96,32 @@ static SSL_CTX *common_ctx(const SSL_METHOD *method)
     return NULL;
 }
 
-static int use_secret(struct tls *tls, const struct net_config *config, struct err *err)
+int tls_load_secret(struct tls *tls, const struct net_config *config, struct err *err)
 {
-    char secret[SECRET_TEXT_MAX];
-    int failed = secret_read(config->secret_file, secret, err);
+    char text[SECRET_TEXT_MAX];
+    const char *secret = config->secret ? config->secret : text;
+    int failed = config->secret ? 0 : secret_read(config->secret_file, text, err);
 
     if (failed)
         return failed;
-    bool derived = derive_key(secret, tls->key);
-    secret_wipe(secret, sizeof secret);
-    if (!derived)
-        return err_set(err, ERR_CONFIG, "could not derive a key from the secret: %s", library_reason());
+    sign_derive(secret, "tls 1.3 external psk, version 1", tls->key, sizeof tls->key);
+    tls->pass = sign_derive_pass(secret, &tls->pass_seed);
+    tls->invited = strncmp(secret, KEY_INVITATION_PREFIX, strlen(KEY_INVITATION_PREFIX)) == 0;
+    secret_wipe(text, sizeof text);
+    return 0;
+}
+
+static int use_secret(struct tls *tls, const struct net_config *config, struct err *err)
+{
+    int failed = tls_load_secret(tls, config, err);
+
+    if (failed)
+        return failed;
     /* A server that verifies its clients accepts a session only with a session id context. This also applies to a
      * session that represents a key. */
     if (!SSL_CTX_set_session_id_context(tls->acceptor, (const unsigned char *)IDENTITY, strlen(IDENTITY)) ||
-        !SSL_CTX_set_ex_data(tls->dialler, ctx_slot(), tls) || !SSL_CTX_set_ex_data(tls->acceptor, ctx_slot(), tls))
+        !SSL_CTX_set_ex_data(tls->dialler, ctx_slot(), tls) || !SSL_CTX_set_ex_data(tls->acceptor, ctx_slot(), tls) ||
+        !tls_key_prepare(&tls->own, tls->dialler, tls->acceptor))
         return err_set(err, ERR_CONFIG, "could not set TLS up: %s", library_reason());
     tls->by_secret = true;
     SSL_CTX_set_psk_use_session_callback(tls->dialler, offer_key);
@@ -166,6 +153,8 @@ static int use_certificates(SSL_CTX *ctx, const struct net_config *config, struc
     if (SSL_CTX_load_verify_locations(ctx, config->ca_file, NULL) != 1)
         return err_set(err, ERR_CONFIG, "could not use certificate authority '%s': %s", config->ca_file,
                        library_reason());
+    if (!certificate_use_revocations(ctx, config->crl_file))
+        return err_set(err, ERR_CONFIG, "could not use revocation list '%s': %s", config->crl_file, library_reason());
     return 0;
 }
 
@@ -173,18 +162,19 @@ int tls_init(struct tls *tls, const struct net_config *config, struct err *err)
 {
     bool any_file = config->cert_file || config->key_file || config->ca_file;
     bool all_files = config->cert_file && config->key_file && config->ca_file;
+    bool by_secret = config->secret_file || config->secret;
     int failed = 0;
 
     *tls = (struct tls){ 0 };
-    if (config->secret_file && any_file)
+    if (by_secret && any_file)
         return err_set(err, ERR_CONFIG, "a secret and certificates cannot be used together; choose one");
-    if (!config->secret_file && !all_files)
+    if (!by_secret && !all_files)
         return err_set(err, ERR_CONFIG, "either a secret, or a certificate with its key and authority, is needed");
     tls->dialler = common_ctx(TLS_client_method());
     tls->acceptor = common_ctx(TLS_server_method());
     if (!tls->dialler || !tls->acceptor)
         failed = err_set(err, ERR_CONFIG, "could not set TLS up: %s", library_reason());
-    else if (config->secret_file)
+    else if (by_secret)
         failed = use_secret(tls, config, err);
     else if (!(failed = use_certificates(tls->dialler, config, err)))
         failed = use_certificates(tls->acceptor, config, err);
@@ -217,6 +207,9 @@ int tls_load_certificate(struct tls *tls, const struct net_config *config, struc
     if (failed)
         return failed;
     failed = certificate_check(fresh.dialler, config->cert_file, err);
+    if (!failed && config->name && !certificate_has_name(SSL_CTX_get0_certificate(fresh.dialler), config->name))
+        failed = err_set(err, ERR_CONFIG, "other members would refuse the TLS certificate '%s': it is not for \"%s\"",
+                         config->cert_file, config->name);
     tls_release(failed ? &fresh : tls);
     if (!failed)
         *tls = fresh;
@@ -227,6 +220,7 @@ void tls_release(struct tls *tls)
 {
     SSL_CTX_free(tls->dialler);
     SSL_CTX_free(tls->acceptor);
+    tls_key_release(&tls->own);
     explicit_bzero(tls, sizeof *tls);
 }
 
@@ -234,10 +228,12 @@ SSL *tls_session(struct tls *tls, int fd, bool dials)
 {
     SSL *ssl = SSL_new(dials ? tls->dialler : tls->acceptor);
 
-    if (!ssl || SSL_set_fd(ssl, fd) != 1) {
+    if (!ssl || SSL_set_fd(ssl, fd) != 1 || (dials && tls->own.pair && !tls_key_offer(&tls->own, ssl))) {
         SSL_free(ssl);
         return NULL;
     }
+    if (tls->keeps_secret)
+        SSL_set_psk_use_session_callback(ssl, NULL);
     if (dials)
         SSL_set_connect_state(ssl);
     else
@@ -245,13 +241,19 @@ SSL *tls_session(struct tls *tls, int fd, bool dials)
     return ssl;
 }
 
-bool tls_proven(const struct tls *tls, SSL *ssl)
+bool tls_proven(const struct tls *tls, SSL *ssl, struct key_proof *ret_proof)
 {
     if (SSL_version(ssl) != TLS1_3_VERSION)
         return false;
-    if (tls->by_secret)
-        return SSL_session_reused(ssl) == 1;
-    return SSL_get0_peer_certificate(ssl) && SSL_get_verify_result(ssl) == X509_V_OK;
+    if (!tls->by_secret) {
+        ret_proof->certificate = SSL_get0_peer_certificate(ssl);
+        return ret_proof->certificate && SSL_get_verify_result(ssl) == X509_V_OK;
+    }
+    if (SSL_session_reused(ssl) != 1)
+        return tls->own.pair && tls_key_of_peer(ssl, &ret_proof->key);
+    ret_proof->secret = true;
+    ret_proof->pass = tls->pass.key;
+    return true;
 }
 
 int tls_failure(const struct tls *tls, SSL *ssl, int result, struct err *err)

@@ -2,15 +2,15 @@
  * tls.h - the two TLS 1.3 contexts of a node: one for outgoing and one for incoming connections. Both authenticate the
  * other side.
  *
- * With the cluster's secret: an external pre-shared key with an ephemeral key exchange (RFC 8446, section 2.2,
- * psk_dhe_ke). So a secret that leaks later does not decrypt recorded traffic. With certificates: each side's chain
- * must end in ca_file. Names in certificates do not count, because any holder of such a certificate is a member. A node
- * uses exactly one of the two.
+ * With the cluster's secret: each side's own key (tls_key.h). Towards an older program, the secret is an external
+ * pre-shared key with an ephemeral key exchange (RFC 8446, section 2.2, psk_dhe_ke). With certificates: each side's
+ * chain must end in ca_file, and must not be revoked. A node has either a secret or certificates.
  */
 #ifndef RAFTMGR_NET_TLS_H
 #define RAFTMGR_NET_TLS_H
 
 #include "net/net.h"
+#include "net/tls_key.h"
 
 #include <openssl/ssl.h>
 
@@ -21,6 +21,11 @@ struct tls {
     SSL_CTX *acceptor;
     bool by_secret;
     uint8_t key[TLS_KEY_BYTES]; /* derived from the secret; zeroes in certificate mode */
+    struct pass pass;           /* likewise, */
+    struct key_seed pass_seed;  /* with the private half of its key */
+    bool invited;               /* the secret is an invitation */
+    bool keeps_secret;          /* it is not offered as a pre-shared key: all members have keys */
+    struct tls_key own;
 };
 
 /* Makes both contexts from the settings. With a secret, tls must stay at this address afterwards. ERR_CONFIG. */
@@ -28,18 +33,20 @@ int tls_init(struct tls *tls, const struct net_config *config, struct err *err);
 /* Makes both contexts again, with what is in the certificate files now; sessions keep what they have. ERR_CONFIG: a
  * file is bad, or other members would refuse the certificate. Then *tls is unchanged. */
 int tls_load_certificate(struct tls *tls, const struct net_config *config, struct err *err);
-/* Accepts zeroed storage. */
+/* Reads the secret again. ERR_CONFIG; then *tls is unchanged. */
+int tls_load_secret(struct tls *tls, const struct net_config *config, struct err *err);
 /* Loads the secret or the certificates, and forgets them. ERR_CONFIG, also if members would refuse the certificate.
  * *ret_remark is set if the certificate ends soon. */
 int tls_check(const struct net_config *config, struct err *ret_remark, struct err *err);
 
+/* Accepts zeroed storage. */
 void tls_release(struct tls *tls);
 
 /* A session on a connected, non-blocking socket. NULL when memory ran out. */
 SSL *tls_session(struct tls *tls, int fd, bool dials);
 
-/* True when a finished handshake has authenticated the other side: by the secret, or by a valid certificate chain. */
-bool tls_proven(const struct tls *tls, SSL *ssl);
+/* What a finished handshake has shown of the other side: the secret, a key or a valid certificate. False: nothing. */
+bool tls_proven(const struct tls *tls, SSL *ssl, struct key_proof *ret_proof);
 
 /* Writes the reason of the last failed call on ssl to *err: ERR_REFUSED when one side did not accept the other,
  * ERR_SYSTEM when the connection broke. Empties OpenSSL's queue of errors. */

@@ -50,6 +50,7 @@ static int host_check_net(const struct settings *settings, remark_fn *remark, st
         .cert_file = settings->tls_cert_file[0] ? settings->tls_cert_file : NULL,
         .key_file = settings->tls_key_file[0] ? settings->tls_key_file : NULL,
         .ca_file = settings->tls_ca_file[0] ? settings->tls_ca_file : NULL,
+        .crl_file = settings->tls_crl_file[0] ? settings->tls_crl_file : NULL,
     };
     struct err noted = { .code = ERR_OK };
 

@@ -53,6 +53,26 @@ static inline struct command any_lease_max(const struct cluster *cluster, uint32
     return command;
 }
 
+/* A first key or a next one. The proposer is chosen later, so the former key fits only now and then. */
+static inline struct command any_key(struct rand *chance, const struct cluster *cluster, int32_t on)
+{
+    struct command command = { .kind = COMMAND_KEY, .key.former = cluster_member(cluster, on)->keys.key };
+
+    command.key.key.bytes[0] = (uint8_t)(1 + rand_below(chance, 2));
+    command.key.secret.key.bytes[0] = (uint8_t)rand_below(chance, 3);
+    return command;
+}
+
+static inline struct command any_permit(struct rand *chance, const struct cluster *cluster)
+{
+    struct command command = { .kind = COMMAND_PERMIT, .permit.former = cluster->admissions.secret.key };
+
+    command.permit.change = (enum permit_change)rand_below(chance, 3);
+    command.permit.permit.pass.key.bytes[0] = (uint8_t)rand_below(chance, 40);
+    command.permit.permit.until_us = INT64_MAX;
+    return command;
+}
+
 /* The fields fit the present state, though it may be the wrong time for the command. */
 static inline struct command any_fields(struct rand *chance, const struct cluster *cluster, enum command_kind kind,
                                         int32_t on)
@@ -114,6 +134,10 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return agreed_restart_order(cluster, on);
     case COMMAND_PARAMETER:
         return agreed_parameter(cluster, coin ? "work_mem" : "max_connections", on == A ? NULL : "64");
+    case COMMAND_KEY:
+        return any_key(chance, cluster, on);
+    case COMMAND_PERMIT:
+        return any_permit(chance, cluster);
     case COMMAND_FORMAT:
     case COMMAND_DETACH:
         return (struct command){ .kind = kind };

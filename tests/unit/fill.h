@@ -70,6 +70,15 @@ static inline void fill_profile(struct node_profile *profile)
     fill_text(profile->config_file, sizeof profile->config_file);
 }
 
+static inline void fill_permit(struct permit *permit)
+{
+    FILL4(permit, pass.key, pass.answer, node_id, until_us);
+    permit->state = (enum permit_state)number_to(PERMIT_WITHDRAWN);
+    permit->left_behind = number_to(1);
+    permit->once = number_to(1);
+    permit->witness = number_to(1);
+}
+
 static inline void fill_member(struct member *member)
 {
     memset(member, 0, sizeof *member);
@@ -177,6 +186,11 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     cluster->record_count = kept == RECORDS_MAX ? RECORDS_MAX + rand_below(&chance, 100) : kept;
     for (uint32_t i = 0; i < kept; i++)
         fill_record(&cluster->records[i], cluster->format);
+    for (uint32_t i = 0; cluster->format >= 2 && i < cluster->member_count; i++) {
+        FILL(cluster, members[i].keys.key);
+        FILL(cluster, admissions.secret.key);
+        fill_permit(&cluster->admissions.permits[cluster->admissions.permit_count++]);
+    }
 }
 
 #endif

@@ -38,6 +38,22 @@ static inline void fill_override(struct command_override *override)
     fill_text(override->loss, sizeof override->loss);
 }
 
+static inline void fill_keys(struct command *command)
+{
+    if (command->kind == COMMAND_KEY) {
+        FILL(command, key.former);
+        FILL(command, key.key);
+        FILL(command, key.secret.answer);
+        command->key.named = number_to(1);
+    } else if (command->kind == COMMAND_PERMIT) {
+        command->permit.change = (enum permit_change)number_to(PERMIT_NEW_SECRET);
+        fill_permit(&command->permit.permit);
+        FILL(command, permit.former);
+    } else {
+        CU_FAIL_FATAL("a command that this test does not know");
+    }
+}
+
 /* Commands that follow from people's actions. */
 static inline void fill_change(struct command *command)
 {
@@ -96,7 +112,7 @@ static inline void fill_change(struct command *command)
         command->pause.state = (enum pause_state)number_to(PAUSE_ENDING);
         break;
     default:
-        CU_FAIL_FATAL("a command that this test does not know");
+        fill_keys(command);
     }
 }
 
@@ -116,6 +132,8 @@ static inline void fill_command(struct command *command, enum command_kind kind)
         break;
     case COMMAND_JOIN:
         fill_join(&command->join);
+        if (command->format >= 2)
+            FILL(command, join.key);
         break;
     case COMMAND_FENCE:
         FILL(&command->fence, token);

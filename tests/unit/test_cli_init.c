@@ -149,7 +149,7 @@ static void invited_passwords(void)
     char text[] =
         "# app:*:*:repmgr:old\n*:*:*:repmgr:a:b\nh\\:1:*:*:app:secret\n*:*:*:*:all\n*:*:*:copy:c\n*:*:*:repmgr2:d";
 
-    invitation_keep_roles(text, "repmgr", "copy");
+    passwords_keep_roles(text, "repmgr", "copy");
     CU_ASSERT_STRING_EQUAL(text, "*:*:*:repmgr:a:b\n*:*:*:*:all\n*:*:*:copy:c\n");
     CU_ASSERT_TRUE(invitation_find_password("#*:*:*:r:old\r\n*:*:*:r:a\\:b\\\\c\r\n", "*:*:*:r:", text, sizeof text));
     CU_ASSERT_STRING_EQUAL(text, "a:b\\c");

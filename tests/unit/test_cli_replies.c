@@ -7,7 +7,7 @@
 #include "control_leads.h"
 #include "core/server_details.h"
 
-static struct key {
+static struct reply_key {
     const char *part;
     const char *name;
     bool written;
@@ -23,7 +23,7 @@ static void note(const char *part, const char *name, const json_t *value, bool f
         i++;
     CU_ASSERT_FATAL(i < ARRAY_LEN(keys));
     if (i == key_count)
-        keys[key_count++] = (struct key){ .part = part, .name = name };
+        keys[key_count++] = (struct reply_key){ .part = part, .name = name };
     keys[i].written = keys[i].written || value;
     if (value && !json_is_null(value) && !fits) {
         printf("\n    %s.%s is of another type", part, name);

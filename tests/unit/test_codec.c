@@ -507,16 +507,18 @@ static void fullest_values_fit(void)
 static void no_field_is_new(void)
 {
     CU_ASSERT_EQUAL(sizeof(struct policy), 64);
-    CU_ASSERT_EQUAL(sizeof(struct member), 2456);
+    CU_ASSERT_EQUAL(sizeof(struct member), 2528);
     CU_ASSERT_EQUAL(offsetof(struct member, name), 48); /* behind the flags: one more may hide in the padding */
     CU_ASSERT_EQUAL(sizeof(struct requirement), 280);
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 55024);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 59064);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 2496);
-    CU_ASSERT_EQUAL(sizeof(struct command_join), 2424);
+    CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
+    CU_ASSERT_EQUAL(sizeof(struct command_key), 129);
+    CU_ASSERT_EQUAL(sizeof(struct command_permit), 128);
     CU_ASSERT_EQUAL(sizeof(struct command_register), 4);
     CU_ASSERT_EQUAL(sizeof(struct command_voter), 16);
     CU_ASSERT_EQUAL(sizeof(struct command_policy), 328);

@@ -121,7 +121,10 @@ static int init_take_invitation(struct init *init, struct err *err)
 {
     (void)text_copy(init->invitation.user, NAME_SIZE, PREPARE_ROLE);
     (void)text_copy(init->invitation.dbname, NAME_SIZE, PREPARE_ROLE);
-    return init->cli->options.join ? invitation_ask(&init->invitation, err) : 0;
+    if (!init->cli->options.join)
+        return 0;
+    int failed = invitation_ask(&init->invitation, err);
+    return failed ? failed : invitation_redeem(&init->invitation, !init->cli->options.witness, err);
 }
 
 /* An operator has to agree to what disturbs users: on a terminal, or by --force. */

@@ -1,16 +1,11 @@
-/* invitation.c - rmctl member invite, and the reader of what it prints. See invitation.h. */
+/* invitation.c - prints an invitation, and reads one. See invitation.h. */
 #include "cli/setup/invitation.h"
 
 #include <jansson.h>
 #include <unistd.h>
 
-#include "base/file.h"
+#include "base/key.h"
 #include "base/utf8.h"
-#include "cli/command.h"
-#include "cli/host/system.h"
-#include "cli/say.h"
-#include "pg/actions/prepare.h"
-#include "pg/connections/conninfo.h"
 
 #define INVITATION_SIZE (4 * PASSFILE_SIZE)
 #define INVITATION_LINES_MAX 1024
@@ -32,13 +27,33 @@ static bool invitation_take_name(const json_t *object, const char *name, char *r
     return invitation_take(object, name, ret, NAME_SIZE) && *ret && !ret[strspn(ret, plain)];
 }
 
-/* A digest (FNV-1a) of the two texts in which nobody would notice a change. It finds accidents, not forgeries. */
-static const char *invitation_check(const char *secret, const char *passfile, char ret[CHECK_SIZE])
+bool invitation_ends(const char *secret)
 {
-    const char *const texts[] = { secret, "\n", passfile };
+    return strncmp(secret, KEY_INVITATION_PREFIX, strlen(KEY_INVITATION_PREFIX)) == 0;
+}
+
+/*
+ * A digest (FNV-1a), which finds accidents and not forgeries. Without an end it covers only the two texts in which
+ * nobody would notice a change: scripts may adapt the others.
+ */
+static const char *invitation_check(const struct invitation *invitation, char ret[CHECK_SIZE])
+{
+    const char *const texts[] = { invitation->secret,
+                                  "\n",
+                                  invitation->passfile,
+                                  invitation->join,
+                                  "\n",
+                                  invitation->host,
+                                  "\n",
+                                  invitation->port,
+                                  "\n",
+                                  invitation->user,
+                                  "\n",
+                                  invitation->dbname };
+    size_t count = invitation_ends(invitation->secret) ? ARRAY_LEN(texts) : 3;
     uint32_t sum = 2166136261u;
 
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+    for (size_t i = 0; i < count; i++)
         for (const char *at = texts[i]; *at; at++)
             sum = (sum ^ (unsigned char)*at) * 16777619u;
     (void)snprintf(ret, CHECK_SIZE, "%08" PRIx32, sum);
@@ -61,11 +76,12 @@ int invitation_read(const char *line, struct invitation *ret, struct err *err)
         ret->host[0] = '\0';
     if (!invitation_take(object, "port", ret->port, sizeof ret->port))
         ret->port[0] = '\0';
-    bool changed = whole && given && strcmp(given, invitation_check(ret->secret, ret->passfile, check)) != 0;
+    bool changed = whole && (given ? strcmp(given, invitation_check(ret, check)) != 0 : invitation_ends(ret->secret));
     json_decref(object);
     if (changed)
-        return err_set(err, ERR_USAGE,
-                       "the secret or the password in this invitation was changed on its way: copy it again");
+        return err_set(err, ERR_USAGE, "%s was changed on its way: copy it again",
+                       invitation_ends(ret->secret) ? "this invitation"
+                                                    : "the secret or the password in this invitation");
     return whole ? 0
                  : err_set(err, ERR_USAGE,
                            "this is no invitation: it is the whole line that \"rmctl member invite\" "
@@ -132,25 +148,6 @@ const char *invitation_clone_command(const struct invitation *invitation, char *
     return ret;
 }
 
-/* The user of a line of a password file: its fourth field, up to the next colon without a backslash before it. */
-static size_t invitation_find_user(const char *line, size_t length, const char **ret_user)
-{
-    size_t colons = 0;
-    size_t begin = 0;
-
-    for (size_t i = 0; i < length; i++) {
-        if (line[i] == '\\' && i + 1 < length) {
-            i++;
-        } else if (line[i] == ':' && ++colons == 3) {
-            begin = i + 1;
-        } else if (line[i] == ':' && colons == 4) {
-            *ret_user = line + begin;
-            return i - begin;
-        }
-    }
-    return 0;
-}
-
 bool invitation_find_password(const char *passfile, const char *start, char *ret, size_t size)
 {
     const char *at = passfile;
@@ -170,68 +167,18 @@ bool invitation_find_password(const char *passfile, const char *start, char *ret
     return true;
 }
 
-void invitation_keep_roles(char *passfile, const char *role, const char *replication_role)
+int invitation_print(const struct invitation *invitation, const char *expires, struct err *err)
 {
-    char *to = passfile;
-
-    for (char *line = passfile; *line;) {
-        size_t length = strcspn(line, "\n");
-        size_t whole = length + (line[length] == '\n');
-        const char *user = NULL;
-        size_t size = invitation_find_user(line, length, &user);
-        bool wanted = size > 0 && line[0] != '#' &&
-                      ((size == 1 && *user == '*') || (size == strlen(role) && !memcmp(user, role, size)) ||
-                       (size == strlen(replication_role) && !memcmp(user, replication_role, size)));
-        if (wanted) {
-            memmove(to, line, whole);
-            to += whole;
-        }
-        line += whole;
-    }
-    *to = '\0';
-}
-
-int run_member_invite(struct cli *cli, struct err *err)
-{
-    const struct settings *settings = &cli->settings;
-    struct conninfo_facts server = { 0 };
-    char secret[SECRET_TEXT_MAX];
     char check[CHECK_SIZE];
-    AUTO(buf) passfile = { 0 };
+    json_t *object = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s*, s:s}", "join", invitation->join, "host",
+                               invitation->host, "port", invitation->port, "user", invitation->user, "dbname",
+                               invitation->dbname, "secret", invitation->secret, "passfile", invitation->passfile,
+                               "expires", expires, "check", invitation_check(invitation, check));
 
-    int failed = cli_load_settings(cli, err);
-    if (!failed && !settings->secret_file[0])
-        failed = err_set(err, ERR_CONFIG, "this cluster has no secret: give the new node a certificate instead");
-    if (!failed && geteuid() == 0)
-        failed = system_become_owner(settings->state_directory, err);
-    if (!failed)
-        failed = secret_read(settings->secret_file, secret, err);
-    if (!failed && settings->passfile[0])
-        failed = file_read_text(settings->passfile, PASSFILE_BYTES_MAX, &passfile, err);
-    if (!failed)
-        failed = conninfo_read(settings->conninfo, &server, err); /* a witness has none */
-    if (failed)
-        return failed;
-    if (passfile.bytes)
-        invitation_keep_roles((char *)passfile.bytes, server.user, settings->replication_user);
-    const char *passwords = passfile.bytes ? (const char *)passfile.bytes : "";
-    if (strlen(passwords) >= PASSFILE_SIZE) {
-        secret_wipe(secret, sizeof secret);
-        return err_set(err, ERR_TOO_BIG, "the lines of '%s' for raftmgr's roles and for * have more than %d bytes",
-                       settings->passfile, PASSFILE_SIZE - 1);
-    }
-    json_t *object = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s}", "join", settings->peer_advertise, "host",
-                               server.host[0] ? server.host : server.hostaddr, "port", server.port, "user",
-                               server.user[0] ? server.user : PREPARE_ROLE, "dbname",
-                               server.dbname[0] ? server.dbname : PREPARE_ROLE, "secret", secret, "passfile", passwords,
-                               "check", invitation_check(secret, passwords, check));
-    secret_wipe(secret, sizeof secret);
     if (!object)
         return err_set(err, ERR_CONFIG, "a file has text that is not valid (UTF-8)");
-    failed = json_dumpf(object, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
+    int failed = json_dumpf(object, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
     json_decref(object);
     printf("\n");
-    say(SAY_HINT, "give this line to \"rmctl init --join\" on a new host, or to \"rmctl migrate\" on a node of repmgr; "
-                  "keep it secret");
     return failed ? err_set(err, ERR_SYSTEM, "could not print the invitation") : 0;
 }

@@ -1,16 +1,16 @@
 /*
  * invitation.h - what a new host has to know of a cluster, as one line of text that an operator carries over.
  *
- * It contains the cluster's secret and the password of raftmgr's role. Every reader of it can join the cluster.
+ * Every reader of it can join the cluster. One with an end has a secret of its own, which the log knows, and no
+ * password. One without an end contains the cluster's secret and the password of raftmgr's role.
  */
 #ifndef RAFTMGR_CLI_INVITATION_H
 #define RAFTMGR_CLI_INVITATION_H
 
 #include "base/secret.h"
-#include "core/types.h"
+#include "cli/command.h"
+#include "pg/connections/passwords.h"
 
-#define PASSFILE_SIZE 8192 /* of the lines for raftmgr's roles */
-#define PASSFILE_BYTES_MAX (1024u << 10)
 #define INVITED_COMMAND_SIZE (ADDRESS_SIZE + 64)
 
 struct invitation {
@@ -39,7 +39,19 @@ const char *invitation_clone_command(const struct invitation *invitation, char *
 /* The password of the first line of a password file that begins with `start`, as libpq reads it. False: none. */
 bool invitation_find_password(const char *passfile, const char *start, char *ret, size_t size);
 
-/* Removes the passwords of all other roles from the text of a password file. Lines for "*" stay. */
-void invitation_keep_roles(char *passfile, const char *role, const char *replication_role);
+/* This secret is that of an invitation with an end. */
+bool invitation_ends(const char *secret);
+
+/* Prints the line. expires: for people; NULL: it has no end. */
+int invitation_print(const struct invitation *invitation, const char *expires, struct err *err);
+
+/*
+ * redeem.c: asks the member that has invited whether an invitation with an end is valid, and fetches the password if it
+ * is wanted. Does nothing for other invitations.
+ */
+int invitation_redeem(struct invitation *invitation, bool wants_password, struct err *err);
+
+/* invite.c: "register --join". Reads an invitation, and makes it this node's secret, with which its daemon asks. */
+int invitation_install(struct cli *cli, struct err *err);
 
 #endif

@@ -10,6 +10,7 @@
 #include "cli/host/system.h"
 #include "cli/say.h"
 #include "cli/setup/first_use.h"
+#include "cli/setup/invitation.h"
 #include "cli/setup/register.h"
 #include "cli/setup/role.h"
 
@@ -19,8 +20,10 @@ static int register_load_settings(struct cli *cli, enum repmgr_role role, struct
     const char *instead = kind == NODE_WITNESS ? "standby" : "witness";
     int failed = first_use_load_settings(cli, role, err);
 
-    if (failed || cli->settings.node_kind == (uint32_t)kind)
+    if (failed)
         return failed;
+    if (cli->settings.node_kind == (uint32_t)kind)
+        return cli->options.join ? invitation_install(cli, err) : 0;
     (void)snprintf(cli->hint, sizeof cli->hint, "use \"rmctl %s register\", or set node_kind", instead);
     return err_set(err, ERR_CONFIG, "configuration file '%s' is that of a %s node", cli->config_path,
                    cli->settings.node_kind == NODE_WITNESS ? "witness" : "data");

@@ -1,8 +1,10 @@
-/* secret.c - rmctl secret create. */
+/* secret.c - rmctl secret create and secret rotate. */
 #include "base/secret.h"
 
-#include "cli/command.h"
+#include "base/file.h"
 #include "cli/say.h"
+#include "cli/setup/invitation.h"
+#include "cli/setup/passes.h"
 
 int run_secret_create(struct cli *cli, struct err *err)
 {
@@ -24,5 +26,53 @@ int run_secret_create(struct cli *cli, struct err *err)
         return failed;
     say(SAY_NOTICE, "secret created in '%s'", path);
     say(SAY_HINT, "copy it to every other node, owned by the user of raftmgrd and with mode 0600");
+    return 0;
+}
+
+static int secret_tell_cluster(struct cli *cli, const char *secret, bool dry_run, struct err *err)
+{
+    json_t *arguments = passes_arguments(secret);
+    json_t *result = NULL;
+
+    (void)json_object_set_new(arguments, "dry_run", json_boolean(dry_run));
+    int failed = control_command(cli, "secret_rotate", arguments, CONTROL_WAIT_MS, &result, err);
+    json_decref(result);
+    return failed;
+}
+
+/* The file comes first: a secret that the log has and no file would be lost. */
+static int secret_replace(struct cli *cli, char *secret, struct err *err)
+{
+    const char *path = cli->settings.secret_file;
+    char line[SECRET_TEXT_MAX + 1];
+
+    passes_make_secret("", secret);
+    int length = snprintf(line, sizeof line, "%s\n", secret);
+    int failed = secret_tell_cluster(cli, secret, true, err);
+    if (!failed && (failed = file_replace(path, line, (size_t)length, 0600, err)))
+        (void)text_copy(cli->hint, sizeof cli->hint,
+                        "make a secret with \"rmctl secret create FILE\", and run \"rmctl secret rotate FILE\"");
+    secret_wipe(line, sizeof line);
+    return failed;
+}
+
+int run_secret_rotate(struct cli *cli, struct err *err)
+{
+    const char *given = cli->options.arguments[0];
+    char secret[SECRET_TEXT_MAX] = "";
+
+    int failed = passes_begin(cli, err);
+    if (!failed)
+        failed = given ? secret_read(given, secret, err) : secret_replace(cli, secret, err);
+    if (!failed && invitation_ends(secret))
+        failed = err_set(err, ERR_USAGE, "'%s' has an invitation, and no secret", given);
+    if (!failed && (failed = secret_tell_cluster(cli, secret, false, err)) && !cli->hint[0])
+        (void)text_copy(cli->hint, sizeof cli->hint, "the former secret may still admit nodes: run this command again");
+    secret_wipe(secret, sizeof secret);
+    if (failed)
+        return failed;
+    say(SAY_NOTICE, "only the secret in '%s' admits nodes from now on", given ? given : cli->settings.secret_file);
+    say(SAY_HINT,
+        "the members do not need it. Copy it to a host that should be able to join again without an invitation");
     return 0;
 }

@@ -7,6 +7,7 @@
 #define RAFTMGR_CORE_LOG_CLUSTER_H
 
 #include "core/log/format.h"
+#include "core/log/keys.h"
 #include "core/log/override.h"
 #include "core/log/records.h"
 #include "core/log/requirement.h"
@@ -79,6 +80,7 @@ struct member {
     uint64_t slot_no;              /* a part of its slot's name: see member_slot(); 0: none */
     uint32_t set_by_operator;      /* enum member_setting, combined: the file does not change these */
     uint64_t set_version;          /* of the last MEMBER_SET; 0: none */
+    struct member_keys keys;
 };
 
 /* A data node that was removed from the cluster. Its replication slot is dropped. */
@@ -152,14 +154,13 @@ struct cluster {
     enum origin origin;
     uint64_t pause_version; /* of its last change: a command about an earlier pause is refused */
     struct shared_parameters shared;
+    struct admissions admissions;
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */
     struct record records[RECORDS_MAX];
 };
 
-/*
- * Find a member by one of its numbers, or by its name; NULL: none. Upper and lower case are equal in names, because
- * they are equal to PostgreSQL when it counts acknowledgements by application_name (R7).
- */
+/* Find a member by one of its numbers, or by its name; NULL: none. Upper and lower case are equal in names, because
+ * they are equal to PostgreSQL when it counts acknowledgements by application_name (R7). */
 const struct member *cluster_member(const struct cluster *cluster, int32_t node_id);
 const struct member *cluster_member_by_raft(const struct cluster *cluster, uint64_t raft_id);
 const struct member *cluster_member_by_directory(const struct cluster *cluster, struct directory_id directory);
@@ -175,10 +176,8 @@ bool member_may_confirm(const struct member *member);
 void member_profile(const struct member *member, struct node_profile *ret_profile);
 void member_take_profile(struct member *member, const struct node_profile *profile);
 
-/*
- * The name of the replication slot for this member's server, of size NAME_SIZE. It is "repmgr_slot_<node id>", as in
- * repmgr. After the node has joined again, "_<raft id>" follows, so that the node's old server cannot use the new slot.
- */
+/* The name of the replication slot for this member's server, of size NAME_SIZE. It is "repmgr_slot_<node id>", as in
+ * repmgr. After the node has joined again, "_<raft id>" follows, so that its old server cannot use the new slot. */
 void member_slot(const struct member *member, char *ret_slot);
 void slot_name(int32_t node_id, uint64_t slot_no, char *ret_slot);
 

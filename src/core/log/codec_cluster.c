@@ -139,6 +139,10 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     bool of_format0 = cluster->origin != ORIGIN_LATER;
     walk_bool(walk, &of_format0);
     cluster->origin = of_format0 ? ORIGIN_FORMAT0_CLOSED : ORIGIN_LATER;
+    walk_pass(walk, &cluster->admissions.secret);
+    walk_small(walk, &cluster->admissions.permit_count, PERMITS_MAX);
+    for (uint32_t i = 0; i < cluster->admissions.permit_count; i++)
+        walk_permit(walk, &cluster->admissions.permits[i]);
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)

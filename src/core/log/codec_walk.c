@@ -249,6 +249,41 @@ void walk_member(struct walk *walk, struct member *member)
     walk_u64(walk, &member->slot_no);
     walk_small(walk, &member->set_by_operator, MEMBER_SET_ALL);
     walk_u64(walk, &member->set_version);
+    if (walk->format < 2)
+        return;
+    walk_key(walk, &member->keys.key);
+    walk_key(walk, &member->keys.secret);
+    walk_bool(walk, &member->keys.named);
+}
+
+static void walk_key_bytes(struct walk *walk, uint8_t *bytes)
+{
+    if (walk->to)
+        buf_put(walk->to, bytes, KEY_BYTES);
+    else
+        cursor_get(&walk->from, bytes, KEY_BYTES);
+}
+
+void walk_key(struct walk *walk, struct key *key)
+{
+    walk_key_bytes(walk, key->bytes);
+}
+
+void walk_pass(struct walk *walk, struct pass *pass)
+{
+    walk_key(walk, &pass->key);
+    walk_key_bytes(walk, pass->answer.bytes);
+}
+
+void walk_permit(struct walk *walk, struct permit *permit)
+{
+    walk_pass(walk, &permit->pass);
+    WALK_ENUM(walk, &permit->state, PERMIT_WITHDRAWN);
+    walk_bool(walk, &permit->left_behind);
+    walk_bool(walk, &permit->once);
+    walk_bool(walk, &permit->witness);
+    walk_i32(walk, &permit->node_id);
+    walk_i64(walk, &permit->until_us);
 }
 
 void walk_requirement(struct walk *walk, struct requirement *requirement)

@@ -63,6 +63,9 @@ void walk_token(struct walk *walk, struct token *token);
 void walk_lsn(struct walk *walk, struct lsn *lsn);
 void walk_timeline(struct walk *walk, struct timeline *timeline);
 void walk_directory(struct walk *walk, struct directory_id *directory);
+void walk_key(struct walk *walk, struct key *key);
+void walk_pass(struct walk *walk, struct pass *pass);
+void walk_permit(struct walk *walk, struct permit *permit);
 void walk_policy(struct walk *walk, struct policy *policy);
 /* failover=manual, and how the node replicates. */
 void walk_replication(struct walk *walk, bool *manual, struct replication *replication);

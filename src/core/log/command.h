@@ -142,7 +142,7 @@ struct command {
     enum command_kind kind;
     uint64_t raft_id;  /* the proposer's */
     uint64_t start_no; /* the proposer's; if its daemon has restarted since, only FOUND and HELLO are accepted */
-    int64_t wall_us;   /* the proposer's wall clock: only for people */
+    int64_t wall_us;   /* the proposer's wall clock: for people, and for the end of an invitation */
     union {
         struct command_found found;
         struct command_hello hello;
@@ -172,6 +172,8 @@ struct command {
         struct command_call_off call_off;
         struct command_connection connection;
         struct command_nominate nominate;
+        struct command_key key;
+        struct command_permit permit;
     };
     uint32_t format; /* in which it is written. FOUND and FORMAT: also the cluster's from now on */
 };

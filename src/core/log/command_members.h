@@ -31,6 +31,10 @@ struct command_join {
     uint64_t system_identifier; /* of its data; a witness has none */
     bool force;                 /* it takes the place of the member that has this node id */
     uint64_t config_version;    /* with `force`: of the voters at the time of the decision */
+    /* Format 2. */
+    struct key key;
+    struct key permit; /* by which it joins; none: it needs none */
+    bool named;
 };
 
 /* The member may be elected, or votes as a witness, from now on. */

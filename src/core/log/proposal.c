@@ -149,6 +149,10 @@ int proposal_check(const struct cluster *cluster, const struct command *command,
     if (command->raft_id != proposer_raft_id)
         return err_set(err, ERR_REFUSED, "raft id %" PRIu64 " sent a command in the name of raft id %" PRIu64,
                        proposer_raft_id, command->raft_id);
+    const struct member *proposer = cluster_member_by_raft(cluster, proposer_raft_id);
+    if (command->kind == COMMAND_PERMIT && proposer && proposer->kind == NODE_WITNESS)
+        return err_set(err, ERR_REFUSED,
+                       "a witness does not decide who may join: run this command on a node with data");
     int failed = proposal_check_format(cluster, command, err);
     failed = failed ? failed : check_start(cluster, command, err);
     return failed ? failed : check_bounds(command, err);

@@ -54,6 +54,13 @@ void rules_merge_requirements(struct cluster *cluster);
 /* rules_member_set.c: takes the settings of the member's file over, except those that an operator has set. */
 void rules_take_file(struct member *member, const struct node_profile *file);
 
+/* rules_keys.c: JOIN uses its permit up. APPLY_REFUSED, and nothing is changed, if that has ended. */
+enum apply_result rules_use_permit(struct cluster *cluster, const struct command *command, char *reason);
+/* BEGIN_ANEW leaves this member behind. It may join again with its key. */
+void rules_leave_key_behind(struct cluster *cluster, const struct command *command, const struct member *member);
+/* The node is removed: nothing that was given out for it admits any more. */
+void rules_withdraw_permits(struct cluster *cluster, int32_t node_id);
+
 /* rules_override.c: this member's daemon has started (HELLO). So its host is not off, and a HOST_OFF for it ends. */
 void rules_overrides_hello(struct cluster *cluster, int32_t node_id);
 

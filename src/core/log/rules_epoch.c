@@ -43,9 +43,14 @@ static void keep_proposer(struct cluster *cluster, const struct command *command
 {
     struct member self = *cluster_member_by_raft(cluster, command->raft_id);
 
-    for (uint32_t i = 0; i < cluster->member_count; i++)
-        if (cluster->members[i].raft_id != self.raft_id && cluster->format < 2)
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        if (cluster->members[i].raft_id == self.raft_id)
+            continue;
+        if (cluster->format < 2)
             rules_drop_slot(cluster, &cluster->members[i]);
+        else
+            rules_leave_key_behind(cluster, command, &cluster->members[i]);
+    }
     self.voter = true;
     self.written_off = self.being_removed = false;
     self.directory = command->begin_anew.directory;

@@ -126,6 +126,11 @@ void fields_join(struct walk *walk, struct command *command)
     walk_u64(walk, &join->system_identifier);
     walk_bool(walk, &join->force);
     walk_u64(walk, &join->config_version);
+    if (walk->format < 2)
+        return;
+    walk_key(walk, &join->key);
+    walk_key(walk, &join->permit);
+    walk_bool(walk, &join->named);
 }
 
 static enum apply_result join_refused(const struct cluster *cluster, const struct command *command, char *reason)
@@ -175,6 +180,8 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
     enum apply_result refused = join_refused(cluster, command, reason);
     const struct command_join *join = &command->join;
 
+    if (refused == APPLY_OK && cluster->format >= 2)
+        refused = rules_use_permit(cluster, command, reason);
     if (refused != APPLY_OK)
         return refused;
     struct member *member = rules_member(cluster, join->node_id);
@@ -191,6 +198,8 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
      * compares it with those of all other members (R20). */
     *member = (struct member){ .node_id = join->node_id, .kind = join->kind, .raft_id = ++cluster->raft_id_last };
     member->slot_no = anew ? member->raft_id : 0;
+    if (cluster->format >= 2)
+        member->keys = (struct member_keys){ .key = join->key, .named = join->named };
     (void)text_copy(member->name, sizeof member->name, join->name);
     member_take_profile(member, &join->profile);
     if (member->kind == NODE_WITNESS)

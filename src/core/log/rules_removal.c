@@ -87,6 +87,7 @@ static enum apply_result removal_finish(struct cluster *cluster, const struct co
     rules_record(cluster, command, member->node_id, witness ? RECORD_WITNESS_UNREGISTER : RECORD_STANDBY_UNREGISTER,
                  "node \"%s\" (ID: %d) removed from the cluster", member->name, member->node_id);
     rules_drop_slot(cluster, member);
+    rules_withdraw_permits(cluster, member->node_id);
     size_t after = (size_t)(&cluster->members[--cluster->member_count] - member);
     memmove(member, member + 1, after * sizeof *member);
     memset(&cluster->members[cluster->member_count], 0, sizeof *member);

@@ -5,7 +5,9 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "core/join_right.h"
 #include "core/log/codec.h"
+#include "daemon/membership/invited.h"
 #include "daemon/membership/join_message.h"
 
 #include <stdlib.h>
@@ -91,6 +93,33 @@ static void admission_explain(struct admit_entry entry, const struct command_joi
     }
 }
 
+/* Whether the caller may ask for this place. If not, *reason says why. */
+static bool admission_is_entitled(const struct admission *admission, const struct key_proof *proof,
+                                  struct command_join *wanted, char *reason)
+{
+    const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
+    const struct member *same = cluster_member(cluster, wanted->node_id);
+    const struct net *net = *admission->keys->net;
+    int64_t now_us = clock_boot_us();
+    const struct join_papers papers = {
+        .proof = proof,
+        .former = keyring_find_node(&admission->keys->ring, wanted->node_id, proof, &keys_checks),
+        .named = net_certificate_has_name(proof->certificate, wanted->name),
+        .shares_certificate = net_shares_certificate(net, proof),
+        .place_taken =
+            same && (same->raft_id == admission->identity->raft_id ||
+                     (net_hears(net, same->raft_id) && manager_recent_report(admission->manager, same, now_us))),
+        .wall_us = clock_wall_us(),
+    };
+    enum join_right right = join_right_find(cluster, &papers, wanted);
+
+    if (right == RIGHT_GRANTED)
+        return true;
+    join_right_explain(right, reason, TEXT_SIZE);
+    refusals_note(admission->refusals, 0, join_right_reason(right), now_us);
+    return false;
+}
+
 static void admission_admit(struct admission *admission, struct net_reply *reply, struct command *command,
                             struct admit_asker asker)
 {
@@ -107,7 +136,8 @@ static void admission_admit(struct admission *admission, struct net_reply *reply
         (void)text_print(reason, sizeof reason,
                          "the other node waits for this one, and starts no primary. If this node was not promoted "
                          "since that one was last the primary, run \"rmctl failover start-alone\" there");
-    if (entry.verdict != JOINING_GRANTED || !admission_is_acceptable(admission, command, reason)) {
+    if (!admission_is_entitled(admission, net_reply_proof(reply), &command->join, reason) ||
+        entry.verdict != JOINING_GRANTED || !admission_is_acceptable(admission, command, reason)) {
         admission_refuse(reply, reason);
     } else {
         /* Recorded before the proposal, because the command may be applied at once. */
@@ -128,9 +158,12 @@ void admission_request(struct admission *admission, struct net_reply *reply, con
     const struct raft_status *raft = manager_snapshot(admission->manager).raft;
     const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
     const struct member *leader = cluster_member_by_raft(cluster, raft->leader_id);
-    struct command *command = malloc(sizeof *command);
     struct admit_asker asker = { 0 };
 
+    if (invited_answer(admission->identity->settings, admission->manager, admission->refusals, reply,
+                       cursor_of(bytes, length)))
+        return;
+    struct command *command = malloc(sizeof *command);
     if (!command || !join_message_read(bytes, length, command, &asker.id, &asker.format_max))
         admission_refuse(reply, "the request cannot be read: check that both nodes run the same version of raftmgr");
     else if (admission->ending)
@@ -153,8 +186,13 @@ void admission_request(struct admission *admission, struct net_reply *reply, con
 static void admission_accept(const struct admission *admission, struct applicant *applicant)
 {
     const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
+    char chain[CHAIN_TEXT_SIZE];
+    char keyring[KEYRING_TEXT_SIZE];
 
-    admission_reply(applicant->reply, &(struct join_answer){ .cluster_id = cluster->cluster_id,
+    keys_vouch(admission->keys, cluster_member_by_raft(cluster, cluster->raft_id_last), chain, keyring);
+    admission_reply(applicant->reply, &(struct join_answer){ .chain = chain,
+                                                             .keyring = keyring,
+                                                             .cluster_id = cluster->cluster_id,
                                                              .raft_id = cluster->raft_id_last,
                                                              .epoch = cluster->epoch,
                                                              .system_identifier = cluster->system_identifier });

@@ -5,9 +5,8 @@
 #define RAFTMGR_DAEMON_ADMISSION_H
 
 #include "consensus/consensus.h"
-#include "daemon/membership/identity.h"
-#include "member/manager.h"
-#include "net/net.h"
+#include "daemon/common/refusals.h"
+#include "daemon/membership/keys.h"
 
 /* A node that asked this member for admission. */
 struct applicant {
@@ -22,6 +21,8 @@ struct admission {
     /* Set before admission_request(). */
     const struct identity *identity;
     struct manager *manager;
+    const struct keys *keys;
+    struct refusals *refusals;
     struct consensus *const *consensus; /* *consensus is NULL while this node is not a member */
 
     bool ending; /* this daemon ends, and admits nobody */

@@ -49,11 +49,14 @@ static void join_take_answer(void *ctx, const struct join_answer *answer)
 {
     struct join *join = ctx;
     struct identity identity = *join->identity;
+    struct err err = { 0 };
 
     if (answer->error) {
         join_note_answer(join, answer->error, true);
     } else if (answer->leader) {
         (void)text_copy(join->leader, sizeof join->leader, answer->leader);
+    } else if (keys_take_admission(join->keys, answer->chain, answer->keyring, &err) < 0) {
+        join_note_answer(join, err.text, true);
     } else {
         identity.cluster_id = answer->cluster_id;
         identity.raft_id = answer->raft_id;
@@ -121,6 +124,7 @@ static void join_ask_member(uv_timer_t *timer)
         if (!settings_next_address(&join->next, address, sizeof address))
             return;
     }
+    (void)keys_load_secret(join->keys, NULL); /* the one of the start may still do */
     identity_describe(join->identity, &self);
     char *text = join_message_ask(&self, join->pg_status->system_identifier, join->asker, join->force);
     if (!text) {

@@ -9,14 +9,14 @@
 
 #include "core/instance.h"
 #include "daemon/common/crank.h"
-#include "daemon/membership/identity.h"
-#include "net/net.h"
+#include "daemon/membership/keys.h"
 
 struct join {
     /* Set before join_start(). */
     uv_loop_t *loop;
     struct net *const *net;
     const struct identity *identity;
+    struct keys *keys;
     const struct pg_status *pg_status;
     struct crank *crank;
     /* A member has admitted this node, which has this identity from now on. */

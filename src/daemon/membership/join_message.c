@@ -104,9 +104,10 @@ char *join_message_answer(const struct join_answer *answer)
         return message_text(json_pack("{s:s}", "error", answer->error));
     if (answer->leader)
         return message_text(json_pack("{s:s}", "leader", answer->leader));
-    return message_text(json_pack("{s:o, s:o, s:o, s:o}", "cluster_id", hex_json(answer->cluster_id), "raft_id",
-                                  hex_json(answer->raft_id), "epoch", hex_json(answer->epoch), "system",
-                                  hex_json(answer->system_identifier)));
+    return message_text(json_pack("{s:o, s:o, s:o, s:o, s:s*, s:s*}", "cluster_id", hex_json(answer->cluster_id),
+                                  "raft_id", hex_json(answer->raft_id), "epoch", hex_json(answer->epoch), "system",
+                                  hex_json(answer->system_identifier), "chain", answer->chain, "keyring",
+                                  answer->keyring));
 }
 
 void join_message_take(const uint8_t *bytes, size_t length, void (*take)(void *ctx, const struct join_answer *answer),
@@ -120,6 +121,8 @@ void join_message_take(const uint8_t *bytes, size_t length, void (*take)(void *c
         .cluster_id = hex_of(text, "cluster_id"),
         .epoch = (uint32_t)hex_of(text, "epoch"),
         .system_identifier = hex_of(text, "system"),
+        .chain = json_string_value(json_object_get(text, "chain")),
+        .keyring = json_string_value(json_object_get(text, "keyring")),
     };
 
     if (!answer.error && !answer.leader && (answer.cluster_id == 0 || answer.raft_id == 0))

@@ -14,6 +14,7 @@ struct join_answer {
     uint64_t cluster_id;
     uint32_t epoch;
     uint64_t system_identifier;
+    const char *chain, *keyring; /* as in key_files.h; NULL: an older program has answered */
 };
 
 /* The request of this node. asker: a random number of its daemon. The caller frees the text; NULL: a setting of the

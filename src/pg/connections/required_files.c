@@ -16,10 +16,9 @@ int required_files_of_members(const struct settings *settings, struct err *err)
         const char *name;
         const char *path;
     } files[] = {
-        { "secret_file", settings->secret_file },
-        { "tls_cert_file", settings->tls_cert_file },
-        { "tls_key_file", settings->tls_key_file },
-        { "tls_ca_file", settings->tls_ca_file },
+        { "secret_file", settings->secret_file },   { "tls_cert_file", settings->tls_cert_file },
+        { "tls_key_file", settings->tls_key_file }, { "tls_ca_file", settings->tls_ca_file },
+        { "tls_crl_file", settings->tls_crl_file },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(files); i++)

@@ -36,11 +36,13 @@ def wait_logs(node, text):
 
 
 def wait_format(cluster, number, nodes=None):
-    """Waits until these nodes take part, in a cluster of this format."""
+    """Waits until these nodes take part, in a cluster of this format. With format 2, keys must come into force."""
     def agreed(node):
         status = node.status()
         return status and status["node"]["hello_applied"] and (status.get("format") or {}).get("agreed") == number
     wait_for(f"format {number} everywhere", lambda: all(agreed(node) for node in nodes or cluster.nodes), PATIENCE_S, 0.2)
+    if number >= 2 and not nodes:
+        wait_for("keys in force", lambda: all(node.ask("member_keys")["in_force"] for node in cluster.nodes), PATIENCE_S, 0.2)
 
 
 def check_same_servers(cluster, postmasters):

@@ -46,13 +46,17 @@ def paused_daemon_stopped(trial):
 
 @scenario()
 def wrong_secret(trial):
-    """a standby's raftmgrd restarts with another secret: its own status names that"""
+    """a standby's raftmgrd restarts with another secret: its key suffices, and the cluster's secret stays the same"""
     node = trial.standbys[0]
+    before = trial.primary.ask("member_keys")["secret"]
     trial.fault(node.stop_daemon())
     node.rmctl("secret", "create", node.host.path("other"))
     os.replace(node.host.path("other"), node.host.path("secret"))
     node.start_daemon()
-    wait_told(node, "This node waits for: connections to the other members", "another secret")
+    wait_for("the other secret to be shown", lambda: [member["node_id"] for member in node.ask("member_keys")["members"]
+                                                      if not member["has_secret"]] == [node.number], TOLD_S, 0.2)
+    if node.ask("member_keys")["secret"] != before:
+        raise Failure("one node's file has changed the cluster's secret")
     node.stop_daemon()
     trial.cluster.share_secret_with(node)
     node.start_daemon()

@@ -1,0 +1,145 @@
+/* invite.c - rmctl member invite and member withdraw, and an invitation for a node that has its configuration already.
+ */
+#include <unistd.h>
+
+#include "base/file.h"
+#include "cli/host/system.h"
+#include "cli/say.h"
+#include "cli/setup/invitation.h"
+#include "cli/setup/passes.h"
+#include "pg/actions/prepare.h"
+#include "pg/connections/conninfo.h"
+
+#define EXPIRES_DEFAULT "1h"
+#define EXPIRES_MAX_S (365 * 86400)
+#define GIVE_TEXT                                                                                                      \
+    "give this line to \"rmctl init --join\" on a new host, or to \"rmctl migrate\" on a node of repmgr; keep it "     \
+    "secret"
+
+static int invite_describe_member(const struct settings *settings, struct invitation *invitation, struct err *err)
+{
+    struct conninfo_facts server = { 0 };
+    int failed = conninfo_read(settings->conninfo, &server, err); /* a witness has none */
+
+    (void)text_copy(invitation->join, sizeof invitation->join, settings->peer_advertise);
+    (void)text_copy(invitation->host, sizeof invitation->host, server.host[0] ? server.host : server.hostaddr);
+    (void)text_copy(invitation->port, sizeof invitation->port, server.port);
+    (void)text_copy(invitation->user, sizeof invitation->user, server.user[0] ? server.user : PREPARE_ROLE);
+    (void)text_copy(invitation->dbname, sizeof invitation->dbname, server.dbname[0] ? server.dbname : PREPARE_ROLE);
+    return failed;
+}
+
+static int invite_for_ever(struct cli *cli, struct invitation *invitation, struct err *err)
+{
+    int failed = secret_read(cli->settings.secret_file, invitation->secret, err);
+
+    if (!failed && (invitation_ends(invitation->secret) || passes_is_outdated(cli, invitation->secret))) {
+        (void)text_copy(cli->hint, sizeof cli->hint, "use \"rmctl member invite --expires 1h\"");
+        return err_set(err, ERR_REFUSED, "this host does not have the cluster's secret");
+    }
+    if (!failed)
+        failed = passwords_read(&cli->settings, invitation->passfile, err);
+    if (!failed)
+        failed = invitation_print(invitation, NULL, err);
+    if (failed)
+        return failed;
+    say(SAY_HINT, GIVE_TEXT);
+    say(SAY_HINT,
+        "it has the cluster's secret, and never ends. \"rmctl member invite --expires 1h\" prints one that does");
+    return 0;
+}
+
+static int invite_for_a_while(struct cli *cli, struct invitation *invitation, struct err *err)
+{
+    const struct options *options = &cli->options;
+    const char *expires = options->expires ? options->expires : EXPIRES_DEFAULT;
+    uint64_t expires_ms = 0;
+    json_t *result = NULL;
+
+    if (!settings_read_duration(expires, &expires_ms) || expires_ms < 1000 || expires_ms / 1000 > EXPIRES_MAX_S)
+        return err_set(err, ERR_USAGE, "--expires needs a time from 1s to 365d with its unit (s, min, h, d), not '%s'",
+                       expires);
+    passes_make_secret(KEY_INVITATION_PREFIX, invitation->secret);
+    json_t *arguments = passes_arguments(invitation->secret);
+    if (json_object_update_new(arguments, json_pack("{s:i, s:b, s:b, s:s*}", "expires_s", (int)(expires_ms / 1000),
+                                                    "once", options->once, "witness", options->witness, "replace",
+                                                    options->replace)) < 0) {
+        json_decref(arguments);
+        return err_set(err, ERR_USAGE, "the name of the node is not valid (UTF-8)");
+    }
+    int failed = control_command(cli, "member_invite", arguments, CONTROL_WAIT_MS, &result, err);
+    if (!failed)
+        failed = invitation_print(invitation, result_text(result, "expires"), err);
+    if (!failed) {
+        say(SAY_NOTICE, "invitation %s admits %s until %s", result_text(result, "id"),
+            result_true(result, "once") ? "one node" : "new nodes", result_text(result, "expires"));
+        if (options->replace)
+            say(SAY_HINT,
+                "give this line to \"rmctl %s register --force --join\" on that node, or to \"rmctl init --join\" on "
+                "its new host; keep it secret",
+                result_true(result, "witness") ? "witness" : "standby");
+        else
+            say(SAY_HINT, GIVE_TEXT);
+    }
+    json_decref(result);
+    return failed;
+}
+
+int run_member_invite(struct cli *cli, struct err *err)
+{
+    const struct options *options = &cli->options;
+    struct invitation invitation = { .secret = "" };
+
+    int failed = passes_begin(cli, err);
+    if (!failed)
+        failed = invite_describe_member(&cli->settings, &invitation, err);
+    if (!failed && (options->expires || options->once || options->witness || options->replace))
+        failed = invite_for_a_while(cli, &invitation, err);
+    else if (!failed)
+        failed = invite_for_ever(cli, &invitation, err);
+    explicit_bzero(&invitation, sizeof invitation);
+    return failed;
+}
+
+int run_member_withdraw(struct cli *cli, struct err *err)
+{
+    const char *id = cli->options.arguments[0];
+    json_t *result = NULL;
+
+    if (!id == !cli->options.all)
+        return err_set(err, ERR_USAGE, "name one invitation of \"rmctl member keys\", or use --all");
+    int failed = control_command(cli, "member_withdraw", json_pack("{s:s*, s:b}", "id", id, "all", cli->options.all),
+                                 CONTROL_WAIT_MS, &result, err);
+    int64_t count = result_number(result, "withdrawn", 0);
+    json_decref(result);
+    if (!failed && count == 0)
+        say(SAY_NOTICE, "%s", id ? "this invitation has ended already" : "no invitation is open");
+    else if (!failed)
+        say(SAY_NOTICE, "%" PRId64 " invitation%s withdrawn; nodes that have joined stay members", count,
+            count == 1 ? "" : "s");
+    return failed;
+}
+
+int invitation_install(struct cli *cli, struct err *err)
+{
+    const char *path = cli->settings.secret_file;
+    struct invitation invitation = { .secret = "" };
+    struct system_user owner;
+    bool root = geteuid() == 0;
+
+    if (!path[0])
+        return err_set(err, ERR_CONFIG, "this node has a certificate, and needs no invitation");
+    int failed = invitation_ask(&invitation, err);
+    if (!failed)
+        failed = invitation_redeem(&invitation, false, err);
+    if (!failed && root)
+        failed = system_find_owner(cli->settings.state_directory, &owner, err);
+    if (!failed && root)
+        failed = system_act_as(&owner, err);
+    if (!failed && !cli->options.dry_run)
+        failed = file_replace(path, invitation.secret, strlen(invitation.secret), 0600, err);
+    if (root)
+        system_act_as_root();
+    explicit_bzero(&invitation, sizeof invitation);
+    return failed;
+}

@@ -1,0 +1,72 @@
+/* redeem.c - shows an invitation to the member that gave it out. daemon/membership/invited.c answers. */
+#include "cli/setup/invitation.h"
+
+#include <jansson.h>
+
+#include "net/net_trust.h"
+#include "net/sign.h"
+
+#define ANSWER_MS 6000
+
+struct redemption {
+    struct invitation *invitation;
+    bool answered;
+    struct err *err;
+    int failed;
+};
+
+static void redeem_stop(void *ctx)
+{
+    uv_stop(ctx); /* a name lookup may last */
+}
+
+static int redeem_read_answer(struct invitation *invitation, const uint8_t *bytes, size_t length, struct err *err)
+{
+    json_t *answer = json_loadb((const char *)bytes, length, 0, NULL);
+    const char *error = json_string_value(json_object_get(answer, "error"));
+    const char *passfile = json_string_value(json_object_get(answer, "passfile"));
+    int failed = 0;
+
+    if (error || !passfile || !text_copy(invitation->passfile, sizeof invitation->passfile, passfile))
+        failed = err_set(err, ERR_REFUSED, "%s", error ? error : "its answer cannot be read");
+    json_decref(answer);
+    return failed;
+}
+
+static void redeem_take_answer(void *ctx, int status, const uint8_t *bytes, size_t length, const struct err *err)
+{
+    struct redemption *redemption = ctx;
+
+    if (status == 0)
+        redemption->failed = redeem_read_answer(redemption->invitation, bytes, length, redemption->err);
+    else
+        redemption->failed = err_set(redemption->err, ERR_REFUSED, "%s", err->text);
+    redemption->answered = true;
+}
+
+int invitation_redeem(struct invitation *invitation, bool wants_password, struct err *err)
+{
+    static uv_loop_t loop; /* a name lookup may outlive this call */
+    const char *request = wants_password ? "{\"request\":\"redeem\",\"password\":true}" : "{\"request\":\"redeem\"}";
+    struct net *net = NULL;
+    struct key_seed seed;
+
+    if (!invitation_ends(invitation->secret))
+        return 0;
+    if (uv_loop_init(&loop) < 0)
+        return err_set(err, ERR_SYSTEM, "could not make an event loop");
+    int failed =
+        net_open(&net, &loop, &(struct net_config){ .secret = invitation->secret }, &(struct net_callbacks){ 0 }, err);
+    if (failed)
+        return failed;
+    struct redemption redemption = { .invitation = invitation, .err = err };
+    sign_make_seed(&seed); /* the node gets its own key from its daemon */
+    net_use_key(net, &seed, &(struct key_chain){ 0 });
+    net_request(net, invitation->join, (const uint8_t *)request, strlen(request), ANSWER_MS, redeem_take_answer,
+                &redemption);
+    while (!redemption.answered)
+        (void)uv_run(&loop, UV_RUN_ONCE);
+    net_close(net, redeem_stop, &loop);
+    (void)uv_run(&loop, UV_RUN_DEFAULT);
+    return redemption.failed ? err_wrap(err, "could not use the invitation of '%s'", invitation->join) : 0;
+}

@@ -1,0 +1,260 @@
+/* keys.c - the keys of the members, the invitations and the secret: shows them, and changes them. */
+#include "control/request.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "core/join_right.h"
+
+#define TIME_SIZE 48
+
+struct keys_task {
+    char key[KEY_TEXT_SIZE], answer[KEY_TEXT_SIZE]; /* a struct pass, which rmctl has derived */
+    int32_t expires_s;
+    bool once, witness;
+    char replace[NAME_SIZE]; /* a node */
+    char id[KEY_TEXT_SIZE];  /* of an invitation */
+    bool all;
+    bool dry_run;
+    bool begun;
+    struct command_permit wanted;
+    struct key new_key;
+    int32_t count; /* of the invitations that are withdrawn */
+};
+
+static const struct cluster *keys_cluster(const struct request *request)
+{
+    return manager_snapshot(request->control->manager).cluster;
+}
+
+/* False: the request waits, or is refused. */
+static bool keys_are_used(struct request *request)
+{
+    if (request->control->settings->tls_cert_file[0]) {
+        request_refuse(request, ERR_REFUSED, "its authority gives out certificates, and revokes them",
+                       "this cluster has certificates in place of keys and a secret");
+        return false;
+    }
+    if (!request_knows_cluster(request))
+        return false;
+    if (keys_cluster(request)->format < command_since(COMMAND_KEY))
+        return request_try(request, &(struct command){ .kind = COMMAND_KEY }); /* refuses */
+    for (uint32_t i = 0; i < keys_cluster(request)->member_count; i++) {
+        const struct member *member = &keys_cluster(request)->members[i];
+        if (!key_is_set(&member->keys.key)) {
+            request_wait(request, "the raftmgrd of node \"%s\" to record its key", member->name);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool keys_read_pass(struct request *request, struct pass *ret_pass)
+{
+    const struct keys_task *task = request->task;
+
+    if (key_unhex(task->key, ret_pass->key.bytes, KEY_BYTES) == KEY_BYTES &&
+        key_unhex(task->answer, ret_pass->answer.bytes, KEY_BYTES) == KEY_BYTES)
+        return true;
+    request_refuse(request, ERR_USAGE, NULL, "key and answer have %d hexadecimal digits each", 2 * KEY_BYTES);
+    return false;
+}
+
+static void keys_propose(struct request *request)
+{
+    const struct keys_task *task = request->task;
+    struct command command = { .kind = COMMAND_PERMIT, .permit = task->wanted };
+
+    request_wait(request, "the change to be committed");
+    (void)request_propose(request, &command);
+}
+
+static json_t *keys_describe(const struct permit *permit)
+{
+    static const char *const states[] = {
+        [RIGHT_GRANTED] = "open", [RIGHT_USED] = "used", [RIGHT_EXPIRED] = "expired", [RIGHT_WITHDRAWN] = "withdrawn"
+    };
+    char id[KEY_ID_SIZE];
+    char until[TIME_SIZE];
+
+    clock_wall_text(permit->until_us, until, sizeof until);
+    return json_pack("{s:s, s:s, s:s?, s:b, s:b, s:b, s:i}", "id", key_id(&permit->pass.key, id), "state",
+                     states[join_right_of_permit(permit, clock_wall_us())], "expires", permit->until_us ? until : NULL,
+                     "once", permit->once, "witness", permit->witness, "left_behind", permit->left_behind, "node_id",
+                     (int)permit->node_id);
+}
+
+static void member_keys_step(struct request *request)
+{
+    const struct cluster *cluster = keys_cluster(request);
+    const struct key *secret = &cluster->admissions.secret.key;
+    bool certificates = request->control->settings->tls_cert_file[0];
+    char id[KEY_ID_SIZE];
+
+    if (!request_knows_cluster(request))
+        return;
+    json_t *members = json_array();
+    json_t *invitations = json_array();
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
+        bool keyed = !certificates && key_is_set(&member->keys.key);
+        const char *proof = !certificates ? (keyed ? "key" : "secret") : member->keys.named ? "name" : "certificate";
+        (void)json_array_append_new(members,
+                                    json_pack("{s:I, s:i, s:s, s:s, s:s?, s:b}", "raft_id", (json_int_t)member->raft_id,
+                                              "node_id", (int)member->node_id, "node_name", member->name, "proof",
+                                              proof, "key", keyed ? key_id(&member->keys.key, id) : NULL, "has_secret",
+                                              !certificates && (!keyed || key_is(&member->keys.secret, secret))));
+    }
+    for (uint32_t i = 0; i < cluster->admissions.permit_count; i++)
+        (void)json_array_append_new(invitations, keys_describe(&cluster->admissions.permits[i]));
+    request_answer(request, json_pack("{s:b, s:s?, s:o, s:o}", "in_force",
+                                      certificates ? cluster_names_in_force(cluster) : cluster_keys_in_force(cluster),
+                                      "secret", key_is_set(secret) ? key_id(secret, id) : NULL, "members", members,
+                                      "invitations", invitations));
+}
+
+static bool member_invite_begin(struct request *request)
+{
+    struct keys_task *task = request->task;
+    const struct member *replaced = task->replace[0] ? request_find_node(request, task->replace) : NULL;
+
+    if (task->replace[0] && !replaced) {
+        request_refuse(request, ERR_REFUSED, "a node that is no member needs an invitation without --replace",
+                       "the cluster has no node \"%s\"", task->replace);
+        return false;
+    }
+    task->wanted.permit = (struct permit){ .once = task->once || replaced,
+                                           .witness = task->witness || (replaced && replaced->kind == NODE_WITNESS),
+                                           .node_id = replaced ? replaced->node_id : 0,
+                                           .until_us = clock_wall_us() + task->expires_s * INT64_C(1000000) };
+    task->begun = true;
+    return keys_read_pass(request, &task->wanted.permit.pass);
+}
+
+static void member_invite_step(struct request *request)
+{
+    const struct keys_task *task = request->task;
+
+    if (!keys_are_used(request) || (!task->begun && !member_invite_begin(request)))
+        return;
+    const struct permit *permit = cluster_permit(keys_cluster(request), &task->wanted.permit.pass.key);
+    if (permit)
+        request_answer(request, keys_describe(permit));
+    else
+        keys_propose(request);
+}
+
+/* One command for each invitation. */
+static void member_withdraw_step(struct request *request)
+{
+    struct keys_task *task = request->task;
+    const struct admissions *admissions = &keys_cluster(request)->admissions;
+    bool found = task->all;
+    char id[KEY_ID_SIZE];
+
+    if (!request_knows_cluster(request))
+        return;
+    for (const struct permit *permit = admissions->permits; permit < admissions->permits + admissions->permit_count;
+         permit++) {
+        bool meant = task->all || strcmp(task->id, key_id(&permit->pass.key, id)) == 0;
+        found = found || meant;
+        /* The key of a node that was left behind still counts for that node's epoch. */
+        if (!meant || permit->state == PERMIT_WITHDRAWN ||
+            !(permit->left_behind || permit_admits(permit, clock_wall_us())))
+            continue;
+        if (!key_is(&task->wanted.permit.pass.key, &permit->pass.key)) {
+            task->wanted = (struct command_permit){ .change = PERMIT_WITHDRAW, .permit.pass.key = permit->pass.key };
+            task->count++;
+            request->proposed_us = 0;
+        }
+        keys_propose(request);
+        return;
+    }
+    if (found)
+        request_answer(request, json_pack("{s:i}", "withdrawn", (int)task->count));
+    else
+        request_refuse(request, ERR_REFUSED, "\"rmctl member keys\" lists them", "there is no invitation \"%s\"",
+                       task->id);
+}
+
+static void member_new_key_step(struct request *request)
+{
+    struct keys_task *task = request->task;
+    const struct control *control = request->control;
+    const struct member *self =
+        cluster_member_by_raft(keys_cluster(request), manager_snapshot(control->manager).node->raft_id);
+    struct err err = { 0 };
+    char id[KEY_ID_SIZE];
+
+    if (!keys_are_used(request) || !self)
+        return;
+    if (!task->begun && control->renew_key(control->ctx, &self->keys.key, &task->new_key, &err) < 0) {
+        request_fail(request, &err, NULL);
+        return;
+    }
+    task->begun = true;
+    if (key_is(&self->keys.key, &task->new_key))
+        request_answer(request, json_pack("{s:s}", "key", key_id(&task->new_key, id)));
+    else
+        request_wait(request, "the new key to be committed; raftmgrd goes on with that by itself");
+}
+
+static void secret_rotate_step(struct request *request)
+{
+    struct keys_task *task = request->task;
+    const struct key *secret = &keys_cluster(request)->admissions.secret.key;
+    char id[KEY_ID_SIZE];
+
+    if (!keys_are_used(request) || !keys_read_pass(request, &task->wanted.permit.pass))
+        return;
+    if (!task->begun)
+        task->wanted.former = *secret;
+    task->begun = true;
+    task->wanted.change = PERMIT_NEW_SECRET;
+    if (task->dry_run && !request_try(request, &(struct command){ .kind = COMMAND_PERMIT, .permit = task->wanted }))
+        return;
+    if (task->dry_run || key_is(secret, &task->wanted.permit.pass.key))
+        request_answer(request, json_pack("{s:s}", "secret", key_id(secret, id)));
+    else
+        keys_propose(request);
+}
+
+static const struct argument invite_arguments[] = {
+    { ARGUMENT(keys_task, key, TEXT), .needed = true },
+    { ARGUMENT(keys_task, answer, TEXT), .needed = true },
+    { ARGUMENT(keys_task, expires_s, NUMBER), .needed = true },
+    { ARGUMENT(keys_task, once, FLAG) },
+    { ARGUMENT(keys_task, witness, FLAG) },
+    { ARGUMENT(keys_task, replace, TEXT) },
+    { .name = NULL },
+};
+
+static const struct argument withdraw_arguments[] = {
+    { ARGUMENT(keys_task, id, TEXT) },
+    { ARGUMENT(keys_task, all, FLAG) },
+    { .name = NULL },
+};
+
+static const struct argument rotate_arguments[] = {
+    { ARGUMENT(keys_task, key, TEXT), .needed = true },
+    { ARGUMENT(keys_task, answer, TEXT), .needed = true },
+    { ARGUMENT(keys_task, dry_run, FLAG) },
+    { .name = NULL },
+};
+
+#define KEYS_REQUEST .timeout_ms = REQUEST_QUICK_MS, .task_size = sizeof(struct keys_task)
+
+const struct request_kind requests_keys[] = {
+    { .name = "member_keys", .timeout_ms = REQUEST_QUICK_MS, .only_looks = true, .step = member_keys_step },
+    { .name = "member_invite",
+      KEYS_REQUEST,
+      .may_have_secrets = true,
+      .arguments = invite_arguments,
+      .step = member_invite_step },
+    { .name = "member_withdraw", KEYS_REQUEST, .arguments = withdraw_arguments, .step = member_withdraw_step },
+    { .name = "member_new_key", KEYS_REQUEST, .step = member_new_key_step },
+    { .name = "secret_rotate",
+      KEYS_REQUEST,
+      .may_have_secrets = true,
+      .arguments = rotate_arguments,
+      .step = secret_rotate_step },
+    { .name = NULL },
+};

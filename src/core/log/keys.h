@@ -1,0 +1,63 @@
+/* keys.h - the part of the agreed state that says how members prove who they are, and who may join. Format 2. */
+#ifndef RAFTMGR_CORE_LOG_KEYS_H
+#define RAFTMGR_CORE_LOG_KEYS_H
+
+#include "base/key.h"
+#include "core/types.h"
+
+#define PERMITS_MAX (2 * MEMBERS_MAX)
+#define INVITATIONS_MAX MEMBERS_MAX /* that admit at the same time */
+
+struct cluster;
+
+struct member_keys {
+    struct key key;    /* the secret does not open its connections once this is set */
+    struct key secret; /* stands for what is in its secret_file; none: an invitation, or it is not known */
+    bool named;        /* its certificate has its name, and every later one must have it too */
+};
+
+enum permit_state { PERMIT_OPEN = 0, PERMIT_USED = 1, PERMIT_WITHDRAWN = 2 };
+
+/* The right to join without the secret: an invitation, or the key of a member that BEGIN_ANEW has left behind. */
+struct permit {
+    struct pass pass; /* left_behind: only the key, which is that member's */
+    enum permit_state state;
+    bool left_behind;
+    bool once;
+    bool witness;     /* it admits no node with data */
+    int32_t node_id;  /* it admits only this node, also in the place of a member; 0: any new one */
+    int64_t until_us; /* wall clock; 0: for ever */
+};
+
+struct admissions {
+    struct pass secret; /* the one that admits; none: each member goes by its own file */
+    uint32_t permit_count;
+    struct permit permits[PERMITS_MAX];
+};
+
+/* A member tells how it proves itself from now on. */
+struct command_key {
+    struct key former; /* the key that this replaces */
+    struct key key;
+    struct pass secret;
+    bool named;
+};
+
+enum permit_change { PERMIT_INVITE = 0, PERMIT_WITHDRAW = 1, PERMIT_NEW_SECRET = 2 };
+
+/* An operator changes who may join. Only an invitation needs more of `permit` than its pass. */
+struct command_permit {
+    enum permit_change change;
+    struct permit permit;
+    struct key former; /* PERMIT_NEW_SECRET: the secret that it replaces */
+};
+
+/* NULL: there is none with this key. */
+const struct permit *cluster_permit(const struct cluster *cluster, const struct key *key);
+bool permit_admits(const struct permit *permit, int64_t wall_us);
+/* Every member has a key in the log, so the secret only admits. */
+bool cluster_keys_in_force(const struct cluster *cluster);
+/* The certificate of every member has its name. */
+bool cluster_names_in_force(const struct cluster *cluster);
+
+#endif

@@ -1,0 +1,31 @@
+/*
+ * tls_key.h - TLS with the node's own key, in a cluster that has a secret.
+ *
+ * The key travels in a certificate that it has signed itself. TLS proves that each side holds its key, and the owner of
+ * the network judges whose key that is. A dialler asks for this by ALPN. An older program overlooks that, and takes the
+ * pre-shared key that is offered beside it. So neither side has to know what the other one is.
+ */
+#ifndef RAFTMGR_NET_TLS_KEY_H
+#define RAFTMGR_NET_TLS_KEY_H
+
+#include "base/key.h"
+
+#include <openssl/ssl.h>
+
+struct tls_key {
+    EVP_PKEY *pair; /* NULL: the node has no key, and speaks as the older programs do */
+    X509 *certificate;
+};
+
+/* Replaces the key. Sessions keep the one that they have. */
+void tls_key_set(struct tls_key *key, const struct key_seed *seed);
+void tls_key_release(struct tls_key *key);
+
+/* Lets the sessions of these contexts use the key, which must stay at its address. False: out of memory. */
+bool tls_key_prepare(struct tls_key *key, SSL_CTX *dialler, SSL_CTX *acceptor);
+/* A new session of the dialler asks for a handshake with keys. False: out of memory. */
+bool tls_key_offer(const struct tls_key *key, SSL *ssl);
+/* The key of the other side, after the handshake. False: it has shown none. */
+bool tls_key_of_peer(SSL *ssl, struct key *ret_key);
+
+#endif

@@ -1,0 +1,147 @@
+/*
+ * impostor.c - a member that misbehaves, for the live tests: it calls one daemon of a test's cluster, and says one
+ * thing.
+ *
+ * usage: impostor ADDRESS SECRET_FILE KEY CLUSTER_ID RAFT_ID START_NO ACTION NUMBER
+ *
+ *   KEY      a node's file "key"; "new": a key that nobody knows; "none": it speaks as a program of format 1
+ *   ACTION   greet    nothing but the greeting as RAFT_ID
+ *            grant    a grant of the lease in the name of node NUMBER
+ *            vote     a request for a vote in the name of raft id NUMBER
+ *            pause    the command PAUSE in the name of raft id NUMBER
+ *            fence    the command FENCE of token NUMBER, in its own name
+ *
+ * It prints "welcome", or "refused:" and the reason.
+ */
+#include "base/file.h"
+#include "core/log/codec.h"
+#include "net/net_trust.h"
+#include "net/sign.h"
+
+#include <endian.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define LINGER_MS 300 /* for the daemon to read what was sent */
+#define RAFT_VOTE_REQUEST 3
+
+static uv_loop_t loop;
+static struct net *net;
+static struct {
+    const char *action;
+    uint64_t raft_id, start_no, number;
+} call;
+
+static void stop(uv_timer_t *timer)
+{
+    uv_stop(timer->loop);
+}
+
+static void end(const char *refusal)
+{
+    static uv_timer_t timer;
+
+    if (timer.loop)
+        return;
+    (void)printf("%s%s\n", refusal ? "refused: " : "welcome", refusal ? refusal : "");
+    (void)uv_timer_init(&loop, &timer);
+    (void)uv_timer_start(&timer, stop, refusal ? 0 : LINGER_MS, 0);
+}
+
+static bool is(const char *action)
+{
+    return strcmp(call.action, action) == 0;
+}
+
+static void forward(struct message *message)
+{
+    struct command command = { .kind = COMMAND_FENCE, .raft_id = call.raft_id, .start_no = call.start_no };
+    AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
+
+    command.fence.token.no = call.number;
+    if (is("pause"))
+        command =
+            (struct command){ .kind = COMMAND_PAUSE, .raft_id = call.number, .start_no = 1, .pause.state = PAUSE_ON };
+    command_encode(&command, &bytes);
+    message->kind = MESSAGE_FORWARD;
+    message->forward.length = (uint32_t)bytes.length;
+    memcpy(message->forward.bytes, bytes.bytes, bytes.length);
+}
+
+static void speak(void *ctx, uint64_t raft_id, bool connected, const char *reason)
+{
+    static struct message message = { .kind = MESSAGE_LEASE_REPLY };
+    AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
+
+    (void)ctx;
+    if (is("grant"))
+        message.reply =
+            (struct lease_reply){ .node_id = (int32_t)call.number, .start_no = 1, .round = 1, .granted = true };
+    else
+        forward(&message);
+    message_encode(&message, &bytes);
+    if (connected && !is("greet"))
+        net_send(net, raft_id, bytes.bytes, bytes.length);
+    end(connected ? NULL : reason);
+}
+
+/* As libraft reads it: type, length, term, candidate, the index and term of its last entry, "disrupt the leader". */
+static void ask_for_vote(void *ctx, int stream)
+{
+    uint64_t words[] = { RAFT_VOTE_REQUEST, 40, 1000000, call.number, 1000000, 1000000, 1 };
+
+    (void)ctx;
+    for (size_t i = 0; i < ARRAY_LEN(words); i++)
+        words[i] = htole64(words[i]);
+    end(stream >= 0 && write(stream, words, sizeof words) == (ssize_t)sizeof words ? NULL : "no stream");
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): the signature of the callback */
+static bool believe(void *ctx, const struct net_claim *claim, char *ret_reason, size_t size)
+{
+    (void)ctx;
+    (void)claim;
+    (void)ret_reason;
+    (void)size;
+    return true;
+}
+
+static int use_key(const char *path, struct err *err)
+{
+    AUTO(buf) text = { 0 };
+    struct key_seed seed;
+
+    if (strcmp(path, "none") == 0)
+        return 0;
+    sign_make_seed(&seed);
+    if (strcmp(path, "new") != 0 &&
+        (file_read_text(path, 1U << 16, &text, err) < 0 ||
+         key_unhex((const char *)text.bytes + strlen("private "), seed.bytes, KEY_BYTES) != KEY_BYTES))
+        return err_set(err, ERR_CONFIG, "'%s' has no key", path);
+    net_use_key(net, &seed, &(struct key_chain){ 0 });
+    return 0;
+}
+
+int main(int argc, char **argv)
+{
+    const struct net_callbacks callbacks = { .believes = believe, .peer_state = speak };
+    struct err err = { .text = "see the head of impostor.c" };
+
+    if (argc != 9 || uv_loop_init(&loop) < 0 ||
+        net_open(&net, &loop, &(struct net_config){ .secret_file = argv[2] }, &callbacks, &err) < 0 ||
+        use_key(argv[3], &err) < 0) {
+        (void)fprintf(stderr, "impostor: %s\n", err.text);
+        return 1;
+    }
+    call.raft_id = strtoull(argv[5], NULL, 10);
+    call.start_no = strtoull(argv[6], NULL, 10);
+    call.action = argv[7];
+    call.number = strtoull(argv[8], NULL, 10);
+    net_identify(net, strtoull(argv[4], NULL, 16), 0, call.raft_id, call.start_no, "");
+    if (is("vote"))
+        net_dial_raft(net, 0, argv[1], ask_for_vote, NULL);
+    else
+        net_peer_set(net, 0, argv[1]);
+    (void)uv_run(&loop, UV_RUN_DEFAULT);
+    return 0;
+}

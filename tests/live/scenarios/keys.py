@@ -1,0 +1,309 @@
+"""Each node has its own key: members that misbehave, invitations that end, new keys and secrets, and certificates."""
+
+import json
+import os
+import shutil
+import signal
+
+from scenarios.combined import certify
+from shell import Failure, build_directory, now_us, run, wait_for, write_file
+from trial import Trial, scenario
+
+TOLD_S = 30
+REGISTER_S = 60
+
+
+def keys_of(node):
+    return node.ask("member_keys")
+
+
+def wait_in_force(cluster):
+    wait_for("keys to be in force", lambda: all(keys_of(node)["in_force"] for node in cluster.nodes), TOLD_S)
+
+
+def wait_event(node, *words):
+    """Waits for a line of the daemon's log with all these words."""
+    def logged():
+        return any(all(word in line for word in words) for line in node.log_tail(2000).splitlines())
+    wait_for(f"{node.name} to log {words}", logged, TOLD_S)
+
+
+def expect(said, *words):
+    if not all(word in said for word in words):
+        raise Failure(f"expected {words}, but got: {said}")
+
+
+def member_of(cluster, node):
+    rows = cluster.status()["members"] + keys_of(cluster.primary())["members"]
+    return {name: value for row in rows if row["node_id"] == node.number for name, value in row.items()}
+
+
+def agreed(cluster):
+    """What no impostor may change."""
+    status = cluster.status()
+    return (status["primary"]["token"], status["paused"], status["raft"]["term"] < 1000,
+            [(member["node_id"], member["start_no"]) for member in status["members"]], keys_of(cluster.primary())["members"])
+
+
+class Impostor:
+    """Calls the daemons from a node's host, with what that host has."""
+
+    def __init__(self, cluster, node):
+        self.cluster, self.node = cluster, node
+        self.member = member_of(cluster, node)
+        self.cluster_id = cluster.status()["cluster"]["id"]
+        shutil.copy(os.path.join(build_directory(), "bin", "impostor"), cluster.program("impostor"))
+        self.key = node.host.path("kept-key")
+        node.host.run(["cp", node.host.path("state", "key"), self.key])
+
+    def call(self, callee, action, number=0, key=None, raft_id=None):
+        return self.node.host.run([
+            self.cluster.program("impostor"), callee.peer, self.node.host.path("secret"), key or self.key, self.cluster_id,
+            str(raft_id or self.member["raft_id"]), str(self.member["start_no"]), action, str(number)]).stdout
+
+
+@scenario(fresh=True, root=True, failure_timeout="3s", lease_ttl="6s")
+def hostile_member(trial):
+    """a witness uses other members' ids, the secret alone, and its key after its removal: each is refused, with an event"""
+    cluster, primary, standby = trial.cluster, trial.primary, trial.standbys[0]
+    witness = cluster.witnesses[0]
+    wait_in_force(cluster)
+    hostile = Impostor(cluster, witness)
+    trial.fault(witness.stop_daemon())
+    wait_for("the standby to lead", lambda: cluster.leader() is standby, TOLD_S)
+    before, other = agreed(cluster), member_of(cluster, standby)["raft_id"]
+
+    expect(hostile.call(primary, "greet"), "welcome")
+    for key in (hostile.key, "new", "none"):
+        expect(hostile.call(primary, "greet", key=key, raft_id=other), "refused", "has another key")
+        expect(hostile.call(primary, "greet", key=key, raft_id=99), "refused", "was not admitted")
+        expect(hostile.call(primary, "vote", 99, key=key, raft_id=99), "refused")
+    wait_event(primary, "peer.refused", f"raft_id={other} ", "has another key")
+    wait_event(primary, "peer.refused", "raft_id=99 ")
+    for callee, action, number, words in (
+            (primary, "grant", standby.number, ("peer.refused", "a grant of a lease in the name of another")),
+            (primary, "vote", other, ("peer.refused", "a vote in the name of another")),
+            (standby, "pause", member_of(cluster, primary)["raft_id"], ("proposal.refused", "in the name of raft id")),
+            (standby, "fence", trial.token, ("proposal.refused", "only the Raft leader"))):
+        # A daemon logs one refusal a second.
+        wait_for(f"the refusal of {action}", lambda callee=callee, action=action, number=number, words=words:
+                 "welcome" in hostile.call(callee, action, number) and words[1] in callee.log_tail(200), TOLD_S)
+        wait_event(callee, *words)
+    if agreed(cluster) != before:
+        raise Failure(f"the cluster has changed from {before} to {agreed(cluster)}")
+
+    primary.rmctl("member", "remove", witness.name, timeout_s=REGISTER_S)
+    expect(hostile.call(primary, "greet"), "refused", "not a member any more")
+    wait_event(primary, "peer.refused", "its key is revoked")
+    witness.start_daemon()
+    wait_for("the witness to learn of its removal", lambda: "register --force" in witness.status_text(), TOLD_S)
+    witness.rmctl("witness", "register", "--force", timeout_s=REGISTER_S)
+    expect(hostile.call(primary, "greet", raft_id=member_of(cluster, witness)["raft_id"]), "refused", "has another key")
+    trial.no_failover()
+
+
+def invite(node, *options):
+    line = node.rmctl("member", "invite", *options).stdout
+    if options and (node.cluster.password in json.loads(line)["passfile"] or read(node, "secret").strip() in line):
+        raise Failure(f"this invitation has a lasting secret: {line}")
+    return line
+
+
+def read(node, name):
+    with open(node.host.path(name), encoding="ascii") as file:
+        return file.read()
+
+
+def give_secret(node, text):
+    write_file(node.host.path("secret"), text, 0o600, node.cluster.place.owner)
+
+
+def start_stranger(cluster, number):
+    """A witness that has neither the secret nor an invitation."""
+    node = cluster.stranger(number, f"w{number}", "witness")
+    node.configure(join=cluster.data_nodes)
+    node.rmctl("secret", "create")
+    node.start_daemon()
+    cluster.wait_control(node)
+    return node
+
+
+def register(node, line, *options, check=True):
+    return node.rmctl("standby" if node.is_data else "witness", "register", "--join", *options, input=line, check=check,
+                      timeout_s=REGISTER_S)
+
+
+def refused_with(node, line, words):
+    """Both rmctl and a daemon that asks by itself are refused."""
+    expect(register(node, line, check=False).stderr, words)
+    give_secret(node, json.loads(line)["secret"])
+    wait_for(f"{node.name} to say '{words}'", lambda: words in node.status_text(), TOLD_S)
+    wait_event(node.cluster.leader(), "peer.refused", words)
+
+
+def lose_state(node):
+    node.host.kill()
+    shutil.rmtree(node.host.path("state"))
+    node.host.mkdir("state", 0o700)
+    node.boot()
+    node.cluster.wait_control(node)
+
+
+@scenario(fresh=True, failure_timeout="3s", lease_ttl="6s")
+def invitations(trial):
+    """an invitation admits until it is used, withdrawn or expired; only one with --replace takes a member's place"""
+    cluster, primary = trial.cluster, trial.primary
+    trial.fault(now_us())
+    short, withdrawn, once = (invite(primary, *options) for options in (("--expires", "1s"), ("--expires", "1h"), ("--once",)))
+    primary.rmctl("member", "withdraw", keys_of(primary)["invitations"][1]["id"])
+    expect(cluster.witnesses[0].rmctl("member", "invite", "--once", check=False).stderr, "a witness does not decide")
+    first, second = start_stranger(cluster, 8), start_stranger(cluster, 9)
+    expect(register(first, once.replace('"join":"', '"join":"1'), check=False).stderr, "changed on its way")
+    register(first, once)
+    if json.loads(once)["secret"] in read(first, "secret"):
+        raise Failure("the new member has kept its invitation")
+    expect(first.rmctl("member", "invite", check=False).stderr, "does not have the cluster's secret")
+    before = agreed(cluster)
+    refused_with(second, once, "was used already")
+    refused_with(second, withdrawn, "was withdrawn")
+    refused_with(second, short, "has expired")
+    if agreed(cluster) != before:
+        raise Failure(f"the cluster has changed from {before} to {agreed(cluster)}")
+    cluster.place.remove(second.host)
+
+    lose_state(first)
+    expect(register(first, invite(primary, "--expires", "1h"), "--force", check=False).stderr, "--replace NODE")
+    register(first, invite(primary, "--replace", first.name), "--force")
+    expect(primary.rmctl("member", "keys").stdout, "withdrawn", "expired", "used", f"node {first.number}")
+    primary.rmctl("member", "remove", first.name, timeout_s=REGISTER_S)
+    wait_for("the witness to learn of its removal", lambda: "register --force" in first.status_text(), TOLD_S)
+    expect(first.rmctl("witness", "register", "--force", check=False, timeout_s=REGISTER_S).stderr, "does not know this secret")
+    cluster.place.remove(first.host)
+    trial.no_failover()
+
+
+@scenario(fresh=True, root=True, failure_timeout="3s", lease_ttl="6s")
+def new_keys_and_secret(trial):
+    """the secret and all keys change under load; a standby that was away accepts new keys, and a witness that it never knew"""
+    cluster, primary, away = trial.cluster, trial.primary, trial.standbys[0]
+    witness = cluster.witnesses[0]
+    wait_in_force(cluster)
+    trial.fault(now_us())
+    hostile, old_secret = Impostor(cluster, witness), read(primary, "secret")
+    for node in cluster.nodes:
+        node.rmctl("member", "new-key")
+    primary.rmctl("secret", "rotate")
+    trial.writes_again()
+    trial.outage_below(2_000_000)
+    expect(hostile.call(primary, "greet"), "refused", "has another key")
+    expect(away.rmctl("member", "invite", check=False).stderr, "does not have the cluster's secret")
+    late = start_stranger(cluster, 9)
+    give_secret(late, old_secret)
+    wait_event(cluster.leader(), "peer.refused", "does not know this secret")
+
+    away.stop_daemon()
+    for node in (primary, witness, primary):
+        node.rmctl("member", "new-key")
+    give_secret(late, read(primary, "secret"))
+    late.rmctl("witness", "register", timeout_s=REGISTER_S)
+    late.rmctl("member", "new-key")
+    cluster.nodes.append(late)
+    away.host.cut([primary.host, witness.host])
+    away.start_daemon()
+    wait_event(late, "peer.up", f"node={away.number} ")  # by its chain alone: the standby has the former secret
+    away.host.heal()
+    wait_for("the standby to catch up", lambda: keys_of(away)["members"] == keys_of(late)["members"], REGISTER_S)
+    trial.no_failover()
+    cluster.place.remove(late.host)
+    cluster.nodes.remove(late)
+    primary.rmctl("member", "remove", late.name, timeout_s=REGISTER_S)
+
+
+@scenario(durability=(), root=True, bare="it loses its majority twice")
+def left_behind_without_secret(stage, note):
+    """the majority is lost, and nobody else has the secret: the others join again by their keys; a lost key is named"""
+    cluster = stage.new_cluster(data=2, witnesses=1)
+    cluster.found()
+    primary, survivor, witness = cluster.nodes
+    wait_in_force(cluster)
+    survivor.rmctl("secret", "rotate")
+    for node in (primary, witness):
+        node.host.kill()
+    code = wait_for("a code", lambda: survivor.ask("standby_promote")["confirm"], REGISTER_S, 0.5)
+    survivor.rmctl("standby", "promote", f"--confirm={code}", timeout_s=REGISTER_S)
+    for node in (witness, primary):
+        node.boot()
+        wait_for(f"{node.name} to say how it comes back", lambda node=node: "register --force" in node.status_text(), TOLD_S)
+        node.rmctl("standby" if node.is_data else "witness", "register", "--force", timeout_s=2 * REGISTER_S)
+    cluster.wait_settled()
+
+    witness.stop_daemon()
+    os.remove(witness.host.path("state", "key"))
+    witness.start_daemon()
+    wait_for("the witness to name its key", lambda: "has another key in the log" in witness.status_text(), TOLD_S)
+    witness.stop_daemon()
+    witness.host.run(["sh", "-c", "mkdir moved && mv state/raft state/member state/start moved"])
+    witness.start_daemon()
+    cluster.wait_control(witness)
+    register(witness, invite(survivor, "--replace", witness.name), "--force")
+    cluster.wait_settled()
+    note(f"{len(keys_of(survivor)['members'])} members")
+
+
+def issue(node, name):
+    """The authority of certify() gives the node's key a certificate with this name."""
+    directory = node.cluster.place.directory
+    run(["openssl", "x509", "-req", "-days", "2", "-in", node.host.path("tls.csr"), "-subj", f"/CN={name}", "-CA",
+         f"{directory}/ca.pem", "-CAkey", f"{directory}/ca.key", "-CAcreateserial", "-out", node.host.path("tls.pem")])
+    if node.daemon_runs():
+        node.daemon.send_signal(signal.SIGHUP)
+
+
+def revoke(cluster, *nodes):
+    directory = cluster.place.directory
+    write_file(f"{directory}/ca.conf",
+               f"[ca]\ndefault_ca = own\n[own]\ndatabase = {directory}/index\ndefault_md = sha256\n", 0o644)
+    write_file(f"{directory}/index", "", 0o644)
+    authority = ["openssl", "ca", "-config", f"{directory}/ca.conf", "-cert", f"{directory}/ca.pem",
+                 "-keyfile", f"{directory}/ca.key"]
+    for node in nodes:
+        run([*authority, "-revoke", node.host.path("tls.pem")])
+    run([*authority, "-gencrl", "-crldays", "2", "-out", f"{directory}/crl.pem"])
+    for node in cluster.nodes:
+        node.settings["tls_crl_file"] = f"{directory}/crl.pem"
+        if node.daemon_runs():
+            node.daemon.send_signal(signal.SIGHUP)
+
+
+@scenario(durability=(), bare="its members have certificates of their own")
+def named_certificates(stage, note):
+    """certificates without the nodes' names work, with a warning; then they get names, need them, and can be revoked"""
+    cluster = stage.new_cluster(data=2, witnesses=1)
+    witness = cluster.witnesses[0]
+    certify(cluster)
+    revoke(cluster)
+    for node in cluster.nodes:
+        issue(node, "any")
+    cluster.found()
+    trial = Trial(cluster, "quorum", note)
+    try:
+        trial.fault(now_us())
+        wait_for("a warning", lambda: f'is not for "{witness.name}"' in trial.primary.status_text(), TOLD_S)
+        trial.primary.rmctl("status")
+        for node in cluster.nodes:
+            issue(node, node.name)
+        wait_in_force(cluster)
+        issue(witness, trial.standbys[0].name)
+        wait_for("the wrong name to be noticed", lambda: "earlier TLS certificate stays" in witness.status_text(), TOLD_S)
+        witness.stop_daemon()
+        witness.start_daemon()
+        wait_event(trial.primary, "peer.refused", "its own node_name")
+        issue(witness, witness.name)
+        cluster.wait_settled()
+        revoke(cluster, witness)
+        wait_event(trial.primary, "peer.down", "certificate", "revoked")
+        issue(witness, witness.name)
+        trial.no_failover()
+        trial.finish(next_failure=False)
+    finally:
+        trial.stop()

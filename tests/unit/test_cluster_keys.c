@@ -1,0 +1,202 @@
+/* test_cluster_keys.c - keys, the secret and invitations in the agreed state, and who may join by them. */
+#include "agreed_epoch.h"
+#include "agreed_members.h"
+#include "core/join_right.h"
+#include "core/log/proposal.h"
+
+enum { SECRET = 100, OTHER_SECRET, INVITATION, NEW_KEY, END_US = 5000 };
+
+static struct cluster cluster;
+
+static struct key key_of(int number)
+{
+    return (struct key){ { (uint8_t)number } };
+}
+
+static struct command key_command(int32_t node_id, int key, int secret)
+{
+    struct command command = agreed_by(&cluster, node_id, COMMAND_KEY);
+
+    command.key = (struct command_key){ .former = cluster_member(&cluster, node_id)->keys.key,
+                                        .key = key_of(key),
+                                        .secret.key = key_of(secret) };
+    return command;
+}
+
+static struct command permit_command(enum permit_change change, int key, struct permit permit)
+{
+    struct command command = agreed_by(&cluster, A, COMMAND_PERMIT);
+
+    permit.pass.key = key_of(key);
+    permit.until_us = END_US;
+    command.wall_us = 0;
+    command.permit = (struct command_permit){ change, permit, cluster.admissions.secret.key };
+    return command;
+}
+
+/* The key of each member is its node id. */
+static void begin(void)
+{
+    agreed_four(&cluster, 1);
+    cluster.format = 2;
+    for (uint32_t i = 0; i < cluster.member_count; i++) {
+        REFUSED(&cluster, permit_command(PERMIT_INVITE, INVITATION, (struct permit){ 0 }));
+        ACCEPTED(&cluster, key_command(cluster.members[i].node_id, cluster.members[i].node_id, SECRET));
+    }
+    CU_ASSERT(cluster_keys_in_force(&cluster));
+}
+
+struct caller {
+    int pass, former;
+    bool place_taken;
+    int64_t wall_us;
+};
+
+static enum join_right right_of(struct command *join, struct caller caller)
+{
+    const struct key_proof proof = { .key = key_of(NEW_KEY), .pass = key_of(caller.pass) };
+    const struct key former = key_of(caller.former);
+    const struct join_papers papers = { .proof = &proof,
+                                        .former = caller.former ? &former : NULL,
+                                        .place_taken = caller.place_taken,
+                                        .wall_us = caller.wall_us };
+
+    join->wall_us = caller.wall_us;
+    return join_right_find(&cluster, &papers, &join->join);
+}
+#define RIGHT(command, right, ...) CU_ASSERT_EQUAL(right_of(&(command), (struct caller){ __VA_ARGS__ }), right)
+
+static void a_late_key_does_not_come_back(void)
+{
+    begin();
+    struct command first = key_command(B, 50, SECRET);
+    ACCEPTED(&cluster, first);
+    ACCEPTED(&cluster, key_command(B, 51, SECRET));
+    REFUSED(&cluster, first);
+    REFUSED(&cluster, key_command(B, 0, SECRET));
+}
+
+static void the_secret_changes_by_command_or_on_all_hosts(void)
+{
+    begin();
+    struct command join = agreed_join(&cluster, D);
+    for (int32_t node_id = A; node_id <= C; node_id++) {
+        ACCEPTED(&cluster, key_command(W, W, OTHER_SECRET + node_id));
+        RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+        RIGHT(join, RIGHT_NONE, .pass = OTHER_SECRET);
+        ACCEPTED(&cluster, key_command(node_id, node_id, OTHER_SECRET));
+    }
+    RIGHT(join, RIGHT_NONE, .pass = SECRET);
+    RIGHT(join, RIGHT_GRANTED, .pass = OTHER_SECRET);
+    struct command rotate = permit_command(PERMIT_NEW_SECRET, 60, (struct permit){ 0 });
+    ACCEPTED(&cluster, rotate);
+    ACCEPTED(&cluster, key_command(A, 50, OTHER_SECRET));
+    RIGHT(join, RIGHT_NONE, .pass = OTHER_SECRET);
+    RIGHT(join, RIGHT_GRANTED, .pass = 60);
+    ACCEPTED(&cluster, permit_command(PERMIT_NEW_SECRET, 61, (struct permit){ 0 }));
+    REFUSED(&cluster, rotate);
+    rotate.raft_id = cluster_member(&cluster, W)->raft_id;
+    CU_ASSERT_EQUAL(proposal_check(&cluster, &rotate, rotate.raft_id, NULL), -(int)ERR_REFUSED);
+}
+
+static void an_invitation_ends(void)
+{
+    begin();
+    struct command invite = permit_command(PERMIT_INVITE, INVITATION, (struct permit){ .once = true });
+    struct command join = agreed_join(&cluster, D);
+    struct command twin = agreed_join(&cluster, 30);
+    ACCEPTED(&cluster, invite);
+    RIGHT(join, RIGHT_EXPIRED, .pass = INVITATION, .wall_us = END_US);
+    RIGHT(join, RIGHT_GRANTED, .pass = INVITATION);
+    RIGHT(twin, RIGHT_GRANTED, .pass = INVITATION);
+    ACCEPTED(&cluster, join);
+    REFUSED(&cluster, twin); /* both were checked before either was applied */
+    CU_ASSERT_EQUAL(agreed_apply(&cluster, &invite), APPLY_NOTHING);
+    RIGHT(twin, RIGHT_USED, .pass = INVITATION);
+    join = agreed_join(&cluster, D); /* the answer was lost */
+    RIGHT(join, RIGHT_GRANTED, .pass = INVITATION, .former = NEW_KEY);
+    ACCEPTED(&cluster, join);
+
+    ACCEPTED(&cluster, permit_command(PERMIT_INVITE, 60, (struct permit){ .witness = true }));
+    RIGHT(twin, RIGHT_ONLY_WITNESS, .pass = 60);
+    ACCEPTED(&cluster, permit_command(PERMIT_WITHDRAW, 60, (struct permit){ 0 }));
+    RIGHT(twin, RIGHT_WITHDRAWN, .pass = 60);
+}
+
+static void ended_invitations_make_room(void)
+{
+    begin();
+    for (int key = 1; key <= 3 * PERMITS_MAX; key++) {
+        ACCEPTED(&cluster, permit_command(PERMIT_INVITE, key, (struct permit){ 0 }));
+        if (key >= INVITATIONS_MAX && key < 3 * PERMITS_MAX)
+            ACCEPTED(&cluster, permit_command(PERMIT_WITHDRAW, key, (struct permit){ 0 }));
+    }
+    REFUSED(&cluster, permit_command(PERMIT_INVITE, 200, (struct permit){ 0 }));
+    for (int key = 1; key < INVITATIONS_MAX; key++)
+        CU_ASSERT_EQUAL(join_right_of_permit(cluster_permit(&cluster, (struct key[]){ key_of(key) }), 0),
+                        RIGHT_GRANTED);
+}
+
+static void who_takes_a_members_place(void)
+{
+    begin();
+    struct command join = agreed_rejoin(&cluster, B);
+    ACCEPTED(&cluster, permit_command(PERMIT_INVITE, INVITATION, (struct permit){ 0 }));
+    ACCEPTED(&cluster, permit_command(PERMIT_INVITE, 60, (struct permit){ .node_id = B }));
+    ACCEPTED(&cluster, permit_command(PERMIT_INVITE, 61, (struct permit){ .node_id = C }));
+    RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+    RIGHT(join, RIGHT_PLACE_TAKEN, .pass = SECRET, .place_taken = true);
+    RIGHT(join, RIGHT_GRANTED, .former = B, .place_taken = true);
+    RIGHT(join, RIGHT_NONE, .former = C);
+    RIGHT(join, RIGHT_ONLY_NEW, .pass = INVITATION);
+    RIGHT(join, RIGHT_OTHER_NODE, .pass = 61);
+    RIGHT(join, RIGHT_GRANTED, .pass = 60, .place_taken = true);
+    ACCEPTED(&cluster, agreed_remove(&cluster, B, false));
+    RIGHT(join, RIGHT_NONE, .former = B);
+}
+
+static void nodes_left_behind_join_by_their_keys(void)
+{
+    begin();
+    struct command anew = agreed_begin_anew(&cluster, A, epoch_next(0, 1));
+    ACCEPTED(&cluster, anew);
+    struct command join = agreed_join(&cluster, B);
+    RIGHT(join, RIGHT_NONE, .former = C);
+    RIGHT(join, RIGHT_NONE, .pass = B);
+    RIGHT(join, RIGHT_GRANTED, .former = B);
+    ACCEPTED(&cluster, join);
+    CU_ASSERT_PTR_NULL(cluster_permit(&cluster, (struct key[]){ key_of(B) }));
+    join = agreed_join(&cluster, C); /* another host */
+    RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+    ACCEPTED(&cluster, join);
+    RIGHT(join, RIGHT_NONE, .former = C);
+}
+
+static void a_certificate_needs_the_name_when_all_have_theirs(void)
+{
+    const struct key_proof proof = { .certificate = &cluster };
+    struct join_papers papers = { .proof = &proof };
+
+    begin();
+    struct command join = agreed_join(&cluster, D);
+    for (uint32_t i = 0; i < cluster.member_count; i++) {
+        CU_ASSERT_EQUAL(join_right_find(&cluster, &papers, &join.join), RIGHT_GRANTED);
+        cluster.members[i].keys.named = true;
+    }
+    CU_ASSERT_EQUAL(join_right_find(&cluster, &papers, &join.join), RIGHT_WRONG_NAME);
+    papers.named = true;
+    CU_ASSERT(join_right_find(&cluster, &papers, &join.join) == RIGHT_GRANTED && join.join.named);
+}
+
+static const struct unit_test tests[] = {
+    { "a late command does not bring a former key back", a_late_key_does_not_come_back },
+    { "the secret changes by a command, or with the files of all data nodes",
+      the_secret_changes_by_command_or_on_all_hosts },
+    { "an invitation ends by its time, its use or its withdrawal", an_invitation_ends },
+    { "invitations that have ended make room, and open ones stay", ended_invitations_make_room },
+    { "who may take a member's place", who_takes_a_members_place },
+    { "nodes that were left behind join by their keys", nodes_left_behind_join_by_their_keys },
+    { "a new certificate needs the name when all members have theirs",
+      a_certificate_needs_the_name_when_all_have_theirs },
+};
+const struct unit_suite suite_cluster_keys = UNIT_SUITE("cluster_keys", tests);

@@ -1,0 +1,214 @@
+/* test_keyring.c - who is believed to be a member: by a recorded key, by a chain of real signatures, or by the secret.
+ */
+#include "agreed_steps.h"
+#include "core/keyring.h"
+#include "net/sign.h"
+
+struct holder {
+    struct key_seed seed;
+    struct key_proof proof;
+};
+
+static struct cluster cluster;
+static struct keyring ring;
+static struct holder holders[MEMBERS_MAX]; /* by index of the member */
+
+static bool has_name(void *certificate, const char *name)
+{
+    return strcmp(certificate, name) == 0;
+}
+
+static const struct key_checks checks = { sign_check_chain, has_name };
+
+static struct holder stranger(void)
+{
+    struct holder holder = { 0 };
+
+    sign_make_seed(&holder.seed);
+    holder.proof.key = sign_public_key(&holder.seed);
+    return holder;
+}
+
+/* raft_id 0: the signer's own next key. */
+static struct holder signed_by(const struct holder *signer, uint64_t raft_id)
+{
+    struct holder holder = stranger();
+
+    holder.proof.chain = signer->proof.chain;
+    sign_extend_chain(&holder.proof.chain, &signer->seed, cluster.cluster_id, raft_id, &holder.proof.key);
+    return holder;
+}
+
+static void follow(void)
+{
+    cluster.version++;
+    CU_ASSERT(keyring_follow(&ring, &cluster));
+}
+
+/* Four members with the raft ids 1 to 4. So many of them have a key. */
+static void begin(uint32_t keyed)
+{
+    agreed_four(&cluster, 1);
+    memset(&ring, 0, sizeof ring);
+    for (uint32_t i = 0; i < cluster.member_count; i++) {
+        holders[i] = stranger();
+        cluster.members[i].keys.key = i < keyed ? holders[i].proof.key : (struct key){ { 0 } };
+    }
+    CU_ASSERT_EQUAL(keyring_follow(&ring, &cluster), keyed > 0);
+}
+
+static enum key_verdict judge(struct holder holder, uint64_t raft_id)
+{
+    return keyring_judge(&ring, raft_id, &holder.proof, &checks);
+}
+
+static void the_secret_opens_only_what_has_no_key(void)
+{
+    struct holder with_secret = stranger();
+
+    with_secret.proof.secret = true;
+    for (uint32_t keyed = 0; keyed <= 4; keyed++) {
+        begin(keyed);
+        for (uint32_t id = 1; id <= 4; id++) {
+            CU_ASSERT_EQUAL(judge(with_secret, id), id <= keyed ? KEY_WRONG : KEY_PROVEN);
+            CU_ASSERT_EQUAL(judge(holders[id - 1], id), id <= keyed ? KEY_PROVEN : KEY_OTHER_SECRET);
+            CU_ASSERT_NOT_EQUAL(judge(holders[id % 4], id), KEY_PROVEN);
+        }
+        CU_ASSERT_EQUAL(judge(with_secret, 5), keyed == 4 ? KEY_NOT_ADMITTED : KEY_PROVEN);
+        CU_ASSERT_EQUAL(keyring_knows(&ring, &with_secret.proof, &checks), keyed < 4);
+        CU_ASSERT_NOT_EQUAL(judge(with_secret, 0), KEY_PROVEN);
+    }
+}
+
+/* The leader may be a node that joined by another new one, after both and their sponsor had changed their keys. */
+static void a_member_that_was_away_follows_the_chain(void)
+{
+    begin(4);
+    struct holder renewed = signed_by(&holders[1], 0);
+    struct holder fifth = signed_by(&renewed, 5);
+    struct holder sixth = signed_by(&fifth, 6);
+    struct holder leader = signed_by(&sixth, 0);
+
+    CU_ASSERT_EQUAL(judge(renewed, 2), KEY_PROVEN);
+    CU_ASSERT_EQUAL(judge(leader, 6), KEY_PROVEN);
+    for (uint64_t id = 1; id <= 7; id++) {
+        CU_ASSERT_EQUAL(judge(fifth, id) == KEY_PROVEN, id == 5);
+        CU_ASSERT_EQUAL(judge(renewed, id) == KEY_PROVEN, id == 2);
+    }
+    CU_ASSERT(keyring_find_node(&ring, B, &renewed.proof, &checks) == &ring.rows[1].key);
+    CU_ASSERT_PTR_NULL(keyring_find_node(&ring, B, &fifth.proof, &checks));
+    CU_ASSERT_PTR_NULL(keyring_find_node(&ring, A, &renewed.proof, &checks));
+    for (int i = 0; i < KEY_LINKS_MAX - 2; i++)
+        renewed = signed_by(&renewed, 0);
+    CU_ASSERT_EQUAL(judge(renewed, 2), KEY_PROVEN);
+    CU_ASSERT_EQUAL(judge(signed_by(&renewed, 0), 2), KEY_WRONG);
+}
+
+static void a_chain_cannot_be_forged(void)
+{
+    begin(4);
+    struct holder fifth = signed_by(&holders[0], 5);
+    struct holder forged = stranger();
+
+    CU_ASSERT_EQUAL(judge(signed_by(&holders[0], 2), 2), KEY_WRONG);
+    CU_ASSERT_EQUAL(judge(signed_by(&forged, 5), 5), KEY_NOT_ADMITTED);
+    forged.proof.chain = fifth.proof.chain;
+    CU_ASSERT_EQUAL(judge(forged, 5), KEY_NOT_ADMITTED);
+    forged.proof.chain.links[1].key = forged.proof.key;
+    CU_ASSERT_EQUAL(judge(forged, 5), KEY_NOT_ADMITTED);
+    forged = fifth;
+    forged.proof.chain.links[1].raft_id = 0;
+    CU_ASSERT_EQUAL(judge(forged, 1), KEY_WRONG);
+    cluster.cluster_id++;
+    forged = signed_by(&holders[0], 5);
+    CU_ASSERT_EQUAL(judge(forged, 5), KEY_NOT_ADMITTED);
+    forged.proof.chain.cluster_id--;
+    CU_ASSERT_EQUAL(judge(forged, 5), KEY_NOT_ADMITTED);
+}
+
+static void a_revoked_key_vouches_for_nobody(void)
+{
+    begin(4);
+    struct holder removed = signed_by(&holders[0], 5);
+    cluster.raft_id_last = 5;
+    cluster.members[1].keys.key = signed_by(&holders[1], 0).proof.key;
+    follow();
+    CU_ASSERT_EQUAL(judge(removed, 5), KEY_REVOKED);
+    CU_ASSERT_EQUAL(judge(signed_by(&removed, 6), 6), KEY_NOT_ADMITTED);
+    CU_ASSERT_FALSE(keyring_knows(&ring, &removed.proof, &checks));
+    CU_ASSERT_EQUAL(judge(holders[1], 2), KEY_WRONG);
+    CU_ASSERT_EQUAL(judge(signed_by(&holders[1], 0), 2), KEY_WRONG);
+    CU_ASSERT_EQUAL(judge(signed_by(&holders[1], 6), 6), KEY_NOT_ADMITTED);
+}
+
+static void a_copied_key_locks_nobody_out(void)
+{
+    begin(4);
+    struct holder renewed = signed_by(&holders[2], 0);
+    cluster.members[0].keys.key = holders[1].proof.key;
+    cluster.members[3].keys.key = renewed.proof.key;
+    follow();
+    CU_ASSERT_EQUAL(judge(holders[1], 2), KEY_PROVEN);
+    CU_ASSERT_EQUAL(judge(renewed, 3), KEY_PROVEN);
+}
+
+/* Two nodes that have both begun anew must believe each other's news (R18), and nothing else. */
+static void a_node_left_behind_is_known_and_no_member(void)
+{
+    begin(4);
+    struct holder other = stranger();
+    cluster.admissions.permits[cluster.admissions.permit_count++] =
+        (struct permit){ .pass.key = other.proof.key, .left_behind = true, .node_id = D };
+    follow();
+    struct holder its_member = signed_by(&other, 3);
+    CU_ASSERT(keyring_knows(&ring, &other.proof, &checks) && keyring_knows(&ring, &its_member.proof, &checks));
+    CU_ASSERT_EQUAL(judge(signed_by(&other, 5), 5), KEY_NOT_ADMITTED);
+    cluster.admissions.permits[0].state = PERMIT_WITHDRAWN;
+    follow();
+    CU_ASSERT_FALSE(keyring_knows(&ring, &other.proof, &checks));
+}
+
+static void a_name_is_needed_once_it_was_shown(void)
+{
+    struct holder any = { .proof.certificate = (char[]){ "any" } };
+
+    begin(0);
+    struct holder named = { .proof.certificate = cluster.members[0].name };
+    CU_ASSERT_EQUAL(judge(any, 1), KEY_PROVEN);
+    cluster.members[0].keys.named = true;
+    follow();
+    CU_ASSERT_EQUAL(judge(any, 1), KEY_WRONG_NAME);
+    CU_ASSERT_EQUAL(judge(named, 1), KEY_PROVEN);
+    CU_ASSERT_EQUAL(judge(any, 2), KEY_PROVEN);
+}
+
+/* A restarted daemon applies its log from the beginning. */
+static void an_older_state_takes_nothing_back(void)
+{
+    static struct keyring read;
+    AUTO(buf) bytes = { .max = KEYRING_BYTES_MAX };
+
+    begin(4);
+    keyring_encode(&ring, &bytes);
+    for (size_t length = 0; length < bytes.length; length++)
+        CU_ASSERT(!keyring_decode(bytes.bytes, length, &read) && read.count == 0);
+    CU_ASSERT(keyring_decode(bytes.bytes, bytes.length, &read));
+    ring = read;
+    cluster.version--;
+    cluster.members[0].keys.key = (struct key){ { 0 } };
+    CU_ASSERT_FALSE(keyring_follow(&ring, &cluster));
+    CU_ASSERT(keyring_is_in_force(&ring));
+    CU_ASSERT_EQUAL(judge(holders[0], 1), KEY_PROVEN);
+}
+
+static const struct unit_test tests[] = {
+    { "the secret opens only the connections of members without a key", the_secret_opens_only_what_has_no_key },
+    { "a member that was away follows the chain", a_member_that_was_away_follows_the_chain },
+    { "a chain cannot be forged", a_chain_cannot_be_forged },
+    { "a revoked key vouches for nobody", a_revoked_key_vouches_for_nobody },
+    { "a member that records another one's key does not lock it out", a_copied_key_locks_nobody_out },
+    { "a node that was left behind is known, and is no member", a_node_left_behind_is_known_and_no_member },
+    { "a certificate needs the name once it has had it", a_name_is_needed_once_it_was_shown },
+    { "an older state takes nothing back", an_older_state_takes_nothing_back },
+};
+const struct unit_suite suite_keyring = UNIT_SUITE("keyring", tests);
