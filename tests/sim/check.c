@@ -28,6 +28,21 @@ void check_fail(struct world *world, const char *name, const char *format, ...)
         printf("%3" PRId64 ".%06" PRId64 " *** %s: %s\n", world->now_us / SEC, world->now_us % SEC, name, check->text);
 }
 
+const char *check_gap_name(enum gap gap)
+{
+    static const char *const names[GAP_COUNT] = { [GAP_FORMER_CONFIRMS] = "G3 (a former server confirms)",
+                                                  [GAP_SHOWN_LOST] = "READ (seen during a shutdown, and lost)",
+                                                  [GAP_VOTE_MOVES] = "CLAIM (a vote moves)" };
+
+    return names[gap];
+}
+
+void check_excuse(const struct host *host, enum gap gap)
+{
+    host->world->check.gaps[gap]++;
+    world_trace(host, "*** excused: %s", check_gap_name(gap));
+}
+
 void check_begin(struct world *world)
 {
     memset(&world->check, 0, sizeof world->check);

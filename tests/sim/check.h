@@ -33,12 +33,21 @@
 #define TERMS_MAX 4096
 #define UNMANAGED_US (INT64_C(86400) * 1000000) /* "lease" of a server before raftmgr manages it */
 
+/* Known gaps (docs/guarantees.md) for which a checker makes an exception. Each use is counted, and printed. */
+enum gap {
+    GAP_FORMER_CONFIRMS, /* G3: only the former server of a replaced node has confirmed a commit */
+    GAP_SHOWN_LOST,      /* READ: a commit was visible during an orderly shutdown, and is lost */
+    GAP_VOTE_MOVES,      /* CLAIM: "survivable" is not put to the test, since a vote moves */
+    GAP_COUNT
+};
+
 struct check {
     bool failed;
     char name[16];
     char text[512];
     int64_t at_us;
     uint64_t moments, messages, cranks, writes, acks, promotions, restarts, faults;
+    uint64_t gaps[GAP_COUNT];
     uint64_t commands[COMMAND_COUNT]; /* applied with effect */
     uint64_t node_why[WHY_COUNT], leader_why[WHY_COUNT];
     enum why last_node_why[CHECK_HOSTS], last_lead_why[CHECK_HOSTS];
@@ -74,6 +83,9 @@ struct check {
 void check_begin(struct world *world);
 void check_end(struct world *world);
 void check_fail(struct world *world, const char *name, const char *format, ...) PRINTF_LIKE(3, 4);
+/* What a checker has found is excused by a known gap. */
+void check_excuse(const struct host *host, enum gap gap);
+const char *check_gap_name(enum gap gap);
 
 void check_leader(const struct host *host);
 void check_before_apply(struct host *host, uint64_t index, uint32_t entry);

@@ -55,8 +55,7 @@ static void check_requirements(struct host *host, struct wal commit)
     const struct cluster *reference = &world->check.reference;
     uint32_t named = 0, lack = 0, least = UINT32_MAX;
 
-    if (reference->cluster_id == 0 || reference->primary.node_id != host->node_id ||
-        (world->former && host->server.closed))
+    if (reference->cluster_id == 0 || reference->primary.node_id != host->node_id)
         return;
     for (uint32_t i = 0; i < reference->requirement_count; i++) {
         const struct requirement *requirement = &reference->requirements[i];
@@ -72,7 +71,9 @@ static void check_requirements(struct host *host, struct wal commit)
             lack += !one || one->server.wal.branch < 0 || !wal_holds(world, one->server.wal, commit);
         }
     }
-    if (named - lack < least)
+    if (named - lack < least && world->former && host->server.closed)
+        check_excuse(host, GAP_FORMER_CONFIRMS);
+    else if (named - lack < least)
         check_fail(world, "G3", "n%u acknowledges %" PRIu64 " of timeline %u, which no requirement in the log covers",
                    host->index + 1, commit.end, world->branches[commit.branch].timeline);
 }
@@ -149,9 +150,21 @@ void check_shown(struct host *host, struct wal commit)
     struct branch *branch = &host->world->branches[commit.branch];
     bool orderly = host->manager.cluster.operation.kind == OPERATION_SWITCHOVER ||
                    host->manager.node.restart == RESTART_STOP || host->manager.node.host_stops;
+    uint64_t *shown = orderly ? &branch->shown_orderly : &branch->shown;
 
-    if (!host->world->check.async && !orderly && commit.end > branch->shown)
-        branch->shown = commit.end;
+    if (!host->world->check.async && commit.end > *shown)
+        *shown = commit.end;
+}
+
+/* The present primary lacks the commit that ends here, and no operator gave it up. Says so once. */
+static bool shown_is_lost(struct host *host, uint32_t branch, uint64_t *end)
+{
+    struct wal shown = { (int32_t)branch, *end };
+
+    if (shown.end == 0 || wal_holds(host->world, host->server.wal, shown))
+        return false;
+    *end = 0;
+    return !host->world->check.async && !override_give_up(host->world, shown);
 }
 
 /* The present primary has every commit that readers saw on an earlier one, unless an operator gave it up. */
@@ -160,13 +173,13 @@ static void check_shown_kept(struct host *host)
     struct world *world = host->world;
 
     for (uint32_t i = 0; i < world->branch_count; i++) {
-        struct wal shown = { (int32_t)i, world->branches[i].shown };
-        if (shown.end == 0 || wal_holds(world, host->server.wal, shown))
-            continue;
-        if (!world->check.async && !override_give_up(world, shown))
+        struct branch *branch = &world->branches[i];
+        uint64_t end = branch->shown;
+        if (shown_is_lost(host, i, &branch->shown))
             check_fail(world, "READ", "n%u is primary and lacks %" PRIu64 " of timeline %u, which readers saw",
-                       host->index + 1, shown.end, world->branches[i].timeline);
-        world->branches[i].shown = 0;
+                       host->index + 1, end, branch->timeline);
+        if (shown_is_lost(host, i, &branch->shown_orderly))
+            check_excuse(host, GAP_SHOWN_LOST);
     }
 }
 

@@ -85,10 +85,12 @@ static bool claim_is_made(const struct world *world)
         const struct manager *manager = &world->hosts[i].manager;
         if (!world->hosts[i].daemon_up || !manager->lead.raft.leader || manager->leader_plan.members.count == 0)
             continue;
-        if (claim_vote_moves(manager))
-            return false;
         bool survives = outlook_survives_one_more(&manager->cluster, &manager->leader_plan.members, why);
         world_trace(&world->hosts[i], "one more failure: %s", survives ? "survivable" : why);
+        if (survives && claim_vote_moves(manager)) {
+            check_excuse(&world->hosts[i], GAP_VOTE_MOVES);
+            return false;
+        }
         return survives;
     }
     return false;

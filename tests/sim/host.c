@@ -138,6 +138,8 @@ static void set_timer(struct host *host, int64_t wake_at_us)
 {
     int64_t at_us = host->world->now_us + clock_until(host, wake_at_us);
 
+    if (host->world->plant == PLANT_RESTLESS_TIMER)
+        at_us = host->world->now_us;
     host->wake_at_us = wake_at_us;
     if (host->timer_at_us != 0 && host->timer_at_us <= at_us)
         return; /* the running timer fires earlier, and this function runs again */

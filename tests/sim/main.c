@@ -33,6 +33,7 @@ struct options {
 struct tally {
     uint64_t next, done, failed, acks, writes, promotions, restarts, faults, moments, cranks;
     uint64_t commands[COMMAND_COUNT], node_why[WHY_COUNT], leader_why[WHY_COUNT];
+    uint64_t gaps[GAP_COUNT], gap_runs[GAP_COUNT];
     uint64_t running[WORKERS_MAX]; /* a run's number + 1 */
     char found[16];                /* plants: the checker that failed first */
 };
@@ -60,6 +61,10 @@ static void tally_count_run(struct tally *tally, const struct check *check)
     tally_add(&tally->faults, check->faults);
     tally_add(&tally->moments, check->moments);
     tally_add(&tally->cranks, check->cranks);
+    for (uint32_t i = 0; i < GAP_COUNT; i++) {
+        tally_add(&tally->gaps[i], check->gaps[i]);
+        tally_add(&tally->gap_runs[i], check->gaps[i] > 0);
+    }
     for (uint32_t i = 0; i < COMMAND_COUNT; i++)
         tally_add(&tally->commands[i], check->commands[i]);
     for (uint32_t i = 0; i < WHY_COUNT; i++) {
@@ -85,6 +90,15 @@ static void print_failure(const struct world *world, int64_t seconds, enum plant
            seconds, plant ? " --plant " : "", plant ? plant_name(plant) : "");
 }
 
+static void print_excuses(const struct world *world)
+{
+    for (enum gap gap = 0; gap < GAP_COUNT; gap++)
+        if (world->check.gaps[gap] > 0)
+            printf("seed %" PRIu64 ": excused %" PRIu64 " times: %s\n", world->seed, world->check.gaps[gap],
+                   check_gap_name(gap));
+    (void)fflush(stdout);
+}
+
 static void run_worker(struct tally *tally, uint32_t number, const struct options *options)
 {
     struct world *world = new_world();
@@ -97,6 +111,8 @@ static void run_worker(struct tally *tally, uint32_t number, const struct option
         tally->running[number] = run + 1;
         struct kept_seed next = run_seed(options, run);
         world_run(world, next.seed, next.seconds);
+        if (!options->plant)
+            print_excuses(world);
         tally_count_run(tally, &world->check);
         tally_add(&tally->done, 1);
         if (!world->check.failed)
@@ -191,6 +207,9 @@ static int run_many_seeds(const struct options *options)
     if (options->reasons)
         print_reasons(tally);
     print_unreached(tally);
+    for (enum gap gap = 0; gap < GAP_COUNT; gap++)
+        printf("excused %" PRIu64 " times in %" PRIu64 " seeds: %s\n", tally->gaps[gap], tally->gap_runs[gap],
+               check_gap_name(gap));
     printf("sim: %" PRIu64 " seeds of %" PRId64 " s, %" PRIu64 " faults, %" PRIu64 " promotions, %" PRIu64
            " starts in place, %" PRIu64 " commits acknowledged, %" PRIu64 " turns of the crank\n",
            tally->done, options->seconds, tally->faults, tally->promotions, tally->restarts, tally->acks,
@@ -227,6 +246,7 @@ static int run_one_seed(const struct options *options)
     world->plant = options->plant;
     world->trace = options->trace;
     world_run(world, options->seed, options->seconds);
+    print_excuses(world);
     const struct profile *profile = &world->profile;
     printf("seed %" PRIu64 ": %u hosts, %u with data, %s, synchronous_count %u, lease %u ms, failure %u ms, %" PRIu64
            " faults, %" PRIu64 " promotions, %" PRIu64 " acknowledged, %" PRIu64 " moments, %" PRIu64

@@ -66,6 +66,10 @@ void plant_before_crank(struct host *host)
         if (manager->voter.granted_until_us > manager->voter.granted_at_us + manager->cluster.policy.lease_ttl_ms * MS)
             manager->voter.granted_until_us = manager->voter.granted_at_us + manager->cluster.policy.lease_ttl_ms * MS;
         break;
+    case PLANT_NO_SIGNS:
+        if (host->world->complete)
+            manager->lead.primary_seen_us = 0;
+        break;
     case PLANT_SHORT_MEMORY:
         if (manager->reported_lsn.lsn.at > 1)
             manager->reported_lsn.lsn.at = 1;

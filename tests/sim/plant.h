@@ -43,6 +43,8 @@
     PLANT(WIDE_WORD, "word-too-wide", "G3", "who writes one member off gives all up (R30)")                            \
     PLANT(HASTY_FORMAT, "hasty-format", "FORMAT", "a program that does not name itself passes for a new one")          \
     PLANT(LASTING_ADVICE, "lasting-advice", "G1 G2 G3", "status advises start_alone = yes, and then is silent (R51)")  \
+    PLANT(NO_SIGNS, "no-signs", "CALM", "voters forget that the primary has renewed its lease")                        \
+    PLANT(RESTLESS_TIMER, "restless-timer", "CIRCLE", "a daemon's timer fires at once, again and again")               \
     PLANT(DOUBLE_VOTE, "double-vote", "RAFT", "a Raft server votes twice in a term")
 
 enum plant {

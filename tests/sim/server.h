@@ -29,6 +29,7 @@ struct branch {
     uint64_t fork;            /* where it left its parent */
     uint64_t acked;           /* end of the last acknowledged commit on it; 0: none */
     uint64_t shown;           /* end of the last commit that readers saw though no standby had confirmed it; 0: none */
+    uint64_t shown_orderly;   /* the same during an orderly shutdown */
     uint32_t host;            /* the host that wrote it */
     uint64_t lost_with_disks; /* `acked` when a fault destroyed its last copy */
 };
