@@ -73,10 +73,15 @@
                     :durable (durable (fn [op] (for [[f k v] (:value op), :when (= :append f)] (number k v)))
                                       (fn [op] (for [[_ k vs] (:value op), v vs] (number k v))))})))))
 
-(defn registers [options]
-  (keyed (wr/test (assoc (elle-options options) :wfr-keys? true, :linearizable-keys? (strict? options)))
-         "INSERT INTO cells VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v = excluded.v"
-         parse-long))
+(defn registers
+  "Each write follows a read of its key, which tells Elle the order of all versions. Its option :linearizable-keys? would do that
+  for blind writes, but finds cycles that are not there before Elle 0.2.7."
+  [options]
+  (let [read-first (fn [[f k :as step]] (if (= :w f) [[:r k nil] step] [step]))]
+    (-> (keyed (wr/test (assoc (elle-options options) :wfr-keys? true))
+               "INSERT INTO cells VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v = excluded.v"
+               parse-long)
+        (update :mixed (partial gen/map #(assoc % :value (vec (mapcat read-first (:value %)))))))))
 
 ;; --- sets
 
