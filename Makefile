@@ -360,7 +360,7 @@ LINT_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-
 	$(foreach goal,schemas monitoring commands $(LINTERS),"$(goal)=$(MAKE) --keep-going $(PARALLEL) $(goal)")
 # The unit tests run with sanitizers. One suite takes only a sample there, and so runs without them, too.
 CORE_STEPS = "build-asan=$(MAKE) sanitized" "unit-walk&=$(MAKE) unit T=decide_node" "unit=$(MAKE) unit-asan" \
-	"stories=$(MAKE) stories"
+	"stories=$(MAKE) stories" "jepsen-check=$(MAKE) jepsen-check"
 
 test: deps ## what a change must pass: lint, unit tests, stories, 1000 seeds, planted bugs, the short live tests
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000 SEED=$(FULL_SEED)" \
@@ -457,5 +457,5 @@ dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 clean: ## remove what was built, but for the fetched libraft
 	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb sanitized asan clang cover) $(wildcard $(BUILD)/raftmgr[-_]*)
 
-include tools/docs.mk tools/lint.mk tools/upgrade.mk
+include tools/docs.mk tools/lint.mk tools/jepsen.mk tools/upgrade.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)
