@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #define SECRET_RANDOM_BYTES 32
+#define SECRET_BITS_MIN 64
 #define PATH_BYTES_MAX 1100
 
 void secret_wipe(char *text, size_t size)
@@ -59,6 +60,28 @@ int secret_create(const char *path, struct err *err)
     if (number)
         return err_set_errno(err, number, "could not make secret '%s'", path);
     return file_sync_parent(path, err);
+}
+
+/* A rough estimate. A character does not count if it goes on with a run such as "aaa" or "123", or with an earlier
+ * piece of the text. */
+bool secret_is_weak(const char *text)
+{
+    bool seen[UINT8_MAX + 1] = { false };
+    unsigned kinds = 0;
+    unsigned counted = 0;
+    unsigned bits_each = 0;
+
+    for (size_t i = 0; text[i]; i++) {
+        int step = i >= 2 ? text[i] - text[i - 1] : 0;
+        bool runs = i >= 2 && step >= -1 && step <= 1 && step == text[i - 1] - text[i - 2];
+        bool repeats = i >= 3 && memmem(text, i, text + i - 3, 4) != NULL;
+        counted += !runs && !repeats;
+        kinds += !seen[(uint8_t)text[i]];
+        seen[(uint8_t)text[i]] = true;
+    }
+    while (kinds >> (bits_each + 1))
+        bits_each++;
+    return counted * bits_each < SECRET_BITS_MIN;
 }
 
 /* Checks that an open file may hold a secret. closed_to: the bits of its mode that are forbidden. */

@@ -21,6 +21,10 @@ int secret_create(const char *path, struct err *err);
  * open to group or others, belongs to another user than us or root, or is too short, too long or not printable text. */
 int secret_read(const char *path, char *ret_text, struct err *err);
 
+/* The text repeats itself, counts up or has few kinds of characters, so that it could be guessed. Whoever records one
+ * handshake can try guesses without asking a member. False proves nothing. */
+bool secret_is_weak(const char *text);
+
 /* Checks the file of a TLS private key in the same way. But if root owns it, its group may read it, as with
  * PostgreSQL (ssl-cert). ERR_CONFIG, or ERR_SYSTEM when it cannot be opened. */
 int secret_check_key(const char *path, struct err *err);

@@ -1,6 +1,7 @@
 /* main.c - raftmgrd: command line, configuration file, signals, the loop. */
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/no_core.h"
 #include "base/text.h"
 #include "daemon/common/event_log.h"
 #include "daemon/disk_calls.h"
@@ -84,6 +85,25 @@ static void log_warnings(void)
             event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(text, sizeof text, file_reader.notes[i].text));
 }
 
+static char first_exposed[TEXT_SIZE];
+
+static void log_exposed(const char *text)
+{
+    char quoted[2 * TEXT_SIZE];
+
+    event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(quoted, sizeof quoted, text));
+    if (!first_exposed[0])
+        (void)text_copy(first_exposed, sizeof first_exposed, text);
+}
+
+/* The log gets all of it, and status one after the other. */
+static void note_exposed(struct daemon *daemon)
+{
+    first_exposed[0] = '\0';
+    node_config_tell_exposed(daemon->config_path, &daemon->settings, log_exposed);
+    manager_problem(daemon->manager, SOURCE_EXPOSED, first_exposed);
+}
+
 static enum log_level level_of(const struct settings *settings)
 {
     static const enum log_level levels[] = { LOG_ERROR, LOG_WARN, LOG_INFO, LOG_DEBUG };
@@ -119,6 +139,7 @@ static void main_reload_settings(struct daemon *daemon)
     if (settings_need_restart(&daemon->settings, fresh, names, sizeof names))
         event_log(EVENT_CONFIG_NOTICE, "text=\"these settings need a restart of raftmgrd: %s\"", names);
     settings_reload(&daemon->settings, fresh);
+    note_exposed(daemon);
     if (daemon->pg)
         pg_set_module(daemon->pg, &daemon->settings);
     daemon->certificate_keeper.loaded_at_us = 0;
@@ -254,7 +275,7 @@ static int main_load_settings(struct daemon *daemon, const char *path, bool chec
     if (reads_literally)
         (void)fputs("WARNING: this node is a member, so raftmgrd starts all the same, and takes the file literally\n",
                     stderr);
-    failed = check ? node_config_check_host(&daemon->settings, main_print_remark, err)
+    failed = check ? node_config_check_host(daemon->config_path, &daemon->settings, main_print_remark, err)
                    : required_files_of_members(&daemon->settings, err);
     /* A member still votes while PostgreSQL cannot be reached. */
     if (failed || (!check && required_files_of_conninfo(&daemon->settings, err) < 0))
@@ -269,6 +290,7 @@ int main(int argc, char **argv)
     bool check = false;
     struct err err = { 0 };
 
+    no_core_begin();
     daemon.manager = manager_new();
     daemon.restart_count = restart_count();
     daemon.begun_us = clock_boot_us();
@@ -296,6 +318,7 @@ int main(int argc, char **argv)
     if (daemon.settings.log_file[0])
         log_warnings();
     priority_raise();
+    note_exposed(&daemon);
     launch_keep_privileges();
     daemon_end_process(main_run_daemon(&daemon, argv));
 }

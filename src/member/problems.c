@@ -75,7 +75,7 @@ static void problems_of_sources(const struct manager *manager, struct problems *
     };
 
     for (uint32_t source = 0; source < SOURCE_COUNT; source++)
-        if (manager->problems[source][0])
+        if (manager->problems[source][0] && (kinds[source] != PROBLEM_NOTE || manager->cluster.format >= 2))
             problems_add(problems, kinds[source], "%s", manager->problems[source]);
 }
 

@@ -5,6 +5,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/exposed.h"
+#include "base/secret.h"
+#include "base/text.h"
+
 int node_config_path(const char *given, char *ret_path, struct err *err)
 {
     ret_path[0] = '\0';
@@ -39,4 +43,22 @@ bool node_config_read_literally(const char *path, struct settings *ret)
     free(reader);
     (void)snprintf(member, sizeof member, "%s/member", ret->state_directory);
     return read && (access(member, F_OK) == 0 || errno == EACCES);
+}
+
+void node_config_tell_exposed(const char *path, const struct settings *settings, void (*remark)(const char *text))
+{
+    const char *const paths[] = { path, settings->runtime_directory, settings->state_directory };
+    char secret[SECRET_TEXT_MAX];
+    char reason[TEXT_SIZE];
+    char text[TEXT_SIZE];
+
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        if (!exposed_path(paths[i], reason, sizeof reason))
+            continue;
+        (void)text_print(text, sizeof text, "others could take raftmgrd over, because %s, and reload raftmgrd", reason);
+        remark(text);
+    }
+    if (settings->secret_file[0] && secret_read(settings->secret_file, secret, NULL) == 0 && secret_is_weak(secret))
+        remark("the cluster's secret has a pattern, and could be guessed: run \"rmctl secret rotate\"");
+    secret_wipe(secret, sizeof secret);
 }

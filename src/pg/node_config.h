@@ -23,6 +23,11 @@ bool node_config_read_literally(const char *path, struct settings *ret);
  * PostgreSQL's programs. ERR_CONFIG. remark() gets what keeps no daemon from starting, and what this user cannot check.
  * Root becomes the user of raftmgrd, for good.
  */
-int node_config_check_host(const struct settings *settings, void (*remark)(const char *text), struct err *err);
+int node_config_check_host(const char *path, const struct settings *settings, void (*remark)(const char *text),
+                           struct err *err);
+
+/* For the user of raftmgrd: tells what would let other users of this host run commands as that user, and a secret that
+ * could be guessed. None of it keeps a daemon from starting. path: of raftmgr.conf. */
+void node_config_tell_exposed(const char *path, const struct settings *settings, void (*remark)(const char *text));
 
 #endif

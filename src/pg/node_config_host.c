@@ -109,7 +109,7 @@ static int host_check_server(const struct settings *settings, remark_fn *remark,
     return failed ? failed : programs_match(settings->data_directory, bindir, major, err);
 }
 
-static int host_check_as_user(const struct settings *settings, remark_fn *remark, struct err *err)
+static int host_check_as_user(const char *path, const struct settings *settings, remark_fn *remark, struct err *err)
 {
     uid_t user = host_find_user(settings);
 
@@ -119,20 +119,23 @@ static int host_check_as_user(const struct settings *settings, remark_fn *remark
     }
     int failed = user == geteuid() ? 0 : host_become(user, err);
     if (!failed)
+        node_config_tell_exposed(path, settings, remark);
+    if (!failed)
         failed = host_check_net(settings, remark, err);
     if (!failed)
         failed = host_check_places(settings, err);
     return failed || settings->node_kind != NODE_DATA ? failed : host_check_server(settings, remark, err);
 }
 
-int node_config_check_host(const struct settings *settings, void (*remark)(const char *text), struct err *err)
+int node_config_check_host(const char *path, const struct settings *settings, void (*remark)(const char *text),
+                           struct err *err)
 {
     int failed = required_files_of_members(settings, err);
 
     if (!failed)
         failed = required_files_of_conninfo(settings, err);
     if (!failed)
-        failed = host_check_as_user(settings, remark, err);
+        failed = host_check_as_user(path, settings, remark, err);
     if (failed)
         err->code = ERR_CONFIG;
     return failed ? -(int)ERR_CONFIG : 0;

@@ -123,7 +123,7 @@ void survey_end(struct pg *pg)
 static void survey_compare_limits(pid_t postmaster, struct traits *found)
 {
     static const struct {
-        int resource;
+        unsigned resource;
         const char *name;
     } limits[] = { { RLIMIT_NOFILE, "LimitNOFILE" }, { RLIMIT_STACK, "LimitSTACK" }, { RLIMIT_CORE, "LimitCORE" } };
 

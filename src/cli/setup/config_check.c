@@ -98,7 +98,8 @@ static const char *config_check_judge(struct cli *cli, struct config_check *chec
         return "this configuration has an error. A member's raftmgrd starts with it all the same, and may misread it";
     if (failed || (check->repmgrs && conninfo_read(cli->settings.conninfo, &facts, &check->problem) < 0))
         return "raftmgrd refuses this configuration";
-    if (!check->repmgrs && node_config_check_host(&cli->settings, config_check_remark, &check->problem) < 0)
+    if (!check->repmgrs &&
+        node_config_check_host(cli->config_given, &cli->settings, config_check_remark, &check->problem) < 0)
         return "raftmgrd cannot work with this configuration on this host";
     *ret_well = true;
     return check->repmgrs

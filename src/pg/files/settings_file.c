@@ -23,6 +23,17 @@ static void settings_file_latch_path(const struct pg_config *config, char *path)
     (void)snprintf(path, FILE_PATH_SIZE, "%s/latch-%" PRId32 ".conf", config->runtime_directory, config->node_id);
 }
 
+/* PostgreSQL includes the latch. So a file that another user has put there, or could change, must not stay. */
+static bool settings_file_is_own_latch(const char *path)
+{
+    char text[sizeof LATCH_TEXT + 1];
+    struct stat found;
+
+    return lstat(path, &found) == 0 && S_ISREG(found.st_mode) && found.st_uid == geteuid() &&
+           !(found.st_mode & (S_IWGRP | S_IWOTH)) && file_read_start(AT_FDCWD, path, text, sizeof text) > 0 &&
+           strcmp(text, LATCH_TEXT) == 0;
+}
+
 int settings_file_write_latch(const struct pg_config *config, struct err *err)
 {
     char path[FILE_PATH_SIZE];
@@ -30,7 +41,7 @@ int settings_file_write_latch(const struct pg_config *config, struct err *err)
     if (!config->start_latch)
         return 0;
     settings_file_latch_path(config, path);
-    if (file_exists(path))
+    if (settings_file_is_own_latch(path))
         return 0;
     return file_replace(path, LATCH_TEXT, strlen(LATCH_TEXT), 0600, err);
 }

@@ -99,6 +99,34 @@ def rights_named(stage, note):
         raise Failure("the old primary came back without a rewind")
 
 
+@scenario(durability=(), bare=BARE)
+def superuser_given_up(stage, note):
+    """a cluster under load goes over from a superuser as the manual says: no failover, no problem, and a rewind works"""
+    cluster = stage.new_cluster(**WIDE)
+    cluster.superuser = True
+    cluster.found()
+    trial = Trial(cluster, "quorum", note)
+    try:
+        primary = trial.primary
+        if primary.sql("SELECT 1 FROM pg_namespace WHERE nspname = 'raftmgr'"):
+            raise Failure("a superuser has got functions that it does not need")
+        trial.fault(now_us())
+        cluster.superuser = False
+        cluster.give_rights(primary)
+        primary.sql("ALTER ROLE repmgr NOSUPERUSER")
+        said = primary.rmctl(*GIVE_ALL.split()).stderr
+        if "WARNING" in said or is_superuser(primary):
+            raise Failure(f"the role lacks a right, or is a superuser: {said}")
+        trial.writes_again()
+        trial.no_failover()
+        lose_daemon(trial)
+        trial.finish(next_failure=False)
+    finally:
+        trial.stop()
+    if not went_well(primary, "rewind"):
+        raise Failure("the old primary came back without a rewind")
+
+
 class Including(FreshHosts):
     """The rules name a file of users. A key lies beside the configuration."""
 
