@@ -2,7 +2,7 @@
 
 A place gives hosts: each runs programs as an ordinary user, and all that runs on it can be killed at once. Two kinds:
 
-Namespaces (root): each host is a network namespace on a bridge that no other network reaches, with a freezer cgroup
+Namespaces (root): each host is a network namespace on a bridge that no other network reaches, with a cgroup
 that holds everything it runs. So a host can lose its link, be cut off from others in one direction, be frozen and be
 killed as a whole.
 
@@ -20,9 +20,9 @@ import sys
 import tempfile
 import time
 
+from cgroups import Cgroup
 from shell import Failure, now_us, run, wait_for
 
-FREEZER = "/sys/fs/cgroup/freezer"
 MARK = "RAFTMGR_LIVE_HOST"
 KILL_S = 10
 CAP_SYS_NICE = 23
@@ -155,9 +155,8 @@ class NamespaceHost(Host):
     def __init__(self, place, name, address):
         super().__init__(place, name, address)
         self.namespace = f"{place.prefix}-{name}"
-        self.cgroup = os.path.join(FREEZER, place.prefix, name)
-        for group in ("programs", "clients"):
-            os.makedirs(os.path.join(self.cgroup, group))
+        self.cgroup = Cgroup(name, place.cgroup)
+        self.groups = {group: Cgroup(group, self.cgroup) for group in ("programs", "clients")}
         run(["ip", "netns", "add", self.namespace])
         inside, outside = "eth0", f"v-{name}"
         run(["ip", "-n", place.switch, "link", "add", outside, "type", "veth", "peer", "name", inside,
@@ -168,7 +167,7 @@ class NamespaceHost(Host):
         run(["ip", "-n", self.namespace, "link", "set", inside, "up"])
 
     def wrap(self, argv, group="programs", as_root=False):
-        join = f'echo $$ > {self.cgroup}/{group}/cgroup.procs && exec "$@"'
+        join = f'echo $$ > {self.groups[group].path}/cgroup.procs && exec "$@"'
         user = [] if as_root else ["setpriv", f"--reuid={self.place.user}", f"--regid={self.place.owner[1]}",
                                    "--init-groups", "--"]
         if user and os.path.basename(argv[0]) == "raftmgrd" and may_raise_priority():  # as its unit does
@@ -180,29 +179,20 @@ class NamespaceHost(Host):
         return run(["nsenter", f"--net=/run/netns/{self.namespace}"] + argv, **kwargs)
 
     def pids(self, group="programs"):
-        with open(os.path.join(self.cgroup, group, "cgroup.procs"), encoding="ascii") as file:
-            return [int(line) for line in file]
+        return self.groups[group].pids()
 
     @property
     def frozen(self):
-        return self._state() != "THAWED"
-
-    def _freezer(self, state):
-        with open(os.path.join(self.cgroup, "freezer.state"), "w", encoding="ascii") as file:
-            file.write(state)
-
-    def _state(self):
-        with open(os.path.join(self.cgroup, "freezer.state"), encoding="ascii") as file:
-            return file.read().strip()
+        return not self.cgroup.is_thawed()
 
     def freeze(self):
         """Stops everything on the host, the test's pinned writer included, where it stands. Returns the moment."""
-        self._freezer("FROZEN")
-        wait_for(f"{self.name} to freeze", lambda: self._state() == "FROZEN", KILL_S, 0.001)
+        self.cgroup.order_frozen(True)
+        wait_for(f"{self.name} to freeze", self.cgroup.is_frozen, KILL_S, 0.001)
         return now_us()
 
     def thaw(self):
-        self._freezer("THAWED")
+        self.cgroup.order_frozen(False)
         return now_us()
 
     def kill(self):
@@ -267,14 +257,13 @@ class NamespaceHost(Host):
 
         def emptied():
             """Again and again: a daemon that outlives its guard by a moment starts another."""
-            left = self.pids() + self.pids("clients")
-            for pid in left:
+            for pid in self.pids() + self.pids("clients"):
                 send(pid, signal.SIGKILL)
-            return not left
+            return all(group.is_empty() for group in self.groups.values())
         wait_for(f"{self.name} to be empty", emptied, KILL_S, 0.01)
         self.reap()
-        for group in ("programs", "clients", ""):
-            os.rmdir(os.path.join(self.cgroup, group))
+        for group in (*self.groups.values(), self.cgroup):
+            group.remove()
         run(["ip", "netns", "del", self.namespace], check=False)
 
 
@@ -388,7 +377,7 @@ class Namespaces(Place):
         if os.geteuid() != 0:
             raise Failure("network namespaces need root")
         self.switch = f"{self.prefix}-switch"
-        os.makedirs(os.path.join(FREEZER, self.prefix))
+        self.cgroup = Cgroup(self.prefix)
         run(["ip", "netns", "add", self.switch])
         run(["ip", "-n", self.switch, "link", "add", "bridge0", "type", "bridge"])
         run(["ip", "-n", self.switch, "link", "set", "bridge0", "up"])
@@ -399,7 +388,7 @@ class Namespaces(Place):
 
     def close_network(self):
         run(["ip", "netns", "del", self.switch], check=False)
-        os.rmdir(os.path.join(FREEZER, self.prefix))
+        self.cgroup.remove()
 
 
 class Loopback(Place):

@@ -1,8 +1,10 @@
 """The commands of operators around a switchover: pre_demote and on_role_change."""
 
-import os
 import signal
+import subprocess
+import sys
 
+from place import alive
 from scenarios.poolers import switch_over
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
@@ -53,11 +55,7 @@ def commands(trial):
 def unkillable_command(trial):
     """a pre_demote that SIGKILL cannot end refuses the switchover at its time limit, and does not hold up the next"""
     cluster, old, target = trial.cluster, trial.primary, trial.standbys[0]
-    frozen = os.path.join(old.host.cgroup, "programs", "frozen")
-
-    def tell_group(name, text):
-        with open(os.path.join(frozen, name), "w", encoding="ascii") as file:
-            file.write(text)
+    holder = None
 
     def command_pid():
         with open(old.host.path("command-pid"), encoding="ascii") as file:
@@ -65,12 +63,11 @@ def unkillable_command(trial):
     trial.fault(now_us())
     write_file(old.host.path("command-pid"), "", 0o644, cluster.place.owner)
     set_commands(cluster, pre_demote="echo $$ >command-pid; exec sleep 60", pre_demote_failure="refuse")
-    os.mkdir(frozen)
     try:
         order = target.host.start([cluster.program("rmctl"), "-f", target.conf, "propose-switchover", "--to",
                                    target.name, "--timeout=20"], "switchover.log")
-        tell_group("cgroup.procs", wait_for("pre_demote to run", command_pid, 2 * ROLE_S, 0.01))
-        tell_group("freezer.state", "FROZEN")
+        pid = int(wait_for("pre_demote to run", command_pid, 2 * ROLE_S, 0.01))
+        holder = hold_at_exit(pid)
         if order.wait(6 * ROLE_S) == 0 or not target.host.count_in("pre_demote was killed", "switchover.log"):
             raise Failure("pre_demote has not refused the switchover")
         trial.no_failover()
@@ -78,13 +75,20 @@ def unkillable_command(trial):
         switch_over(target)
         if command_pid() != "ran":
             raise Failure("the next switchover has left pre_demote out")
+        if not alive(pid):
+            raise Failure("the test could not keep the command from ending")
     finally:
-        tell_group("freezer.state", "THAWED")
-        wait_for("the frozen command to end", lambda: not pids_in(frozen), ROLE_S)
-        os.rmdir(frozen)
+        if holder:
+            holder.communicate()
         set_commands(cluster, pre_demote=None, pre_demote_failure=None)
 
 
-def pids_in(group):
-    with open(os.path.join(group, "cgroup.procs"), encoding="ascii") as file:
-        return file.read().split()
+def hold_at_exit(pid):
+    """A debugger that keeps the process from ending, until its own input ends (PTRACE_SEIZE with PTRACE_O_TRACEEXIT)."""
+    code = f"import ctypes, sys; print(ctypes.CDLL(None).ptrace(0x4206, {pid}, None, ctypes.c_long(0x40))); sys.stdin.read()"
+    holder = subprocess.Popen([sys.executable, "-uc", code],  # pylint: disable=consider-using-with
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    if holder.stdout.readline() != b"0\n":
+        holder.communicate()
+        raise Failure(f"cannot trace process {pid}")
+    return holder
