@@ -16,7 +16,7 @@ BUILD_PACKAGES="gcc make pkg-config libuv1-dev libjansson-dev libssl-dev liblz4-
 LIBRAFT_PACKAGES="dpkg-dev autoconf automake libtool ca-certificates debian-archive-keyring"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
 TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema mandoc curl pgbackrest"
-CHECK_PACKAGES="clang libclang-rt-dev clang-format clang-tidy pylint mypy shellcheck"
+CHECK_PACKAGES="clang libclang-rt-dev clang-format clang-tidy pylint mypy shellcheck clojure"
 ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java barman chromium chromium-driver"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
