@@ -360,9 +360,9 @@ LINT_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-
 	$(foreach goal,schemas monitoring commands $(LINTERS),"$(goal)=$(MAKE) --keep-going $(PARALLEL) $(goal)")
 # The unit tests run with sanitizers. One suite takes only a sample there, and so runs without them, too.
 CORE_STEPS = "build-asan=$(MAKE) sanitized" "unit-walk&=$(MAKE) unit T=decide_node" "unit=$(MAKE) unit-asan" \
-	"stories=$(MAKE) stories" "jepsen-check=$(MAKE) jepsen-check"
+	"fuzz=$(MAKE) fuzz-seeded" "stories=$(MAKE) stories" "jepsen-check=$(MAKE) jepsen-check"
 
-test: deps ## what a change must pass: lint, unit tests, stories, 1000 seeds, planted bugs, the short live tests
+test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 1000 seeds, planted bugs, the short live tests
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000 SEED=$(FULL_SEED)" \
 		"plants=$(MAKE) sim-self-test" "live-asan=$(MAKE) live-asan" "live=tests/live/run --quick"
 
@@ -377,8 +377,9 @@ check: ## before a commit: lint, a build with clang, unit tests, stories, 200 se
 # Without optimization: it compiles in half the time, and no faulty access is optimized away.
 SANITIZED := $(BUILD)/sanitized
 # Without optimisation, gcc does not know how long the texts can be.
+SANITIZED_OPTIONS := BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g -Wno-format-truncation"
 sanitized:
-	+@$(MAKE) $(PARALLEL) BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g -Wno-format-truncation" all helpers unit-bin
+	+@$(MAKE) $(PARALLEL) $(SANITIZED_OPTIONS) all helpers unit-bin
 
 unit-asan: sanitized ## the unit tests, or one suite (T=buf), with the address and undefined behaviour sanitizers
 	@tools/sanitized.sh $(SANITIZED) $(notdir $(UNIT_BIN))
@@ -455,7 +456,7 @@ dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 	@echo $(BUILD)/raftmgr-$(VERSION).tar.gz
 
 clean: ## remove what was built, but for the fetched libraft
-	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb sanitized asan clang cover) $(wildcard $(BUILD)/raftmgr[-_]*)
+	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb sanitized asan clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
-include tools/docs.mk tools/lint.mk tools/jepsen.mk tools/upgrade.mk
+include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/jepsen.mk tools/upgrade.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)
