@@ -5,12 +5,18 @@ import os
 import shutil
 import signal
 
+from cluster import server_major
 from scenarios.combined import certify
+from scenarios.rights import OWN_ROOT
 from shell import Failure, build_directory, now_us, run, wait_for, write_file
 from trial import Trial, scenario
 
 TOLD_S = 30
 REGISTER_S = 60
+FLOOD_RATE = 2500
+FLOOD_CALLS = 5
+ROUND_TRIP_MS = 300     # a busy machine floods less: then each round trip still meets as many connections
+MEETS = 80              # as one of 40 ms under 2000 a second
 
 
 def keys_of(node):
@@ -102,6 +108,32 @@ def hostile_member(trial):
     trial.no_failover()
 
 
+@scenario(fresh=True, root=True, failure_timeout="3s", lease_ttl="6s")
+def flood_of_strangers(trial):
+    """a flood of idle connections from one address: a distant member gets in each time"""
+    cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
+    wait_in_force(cluster)
+    member = Impostor(cluster, witness)
+    trial.fault(witness.stop_daemon())
+    witness.host.move_away(ROUND_TRIP_MS // 2)
+    script = shutil.copy(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "flood.py"), cluster.bin)
+    flood = cluster.client.start(["/usr/bin/python3", "-B", script, primary.host.address, str(primary.peer_port),
+                                  str(FLOOD_RATE)], "flood.log")
+    try:
+        wait_for("the flood", lambda: os.path.getsize(cluster.client.path("flood.log")), TOLD_S)
+        for _ in range(FLOOD_CALLS):
+            expect(member.call(primary, "greet"), "welcome")
+    finally:
+        flood.kill()
+        flood.wait()
+    with open(cluster.client.path("flood.log"), encoding="ascii") as file:
+        rate = int(file.read().split()[-1])
+    if rate * ROUND_TRIP_MS < MEETS * 1000:
+        raise Failure(f"the flood had only {rate} connections a second")
+    trial.note(f"{FLOOD_CALLS} calls welcomed under {rate} connections a second")
+    trial.no_failover()
+
+
 def invite(node, *options):
     line = node.rmctl("member", "invite", *options).stdout
     if options and (node.cluster.password in json.loads(line)["passfile"] or read(node, "secret").strip() in line):
@@ -180,6 +212,46 @@ def invitations(trial):
     expect(first.rmctl("witness", "register", "--force", check=False, timeout_s=REGISTER_S).stderr, "does not know this secret")
     cluster.place.remove(first.host)
     trial.no_failover()
+
+
+def init_joining(node, line, *words):
+    """Runs rmctl init --join as root, on a host whose PostgreSQL is stopped. Returns how it has ended."""
+    hba = node.host.path("debian-hba.conf")
+    write_file(hba, "", 0o600, node.cluster.place.owner)
+    for name, text in {"pg_lsclusters": f"echo '{server_major()} main {node.pg_port} down postgres {node.data}'",
+                       "pg_conftool": f'[ "$5" != hba_file ] || echo {hba}'}.items():
+        write_file(os.path.join(node.host.mkdir("tools"), name), f"#!/bin/sh\n{text}\n", 0o755)
+    debian = node.host.path("root", "etc", "postgresql", str(server_major()), "main")
+    os.makedirs(debian, exist_ok=True)
+    os.chown(debian, *node.cluster.place.owner)
+    command = ["unshare", "--mount", "sh", "-c", OWN_ROOT, "sh", node.cluster.program("rmctl"), "init", "--join",
+               f"--node-id={node.number}", f"--node-name={node.name}", "--address", node.host.address, *words]
+    return run(node.host.wrap(command, as_root=True), check=False, cwd=node.host.directory, input=line)
+
+
+@scenario(durability=(), root=True, bare="it follows a first user")
+def invited_hosts(stage, note):
+    """one invitation with an end brings a standby and a witness in by rmctl init; only the standby gets the password"""
+    cluster = stage.new_cluster(data=2, witnesses=1)
+    first, standby, witness = cluster.nodes
+    for node in cluster.nodes:
+        node.configure(join=[] if node is first else [first])
+    cluster.initdb(first)
+    cluster.begin(first)
+    line = invite(first, "--expires", "1h")
+    expect(init_joining(standby, invite(first, "--witness")).stderr, "the invitation is for a witness")
+    for node, words in ((standby, ()), (witness, ("--witness",))):
+        expect(init_joining(node, line, *words).stderr, "this host is ready")
+        written = {name: read(node, f"root/etc/raftmgr/{name}") for name in os.listdir(node.host.path("root/etc/raftmgr"))}
+        if written.get("pgpass") != (read(first, "passfile") if node.is_data else None):
+            raise Failure(f"{node.name} has the password file {written.get('pgpass')}")
+        give_secret(node, written["secret"])
+        cluster.join(node)
+    cluster.wait_settled()
+    holders = [member["node_name"] for member in keys_of(first)["members"] if member["has_secret"]]
+    if holders != [first.name]:
+        raise Failure(f"{holders} have the secret")
+    note("a standby and a witness have joined")
 
 
 @scenario(fresh=True, root=True, failure_timeout="3s", lease_ttl="6s")

@@ -53,6 +53,7 @@ def wrong_secret(trial):
     node.rmctl("secret", "create", node.host.path("other"))
     os.replace(node.host.path("other"), node.host.path("secret"))
     node.start_daemon()
+    trial.cluster.wait_control(node)
     wait_for("the other secret to be shown", lambda: [member["node_id"] for member in node.ask("member_keys")["members"]
                                                       if not member["has_secret"]] == [node.number], TOLD_S, 0.2)
     if node.ask("member_keys")["secret"] != before:
