@@ -413,7 +413,8 @@ class Cluster:
         self.make_secret()
         first.start_daemon()
         self.wait_control(first)
-        said = first.rmctl("primary", "register", "--superuser", "postgres", timeout_s=REGISTER_S).stderr
+        grant = [] if self.superuser else ["--superuser", "postgres"]  # the first release lacks this option
+        said = first.rmctl("primary", "register", *grant, timeout_s=REGISTER_S).stderr
         if self.settings.get("fence_module") == "on":  # only a server that raftmgrd has started has it
             first.rmctl("restart", timeout_s=REGISTER_S)
         return said
