@@ -13,6 +13,7 @@ from trial import Trial, scenario
 
 TOLD_S = 30
 REGISTER_S = 60
+DAEMONS_ONLY = "it is about the connections of the daemons, which no installation changes"
 FLOOD_RATE = 2500
 FLOOD_CALLS = 5
 ROUND_TRIP_MS = 300     # a busy machine floods less: then each round trip still meets as many connections
@@ -68,7 +69,7 @@ class Impostor:
             str(raft_id or self.member["raft_id"]), str(self.member["start_no"]), action, str(number)]).stdout
 
 
-@scenario(fresh=True, root=True, failure_timeout="3s", lease_ttl="6s")
+@scenario(fresh=True, root=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
 def hostile_member(trial):
     """a witness uses other members' ids, the secret alone, and its key after its removal: each is refused, with an event"""
     cluster, primary, standby = trial.cluster, trial.primary, trial.standbys[0]
@@ -108,7 +109,7 @@ def hostile_member(trial):
     trial.no_failover()
 
 
-@scenario(fresh=True, root=True, failure_timeout="3s", lease_ttl="6s")
+@scenario(fresh=True, root=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
 def flood_of_strangers(trial):
     """a flood of idle connections from one address: a distant member gets in each time"""
     cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
@@ -131,6 +132,8 @@ def flood_of_strangers(trial):
     if rate * ROUND_TRIP_MS < MEETS * 1000:
         raise Failure(f"the flood had only {rate} connections a second")
     trial.note(f"{FLOOD_CALLS} calls welcomed under {rate} connections a second")
+    witness.host.move_back()
+    witness.start_daemon()
     trial.no_failover()
 
 
@@ -181,7 +184,7 @@ def lose_state(node):
     node.cluster.wait_control(node)
 
 
-@scenario(fresh=True, failure_timeout="3s", lease_ttl="6s")
+@scenario(fresh=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
 def invitations(trial):
     """an invitation admits until it is used, withdrawn or expired; only one with --replace takes a member's place"""
     cluster, primary = trial.cluster, trial.primary
@@ -254,7 +257,7 @@ def invited_hosts(stage, note):
     note("a standby and a witness have joined")
 
 
-@scenario(fresh=True, root=True, failure_timeout="3s", lease_ttl="6s")
+@scenario(fresh=True, root=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
 def new_keys_and_secret(trial):
     """the secret and all keys change under load; a standby that was away accepts new keys, and a witness that it never knew"""
     cluster, primary, away = trial.cluster, trial.primary, trial.standbys[0]
