@@ -9,6 +9,7 @@ from trial import BOTH, LIVED_IN, scenario
 
 SWITCHOVER_S = 90
 ATTACH_S = 10
+SILENT_S = 30       # half of authentication_timeout
 TRIED_S = 30        # a node tries the others every ten seconds
 
 
@@ -145,14 +146,14 @@ def hold_in_shutdown(trial):
 
 @scenario()
 def switchover_silent_client(trial):
-    """a client connects while the old primary shuts down, and says nothing: the switchover is no failover"""
+    """a client connects while the old primary shuts down, and says nothing: that holds up neither switchover nor restart"""
     old, client = trial.primary, trial.cluster.client
     process, session = hold_in_shutdown(trial)
     silent = client.start(["bash", "-c", f"exec 3<>/dev/tcp/{old.host.address}/{old.pg_port}; echo open; cat <&3"], "silent.log",
                           group="clients")
     wait_for("the connection", lambda: client.count_in("open", "silent.log"), ATTACH_S)
     old.host.signal(session, signal.SIGCONT)
-    wait_for("rmctl and the client to end", lambda: None not in (process.poll(), silent.poll()), SWITCHOVER_S)
+    wait_for("rmctl and the client to end", lambda: None not in (process.poll(), silent.poll()), SILENT_S)
     if process.returncode != 0:
         raise Failure(f"the switchover has ended with {process.returncode}")
     trial.failover()
