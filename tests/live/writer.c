@@ -30,7 +30,7 @@
 
 #include "base/base.h"
 
-#define HOSTS_MAX 8
+#define HOSTS_MAX 16
 #define CONNINFO_SIZE 1024
 #define TEXT_SIZE 64
 #define QUERY_SIZE 512
@@ -334,7 +334,7 @@ static void add_host(struct writer *writer, const char *text)
     size_t length = equals ? (size_t)(equals - text) : 0;
 
     if (writer->count == HOSTS_MAX || length == 0 || length >= sizeof(host->name) || strspn(text, NAME_CHARS) != length)
-        die("--host wants NAME=CONNINFO, at most 8 times", text);
+        die("--host wants NAME=CONNINFO, at most 16 times", text);
     memcpy(host->name, text, length);
     (void)text_copy(host->conninfo, sizeof(host->conninfo), equals + 1);
     writer->count++;
