@@ -122,7 +122,7 @@ def write_off_while_writing(trial):
     side = [trial.primary.host, away.host]
     for node in [left, *trial.cluster.witnesses]:
         trial.fault(node.host.cut(side))
-    waits(left, away.name)
+    waits(left, away.name, f"{left.name} has reported")
     offered = told(left, "write-off", away.name, check=False)
     trial.load.pinned(trial.primary).wait_acks(20, now_us())
     if offered:

@@ -158,3 +158,17 @@ def slow_syncs_in_election(trial):
     leader = trial.cluster.witnesses[0]
     wait_for("the witness to lead", lambda: trial.cluster.leader() is leader, LONG_FAILOVER_S)
     slow_syncs(trial, trial.cluster.others(leader), lambda: leader.stop_daemon(signal.SIGKILL))
+
+
+@scenario(root=True)
+def reboot_after_stop(trial):
+    """raftmgrd was stopped, and then the host shuts down: the guard ends within 5 s of its SIGTERM and of PostgreSQL"""
+    node = trial.standbys[0]
+    trial.fault(node.stop_daemon())
+    if not node.guard_pids():
+        raise Failure("the guard has not outlived its daemon")
+    for pid in node.guard_pids():
+        node.host.signal(pid, signal.SIGTERM)
+    node.kill_postmaster(signal.SIGINT)
+    trial.all_silent(node)
+    wait_for("the end of the guard", lambda: not node.guard_pids(), 5)
