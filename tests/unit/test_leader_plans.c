@@ -171,11 +171,13 @@ static void a_winner_has_time_while_it_replays(void)
     choose_view(0, &bench);
     struct report *winner = report(&bench, B);
     winner->lease_valid = true;
+    winner->replayed.at += 1000000; /* its old end: after a restart, recovery begins lower */
+    leader_observe_turn(&bench.view, &bench.cluster, now_us);
     winner->pg_state = PG_STOPPED;
-    winner->replayed.at += 1000000; /* its old end: recovery begins lower */
     leader_observe_turn(&bench.view, &bench.cluster, now_us);
     winner->pg_state = PG_STARTING;
     winner->replayed.at -= 1000000;
+    leader_observe_turn(&bench.view, &bench.cluster, now_us);
     for (int minutes = 0; minutes < 60; minutes++, now_us += 60 * SECOND) {
         winner->replayed.at++;
         leader_observe_turn(&bench.view, &bench.cluster, now_us);

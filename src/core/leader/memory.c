@@ -1,6 +1,7 @@
 /* memory.c - see memory.h. */
 #include "core/leader/memory.h"
 
+#define WINNER_ANEW_US 60000000
 #define TRANSFERS_MAX 8
 #define TRANSFERS_FORGOTTEN_US (3600 * INT64_C(1000000))
 
@@ -235,15 +236,18 @@ static void observe_operation(struct leader_view *view, const struct cluster *cl
 }
 
 /* An elected node replays all WAL that it has received before it becomes the primary. A stopped server still reports
- * how far it had come, and begins lower. */
+ * how far it had come, and begins lower. That counts only soon after the election: it may end at each start. */
 static void observe_winner(struct leader_view *view, const struct report *winner, int64_t now_us)
 {
     bool recovers = winner && (winner->pg_state == PG_STARTING || winner->pg_state == PG_STANDBY);
 
-    if (!recovers || lsn_cmp(winner->replayed, view->winner_replayed) <= 0)
+    if (!recovers || winner->replayed.at == 0)
+        return;
+    if (lsn_cmp(winner->replayed, view->winner_replayed) > 0)
+        view->winner_replayed_us = now_us;
+    else if (now_us - view->operation_since_us > WINNER_ANEW_US)
         return;
     view->winner_replayed = winner->replayed;
-    view->winner_replayed_us = now_us;
 }
 
 /* A removal moves the members behind it to other places. What was remembered of a place then counts no more. */

@@ -4,6 +4,7 @@
 #include "core/node/node.h"
 #include "core/node/wal_report.h"
 
+#define DETACH_TRIES 3
 #define CASCADE_PATIENCE_US INT64_C(5000000)
 #define CASCADE_AGAIN_US INT64_C(60000000)
 #define RESTART_PATIENCE_US INT64_C(10000000) /* a large server may need seconds to stop and to start */
@@ -178,6 +179,10 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
         view->wal_gone_under = cluster->primary.token;
     else if (seen->receiver_streaming)
         view->wal_gone_under.no = 0;
+    /* A session has confirmed the settings after all. */
+    if (seen->state == PG_STANDBY && !seen->from_files && seen->conf_loaded && !seen->receiver &&
+        token_is(seen->conf.token, view->closed_under))
+        view->closed_under = (struct token){ 0 };
     view->pg = *seen;
     if (!primary)
         view->primary_since_us = 0;
@@ -319,6 +324,15 @@ static void observe_failure(struct node_view *view, const struct pg_result *resu
     view->failed_at_us = now_us;
 }
 
+/* The server answers, and its WAL receiver has not ended yet: it may wait for a busy disk. A restart would have to
+ * replay all WAL since the last restartpoint, so the receiver gets some more tries. */
+static bool receiver_is_late(const struct node_view *view, const struct pg_result *result)
+{
+    bool tried = view->failed_kind == ACT_DETACH && view->failed_count >= DETACH_TRIES;
+
+    return result->kind == ACT_DETACH && view->pg.answering && !view->pg.from_files && view->pg.receiver && !tried;
+}
+
 /* Notes the effect of an action that has ended, by its kind. */
 static enum identity_change observe_effect(struct node_view *view, const struct cluster *cluster,
                                            const struct pg_result *result, int64_t now_us)
@@ -345,7 +359,7 @@ static enum identity_change observe_effect(struct node_view *view, const struct 
         break;
     case ACT_START_STANDBY:
     case ACT_DETACH:
-        if (result->code == -(int)ERR_TIMEOUT)
+        if (result->code == -(int)ERR_TIMEOUT && !receiver_is_late(view, result))
             view->closed_under = view->acting_token;
         break;
     case ACT_CONFIGURE:

@@ -156,6 +156,8 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     assert(!action->running && procedure->step_count > 0);
     action->running = true;
     action->what = *what;
+    if (what->kind == ACT_DETACH || what->kind == ACT_CONFIGURE)
+        action->what.timeout_us *= crowd_factor(&action->probe->crowd);
     if (what->kind != ACT_SLOTS)
         rest_end(&action->probe->rest);
     conninfo_take_own_files(action->what.source_conninfo, action->config->conninfo);
@@ -176,7 +178,7 @@ void action_begin(struct action *action, const struct pg_action *what, const str
         action->state = calloc(1, procedure->state_size);
         assert(action->state);
     }
-    (void)uv_timer_start(&action->deadline, action_out_of_time, (uint64_t)(what->timeout_us / 1000), 0);
+    (void)uv_timer_start(&action->deadline, action_out_of_time, (uint64_t)(action->what.timeout_us / 1000), 0);
     (void)action_later(action, 0, action_start);
 }
 

@@ -23,7 +23,7 @@
 /* So long a commit may take. */
 static int64_t health_commit_us(const struct probe *probe)
 {
-    return probe->patience_ms * MS * 3 / 2;
+    return probe->patience_ms * MS * 3 / 2 * crowd_factor(&probe->crowd);
 }
 
 void health_judge(struct probe *probe)
@@ -113,7 +113,9 @@ static void health_greeted(void *ctx, bool answered)
 
     greeting_drop(probe->greeting);
     probe->greeting = NULL;
-    probe->greeting_failed = !answered;
+    /* The crowd may have come while the postmaster was asked. Then it is asked again. */
+    if (answered || crowd_factor(&probe->crowd) <= probe->greeting_factor)
+        probe->greeting_failed = !answered;
     if (answered && probe->conn)
         health_test_commit(probe);
     else if (answered && probe->disk_wait.pid == 0)
@@ -123,13 +125,15 @@ static void health_greeted(void *ctx, bool answered)
 
 void health_greet(struct probe *probe, int64_t now_us)
 {
+    crowd_look(&probe->crowd, now_us);
     listening_watch(probe, now_us);
     if (probe->greeting ||
         now_us - probe->greeted_at_us < rest_pace_ms(&probe->rest, probe->knock_ms, REST_KNOCK_MS) * MS)
         return;
     probe->greeted_at_us = now_us;
+    probe->greeting_factor = crowd_factor(&probe->crowd);
     probe->greeting = greeting_begin(probe->pool, probe->config->data_directory, probe->address.target.hostaddr,
-                                     probe->patience_ms, health_greeted, probe);
+                                     (int64_t)probe->patience_ms * probe->greeting_factor, health_greeted, probe);
 }
 
 unsigned health_watch(struct probe *probe, int64_t now_us, unsigned every_ms)

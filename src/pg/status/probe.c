@@ -57,7 +57,7 @@ static void probe_wake_in(struct probe *probe, unsigned ms)
 
 static int64_t probe_attempt_ms(const struct probe *probe)
 {
-    return (int64_t)probe->patience_ms * 2;
+    return (int64_t)probe->patience_ms * 2 * crowd_factor(&probe->crowd);
 }
 
 /* --- the postmaster as a process --- */

@@ -17,6 +17,7 @@
 #include "pg/files/hba.h"
 #include "pg/files/wal.h"
 #include "pg/status/config_check.h"
+#include "pg/status/crowd.h"
 #include "pg/status/disk_wait.h"
 #include "pg/status/hba_share.h"
 #include "pg/status/rest.h"
@@ -57,6 +58,7 @@ struct probe {
     bool paused;              /* failover is paused: for the name of the session */
     struct daemon_name named; /* the name that the open session has; node_id 0: not known */
     struct rest rest;
+    struct crowd crowd;
 
     struct instance instance;
     struct server_address address;
@@ -82,6 +84,7 @@ struct probe {
     int64_t commit_since_us;    /* since when a commit is under way over conn; 0: none is */
     struct greeting *greeting;  /* the postmaster is being asked for an answer */
     int64_t greeted_at_us;      /* when that was begun last */
+    unsigned greeting_factor;   /* and with which crowd_factor() */
     struct greeting *knock;     /* the same at the address of conninfo alone (listening.c), */
     int64_t knocked_at_us;      /* and when that address was looked at last */
     struct disk_wait disk_wait; /* looked for while there is no session */

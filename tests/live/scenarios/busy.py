@@ -63,3 +63,43 @@ def daemon_goes_first(trial):
     found = [os.getpriority(os.PRIO_PROCESS, pid) for pid in (standby.daemon.pid, standby.postmaster())]
     if not found[0] < 0 == found[1]:
         raise Failure(f"the nice values of daemon and postmaster are {found}")
+
+
+def crowd(node):
+    """Starts many processes that want a processor, and get only what nobody else needs."""
+    return [node.host.start(["chrt", "--idle", "0", "sh", "-c", "while :; do :; done"], "crowd")
+            for _ in range(6 * os.cpu_count())]
+
+
+@scenario(fresh=True, lease_ttl="8s")
+def slow_in_a_crowd(trial):
+    """on an overloaded host the postmaster needs 3 s for an answer: it stays the primary, until it stops for good"""
+    primary = trial.primary
+    processes = crowd(primary)
+    try:
+        trial.silence(2 * SLOW_S)
+        trial.fault(primary.kill_postmaster(signal.SIGSTOP))
+        trial.silence(3)
+        primary.kill_postmaster(signal.SIGCONT)
+        trial.no_failover()
+        trial.fault(primary.kill_postmaster(signal.SIGSTOP))
+        trial.failover()
+    finally:
+        for process in processes:
+            process.kill()
+
+
+@scenario(fresh=True, root=True)
+def late_receiver(trial):
+    """the standby's WAL receiver needs 2.5 s to end during a failover: its server is promoted without a restart"""
+    standby = trial.standbys[0]
+    postmaster, receiver = standby.postmaster(), int(standby.value("SELECT pid FROM pg_stat_wal_receiver"))
+    detaches = standby.host.count_in('action="detach"', "daemon.log")
+    trial.fault(trial.primary.host.freeze())
+    standby.host.signal(receiver, signal.SIGSTOP)
+    wait_for("the failover to begin", lambda: standby.host.count_in('action="detach"', "daemon.log") > detaches, PATIENCE_S)
+    trial.silence(2.5)
+    standby.host.signal(receiver, signal.SIGCONT)
+    trial.failover()
+    if standby.postmaster() != postmaster:
+        raise Failure(f"{standby.name} was restarted")
