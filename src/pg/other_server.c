@@ -4,7 +4,8 @@
 #include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"
 
-enum other_server other_server_ask(const struct settings *settings, const char *conninfo)
+/* NULL: there is no session. *ret_answers: but the server has answered. */
+static PGconn *other_server_connect(const struct settings *settings, const char *conninfo, bool *ret_answers)
 {
     char target[CONNINFO_SIZE];
     const char *keys[] = {
@@ -14,16 +15,38 @@ enum other_server other_server_ask(const struct settings *settings, const char *
         target, "rmctl", "2", "any", "-c statement_timeout=2s", settings->passfile[0] ? settings->passfile : NULL, NULL,
     };
 
-    if (!conninfo[0])
-        return OTHER_SERVER_SILENT;
     (void)text_copy(target, sizeof target, conninfo);
     conninfo_take_own_files(target, settings->conninfo);
-    PGPing ping = PQpingParams(keys, values, 1);
-    if (ping != PQPING_OK && ping != PQPING_REJECT)
-        return OTHER_SERVER_SILENT;
-    AUTO_CONNECTION connection = client_connect(keys, values, "the server", NULL);
-    AUTO_ROWS rows =
-        connection ? client_query(connection, "SELECT WHERE NOT pg_catalog.pg_is_in_recovery()", 0, NULL, "", NULL)
-                   : NULL;
-    return rows && PQntuples(rows) > 0 ? OTHER_SERVER_WRITES : OTHER_SERVER_ANSWERS;
+    PGPing ping = conninfo[0] ? PQpingParams(keys, values, 1) : PQPING_NO_ATTEMPT;
+    *ret_answers = ping == PQPING_OK || ping == PQPING_REJECT;
+    return *ret_answers ? client_connect(keys, values, "the server", NULL) : NULL;
+}
+
+static bool other_server_has_row(PGconn *connection, const char *sql)
+{
+    AUTO_ROWS rows = connection ? client_query(connection, sql, 0, NULL, "", NULL) : NULL;
+
+    return rows && PQntuples(rows) > 0;
+}
+
+enum other_server other_server_ask(const struct settings *settings, const char *conninfo)
+{
+    bool answers;
+    AUTO_CONNECTION connection = other_server_connect(settings, conninfo, &answers);
+
+    if (other_server_has_row(connection, "SELECT WHERE NOT pg_catalog.pg_is_in_recovery()"))
+        return OTHER_SERVER_WRITES;
+    return answers ? OTHER_SERVER_ANSWERS : OTHER_SERVER_SILENT;
+}
+
+/* Each role sees the user and the name of all sessions. Only the launcher of subscriptions has a user and no client. */
+bool other_server_is_unused(const struct settings *settings, const char *conninfo)
+{
+    bool answers;
+    AUTO_CONNECTION connection = other_server_connect(settings, conninfo, &answers);
+
+    return other_server_has_row(
+        connection, "SELECT WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_stat_activity WHERE usesysid IS NOT NULL"
+                    " AND backend_type IS DISTINCT FROM 'logical replication launcher'"
+                    " AND application_name !~ '^(rmctl|raftmgr|raftmgrd .*)$')");
 }

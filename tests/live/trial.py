@@ -257,6 +257,9 @@ class Trial:
 
     def stop(self):
         """Ends the load, whatever happened."""
+        for node in self.cluster.nodes:
+            if node.host.frozen:
+                node.host.thaw()  # a frozen writer cannot end
         for writer in self.load.writers:
             if writer.process.poll() is None:
                 writer.process.kill()

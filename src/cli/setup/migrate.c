@@ -208,7 +208,7 @@ static int migrate_register(struct migration *migration, struct err *err)
     if (!failed)
         failed = migrate_stop_repmgrd(migration, err);
     if (!failed)
-        failed = role == REPMGR_ROLE_PRIMARY   ? run_primary_register(cli, err)
+        failed = role == REPMGR_ROLE_PRIMARY   ? register_primary(cli, false, err)
                  : role == REPMGR_ROLE_STANDBY ? run_standby_register(cli, err)
                                                : run_witness_register(cli, err);
     if (failed) {

@@ -9,6 +9,7 @@
 #include "cli/host/node_claim.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
+#include "cli/setup/first_restart.h"
 #include "cli/setup/first_use.h"
 #include "cli/setup/invitation.h"
 #include "cli/setup/register.h"
@@ -105,7 +106,7 @@ void register_take_server(const struct settings *settings)
         say(SAY_WARNING, "Debian still starts PostgreSQL at a boot: %s", err.text);
 }
 
-int run_primary_register(struct cli *cli, struct err *err)
+int register_primary(struct cli *cli, bool may_restart, struct err *err)
 {
     json_t *result = NULL;
     int failed = register_load_settings(cli, REPMGR_ROLE_PRIMARY, err);
@@ -118,15 +119,23 @@ int run_primary_register(struct cli *cli, struct err *err)
     if (failed || !result)
         return failed;
     const char *schema = result_text(result, "schema");
+    bool updated = result_true(result, "updated");
     if (!strcmp(schema, "created"))
         say(SAY_NOTICE, "schema \"repmgr\" created");
     else if (!strcmp(schema, "extension"))
         say(SAY_NOTICE, "the tables of the installed \"repmgr\" extension are used");
     say(SAY_NOTICE, "primary node record (ID: %" PRId64 ") %s", result_number(result, "node_id", cli->settings.node_id),
-        result_true(result, "updated") ? "updated" : "registered");
+        updated ? "updated" : "registered");
     json_decref(result);
     register_take_server(&cli->settings);
+    if (may_restart && !updated)
+        first_restart(cli);
     return 0;
+}
+
+int run_primary_register(struct cli *cli, struct err *err)
+{
+    return register_primary(cli, true, err);
 }
 
 int run_standby_register(struct cli *cli, struct err *err)

@@ -87,6 +87,28 @@ def fence_loading(stage, note):
     note("a standby without the module follows a primary with it")
 
 
+@scenario(durability=None, bare="it founds a cluster whose server has no clients")
+def fence_from_the_start(stage, note):
+    """primary register restarts a server that nobody uses, for the module; it leaves a server with a client alone"""
+    for used in (False, True):
+        cluster = stage.new_cluster(1, 0, fence_module="on", **WIDE)
+        cluster.claim_tested = True
+        node = cluster.nodes[0]
+        node.configure()
+        cluster.initdb(node)
+        cluster.make_secret()
+        node.start_daemon()
+        cluster.wait_control(node)
+        session = Session(node) if used else None
+        said = node.rmctl("primary", "register", timeout_s=PATIENCE_S).stderr
+        if session:
+            session.ask("SELECT 'undisturbed'", "undisturbed")
+        if ("rmctl restart" if used else "was restarted") not in said:
+            raise Failure(said)
+        wait_module(node, "pending" if used else "on")
+    note("restarted, and left alone")
+
+
 def kill_daemon_and_guard(node):
     guards = node.guard_pids()
     node.stop_daemon(signal.SIGKILL)
