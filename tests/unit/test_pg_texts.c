@@ -80,6 +80,7 @@ static void a_short_postmaster_pid_means_starting(void)
     CU_ASSERT_EQUAL(file.status, POSTMASTER_STARTING);
     CU_ASSERT_FALSE(postmaster_parse("-14486\n/data\n", &file)); /* a single-user server */
     CU_ASSERT_FALSE(postmaster_parse("", &file));
+    CU_ASSERT_FALSE(postmaster_parse("4294967295\n/data\n", &file)); /* as a pid_t it is -1: all processes */
 }
 
 static void expect_narrowed(const char *rules, const char *expected)

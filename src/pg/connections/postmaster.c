@@ -39,7 +39,7 @@ bool postmaster_parse(const char *text, struct postmaster_file *ret)
     for (size_t i = count; i < LINES; i++)
         line[i][0] = '\0';
     long pid = strtol(line[0], NULL, 10); /* negative: a single-user server */
-    if (pid <= 0)
+    if (pid <= 0 || pid > INT32_MAX)
         return false;
     *ret = (struct postmaster_file){ .pid = (pid_t)pid, .port = (uint16_t)strtoul(line[3], NULL, 10) };
     (void)text_copy(ret->socket_directory, sizeof ret->socket_directory, line[4]);
