@@ -3,6 +3,7 @@
   idle connections, so that they can still talk to a server that has been replaced."
   (:require [clojure.string :as str]
             [jepsen.client :as client]
+            [jepsen.history :as h]
             [jepsen.util :as util]
             [next.jdbc :as jdbc]
             [next.jdbc.result-set :as result-set]
@@ -119,7 +120,9 @@
 
   (invoke! [_ test op]
     (let [thread (mod (:process op) (:concurrency test))
-          seat   (nth (:seats test) thread)]
+          seat   (nth (:seats test) thread)
+          ;; Jepsen gives an operation with keys of our own a second :value, which would reach history.edn.
+          op     (h/op (into {} op))]
       (merge (attempts (partial attempt test seat (nth pools thread) perform) op) seat)))
 
   (teardown! [_ _]
