@@ -465,7 +465,8 @@ static const struct command top_commands[] = {
       .children = member_commands },
     { .name = "cluster", .brief = "show nodes and events like repmgr", .children = cluster_commands },
     { .name = "dsn",
-      .takes = TAKES(CONFIG_FILE) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(JDBC),
+      .takes = TAKES(CONFIG_FILE) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(JDBC) |
+               TAKES(DRIVER) | TAKES(SILENCE),
       .brief = "print the connection string with which clients find the primary",
       .more = "It names all PostgreSQL nodes, and is the same on each node, witnesses included. With --read-only, "
               "clients\n"

@@ -190,6 +190,24 @@ static void help_of_all(void)
     every_help(&command_top);
 }
 
+static option_set options_below(const struct command *command)
+{
+    option_set known = command->takes | command->unneeded;
+
+    for (const struct command *child = command->children; child && child->name; child++)
+        known |= options_below(child);
+    return known;
+}
+
+static void no_option_without_a_command(void)
+{
+    option_set only_of_repmgr = UNNEEDED_ALWAYS | TAKES(RECEIVER_OFF) | TAKES(RECEIVER_ON) | TAKES(DUMP_CONFIG);
+    option_set known = options_below(&command_top) | TAKES_ALWAYS | only_of_repmgr;
+
+    for (unsigned id = 0; id < OPTION_COUNT; id++)
+        CU_ASSERT_EQUAL(known >> id & 1 ? OPTION_COUNT : id, OPTION_COUNT);
+}
+
 /* The completion of the shells skips the values of options when it looks for the command. */
 static void option_values(void)
 {
@@ -209,6 +227,7 @@ static const struct unit_test tests[] = {
     { "a command refuses the options of others", foreign_options },
     { "help and version go before everything", help_wanted },
     { "every command has a help", help_of_all },
+    { "every option belongs to a command", no_option_without_a_command },
     { "options whose value is the next word", option_values },
 };
 

@@ -256,14 +256,16 @@ static const struct dsn_driver {
 } dsn_drivers[] = {
     { "libpq", NULL, NULL },
     { "jdbc", dsn_put_jdbc, "add &socketTimeout=SECONDS, longer than your longest statement" },
-    { "pgx", dsn_put_pgx, "give each query a context with a deadline" },
+    { "pgx", dsn_put_pgx,
+      "give each query a context with a deadline. Before pgx 4.18, a lost host at the head of the list is not passed "
+      "over" },
     { "asyncpg", dsn_put_uri,
-      "pass command_timeout to connect(). A lost host at the head of the list is never passed over: use a virtual "
-      "address, PgBouncer or HAProxy" },
+      "it needs asyncpg 0.28. Pass command_timeout to connect(). The driver does not pass a silent host over: try "
+      "each one by connect(DSN, host=HOST, port=PORT, timeout=2), or use a virtual address, PgBouncer or HAProxy" },
     { "npgsql", dsn_put_npgsql, "add ;Command Timeout=SECONDS, if your statements are much shorter than 30 s" },
     { "node-postgres", NULL,
-      "pass it to pg.native as nativeConnectionString. Without pg-native the driver knows one host alone: use a "
-      "virtual address, PgBouncer or HAProxy" },
+      "pass it to connect() of pg-native, or to pg.native as nativeConnectionString, which pg 8.8 does not know. "
+      "Without pg-native the driver knows one host alone: use a virtual address, PgBouncer or HAProxy" },
 };
 
 static int dsn_find_driver(const struct options *options, struct dsn_driver *ret, struct err *err)
