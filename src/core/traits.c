@@ -1,6 +1,8 @@
 /* traits.c - see traits.h. */
 #include "core/traits.h"
 
+#include "base/ip.h"
+
 #define DIGEST_BEGIN 2166136261U /* FNV-1a */
 #define DIGEST_PRIME 16777619U
 #define MORE ", ..."
@@ -25,6 +27,16 @@ void traits_add(struct traits *traits, enum trait_kind kind, const char *name, c
         traits->list[at] = traits->list[at - 1];
     traits->list[at] = trait;
     traits->count++;
+}
+
+void traits_add_addresses(struct traits *traits, const char *setting)
+{
+    struct ip_list addresses;
+
+    if (ip_list_read(setting, &addresses, NULL) < 0)
+        return;
+    for (size_t i = 0; i < addresses.count; i++)
+        traits_add(traits, TRAIT_ADDRESS, addresses.at[i].text, "");
 }
 
 void traits_add_name(char names[TRAITS_NAMES_SIZE], const char *name)
@@ -60,6 +72,8 @@ static bool traits_matters(const struct trait *trait, bool primary, bool found)
         return primary || !found;
     case TRAIT_EXTENSION:
         return primary;
+    case TRAIT_ADDRESS:
+        return true;
     case TRAIT_ARCHIVER:
         return primary && found && trait->digest.value == traits_digest(DIGEST_BEGIN, "t");
     case TRAIT_COLLATION:
@@ -94,6 +108,12 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
         problems_add(problems, PROBLEM_UNLIKE,
                      "%s would archive no WAL as the primary: set archive_command or archive_library there, and reload",
                      other);
+        break;
+    case TRAIT_ADDRESS:
+        problems_add(problems, PROBLEM_UNLIKE,
+                     "%s lacks the virtual address %s, so its clients are cut off while that node is the primary: set "
+                     "virtual_address there, and reload raftmgrd",
+                     other, names);
         break;
     case TRAIT_LOGICAL:
         problems_add(problems, PROBLEM_UNLIKE,

@@ -3,7 +3,7 @@
  *
  * None of this is replicated, so a standby may differ from the primary. A member reports only digests, since a value
  * may be a secret. So the member that has a trait is the one that can name it. Hosts may differ on purpose: a
- * difference is a problem only if it damages data or backups, and otherwise a note.
+ * difference is a problem only if it damages data or backups or cuts clients off, and otherwise a note.
  */
 #ifndef RAFTMGR_CORE_TRAITS_H
 #define RAFTMGR_CORE_TRAITS_H
@@ -18,6 +18,7 @@ enum trait_kind {
     TRAIT_EXTENSION, /* that is installed on the host, with its version */
     TRAIT_COLLATION, /* the version of a library by which a database sorts */
     TRAIT_ARCHIVER,  /* archive_mode is not off; the value says whether the command does something */
+    TRAIT_ADDRESS,   /* one of raftmgr's setting virtual_address */
     TRAIT_LOGICAL,   /* wal_level, on a standby, and on a primary with logical slots */
 };
 
@@ -68,12 +69,14 @@ struct trait_report {
 
 /* Does nothing if the list is full. */
 void traits_add(struct traits *traits, enum trait_kind kind, const char *name, const char *value);
+/* setting: virtual_address. Hosts may differ in the prefix and the interface of an address. */
+void traits_add_addresses(struct traits *traits, const char *setting);
 /* Appends to one of the lists of names. One that is full ends with "...". */
 void traits_add_name(char names[TRAITS_NAMES_SIZE], const char *name);
 void traits_report(const struct traits *traits, struct trait_report *ret_report);
 
-/* A primary names its traits that a standby lacks. A standby names its settings that the other node, the primary,
- * lacks. */
+/* A primary names its traits that a standby lacks. A standby names its settings and addresses that the other node,
+ * the primary, lacks. */
 void traits_compare(const struct traits *own, bool primary, const struct trait_report *other, int32_t other_id,
                     const char *other_name, struct problems *problems);
 /* notes: the cluster's format has them. */

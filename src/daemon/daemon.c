@@ -416,7 +416,9 @@ int daemon_open(struct daemon *daemon, struct err *err)
         .pg = daemon->pg, .manager = daemon->manager, .settings = settings, .crank = &daemon->crank
     };
     daemon->data_keeper = (struct data_keeper){ .manager = daemon->manager, .settings = settings };
-    daemon->sharer = (struct sharer){ .pg = daemon->pg, .manager = daemon->manager, .crank = &daemon->crank };
+    daemon->sharer = (struct sharer){
+        .pg = daemon->pg, .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank
+    };
     if (!failed && daemon->identity.raft_id != 0)
         failed = daemon_become_member(daemon, err);
     if (!failed)

@@ -51,6 +51,20 @@ static void differences_have_their_weight(void)
     }
 }
 
+static void a_missing_virtual_address_is_named(void)
+{
+    begin();
+    traits_add_addresses(&own, "10.0.0.100/24%eth0, fd00::100");
+    traits_add_addresses(&other, "FD00:0::100 10.0.0.100%bond0");
+    CU_ASSERT_EQUAL(compare(true), 0);
+    traits_add_addresses(&own, "10.0.0.101");
+    for (int primary = 0; primary <= 1; primary++) {
+        CU_ASSERT_EQUAL_FATAL(compare(primary), 1);
+        CU_ASSERT_EQUAL(problems.list[0].kind, PROBLEM_UNLIKE);
+        CU_ASSERT_PTR_NOT_NULL(strstr(problems.list[0].text, "db2 lacks the virtual address 10.0.0.101, so"));
+    }
+}
+
 static void many_differences_keep_their_remedy(void)
 {
     char name[NAME_SIZE];
@@ -91,6 +105,7 @@ static void an_asynchronous_cluster_promises_no_commit(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a missing virtual address is named", a_missing_virtual_address_is_named },
     { "a difference is a problem, a note, or nothing", differences_have_their_weight },
     { "a long list of names is cut before the remedy", many_differences_keep_their_remedy },
     { "an unknown or full report lacks nothing", what_is_not_known_is_not_named },

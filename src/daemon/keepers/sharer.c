@@ -97,6 +97,18 @@ static void sharer_answer(struct sharer *sharer, int64_t now_us)
     crank_wake(sharer->crank);
 }
 
+/* Those of the server, and the virtual addresses of its host. */
+static const struct traits *sharer_traits(struct sharer *sharer)
+{
+    const struct traits *surveyed = pg_survey(sharer->pg, sharer->trials, false);
+
+    if (!sharer->settings->virtual_address[0])
+        return surveyed;
+    sharer->traits = *surveyed;
+    traits_add_addresses(&sharer->traits, sharer->settings->virtual_address);
+    return &sharer->traits;
+}
+
 void sharer_turn(struct sharer *sharer, int64_t now_us)
 {
     const struct shared_parameters *shared = &manager_snapshot(sharer->manager).cluster->shared;
@@ -109,7 +121,7 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
         sharer_await_answer(sharer, now_us);
     if (sharer->pg) {
         sharer_answer(sharer, now_us);
-        manager_traits(sharer->manager, pg_survey(sharer->pg, sharer->trials, false));
+        manager_traits(sharer->manager, sharer_traits(sharer));
     }
     if (!sharer->pg || (now_us < sharer->next_at_us && sharer->version == shared->version) || !sharer_may_write(sharer))
         return;

@@ -6,12 +6,14 @@
 #ifndef RAFTMGR_DAEMON_SHARER_H
 #define RAFTMGR_DAEMON_SHARER_H
 
+#include "core/settings.h"
 #include "daemon/common/crank.h"
 #include "member/manager.h"
 #include "pg/pg.h"
 
 struct sharer {
     struct pg *pg; /* NULL on a witness */
+    const struct settings *settings;
     struct manager *manager;
     struct crank *crank;
     int64_t next_at_us;
@@ -24,6 +26,7 @@ struct sharer {
     char refusal[TEXT_SIZE];  /* why it was refused; "": it is accepted */
     struct value_check check; /* what a witness asks, or what a data node has answered */
     int64_t asked_until_us;
+    struct traits traits;
 };
 
 /* Call after every turn of the manager. */

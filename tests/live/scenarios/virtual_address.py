@@ -120,6 +120,7 @@ def address_hindered(trial):
     says(standby, f"{cannot} raftmgr-address does not answer", primary)
     holder = start_holder(standby)
     says(standby, f"{cannot} PostgreSQL does not listen at {VIRTUAL}")
+    says(standby, f"{primary.name} lacks the virtual address {VIRTUAL}", primary)
     with open(f"/proc/{holder.pid}/status", encoding="ascii") as file:
         facts = dict(line.split()[:2] for line in file if len(line.split()) > 1)
     if facts["Uid:"] == "0" or facts["CapPrm:"] != CAPABILITIES:
@@ -132,7 +133,7 @@ def address_hindered(trial):
     wait_for("raftmgr-address to end", lambda: holder.poll() == 0, MOVE_S)
 
     holders, applications = prepare(trial)
-    wait_for("status to have no problem", lambda: cannot not in primary.status_text(), MOVE_S, 0.3)
+    wait_for("status to have no problem", lambda: "virtual address" not in primary.status_text(), MOVE_S, 0.3)
     primary.rmctl("pause")
     primary.stop_daemon(signal.SIGKILL)
     stays("the addresses", lambda: only_on(cluster, primary), 7, 0.3)
