@@ -154,7 +154,12 @@ bool keys_believe(const struct keys *keys, const struct net_claim *claim, char *
     if (claim->raft_id == 0)
         return keyring_knows(&keys->ring, claim->proof, &keys_checks);
     enum key_verdict verdict = keyring_judge(&keys->ring, claim->raft_id, claim->proof, &keys_checks);
-    if (verdict != KEY_PROVEN)
+    /* A host that has gone back after format 2. Its program shows this text in its log. */
+    if (verdict == KEY_WRONG && !key_is_set(&claim->proof->key))
+        (void)text_print(ret_reason, size,
+                         "raft id %" PRIu64 " %s, and this raftmgrd is too old to show one: upgrade this node",
+                         claim->raft_id, reasons[verdict]);
+    else if (verdict != KEY_PROVEN)
         (void)text_print(ret_reason, size, "raft id %" PRIu64 " %s%s", claim->raft_id, reasons[verdict],
                          verdict == KEY_WRONG && claim->inbound
                              ? ". If its key is lost or old, move raft, member and start out of its state directory, "

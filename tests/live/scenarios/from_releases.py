@@ -247,7 +247,7 @@ def replace_and_settle(cluster, node, release):
 
 @upgrade_scenario
 def upgrade_1_mixed(stage, note):
-    """formats 1 and 2 side by side: failovers and joins work, format_max holds, and the old program ends at format 2"""
+    """formats 1 and 2 side by side: failovers and joins work, format_max holds, and format 2 shuts the old program out"""
     cluster = found(stage, FORMAT_1, **PATIENT)
     old_primary = cluster.primary()
     standby, witness = cluster.others(old_primary)
@@ -272,8 +272,8 @@ def upgrade_1_mixed(stage, note):
     standby.stop_daemon()
     cluster.install(standby, FORMAT_1)
     standby.start_daemon()
-    wait_for("the old program to end", lambda: not standby.daemon_runs(), PATIENCE_S)
-    wait_logs(standby, "upgrade this node")
+    wait_logs(standby, "upgrade this node")  # it ends at an entry of format 2, or the others refuse it for lack of a key
+    stays("the old program outside", lambda: not ((standby.status() or {}).get("node") or {}).get("hello_applied"), 2)
     cluster.writes_go_on()
     replace_and_settle(cluster, standby, TODAY)
     if agreed_facts(standby)["primary"] != token:
