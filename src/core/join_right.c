@@ -52,12 +52,15 @@ enum join_right join_right_find(const struct cluster *cluster, const struct join
     join->key = proof->key;
     join->named = papers->named;
     if (proof->certificate) {
+        if (same && same->keys.named && join->force && papers->place_taken && !text_is_same(same->name, join->name))
+            return RIGHT_PLACE_TAKEN;
         bool needs_name = cluster_names_in_force(cluster) || (same && same->keys.named);
         return needs_name && !papers->named && !papers->shares_certificate ? RIGHT_WRONG_NAME : RIGHT_GRANTED;
     }
     if (!key_is_set(&proof->key) && cluster_keys_in_force(cluster))
         return RIGHT_NO_KEY;
-    if (same && papers->former && key_is(&same->keys.key, papers->former) && !same->being_removed)
+    if (same && papers->former && key_is(&same->keys.key, papers->former) && !same->being_removed &&
+        same->kind == join->kind)
         return RIGHT_GRANTED;
     if (left && left->left_behind && right_by_permit(left, same, papers->wall_us, join) == RIGHT_GRANTED)
         return RIGHT_GRANTED;
@@ -77,7 +80,8 @@ const char *join_right_reason(enum join_right right)
         [RIGHT_ONLY_WITNESS] = "the invitation is for a witness",
         [RIGHT_OTHER_NODE] = "the invitation is for another node id",
         [RIGHT_ONLY_NEW] = "a member has this node id, and the invitation is for new nodes",
-        [RIGHT_PLACE_TAKEN] = "the member with this node id is running, and the secret replaces only one that is gone",
+        [RIGHT_PLACE_TAKEN] =
+            "the member with this node id is running, and this node may replace only one that is gone",
         [RIGHT_NO_KEY] = "this node runs an older raftmgr than the cluster, and cannot read its log",
         [RIGHT_WRONG_NAME] = "the certificate does not have this node's name, as those of the members do",
     };

@@ -1,6 +1,8 @@
 /* keyring.c - see keyring.h. */
 #include "core/keyring.h"
 
+#define OTHER_EPOCH_IDS_ABOVE 100 /* BEGIN_ANEW leaves so many raft ids out */
+
 static void keyring_fill(struct keyring *ring, const struct cluster *cluster)
 {
     bool any = false;
@@ -64,6 +66,7 @@ struct descent {
     int32_t node_id;   /* or the node; both 0: anybody */
     uint64_t admitted; /* the newest admission on the way; 0: there were only new keys of one node */
     bool outdated;     /* an admission on the way is one that the keyring has seen. Its key may be revoked since */
+    bool early;        /* one is from before any BEGIN_ANEW, so no other epoch has given it out */
 };
 
 static bool descent_ends_at(const struct descent *descent, const struct keyring_row *row)
@@ -72,7 +75,7 @@ static bool descent_ends_at(const struct descent *descent, const struct keyring_
         return descent->admitted == 0 && row->node_id == descent->node_id;
     /* Another epoch gives out raft ids of its own. */
     if (descent->raft_id == 0)
-        return !descent->outdated || row->raft_id == 0;
+        return !descent->outdated || (row->raft_id == 0 && !descent->early);
     if (descent->admitted == 0)
         return row->raft_id == descent->raft_id;
     return row->raft_id != 0 && descent->admitted == descent->raft_id && !descent->outdated;
@@ -101,6 +104,7 @@ static const struct keyring_row *keyring_descend(const struct keyring *ring, con
         uint64_t raft_id = chain->links[i].raft_id;
         descent.admitted = descent.admitted != 0 ? descent.admitted : raft_id;
         descent.outdated = descent.outdated || (raft_id != 0 && raft_id <= ring->raft_id_last);
+        descent.early = descent.early || (raft_id != 0 && raft_id <= OTHER_EPOCH_IDS_ABOVE);
         row = keyring_find_end(ring, &chain->links[i - 1].key, &descent);
         if (row)
             return checks->signed_from(chain, i) ? row : NULL;

@@ -45,8 +45,7 @@ static void control_join_by_force(void *ctx)
 
     /* The place of a removed node is free. If another host has taken it, the operator has to say so once more. */
     bool force = !daemon->identity.removed || daemon->join.started;
-    if ((daemon->identity.removed && identity_forget_log(&daemon->identity, &err) < 0) ||
-        keys_renew_for_join(&daemon->keys, &err) < 0)
+    if (daemon->identity.removed && identity_forget_log(&daemon->identity, &err) < 0)
         join_refuse(&daemon->join, err.text);
     else
         join_start(&daemon->join, force);

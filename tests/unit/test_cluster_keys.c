@@ -95,6 +95,10 @@ static void the_secret_changes_by_command_or_on_all_hosts(void)
     RIGHT(join, RIGHT_GRANTED, .pass = 60);
     ACCEPTED(&cluster, permit_command(PERMIT_NEW_SECRET, 61, (struct permit){ 0 }));
     REFUSED(&cluster, rotate);
+    for (int32_t node_id = A; node_id <= C; node_id++)
+        ACCEPTED(&cluster, key_command(node_id, 70 + node_id, 60)); /* the files have a former secret */
+    RIGHT(join, RIGHT_NONE, .pass = 60);
+    RIGHT(join, RIGHT_GRANTED, .pass = 61);
     rotate.raft_id = cluster_member(&cluster, W)->raft_id;
     CU_ASSERT_EQUAL(proposal_check(&cluster, &rotate, rotate.raft_id, NULL), -(int)ERR_REFUSED);
 }
@@ -147,6 +151,9 @@ static void who_takes_a_members_place(void)
     RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
     RIGHT(join, RIGHT_PLACE_TAKEN, .pass = SECRET, .place_taken = true);
     RIGHT(join, RIGHT_GRANTED, .former = B, .place_taken = true);
+    struct command as_data = agreed_rejoin(&cluster, W);
+    as_data.join.kind = NODE_DATA;
+    RIGHT(as_data, RIGHT_NONE, .former = W);
     RIGHT(join, RIGHT_NONE, .former = C);
     RIGHT(join, RIGHT_ONLY_NEW, .pass = INVITATION);
     RIGHT(join, RIGHT_OTHER_NODE, .pass = 61);
@@ -186,6 +193,10 @@ static void a_certificate_needs_the_name_when_all_have_theirs(void)
     CU_ASSERT_EQUAL(join_right_find(&cluster, &papers, &join.join), RIGHT_WRONG_NAME);
     papers.named = true;
     CU_ASSERT(join_right_find(&cluster, &papers, &join.join) == RIGHT_GRANTED && join.join.named);
+    join = agreed_rejoin(&cluster, B);
+    papers.place_taken = true;
+    (void)text_copy(join.join.name, sizeof join.join.name, "another");
+    CU_ASSERT_EQUAL(join_right_find(&cluster, &papers, &join.join), RIGHT_PLACE_TAKEN);
 }
 
 static const struct unit_test tests[] = {

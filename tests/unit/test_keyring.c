@@ -160,9 +160,13 @@ static void a_node_left_behind_is_known_and_no_member(void)
     cluster.admissions.permits[cluster.admissions.permit_count++] =
         (struct permit){ .pass.key = other.proof.key, .left_behind = true, .node_id = D };
     follow();
-    struct holder its_member = signed_by(&other, 3);
+    cluster.raft_id_last = 106;
+    follow();
+    struct holder its_member = signed_by(&other, 105);
+    struct holder removed = signed_by(&other, 5);
+    CU_ASSERT_FALSE(keyring_knows(&ring, &removed.proof, &checks));
     CU_ASSERT(keyring_knows(&ring, &other.proof, &checks) && keyring_knows(&ring, &its_member.proof, &checks));
-    CU_ASSERT_EQUAL(judge(signed_by(&other, 5), 5), KEY_NOT_ADMITTED);
+    CU_ASSERT_EQUAL(judge(signed_by(&other, 107), 107), KEY_NOT_ADMITTED);
     cluster.admissions.permits[0].state = PERMIT_WITHDRAWN;
     follow();
     CU_ASSERT_FALSE(keyring_knows(&ring, &other.proof, &checks));

@@ -103,8 +103,11 @@ static void member_keys_step(struct request *request)
                                               proof, "key", keyed ? key_id(&member->keys.key, id) : NULL, "has_secret",
                                               !certificates && (!keyed || key_is(&member->keys.secret, secret))));
     }
-    for (uint32_t i = 0; i < cluster->admissions.permit_count; i++)
-        (void)json_array_append_new(invitations, keys_describe(&cluster->admissions.permits[i]));
+    for (uint32_t i = 0; i < cluster->admissions.permit_count; i++) {
+        const struct permit *permit = &cluster->admissions.permits[i];
+        if (!permit->left_behind || permit->node_id != 0) /* else it is a former secret */
+            (void)json_array_append_new(invitations, keys_describe(permit));
+    }
     request_answer(request, json_pack("{s:b, s:s?, s:o, s:o}", "in_force",
                                       certificates ? cluster_names_in_force(cluster) : cluster_keys_in_force(cluster),
                                       "secret", key_is_set(secret) ? key_id(secret, id) : NULL, "members", members,

@@ -29,7 +29,7 @@ static void take_secret(struct cluster *cluster, const struct command *command, 
         return;
     if (!key_is_set(&agreed->key)) {
         *agreed = *secret;
-    } else if (replaced && all_files_have(cluster, &secret->key)) {
+    } else if (replaced && all_files_have(cluster, &secret->key) && !cluster_permit(cluster, &secret->key)) {
         *agreed = *secret;
         rules_record(cluster, command, 0, RECORD_KEY, "%s",
                      "the nodes with data have a new secret, and only that one admits");
@@ -82,12 +82,18 @@ static void permit_drop(struct admissions *admissions, uint32_t index)
     memset(&admissions->permits[admissions->permit_count], 0, sizeof *row);
 }
 
+static bool permit_is_former_secret(const struct permit *permit)
+{
+    return permit->left_behind && permit->node_id == 0;
+}
+
 /* Those that have ended stay as long as there is room: their holders are told why they are refused. */
 static void permit_append(struct admissions *admissions, const struct permit *permit, int64_t wall_us)
 {
     uint32_t ended = 0;
 
-    while (ended < admissions->permit_count && permit_admits(&admissions->permits[ended], wall_us))
+    while (ended < admissions->permit_count && (permit_admits(&admissions->permits[ended], wall_us) ||
+                                                permit_is_former_secret(&admissions->permits[ended])))
         ended++;
     if (admissions->permit_count == PERMITS_MAX)
         permit_drop(admissions, ended < PERMITS_MAX ? ended : 0);
@@ -138,6 +144,11 @@ static enum apply_result permit_new_secret(struct cluster *cluster, const struct
         return APPLY_NOTHING;
     if (!key_is(&secret->key, &command->permit.former))
         return rules_refuse(reason, "another operator has changed the secret at the same time");
+    /* A host may still have the former secret, or get it again at a start. That must not bring it back. */
+    if (key_is_set(&secret->key) && !cluster_permit(cluster, &secret->key))
+        permit_append(&cluster->admissions,
+                      &(struct permit){ .pass.key = secret->key, .state = PERMIT_WITHDRAWN, .left_behind = true },
+                      command->wall_us);
     *secret = command->permit.permit.pass;
     rules_record(cluster, command, 0, RECORD_KEY, "%s", "the cluster has a new secret, and only that one admits");
     return APPLY_OK;

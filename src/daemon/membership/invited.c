@@ -9,13 +9,22 @@
 #include <jansson.h>
 #include <stdlib.h>
 
+/* Otherwise its state may be one from before a withdrawal. */
+static bool invited_is_in_touch(const struct manager *manager)
+{
+    const struct manager_snapshot seen = manager_snapshot(manager);
+    const struct member *leader = cluster_member_by_raft(seen.cluster, seen.raft->leader_id);
+    const struct report *report = leader ? manager_recent_report(manager, leader, clock_boot_us()) : NULL;
+
+    return seen.node->hello && (seen.raft->leader || (report && report->leads));
+}
+
 static int invited_check(const struct manager *manager, const struct key *pass, bool wants_password, struct err *err)
 {
     const struct permit *permit = cluster_permit(manager_snapshot(manager).cluster, pass);
     enum join_right right = join_right_of_permit(permit && !permit->left_behind ? permit : NULL, clock_wall_us());
 
-    /* Until then the state may be one from before a withdrawal. */
-    if (!manager_snapshot(manager).node->hello)
+    if (!invited_is_in_touch(manager))
         return err_set(err, ERR_REFUSED, "the member that has invited is not in touch with its cluster: try again");
     if (right == RIGHT_GRANTED && wants_password && permit->witness)
         right = RIGHT_ONLY_WITNESS;

@@ -139,6 +139,11 @@ static void join_ask_member(uv_timer_t *timer)
 
 void join_start(struct join *join, bool force)
 {
+    struct err err = { 0 };
+
+    /* Only before the first request: the log records the key with which the node has asked. */
+    if (!join->started && keys_renew_for_join(join->keys, &err) < 0)
+        join_refuse(join, err.text);
     if (!join->started) {
         join->started = true;
         join->asker = rand_identity();
