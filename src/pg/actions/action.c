@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
@@ -143,12 +144,15 @@ static void action_out_of_time(uv_timer_t *timer)
     action_finish(action, -ERR_TIMEOUT, &err);
 }
 
+/* A client that has connected to a server that ends, and says nothing, would keep it alive. */
 static int action_start(struct action *action, struct err *err)
 {
     (void)err;
-    if (action->what.kind != ACT_KILL && probe_server_is_ending(action->probe))
-        return action_later(action, ENDING_EVERY_MS, action_start);
-    return 0;
+    if (action->what.kind == ACT_KILL || !probe_server_is_ending(action->probe))
+        return 0;
+    if (action->probe->postmaster.pid)
+        postmaster_end_silent_logins(action->probe->postmaster.pid);
+    return action_later(action, ENDING_EVERY_MS, action_start);
 }
 
 void action_begin(struct action *action, const struct pg_action *what, const struct procedure *procedure)

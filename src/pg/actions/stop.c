@@ -100,7 +100,6 @@ static int stop_await_shutdown(struct action *action, struct err *err)
     stop_hurry_senders(action);
     stop_end_silent_logins(action);
     if (stop_postmaster_lives(action) && stop_is_as_good_as_done(action)) {
-        postmaster_end_silent_logins(action->probe->postmaster.pid); /* the next start waits for this postmaster */
         probe_let_server_end(action->probe);
         stop->orderly = stop->ended = true;
         return 0;
