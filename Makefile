@@ -31,7 +31,7 @@ CSTD := -std=gnu17 -D_GNU_SOURCE
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wvla -Wmissing-prototypes -Wstrict-prototypes
 # Warnings are errors in the checks alone: a compiler that is newer than this code may warn of more.
 WERROR ?=
-HARDEN := -fstack-protector-strong -fstack-clash-protection -D_FORTIFY_SOURCE=2
+HARDEN := $(shell tools/hardening.sh $(CC))
 OPT ?= -O2 -g
 
 # What pkg-config says is asked for when first needed, and once: `make deps` may install it before.
@@ -114,7 +114,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-all need-deps test test-all check demo bench bench-peers install uninstall deb tarball test-hosts dist clean help helpers FORCE
-.PHONY: layers circles purity hdr-check man-check references texts format format-check limits examples schemas monitoring commands unit unit-bin sim sim-bin \
+.PHONY: layers circles purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands unit unit-bin sim sim-bin \
 	sim-many sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
 
@@ -210,6 +210,10 @@ circles: $(call objects,*) ## no files call each other in a circle across folder
 purity: $(CORE) ## core's objects may need nothing but what tests/lint/core-symbols.txt allows
 	@$(if $(SANITIZE),echo "purity: look at objects without sanitizers"; false,:)
 	@tools/purity.sh tests/lint/core-symbols.txt $(CORE)
+
+comma := ,
+hardening: $(BINS) ## the programs, and a libraft of our own build, have the compiler's protections
+	@$(if $(filter -O0,$(OPT)),echo "hardening: skipped$(comma) it needs optimization",tests/lint/hardening.sh $(BUILD) "$(if $(RAFT_SYSTEM),,$(LIB_RAFT))")
 
 hdr-check: $(patsubst %,$(BUILD)/lint/%.alone,$(filter-out $(FENCE_UNCHECKED),$(HEADERS))) ## every header compiles alone
 	@echo "hdr-check: $(words $(HEADERS)) headers compile alone"
@@ -355,7 +359,7 @@ PARALLEL = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
 test test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 LINT_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin" "purity=$(MAKE) purity" "circles=$(MAKE) circles" \
-	"hdr-check=$(MAKE) $(PARALLEL) hdr-check" "format-check=$(MAKE) format-check" \
+	"hardening=$(MAKE) hardening" "hdr-check=$(MAKE) $(PARALLEL) hdr-check" "format-check=$(MAKE) format-check" \
 	"limits=$(MAKE) limits" "man-check=$(MAKE) man-check" "references=$(MAKE) references" "texts=$(MAKE) texts" \
 	$(foreach goal,schemas monitoring commands $(LINTERS),"$(goal)=$(MAKE) --keep-going $(PARALLEL) $(goal)")
 # The unit tests run with sanitizers. One suite takes only a sample there, and so runs without them, too.

@@ -13,7 +13,8 @@ all: $(FENCES)
 helpers: $(call fence_files,$(FENCE_SERVERS))
 
 # The flags that PostgreSQL was built with may be those of another compiler. Its headers need the first two.
-FENCE_CFLAGS = -fno-strict-aliasing -fwrapv $(CSTD) -Wall -Wextra -Wshadow -Wvla $(OPT) $(HARDEN) $(CFLAGS) $(WERROR)
+# PGXS adds the _FORTIFY_SOURCE of the server, which is 2.
+FENCE_CFLAGS = -fno-strict-aliasing -fwrapv $(CSTD) -Wall -Wextra -Wshadow -Wvla $(OPT) $(subst =3,=2,$(HARDEN)) $(CFLAGS) $(WERROR)
 
 $(BUILD)/bin/raftmgr-fence-%.so: SERVER = $(firstword $(filter $*:%,$(FENCE_SERVERS)))
 $(BUILD)/bin/raftmgr-fence-%.so: $(wildcard src/fence/*) src/guard/page_layout.h src/guard/fds.h

@@ -40,13 +40,14 @@ fetch() {
 build() {
     log=$ROOT/libraft-build.log
     say "building libraft $version (output in build/deps/libraft-build.log)"
+    options=$("$HERE/tools/hardening.sh" gcc)
     stage=$ROOT/stage
     rm -rf "$stage"
     if ! (
         cd "$ROOT/src/tree"
         autoreconf --install
         ./configure --prefix="$PREFIX" --libdir="$PREFIX/lib" --disable-shared --enable-static --with-pic \
-            --enable-uv --without-lz4 CFLAGS="-O2 -g -fPIC -UNDEBUG"
+            --enable-uv --without-lz4 CFLAGS="-O2 -g -fPIC -UNDEBUG $options"
         make -j2 libraft.la
         make install-libLTLIBRARIES install-data DESTDIR="$stage"
     ) >"$log" 2>&1; then
@@ -57,6 +58,7 @@ build() {
     rm -rf "$PREFIX"
     mv "$stage$PREFIX" "$PREFIX"
     rm -rf "$stage" "$ROOT/src" "$ROOT/apt"
+    echo "$options" >"$PREFIX/options"
     echo "$version" >"$PREFIX/version"
 }
 
