@@ -4,7 +4,7 @@ from matplotlib import rc_context
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 from matplotlib.lines import Line2D
-from matplotlib.ticker import FormatStrFormatter, NullFormatter
+from matplotlib.ticker import FormatStrFormatter, LogLocator, NullFormatter
 
 from peers.results import FAULTS, LOADS, ROUTES, Results, median, worst
 
@@ -27,6 +27,7 @@ def draw_panel(axes: Axes, results: Results, names: list[str], load: str, fault:
                           markerfacecolor="white" if middle.capped else colour)
     axes.set(title=f"{FAULTS[fault]}, {load}", xscale="log", ylim=(len(names) - 0.5, -0.5))
     axes.set_yticks(range(len(names)), names)
+    axes.xaxis.set_major_locator(LogLocator(subs=(1, 3)))
     axes.xaxis.set(major_formatter=FormatStrFormatter("%g"), minor_formatter=NullFormatter())
     axes.grid(axis="x", color="#cccccc", linewidth=0.5)
 
@@ -42,7 +43,7 @@ def draw(results: Results, path: str) -> None:
             draw_panel(axes, results, found, load, fault)
     figure.supxlabel("Seconds without a commit: the median, and a line to the worst. Hollow: the trial stopped waiting.",
                      fontsize="medium")
-    figure.suptitle(" ")  # room for the legend
+    figure.suptitle(" ", fontsize=24)  # room for the legend
     figure.legend([Line2D([], [], marker=marker, color=colour, linestyle="") for marker, colour in MARKS.values()],
                   LABELS.values(), loc="upper center", ncols=len(MARKS), frameon=False)
     with rc_context({"svg.fonttype": "none", "svg.hashsalt": "raftmgr"}):
