@@ -33,13 +33,9 @@ const char *plant_finders(enum plant plant)
 uint64_t plant_likely_seed(enum plant plant)
 {
     static const uint64_t seeds[PLANT_COUNT] = {
-        [PLANT_EARLY_REPORT] = 498,
-        [PLANT_SHORT_MEMORY] = 345,
-        [PLANT_MUTE_SWITCHOVER] = 669,
-        [PLANT_NO_SIGNAL] = 214,
-        [PLANT_NO_FLOOR] = 1091,
-        [PLANT_WIDE_WORD] = 177,
-        [PLANT_LASTING_ADVICE] = 151000585,
+        [PLANT_EARLY_REPORT] = 1056, [PLANT_SHORT_MEMORY] = 345,   [PLANT_MUTE_SWITCHOVER] = 926,
+        [PLANT_NO_SIGNAL] = 303,     [PLANT_NO_FLOOR] = 151001007, [PLANT_WIDE_WORD] = 282,
+        [PLANT_NO_DETACH] = 59,      [PLANT_FOLLOW_DIVERGED] = 52, [PLANT_LASTING_ADVICE] = 151000585,
     };
 
     return seeds[plant] != 0 ? seeds[plant] : 1;
