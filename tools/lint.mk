@@ -31,13 +31,13 @@ SHELLCHECK := $(shell command -v shellcheck)
 endif
 NEW_TYPED := $(filter-out tests/%,$(NEW_PYTHON))
 
-# $(call linter,GOAL,PROGRAM IF IT IS THERE,ITS NAME,FILES,ENDING OF THE STAMPS)
+# $(call linter,GOAL,PROGRAM IF IT IS THERE,ITS NAME,FILES,ENDING OF THE STAMPS[,WHAT GETS A STAMP, IF NOT EACH FILE])
 define linter
-$(1): $(if $(2),$(4:%=$(BUILD)/lint/%.$(5)))
+$(1): $(if $(2),$(patsubst %,$(BUILD)/lint/%.$(5),$(or $(6),$(4))))
 	@echo "$(1): $(if $(2),$(3) finds nothing in $(words $(4)) new files,skipped, $(3) is missing)"
 endef
 $(eval $(call linter,lint-c,$(CLANG_TIDY),clang-tidy-14,$(NEW_C),tidy))
-$(eval $(call linter,lint-python,$(PYLINT),pylint,$(NEW_PYTHON),pylint))
+$(eval $(call linter,lint-python,$(PYLINT),pylint,$(NEW_PYTHON),pylint,$(patsubst %/,%,$(sort $(dir $(NEW_PYTHON))))))
 $(eval $(call linter,lint-types,$(MYPY),mypy,$(NEW_TYPED),mypy))
 $(eval $(call linter,lint-shell,$(SHELLCHECK),shellcheck,$(NEW_SHELL),shellcheck))
 
@@ -54,10 +54,12 @@ $(BUILD)/lint/%.tidy: % .clang-tidy | need-deps $(COMMANDS)
 
 # What a Python file or a script takes in is not known here, so each depends on all that it could take in.
 PYTHON_MODULES = $(wildcard tests/live/*.py tools/*.py)
-$(BUILD)/lint/%.pylint: % tests/lint/pylintrc $(PYTHON_MODULES)
+# pylint reads all imported modules anew in each run, so it takes the files of a directory at once.
+$(BUILD)/lint/%.pylint: tests/lint/pylintrc $(PYTHON_MODULES) $(NEW_PYTHON)
 	@mkdir -p $(@D)
 	$(call says,PYLINT)
-	$(Q)PYTHONPATH=$(<D):tests/live $(PYLINT) --rcfile=tests/lint/pylintrc $<
+	$(Q)PYTHONPATH=$*:tests/live $(PYLINT) --rcfile=tests/lint/pylintrc \
+		$(foreach file,$(NEW_PYTHON),$(if $(filter $*/,$(dir $(file))),$(file)))
 	@touch $@
 
 $(BUILD)/lint/%.mypy: % $(PYTHON_MODULES)
