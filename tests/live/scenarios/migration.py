@@ -378,3 +378,18 @@ def half_way_back(stage, _note):
     expect(old.repmgr(first, "service", "status").stdout, first.name, second.name)
     first.host.kill()
     wait_for("repmgrd to promote the standby", lambda: second.in_recovery() is False, FORWARD_S)
+
+
+@scenario(durability=(), root=True, repmgr=True, witnesses=0, bare="repmgr makes the installation")
+def migrate_includes(stage, note):
+    """rmctl migrate takes over what repmgr.conf includes, however the word is written"""
+    cluster, old = begin(stage, witnesses=0)
+    cluster.claim_tested = True
+    first = cluster.nodes[0]
+    write_file(first.host.path("more.conf"), "priority = 0\n", 0o644, cluster.place.owner)
+    with open(old.conf(first), "a", encoding="utf-8") as file:
+        file.write("INCLUDE 'more.conf'\n")
+    migrate(first)
+    with open(first.conf, encoding="utf-8") as file:
+        expect(file.read().replace(" ", "").replace("'", ""), "priority=0")
+    note("taken over")
