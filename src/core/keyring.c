@@ -1,8 +1,6 @@
 /* keyring.c - see keyring.h. */
 #include "core/keyring.h"
 
-#define OTHER_EPOCH_IDS_ABOVE 100 /* BEGIN_ANEW leaves so many raft ids out */
-
 static void keyring_fill(struct keyring *ring, const struct cluster *cluster)
 {
     bool any = false;
@@ -20,6 +18,7 @@ static void keyring_fill(struct keyring *ring, const struct cluster *cluster)
         if (!permit->left_behind || permit->state == PERMIT_WITHDRAWN)
             continue;
         ring->rows[ring->count].node_id = permit->node_id;
+        ring->rows[ring->count].foreign_above = permit->foreign_above;
         ring->rows[ring->count++].key = permit->pass.key;
     }
     ring->cluster_id = cluster->cluster_id;
@@ -33,7 +32,8 @@ static bool keyring_is(const struct keyring *left, const struct keyring *right)
     for (uint32_t i = 0; i < left->count; i++) {
         const struct keyring_row *one = &left->rows[i];
         const struct keyring_row *other = &right->rows[i];
-        if (one->raft_id != other->raft_id || !key_is(&one->key, &other->key) || strcmp(one->name, other->name) != 0)
+        if (one->raft_id != other->raft_id || one->foreign_above != other->foreign_above ||
+            !key_is(&one->key, &other->key) || strcmp(one->name, other->name) != 0)
             return false;
     }
     return left->count == right->count && left->raft_id_last == right->raft_id_last;
@@ -65,17 +65,17 @@ struct descent {
     uint64_t raft_id;  /* the member that is looked for, */
     int32_t node_id;   /* or the node; both 0: anybody */
     uint64_t admitted; /* the newest admission on the way; 0: there were only new keys of one node */
+    uint64_t lowest;   /* the lowest raft id of the admissions on the way; 0: the same */
     bool outdated;     /* an admission on the way is one that the keyring has seen. Its key may be revoked since */
-    bool early;        /* one is from before any BEGIN_ANEW, so no other epoch has given it out */
 };
 
 static bool descent_ends_at(const struct descent *descent, const struct keyring_row *row)
 {
     if (descent->node_id != 0)
         return descent->admitted == 0 && row->node_id == descent->node_id;
-    /* Another epoch gives out raft ids of its own. */
+    /* A node that was left behind may have an epoch of its own, which gives out the same raft ids as this one. */
     if (descent->raft_id == 0)
-        return !descent->outdated || (row->raft_id == 0 && !descent->early);
+        return !descent->outdated || (row->raft_id == 0 && descent->lowest > row->foreign_above);
     if (descent->admitted == 0)
         return row->raft_id == descent->raft_id;
     return row->raft_id != 0 && descent->admitted == descent->raft_id && !descent->outdated;
@@ -104,7 +104,8 @@ static const struct keyring_row *keyring_descend(const struct keyring *ring, con
         uint64_t raft_id = chain->links[i].raft_id;
         descent.admitted = descent.admitted != 0 ? descent.admitted : raft_id;
         descent.outdated = descent.outdated || (raft_id != 0 && raft_id <= ring->raft_id_last);
-        descent.early = descent.early || (raft_id != 0 && raft_id <= OTHER_EPOCH_IDS_ABOVE);
+        if (raft_id != 0 && (descent.lowest == 0 || raft_id < descent.lowest))
+            descent.lowest = raft_id;
         row = keyring_find_end(ring, &chain->links[i - 1].key, &descent);
         if (row)
             return checks->signed_from(chain, i) ? row : NULL;
@@ -157,6 +158,8 @@ void keyring_encode(const struct keyring *ring, struct buf *to)
     buf_put_u8(to, (uint8_t)ring->count);
     for (const struct keyring_row *row = ring->rows; row < ring->rows + ring->count; row++) {
         buf_put_u64(to, row->raft_id);
+        if (row->raft_id == 0)
+            buf_put_u64(to, row->foreign_above);
         buf_put_u32(to, (uint32_t)row->node_id);
         buf_put(to, &row->key, sizeof row->key);
         buf_put_text(to, row->name);
@@ -174,6 +177,7 @@ bool keyring_decode(const uint8_t *bytes, size_t length, struct keyring *ret_rin
     for (uint32_t i = 0; i < ret_ring->count && i < KEYRING_ROWS_MAX; i++) {
         struct keyring_row *row = &ret_ring->rows[i];
         row->raft_id = cursor_u64(&from);
+        row->foreign_above = row->raft_id == 0 ? cursor_u64(&from) : 0;
         row->node_id = (int32_t)cursor_u32(&from);
         cursor_get(&from, &row->key, sizeof row->key);
         cursor_text(&from, row->name, sizeof row->name);

@@ -14,7 +14,7 @@
 #include "core/log/cluster.h"
 
 #define KEYRING_ROWS_MAX (MEMBERS_MAX + PERMITS_MAX)
-#define KEYRING_BYTES_MAX (32 + KEYRING_ROWS_MAX * (16 + KEY_BYTES + NAME_SIZE))
+#define KEYRING_BYTES_MAX (32 + KEYRING_ROWS_MAX * (24 + KEY_BYTES + NAME_SIZE))
 
 /* It is empty as long as no member has a key or a named certificate. */
 struct keyring {
@@ -23,7 +23,8 @@ struct keyring {
     uint64_t raft_id_last;
     uint32_t count;
     struct keyring_row {
-        uint64_t raft_id; /* 0: BEGIN_ANEW has left this node behind */
+        uint64_t raft_id;       /* 0: BEGIN_ANEW has left this node behind */
+        uint64_t foreign_above; /* of such a node: see struct permit */
         int32_t node_id;
         struct key key;
         char name[NAME_SIZE]; /* that its certificate must have; "": any */

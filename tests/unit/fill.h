@@ -77,6 +77,8 @@ static inline void fill_permit(struct permit *permit)
     permit->left_behind = number_to(1);
     permit->once = number_to(1);
     permit->witness = number_to(1);
+    if (permit->left_behind && permit->node_id != 0)
+        FILL(permit, foreign_above);
 }
 
 static inline void fill_member(struct member *member)

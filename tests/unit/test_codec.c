@@ -513,12 +513,12 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 59064);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 59320);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_key), 129);
-    CU_ASSERT_EQUAL(sizeof(struct command_permit), 128);
+    CU_ASSERT_EQUAL(sizeof(struct command_permit), 136);
     CU_ASSERT_EQUAL(sizeof(struct command_register), 4);
     CU_ASSERT_EQUAL(sizeof(struct command_voter), 16);
     CU_ASSERT_EQUAL(sizeof(struct command_policy), 328);

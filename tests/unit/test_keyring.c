@@ -1,5 +1,6 @@
 /* test_keyring.c - who is believed to be a member: by a recorded key, by a chain of real signatures, or by the secret.
  */
+#include "agreed_epoch.h"
 #include "agreed_steps.h"
 #include "core/keyring.h"
 #include "net/sign.h"
@@ -158,7 +159,7 @@ static void a_node_left_behind_is_known_and_no_member(void)
     begin(4);
     struct holder other = stranger();
     cluster.admissions.permits[cluster.admissions.permit_count++] =
-        (struct permit){ .pass.key = other.proof.key, .left_behind = true, .node_id = D };
+        (struct permit){ .pass.key = other.proof.key, .left_behind = true, .node_id = D, .foreign_above = 54 };
     follow();
     cluster.raft_id_last = 106;
     follow();
@@ -170,6 +171,88 @@ static void a_node_left_behind_is_known_and_no_member(void)
     cluster.admissions.permits[0].state = PERMIT_WITHDRAWN;
     follow();
     CU_ASSERT_FALSE(keyring_knows(&ring, &other.proof, &checks));
+}
+
+/* The leader `sponsor` admits the node with this key, and the log records that. */
+static struct holder admitted(const struct holder *sponsor, struct holder node, int32_t node_id)
+{
+    struct command join = agreed_join(&cluster, node_id);
+
+    join.join.key = node.proof.key;
+    ACCEPTED(&cluster, join);
+    node.proof.chain = sponsor->proof.chain;
+    sign_extend_chain(&node.proof.chain, &sponsor->seed, cluster.cluster_id, cluster.raft_id_last, &node.proof.key);
+    follow();
+    return node;
+}
+
+static void remove_node(int32_t node_id)
+{
+    struct command command = agreed_by(&cluster, A, COMMAND_REMOVE);
+
+    command.remove = (struct command_remove){ node_id, cluster_member(&cluster, node_id)->raft_id, false };
+    ACCEPTED(&cluster, command);
+    command.remove.finish = true;
+    ACCEPTED(&cluster, command);
+    follow();
+}
+
+/* A goes on alone, and its failover has ended. */
+static void begin_anew(void)
+{
+    ACCEPTED(&cluster, agreed_begin_anew(&cluster, A, epoch_next(cluster.epoch, 1)));
+    cluster.operation = (struct operation){ 0 };
+    cluster.token = cluster.primary.token;
+    follow();
+}
+
+static bool is_known(struct holder holder)
+{
+    static struct keyring read;
+    AUTO(buf) bytes = { .max = KEYRING_BYTES_MAX };
+
+    keyring_encode(&ring, &bytes);
+    CU_ASSERT(keyring_decode(bytes.bytes, bytes.length, &read));
+    return keyring_knows(&read, &holder.proof, &checks);
+}
+
+/* Whoever is known may say that a newer epoch has begun, and so stop a member (R18). */
+static void a_removed_key_stays_refused_in_each_epoch(void)
+{
+    struct holder removed[3];
+    struct holder foreign[3];
+
+    begin(4);
+    cluster.format = 2;
+    for (int32_t epoch = 0; epoch < 3; epoch++) {
+        struct holder sponsor = admitted(&holders[0], stranger(), 30 + epoch);
+        removed[epoch] = admitted(&sponsor, stranger(), 40);
+        remove_node(40);
+        /* The sponsor is left behind, and begins anew too. Its log lacks the last admission. */
+        foreign[epoch] = signed_by(&sponsor, cluster.raft_id_last + 100);
+        begin_anew();
+        for (int32_t i = 0; i <= epoch; i++) {
+            CU_ASSERT_FALSE(is_known(removed[i]));
+            CU_ASSERT_FALSE(is_known(signed_by(&removed[i], 0)));
+            CU_ASSERT_FALSE(is_known(signed_by(&removed[i], cluster.raft_id_last + 1)));
+            CU_ASSERT(is_known(foreign[i]));
+        }
+    }
+}
+
+/* It comes back by the secret, with the key that was left behind. What it admits then is of this epoch. */
+static void a_key_that_returns_is_not_left_behind(void)
+{
+    begin(4);
+    cluster.format = 2;
+    begin_anew();
+    struct holder back = admitted(&holders[0], holders[1], B);
+    struct holder removed = admitted(&back, stranger(), 40);
+    remove_node(40);
+    CU_ASSERT_FALSE(is_known(removed));
+    back = admitted(&holders[0], holders[2], 41);
+    remove_node(41);
+    CU_ASSERT_FALSE(is_known(back));
 }
 
 static void a_name_is_needed_once_it_was_shown(void)
@@ -212,6 +295,8 @@ static const struct unit_test tests[] = {
     { "a revoked key vouches for nobody", a_revoked_key_vouches_for_nobody },
     { "a member that records another one's key does not lock it out", a_copied_key_locks_nobody_out },
     { "a node that was left behind is known, and is no member", a_node_left_behind_is_known_and_no_member },
+    { "a removed key stays refused in each epoch", a_removed_key_stays_refused_in_each_epoch },
+    { "a key that returns is not left behind", a_key_that_returns_is_not_left_behind },
     { "a certificate needs the name once it has had it", a_name_is_needed_once_it_was_shown },
     { "an older state takes nothing back", an_older_state_takes_nothing_back },
 };

@@ -284,6 +284,8 @@ void walk_permit(struct walk *walk, struct permit *permit)
     walk_bool(walk, &permit->witness);
     walk_i32(walk, &permit->node_id);
     walk_i64(walk, &permit->until_us);
+    if (permit->left_behind && permit->node_id != 0)
+        walk_u64(walk, &permit->foreign_above);
 }
 
 void walk_requirement(struct walk *walk, struct requirement *requirement)

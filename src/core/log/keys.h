@@ -24,9 +24,10 @@ struct permit {
     enum permit_state state;
     bool left_behind;
     bool once;
-    bool witness;     /* it admits no node with data */
-    int32_t node_id;  /* it admits only this node, also in the place of a member; 0: any new one */
-    int64_t until_us; /* wall clock; 0: for ever */
+    bool witness;           /* it admits no node with data */
+    int32_t node_id;        /* it admits only this node, also in the place of a member; 0: any new one */
+    int64_t until_us;       /* wall clock; 0: for ever */
+    uint64_t foreign_above; /* left_behind: a higher raft id that its key admits is one of another epoch */
 };
 
 struct admissions {

@@ -57,7 +57,8 @@ void rules_take_file(struct member *member, const struct node_profile *file);
 /* rules_keys.c: JOIN uses its permit up. APPLY_REFUSED, and nothing is changed, if that has ended. */
 enum apply_result rules_use_permit(struct cluster *cluster, const struct command *command, char *reason);
 /* BEGIN_ANEW leaves this member behind. It may join again with its key. */
-void rules_leave_key_behind(struct cluster *cluster, const struct command *command, const struct member *member);
+void rules_leave_key_behind(struct cluster *cluster, const struct command *command, const struct member *member,
+                            uint64_t foreign_above);
 /* The node is removed: nothing that was given out for it admits any more. */
 void rules_withdraw_permits(struct cluster *cluster, int32_t node_id);
 

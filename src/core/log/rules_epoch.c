@@ -42,6 +42,9 @@ static enum apply_result begin_anew_refused(const struct cluster *cluster, const
 static void keep_proposer(struct cluster *cluster, const struct command *command)
 {
     struct member self = *cluster_member_by_raft(cluster, command->raft_id);
+    /* The log of a member that also begins anew may be shorter or longer than this one. So the middle of the gap parts
+     * the raft ids that this epoch gave out, and may have revoked, from those of that member's next one. */
+    uint64_t foreign_above = cluster->raft_id_last + LEFT_OUT / 2;
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (cluster->members[i].raft_id == self.raft_id)
@@ -49,7 +52,7 @@ static void keep_proposer(struct cluster *cluster, const struct command *command
         if (cluster->format < 2)
             rules_drop_slot(cluster, &cluster->members[i]);
         else
-            rules_leave_key_behind(cluster, command, &cluster->members[i]);
+            rules_leave_key_behind(cluster, command, &cluster->members[i], foreign_above);
     }
     self.voter = true;
     self.written_off = self.being_removed = false;

@@ -184,23 +184,25 @@ enum apply_result rules_use_permit(struct cluster *cluster, const struct command
         used->state = PERMIT_USED;
     for (uint32_t i = admissions->permit_count; i-- > 0;) {
         struct permit *permit = &admissions->permits[i];
-        if (!permit->left_behind || permit->node_id != join->node_id)
+        if (!permit->left_behind || permit_is_former_secret(permit))
             continue;
-        if (key_is(&permit->pass.key, &join->permit))
+        if (key_is(&permit->pass.key, &join->permit) || key_is(&permit->pass.key, &join->key))
             permit_drop(admissions, i);
-        else if (permit->state == PERMIT_OPEN)
+        else if (permit->node_id == join->node_id && permit->state == PERMIT_OPEN)
             permit->state = PERMIT_USED;
     }
     return APPLY_OK;
 }
 
-void rules_leave_key_behind(struct cluster *cluster, const struct command *command, const struct member *member)
+void rules_leave_key_behind(struct cluster *cluster, const struct command *command, const struct member *member,
+                            uint64_t foreign_above)
 {
     const struct permit permit = { .pass.key = member->keys.key,
                                    .left_behind = true,
                                    .once = true,
                                    .witness = member->kind == NODE_WITNESS,
-                                   .node_id = member->node_id };
+                                   .node_id = member->node_id,
+                                   .foreign_above = foreign_above };
     const struct permit *earlier = cluster_permit(cluster, &permit.pass.key);
 
     if (!key_is_set(&permit.pass.key) || member->being_removed)
