@@ -303,7 +303,7 @@ bool request_is_late(const struct request *request)
 
 static void request_give_up(struct request *request)
 {
-    const char *hint = "look at \"rmctl status\"";
+    const char *hint = request->helps[0] ? request->helps : "look at \"rmctl status\"";
     int64_t waited_s = request->timeout_ms / 1000;
 
     if (request->proposed_us != 0)

@@ -42,6 +42,7 @@ struct request {
     int64_t told_us;       /* when the last line was sent to the client */
     int64_t proposed_us;   /* when its command was last proposed; 0: never */
     char waits[TEXT_SIZE]; /* what it waits for */
+    char helps[TEXT_SIZE]; /* the hint if the deadline passes now; "": status tells */
     /* Sends one line to the client. Takes ownership of the line. */
     void (*send)(void *client, json_t *line);
     void *client;

@@ -8,6 +8,7 @@
 #define STEPS_MAX 20
 
 static struct bench bench;
+static int32_t silent;  /* this member does not report */
 static char steps[256]; /* what the leader did, in words */
 
 /* All members report, W leads, and the primary has taken part in the last change. */
@@ -17,7 +18,8 @@ static void settle(void)
 
     memset(bench.view.peers, 0, sizeof bench.view.peers);
     for (uint32_t i = 0; i < cluster->member_count; i++)
-        report(&bench, cluster->members[i].node_id)->receiver_streaming = true;
+        if (cluster->members[i].node_id != silent)
+            report(&bench, cluster->members[i].node_id)->receiver_streaming = true;
     struct report *primary = &bench.reports[index_of(&bench, A)];
     primary->pg_state = PG_PRIMARY;
     primary->receiver_streaming = primary->following = false;
@@ -25,7 +27,7 @@ static void settle(void)
     primary->lease_config = cluster->config_version;
     primary->requirement_settled = cluster->requirement_version;
     for (uint32_t i = 0; i < cluster->member_count; i++)
-        if (cluster->members[i].node_id == B || cluster->members[i].node_id == C) {
+        if (cluster->members[i].node_id == B || (cluster->members[i].node_id == C && silent != C)) {
             uint32_t no = primary->walsender_count++;
             primary->walsenders[no].node_id = cluster->members[i].node_id;
             primary->walsenders[no].streaming = true;
@@ -41,6 +43,7 @@ static void begin(int32_t leader, int32_t removed)
     bench.view = (struct leader_view){ .node_id = leader, .raft_id = cluster_member(&bench.cluster, leader)->raft_id };
     lead(&bench, NOW - 100 * SECOND);
     steps[0] = '\0';
+    silent = 0;
     ACCEPTED(&bench.cluster, agreed_remove(&bench.cluster, removed, false));
     settle();
 }
@@ -102,6 +105,20 @@ static void a_member_leaves_raft_before_the_table(void)
     for (int i = 0; i < STEPS_MAX && cluster_member(&bench.cluster, W) && make_step(); i++)
         continue;
     CU_ASSERT_STRING_EQUAL(steps, "voter, learner, leave raft, remove");
+}
+
+/* C has no vote, and has just gone down. Two voters would need both their hosts, so the primary alone votes. */
+static void a_removal_waits_for_no_successor(void)
+{
+    begin(A, W);
+    ACCEPTED(&bench.cluster, agreed_voter(&bench.cluster, C, false));
+    change_raft(cluster_member(&bench.cluster, C)->raft_id, RAFT_ROLE_LEARNER);
+    silent = C;
+    alone_make_sure(&bench.view.alone, &bench.cluster, NOW);
+    for (int i = 0; i < STEPS_MAX && make_step(); i++)
+        continue;
+    CU_ASSERT_PTR_NULL(cluster_member(&bench.cluster, W));
+    CU_ASSERT(cluster_voters(&bench.cluster) == 1 && cluster_member(&bench.cluster, A)->voter);
 }
 
 static void a_leader_does_not_remove_itself(void)
@@ -168,6 +185,7 @@ static void a_failover_does_not_stop_the_last_step(void)
 
 static const struct unit_test tests[] = {
     { "a member leaves Raft before the members table", a_member_leaves_raft_before_the_table },
+    { "a removal does not wait for a member that could take the vote", a_removal_waits_for_no_successor },
     { "a leader does not remove itself", a_leader_does_not_remove_itself },
     { "a vote goes only when the voters are settled", a_vote_goes_only_when_voters_are_settled },
     { "a vote stays until the other voters are well", a_vote_stays_until_the_others_are_well },

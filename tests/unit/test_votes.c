@@ -110,7 +110,10 @@ static void all_small_clusters(void)
                 }
 }
 
-/* Again all of them, and an operator removes each member but the primary. It always loses its vote. */
+/*
+ * Again all of them, and an operator removes each member but the primary. It always loses its vote, also if the others
+ * have only just become silent.
+ */
 static void each_member_can_be_removed(void)
 {
     struct votes_case one;
@@ -118,9 +121,11 @@ static void each_member_can_be_removed(void)
     for (uint32_t members = 2; members <= SMALL; members++)
         for (uint32_t voters = 1; voters < 1u << members; voters++)
             for (uint32_t here = 1; here < 1u << members; here += 2) /* the primary is there */
-                for (uint32_t removed = 1; removed < members; removed++) {
+                for (uint32_t both = 1 << SMALL; both < members << SMALL; both++) {
+                    uint32_t removed = both >> SMALL, gone = both & ((1u << members) - 1) & ~here;
                     votes_begin(&one, members, voters, false);
-                    votes_lose(&one, one.here & ~here);
+                    one.here = here;
+                    one.gone = gone;
                     one.cluster.members[removed].being_removed = true;
                     votes_settle(&one);
                     if (count(voters & here) <= count(voters) / 2)

@@ -6,6 +6,8 @@
  */
 #include "control/request.h"
 
+#include "base/text.h"
+
 struct member_remove {
     char node_name[NAME_SIZE]; /* name or number; "": this node */
     int32_t number;            /* of the node; 0: node_name says which one */
@@ -108,6 +110,40 @@ static void member_remove_begin(struct request *request)
         member_remove_answer(request);
 }
 
+/* What the removal needs from the operator, if it does not end in time. */
+static void member_remove_advise(struct request *request, const struct member *member)
+{
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    const struct report *report = request_report(request, cluster->primary.node_id);
+    const char *silent = "";
+    uint32_t reporting = 0;
+    char *text = request->helps;
+
+    for (const struct member *other = cluster->members; other < cluster->members + cluster->member_count; other++)
+        if (other->voter && request_report(request, other->node_id))
+            reporting++;
+        else if (other->voter && (other != member || !silent[0]))
+            silent = other->name;
+    if (reporting < cluster_majority(cluster))
+        (void)text_print(text, TEXT_SIZE,
+                         "a majority of the voters must run: start raftmgrd on node \"%s\". If they are lost for good, "
+                         "run \"rmctl standby promote\"",
+                         silent);
+    else if (!member->being_removed)
+        text[0] = '\0';
+    else if (primary && (!report || report->pg_state != PG_PRIMARY))
+        (void)text_print(text, TEXT_SIZE,
+                         "the removal goes on when the primary \"%s\" runs, or another node has its place: %s",
+                         primary->name, cluster->pause == PAUSE_ON ? "run \"rmctl unpause\"" : "see \"rmctl status\"");
+    else if (cluster_requires(cluster, member) && cluster->policy.durability == DURABILITY_STRICT)
+        (void)text_copy(text, TEXT_SIZE,
+                        "the removal goes on by itself when other standbys confirm commits: start them, or run "
+                        "\"rmctl config set durability quorum\"");
+    else
+        (void)text_copy(text, TEXT_SIZE, "the removal goes on by itself: look at \"rmctl status\"");
+}
+
 /* Says which of its duties the member still has. */
 static void member_remove_wait(struct request *request, const struct member *member)
 {
@@ -136,7 +172,10 @@ static void member_remove_step(struct request *request)
     if (!member ||
         (manager_snapshot(manager).node->removed && task->raft_id == manager_snapshot(manager).node->raft_id)) {
         member_remove_answer(request);
-    } else if (member->being_removed) {
+        return;
+    }
+    member_remove_advise(request, member);
+    if (member->being_removed) {
         task->seen = true;
         member_remove_wait(request, member);
     } else if (task->seen) {

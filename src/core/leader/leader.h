@@ -22,6 +22,8 @@ const struct report *leader_report(const struct leader_turn *turn, int32_t node_
 
 /* membership.c: keeps the voters and the Raft group as they should be. True when this decides the turn. */
 bool leader_keep_members(struct leader_turn *turn);
+/* The number of voters is even, and leader_keep_members() takes a vote away now. */
+bool leader_has_spare_vote(const struct leader_turn *turn);
 /* Only the part that changes no vote: each member has a server in the Raft group, and no other server is left. */
 void leader_keep_servers(struct leader_turn *turn);
 enum raft_role leader_raft_role(const struct leader_turn *turn, uint64_t raft_id);

@@ -63,6 +63,14 @@ static struct votes_change find_vote_change(const struct leader_turn *turn)
     return waits ? (struct votes_change){ 0 } : change;
 }
 
+bool leader_has_spare_vote(const struct leader_turn *turn)
+{
+    if (cluster_voters(turn->cluster) % 2 != 0 || !leader_voters_settled(turn->cluster, &turn->plan->members))
+        return false;
+    struct votes_change change = find_vote_change(turn);
+    return change.node_id != 0 && !change.votes;
+}
+
 static void change_raft(struct leader_turn *turn, const struct member *member, uint64_t raft_id, enum raft_role role)
 {
     turn->plan->raft_change = raft_id;

@@ -16,6 +16,9 @@ static bool removal_leave_raft(struct leader_turn *turn, const struct member *me
     if (asked->raft_id == member->raft_id && asked->role == RAFT_ROLE_NONE &&
         turn->now_us - asked->at_us < leader_failure_us(turn))
         return false;
+    /* After the removal an even number of voters would wait for a member that is away. */
+    if (leader_has_spare_vote(turn))
+        return false;
     turn->plan->raft_change = member->raft_id;
     turn->plan->raft_role = RAFT_ROLE_NONE;
     leader_because(turn, WHY_REMOVAL, member->name);

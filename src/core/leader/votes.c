@@ -98,9 +98,10 @@ struct votes_change votes_find_change(const struct cluster *cluster, uint32_t he
     gone |= leaving;
     uint32_t learners = registered & here & ~voters;
     uint32_t count = votes_count(voters);
-    /* A member that is briefly away neither gets a vote, nor costs another member its vote. */
+    /* A member that is briefly away neither gets a vote, nor costs another member its vote. A removal does not wait for
+     * one to return. */
     uint32_t least = cluster_voters_wanted(cluster, learners | (voters & ~gone));
-    uint32_t most = cluster_voters_wanted(cluster, registered & ~gone);
+    uint32_t most = leaving ? least : cluster_voters_wanted(cluster, registered & ~gone);
     uint32_t kept = votes_count(voters & ~leaving) >= VOTERS_MIN ? VOTERS_MIN : 1;
     most = most < kept ? kept : most;
     if (count < least)
