@@ -66,11 +66,6 @@ int64_t lease_voter_guard_at(const struct lease_voter *voter, const struct clust
     return end_us > before_us ? end_us - before_us : 0;
 }
 
-bool lease_voter_over(const struct lease_voter *voter, const struct cluster *cluster, int64_t now_us)
-{
-    return now_us >= lease_voter_over_at(voter, cluster);
-}
-
 void lease_drop(struct lease_holder *holder)
 {
     uint64_t round = holder->round;

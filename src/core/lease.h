@@ -41,9 +41,7 @@ void lease_voter_init(struct lease_voter *voter, int64_t now_us);
 struct lease_reply lease_voter_answer(struct lease_voter *voter, const struct cluster *cluster, int32_t self_node_id,
                                       bool hello, const struct lease_ask *ask, int64_t now_us);
 
-/* All grants of this voter have ended, including forgotten ones. Call it only after the fence is applied. */
-bool lease_voter_over(const struct lease_voter *voter, const struct cluster *cluster, int64_t now_us);
-/* When lease_voter_over() will become true. */
+/* When all grants of this voter have ended, including forgotten ones. It is final once the fence is applied. */
 int64_t lease_voter_over_at(const struct lease_voter *voter, const struct cluster *cluster);
 /*
  * When the guard of the latest lease holder stops PostgreSQL, as this voter knows it from its own latest grant; 0: it

@@ -89,8 +89,7 @@ static void a_voter_remembers_its_longest_grant(void)
     agreed_four(&cluster, 1);
     cluster.lease_max_ms = 9000;
     lease_voter_init(&voter, 100 * SECOND);
-    CU_ASSERT(!lease_voter_over(&voter, &cluster, 109 * SECOND - 1));
-    CU_ASSERT(lease_voter_over(&voter, &cluster, 109 * SECOND));
+    CU_ASSERT(lease_voter_over_at(&voter, &cluster) == 109 * SECOND);
     ask = ask_of(&cluster, A);
     ask.length_us = 9 * SECOND;
     (void)lease_voter_answer(&voter, &cluster, W, true, &ask, 110 * SECOND);
@@ -100,8 +99,7 @@ static void a_voter_remembers_its_longest_grant(void)
     ask.node_id = B; /* a refused request is not remembered */
     ask.length_us = 9 * SECOND;
     (void)lease_voter_answer(&voter, &cluster, W, true, &ask, 112 * SECOND);
-    CU_ASSERT(!lease_voter_over(&voter, &cluster, 119 * SECOND - 1) &&
-              lease_voter_over(&voter, &cluster, 119 * SECOND));
+    CU_ASSERT(lease_voter_over_at(&voter, &cluster) == 119 * SECOND);
 }
 
 /*
@@ -479,7 +477,7 @@ static bool majority_reports_end(const struct world *world)
 
     for (int i = 0; i < VOTERS; i++)
         count += world->hosts[i].hello && world->hosts[i].fenced &&
-                 lease_voter_over(&world->hosts[i].voter, &world->after, clock_of(world, &world->hosts[i]));
+                 clock_of(world, &world->hosts[i]) >= lease_voter_over_at(&world->hosts[i].voter, &world->after);
     return count >= cluster_majority(&world->after);
 }
 
