@@ -405,9 +405,8 @@ static const struct command secret_commands[] = {
       .args_max = 1,
       .takes = TAKES(CONFIG_FILE),
       .brief = "make the cluster's secret in a new file",
-      .more =
-          "Without FILE, it uses secret_file of raftmgr.conf. Copy the file to every node. It must have mode 0600 and\n"
-          "belong to the user of raftmgrd.",
+      .more = "Without FILE, it uses secret_file of raftmgr.conf. It must have mode 0600 and belong to the user of\n"
+              "raftmgrd. A node that joins by an invitation needs no copy of the cluster's secret.",
       .run = run_secret_create },
     { .name = "rotate",
       .args = "[FILE]",

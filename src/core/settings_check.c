@@ -195,8 +195,8 @@ static int check_traffic(const struct settings *settings, struct err *err)
                        "tls_key_file and tls_ca_file");
     if (!settings->secret_file[0] && !certificates)
         return err_set(err, ERR_CONFIG,
-                       "neither secret_file nor certificates are set: make a secret with 'rmctl secret create FILE', "
-                       "copy it to every node and set secret_file");
+                       "neither secret_file nor certificates are set: make a file with 'rmctl secret create FILE', and "
+                       "set secret_file. To join a cluster, register with --join and an invitation then");
     if (settings->tls_crl_file[0] && !certificates)
         return err_set(err, ERR_CONFIG,
                        "tls_crl_file revokes certificates, and this node has a secret: remove the setting");

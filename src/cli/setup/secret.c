@@ -21,11 +21,13 @@ int run_secret_create(struct cli *cli, struct err *err)
     int failed = secret_create(path, err);
     if (failed == -(int)ERR_REFUSED)
         (void)snprintf(cli->hint, sizeof cli->hint,
-                       "a secret is never overwritten: copy it to the other nodes as it is");
+                       "a secret is never overwritten: \"rmctl secret rotate\" gives the cluster a new one");
     if (failed)
         return failed;
     say(SAY_NOTICE, "secret created in '%s'", path);
-    say(SAY_HINT, "copy it to every other node, owned by the user of raftmgrd and with mode 0600");
+    say(SAY_HINT,
+        "other nodes do not need it if they join by \"rmctl member invite --expires 1h\"; a copy must belong to "
+        "the user of raftmgrd and have mode 0600");
     return 0;
 }
 
