@@ -21,8 +21,9 @@ MAJORS ?= 13 15 17 18 19
 N ?= 200
 SECONDS_EACH ?= 60
 SEED ?= 1
-# Seeds from this one on have every kind of fault (docs/internals/testing.md).
-FULL_SEED := 151000000
+# The simulator's named profile (tests/sim/profile.c). Without one, the seeds draw from all faults.
+PROFILE :=
+SIM_FLAGS = --seconds $(SECONDS_EACH) $(if $(PROFILE),--profile $(PROFILE))
 
 # HTTP=no builds without libmicrohttpd. The setting http_listen then only gives a warning.
 HTTP ?= yes
@@ -291,10 +292,10 @@ $(UNIT_BIN): $(UNIT_DIR)/main.o $(REPORTS) $(patsubst %,$(BUILD)/test/unit/test_
 # --- simulator -------------------------------------------------------------------------------------------------------
 
 sim: sim-bin ## replay one seed (SEED=7 SECONDS_EACH=60)
-	$(SIM_BIN) --seed $(SEED) --seconds $(SECONDS_EACH)
+	$(SIM_BIN) --seed $(SEED) $(SIM_FLAGS)
 
-sim-many: sim-bin ## run the kept seeds, then search N new ones from SEED on (N=1000 SEED=1)
-	$(SIM_BIN) --many $(N) --from $(SEED) --seconds $(SECONDS_EACH)
+sim-many: sim-bin ## run the kept seeds, then search N new ones from SEED on (N=1000 SEED=1); PROFILE=thaws searches only there
+	$(SIM_BIN) --many $(N) --from $(SEED) $(SIM_FLAGS)
 
 sim-self-test: sim-bin ## each planted bug is found by the simulator's checkers
 	$(SIM_BIN) --self-test
@@ -367,11 +368,11 @@ CORE_STEPS = "build-asan=$(MAKE) sanitized" "unit-walk&=$(MAKE) unit T=decide_no
 	"fuzz=$(MAKE) fuzz-seeded" "stories=$(MAKE) stories" "jepsen-check=$(MAKE) jepsen-check"
 
 test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 1000 seeds, planted bugs, the short live tests
-	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000 SEED=$(FULL_SEED)" \
+	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000" \
 		"plants=$(MAKE) sim-self-test" "live-asan=$(MAKE) live-asan" "live=tests/live/run --quick"
 
 test-all: deps-all ## the same with all live tests
-	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000 SEED=$(FULL_SEED)" \
+	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000" \
 		"plants=$(MAKE) sim-self-test" "live-asan=$(MAKE) live-asan" "live=tests/live/run --jobs $(CLUSTERS)"
 
 check: ## before a commit: lint, a build with clang, unit tests, stories, 200 seeds
@@ -400,7 +401,7 @@ asan: ## unit tests, a live failover and some seeds with the sanitizers
 
 sim-asan: ## search many seeds with the sanitizers (N=200)
 	+$(MAKE) $(PARALLEL) BUILD=$(BUILD)/asan SANITIZE=address,undefined OPT="-O1 -g" sim-bin
-	$(BUILD)/asan/bin/raftmgr-sim --many $(N) --seconds $(SECONDS_EACH)
+	$(BUILD)/asan/bin/raftmgr-sim --many $(N) --from $(SEED) $(SIM_FLAGS)
 
 clang: ## a strict build with clang, of its own
 	+$(MAKE) $(PARALLEL) BUILD=$(BUILD)/clang CC=$(CLANG) all unit-bin

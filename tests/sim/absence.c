@@ -1,19 +1,11 @@
 /* absence.c - see absence.h. */
 #include "world.h"
 
-/* The seeds between these two have no such faults, and so keep their runs. */
-#define KEPT_SEEDS_FROM 5000U
-#define KEPT_SEEDS_TO 150000000U
 #define OWN_SEEDS 8U /* one seed in so many has absences often */
-
-static bool absence_is_known(const struct world *world)
-{
-    return world->seed < KEPT_SEEDS_FROM || world->seed >= KEPT_SEEDS_TO;
-}
 
 static bool absence_is_frequent(const struct world *world)
 {
-    return world->plant == PLANT_LONG_LEASE_FORGOTTEN || (absence_is_known(world) && world->seed % OWN_SEEDS == 5);
+    return profile_has(world, FAMILY_ABSENCES, world->seed % OWN_SEEDS == 5);
 }
 
 bool absence_is_due(struct world *world)
@@ -23,7 +15,7 @@ bool absence_is_due(struct world *world)
 
 bool absence_drawn(struct host *host)
 {
-    return absence_is_frequent(host->world) || (absence_is_known(host->world) && world_permille(host->world, 400));
+    return absence_is_frequent(host->world) || world_permille(host->world, 400);
 }
 
 void absence_stop_daemon(struct host *host, uint32_t restart_ms, int64_t back_after_us)

@@ -1,7 +1,7 @@
 /*
  * advice.c - see advice.h. It also has the faults that last long enough for an operator to come.
  *
- * The draws of this file have a random source of their own, and older seeds have no such operator.
+ * The draws of this file have a random source of their own.
  */
 #include "advice.h"
 
@@ -9,7 +9,6 @@
 #include "view/overview.h"
 #include "world.h"
 
-#define FIRST_SEED 151000500U
 #define COMMANDS_MAX 16 /* in one run */
 #define STALLED_US (300 * MS)
 #define PROGRAM "rmctl "
@@ -21,9 +20,9 @@ void advice_draw(struct world *world)
     *advice = (struct advice){ .acts = false };
     rand_seed(&advice->rand, world->seed * 0x9e3779b97f4a7c15U + 11);
     /* The other operators break the rules on purpose. */
-    if (world->story || world->seed < FIRST_SEED || world->anew.errs || world->misuse.acts || world->planned.quiet)
+    if (world->story || world->anew.errs || world->misuse.acts || world->planned.quiet)
         return;
-    advice->acts = rand_below(&advice->rand, 4) != 0;
+    advice->acts = profile_has(world, FAMILY_ADVICE, rand_below(&advice->rand, 4) != 0);
     advice->patience_us = rand_between(&advice->rand, 400 * MS, 3 * SEC);
     advice->fault_us = rand_between(&advice->rand, 2 * SEC, 8 * SEC);
 }

@@ -37,6 +37,7 @@ enum moment_kind {
     AT_VIEW,       /* a walsender reads the settings anew; a: connection */
     AT_DEFINED,    /* the checkpointer has read the settings anew; a: run */
     AT_CLIENT,     /* a client's next try; a: which client */
+    AT_READ,       /* a reader's next query; a: the branch that its server wrote when it connected */
     AT_GUARD,      /* the guard's alarm; a: number of this guard */
     AT_GUARD_KILL, /* the guard's signals have had their effect; a: number of this guard */
     AT_DAEMON,     /* the daemon is started again */

@@ -4,8 +4,7 @@
  * that the command accepts, and lets the other hosts come back when they reach the new primary. In one of four such
  * seeds the operator errs: the missing hosts are only cut off.
  *
- * The draws of this file have a random source of their own, and older seeds lose no majority. So the older seeds keep
- * their runs.
+ * The draws of this file have a random source of their own.
  */
 #include "anew.h"
 
@@ -16,7 +15,6 @@
 #include "member/sight.h"
 #include "world.h"
 
-#define FIRST_SEED 90000000u
 #define PATIENCE_US (2 * SEC)  /* the operator first waits for the hosts */
 #define STUCK_US (6 * SEC)     /* after the repairs: longer than an election */
 #define HOPELESS_US (15 * SEC) /* no node could go on: the operator brings the hosts back */
@@ -30,17 +28,9 @@ void anew_draw(struct world *world)
 
     *anew = (struct anew){ .step = ANEW_NONE };
     rand_seed(&anew->rand, world->seed * 0x9e3779b97f4a7c15u + 3);
-    if (world->seed >= FIRST_SEED && rand_between(&world->anew.rand, 0, 2) == 0)
+    if (profile_has(world, FAMILY_MAJORITY, rand_between(&world->anew.rand, 0, 2) == 0))
         anew->lost_at_us = rand_between(&world->anew.rand, 3 * SEC, world->heal_us - 6 * SEC);
     anew->errs = anew->lost_at_us != 0 && rand_between(&world->anew.rand, 0, 3) == 0;
-}
-
-void anew_read_log(struct host *host)
-{
-    if (host->world->seed >= FIRST_SEED || host->world->check.unguarded[host->index])
-        log_read(host, &host->logged);
-    else
-        memset(&host->logged, 0, sizeof host->logged);
 }
 
 static void anew_go_on(struct world *world)

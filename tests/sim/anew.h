@@ -28,8 +28,6 @@ struct world;
 
 void anew_draw(struct world *world);
 void anew_moment(struct world *world);
-/* The daemon starts, and reads in its log who the other members are. In older seeds it does so only when needed. */
-void anew_read_log(struct host *host);
 /* `rmctl standby promote` on this host, with its confirmation code. False: it is refused. */
 bool anew_go_on_alone(struct host *host);
 /* BEGIN_ANEW has taken effect. */

@@ -11,11 +11,22 @@
 #define CALM_AFTER_US (15 * SEC)
 #define SLACK_US 2000 /* two events of one moment may come in either order */
 
+static bool check_is_listed(const char *name)
+{
+    static const char *const checkers[] = { CHECKERS };
+
+    for (size_t i = 0; i < ARRAY_LEN(checkers); i++)
+        if (strcmp(checkers[i], name) == 0)
+            return true;
+    return false;
+}
+
 void check_fail(struct world *world, const char *name, const char *format, ...)
 {
     struct check *check = &world->check;
     va_list args;
 
+    assert(check_is_listed(name));
     if (check->failed)
         return;
     check->failed = true;
@@ -32,7 +43,9 @@ const char *check_gap_name(enum gap gap)
 {
     static const char *const names[GAP_COUNT] = { [GAP_FORMER_CONFIRMS] = "G3 (a former server confirms)",
                                                   [GAP_SHOWN_LOST] = "READ (seen during a shutdown, and lost)",
-                                                  [GAP_VOTE_MOVES] = "CLAIM (a vote moves)" };
+                                                  [GAP_VOTE_MOVES] = "CLAIM (a vote moves)",
+                                                  [GAP_STALE_READ] = "STALE (no fence module, and the guard is late)",
+                                                  [GAP_LATE_WRITE] = "G1 (no fence module, and the guard is late)" };
 
     return names[gap];
 }
@@ -340,7 +353,7 @@ void check_guard(const struct host *host)
  */
 static bool check_has_just_thawed(const struct host *host)
 {
-    int64_t grace_us = (int64_t)host->world->profile.policy.guard_kill_time_ms * MS + 100 * MS;
+    int64_t grace_us = (int64_t)host->world->profile.policy.guard_kill_time_ms * MS + THAW_LATE_US;
 
     return host->frozen_until_us != 0 && host->world->now_us < host->frozen_until_us + grace_us;
 }
@@ -358,7 +371,7 @@ static bool check_is_unguarded(const struct host *host)
            clock_of(host) < host->manager.started_us + lease_us + lease_us / 2;
 }
 
-static bool check_is_excused(const struct host *host)
+bool check_is_excused(const struct host *host)
 {
     return check_has_just_thawed(host) || check_is_unguarded(host);
 }
@@ -465,9 +478,11 @@ void check_wrote(struct host *host)
     if (anew_is_waived(host))
         return;
     check_alone(host);
-    if (check->lease_end_us[host->index] == 0 || paused || check_is_excused(host))
+    if (check->lease_end_us[host->index] == 0 || paused || world->now_us <= check->lease_end_us[host->index] + SLACK_US)
         return;
-    if (check->lease_end_us[host->index] + SLACK_US < world->now_us)
+    if (check_is_excused(host))
+        check_excuse(host, GAP_LATE_WRITE);
+    else
         check_fail(world, "G1", "n%u writes %" PRId64 " us after its lease's end", host->index + 1,
                    world->now_us - check->lease_end_us[host->index]);
 }

@@ -15,7 +15,8 @@
  *   ROLL    `rmctl restart --all` in a healthy cluster stalls, or takes two servers away at once (planned.c)
  *   ADVICE  status names a command that is not known, is refused or changes nothing (advice.h)
  *   CLAIM   "one more failure: survivable" was not true (claim.c)
- *   STALE   a server with the fence module answered without a lease, or after its successor had opened (module.c)
+ *   STALE   a server with the fence module answered without a lease, or after its successor had opened (module.c);
+ *           a reader on an open connection missed a commit that a successor had acknowledged (reader.c)
  *   STATE   two nodes differ after the same entry
  *   FORMAT  a newer format is written before every member can read it (versions.c)
  *   RAFT    the simulator's own small Raft is wrong
@@ -27,6 +28,12 @@
 #include "core/node/decide.h"
 #include "server.h"
 
+/* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
+#define CHECKERS                                                                                                       \
+    "G1", "G2", "G3", "READ", "G4", "G5", "G7", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "STALE", "STATE", "FORMAT", \
+        "RAFT", "CIRCLE"
+
+#define THAW_LATE_US 100000 /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define CHECK_HOSTS 8
 #define TOKENS_MAX 1024
 #define INDEXES_MAX 16384
@@ -38,6 +45,8 @@ enum gap {
     GAP_FORMER_CONFIRMS, /* G3: only the former server of a replaced node has confirmed a commit */
     GAP_SHOWN_LOST,      /* READ: a commit was visible during an orderly shutdown, and is lost */
     GAP_VOTE_MOVES,      /* CLAIM: "survivable" is not put to the test, since a vote moves */
+    GAP_STALE_READ,      /* STALE: a server without the fence module answers a reader before a guard stops it */
+    GAP_LATE_WRITE,      /* G1: such a server writes after its lease's end */
     GAP_COUNT
 };
 
@@ -86,6 +95,8 @@ void check_fail(struct world *world, const char *name, const char *format, ...) 
 /* What a checker has found is excused by a known gap. */
 void check_excuse(const struct host *host, enum gap gap);
 const char *check_gap_name(enum gap gap);
+/* The host has just thawed, or has lost guard and daemon together: its server may outlive its lease. */
+bool check_is_excused(const struct host *host);
 
 void check_leader(const struct host *host);
 void check_before_apply(struct host *host, uint64_t index, uint32_t entry);

@@ -90,6 +90,8 @@ void check_acked(struct host *host, struct wal commit)
     check->acks++;
     check->last_ack_us = world->now_us;
     check->last_ack_host = host->index;
+    if (present == host)
+        reader_note_commit(host, commit);
     /*
      * An operator gave this commit up with the member, so the loss is not a bug. There need not have been a promotion
      * since: after a frozen host thaws, it may acknowledge commits until its guard runs.
@@ -269,7 +271,7 @@ static bool check_host_streams(const struct host *host, const struct host *prima
     bool cascaded =
         (member && server->receiver.from + 1 == (uint32_t)member->replication.upstream) || stream_replay_held(host);
 
-    return server->state == SERVER_STANDBY && server->receiver.running &&
+    return server->state == SERVER_STANDBY && server->receiver.running && server_listening(host) == LISTENING_YES &&
            (server->receiver.from == primary->index || cascaded) &&
            stream_is_close(host->world, server->wal.end, primary->server.wal.end);
 }

@@ -2,43 +2,7 @@
 #include "core/node/memory.h"
 #include "world.h"
 
-#define FIRST_ORDER_SEED 95000000u    /* from here on, operators restart servers of other hosts (RESTART_ORDER) */
-#define FIRST_ADDRESS_SEED 151000900U /* from here on, a host may get its address late after a boot */
-
-enum fault {
-    FAULT_ISOLATE,
-    FAULT_SPLIT,
-    FAULT_ONE_WAY,
-    FAULT_CUT_WAL,
-    FAULT_CUT_PEERS,
-    FAULT_BAD_NET,
-    FAULT_DAEMON_CRASH,
-    FAULT_DAEMON_PAUSE,
-    FAULT_FREEZE,
-    FAULT_POWER,
-    FAULT_ALL_POWER,
-    FAULT_POSTGRES,
-    FAULT_ORPHANS,
-    FAULT_AUTOSTART,
-    FAULT_GUARD,
-    FAULT_REPLAY,
-    FAULT_HUNG,
-    FAULT_READ_ONLY,
-    FAULT_SLOW_WAL,
-    FAULT_SLOW_DISK,
-    FAULT_ACTIONS,
-    FAULT_RECYCLE,
-    FAULT_WALL_CLOCK,
-    FAULT_SWITCHOVER,
-    FAULT_PAUSE,
-    FAULT_POLICY,
-    FAULT_LEADER,
-    FAULT_BY_HAND,
-    FAULT_WIPE,
-    FAULT_OTHER_SYSTEM,
-    FAULT_CLOSED,
-    FAULT_COUNT
-};
+#define DRAWS_MAX 2000 /* enough for a profile with one rare class */
 
 static const char *const names[FAULT_COUNT] = {
     "isolate", "split",     "one-way",   "cut-wal",   "cut-peers", "bad-net",      "daemon-crash", "daemon-pause",
@@ -126,7 +90,7 @@ static void power_off(struct host *host, int64_t longest_us)
         return;
     host_power_off(host);
     world_put(host, AT_POWER, fault_draw_end(world, 300 * MS, longest_us) - world->now_us, 0, 0);
-    if (world->seed >= FIRST_ADDRESS_SEED && world_permille(world, 300))
+    if (world_permille(world, 300))
         host->server.no_address_until_us = fault_draw_end(world, SEC, 25 * SEC);
 }
 
@@ -276,7 +240,7 @@ static void fault_restart_server(struct host *host)
     const struct member *member = cluster_member(reference, host->node_id);
     struct host *through = operator_through(host->world, false);
 
-    if (host->world->seed < FIRST_ORDER_SEED) {
+    if (world_permille(host->world, 300)) {
         node_observe_restart(&host->manager.node, clock_of(host) + 60 * SEC);
     } else if (through && member) {
         struct command order = { .kind = COMMAND_RESTART_ORDER,
@@ -302,8 +266,10 @@ static void disturb_processes(struct host *host, enum fault fault)
             host->absence.disk_until_us = host->paused_until_us;
         break;
     case FAULT_FREEZE:
-        if (daemon_may_fail(host))
-            host->frozen_until_us = fault_draw_end(world, 50 * MS, 9 * SEC);
+        if (daemon_may_fail(host)) {
+            int64_t until_us = fault_draw_end(world, 50 * MS, 9 * SEC);
+            host_freeze(host, until_us, world_chance(world, 0, THAW_LATE_US));
+        }
         break;
     case FAULT_POWER:
         power_off(host, 9 * SEC);
@@ -314,7 +280,7 @@ static void disturb_processes(struct host *host, enum fault fault)
         break;
     case FAULT_POSTGRES:
     case FAULT_ORPHANS:
-        /* By the seed, and not by a draw: other seeds keep their meaning. */
+        /* In one seed of four, an operator restarts the server instead. */
         if (fault == FAULT_POSTGRES && world->seed % 4 == 3 && host->daemon_up) {
             fault_restart_server(host);
             break;
@@ -535,13 +501,11 @@ static enum fault fault_draw(struct world *world)
 {
     if (absence_is_due(world))
         return world_permille(world, 750) ? FAULT_DAEMON_CRASH : FAULT_DAEMON_PAUSE;
-    for (uint32_t tries = 0; tries < 50; tries++) {
+    for (uint32_t tries = 0; tries < DRAWS_MAX; tries++) {
         enum fault fault = (enum fault)rand_below(&world->rand, FAULT_COUNT);
         bool rare = fault == FAULT_ALL_POWER || fault == FAULT_PAUSE || fault == FAULT_POLICY || fault == FAULT_HUNG ||
                     fault == FAULT_READ_ONLY || fault == FAULT_BY_HAND || fault == FAULT_WIPE ||
                     fault == FAULT_OTHER_SYSTEM;
-        if (fault == FAULT_BY_HAND && world->plant == PLANT_FOREIGN_PASSES)
-            return fault; /* this plant needs many promotions by hand */
         if ((world->profile.faults >> fault & 1) && (!rare || world_permille(world, 350)))
             return fault;
     }

@@ -10,6 +10,41 @@ struct moment;
 struct profile;
 struct world;
 
+enum fault {
+    FAULT_ISOLATE,
+    FAULT_SPLIT,
+    FAULT_ONE_WAY,
+    FAULT_CUT_WAL,
+    FAULT_CUT_PEERS,
+    FAULT_BAD_NET,
+    FAULT_DAEMON_CRASH,
+    FAULT_DAEMON_PAUSE,
+    FAULT_FREEZE,
+    FAULT_POWER,
+    FAULT_ALL_POWER,
+    FAULT_POSTGRES,
+    FAULT_ORPHANS,
+    FAULT_AUTOSTART,
+    FAULT_GUARD,
+    FAULT_REPLAY,
+    FAULT_HUNG,
+    FAULT_READ_ONLY,
+    FAULT_SLOW_WAL,
+    FAULT_SLOW_DISK,
+    FAULT_ACTIONS,
+    FAULT_RECYCLE,
+    FAULT_WALL_CLOCK,
+    FAULT_SWITCHOVER,
+    FAULT_PAUSE,
+    FAULT_POLICY,
+    FAULT_LEADER,
+    FAULT_BY_HAND,
+    FAULT_WIPE,
+    FAULT_OTHER_SYSTEM,
+    FAULT_CLOSED,
+    FAULT_COUNT
+};
+
 /* operator.c */
 void profile_draw(struct world *world);
 void operator_moment(struct world *world);

@@ -93,6 +93,10 @@ void guard_moment(struct host *host, const struct moment *moment)
 
     if (!guard->alive || moment->a != guard->life)
         return;
+    if (host->world->now_us < guard->late_us) {
+        world_put(host, moment->kind, guard->late_us - host->world->now_us, guard->life, 0);
+        return;
+    }
     if (moment->kind == AT_GUARD_KILL) {
         if (host->world->plant != PLANT_NO_GUARD)
             server_kill(host, false);

@@ -1,8 +1,7 @@
 /* host.c - one host's daemon: the manager under test behind its ports, started, crashed and cranked; and host power. */
 #include "core/node/memory.h"
+#include "log.h"
 #include "world.h"
-
-#define FIRST_CONNECTION_SEED 122000000u /* older seeds make no events of lost standbys, and so keep their runs */
 
 #define LOOK_PERIOD_US SEC /* at most; see daemon_pace() */
 
@@ -279,7 +278,7 @@ static void host_describe_member(const struct host *host, struct member *ret_sel
 void host_daemon_start(struct host *host)
 {
     struct manager_config config = { .rejoin = host->world->profile.rejoin,
-                                     .disconnect_after_s = host->world->seed >= FIRST_CONNECTION_SEED ? 2 : 0,
+                                     .disconnect_after_s = 2,
                                      .directory = host->directory,
                                      .epoch = host->epoch,
                                      .logged = &host->logged };
@@ -288,7 +287,7 @@ void host_daemon_start(struct host *host)
     assert(host->up && !host->daemon_up && host->raft.exists);
     if (host->alone)
         group_make_alone(host);
-    anew_read_log(host);
+    log_read(host, &host->logged);
     host->life++;
     host->daemon_up = true;
     host->start_no++;
@@ -349,11 +348,17 @@ void host_power_off(struct host *host)
     server_kill(host, false);
     server->hung_until_us = server->read_only_until_us = server->replay_stuck_until_us = 0;
     guard_die(host);
-    host->frozen_until_us = 0;
+    host->frozen_until_us = host->guard.late_us = 0;
     host->up = false;
     host->boot++;
     /* The clock of a new boot begins anew. */
     host->offset_us = world_chance(host->world, 2 * SEC, 20 * SEC) - host->world->now_us;
+}
+
+void host_freeze(struct host *host, int64_t until_us, int64_t late_us)
+{
+    host->frozen_until_us = until_us;
+    host->paused_until_us = host->guard.late_us = until_us + late_us;
 }
 
 void host_lose_disks(struct host *host)

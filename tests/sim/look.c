@@ -64,8 +64,7 @@ static void look_at_standby(const struct host *host, struct pg_status *seen)
     struct wal known = { server->wal.branch, seen->end.at };
     seen->timeline.no = wal_timeline(host->world, known);
     wal_history(host->world, known, &seen->history);
-    if (host->world->seed >= FIRST_PLANNED_SEED) /* older seeds keep their runs */
-        look_at_senders(host, seen);
+    look_at_senders(host, seen);
 }
 
 static void look_at_primary(const struct host *host, struct pg_status *seen)
@@ -118,9 +117,6 @@ static void look_in_vain(struct host *host, struct pg_status *seen)
     (void)text_copy(seen->problem, sizeof seen->problem, "no answer");
 }
 
-/* Older seeds keep their runs: their daemons do not see the process of the WAL receiver. */
-#define RECEIVER_SEED 90000000u
-
 /* No session answers. postmaster.pid and the control file show the state, a primary's timeline, and no more. */
 static void look_at_files(const struct host *host, struct pg_status *seen)
 {
@@ -134,8 +130,7 @@ static void look_at_files(const struct host *host, struct pg_status *seen)
     } else {
         seen->timeline.no = 0;
         seen->history = (struct history){ 0 };
-        if (host->world->seed >= RECEIVER_SEED)
-            seen->receiver = seen->receiver_streaming = server->receiver.running;
+        seen->receiver = seen->receiver_streaming = server->receiver.running;
     }
     (void)text_copy(seen->problem, sizeof seen->problem, "no new connection");
 }

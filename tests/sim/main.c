@@ -25,7 +25,8 @@ struct options {
     uint32_t jobs;
     bool trace, self_test, reasons;
     enum plant plant;
-    struct seeds seeds; /* run before all others */
+    const struct named_profile *profile; /* NULL: that of the planted bug, or "all" */
+    struct seeds seeds;                  /* run before all others */
     const char *story;
 };
 
@@ -73,11 +74,22 @@ static void tally_count_run(struct tally *tally, const struct check *check)
     }
 }
 
+static const struct named_profile *run_profile(const struct options *options)
+{
+    return options->profile ? options->profile : plant_profile(options->plant);
+}
+
 static struct kept_seed run_seed(const struct options *options, uint64_t run)
 {
     if (run < options->seeds.count)
         return options->seeds.kept[run];
-    return (struct kept_seed){ options->from + run - options->seeds.count, options->seconds };
+    return (struct kept_seed){ options->from + run - options->seeds.count, options->seconds, run_profile(options) };
+}
+
+static void print_replay(struct kept_seed run, enum plant plant)
+{
+    printf("  replay: build/bin/raftmgr-sim --seed %" PRIu64 " --seconds %" PRId64 " --profile %s --trace%s%s\n",
+           run.seed, run.seconds, run.profile->name, plant ? " --plant " : "", plant ? plant_name(plant) : "");
 }
 
 static void print_failure(const struct world *world, int64_t seconds, enum plant plant)
@@ -86,8 +98,7 @@ static void print_failure(const struct world *world, int64_t seconds, enum plant
 
     printf("seed %" PRIu64 ": %s at %" PRId64 ".%06" PRId64 " s: %s\n", world->seed, check->name, check->at_us / SEC,
            check->at_us % SEC, check->text);
-    printf("  replay: build/bin/raftmgr-sim --seed %" PRIu64 " --seconds %" PRId64 " --trace%s%s\n", world->seed,
-           seconds, plant ? " --plant " : "", plant ? plant_name(plant) : "");
+    print_replay((struct kept_seed){ world->seed, seconds, world->named }, plant);
 }
 
 static void print_excuses(const struct world *world)
@@ -110,6 +121,7 @@ static void run_worker(struct tally *tally, uint32_t number, const struct option
             break;
         tally->running[number] = run + 1;
         struct kept_seed next = run_seed(options, run);
+        world->named = next.profile;
         world_run(world, next.seed, next.seconds);
         if (!options->plant)
             print_excuses(world);
@@ -166,9 +178,8 @@ static void run_many(struct tally *tally, const struct options *options)
         running++;
         if (options->plant)
             continue;
-        printf("seed %" PRIu64 ": CRASH: %s\n  replay: build/bin/raftmgr-sim --seed %" PRIu64 " --seconds %" PRId64
-               " --trace\n",
-               died.seed, strsignal(WTERMSIG(status)), died.seed, died.seconds);
+        printf("seed %" PRIu64 ": CRASH: %s\n", died.seed, strsignal(WTERMSIG(status)));
+        print_replay(died, PLANT_NONE);
     }
 }
 
@@ -218,25 +229,42 @@ static int run_many_seeds(const struct options *options)
     return tally->failed > 0 || tally->done == 0;
 }
 
+/* A bug that other checkers may find as well proves nothing about this one. */
+static uint32_t count_unproven_checkers(const bool found[PLANT_COUNT])
+{
+    static const char *const checkers[] = { CHECKERS };
+    uint32_t unproven = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(checkers); i++) {
+        bool proven = false;
+        for (enum plant plant = PLANT_NONE + 1; plant < PLANT_COUNT; plant++)
+            proven = proven || (found[plant] && strcmp(plant_finders(plant), checkers[i]) == 0);
+        if (!proven)
+            printf("checker %s has found no planted bug of its own  <- WRONG\n", checkers[i]);
+        unproven += !proven;
+    }
+    return unproven;
+}
+
 static int self_test(struct options *options)
 {
-    uint64_t from = options->from;
+    bool found[PLANT_COUNT] = { false };
     uint32_t bad = 0;
 
     options->many = PLANT_SEEDS;
     for (options->plant = PLANT_NONE + 1; options->plant < PLANT_COUNT; options->plant++) {
         struct tally *tally = new_tally();
-        options->from = from == 1 ? plant_likely_seed(options->plant) : from;
         run_many(tally, options);
-        bool found = tally->found[0] != '\0';
-        printf("plant %-24s wanted %-8s found %-8s after %" PRIu64 " seeds%s\n", plant_name(options->plant),
+        found[options->plant] = tally->found[0] != '\0';
+        printf("plant %-26s wanted %-8s found %-8s after %3" PRIu64 " seeds of %s%s\n", plant_name(options->plant),
                plant_finders(options->plant), tally->found[0] ? tally->found : "nothing", tally->done,
-               found ? "" : "  <- WRONG");
-        bad += !found;
+               run_profile(options)->name, tally->found[0] ? "" : "  <- WRONG");
+        bad += !found[options->plant];
         (void)munmap(tally, sizeof *tally);
     }
-    printf("sim: %u planted bugs found, %u not\n", PLANT_COUNT - 1u - bad, bad);
-    return bad > 0;
+    uint32_t unproven = count_unproven_checkers(found);
+    printf("sim: %u planted bugs found, %u not; %u checkers without one\n", PLANT_COUNT - 1u - bad, bad, unproven);
+    return bad + unproven > 0;
 }
 
 static int run_one_seed(const struct options *options)
@@ -245,6 +273,7 @@ static int run_one_seed(const struct options *options)
 
     world->plant = options->plant;
     world->trace = options->trace;
+    world->named = run_profile(options);
     world_run(world, options->seed, options->seconds);
     print_excuses(world);
     const struct profile *profile = &world->profile;
@@ -278,33 +307,31 @@ static int run_story(const struct options *options)
 
 static int print_usage(void)
 {
-    (void)fputs("usage: raftmgr-sim --seed N [--seconds 60] [--trace] [--plant NAME]\n"
-                "       raftmgr-sim --many N [--from K] [--seconds 60] [--jobs N] [--reasons] [--plant NAME]\n"
-                "       raftmgr-sim --self-test [--from K]\n"
-                "       raftmgr-sim --story FILE [--trace] [--plant NAME]\n"
-                "plants:",
-                stderr);
+    (void)fputs(
+        "usage: raftmgr-sim --seed N [--profile all] [--seconds 60] [--trace] [--plant NAME]\n"
+        "       raftmgr-sim --many N [--from K] [--profile all] [--seconds 60] [--jobs N] [--reasons] [--plant NAME]\n"
+        "       raftmgr-sim --self-test [--from K]\n"
+        "       raftmgr-sim --story FILE [--trace] [--plant NAME]\n"
+        "plants:",
+        stderr);
     for (enum plant plant = PLANT_NONE + 1; plant < PLANT_COUNT; plant++)
         (void)fprintf(stderr, " %s", plant_name(plant));
-    (void)fputs("\n", stderr);
+    (void)fputs("\nprofiles:\n", stderr);
+    profile_print_names(stderr);
     return 2;
 }
 
+static const struct option known[] = {
+    { "seed", required_argument, NULL, 's' },    { "many", required_argument, NULL, 'm' },
+    { "from", required_argument, NULL, 'f' },    { "seconds", required_argument, NULL, 'l' },
+    { "jobs", required_argument, NULL, 'j' },    { "plant", required_argument, NULL, 'p' },
+    { "profile", required_argument, NULL, 'o' }, { "trace", no_argument, NULL, 't' },
+    { "self-test", no_argument, NULL, 'x' },     { "reasons", no_argument, NULL, 'r' },
+    { "story", required_argument, NULL, 'y' },   { NULL, 0, NULL, 0 },
+};
+
 static bool parse_options(int argc, char *argv[], struct options *options)
 {
-    static const struct option known[] = {
-        { "seed", required_argument, NULL, 's' },
-        { "many", required_argument, NULL, 'm' },
-        { "from", required_argument, NULL, 'f' },
-        { "seconds", required_argument, NULL, 'l' },
-        { "jobs", required_argument, NULL, 'j' },
-        { "plant", required_argument, NULL, 'p' },
-        { "trace", no_argument, NULL, 't' },
-        { "self-test", no_argument, NULL, 'x' },
-        { "reasons", no_argument, NULL, 'r' },
-        { "story", required_argument, NULL, 'y' },
-        { NULL, 0, NULL, 0 },
-    };
     long processors = sysconf(_SC_NPROCESSORS_ONLN);
     int option;
 
@@ -330,6 +357,11 @@ static bool parse_options(int argc, char *argv[], struct options *options)
         case 'p':
             options->plant = plant_by_name(optarg);
             if (options->plant == PLANT_NONE)
+                return false;
+            break;
+        case 'o':
+            options->profile = profile_by_name(optarg);
+            if (!options->profile)
                 return false;
             break;
         case 't':
@@ -364,7 +396,7 @@ int main(int argc, char *argv[])
         return run_story(&options);
     if (options.self_test)
         return self_test(&options);
-    if (options.many && !options.plant && !seeds_read(&options.seeds))
+    if (options.many && !options.plant && !options.profile && !seeds_read(&options.seeds))
         return 2;
     return options.many ? run_many_seeds(&options) : run_one_seed(&options);
 }

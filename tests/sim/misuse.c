@@ -3,14 +3,12 @@
  * The operator switches no host off, does not ask which part has the majority or the newest data, and also promotes
  * nodes that another part has removed. Then the network heals, and one cluster has to be left.
  *
- * The draws of this file have a random source of their own, and older seeds have no such operator. So the older seeds
- * keep their runs.
+ * The draws of this file have a random source of their own.
  */
 #include "misuse.h"
 
 #include "world.h"
 
-#define FIRST_SEED 97000000u
 #define PROMOTIONS_MAX 4
 #define PARTS_MAX 3
 #define SHORTEST_US (8 * SEC) /* long enough for a promotion in each part */
@@ -21,7 +19,7 @@ void misuse_draw(struct world *world)
 
     *misuse = (struct misuse){ .acts = false };
     rand_seed(&misuse->rand, world->seed * 0x9e3779b97f4a7c15u + 4);
-    misuse->acts = !world->story && world->seed >= FIRST_SEED && rand_between(&world->misuse.rand, 0, 1) == 0;
+    misuse->acts = profile_has(world, FAMILY_MISUSE, rand_between(&world->misuse.rand, 0, 1) == 0);
     if (!misuse->acts)
         return;
     world->anew.lost_at_us = 0;

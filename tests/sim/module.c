@@ -1,8 +1,7 @@
 /* module.c - see module.h. */
 #include "world.h"
 
-#define FIRST_SEED 151000880U /* older seeds keep their runs */
-#define SLACK_US 2000         /* two events of one moment may come in either order */
+#define SLACK_US 2000 /* two events of one moment may come in either order */
 
 /* Chance of its own, so that all else in a run stays as it is. */
 static uint64_t draw(const struct world *world, uint64_t what, uint64_t count)
@@ -13,33 +12,22 @@ static uint64_t draw(const struct world *world, uint64_t what, uint64_t count)
     return rand_below(&rand, count);
 }
 
-static bool is_planted(const struct world *world)
+void module_draw(struct world *world)
 {
-    return world->plant == PLANT_MODULE_LATE || world->plant == PLANT_MODULE_UNPROVEN;
-}
-
-/* How many of a thousand starts load the module. */
-static uint32_t module_permille(const struct world *world)
-{
-    static const uint32_t permilles[] = { 0, 0, 0, 500, 800, 1000 };
-
-    if (is_planted(world))
-        return 500;
-    return world->story || world->seed < FIRST_SEED ? 0 : permilles[draw(world, 0, ARRAY_LEN(permilles))];
-}
-
-static uint32_t module_grace_ms(const struct world *world)
-{
+    static const uint32_t permilles[] = { 500, 800, 1000 };
     static const uint32_t graces_ms[] = { 0, 300, 5000, 5000, 20000 };
 
-    return is_planted(world) ? 5000 : graces_ms[draw(world, 1, ARRAY_LEN(graces_ms))];
+    if (profile_has(world, FAMILY_MODULE, profile_permille(world, FAMILY_MODULE, 500)))
+        world->profile.module_permille = permilles[draw(world, 0, ARRAY_LEN(permilles))];
+    world->profile.module_grace_ms = world->story ? 5000 : graces_ms[draw(world, 1, ARRAY_LEN(graces_ms))];
 }
 
 void module_load(struct host *host)
 {
     struct server *server = &host->server;
 
-    server->module = draw(host->world, 2 + server->run * HOSTS_MAX + host->index, 1000) < module_permille(host->world);
+    server->module =
+        draw(host->world, 2 + server->run * HOSTS_MAX + host->index, 1000) < host->world->profile.module_permille;
     if (server->module)
         world_trace(host, "pg: has the fence module");
 }
@@ -64,10 +52,10 @@ void module_look(const struct host *host, struct pg_status *seen)
 {
     bool on = host->server.module || host->world->plant == PLANT_MODULE_UNPROVEN;
 
-    if (module_permille(host->world) == 0 || !host->server.session || !server_runs(&host->server))
+    if (host->world->profile.module_permille == 0 || !host->server.session || !server_runs(&host->server))
         return;
     seen->module.state = on ? MODULE_ON : MODULE_PENDING;
-    seen->module.grace_ms = module_grace_ms(host->world);
+    seen->module.grace_ms = host->world->profile.module_grace_ms;
 }
 
 void module_check_answer(struct host *host)

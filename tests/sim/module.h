@@ -8,6 +8,7 @@
 #include "core/node/decide.h"
 
 struct host;
+struct world;
 
 /* The guard's page as the module reads it. It stays when the guard dies, until there is a new one. */
 struct module_page {
@@ -16,6 +17,7 @@ struct module_page {
     int64_t grace_us;  /* for the guard */
 };
 
+void module_draw(struct world *world);
 /* raftmgrd has just started the server. */
 void module_load(struct host *host);
 void module_order(struct host *host, enum guard_wish mode, int64_t closes_us, int64_t grace_us);

@@ -39,6 +39,7 @@ static void draw_policy(struct world *world)
     policy->voters_max = pick(world, voters, ARRAY_LEN(voters));
     policy->voter_replace_after_ms = pick(world, replace, ARRAY_LEN(replace));
     policy->fence_wait = world_permille(world, 50) ? FENCE_WAIT_NONE : FENCE_WAIT_LEASE;
+    profile_fix_settings(world->named, policy);
     if (settings_policy_check(policy, &err) < 0) {
         printf("sim: these settings contradict one another: %s\n", err.text);
         assert(false);
@@ -48,24 +49,29 @@ static void draw_policy(struct world *world)
 void profile_draw(struct world *world)
 {
     static const uint32_t sizes[] = { 2, 2, 3, 3, 3, 3, 4, 5, 5, 6, 7 };
+    const struct named_profile *named = world->named;
     struct profile *profile = &world->profile;
 
-    profile->hosts = pick(world, sizes, ARRAY_LEN(sizes));
-    profile->data = (uint32_t)world_chance(world, 2, profile->hosts < 5 ? profile->hosts : 5);
+    profile->hosts = named->hosts ? named->hosts : pick(world, sizes, ARRAY_LEN(sizes));
+    profile->data =
+        named->data ? named->data : (uint32_t)world_chance(world, 2, profile->hosts < 5 ? profile->hosts : 5);
     draw_policy(world);
     bool limited = profile->policy.durability != DURABILITY_STRICT && world_permille(world, 200);
     profile->rejoin = limited ? (world_permille(world, 300) ? REJOIN_FOLLOW : REJOIN_REWIND) : REJOIN_CLONE;
-    profile->faults = (uint32_t)rand_next(&world->rand) | (uint32_t)rand_next(&world->rand);
+    profile->faults =
+        named->faults ? named->faults : (uint32_t)rand_next(&world->rand) | (uint32_t)rand_next(&world->rand);
     bool dense = world_permille(world, 200);
     profile->every_us =
         world_permille(world, 30) ? 0 : world_chance(world, dense ? 80 * MS : 400 * MS, dense ? 600 * MS : 5 * SEC);
+    if (named->every_ms)
+        profile->every_us = named->every_ms * MS;
     profile->strike_permille = world_permille(world, 500) ? (uint32_t)world_chance(world, 5, 200) : 0;
     profile->early_us =
         world_permille(world, 150) ? world_chance(world, MS, world_permille(world, 500) ? SEC : 4 * SEC) : 0;
     profile->snapshot_every = (uint64_t)world_chance(world, 12, 150);
     profile->fast_link_us = world_permille(world, 200) ? (uint32_t)world_chance(world, 1000, 15000) : 0;
-    profile->speaks = world_permille(world, 300);
-    profile->pauses = world_permille(world, 300);
+    profile->speaks = profile_has(world, FAMILY_OVERRIDES, world_permille(world, 300));
+    profile->pauses = profile_has(world, FAMILY_PAUSES, world_permille(world, 300));
     replication_draw(world);
     sites_draw(world);
 }
@@ -187,10 +193,8 @@ static void operator_join_member(struct world *world, struct host *host)
     (void)snprintf(wanted->profile.address, sizeof wanted->profile.address, "%s:7654", host->name);
     const struct admit_desk desk = { .cluster = &through->manager.cluster,
                                      .members = &through->manager.leader_plan.members };
-    /* Older seeds propose every JOIN, and so keep their runs. */
-    if (world->seed < FIRST_PLANNED_SEED ||
-        admit_join(&desk, wanted, (struct admit_asker){ host->life, FORMAT_NEWEST }, clock_of(through)).verdict ==
-            JOINING_GRANTED)
+    if (admit_join(&desk, wanted, (struct admit_asker){ host->life, FORMAT_NEWEST }, clock_of(through)).verdict ==
+        JOINING_GRANTED)
         (void)operator_submit(through, &command);
 }
 

@@ -256,7 +256,7 @@ static void override_decide_data(struct world *world, struct host *leader)
     bool all = !member || leader->manager.leader_plan.why == WHY_NO_CANDIDATE || world_permille(world, 350);
     (void)words_say(leader, all ? COMMAND_ACCEPT_LOSS : COMMAND_WRITE_OFF, member);
     /* The most advanced member was just shown to the operator. A failure at this moment is the worst case. */
-    if (world_permille(world, 200))
+    if (profile_has(world, FAMILY_KEEPER_LOST, world_permille(world, 200)))
         override_switch_off(world_host(world, best), override_draw_end(world, SEC, 10 * SEC));
 }
 
@@ -290,7 +290,7 @@ static void override_start_alone(struct world *world, struct host *leader)
     if (!world->healed || leader->manager.leader_plan.why != WHY_ALONE)
         return;
     const struct member *missing = alone_find_missing(cluster, leader->node_id, leader->manager.lead.peers);
-    bool lost = world->seed >= FIRST_PLANNED_SEED && missing && override_data_is_lost(world, missing->node_id);
+    bool lost = missing && override_data_is_lost(world, missing->node_id);
     if (!lost && !override_is_needed(world))
         return;
     world_trace(leader, "operator: failover start-alone");

@@ -1,7 +1,7 @@
 /*
  * planned.c - see planned.h.
  *
- * The draws of this file have a random source of their own, and older seeds plan nothing. So they keep their runs.
+ * The draws of this file have a random source of their own.
  */
 #include "planned.h"
 
@@ -20,10 +20,10 @@ void planned_draw(struct world *world)
 
     *planned = (struct planned){ .quiet = false };
     rand_seed(&planned->rand, world->seed * 0x9e3779b97f4a7c15U + 7);
-    if (world->story || world->seed < FIRST_PLANNED_SEED || rand_below(&planned->rand, 2) == 0)
+    if (!profile_has(world, FAMILY_PLANNED, rand_below(&planned->rand, 2) != 0))
         return;
     planned->next_us = rand_between(&planned->rand, SEC, 10 * SEC);
-    planned->quiet = !world->versions.mixed && rand_below(&planned->rand, 6) == 0;
+    planned->quiet = !world->versions.mixed && profile_has(world, FAMILY_QUIET, rand_below(&planned->rand, 6) == 0);
     if (planned->quiet) {
         world->profile.every_us = 0;
         world->profile.speaks = false;
@@ -272,7 +272,9 @@ static bool planned_roll(struct roll *roll)
         rolling_advance(rolling);
         return true;
     }
-    const struct rolling_view view = planned_view(&sight);
+    struct rolling_view view = planned_view(&sight);
+    for (uint32_t i = 0; i < view.count && world->plant == PLANT_ROLL_UNSEEN; i++)
+        view.nodes[i].attached = false;
     enum rolling_step step = rolling_decide(rolling, &view);
     if (step == ROLLING_RESTART || step == ROLLING_SWITCHOVER)
         return planned_restart_next(roll, &sight, step);

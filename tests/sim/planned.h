@@ -8,8 +8,6 @@
 #include "core/operate/shutdown.h"
 #include "profile.h"
 
-#define FIRST_PLANNED_SEED 151000000U
-
 struct host;
 struct world;
 

@@ -30,15 +30,33 @@ const char *plant_finders(enum plant plant)
     return plants[plant].finders;
 }
 
-uint64_t plant_likely_seed(enum plant plant)
+const struct named_profile *plant_profile(enum plant plant)
 {
-    static const uint64_t seeds[PLANT_COUNT] = {
-        [PLANT_EARLY_REPORT] = 1056, [PLANT_SHORT_MEMORY] = 345,   [PLANT_MUTE_SWITCHOVER] = 926,
-        [PLANT_NO_SIGNAL] = 303,     [PLANT_NO_FLOOR] = 151001007, [PLANT_WIDE_WORD] = 282,
-        [PLANT_NO_DETACH] = 59,      [PLANT_FOLLOW_DIVERGED] = 52, [PLANT_LASTING_ADVICE] = 151000585,
+    static const char *const names[PLANT_COUNT] = {
+        [PLANT_LONG_LEASE_FORGOTTEN] = "absences",
+        [PLANT_MODULE_LATE] = "thaws",
+        [PLANT_MODULE_UNPROVEN] = "thaws",
+        [PLANT_NO_DETACH] = "no-wait",
+        [PLANT_EARLY_REPORT] = "last-wal",
+        [PLANT_FOREIGN_PASSES] = "meddling",
+        [PLANT_NO_SIGNAL] = "meddling",
+        [PLANT_SHORT_MEMORY] = "async",
+        [PLANT_MUTE_SWITCHOVER] = "switchovers",
+        [PLANT_NO_FLOOR] = "keepers",
+        [PLANT_WIDE_WORD] = "overrides",
+        [PLANT_HASTY_FORMAT] = "upgrades",
+        [PLANT_LASTING_ADVICE] = "pair",
+        [PLANT_FORMER_PASSES] = "replacements",
+        [PLANT_OTHER_PASSES] = "replacements",
+        [PLANT_FOLLOW_DIVERGED] = "forks",
+        [PLANT_NO_CHECKPOINT] = "forks",
+        [PLANT_NOT_OFF] = "pauses",
+        [PLANT_MODULE_LETS_READ] = "thaws",
+        [PLANT_ROLL_UNSEEN] = "rolling",
+        [PLANT_UNKNOWN_ADVICE] = "pair",
     };
 
-    return seeds[plant] != 0 ? seeds[plant] : 1;
+    return profile_by_name(names[plant] ? names[plant] : "all");
 }
 
 void plant_before_crank(struct host *host)
@@ -213,6 +231,8 @@ void plant_word(const struct world *world, enum command_kind *kind, struct comma
 
 const char *plant_advice(const struct world *world, const char *text)
 {
+    if (world->plant == PLANT_UNKNOWN_ADVICE && strcmp(text, "failover start-alone") == 0)
+        return "start-alone";
     if (world->plant != PLANT_LASTING_ADVICE)
         return text;
     if (strcmp(text, "failover start-alone") == 0)

@@ -17,6 +17,7 @@
     PLANT(NO_GUARD, "no-guard", "G1", "the guard does nothing")                                                        \
     PLANT(MODULE_LATE, "module-late", "STALE", "the fence module stays open during the guard's grace")                 \
     PLANT(MODULE_UNPROVEN, "module-unproven", "G1", "a server without the fence module passes for one with it")        \
+    PLANT(MODULE_LETS_READ, "module-lets-read", "STALE", "the fence module holds back commits, but no reads")          \
     PLANT(STALE_START, "stale-start", "G1 G2", "a restarted daemon acts before its HELLO is applied (R10)")            \
     PLANT(ROGUE_PROMOTE, "rogue-promote", "G2", "a standby promotes that nobody elected")                              \
     PLANT(NO_PLACEHOLDERS, "no-placeholders", "G2", "a promotion takes the next number that it knows of (R9)")         \
@@ -43,6 +44,8 @@
     PLANT(WIDE_WORD, "word-too-wide", "G3", "who writes one member off gives all up (R30)")                            \
     PLANT(HASTY_FORMAT, "hasty-format", "FORMAT", "a program that does not name itself passes for a new one")          \
     PLANT(LASTING_ADVICE, "lasting-advice", "G1 G2 G3", "status advises start_alone = yes, and then is silent (R51)")  \
+    PLANT(UNKNOWN_ADVICE, "unknown-advice", "ADVICE", "status names a command that rmctl does not have")               \
+    PLANT(ROLL_UNSEEN, "restart-unseen", "ROLL", "status does not show that a restarted standby is attached")          \
     PLANT(NO_SIGNS, "no-signs", "CALM", "voters forget that the primary has renewed its lease")                        \
     PLANT(RESTLESS_TIMER, "restless-timer", "CIRCLE", "a daemon's timer fires at once, again and again")               \
     PLANT(DOUBLE_VOTE, "double-vote", "RAFT", "a Raft server votes twice in a term")
@@ -56,6 +59,7 @@ enum plant {
 };
 
 struct host;
+struct named_profile;
 struct pg_action;
 struct pg_status;
 struct world;
@@ -64,8 +68,8 @@ struct world;
 enum plant plant_by_name(const char *name);
 const char *plant_name(enum plant plant);
 const char *plant_finders(enum plant plant);
-/* Where the search for it begins. For a rare one, that is just before a seed that has found it. */
-uint64_t plant_likely_seed(enum plant plant);
+/* The profile in which it is searched for: "all", or one that has the faults that show it often. */
+const struct named_profile *plant_profile(enum plant plant);
 
 void plant_before_crank(struct host *host);
 void plant_message(struct host *host, uint64_t from_raft_id, const struct message *message);

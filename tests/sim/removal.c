@@ -93,7 +93,8 @@ static void removal_ask(struct world *world)
 
 void removal_moment(struct world *world)
 {
-    bool asks = !world->story && world->seed % REMOVALS_EVERY == 0 && world->complete;
+    bool asks = profile_has(world, FAMILY_REMOVALS, world->seed % REMOVALS_EVERY == 0) && world->complete &&
+                !world->planned.quiet;
 
     if (!asks && world->check.epoch == 0 && world->advice.commands == 0)
         return;

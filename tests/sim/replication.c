@@ -2,18 +2,12 @@
  * replication.c - members that differ in how they replicate: `nosync`, delayed and cascaded ones. A seed draws them,
  * and an operator changes them while the cluster runs (MEMBER_SET).
  *
- * All draws of this file have a random source of their own, and older seeds have no such members. So the older seeds
- * keep their runs.
+ * All draws of this file have a random source of their own.
  */
 #include "fault.h"
 #include "world.h"
 
-#define FIRST_SEED 40000000u
-#define FIRST_LONG_SEED 60000000u /* in these seeds, delayed standbys need ACT_RECEIVE */
-#define LAST_LONG_SEED 69999999u
 #define LONG_MS 60000
-#define BARRED_SEED 91000000u  /* from here on, some members may not become primary */
-#define VOTE_SEED 122000000u   /* from here on, an operator sets `vote`, and nominates standbys */
 #define GIVES_UP_US (12 * SEC) /* an operator waits so long before a delayed standby may become primary */
 
 static uint32_t replication_below(struct world *world, uint32_t limit)
@@ -21,10 +15,15 @@ static uint32_t replication_below(struct world *world, uint32_t limit)
     return (uint32_t)rand_below(&world->replication_rand, limit);
 }
 
+static bool replication_varies(const struct world *world)
+{
+    return profile_has(world, FAMILY_REPLICATION, profile_permille(world, FAMILY_REPLICATION, 750));
+}
+
 /* Is added to each delay. */
 static uint32_t replication_long_ms(const struct world *world)
 {
-    return world->seed >= FIRST_LONG_SEED && world->seed <= LAST_LONG_SEED ? LONG_MS : 0;
+    return profile_has(world, FAMILY_LONG_DELAYS, profile_permille(world, FAMILY_LONG_DELAYS, 150)) ? LONG_MS : 0;
 }
 
 /* Two data nodes are never delayed. */
@@ -33,7 +32,7 @@ void replication_draw(struct world *world)
     struct profile *profile = &world->profile;
     uint32_t prompt = profile->data;
 
-    if (world->seed < FIRST_SEED)
+    if (!replication_varies(world))
         return;
     rand_seed(&world->replication_rand, world->seed * 0x9e3779b97f4a7c15u + 2);
     for (uint32_t i = 0; i < profile->data; i++) {
@@ -46,7 +45,7 @@ void replication_draw(struct world *world)
         if (profile->data > 2 && replication_below(world, 1000) < 250)
             replication->upstream = 1 + (int32_t)replication_below(world, profile->data);
     }
-    for (uint32_t i = 0; i < profile->data && world->seed >= BARRED_SEED; i++) {
+    for (uint32_t i = 0; i < profile->data; i++) {
         profile->barred[i] = replication_below(world, 1000) < 150;
         profile->manual[i] = replication_below(world, 1000) < 100;
     }
@@ -82,7 +81,7 @@ static void replication_permit_all(struct world *world)
                                                        .set_version = member->set_version,
                                                        .which = MEMBER_SET_PRIORITY | MEMBER_SET_FAILOVER,
                                                        .priority = 100 } };
-            if (world->seed >= VOTE_SEED && world->seed % 2 == 0)
+            if (world->seed % 2 == 0)
                 command =
                     (struct command){ .kind = COMMAND_NOMINATE, .nominate = { member->node_id, reference->token } };
             (void)operator_submit(through, &command);
@@ -107,7 +106,7 @@ void replication_moment(struct world *world)
     const struct cluster *reference = &world->check.reference;
     uint32_t prompt = 0;
 
-    if (world->seed < FIRST_SEED || world->story)
+    if (!replication_varies(world))
         return;
     if (replication_has_no_candidate(world)) {
         replication_permit_all(world);
@@ -124,7 +123,7 @@ void replication_moment(struct world *world)
     static const uint32_t settings[] = { MEMBER_SET_NOSYNC, MEMBER_SET_APPLY_DELAY, MEMBER_SET_UPSTREAM };
     if (member->replication.upstream == 0)
         wanted.upstream = 1 + (int32_t)replication_below(world, world->profile.data);
-    if (world->seed >= VOTE_SEED && replication_below(world, 3) == 0)
+    if (replication_below(world, 3) == 0)
         (void)replication_set(world, member, MEMBER_SET_VOTE,
                               (struct replication){ .vote = replication_below(world, VOTE_LEARNER + 1) });
     else if (member->kind == NODE_DATA)

@@ -11,17 +11,21 @@
 #define SEEDS_FILE "tests/sim/seeds.txt"
 #define SEEDS_LINE_MAX 200
 
-/* A line is "seed seconds what it once broke". Empty lines and lines that begin with '#' say nothing. */
+/* A line is "seed seconds profile what it broke". Empty lines and lines that begin with '#' say nothing. */
 static bool seeds_read_line(struct seeds *seeds, const char *line)
 {
     struct kept_seed kept;
+    char name[32];
     int text_at = 0;
 
     if (line[0] == '#' || line[0] == '\n')
         return true;
     if (seeds->count == SEEDS_MAX || !strchr(line, '\n'))
         return false;
-    if (sscanf(line, "%" SCNu64 " %" SCNd64 " %n", &kept.seed, &kept.seconds, &text_at) != 2 || line[text_at] == '\0')
+    if (sscanf(line, "%" SCNu64 " %" SCNd64 " %31s %n", &kept.seed, &kept.seconds, name, &text_at) != 3)
+        return false;
+    kept.profile = profile_by_name(name);
+    if (!kept.profile || line[text_at] == '\0')
         return false;
     seeds->kept[seeds->count++] = kept;
     return true;
@@ -45,8 +49,9 @@ bool seeds_read(struct seeds *seeds)
         good = seeds_read_line(seeds, line);
     }
     if (!good)
-        (void)fprintf(stderr, "could not read line %" PRIu32 " of '%s': it must be a seed, seconds and a short text\n",
-                      number, SEEDS_FILE);
+        (void)fprintf(
+            stderr, "could not read line %" PRIu32 " of '%s': it must be a seed, seconds, a profile and a short text\n",
+            number, SEEDS_FILE);
     (void)fclose(file);
     return good;
 }

@@ -4,8 +4,7 @@
 #ifndef RAFTMGR_SIM_SEEDS_H
 #define RAFTMGR_SIM_SEEDS_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "profile.h"
 
 #define SEEDS_MAX 200
 
@@ -14,6 +13,7 @@ struct seeds {
     struct kept_seed {
         uint64_t seed;
         int64_t seconds;
+        const struct named_profile *profile;
     } kept[SEEDS_MAX];
 };
 

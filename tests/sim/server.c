@@ -2,7 +2,6 @@
  */
 #include "world.h"
 
-#define FIRST_STANDBY_ORPHANS_SEED 122000000u
 #define CHECKPOINT_BYTES 114
 #define CLIENT_PATIENCE_US (2 * SEC)
 
@@ -275,8 +274,7 @@ void server_kill(struct host *host, bool leave_orphans)
     if (!server_runs(server) && !server->orphans)
         return;
     bool orphans =
-        (leave_orphans && server->state == SERVER_PRIMARY && !server->by_hand) ||
-        (leave_orphans && server->state == SERVER_STANDBY && host->world->seed >= FIRST_STANDBY_ORPHANS_SEED);
+        leave_orphans && ((server->state == SERVER_PRIMARY && !server->by_hand) || server->state == SERVER_STANDBY);
     world_trace(host, "pg: killed%s", orphans ? ", orphans go on" : "");
     if (server->state == SERVER_STANDBY && server->replayed > server->checkpoint + 4000)
         server->checkpoint = server->replayed - 4000;

@@ -32,6 +32,7 @@ struct branch {
     uint64_t shown_orderly;   /* the same during an orderly shutdown */
     uint32_t host;            /* the host that wrote it */
     uint64_t lost_with_disks; /* `acked` when a fault destroyed its last copy */
+    bool outdated;            /* its server was still writable when a successor acknowledged a commit (reader.h) */
 };
 
 struct wal {
@@ -121,7 +122,8 @@ struct server {
     struct sender senders[SENDERS_MAX];
     struct client clients[CLIENTS];
     uint64_t shutdown_end;
-    int64_t answered_us; /* host's clock */
+    int64_t answered_us;   /* host's clock */
+    int64_t stale_read_us; /* when it last answered a stale read; 0: never */
     /* faults, until these true moments */
     enum hang hang;              /* until hung_until_us */
     bool session;                /* the daemon has had a session since the server started */

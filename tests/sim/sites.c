@@ -1,15 +1,12 @@
 /*
  * sites.c - hosts at several locations. A seed draws them, and whole locations lose their power or their network.
  *
- * All draws of this file have a random source of their own, and older seeds have one location only. So the older seeds
- * keep their runs.
+ * All draws of this file have a random source of their own.
  */
 #include "core/settings.h"
 #include "fault.h"
 #include "world.h"
 
-#define FIRST_SEED 96000000u
-#define FIRST_DISTANT_SEED 98000000u
 #define SITES_MAX 3
 #define FARTHEST_MS 150  /* one way, as between continents */
 #define LOSS_PERMILLE 40 /* of the operator's moments: about once in 10 s */
@@ -18,6 +15,11 @@
 static uint32_t sites_below(struct world *world, uint32_t limit)
 {
     return (uint32_t)rand_below(&world->sites_rand, limit);
+}
+
+static bool sites_are_several(const struct world *world)
+{
+    return profile_has(world, FAMILY_SITES, profile_permille(world, FAMILY_SITES, 650));
 }
 
 void sites_set_distance(struct profile *profile, uint32_t one, uint32_t other, int64_t distance_us)
@@ -64,7 +66,7 @@ void sites_draw(struct world *world)
     static const char *const names[SITES_MAX] = { "north", "south", "west" };
     uint32_t sites[HOSTS_MAX];
 
-    if (world->seed < FIRST_SEED)
+    if (!sites_are_several(world))
         return;
     rand_seed(&world->sites_rand, world->seed * 0x9e3779b97f4a7c15u + 3);
     uint32_t count = 2 + sites_below(world, SITES_MAX - 1);
@@ -73,7 +75,7 @@ void sites_draw(struct world *world)
         (void)text_copy(world->profile.locations[i], NAME_SIZE, names[sites[i]]);
     }
     world->profile.policy.synchronous_locations = sites_below(world, 2);
-    if (world->seed >= FIRST_DISTANT_SEED && sites_below(world, 2))
+    if (sites_below(world, 2))
         sites_draw_distances(world, sites);
 }
 
@@ -103,7 +105,7 @@ uint32_t sites_find_hosts(const struct world *world, uint32_t host)
 
 void sites_moment(struct world *world)
 {
-    if (world->seed < FIRST_SEED || world->story || world->healed || world->faults_from_us == 0 ||
+    if (!sites_are_several(world) || world->healed || world->faults_from_us == 0 ||
         world->now_us < world->faults_from_us)
         return;
     if (sites_below(world, 1000) < CHANGE_PERMILLE)

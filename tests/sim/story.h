@@ -18,7 +18,7 @@
 struct shown_host {
     enum server_state state;
     int32_t upstream; /* index of the host that it streams from; -1: none */
-    bool lease, daemon_up, removed;
+    bool lease, daemon_up, removed, frozen, stale;
     enum why why;
 };
 

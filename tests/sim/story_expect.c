@@ -50,6 +50,18 @@ static bool expect_no_commits(struct story *story, struct host *const nodes[])
     return !expect_commits(story, nodes);
 }
 
+static bool expect_stale(struct story *story, struct host *const nodes[])
+{
+    int64_t read_us = nodes[0]->server.stale_read_us;
+
+    return read_us != 0 && story->world->now_us - read_us < STALLED_US;
+}
+
+static bool expect_not_stale(struct story *story, struct host *const nodes[])
+{
+    return !expect_stale(story, nodes);
+}
+
 static bool expect_complete(struct story *story, struct host *const nodes[])
 {
     char why[128];
@@ -62,10 +74,15 @@ static const struct {
     const char *sentence;
     expectation holds;
 } expectations[] = {
-    { "NODE is the primary", expect_primary },      { "there is no primary", expect_no_primary },
-    { "NODE streams from NODE", expect_streams },   { "clients can commit", expect_commits },
-    { "clients cannot commit", expect_no_commits }, { "the cluster is complete", expect_complete },
+    { "NODE is the primary", expect_primary },
+    { "there is no primary", expect_no_primary },
+    { "NODE streams from NODE", expect_streams },
+    { "clients can commit", expect_commits },
+    { "clients cannot commit", expect_no_commits },
+    { "the cluster is complete", expect_complete },
     { "NODE is elected", expect_elected },
+    { "NODE answers stale reads", expect_stale },
+    { "NODE answers no stale read", expect_not_stale },
 };
 
 bool story_holds(struct story *story, const char *text, bool *ret_holds)

@@ -102,6 +102,21 @@ static bool happen_power_on(struct story *story, struct host *node)
     return true;
 }
 
+static bool happen_freeze(struct story *story, struct host *node)
+{
+    if (!node->up || host_frozen(node))
+        return false;
+    host_freeze(node, story->world->now_us + 10 * SEC, THAW_LATE_US);
+    return true;
+}
+
+static bool happen_module(struct story *story, struct host *node)
+{
+    (void)node;
+    story->world->profile.module_permille = 1000;
+    return true;
+}
+
 static bool happen_all_off(struct story *story, struct host *node)
 {
     (void)node;
@@ -340,6 +355,7 @@ static const struct {
     { "raftmgrd on NODE starts again", happen_daemon_starts },
     { "the host of NODE loses power", happen_power_off },
     { "the host of NODE has power again", happen_power_on },
+    { "the host of NODE freezes for 10 s", happen_freeze },
     { "all hosts at the location of NODE lose power", happen_site_off },
     { "messages to another location take 100 ms from now on", happen_far_apart },
     { "all hosts lose power", happen_all_off },
@@ -358,6 +374,7 @@ static const struct {
     { "NODE gets the address of its conninfo", happen_address },
     { "the operator sets listen_addresses on NODE to localhost", happen_localhost_only },
     { "the operator corrects listen_addresses on NODE", happen_localhost_only },
+    { "the operator installs the fence module", happen_module },
     { "the operator stops PostgreSQL on NODE", happen_stopped },
     { "the operator restarts PostgreSQL on NODE", happen_restarted },
     { "the operator shuts the host of NODE down", happen_shut_down },

@@ -209,8 +209,15 @@ static void watch_host(struct story *story, const struct host *host, struct show
     if (host->removed != shown->removed && host->removed)
         watch_tell(story, host->name, "learns that it was removed");
     shown->removed = host->removed;
+    if (shown->frozen && !host_frozen(host) && host->up)
+        watch_tell(story, host->name, "thaws");
+    shown->frozen = host_frozen(host);
     if (!host->data)
         return;
+    bool stale = host->server.stale_read_us != 0 && story->world->now_us - host->server.stale_read_us < STALLED_US;
+    if (stale && !shown->stale)
+        watch_tell(story, host->name, "answers a reader on an open connection, and lacks acknowledged commits");
+    shown->stale = stale;
     if (host->daemon_up)
         watch_why(story, host, host->manager.node_plan.why, &shown->why);
     watch_lease(story, host, shown);

@@ -2,7 +2,7 @@
  * versions.c - see versions.h. The older release is the same manager with the formats of version 0.1.0: it writes
  * format 1, reads nothing else, and does not name itself. `make test-upgrade` runs the real one.
  *
- * The draws of this file have a random source of their own, so older seeds keep their runs.
+ * The draws of this file have a random source of their own.
  */
 #include "versions.h"
 
@@ -10,7 +10,6 @@
 #include "core/log/codec.h"
 #include "world.h"
 
-#define FIRST_SEED 150000000u
 #define AGREED_WITHIN_US (10 * SEC)
 
 void versions_draw(struct world *world)
@@ -20,8 +19,7 @@ void versions_draw(struct world *world)
 
     memset(versions, 0, offsetof(struct versions, older_starts));
     rand_seed(rand, world->seed * 0x9e3779b97f4a7c15u + 23);
-    versions->mixed =
-        world->plant == PLANT_HASTY_FORMAT || (!world->story && world->seed >= FIRST_SEED && rand_below(rand, 3) == 0);
+    versions->mixed = profile_has(world, FAMILY_VERSIONS, rand_below(rand, 3) == 0);
     if (!versions->mixed)
         return;
     for (uint32_t i = 0; i < world->profile.hosts; i++)

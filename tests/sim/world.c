@@ -42,6 +42,7 @@ static const struct {
     [AT_VIEW] = { SCOPE_HOST, stream_view },
     [AT_DEFINED] = { SCOPE_HOST, server_defined },
     [AT_CLIENT] = { SCOPE_HOST, server_client },
+    [AT_READ] = { SCOPE_HOST, reader_read },
     [AT_GUARD] = { SCOPE_HOST, guard_moment },
     [AT_GUARD_KILL] = { SCOPE_HOST, guard_moment },
     [AT_DAEMON] = { SCOPE_HOST, host_moment },
@@ -190,12 +191,14 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     bool trace = world->trace;
     enum plant plant = world->plant;
     const struct profile *story = world->story;
+    const struct named_profile *named = world->named;
 
     /* Large tables need no clearing: their counts say what is in use. */
     memset(world, 0, offsetof(struct world, hosts));
     world->trace = trace;
     world->plant = plant;
     world->story = story;
+    world->named = named;
     world->seed = seed;
     rand_seed(&world->rand, seed * 0x9e3779b97f4a7c15u + 1);
     memset(world->cut_until_us, 0, sizeof world->cut_until_us);
@@ -216,6 +219,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     versions_draw(world);
     planned_draw(world);
     advice_draw(world);
+    module_draw(world);
     agenda_clear(&world->agenda);
     world->free_count = SLOTS_MAX;
     for (uint32_t i = 0; i < SLOTS_MAX; i++)

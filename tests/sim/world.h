@@ -20,6 +20,7 @@
 #include "planned.h"
 #include "plant.h"
 #include "profile.h"
+#include "reader.h"
 #include "server.h"
 #include "stream.h"
 #include "versions.h"
@@ -38,6 +39,7 @@ struct guard_fake {
     int64_t kill_at_us;  /* as ordered, host's clock */
     int64_t deadline_us; /* INT64_MAX: nothing to stop */
     int64_t fast_us;     /* a fast shutdown begins so long before the deadline; 0: none */
+    int64_t late_us;     /* after a thaw it does not run before this true time */
     uint32_t life;
 };
 
@@ -111,6 +113,7 @@ struct world {
     bool healed, complete, trace;
     enum plant plant;
     const struct profile *story; /* a story's profile: nothing is left to chance; NULL: the seed decides everything */
+    const struct named_profile *named; /* what the seed draws from */
     struct profile profile;
     struct host hosts[HOSTS_MAX];
     struct host *former; /* its server was left behind when its host was replaced, and still streams; NULL: none */
@@ -167,6 +170,8 @@ struct admit_answer host_admit(const struct host *host, const struct host *calle
 void host_daemon_start(struct host *host);
 void host_daemon_crash(struct host *host);
 void host_power_off(struct host *host);
+/* Nothing runs on the host until then. PostgreSQL is the first to go on, and guard and daemon follow late_us later. */
+void host_freeze(struct host *host, int64_t until_us, int64_t late_us);
 /* Data directory and state directory are gone; when the host is up again its daemon asks to be admitted anew. */
 void host_lose_disks(struct host *host);
 /* The initial state of a host. */

@@ -1,0 +1,96 @@
+/* profile.c - the named profiles. See profile.h. */
+#include "core/settings.h"
+#include "world.h"
+
+#define EVERY_FAMILY UINT32_MAX
+#define BASIC (FAMILY_OVERRIDES | FAMILY_PAUSES | FAMILY_KEEPER_LOST | FAMILY_REMOVALS)
+#define FAULT(name) (1U << FAULT_##name)
+
+static const struct named_profile profiles[] = {
+    { "all", "the seed draws from every family of faults and every shape", .may = EVERY_FAMILY },
+    { "basic", "equal members at one site; single faults, overrides and removals", .may = BASIC },
+    { "replication", "basic, with nosync, delayed, cascaded and barred members", .always = FAMILY_REPLICATION,
+      .may = BASIC },
+    { "emergencies", "replication at several sites; a majority is lost, or nodes are promoted apart",
+      .always = FAMILY_REPLICATION | FAMILY_SITES, .may = BASIC | FAMILY_MAJORITY | FAMILY_MISUSE },
+    { "operators", "emergencies, with upgrades, planned work and the advice of status",
+      .always = FAMILY_REPLICATION | FAMILY_SITES,
+      .may = EVERY_FAMILY & ~(uint32_t)(FAMILY_LONG_DELAYS | FAMILY_MODULE) },
+    { "long-delays", "all, with standbys that are over a minute behind",
+      .always = FAMILY_REPLICATION | FAMILY_LONG_DELAYS, .may = EVERY_FAMILY, .hosts = 5, .data = 4 },
+    { "upgrades", "all, with hosts of two releases", .always = FAMILY_VERSIONS, .may = EVERY_FAMILY },
+    { "absences", "daemons are stopped in good order, or wait for their disk", .always = FAMILY_ABSENCES },
+    { "thaws", "hosts freeze or are cut off, and most servers have the fence module", .always = FAMILY_MODULE,
+      .faults = FAULT(FREEZE) | FAULT(ISOLATE), .every_ms = 2000, .hosts = 3 },
+    { "switchovers", "nothing but switchovers", .faults = FAULT(SWITCHOVER), .every_ms = 3000 },
+    { "rolling", "nothing but restart --all", .always = FAMILY_PLANNED | FAMILY_QUIET },
+    { "pair", "two nodes, and an operator who follows the advice of status", .always = FAMILY_ADVICE,
+      .faults = FAULT(POWER), .every_ms = 10000, .hosts = 2, .data = 2 },
+    { "async", "an asynchronous standby falls behind, and the primary is lost", .always = FAMILY_OVERRIDES,
+      .faults = FAULT(CUT_WAL), .every_ms = 3000, .hosts = 3, .data = 2,
+      .settings = "durability=async maximum_lag_on_failover=2kB" },
+    { "overrides", "several holders of the last commits are lost, and an operator gives data up",
+      .always = FAMILY_OVERRIDES, .faults = FAULT(CUT_WAL), .every_ms = 3000, .hosts = 7, .data = 4,
+      .settings = "durability=strict synchronous_count=1 voters_max=7" },
+    { "keepers", "overrides, and the node whose data is kept is lost at once",
+      .always = FAMILY_OVERRIDES | FAMILY_KEEPER_LOST, .faults = FAULT(CUT_WAL), .every_ms = 10000, .hosts = 7,
+      .data = 5, .settings = "durability=strict synchronous_count=1 voters_max=7" },
+    { "pauses", "the primary is lost while failover is paused", .always = FAMILY_OVERRIDES | FAMILY_PAUSES,
+      .faults = FAULT(CUT_WAL), .every_ms = 10000, .hosts = 3 },
+    { "forks", "a primary is cut off, and returns with WAL of its own as the only standby", .faults = FAULT(ISOLATE),
+      .every_ms = 4000, .hosts = 3, .data = 2, .settings = "durability=strict" },
+    { "last-wal", "in a bad network, a primary without a daemon writes until its guard stops it",
+      .faults = FAULT(DAEMON_PAUSE) | FAULT(BAD_NET), .every_ms = 1500, .hosts = 3, .data = 3,
+      .settings = "fence_wait=lease durability=strict synchronous_count=1 lease_ttl=4s failure_timeout=2s" },
+    { "no-wait", "failovers with fence_wait = none, while the old primary still writes",
+      .faults = FAULT(DAEMON_PAUSE) | FAULT(CUT_WAL), .every_ms = 1500, .hosts = 3, .data = 3,
+      .settings = "fence_wait=none durability=quorum synchronous_count=1 lease_ttl=4s failure_timeout=500ms" },
+    { "meddling", "somebody kills, starts and promotes servers, often while their daemons are away",
+      .faults = FAULT(POSTGRES) | FAULT(AUTOSTART) | FAULT(BY_HAND) | FAULT(DAEMON_PAUSE), .every_ms = 300, .hosts = 3,
+      .data = 3 },
+    { "replacements", "hosts are replaced, and other systems' data appears",
+      .faults = FAULT(WIPE) | FAULT(OTHER_SYSTEM), .every_ms = 3000 },
+};
+
+const struct named_profile *profile_by_name(const char *name)
+{
+    for (size_t i = 0; i < ARRAY_LEN(profiles); i++)
+        if (strcmp(profiles[i].name, name) == 0)
+            return &profiles[i];
+    return NULL;
+}
+
+void profile_print_names(FILE *to)
+{
+    for (size_t i = 0; i < ARRAY_LEN(profiles); i++)
+        (void)fprintf(to, "  %-13s %s\n", profiles[i].name, profiles[i].what);
+}
+
+bool profile_has(const struct world *world, enum family family, bool drawn)
+{
+    return !world->story && ((world->named->always & family) || (drawn && (world->named->may & family)));
+}
+
+bool profile_permille(const struct world *world, enum family family, uint32_t permille)
+{
+    struct rand rand;
+
+    rand_seed(&rand, world->seed * 0x9e3779b97f4a7c15U + ((uint64_t)family << 32));
+    return rand_below(&rand, 1000) < permille;
+}
+
+void profile_fix_settings(const struct named_profile *named, struct policy *policy)
+{
+    char list[TEXT_SIZE];
+    char *rest = named->settings ? list : NULL;
+
+    (void)text_copy(list, sizeof list, named->settings ? named->settings : "");
+    for (char *value; (value = strsep(&rest, " ")) != NULL;) {
+        struct err err = { 0 };
+        const char *name = strsep(&value, "=");
+        if (settings_policy_set(policy, name, value ? value : "", &err) < 0) {
+            printf("sim: profile %s: %s\n", named->name, err.text);
+            assert(false);
+        }
+    }
+}
