@@ -120,6 +120,7 @@ struct probe {
     struct child *controldata;
     struct parameters required; /* by the control file, which has the primary's values; all 0: not read yet */
     uv_timer_t wake_timer;      /* wakes startup for a while after a change of its upstream */
+    int64_t wake_since_us;
     int64_t wake_until_us;
 };
 

@@ -11,6 +11,7 @@
 #define WAKE_US (10 * INT64_C(1000000))
 #define WAKE_AFTER_US (1 * INT64_C(1000000))
 #define WAKE_EVERY_MS 15
+#define WAKE_SLOWER 8 /* a pause is this part of the time so far, if that is more: many standbys may call one host */
 
 void probe_wake_startup(struct probe *probe)
 {
@@ -30,10 +31,10 @@ static void probe_startup_timer(uv_timer_t *timer)
     int64_t now = clock_boot_us();
     bool streams = probe->postmaster.role_known && probe->status.receiver_streaming;
 
-    if (now >= probe->wake_until_us) {
-        (void)uv_timer_stop(timer);
+    if (now >= probe->wake_until_us)
         return;
-    }
+    uint64_t pause_ms = (uint64_t)(now - probe->wake_since_us) / 1000 / WAKE_SLOWER;
+    (void)uv_timer_start(timer, probe_startup_timer, pause_ms > WAKE_EVERY_MS ? pause_ms : WAKE_EVERY_MS, 0);
     if (streams && probe->wake_until_us > now + WAKE_AFTER_US)
         probe->wake_until_us = now + WAKE_AFTER_US;
     if (!streams && probe->postmaster.role_known && probe->status.state == PG_STANDBY)
@@ -41,17 +42,29 @@ static void probe_startup_timer(uv_timer_t *timer)
     probe_refresh(probe);
 }
 
+/* Other settings, such as the synchronous standbys, do not end the stream. */
+static bool probe_keeps_stream(const struct probe *probe, const struct pg_conf *before)
+{
+    const struct pg_conf *conf = &probe->status.conf;
+
+    return probe->status.receiver_streaming && conf->upstream == before->upstream && conf->source == before->source &&
+           token_is(conf->token, before->token) && strcmp(conf->slot, before->slot) == 0;
+}
+
 void probe_settings_written(struct probe *probe, uint64_t written)
 {
+    const struct pg_conf before = probe->status.conf;
+
     probe->settings_mtime = (struct timespec){ 0 };
     pg_status_read_settings(probe);
     probe->settings_written = written;
     probe->settings_loaded = 0;
-    if (!probe->status.conf.upstream)
+    if (!probe->status.conf.upstream || probe_keeps_stream(probe, &before))
         return;
     probe->status.receiver_streaming = false; /* it was the former upstream's; a query will report the new one */
-    probe->wake_until_us = clock_boot_us() + WAKE_US;
-    (void)uv_timer_start(&probe->wake_timer, probe_startup_timer, WAKE_EVERY_MS, WAKE_EVERY_MS);
+    probe->wake_since_us = clock_boot_us();
+    probe->wake_until_us = probe->wake_since_us + WAKE_US;
+    (void)uv_timer_start(&probe->wake_timer, probe_startup_timer, WAKE_EVERY_MS, 0);
 }
 
 void probe_settings_loaded(struct probe *probe, uint64_t written)
