@@ -21,6 +21,7 @@
 #include "pg/files/fence_module.h"
 #include "pg/status/wal_watch.h"
 
+#define STATUS_NAME "raftmgr_status"
 #define US "* 1000000)::bigint"
 #define SLOT_PATTERN "^repmgr_slot_[0-9]+(_[0-9]+)?$"
 
@@ -97,16 +98,20 @@ enum {
     COLUMN_WAL,
 };
 
+/* The server needs longer to plan the statement than to run it. So a session prepares it when it gets its name. */
 void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE])
 {
-    int length = !name ? 0
-                       : snprintf(ret_sql, STATUS_QUERY_SIZE,
-                                  "SET lock_timeout = '500ms'; SET application_name = '" DAEMON_NAME_FORMAT "'; ",
-                                  getpid(), name->node_id, name->upstream, name->paused ? " paused" : "");
-
-    length += snprintf(ret_sql + length, STATUS_QUERY_SIZE - (size_t)length, "%s%s%s",
-                       STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", " STATUS_MODULE ", " STATUS_XID,
-                       full ? ", (" STATUS_PENDING ")" : ", NULL", ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r");
+    if (!name) {
+        (void)text_copy(ret_sql, STATUS_QUERY_SIZE, "EXECUTE " STATUS_NAME);
+        return;
+    }
+    int length = snprintf(ret_sql, STATUS_QUERY_SIZE,
+                          "SET lock_timeout = '500ms'; SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s%s%s",
+                          getpid(), name->node_id, name->upstream, name->paused ? " paused" : "",
+                          full ? "" : "DEALLOCATE ALL; PREPARE " STATUS_NAME " AS ",
+                          STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", " STATUS_MODULE ", " STATUS_XID,
+                          full ? ", (" STATUS_PENDING ")" : ", NULL",
+                          ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r", full ? "" : "; EXECUTE " STATUS_NAME);
     assert(length < STATUS_QUERY_SIZE);
 }
 

@@ -57,7 +57,8 @@ struct status_answer {
 };
 
 /* Writes the statement, which with a name also sets the session up and renames it. A full one also asks for the
- * settings that wait for a restart, which costs a millisecond more. */
+ * settings that wait for a restart, which costs a millisecond more. One without a name may follow only one that had a
+ * name and was not full. */
 #define STATUS_QUERY_SIZE 8192
 void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE]);
 
