@@ -48,11 +48,11 @@ void buf_put(struct buf *buf, const void *bytes, size_t length)
 
 static void put_number(struct buf *buf, uint64_t value, size_t width)
 {
-    uint8_t bytes[8];
-
+    if (!buf_make_room(buf, width))
+        return;
     for (size_t i = 0; i < width; i++)
-        bytes[i] = (uint8_t)(value >> (8 * i));
-    buf_put(buf, bytes, width);
+        buf->bytes[buf->length + i] = (uint8_t)(value >> (8 * i));
+    buf->length += width;
 }
 
 void buf_put_u8(struct buf *buf, uint8_t value)

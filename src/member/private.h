@@ -39,7 +39,8 @@ struct manager {
     struct node_plan node_plan; /* the newest plans: for status */
     struct leader_plan leader_plan;
     struct report report;                /* the newest own report */
-    uint8_t reported[MESSAGE_BYTES_MAX]; /* the newest one sent, without moving figures: shows changes */
+    struct report essence;               /* the same without moving figures, */
+    uint8_t reported[MESSAGE_BYTES_MAX]; /* and its encoding: they show changes */
     size_t reported_length;
     int64_t reported_at_us;
     char overridden[NAME_SIZE];             /* the setting that another program has changed; "": none */

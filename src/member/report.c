@@ -346,7 +346,6 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->daemon_pid = manager->config.daemon_pid;
     report->trials_wanted = manager->upstreams.wanted;
     report->trials_done = manager->upstreams.done;
-    manager_list_reached(manager, now_us, &report->reach);
 }
 
 /* Copies the report without the figures that always move. A change of any other part is sent at once. */
@@ -369,6 +368,25 @@ static void report_copy_essence(const struct report *report, struct report *ret_
         ret_essence->walsenders[i].flushed = (struct lsn){ 0 };
 }
 
+/* Few turns change the report, and its encoding costs more than the rest of a turn. So the memory is compared first. */
+static bool report_has_changed(struct manager *manager, const struct message *essence)
+{
+    AUTO(buf) now = { 0 };
+    size_t size = report_size(&essence->report);
+
+    if (memcmp(&manager->essence, &essence->report, size) == 0)
+        return false;
+    memcpy(&manager->essence, &essence->report, size);
+    buf_init(&now, sizeof manager->reported);
+    message_encode(essence, &now);
+    assert(!now.failed);
+    if (now.length == manager->reported_length && memcmp(now.bytes, manager->reported, now.length) == 0)
+        return false;
+    memcpy(manager->reported, now.bytes, now.length);
+    manager->reported_length = now.length;
+    return true;
+}
+
 /*
  * A member that has started alone reports, too. If the majority is lost for good, the operator has to know which
  * members are left, and which of them has the most data.
@@ -378,25 +396,19 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us)
     const struct cluster *cluster = manager_known_cluster(manager);
     int64_t every_us = (int64_t)cluster->policy.failure_timeout_ms * 1000 / REPORTS_PER_TIMEOUT;
     struct message message; /* not cleared: it is large, and this runs in every turn */
-    AUTO(buf) now = { 0 };
 
     if (cluster->cluster_id == 0)
         return now_us + 1000000;
     manager_build_report(manager, now_us);
+    manager_list_reached(manager, now_us, &manager->report.reach);
     message.kind = MESSAGE_REPORT;
     message.format = FORMAT_NEWEST;
     report_copy_essence(&manager->report, &message.report);
     /* A switchover waits for the target's end of WAL, so a change of it is sent at once. */
     if (cluster->operation.kind == OPERATION_SWITCHOVER)
         message.report.end = manager->report.end;
-    buf_init(&now, sizeof manager->reported);
-    message_encode(&message, &now);
-    assert(!now.failed);
-    bool changed = now.length != manager->reported_length || memcmp(now.bytes, manager->reported, now.length) != 0;
-    if (!changed && now_us < manager->reported_at_us + every_us)
+    if (!report_has_changed(manager, &message) && now_us < manager->reported_at_us + every_us)
         return manager->reported_at_us + every_us;
-    memcpy(manager->reported, now.bytes, now.length);
-    manager->reported_length = now.length;
     manager->reported_at_us = now_us;
     memcpy(&message.report, &manager->report, report_size(&manager->report));
     for (uint32_t i = 0; i < cluster->member_count; i++)
