@@ -239,6 +239,36 @@ static void a_proposal_is_waited_for(void)
     CU_ASSERT_TRUE(leader_proposes(COMMAND_LEASE_MAX));
 }
 
+/* A, and under {B, C; 1} a third standby. The primary sees those stream whose bit is set, from B on. */
+static bool set_changes(unsigned streaming, int64_t changed_at_us)
+{
+    begin_healthy();
+    agreed_grow(&bench.cluster, D);
+    bench.cluster.members[index_of(&bench, C)].voter = true;
+    lead(&bench, NOW - 500 * SECOND);
+    (void)report(&bench, D);
+    struct report *primary = report_of(A);
+    primary->lease_config = bench.cluster.config_version;
+    const int32_t standbys[] = { B, C, D };
+    for (size_t i = 0; i < ARRAY_LEN(standbys); i++) {
+        report_of(standbys[i])->receiver_streaming = streaming >> i & 1;
+        primary->walsenders[i].node_id = standbys[i];
+        primary->walsenders[i].streaming = streaming >> i & 1;
+        primary->walsenders[i].flushed = primary->end;
+        primary->walsender_count++;
+    }
+    leader_observe_state(&bench.view, &bench.cluster, true, COMMAND_ADD, changed_at_us);
+    return leader_proposes(COMMAND_ADD);
+}
+
+static void changes_of_a_large_set_are_gathered(void)
+{
+    CU_ASSERT_FALSE(set_changes(7, NOW - 1000));
+    CU_ASSERT_TRUE(set_changes(7, NOW - assess_current_us(&bench.cluster)));
+    CU_ASSERT_TRUE(set_changes(5, NOW - 1000)); /* only one of the set is left */
+    CU_ASSERT_TRUE(set_changes(0, NOW - 1000));
+}
+
 static const struct unit_test tests[] = {
     { "one voter's sign is enough", one_voters_sign_is_enough },
     { "a FENCE needs a standby that can take over", a_fence_needs_a_ready_standby },
@@ -251,6 +281,7 @@ static const struct unit_test tests[] = {
     { "a silent learner does not become a voter", a_silent_learner_does_not_become_a_voter },
     { "a leader without a vote hands over", a_leader_without_a_vote_hands_over },
     { "lease_max comes down late", lease_max_comes_down_late },
+    { "changes of a large set are gathered", changes_of_a_large_set_are_gathered },
     { "a proposal is waited for", a_proposal_is_waited_for },
 };
 const struct unit_suite suite_leader_idle = UNIT_SUITE("leader_idle", tests);

@@ -283,6 +283,21 @@ static bool watch_primary(struct leader_turn *turn)
     return false;
 }
 
+/*
+ * After a failover, many standbys attach one by one, and each change makes all servers load their settings. So changes
+ * are gathered, as long as more standbys than commits need stay in the set.
+ */
+static bool requirement_can_wait(const struct leader_turn *turn, const struct requirement *wanted)
+{
+    const struct requirement *newest = cluster_requirement(turn->cluster);
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < wanted->count; i++)
+        kept += requirement_names(newest, wanted->directories[i]);
+    return turn->cluster->policy.durability == DURABILITY_QUORUM && wanted->k == newest->k && kept > wanted->k &&
+           turn->now_us - turn->view->requirement_since_us < leader_failure_us(turn);
+}
+
 static bool keep_requirements(struct leader_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
@@ -291,7 +306,7 @@ static bool keep_requirements(struct leader_turn *turn)
 
     if (!primary || !token_is(primary->token, cluster->token) || primary->pg_state != PG_PRIMARY)
         return false;
-    if (sync_set_wanted(cluster, &turn->plan->members, &wanted)) {
+    if (sync_set_wanted(cluster, &turn->plan->members, &wanted) && !requirement_can_wait(turn, &wanted)) {
         leader_propose(turn, COMMAND_ADD)->add = (struct command_add){ cluster->token, wanted };
         leader_because(turn, WHY_REQUIREMENT_ADD, NULL);
         return true;

@@ -35,6 +35,8 @@ void leader_observe_state(struct leader_view *view, const struct cluster *cluste
     /* A permission to start counts as a sign of life: the primary gets its time before it is suspected again. */
     if (kind == COMMAND_PROMOTED || kind == COMMAND_FOUND)
         view->primary_seen_us = now_us;
+    if (kind == COMMAND_PROMOTED || kind == COMMAND_ADD)
+        view->requirement_since_us = now_us;
     if (kind == COMMAND_FENCE)
         view->away_until_us = 0;
     if (kind == COMMAND_RESTART)
