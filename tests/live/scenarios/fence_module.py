@@ -128,13 +128,13 @@ def stale_read(trial):
             raise Failure(f"the replaced primary has answered as it ended: {session.answer()[:200]!r}")
 
 
-def found_with_stuck_standby(stage):
+def found_with_stuck_standby(stage, module="on"):
     """Returns the primary, and the WAL receiver of its only standby. That is stopped, so commits wait."""
     def allow_prepared(node):
         with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
             file.write("max_prepared_transactions = 2\n")
 
-    cluster = stage.new_cluster(**PATIENT)
+    cluster = stage.new_cluster(**{**PATIENT, "fence_module": module})
     cluster.before_first_start = allow_prepared
     cluster.found()
     cluster.claim_tested = True  # a failover would take a minute
@@ -214,18 +214,24 @@ def start_impostor(primary, name):
         "impostor.log", group="clients")
 
 
+def offer_confirmation(primary, receiver):
+    """Returns the session whose commit still waits, after a program with the standby's name has come and gone."""
+    session = Session(primary)
+    primary.host.signal(receiver, signal.SIGSTOP)
+    session.send(INSERT.format(1))
+    wait_waiting(primary)
+    impostor = start_impostor(primary, primary.cluster.data_nodes[1].name.upper())
+    wait_for("the end of the program", lambda: impostor.poll() is not None, ANSWER_S)
+    stay_silent("a program has confirmed a commit in the standby's place", session)
+    return session
+
+
 @scenario(durability=None, bare=BARE)
 def standbys_name(stage, note):
     """a program with the name of the synchronous standby confirms no commit, and status names it"""
     primary, receiver = found_with_stuck_standby(stage)
     cluster, name = primary.cluster, primary.cluster.data_nodes[1].name
-    session = Session(primary)
-    primary.host.signal(receiver, signal.SIGSTOP)
-    session.send(INSERT.format(1))
-    wait_waiting(primary)
-    impostor = start_impostor(primary, name.upper())
-    wait_for("the end of the program", lambda: impostor.poll() is not None, ANSWER_S)
-    stay_silent("a program has confirmed a commit in the standby's place", session)
+    session = offer_confirmation(primary, receiver)
     wait_for("status to name the program", lambda: f"came from {cluster.client.address}" in primary.status_text(), ANSWER_S)
     primary.host.signal(receiver, signal.SIGCONT)
     session.expect("INSERT 0 1")

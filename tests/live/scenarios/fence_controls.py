@@ -1,0 +1,42 @@
+"""Controls: without the fence module, the tests of fence_module.py fail, each at its own gap."""
+
+import signal
+
+from scenarios.fence_module import (BARE, INSERT, Session, found_with_stuck_standby, interrupt_and_repeat, offer_confirmation,
+                                    stale_read)
+from shell import Failure
+from trial import scenario
+
+
+def must_fail(words, test, *arguments):
+    try:
+        test(*arguments)
+    except Failure as failure:
+        if words not in str(failure):
+            raise
+        return str(failure)
+    raise Failure(f"without the module, the test does not fail with {words!r}")
+
+
+@scenario(root=True, fence_module="off", bare="the replaced primary would answer the application too")
+def stale_read_control(trial):
+    """without the module, a replaced primary that thaws before its guard answers with old rows"""
+    trial.note(must_fail("the replaced primary has answered: 'old", stale_read, trial))
+
+
+@scenario(durability=None, bare=BARE)
+def canceled_commit_control(stage, note):
+    """without the module, the repetition of a canceled commit is acknowledged, though no standby has the row"""
+    primary, receiver = found_with_stuck_standby(stage, "off")
+    must_fail("and no standby has it", interrupt_and_repeat, primary, receiver, 1, INSERT.format(1), "pg_cancel_backend")
+    Session(primary).ask(INSERT.format(1), "INSERT 0 0")
+    note("the repetition got INSERT 0 0")
+    primary.host.signal(receiver, signal.SIGCONT)
+
+
+@scenario(durability=None, bare=BARE)
+def standbys_name_control(stage, note):
+    """without the module, a program with the name of the synchronous standby confirms a commit"""
+    primary, receiver = found_with_stuck_standby(stage, "off")
+    note(must_fail("in the standby's place: 'INSERT 0 1", offer_confirmation, primary, receiver))
+    primary.host.signal(receiver, signal.SIGCONT)
