@@ -334,20 +334,22 @@ live: all helpers ## run the live tests with real servers, or one of them (T=nam
 pg13 pg14 pg15 pg16 pg17 pg18 pg19: ## fetch that PostgreSQL for `make live POSTGRES=13`; the system's stays as it is
 	@tools/postgres.sh $(@:pg%=%)
 
+FENCE_GAPS := stale-read canceled-commit standbys-name
 test-matrix: deps ## the short live tests with each PostgreSQL of MAJORS="13 15 17 18 19"
 	+@$(MAKE) $(PARALLEL) all helpers
 	@tools/tally.sh $(BUILD)/log $(foreach major,$(MAJORS),\
 		"pg$(major)=tools/postgres.sh $(major) && $(MAKE) helpers && tests/live/run --quick --pg $(major)" \
-		"pg$(major)-slots=tests/live/run --pg $(major) logical-slot")
+		"pg$(major)-slots=tests/live/run --pg $(major) logical-slot" \
+		"pg$(major)-fence=tests/live/run --pg $(major) $(FENCE_GAPS) $(FENCE_GAPS:%=%-control)")
 
 demo: ## a cluster on this machine that loses its primary before your eyes; sets up what it needs
 	@tools/deps.sh demo
 	+@$(MAKE) $(PARALLEL) all helpers
 	tests/demo/demo
 
-bench: deps ## measure failover, switchover and what the lease costs
+bench: deps ## measure failover, switchover and what the lease costs (ARGS=--help)
 	+@$(MAKE) $(PARALLEL) all helpers
-	tests/bench/bench
+	tests/bench/bench $(ARGS)
 
 bench-peers: deps ## measure raftmgr beside Patroni, repmgr and pg_auto_failover, which it installs (ARGS=--help)
 	@tools/deps.sh peers
