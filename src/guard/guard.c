@@ -408,7 +408,7 @@ bool guard_alive(const struct guard *guard)
     return guard->page && !process_ended(guard->pidfd);
 }
 
-bool guard_armed(const struct guard *guard)
+bool guard_answers(const struct guard *guard)
 {
     struct guard_state state;
 
@@ -416,7 +416,14 @@ bool guard_armed(const struct guard *guard)
         return false;
     page_read_state(guard->page, &state);
     bool late = state.wake_at_us != INT64_MAX && clock_boot_us() > state.wake_at_us + LATE_US;
-    return state.seen >= guard->kicked && !state.stopping && !late;
+    return state.seen >= guard->kicked && !late;
+}
+
+bool guard_armed(const struct guard *guard)
+{
+    struct guard_state state;
+
+    return guard_answers(guard) && guard_state(guard, &state) && !state.stopping;
 }
 
 void guard_forget(struct guard *guard)

@@ -84,10 +84,12 @@ int guard_pidfd(const struct guard *guard);
 /* True while the guard's process exists. */
 bool guard_alive(const struct guard *guard);
 
-/* True when the guard will stop PostgreSQL at the deadline, and not before: it is alive, has seen the last order
- * that it was woken for, is not stopping PostgreSQL now, and is not late for its own alarm. After a change of mode,
- * or after a new deadline when the old one has passed, this takes some milliseconds to become true. Start no primary
- * before. */
+/* True when the guard is alive, has seen the last order that it was woken for, and is not late for its own alarm. */
+bool guard_answers(const struct guard *guard);
+
+/* True when the guard will stop PostgreSQL at the deadline, and not before: it answers, and is not stopping PostgreSQL
+ * now. After a change of mode, or after a new deadline when the old one has passed, this takes some milliseconds to
+ * become true. Start no primary before. */
 bool guard_armed(const struct guard *guard);
 
 /* Detaches. The guard continues with the order in its page. */

@@ -3,6 +3,7 @@
  *
  * A guard that is dead, or does not take an order in time, cannot enforce a lease. The manager learns this at once, and
  * does not use a lease without a guard. A dead guard is replaced, and the new one gets the order that was in force.
+ * One that hangs is replaced as well: when it woke, it would apply its old deadline to whatever server runs by then.
  */
 #include "daemon/keepers/guard_keeper.h"
 
@@ -17,7 +18,7 @@
 #define ARM_TRIES 100
 #define ARM_PAUSE_NS 200000
 #define RETRY_US 2000000 /* pause before the next attempt to start a guard */
-#define STUCK_US 250000  /* a guard that has taken no order, or has not woken, for this long counts as dead */
+#define STUCK_US 250000  /* a guard that has taken no order, or has not woken, for this long is replaced */
 #define STUCK_LOOK_US 50000
 #define RENEW_FIRST_US 2000000 /* after a start, the lease comes first */
 #define RENEW_AGAIN_US 10000000
@@ -221,12 +222,25 @@ void guard_keeper_order(struct guard_keeper *keeper, enum guard_wish wish, int64
     }
 }
 
-/* A guard that is stopping PostgreSQL also takes orders, but reports that it is not armed. */
-static bool guard_keeper_takes_orders(const struct guard *guard)
+/* Replaces a living guard. The new one follows the order and the deadline in force before it ends the old one. */
+static int guard_keeper_exchange(struct guard_keeper *keeper, const char *binary, struct err *err)
 {
-    struct guard_state state = { 0 };
+    guard_keeper_unwatch(keeper);
+    int failed = guard_renew(&keeper->guard, binary, keeper->settings->runtime_directory, err);
+    (void)guard_keeper_watch(keeper, NULL); /* without it, the next turn notices a dead guard */
+    return failed;
+}
 
-    return guard_armed(guard) || (guard_state(guard, &state) && state.stopping);
+static void guard_keeper_relieve(struct guard_keeper *keeper)
+{
+    char binary[PATH_SIZE];
+    char text[ERR_TEXT_MAX * 2];
+    struct err err = { 0 };
+
+    bool failed = guard_keeper_find_binary(binary, &err) < 0 || guard_keeper_exchange(keeper, binary, &err) < 0;
+    event_log(EVENT_GUARD_DOWN, "node=%d error=%s", keeper->settings->node_id,
+              log_quoted(text, sizeof text, failed ? err.text : "the guard did not react, and was replaced"));
+    keeper->relieve_at_us = failed ? clock_boot_us() + RENEW_AGAIN_US : 0;
 }
 
 /* A guard of another release would live as long as PostgreSQL. Returns the time for the next call. */
@@ -242,11 +256,9 @@ static int64_t guard_keeper_renew(struct guard_keeper *keeper, int64_t now_us)
     keeper->renew_at_us = 0;
     if (!due || guard_keeper_find_binary(binary, &err) < 0 || !guard_is_outdated(&keeper->guard, binary))
         return INT64_MAX;
-    guard_keeper_unwatch(keeper);
-    int failed = guard_renew(&keeper->guard, binary, keeper->settings->runtime_directory, &err);
+    int failed = guard_keeper_exchange(keeper, binary, &err);
     event_log(EVENT_GUARD_RENEWED, "node=%d error=%s", keeper->settings->node_id,
               log_quoted(text, sizeof text, failed ? err.text : ""));
-    (void)guard_keeper_watch(keeper, NULL); /* without it, the next turn notices a dead guard */
     if (failed)
         keeper->renew_at_us = clock_boot_us() + RENEW_AGAIN_US;
     return now_us;
@@ -264,7 +276,10 @@ int64_t guard_keeper_turn(struct guard_keeper *keeper, int64_t now_us)
             guard_keeper_replace(keeper);
         return keeper->retry_at_us;
     }
-    if (guard_keeper_takes_orders(&keeper->guard)) {
+    bool stuck = keeper->stuck_at_us != 0 && now_us - keeper->stuck_at_us >= STUCK_US;
+    if (stuck && now_us >= keeper->relieve_at_us && !guard_answers(&keeper->guard))
+        guard_keeper_relieve(keeper);
+    if (guard_answers(&keeper->guard)) {
         keeper->stuck_at_us = 0;
         if (!node->guard_alive)
             guard_keeper_tell_manager(keeper);
@@ -272,7 +287,7 @@ int64_t guard_keeper_turn(struct guard_keeper *keeper, int64_t now_us)
     }
     if (keeper->stuck_at_us == 0)
         keeper->stuck_at_us = now_us;
-    if (node->guard_alive && now_us - keeper->stuck_at_us >= STUCK_US)
+    if (node->guard_alive && stuck)
         manager_guard(keeper->manager, false, node->guard_mode, node->guard_kill_at_us, now_us);
     return now_us + STUCK_LOOK_US;
 }

@@ -1,6 +1,6 @@
 /*
  * guard_keeper.h - connects the daemon with its guard: starts or takes over a guard, sends it orders, and replaces a
- * dead one, or one of another release.
+ * dead one, one that hangs, or one of another release.
  */
 #ifndef RAFTMGR_DAEMON_GUARD_KEEPER_H
 #define RAFTMGR_DAEMON_GUARD_KEEPER_H
@@ -17,11 +17,12 @@ struct guard_keeper {
     struct manager *manager; /* receives the state of the guard */
     struct crank *crank;
     struct guard guard;
-    uv_poll_t *poll;     /* on the guard's pidfd */
-    int64_t retry_at_us; /* no other guard is started before this time */
-    int64_t stuck_at_us; /* since when the guard takes no orders; 0: it takes them */
-    int64_t renew_at_us; /* when to check whether the guard runs the installed program; 0: it does */
-    bool taken;          /* another daemon controls the guard: this daemon must end */
+    uv_poll_t *poll;       /* on the guard's pidfd */
+    int64_t retry_at_us;   /* no other guard is started before this time */
+    int64_t stuck_at_us;   /* since when the guard takes no orders; 0: it takes them */
+    int64_t relieve_at_us; /* a guard that hangs is not replaced before this time */
+    int64_t renew_at_us;   /* when to check whether the guard runs the installed program; 0: it does */
+    bool taken;            /* another daemon controls the guard: this daemon must end */
 };
 
 /* Starts a guard, or takes over the running one. The caller has set the first four members. */

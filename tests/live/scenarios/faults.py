@@ -3,8 +3,9 @@
 import json
 import signal
 
+from scenarios.rewinds import streams
 from shell import Failure, ms, now_us, wait_for
-from trial import BOTH, LEASE_S, LIVED_IN, scenario
+from trial import BOTH, LEASE_S, LIVED_IN, SETTLE_S, scenario
 
 CUT_S = 12                 # long enough for lease, fence and promotion
 FROZEN_S = 30
@@ -240,6 +241,39 @@ def guard_killed(trial):
                        if member["node_id"] == status["primary"]["node_id"]), {})
         return member.get("guard_armed")
     wait_for("the primary's guard to be armed again", guarded, 20)
+
+
+@scenario(durability=("quorum",))
+def guard_frozen(trial):
+    """SIGSTOP of the primary's guard: it is replaced, so it costs no failover, and cannot stop a standby when it thaws"""
+    def freeze(node):
+        (pid,) = node.guard_pids()
+        node.host.signal(pid, signal.SIGSTOP)
+        return pid
+
+    old = trial.primary
+    frozen = freeze(old)
+    trial.fault(now_us())
+    old.kill_postmaster()
+    new = trial.failover()
+    wait_for(f"a standby on {old.name}", lambda: streams(new, old), SETTLE_S)
+    started = old.value("SELECT pg_postmaster_start_time()")
+    trial.silence(LEASE_S)
+    if frozen in old.guard_pids():
+        old.host.signal(frozen, signal.SIGCONT)
+    trial.silence(1)
+    if old.value("SELECT pg_postmaster_start_time()") != started:
+        raise Failure(f"the guard has stopped the standby on {old.name}")
+
+    trial.primary, trial.token = trial.cluster.wait_settled(), trial.primary_token()
+    frozen = freeze(new)
+    wait_for("another guard", lambda: len(new.guard_pids()) == 1 and frozen not in new.guard_pids(), 4 * LEASE_S)
+    trial.writes_again()
+    trial.no_failover()
+
+    # The guard that came last enforces the lease alone.
+    trial.fault(new.stop_daemon(signal.SIGKILL))
+    trial.failover()
 
 
 @scenario(durability=BOTH)
