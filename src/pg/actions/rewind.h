@@ -7,6 +7,8 @@
 #include "pg/connections/conninfo.h"
 #include "pg/files/preserve_files.h"
 
+#define REWIND_SPARE_BYTES (64 * UINT64_C(1048576)) /* stay free for the Raft log beside all that a rewind saves */
+
 enum rewind_fork {
     REWIND_FORK_UNKNOWN,
     REWIND_FORK_FOUND,
@@ -27,7 +29,7 @@ struct rewind {
     uint64_t source_bytes;           /* the size of the source's data, likewise */
     bool interrupted;                /* an earlier rewind was interrupted */
     bool again;                      /* an earlier rewind is undone first */
-    bool saves;                      /* everything that another rewind needs has been saved so far */
+    bool saves;                      /* what no other rewind can do without has been saved so far */
 
     struct buf conninfo; /* of the source, for pg_rewind; the password is in the environment */
     char password[CONNINFO_ENV_SIZE];

@@ -10,6 +10,10 @@
  * pg_rewind copies missing files whole, and files that belong to no relation in any case. So it finds the data as the
  * first time.
  *
+ * The segments before the fork may be too many for the state directory. The next rewind then reads those in pg_wal.
+ * They are the same on every server, so pg_rewind can only have removed or shortened them, and it fails if it finds
+ * that.
+ *
  * This holds until the host boots, since after a crash a changed file may have its old time. Therefore the list of the
  * relation files counts only while its mark in the runtime directory is there.
  */
@@ -22,6 +26,7 @@
 #include "pg/actions/file_list.h"
 #include "pg/actions/rewind.h"
 #include "pg/files/changed_files.h"
+#include "pg/files/file_tree.h"
 #include "pg/files/rewound.h"
 
 #define CONTROL_BYTES_MAX 16384
@@ -58,8 +63,7 @@ static int rewind_again_list_files(struct action *action, const char *list, prog
     return action_run(action, argv, NULL, fn);
 }
 
-/* --- before a rewind: what another one would need. Without room for it the rewind goes on, and is not repeatable. ---
- */
+/* --- before a rewind: what another one would need. The rewind goes on without what cannot be saved. --- */
 
 static int rewind_again_cleared(struct action *action, const struct child_end *end, struct err *err)
 {
@@ -76,6 +80,7 @@ int rewind_again_clear(struct action *action, struct err *err)
 
     (void)err;
     rewound_forget(action->config);
+    preserve_wal_remove(action->config);
     rewind_again_path(action, "", path);
     return file_exists(path) ? action_run(action, argv, NULL, rewind_again_cleared) : 0;
 }
@@ -111,6 +116,18 @@ static int rewind_again_saved(struct action *action, const struct child_end *end
     return 0;
 }
 
+/* A segment that is copied in part must not replace a whole one later. */
+static int rewind_again_saved_wal(struct action *action, const struct child_end *end, struct err *err)
+{
+    struct rewind *rewind = action->state;
+    char path[AGAIN_PATH_SIZE];
+
+    (void)err;
+    rewind_again_path(action, "/wal", path);
+    rewind->saves = !end->problem[0] || file_tree_remove(path, NULL) == 0;
+    return 0;
+}
+
 int rewind_again_save_wal(struct action *action, struct err *err)
 {
     static const char *const copy[] = { "cp", "--reflink=auto", NULL };
@@ -130,9 +147,8 @@ int rewind_again_save_wal(struct action *action, struct err *err)
         return 0;
     (void)snprintf(wal, sizeof wal, "%s/pg_wal", action->config->data_directory);
     rewind_again_add_wal(rewind, &files, wal, segment_bytes);
-    rewind->saves = rewind_has_room(to, files.count * segment_bytes);
-    if (rewind->saves && files.count > 0)
-        return file_list_run(action, &files, copy, to, rewind_again_saved);
+    if (files.count > 0 && rewind_has_room(to, files.count * segment_bytes))
+        return file_list_run(action, &files, copy, to, rewind_again_saved_wal);
     file_list_release(&files);
     return 0;
 }

@@ -11,7 +11,6 @@
 
 #include "pg/actions/rewind.h"
 
-#define SPARE_BYTES (256 * UINT64_C(1048576)) /* left free beside the saved WAL */
 #define PLACES_MAX 64
 
 /* 0: it is not known. */
@@ -24,7 +23,7 @@ static uint64_t rewind_room_free_bytes(const char *directory)
 
 bool rewind_has_room(const char *directory, uint64_t bytes)
 {
-    return rewind_room_free_bytes(directory) >= bytes + SPARE_BYTES;
+    return rewind_room_free_bytes(directory) >= bytes + REWIND_SPARE_BYTES;
 }
 
 /* File systems, each counted once. */

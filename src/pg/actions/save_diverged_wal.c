@@ -11,8 +11,6 @@
 #include "pg/actions/file_list.h"
 #include "pg/actions/rewind.h"
 
-#define SPARE_BYTES (64 * UINT64_C(1048576)) /* left free beside the saved WAL */
-
 #define SAVED_PATH_SIZE (FILE_PATH_SIZE + 32)
 
 static void save_diverged_wal_path(const struct action *action, char *path)
@@ -46,7 +44,17 @@ static bool save_diverged_wal_wants(const char *name, const char *first, struct 
     return wal_name_parse(name, &timeline, &high, &low) && timeline.no >= oldest.no && strcmp(name + 8, first + 8) >= 0;
 }
 
-static int save_diverged_wal_list(struct action *action, struct file_list *files, uint64_t *ret_bytes, struct err *err)
+static bool save_diverged_wal_has(const char *saved, const char *name)
+{
+    char path[SAVED_PATH_SIZE + NAME_MAX + 1];
+
+    (void)snprintf(path, sizeof path, "%s/%s", saved, name);
+    return file_exists(path);
+}
+
+/* *ret_bytes: the room that they need, beside what an earlier attempt has saved. */
+static int save_diverged_wal_list(struct action *action, const char *saved, struct file_list *files,
+                                  uint64_t *ret_bytes, struct err *err)
 {
     const struct rewind *rewind = action->state;
     char wal[FILE_PATH_SIZE];
@@ -67,7 +75,8 @@ static int save_diverged_wal_list(struct action *action, struct file_list *files
             !wal_is_written(action->config->data_directory, entry->d_name, segment_bytes))
             continue;
         file_list_add(files, wal, entry->d_name);
-        if (strlen(entry->d_name) == WAL_NAME_SIZE - 1) /* history files are small */
+        bool is_segment = strlen(entry->d_name) == WAL_NAME_SIZE - 1; /* history files are small */
+        if (is_segment && !save_diverged_wal_has(saved, entry->d_name))
             *ret_bytes += segment_bytes;
     }
     (void)closedir(directory);
@@ -80,10 +89,10 @@ static int save_diverged_wal_check_room(const char *directory, uint64_t bytes, s
 
     if (statvfs(directory, &room) < 0)
         return err_set_errno(err, errno, "could not look at directory '%s'", directory);
-    if ((uint64_t)room.f_bavail * room.f_frsize >= bytes + SPARE_BYTES)
+    if ((uint64_t)room.f_bavail * room.f_frsize >= bytes + REWIND_SPARE_BYTES)
         return 0;
     return err_set(err, ERR_NO_SPACE, "%" PRIu64 " MB are needed in '%s' to save the diverged WAL",
-                   (bytes + SPARE_BYTES) >> 20, directory);
+                   (bytes + REWIND_SPARE_BYTES) >> 20, directory);
 }
 
 static int save_diverged_wal_copied(struct action *action, const struct child_end *end, struct err *err)
@@ -105,7 +114,7 @@ int save_diverged_wal(struct action *action, struct err *err)
     save_diverged_wal_path(action, directory);
     int failed = save_diverged_wal_make_directory(action, directory, err);
     if (!failed)
-        failed = save_diverged_wal_list(action, &files, &bytes, err);
+        failed = save_diverged_wal_list(action, directory, &files, &bytes, err);
     if (!failed)
         failed = save_diverged_wal_check_room(directory, bytes, err);
     if (!failed && files.count > 0)

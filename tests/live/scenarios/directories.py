@@ -7,12 +7,13 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 from cluster import Cluster
-from scenarios.rewinds import lose_with_wal_of_its_own
+from scenarios.rewinds import Rewinds, lose_with_wal_of_its_own, streams
 from scenarios.settings import named
 from shell import Failure, now_us, run, wait_for
 from trial import LEASE_S, SETTLE_S, Trial, scenario
 
 STATE_MB = 24
+REWIND_MB = 160     # of a state directory: room for some segments of WAL
 DATA_MB = 300
 WAL_MB = 256
 SEGMENTS = 12
@@ -233,6 +234,31 @@ def rewind_without_room(stage, note):
         os.unlink(os.path.join(source.data, "large"))
         run(["mount", "-o", f"remount,size={2 * DATA_MB}m", node.data])  # for the WAL of one more failover
         trial.finish()
+
+
+@scenario(durability=(), root=True)
+def rewind_interrupted_little_room(stage, note):
+    """rewinds are interrupted beside a small state directory, which holds their WAL or not: they are repeated"""
+    cluster = stage.new_cluster(data=2, witnesses=1)
+    programs = Rewinds(cluster)
+    for node in cluster.data_nodes:
+        node.settings.update(pg_bindir=programs.directory)
+    with trial_on(cluster, note, SmallDisks(cluster.data_nodes, cluster.place.owner, size_mb=REWIND_MB)) as trial:
+        for interrupt, segments in ((programs.cut_short, 1), (programs.fail_at_end, REWIND_MB // 32)):
+            node, killed = trial.primary, programs.count_killed()
+            node.sql("DROP TABLE IF EXISTS own", database="app")
+            node.sql("CHECKPOINT", timeout_s=60)
+            for _ in range(segments):
+                node.sql("SELECT pg_logical_emit_message(true, 'live', 'x'), pg_switch_wal()")
+            node.sql("SELECT pg_logical_emit_message(true, 'live', 'x')")
+            interrupt()
+            source = lose_with_wal_of_its_own(trial)
+            node.boot()
+            wait_for("a rewind to be interrupted", lambda count=killed: programs.count_killed() > count, SETTLE_S)
+            programs.hurry()
+            wait_for(f"{node.name} to stream", lambda ends=(source, node): streams(*ends), SETTLE_S)
+            trial.primary = cluster.wait_settled()
+        trial.finish(next_failure=False)
 
 
 class WalCluster(Cluster):

@@ -38,6 +38,11 @@ class Rewinds(Programs):
                    'kill -0 $pid || break; done\n'
                    f'kill -9 $pid; wait $pid; code=$?; [ $code = 137 ] && echo >>{self.marks}/killed; exit $code')
 
+    def fail_at_end(self):
+        """One that changes data does so, and then ends as if it had been killed."""
+        self.write(f'case "$*" in *--dry-run*) exec {self.real} "$@";; esac\n'
+                   f'{self.real} "$@"; echo >>{self.marks}/killed; exit 137')
+
     def count_killed(self):
         path = os.path.join(self.marks, "killed")
         return os.path.getsize(path) if os.path.exists(path) else 0
