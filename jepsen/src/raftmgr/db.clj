@@ -61,18 +61,31 @@
           invitation
           (remove #(= :install (manual/step %)) (commands test member))))
 
+(defn- clone! [source]
+  (c/exec :systemctl :stop :raftmgrd)
+  (try (c/exec :rmctl :standby :clone :--force :-h source)
+       (finally (c/exec :systemctl :start :raftmgrd))))
+
 (defn readmit!
-  "Lets a removed node join again. One that lacks the secret needs a new invitation. A removal that has reported an error may
-  have happened all the same, so this is also called for nodes that are still members."
+  "Lets a removed node join again. One that lacks the secret needs a new invitation, and one that was removed in the middle of a
+  rewind needs a clone. A removal that has reported an error may have happened all the same, so this is also called for nodes
+  that are still members."
   [test host]
   (let [leading  (or (primary test (:nodes test)) (throw (ex-info "no node accepts writes" {})))
         kind     (if (some #{host} (plan/data-hosts (:members test))) "standby" "witness")
         register #(hosts/on test host (hosts/shell! (str "timeout 30 rmctl " kind " register --force" %1) %2))
-        invite   (first (filter #(= :invite (manual/step %)) (commands test (first (:members test)))))]
+        invite   (first (filter #(= :invite (manual/step %)) (commands test (first (:members test)))))
+        admit    #(try (register "" "")
+                       (catch Exception _
+                         (register " --join" (str (hosts/on test leading (hosts/shell! invite "")) "\n"))))]
     (when (not= host leading)
-      (try (register "" "")
-           (catch Exception _
-             (register " --join" (str (hosts/on test leading (hosts/shell! invite "")) "\n")))))))
+      (try (admit)
+           (catch Exception e
+             (when-not (manual/asks-for-clone? (:err (ex-data e)))
+               (throw e))
+             (info host "has no complete data directory, and is cloned")
+             (hosts/on test host (clone! leading))
+             (admit))))))
 
 (defn- psql! [database & statements]
   (hosts/shell! (str "runuser -u postgres -- psql -XqAt -v ON_ERROR_STOP=1 -d " database) (str/join ";\n" statements)))

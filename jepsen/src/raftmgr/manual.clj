@@ -25,3 +25,8 @@
     (when-not (every? (set (map step found)) needed)
       (throw (ex-info (str "the README lacks a command for the " (name role)) {:needed needed, :found found})))
     found))
+
+(defn asks-for-clone?
+  "Whether rmctl has refused a node because its data directory is not complete."
+  [message]
+  (str/includes? (str message) "no complete PostgreSQL data directory"))

@@ -21,6 +21,11 @@
 (deftest a-readme-without-the-commands-is-refused
   (is (thrown? Exception (manual/commands "    db1# apt-get install x\n    db1# rmctl init\n" :founder "n1"))))
 
+(deftest the-daemon-asks-for-a-clone-in-the-expected-words
+  (is (manual/asks-for-clone? (slurp "../src/daemon/membership/join.c")))
+  (is (not (manual/asks-for-clone? "ERROR: this node is not admitted: the system identifier is not known yet")))
+  (is (not (manual/asks-for-clone? nil))))
+
 (deftest each-fault-comes-before-any-comes-again
   (doseq [size [1 2]
           :let [rounds (take 200 (plan/rounds (keys plan/faults) size))]]
