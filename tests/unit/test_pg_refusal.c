@@ -42,7 +42,16 @@ static void a_long_message_is_cut(void)
     CU_ASSERT_STRING_EQUAL(text, "FATAL:  too...");
 }
 
+static void a_full_server_has_room_for_a_walsender(void)
+{
+    CU_ASSERT(refusal_is_of_full_server("FATAL:  53300: reserved\nLOCATION:  InitPostgres, postinit.c:1\n"));
+    CU_ASSERT(refusal_is_of_full_server("FATAL:  53300: too many clients\nLOCATION:  InitProcess, proc.c:1\n"));
+    CU_ASSERT_FALSE(refusal_is_of_full_server("FATAL:  53300: for role\nLOCATION:  InitializeSessionUserId, a.c:1\n"));
+    CU_ASSERT_FALSE(refusal_is_of_full_server("FATAL:  3D000: no database\nLOCATION:  InitPostgres, postinit.c:1\n"));
+}
+
 static const struct unit_test tests[] = {
+    { "a full server has room for a walsender", a_full_server_has_room_for_a_walsender },
     { "refusals become ordinary messages", refusals_become_ordinary_messages },
     { "a long message is cut", a_long_message_is_cut },
 };

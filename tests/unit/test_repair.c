@@ -101,6 +101,8 @@ static void a_rewind_that_fails_has_been_tried(void)
     fails_to_start(REPAIR_TRIES);
     for (int i = 0; i < REPAIR_REWINDS; i++) {
         CU_ASSERT_EQUAL(decide_action(), ACT_REWIND);
+        end_with(-(int)ERR_DB_CONN, false); /* the source had no free connection: this is no try */
+        CU_ASSERT_EQUAL(decide_action(), ACT_REWIND);
         end_with(-(int)ERR_REJOIN, false);
     }
     CU_ASSERT_EQUAL(decide_action(), ACT_CLONE);

@@ -19,6 +19,7 @@ static void note_rework(struct repair *repair, enum act_kind kind, struct token 
     *repair = (struct repair){ .ended = repair->ended, .under = under, .tried = kind };
 }
 
+/* A source that takes no connection says nothing about this server, so that rewind is no try. */
 static void note_rewind(struct repair *repair, const struct pg_result *result, struct token under)
 {
     /* A rewind for diverged WAL does not count as a repair: another rewind may still help. */
@@ -28,7 +29,7 @@ static void note_rewind(struct repair *repair, const struct pg_result *result, s
         repair->ended = 0;
         if (mending)
             note_rework(repair, ACT_REWIND, under);
-    } else if (mending && ++repair->rewind_failed >= REPAIR_REWINDS) {
+    } else if (mending && result->code != -(int)ERR_DB_CONN && ++repair->rewind_failed >= REPAIR_REWINDS) {
         note_rework(repair, ACT_REWIND, under);
     }
 }

@@ -13,6 +13,7 @@
 #include "pg/actions/rewind.h"
 #include "pg/clone/clone_files.h"
 #include "pg/connections/programs.h"
+#include "pg/connections/refusal.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/preserve_files.h"
 #include "pg/files/settings_file.h"
@@ -24,7 +25,8 @@ struct clone {
     struct clone_command command;
     struct clone_places places;
     struct clone_files files;
-    struct buf source; /* conninfo of the source, for ordinary connections */
+    struct buf source;  /* conninfo of the source, for ordinary connections */
+    struct err refusal; /* why the source has refused such a connection; `source` is for a walsender then */
     char password[CONNINFO_ENV_SIZE];
     char remains[CLONE_REMAINS_MAX][PATH_SIZE]; /* an unfinished copy is moved here before it is removed */
     struct token saved_confs;
@@ -55,22 +57,6 @@ static int clone_prepare(struct action *action, struct err *err)
     return failed ? failed : clone_command_make(&clone->command, options, err);
 }
 
-static int clone_have_sizes(struct action *action, const struct child_end *end, struct err *err)
-{
-    struct clone *clone = action->state;
-    char row[PATH_SIZE + 32];
-    int failed = 0;
-
-    if (end->problem[0])
-        return err_set(err, ERR_DB_CONN, "the source does not answer: %s", end->problem);
-    for (const char *at = end->output; *at && !failed; at += strcspn(at, "\n"), at += *at == '\n') {
-        (void)snprintf(row, sizeof row, "%.*s", (int)strcspn(at, "\n"), at);
-        failed = clone_places_add(&clone->places, row, action->config->clone.tablespace_mapping, err);
-    }
-    clone_places_recall(&clone->places, action->config);
-    return failed ? failed : clone_places_check(&clone->places, action->config, err);
-}
-
 static int clone_ask_source(struct action *action, const char *sql,
                             int (*then)(struct action *action, const struct child_end *end, struct err *err))
 {
@@ -88,6 +74,41 @@ static int clone_ask_source(struct action *action, const char *sql,
                                  NULL };
 
     return action_run(action, argv, clone->password[0] ? clone->password : NULL, then);
+}
+
+/* Clients may hold all ordinary connections. A walsender has a place of its own, and runs SQL too. */
+static int clone_use_walsender(struct clone *clone, struct err *err)
+{
+    AUTO(buf) ordinary = clone->source;
+
+    buf_init(&clone->source, SETTINGS_CONNINFO_MAX);
+    int failed = conninfo_change((const char *)ordinary.bytes, &(struct conninfo_pair){ "replication", "database" }, 1,
+                                 &clone->source, err);
+    buf_put_u8(&clone->source, 0);
+    return failed;
+}
+
+static int clone_have_sizes(struct action *action, const struct child_end *end, struct err *err)
+{
+    struct clone *clone = action->state;
+    char row[PATH_SIZE + 32];
+    int failed = 0;
+
+    if (end->problem[0] && clone->refusal.code)
+        return err_set(err, clone->refusal.code, "%s", clone->refusal.text);
+    if (end->problem[0]) {
+        (void)err_set(&clone->refusal, ERR_DB_CONN, "the source does not answer: %s", end->problem);
+        if (!refusal_is_of_server(end->errors))
+            return err_set(err, clone->refusal.code, "%s", clone->refusal.text);
+        failed = clone_use_walsender(clone, err);
+        return failed ? failed : clone_ask_source(action, CLONE_SIZES_SQL, clone_have_sizes);
+    }
+    for (const char *at = end->output; *at && !failed; at += strcspn(at, "\n"), at += *at == '\n') {
+        (void)snprintf(row, sizeof row, "%.*s", (int)strcspn(at, "\n"), at);
+        failed = clone_places_add(&clone->places, row, action->config->clone.tablespace_mapping, err);
+    }
+    clone_places_recall(&clone->places, action->config);
+    return failed ? failed : clone_places_check(&clone->places, action->config, err);
 }
 
 /* A clone that cannot begin leaves the old data where it is. */

@@ -241,6 +241,11 @@ static int rewind_describe_failure(const struct child_end *end, struct err *err)
                 strstr(end->errors, "could not read WAL record") ||
                 strstr(end->errors, "could not find common ancestor");
 
+    /* pg_rewind needs the extended protocol, so it cannot take a walsender's place. */
+    if (strstr(end->errors, "remaining connection slots are reserved") || strstr(end->errors, "too many clients"))
+        return err_set(err, ERR_DB_CONN,
+                       "the primary has no free connection for pg_rewind, which is tried again. End sessions there, or "
+                       "set rejoin = clone on this node. From PostgreSQL 16 on, reserved_connections prevents this");
     return err_set(err, ERR_REJOIN, "%s%s", end->problem,
                    gone ? " (the WAL that it needs was removed: clone this node)" : "");
 }

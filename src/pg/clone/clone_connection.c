@@ -1,6 +1,8 @@
 /* clone_connection.c - see clone_connection.h. */
 #include "pg/clone/clone_connection.h"
 
+#include "pg/connections/refusal.h"
+
 PGconn *clone_connect(const struct clone_options *options, enum clone_login login, struct err *err)
 {
     const char *user = login == CLONE_LOGIN_REPLICATION ? options->replication_user
@@ -28,7 +30,17 @@ PGconn *clone_connect(const struct clone_options *options, enum clone_login logi
         keys[used] = "options";
         values[used++] = "-c search_path= " CONNINFO_READ_COMMITTED;
     }
-    return client_connect(keys, values, primary ? "the primary" : "the source", err);
+    struct err refusal = { 0 };
+    PGconn *connection = client_connect(keys, values, primary ? "the primary" : "the source", &refusal);
+    /* Clients may hold all ordinary connections. A walsender has a place of its own, and runs SQL too. */
+    if (!connection && login != CLONE_LOGIN_REPLICATION && refusal_is_of_server(refusal.text)) {
+        keys[used] = "replication";
+        values[used] = "database";
+        connection = client_connect(keys, values, "", NULL);
+    }
+    if (!connection)
+        (void)err_set(err, refusal.code, "%s", refusal.text);
+    return connection;
 }
 
 PGresult *clone_query(PGconn *connection, const char *sql, int count, const char *const *values, struct err *err)

@@ -65,10 +65,10 @@ static int clone_files_fetch(PGconn *connection, const char *path, struct buf *r
     const char *values[] = { path };
     char sql[128];
 
-    (void)snprintf(sql, sizeof sql, "SELECT pg_read_binary_file($1, 0, %u, true)", SETTINGS_BYTES_MAX);
+    (void)snprintf(sql, sizeof sql, "SELECT encode(pg_read_binary_file($1, 0, %u, true), 'hex')", SETTINGS_BYTES_MAX);
     if (clone_files_need_function(connection))
-        (void)text_copy(sql, sizeof sql, "SELECT (SELECT content FROM raftmgr.read_configuration($1))");
-    AUTO_ROWS rows = PQexecParams(connection, sql, 1, NULL, values, NULL, NULL, 1);
+        (void)text_copy(sql, sizeof sql, "SELECT (SELECT encode(content, 'hex') FROM raftmgr.read_configuration($1))");
+    AUTO_ROWS rows = client_execute(connection, sql, 1, values);
     const char *state = PQresultErrorField(rows, PG_DIAG_SQLSTATE);
     *ret_missing = state && strcmp(state, IS_A_DIRECTORY) == 0; /* include_dir passes over a directory */
     if (*ret_missing)
@@ -76,8 +76,10 @@ static int clone_files_fetch(PGconn *connection, const char *path, struct buf *r
     if (PQresultStatus(rows) != PGRES_TUPLES_OK)
         return err_set(err, ERR_DB_QUERY, "the source does not let this user read '%s'", path);
     *ret_missing = PQgetisnull(rows, 0, 0) == 1;
-    size_t length = (size_t)PQgetlength(rows, 0, 0);
-    buf_put(ret, PQgetvalue(rows, 0, 0), length);
+    size_t length = (size_t)PQgetlength(rows, 0, 0) / 2;
+    const char *digits = PQgetvalue(rows, 0, 0);
+    for (size_t i = 0; i < length; i++)
+        buf_put_u8(ret, (uint8_t)strtoul((const char[]){ digits[2 * i], digits[2 * i + 1], '\0' }, NULL, 16));
     return ret->failed || length + 1 >= SETTINGS_BYTES_MAX
                ? err_set(err, ERR_TOO_BIG, "file '%s' of the source is too large: the limit is 4 MiB", path)
                : 0;

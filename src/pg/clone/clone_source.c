@@ -21,7 +21,8 @@ static int clone_source_read_server(PGconn *connection, const struct clone_optio
     static const char sql[] =
         "SELECT pg_is_in_recovery(), (SELECT sum(pg_database_size(oid)) FROM pg_database WHERE datallowconn)"
         ", current_setting('wal_level'), current_setting('data_checksums'), current_setting('wal_log_hints')"
-        ", current_setting('max_wal_senders'), (SELECT count(*) FROM pg_stat_replication)"
+        ", current_setting('max_wal_senders'), (SELECT count(*) FROM pg_stat_replication"
+        " WHERE pid <> pg_backend_pid())"
         ", current_setting('max_replication_slots'), (SELECT count(*) FROM pg_replication_slots)"
         ", current_database(), current_user, to_regclass('repmgr.nodes') IS NOT NULL"
         ", EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = $1::name)"

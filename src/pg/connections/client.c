@@ -1,7 +1,10 @@
 /* client.c - see client.h. */
 #include "pg/connections/client.h"
 
+#include "base/buf.h"
 #include "base/text.h"
+
+#define STATEMENT_BYTES_MAX 65536
 
 void client_release_connection(PGconn **connection)
 {
@@ -40,10 +43,53 @@ PGconn *client_connect(const char *const *keys, const char *const *values, const
     return NULL;
 }
 
+static bool client_is_walsender(PGconn *connection)
+{
+    PQconninfoOption *options = PQconninfo(connection);
+    bool found = false;
+
+    for (const PQconninfoOption *option = options; option && option->keyword; option++)
+        found = found || (strcmp(option->keyword, "replication") == 0 && option->val && option->val[0]);
+    PQconninfoFree(options);
+    return found;
+}
+
+static void client_put(struct buf *text, const char *part)
+{
+    buf_put(text, part, strlen(part));
+}
+
+/* A walsender knows no parameters in the protocol, so they go to a prepared statement as literals. */
+static PGresult *client_execute_as_text(PGconn *connection, const char *sql, int count, const char *const *values)
+{
+    AUTO(buf) text = { .max = STATEMENT_BYTES_MAX };
+
+    client_put(&text, "DEALLOCATE ALL; PREPARE raftmgr AS ");
+    client_put(&text, sql);
+    client_put(&text, "; EXECUTE raftmgr(");
+    for (int i = 0; i < count; i++) {
+        char *literal = values[i] ? PQescapeLiteral(connection, values[i], strlen(values[i])) : NULL;
+        if (values[i] && !literal)
+            return NULL;
+        client_put(&text, literal ? literal : "NULL");
+        client_put(&text, i + 1 < count ? ", " : ")");
+        PQfreemem(literal);
+    }
+    buf_put_u8(&text, 0);
+    return text.failed ? NULL : PQexec(connection, (const char *)text.bytes);
+}
+
+PGresult *client_execute(PGconn *connection, const char *sql, int count, const char *const *values)
+{
+    if (!client_is_walsender(connection))
+        return PQexecParams(connection, sql, count, NULL, values, NULL, NULL, 0);
+    return count == 0 ? PQexec(connection, sql) : client_execute_as_text(connection, sql, count, values);
+}
+
 PGresult *client_query(PGconn *connection, const char *sql, int count, const char *const *values, const char *what,
                        struct err *err)
 {
-    PGresult *rows = PQexecParams(connection, sql, count, NULL, values, NULL, NULL, 0);
+    PGresult *rows = client_execute(connection, sql, count, values);
     ExecStatusType status = PQresultStatus(rows);
 
     if (status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK)

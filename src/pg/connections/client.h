@@ -19,7 +19,10 @@ int client_set_error(struct err *err, enum err_code code, const char *what, cons
 /* Connects by these parameters. The value of "dbname" may be a conninfo. NULL: "could not connect to SERVER". */
 PGconn *client_connect(const char *const *keys, const char *const *values, const char *server, struct err *err);
 
-/* Runs one statement. NULL: the server has refused it, and the error begins with what. */
+/* Runs one statement, also on a walsender of a database. The result may be an error, or NULL. */
+PGresult *client_execute(PGconn *connection, const char *sql, int count, const char *const *values);
+
+/* The same. NULL: the server has refused it, and the error begins with what. */
 PGresult *client_query(PGconn *connection, const char *sql, int count, const char *const *values, const char *what,
                        struct err *err);
 

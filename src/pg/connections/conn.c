@@ -168,7 +168,7 @@ static void conn_polled(uv_poll_t *handle, int status, int events)
 
 static bool conn_may_use_walsender(const struct conn *conn)
 {
-    return !conn->target.walsender && !conn->target.lasting && refusal_is_of_reserve(PQerrorMessage(conn->pq));
+    return !conn->target.walsender && !conn->target.lasting && refusal_is_of_full_server(PQerrorMessage(conn->pq));
 }
 
 /* The deadline stays. */

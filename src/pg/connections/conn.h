@@ -7,7 +7,7 @@
  * from conn_open to conn_drop; its memory is freed when its handles are closed. Callbacks never come from within the
  * call that asked for them, and never after conn_drop.
  *
- * A role that is no superuser is refused when clients have taken all connections but the reserved ones. Then the
+ * A role that is no superuser is refused when clients have taken all connections that are not reserved. Then the
  * connection is made as a walsender: these have places of their own.
  */
 #ifndef RAFTMGR_PG_CONNECTIONS_CONN_H

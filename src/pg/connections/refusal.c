@@ -45,12 +45,17 @@ static bool refusal_is_no_database(const char *code, const char *end)
     return strncmp(code, "3D000", CODE_LENGTH) == 0 && strncmp(end, "\n" LOCATION, strlen("\n" LOCATION)) == 0;
 }
 
-/* The same code from other places means that no connection is left at all, or a limit of the role or the database. */
-bool refusal_is_of_reserve(const char *verbose)
+/* The same code from other places means a limit of the role or the database. */
+bool refusal_is_of_full_server(const char *verbose)
 {
     const char *code = strstr(verbose, AFTER_SEVERITY "53300: ");
 
-    return code && strstr(code, LOCATION "InitPostgres,");
+    return code && (strstr(code, LOCATION "InitPostgres,") || strstr(code, LOCATION "InitProcess,"));
+}
+
+bool refusal_is_of_server(const char *message)
+{
+    return strstr(message, AFTER_SEVERITY) != NULL;
 }
 
 void refusal_text(const char *verbose, const char *user, const char *database, char *text, size_t size)

@@ -9,7 +9,9 @@
  * which login_explain() knows a remedy gets PostgreSQL's English words. user, database: those of the connection. */
 void refusal_text(const char *verbose, const char *user, const char *database, char *text, size_t size);
 
-/* By the same message: the connections that are left are reserved for superusers. */
-bool refusal_is_of_reserve(const char *verbose);
+/* By the same message: no ordinary connection is left, or only reserved ones. A walsender has a place of its own. */
+bool refusal_is_of_full_server(const char *verbose);
+/* By a message of any verbosity: the server was reached, and has refused the login. */
+bool refusal_is_of_server(const char *message);
 
 #endif

@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 
 from cluster import Cluster, server_major
 from scenarios import migration
@@ -180,6 +181,58 @@ def only_reserve_left(trial):
         for session in sessions:
             session.close()
     trial.no_failover()
+
+
+def fill_server(node):
+    """Clients take all connections, also those that the daemon had."""
+    node.stop_daemon()
+    sessions = take_connections(node, "writer")
+    node.start_daemon()
+    node.cluster.wait_control(node)
+    return sessions + take_connections(node, "writer")
+
+
+@scenario(durability=(), bare="it takes all connections")
+def source_is_full(stage, note):
+    """clients hold all connections of a standby: it takes over, and can be cloned; a rewind waits, and says for what"""
+    cluster = FreshHosts(stage.new_place(), stage.build, debug=stage.debug, **WIDE)
+    first, second = cluster.data_nodes
+    first.settings["rejoin"] = "rewind"
+    cluster.found()
+    trial = Trial(cluster, "quorum", note)
+    try:
+        sessions = fill_server(second)
+        cluster.wait_settled()
+        trial.diverge()
+        wait_for("the promotion", lambda: cluster.primary() is second and not second.in_recovery(), SURVEY_S, 0.2)
+        trial.all_silent(first)
+        first.start_daemon()
+        named(cluster, first, "pg_rewind", "no free connection", deadline_s=SURVEY_S)
+        for session in sessions:
+            session.run("SELECT")
+        for session in sessions[:10]:
+            session.close()
+        trial.failover()
+        trial.finish(next_failure=False)
+    finally:
+        trial.stop()
+    if not went_well(first, "rewind"):
+        raise Failure("the old primary came back without a rewind")
+
+    sessions += fill_server(second)
+    first.stop_daemon()
+    first.pg_ctl("stop", "-m", "immediate", check=False)
+    shutil.rmtree(first.data)
+    first.configure(join=[second], rejoin="clone")
+    first.start_daemon()
+    wait_for("the daemon's clone", lambda: went_well(first, "clone"), SURVEY_S, 0.2)
+    third = cluster.stranger(3 + len(cluster.nodes), "third")
+    third.configure(join=[second], config_directory=third.host.mkdir("etc"))
+    cluster.clone(third, second, "--fast-checkpoint")
+    if not os.path.exists(third.host.path("etc", "pg_hba.conf")):
+        raise Failure("the clone lacks the configuration of its source")
+    if take_connections(second, "writer"):
+        raise Failure("the source had free connections")
 
 
 @scenario(bare="it adds a replication client of its own")
