@@ -44,10 +44,10 @@ static void a_long_message_is_cut(void)
 
 static void a_full_server_has_room_for_a_walsender(void)
 {
-    CU_ASSERT(refusal_is_of_full_server("FATAL:  53300: reserved\nLOCATION:  InitPostgres, postinit.c:1\n"));
-    CU_ASSERT(refusal_is_of_full_server("FATAL:  53300: too many clients\nLOCATION:  InitProcess, proc.c:1\n"));
-    CU_ASSERT_FALSE(refusal_is_of_full_server("FATAL:  53300: for role\nLOCATION:  InitializeSessionUserId, a.c:1\n"));
-    CU_ASSERT_FALSE(refusal_is_of_full_server("FATAL:  3D000: no database\nLOCATION:  InitPostgres, postinit.c:1\n"));
+    CU_ASSERT(refusal_is_of_full_server("FATAL:  53300: reserved\nLOCATION:  InitPostgres, ...\n"));
+    CU_ASSERT(refusal_is_of_full_server("FATAL:  53300: too many clients\nLOCATION:  InitProcess, ...\n"));
+    CU_ASSERT_FALSE(refusal_is_of_full_server("FATAL:  53300: for role\nLOCATION:  InitializeSessionUserId, ...\n"));
+    CU_ASSERT_FALSE(refusal_is_of_full_server("FATAL:  3D000: no database\nLOCATION:  InitPostgres, ...\n"));
 }
 
 static const struct unit_test tests[] = {
