@@ -256,7 +256,7 @@ static void override_decide_data(struct world *world, struct host *leader)
     bool all = !member || leader->manager.leader_plan.why == WHY_NO_CANDIDATE || world_permille(world, 350);
     (void)words_say(leader, all ? COMMAND_ACCEPT_LOSS : COMMAND_WRITE_OFF, member);
     /* The most advanced member was just shown to the operator. A failure at this moment is the worst case. */
-    if (profile_has(world, FAMILY_KEEPER_LOST, world_permille(world, 200)))
+    if (!world->healed && profile_has(world, FAMILY_KEEPER_LOST, world_permille(world, 200)))
         override_switch_off(world_host(world, best), override_draw_end(world, SEC, 10 * SEC));
 }
 

@@ -387,6 +387,31 @@ static void the_most_advanced_may_be_written_off(void)
     CU_ASSERT_EQUAL(end.at, HELD.at);
 }
 
+/*
+ * Write-offs have emptied the requirement, and only the old primary still counts. If it is away, or has less than was
+ * to be kept, the operator must be able to accept that loss: so it is not covered.
+ */
+static void written_off_members_cover_nothing(void)
+{
+    static struct bench bench;
+
+    fenced_bench(&bench, 1);
+    bench.cluster.requirements[0].count = 0;
+    bench.cluster.operation.overrides.written_off = true;
+    bench.cluster.operation.overrides.timeline.no = AGREED_TIMELINE;
+    bench.cluster.operation.overrides.lsn = HELD;
+    add_report(&bench, B, HELD);
+    bench.cluster.members[index_of(&bench, B)].written_off = true;
+    make_ranking(&bench);
+    CU_ASSERT(bench.ranking.winner == 0 && !bench.ranking.covered && !bench.ranking.less);
+    add_report(&bench, A, MISSED);
+    make_ranking(&bench);
+    CU_ASSERT(bench.ranking.winner == 0 && !bench.ranking.covered && bench.ranking.less);
+    bench.cluster.operation.overrides.lsn = MISSED;
+    make_ranking(&bench);
+    CU_ASSERT(bench.ranking.winner == A && bench.ranking.covered);
+}
+
 /* G6: the old primary comes back, and no standby may lead. Its priority does not matter. */
 static void the_old_primary_leads_if_no_standby_may(void)
 {
@@ -493,6 +518,7 @@ static const struct unit_test tests[] = {
     { "the most advanced standby is not passed over", the_most_advanced_standby_is_not_passed_over },
     { "less WAL than the override keeps covers nothing", less_than_the_override_keeps_covers_nothing },
     { "the most advanced member may be a written-off one", the_most_advanced_may_be_written_off },
+    { "written-off members cover nothing", written_off_members_cover_nothing },
     { "the old primary leads if no standby may lead", the_old_primary_leads_if_no_standby_may },
     { "the old primary does not rank without need", the_old_primary_does_not_rank_without_need },
     { "async elects within its limit, or the old primary", async_elects_within_the_limit },

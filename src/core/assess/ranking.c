@@ -235,6 +235,15 @@ static void ranking_apply_overrides(const struct cluster *cluster, struct rankin
     ranking->furthest = 0;
 }
 
+/* A member that was written off has reported its end of WAL. */
+static bool ranking_has_written_off(const struct cluster *cluster, const struct ranking *ranking)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (ranking->verdicts[i] == VERDICT_WRITTEN_OFF)
+            return true;
+    return false;
+}
+
 void ranking_make(const struct cluster *cluster, const struct assessment *assessment, struct token fence_token,
                   int32_t preferred, uint32_t avoid, struct lsn async_lsn, struct ranking *ret_ranking)
 {
@@ -270,6 +279,11 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
             ranking_choose_winner(cluster, assessment, &order, has_reported ? (struct lsn){ 0 } : async_lsn, &standbys);
             ranking_apply_overrides(cluster, &standbys);
             ranking = standbys.winner != 0 ? standbys : ranking;
+            /* Write-offs may empty a requirement, which is then met without a report. Only an override helps. */
+            if (standbys.less || (standbys.furthest == 0 && ranking_has_written_off(cluster, &standbys))) {
+                ranking.covered = false;
+                ranking.less = standbys.less;
+            }
         }
     }
     *ret_ranking = ranking;
