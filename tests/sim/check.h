@@ -33,7 +33,8 @@
     "G1", "G2", "G3", "READ", "G4", "G5", "G7", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "STALE", "STATE", "FORMAT", \
         "RAFT", "CIRCLE"
 
-#define THAW_LATE_US 100000 /* after a thaw, PostgreSQL may run for so long before the guard does */
+#define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
+#define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */
 #define CHECK_HOSTS 8
 #define TOKENS_MAX 1024
 #define INDEXES_MAX 16384

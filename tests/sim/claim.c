@@ -13,7 +13,6 @@
 #define ROUND_TRIPS 10         /* of a failover and the changes of votes after it */
 #define RECOVERS_US (25 * SEC) /* longer than a failover with the slowest settings that a seed draws */
 #define UNDERWAY_US SEC        /* an acknowledgement may still have been under way when the host was lost */
-#define UNDERWAY_BYTES 20000   /* the WAL that a healthy standby has yet to receive */
 
 static void claim_play(struct world *world, int64_t for_us)
 {

@@ -121,7 +121,9 @@ static void fault_submit_command(struct host *host, struct command *command)
 {
     struct err err = { 0 };
 
-    if (!host->daemon_up || host_frozen(host) || host->world->now_us < host->paused_until_us)
+    /* A request waits until the daemon knows its cluster: request_knows_cluster(). */
+    if (!host->daemon_up || host_frozen(host) || host->world->now_us < host->paused_until_us ||
+        host->manager.cluster.cluster_id == 0)
         return;
     (void)manager_submit(&host->manager, command, clock_of(host), &err);
     host_turn(host);

@@ -27,6 +27,9 @@ void planned_draw(struct world *world)
     if (planned->quiet) {
         world->profile.every_us = 0;
         world->profile.speaks = false;
+        /* With less, the commits under way decide whether one more failure is survivable, and so whether it waits. */
+        if (world->profile.policy.maximum_lag_on_failover_bytes < UNDERWAY_BYTES)
+            world->profile.policy.maximum_lag_on_failover_bytes = UNDERWAY_BYTES * 50;
         world->anew.lost_at_us = 0;
         world->misuse.acts = false;
     }
