@@ -170,6 +170,49 @@ static void a_primary_without_sessions_counts(void)
 
 #define MB (UINT64_C(1) << 20)
 
+static void make_async(void)
+{
+    world_make(&world);
+    world.manager.cluster.policy.durability = DURABILITY_ASYNC;
+    world.manager.cluster.policy.maximum_lag_on_failover_bytes = MB;
+    world.manager.cluster.requirements[0] = (struct requirement){ 0 };
+    world_hear(&world, B, 0)->reported_lsn.known = world_hear(&world, C, 0)->reported_lsn.known = true;
+    world.manager.reported_lsn.known = world.manager.report.reported_lsn.known = true;
+}
+
+/* Standbys go on sending what they reported in the last failover. */
+static void the_last_failover_says_nothing_about_the_lag(void)
+{
+    char why[OUTLOOK_WHY_SIZE];
+
+    make_async();
+    for (int32_t node = B; node <= C; node++) {
+        struct report *report = world_hear(&world, node, 0);
+        report->fence = (struct fence_report){ .token = world.manager.cluster.token,
+                                               .data = true,
+                                               .directory = report->directory,
+                                               .timeline = report->timeline,
+                                               .end = report->end };
+        report->end.at += 5 * MB;
+        report->reported_lsn.known = true;
+    }
+    world_hear(&world, A, 0)->end.at += 5 * MB;
+    CU_ASSERT(survives(why));
+}
+
+/* A busy primary writes more than the limit between a standby's report and its own. */
+static void an_older_report_is_no_lag(void)
+{
+    char why[OUTLOOK_WHY_SIZE];
+
+    make_async();
+    struct report *primary = world_hear(&world, A, 0);
+    primary->end.at += 5 * MB;
+    CU_ASSERT(!survives(why));
+    primary->walsenders[0].flushed = primary->end;
+    CU_ASSERT(survives(why));
+}
+
 static int32_t next_primary(void)
 {
     world_link(&world);
@@ -245,6 +288,8 @@ static const struct unit_test tests[] = {
     { "a problem of the next primary counts for the outlook", obstacles_count },
     { "the next primary is at the primary's location", the_next_primary_is_at_the_location },
     { "with async, the outlook needs the primary's position", a_primary_without_sessions_counts },
+    { "with async, the last failover says nothing about the lag", the_last_failover_says_nothing_about_the_lag },
+    { "with async, an older report is no lag", an_older_report_is_no_lag },
     { "one more failure: majority, data and eligible standbys", counts_majority_and_data },
     { "one more failure: strict commits wait for k", strict_commits_wait },
     { "one more failure: strict commits wait for another location", strict_commits_wait_for_another_location },

@@ -39,9 +39,29 @@ static bool majority_without(const struct outlook *outlook, uint32_t lost)
     return left >= cluster_majority(outlook->cluster);
 }
 
+/* With durability = async, a failover needs the primary's last WAL position (lag_limit.h). NULL: it needs none. */
+static const struct report *outlook_position_report(const struct outlook *outlook)
+{
+    const struct assessed *primary = assessment_member(outlook->members, outlook->cluster->primary.node_id);
+
+    return cluster_is_async(outlook->cluster) && primary ? primary->last : NULL;
+}
+
+/* A standby's report may be a second older than the primary's. That is no lag, so the primary's word counts too. */
+static struct lsn outlook_find_end(const struct outlook *outlook, const struct report *standby)
+{
+    const struct report *primary = outlook_position_report(outlook);
+
+    for (uint32_t i = 0; primary && primary->timeline.no == standby->timeline.no && i < primary->walsender_count; i++)
+        if (primary->walsenders[i].node_id == standby->node_id && primary->walsenders[i].streaming)
+            return lsn_max(standby->end, primary->walsenders[i].flushed);
+    return standby->end;
+}
+
 /*
  * The assessment as it would be when these members are lost and the others have reported their end of WAL. A standby
- * without disk space can neither disconnect from the primary nor be promoted.
+ * without disk space can neither disconnect from the primary nor be promoted. What a member has reported under a fence
+ * is out of date once that has ended, although the token is the same.
  */
 static void assess_without(const struct outlook *outlook, uint32_t lost, struct assessment *ret)
 {
@@ -50,23 +70,16 @@ static void assess_without(const struct outlook *outlook, uint32_t lost, struct 
         struct assessed *row = &ret->members[i];
         if (lost >> i & 1 || !row->holds_data || !assess_is_fit(row->report))
             row->report = NULL;
-        else if (!row->fence.data || !token_is(row->fence.token, outlook->cluster->token))
+        else if (!cluster_fenced(outlook->cluster) || !row->fence.data ||
+                 !token_is(row->fence.token, outlook->cluster->token))
             row->fence = (struct fence_report){
                 .token = outlook->cluster->token,
                 .data = true,
                 .directory = row->report->directory,
                 .timeline = row->report->timeline,
-                .end = row->report->end,
+                .end = outlook_find_end(outlook, row->report),
             };
     }
-}
-
-/* With durability = async, a failover needs the primary's last WAL position (lag_limit.h). NULL: it needs none. */
-static const struct report *outlook_position_report(const struct outlook *outlook)
-{
-    const struct assessed *primary = assessment_member(outlook->members, outlook->cluster->primary.node_id);
-
-    return cluster_is_async(outlook->cluster) && primary ? primary->last : NULL;
 }
 
 /* A restarted voter does not know that position before the next renewal of the lease. */
