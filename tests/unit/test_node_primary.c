@@ -101,6 +101,23 @@ static void a_start_in_place_hides_unconfirmed_commits(void)
     CU_ASSERT(decide_at(NOW) == ACT_START_PRIMARY && !plan.action.conf.agent_only);
 }
 
+/* The server died before its standbys had caught up. The next one starts as a standby, and cannot be closed. */
+static void a_promoted_server_was_not_started_in_place(void)
+{
+    const struct pg_result promoted = { .kind = ACT_PROMOTE };
+
+    in_order();
+    struct pg_status running = view.pg;
+    went_through(&cluster, &view, (struct pg_result){ .kind = ACT_START_PRIMARY }, NOW - 2);
+    CU_ASSERT_TRUE(view.in_place);
+    begin(&cluster, &view, ACT_PROMOTE, NOW - 1);
+    (void)node_observe_result(&view, &cluster, &promoted, NOW - 1);
+    running.at_us = NOW;
+    node_observe_status(&view, &cluster, &running, NOW);
+    CU_ASSERT_FALSE(view.in_place);
+    CU_ASSERT(decide_at(NOW) != ACT_CONFIGURE || !plan.action.conf.agent_only);
+}
+
 /* R8: sessions wait only once the checkpointer has raised its flag; rewinds need one of the new timeline. */
 static void checkpoints_are_written_when_needed(void)
 {
@@ -197,6 +214,7 @@ static const struct unit_test tests[] = {
     { "a start is permitted after the stop", a_start_is_permitted_after_the_stop },
     { "a smart shutdown becomes a fast one", a_smart_shutdown_becomes_a_fast_one },
     { "a start in place hides commits until standbys have them", a_start_in_place_hides_unconfirmed_commits },
+    { "a promoted server was not started in place", a_promoted_server_was_not_started_in_place },
     { "checkpoints are written when sessions or rewinds need them", checkpoints_are_written_when_needed },
     { "a newer token stops the server at once", a_newer_token_stops_the_server },
     { "new settings wait for no checkpoint", new_settings_wait_for_no_checkpoint },
