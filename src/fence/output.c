@@ -23,9 +23,10 @@
 #define BUFFER_BYTES 8192 /* PQ_SEND_BUFFER_SIZE: the buffer is never smaller */
 #define HEADER_BYTES 5
 #define ERROR_MESSAGE 'E'
-#define SMALL_BYTES 1024         /* an early flush for such a message costs less than a check for each */
-#define LOGIN_PATIENCE_US 500000 /* well below the shortest connect_timeout of libpq */
-#define END_PATIENCE_US 100000   /* for the last words of a session that is being ended */
+#define SMALL_BYTES 1024            /* an early flush for such a message costs less than a check for each */
+#define LOGIN_PATIENCE_US 500000    /* well below the shortest connect_timeout of libpq */
+#define END_PATIENCE_US 100000      /* for the last words of a session that is being ended */
+#define CONFIRM_PATIENCE_US 1000000 /* a shutdown waits for each walsender, and no signal ends it before */
 #define DAEMON_NAME "raftmgr"
 
 static ClientAuthentication_hook_type next_authentication;
@@ -34,7 +35,8 @@ static PQcommMethods methods;
 static size_t buffered; /* the buffer holds at most so many bytes; BUFFER_BYTES: not known */
 static bool exempt;
 static bool cut_off;
-static bool last_words; /* the session reports the error with which it ends */
+static bool only_buffers; /* PostgreSQL has made room for the next message, so that it waits for no client */
+static bool last_words;   /* the session reports the error with which it ends */
 
 bool fence_output_is_exempt(void)
 {
@@ -70,7 +72,9 @@ static void await_permission(void)
     int64 since_us = fence_now_us();
     do {
         bool ends = ProcDiePending || last_words || proc_exit_inprogress;
-        if (must_end_at_once() || (ends && fence_now_us() - since_us >= END_PATIENCE_US)) {
+        int64 waited_us = fence_now_us() - since_us;
+        if (must_end_at_once() || (ends && waited_us >= END_PATIENCE_US) ||
+            (am_walsender && waited_us >= CONFIRM_PATIENCE_US && !fence_commits_are_confirmed())) {
             (void)shutdown(MyProcPort->sock, SHUT_RDWR);
             cut_off = true;
             return;
@@ -111,7 +115,7 @@ static int output_put(char type, const char *bytes, size_t length)
         last_words = true;
     if (unlikely(am_walsender))
         fence_standby_note_message(type);
-    if (unlikely(buffered + size >= BUFFER_BYTES)) {
+    if (unlikely(buffered + size >= BUFFER_BYTES) && !only_buffers) {
         if (size > SMALL_BYTES)
             await_permission();
         else if (output_flush() != 0)
@@ -121,11 +125,16 @@ static int output_put(char type, const char *bytes, size_t length)
     return next_methods->putmessage(type, bytes, length);
 }
 
-/* This enlarges the buffer, and sends nothing. */
+/* This enlarges the buffer, and calls output_put(). A walsender that sent there would miss its wal_sender_timeout. */
 static void output_put_without_send(char type, const char *bytes, size_t length)
 {
     buffered = BUFFER_BYTES;
+    only_buffers = true;
+    PG_TRY();
     next_methods->putmessage_noblock(type, bytes, length);
+    PG_FINALLY();
+    only_buffers = false;
+    PG_END_TRY();
 }
 
 /* With this code, libpq tries its next host. */
