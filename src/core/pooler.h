@@ -84,7 +84,7 @@ void pooler_observe_config(struct pooler *pooler, const struct pooler_role *role
 
 /* A check or a lead has shown these: see struct pooler. */
 void pooler_observe_settings(struct pooler *pooler, bool shared, bool hurried);
-/* The primary's server does not run. PgBouncer may fail to connect meanwhile, so it is led again afterwards. */
+/* The primary takes no logins. PgBouncer may fail to connect meanwhile, so it is led again afterwards. */
 void pooler_observe_outage(struct pooler *pooler);
 
 /* The mark is so old that its PAUSE will not arrive any more. */

@@ -11,6 +11,7 @@
 #include "view/status.h"
 
 #define RESTART_PAUSE_MS 15000u /* a quarter of the time that `rmctl restart` has */
+#define SHORT_GAP_US 200000     /* so long after the lease, the fence module still lets a login wait */
 
 struct poolers_entry {
     struct poolers *owner;
@@ -133,6 +134,14 @@ static bool poolers_can_serve(const struct manager *manager, int64_t now_us)
            !node_acts(manager_snapshot(manager).node, ACT_CONFIGURE);
 }
 
+static bool poolers_logins_fail(const struct manager *manager, int64_t now_us)
+{
+    const struct node_view *node = manager_snapshot(manager).node;
+
+    return node->pg.state != PG_PRIMARY ||
+           (!manager_serves_writes(manager, now_us) && now_us - node->lease.end_us >= SHORT_GAP_US);
+}
+
 static const char *poolers_primary(const struct poolers *poolers)
 {
     const struct member *member = cluster_member(manager_snapshot(poolers->manager).cluster, poolers->role.primary);
@@ -193,7 +202,7 @@ bool poolers_turn(struct poolers *poolers, uint64_t pause_for, int64_t now_us)
             continue;
         if (entry->memory.connected && pgbouncer_is_lost(entry->bouncer))
             pooler_observe_loss(&entry->memory);
-        if (manager_snapshot(manager).node->pg.state != PG_PRIMARY)
+        if (poolers_logins_fail(manager, now_us))
             pooler_observe_outage(&entry->memory);
         poolers_begin_task(entry, pooler_decide(&entry->memory, &poolers->role, now_us), now_us);
         ready = ready && pooler_is_ready(&entry->memory, &poolers->role);
