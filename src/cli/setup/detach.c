@@ -180,6 +180,8 @@ static int detach_server(const struct settings *settings, const char *note, bool
     failed = file_read_text(note, SETTINGS_BYTES_MAX, &upstream, err);
     if (!failed)
         failed = detached_write(settings->data_directory, standby, (const char *)upstream.bytes, err);
+    if (!failed)
+        failed = detached_forget_options(settings, err);
     if (failed)
         return failed;
     if (kill(postmaster, SIGHUP) < 0)
@@ -194,6 +196,11 @@ static int detach_server(const struct settings *settings, const char *note, bool
     if (!standby) {
         say(SAY_HINT, "commits wait for no standby from now on, unless you set synchronous_standby_names");
         detach_print_witnesses(settings);
+    }
+    if (!standby && settings->virtual_address[0]) {
+        say(SAY_WARNING, "the virtual address stays on this host until PostgreSQL stops, and then no host has it");
+        say(SAY_HINT, "give the clients another way; before another program moves the primary or the address, run "
+                      "\"systemctl disable --now raftmgr-address\"");
     }
     if (detach_is_started_by_daemon(postmaster))
         say(SAY_HINT,

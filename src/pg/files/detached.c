@@ -7,10 +7,14 @@
 #include "pg/files/detached.h"
 
 #include "base/file.h"
+#include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
+#include "pg/files/start_file.h"
+
+#define CONFIG_OPTION "\"-c\" \"config_file="
 
 static void detached_put_setting(struct buf *text, const char *name, const char *value)
 {
@@ -77,4 +81,28 @@ int detached_write(const char *data_directory, bool standby, const char *upstrea
         failed = file_remove(path, err);
     }
     return failed;
+}
+
+/* The file has the program, and each argument in quotes. raftmgr's own begin with the start file. */
+int detached_forget_options(const struct settings *settings, struct err *err)
+{
+    char path[FILE_PATH_SIZE];
+    char own[FILE_PATH_SIZE + 32] = "";
+    AUTO(buf) old = { 0 };
+    AUTO(buf) text;
+
+    (void)text_print(path, sizeof path, "%s/postmaster.opts", settings->data_directory);
+    if (file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) < 0)
+        return 0;
+    const char *line = (const char *)old.bytes;
+    const char *options = strstr(line, " " CONFIG_OPTION);
+    if (!options || !strstr(options, "/" START_FILE "\""))
+        return 0;
+    if (settings->config_directory[0])
+        (void)text_print(own, sizeof own, " " CONFIG_OPTION "%s/postgresql.conf\"", settings->config_directory);
+    buf_init(&text, SETTINGS_BYTES_MAX);
+    buf_put(&text, line, (size_t)(options - line));
+    buf_put(&text, own, strlen(own));
+    buf_put_u8(&text, '\n');
+    return data_directory_write(settings->data_directory, path, text.bytes, text.length, err);
 }

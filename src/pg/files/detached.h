@@ -13,6 +13,8 @@
  */
 int detached_write(const char *data_directory, bool standby, const char *upstream, struct err *err);
 
+/* "pg_ctl restart" repeats the options of the last start. Removes those of raftmgrd, such as the fence module. */
+int detached_forget_options(const struct settings *settings, struct err *err);
 /* Makes such settings, for this node and the server of this conninfo. ERR_CONFIG. */
 int detached_make_upstream(const struct settings *settings, const char *conninfo, const char *slot,
                            struct buf *ret_text, struct err *err);

@@ -156,6 +156,10 @@ def fence_in_a_pause(stage, note):
     standby.pg_ctl("promote")
     for node in (primary, standby):
         Session(node).ask("CREATE TABLE detached ()", "CREATE TABLE")
+    primary.pg_ctl("restart", "-l", primary.host.path("restart.log"))
+    own = primary.sql("SELECT name FROM pg_settings WHERE source = 'command line' OR setting ~ 'raftmgr[.](start|pg_hba)'")
+    if own or primary.value("SELECT current_setting('raftmgr.fence', true)"):
+        raise Failure(f"pg_ctl has restarted the detached server with raftmgr's options: {own}")
     note("the detached standby was promoted by hand, and answers")
 
 
