@@ -112,7 +112,7 @@ void replication_moment(struct world *world)
         replication_permit_all(world);
         return;
     }
-    if (!world->complete || world->healed || replication_below(world, 1000) >= 20)
+    if (!world->complete || world->healed || world->planned.quiet || replication_below(world, 1000) >= 20)
         return;
     const struct member *member = &reference->members[replication_below(world, reference->member_count)];
     struct replication wanted = { .nosync = !member->replication.nosync };
