@@ -154,11 +154,13 @@ void lease_take(struct lease_holder *holder, const struct cluster *cluster, uint
     if (!by_majority(holder, cluster))
         return;
     int64_t end_us = holder->sent_us + holder->length_us - holder->length_us / LEASE_DRIFT;
-    if (end_us > holder->end_us)
+    /* A shorter renewal leaves the end to the voters that granted it. They must not be replaced before that (R11). */
+    if (end_us >= holder->end_us) {
         holder->end_us = end_us;
+        holder->held_config = holder->config_version;
+    }
     holder->held_length_us = holder->length_us;
     holder->held_kill_time_us = holder->kill_time_us;
-    holder->held_config = holder->config_version;
 }
 
 bool lease_valid(const struct lease_holder *holder, const struct cluster *cluster, int64_t now_us)

@@ -69,7 +69,7 @@ struct lease_holder {
     int64_t end_us;              /* valid before this moment; 0: never had one */
     int64_t held_length_us;      /* length of the newest renewal that a majority granted, */
     int64_t held_kill_time_us;   /* and its guard_kill_time: changed settings apply from the next renewal on */
-    uint64_t held_config;        /* and its config_version */
+    uint64_t held_config;        /* config_version of the renewal that has set end_us */
     bool refused;                /* a voter knows a newer token: stop at once */
 };
 

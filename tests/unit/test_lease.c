@@ -277,6 +277,23 @@ static void a_change_of_voters_begins_a_new_renewal(void)
     CU_ASSERT(lease_valid(&holder, &cluster, 1) && holder.held_config == config);
 }
 
+/* R11: the next change of the voters has to wait for as long as the lease's end is one that earlier voters granted. */
+static void a_short_renewal_does_not_settle_the_voters(void)
+{
+    struct cluster cluster;
+    struct lease_holder holder = { 0 };
+
+    agreed_four(&cluster, 1);
+    uint64_t before = cluster.config_version;
+    granted_by_all(&holder, &cluster, 10 * SECOND);
+    ACCEPTED(&cluster, agreed_voter(&cluster, C, false));
+    holder.wanted_us = SECOND;
+    granted_by_all(&holder, &cluster, 11 * SECOND);
+    CU_ASSERT(holder.held_length_us == SECOND && holder.held_config == before);
+    granted_by_all(&holder, &cluster, 14 * SECOND);
+    CU_ASSERT_EQUAL(holder.held_config, cluster.config_version);
+}
+
 static void the_holder_stops_in_time(void)
 {
     struct cluster cluster;
@@ -546,6 +563,7 @@ static const struct unit_test tests[] = {
     { "voters that are far away count", voters_far_away_count },
     { "a newer token ends the lease at once", a_newer_token_ends_the_lease_at_once },
     { "a new token begins from nothing", a_new_token_begins_from_nothing },
+    { "a short renewal does not settle the voters", a_short_renewal_does_not_settle_the_voters },
     { "a change of the voters begins a new renewal", a_change_of_voters_begins_a_new_renewal },
     { "the holder stops in time", the_holder_stops_in_time },
     { "a lease only grows", a_lease_only_grows },
