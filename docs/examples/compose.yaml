@@ -13,13 +13,19 @@ x-node: &node
   stop_grace_period: 90s
 
 x-variables: &variables
+  # Make your own: openssl rand -hex 32
+  RAFTMGR_SECRET: a-long-random-secret-of-32-characters-or-more
+  REPMGR_PRIMARY_HOST: pg-0
+  REPMGR_PARTNER_NODES: pg-0,pg-1,pg-2
+
+# The witness gets none of these.
+x-database: &database
+  <<: *variables
   POSTGRESQL_USERNAME: customuser
   POSTGRESQL_PASSWORD: custompassword
   POSTGRESQL_DATABASE: customdatabase
   POSTGRESQL_POSTGRES_PASSWORD: adminpassword
   REPMGR_PASSWORD: a-long-random-password
-  REPMGR_PRIMARY_HOST: pg-0
-  REPMGR_PARTNER_NODES: pg-0,pg-1,pg-2
 
 services:
   pg-0:
@@ -27,14 +33,14 @@ services:
     hostname: pg-0
     volumes: ["pg_0_data:/bitnami/postgresql"]
     environment:
-      <<: *variables
+      <<: *database
       REPMGR_NODE_NAME: pg-0
   pg-1:
     <<: *node
     hostname: pg-1
     volumes: ["pg_1_data:/bitnami/postgresql"]
     environment:
-      <<: *variables
+      <<: *database
       REPMGR_NODE_NAME: pg-1
   pg-2:
     <<: *node

@@ -52,7 +52,14 @@ read_variables() {
     ROLE=$(read_variable REPMGR_USERNAME repmgr)
     ROLE_DATABASE=$(read_variable REPMGR_DATABASE repmgr)
     ROLE_PASSWORD=$(read_variable REPMGR_PASSWORD '')
-    [ -n "$ROLE_PASSWORD" ] || die "set REPMGR_PASSWORD or REPMGR_PASSWORD_FILE, to the same value on all nodes"
+    CLUSTER_SECRET=$(read_variable RAFTMGR_SECRET '')
+    if [ "$KIND" != witness ]; then
+        [ -n "$ROLE_PASSWORD" ] || die "set REPMGR_PASSWORD or REPMGR_PASSWORD_FILE, to the same value on all nodes with data"
+    elif [ -n "$ROLE_PASSWORD" ]; then
+        say "a witness needs no password of the database: set RAFTMGR_SECRET on all nodes, and remove REPMGR_PASSWORD here"
+    else
+        [ -n "$CLUSTER_SECRET" ] || die "set RAFTMGR_SECRET or RAFTMGR_SECRET_FILE, to the same value on all nodes"
+    fi
     [ -n "$PRIMARY" ] || die "set REPMGR_PRIMARY_HOST to the node that founds the cluster"
     ID=$(read_variable REPMGR_NODE_ID '')
     if [ -z "$ID" ]; then
@@ -89,9 +96,10 @@ settings() {
 
 # Without a secret of its own, the cluster uses one that is made from the password of its role.
 write_secrets() {
-    secret=$(read_variable RAFTMGR_SECRET "$(printf 'raftmgr %s' "$ROLE_PASSWORD" | sha256sum | cut -d ' ' -f 1)")
-    (umask 077 && printf '%s\n' "$secret" >"$SECRET" &&
-        printf '*:*:*:%s:%s\n' "$ROLE" "$(printf '%s' "$ROLE_PASSWORD" | sed 's/[\\:]/\\&/g')" >"$PASSFILE")
+    secret=${CLUSTER_SECRET:-$(printf 'raftmgr %s' "$ROLE_PASSWORD" | sha256sum | cut -d ' ' -f 1)}
+    (umask 077 && printf '%s\n' "$secret" >"$SECRET")
+    [ "$KIND" = witness ] ||
+        (umask 077 && printf '*:*:*:%s:%s\n' "$ROLE" "$(printf '%s' "$ROLE_PASSWORD" | sed 's/[\\:]/\\&/g')" >"$PASSFILE")
 }
 
 write_raftmgr_conf() {
@@ -158,12 +166,16 @@ is_member() {
     timeout 2 bash -c ": </dev/tcp/${1%%:*}/$PEER_PORT" 2>/dev/null
 }
 
+reaches_member() {
+    for other in $(others); do
+        ! is_member "$other" || return 0
+    done
+    return 1
+}
+
 # A node that has lost its volume founds no second cluster while it reaches a member of the first one.
 founds_cluster() {
-    [ "$HOST" = "$PRIMARY" ] && [ "$KIND" = data ] || return 1
-    for other in $(others); do
-        ! is_member "$other" || return 1
-    done
+    [ "$HOST" = "$PRIMARY" ] && [ "$KIND" = data ] && ! reaches_member
 }
 
 literal() {
@@ -248,9 +260,10 @@ find_primary() {
     return 1
 }
 
-wait_for_primary() {
-    say "waiting for the primary"
-    until find_primary >/dev/null; do
+# await WHAT COMMAND
+await() {
+    say "waiting for $1"
+    until "$2" >/dev/null; do
         sleep $PAUSE_S
     done
 }
@@ -330,7 +343,8 @@ if [ "$role" = primary ]; then
     prepare_founder
 else
     write_raftmgr_conf joins
-    [ -z "$role" ] || wait_for_primary
+    [ "$role" != witness ] || await "the cluster" reaches_member # or the founder would take this daemon for one
+    [ "$role" != standby ] || await "the primary" find_primary
     [ "$role" != standby ] || prepare_standby
 fi
 [ -z "$role" ] || register "$role" &

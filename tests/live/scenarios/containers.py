@@ -19,25 +19,36 @@ OWNER = "words=(ALTER TABLE live_rows OWNER TO customuser)\n" \
 
 
 def example_variables(name):
-    """The variables that docs/examples/compose.yaml has for this service: those of all nodes, then its own."""
+    """The variables that docs/examples/compose.yaml has for this service: those that it takes in, then its own."""
     with open(os.path.join(TOP, "docs", "examples", "compose.yaml"), encoding="utf-8") as file:
         common, services = file.read().split("\nservices:\n")
     own = re.search(rf"^  {name}:\n((    .*\n)+)", services, re.MULTILINE).group(1)
-    return dict(re.findall(r"^ +([A-Z_]+): (.+)$", common + own, re.MULTILINE))
+    anchors = dict(re.findall(r"^x-.*&(\w+)\n((?:  .*\n)+)", common, re.MULTILINE))
+
+    def variables(text):
+        taken = [item for anchor in re.findall(r"<<: \*(\w+)", text) for item in variables(anchors[anchor])]
+        return taken + re.findall(r"^ +([A-Z_]+): (.+)$", text, re.MULTILINE)
+    return dict(variables(own))
 
 
-def make_containers(stage):
+def bitnami_variables(name):
+    """All nodes have the passwords, and there is no secret."""
+    variables = {**example_variables(NAMES[0]), **example_variables(name)}
+    del variables["RAFTMGR_SECRET"]
+    return variables
+
+
+def make_containers(stage, variables_of):
     place = stage.new_place()
     place.install(stage.build)
     hosts = [place.host(name) for name in NAMES]
     addresses = {host.name: host.address for host in hosts}
     containers = []
     for host in hosts:
-        variables = example_variables(host.name)
-        del variables["REPMGR_PASSWORD"]
-        container = Container(host, addresses, {**variables, "REPMGR_PASSWORD_FILE": "/password",
-                                                "REPMGR_PORT_NUMBER": PORT})
-        write_file(os.path.join(container.root, "password"), "repmgr:pass'w\\ord\n", 0o600, place.owner)
+        container = Container(host, addresses, {**variables_of(host.name), "REPMGR_PORT_NUMBER": PORT})
+        if container.variables.pop("REPMGR_PASSWORD", None):
+            container.variables["REPMGR_PASSWORD_FILE"] = "/password"
+            write_file(os.path.join(container.root, "password"), "repmgr:pass'w\\ord\n", 0o600, place.owner)
         write_file(os.path.join(container.root, "docker-entrypoint-initdb.d", "table.sql"), TABLE)
         write_file(os.path.join(container.root, "docker-entrypoint-initdb.d", "table_owner.sh"), OWNER)
         containers.append(container)
@@ -68,7 +79,9 @@ def forget_registration(founder):
 @scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
 def containers(stage, note):
     """three containers found a cluster from the variables of Bitnami's image; it survives failures and restarts"""
-    place, nodes = make_containers(stage)
+    place, nodes = make_containers(stage, example_variables)
+    if any("PASSWORD" in name for name in nodes[2].variables):
+        raise Failure(f"the witness of the example has a password: {nodes[2].variables}")
     begun_us = now_us()
     for node in nodes:
         node.start()
@@ -113,3 +126,27 @@ def containers(stage, note):
     if min(stored) < acknowledged:
         raise Failure(f"of {acknowledged} acknowledged rows, the nodes have {stored}")
     note(f"{acknowledged} acknowledged")
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def containers_without_secret(stage, note):
+    """all containers have the password and no secret: they found a cluster, and go over to a witness without a password"""
+    _, nodes = make_containers(stage, bitnami_variables)
+    witness = nodes[2]
+    for node in nodes:
+        node.start()
+    wait_for("the containers to form a cluster", lambda: settled(nodes) == "pg-0", FOUND_S, 0.5)
+    if os.path.exists(os.path.join(witness.root, "etc", "raftmgr", "pgpass")):
+        raise Failure("the witness has a password file")
+    del witness.variables["REPMGR_PASSWORD_FILE"]
+    for node in reversed(nodes):
+        node.variables["RAFTMGR_SECRET"] = example_variables(node.host.name)["RAFTMGR_SECRET"]
+        node.order_stop()
+        node.wait_stopped()
+        node.start()
+        wait_for(f"{node.host.name} to return", lambda: settled(nodes), FOUND_S, 0.5)
+    witness.host.kill()
+    witness.lose_volume()
+    witness.start()
+    wait_for("the witness to join by the new secret", lambda: settled(nodes), FOUND_S, 0.5)
+    note("the witness has joined again")
