@@ -376,6 +376,7 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     ret->takes_part = manager_snapshot(facts->manager).node->hello;
     if (!ret->takes_part)
         return;
+    overview_add_keys(ret);
     overview_add_candidates(ret, &plan);
     ret->survives_one_more = outlook_survives_one_more(cluster, &plan.members, ret->survives_why);
     struct outlook_time time = outlook_time(cluster, &plan.members);

@@ -132,6 +132,12 @@ struct overview_candidate {
     const char *why; /* it cannot be elected */
 };
 
+struct overview_keys {
+    bool certificates;        /* they take the place of keys */
+    struct node_list lacking; /* a key of their own, or their name in their certificate */
+    char weakness[NOTE_SIZE]; /* with the way out; "": none */
+};
+
 struct overview {
     const struct status_facts *facts;
     const struct cluster *cluster;
@@ -162,6 +168,7 @@ struct overview {
     uint64_t failover_replay_bytes;
     char lost_slot[NAME_SIZE]; /* a logical slot that a failover would lose; "": none */
     struct lost_slots lost_slots;
+    struct overview_keys keys;
     struct upgrade upgrade;
     char upgrade_waits_for[NOTE_SIZE]; /* "": no upgrade is under way */
     uint32_t history_count;            /* newest first */
@@ -184,6 +191,8 @@ void overview_add_lease(struct overview *overview);
 /* overview_outlook.c. The plan is what the Raft leader would decide now. */
 void overview_add_operation(struct overview *overview, const struct leader_plan *plan);
 void overview_add_candidates(struct overview *overview, const struct leader_plan *plan);
+/* overview_keys.c */
+void overview_add_keys(struct overview *overview);
 /* overview_upgrade.c */
 void overview_add_upgrade(struct overview *overview, const struct leader_plan *plan);
 

@@ -363,6 +363,17 @@ static json_t *json_format(const struct overview *overview)
     return part;
 }
 
+static json_t *json_keys(const struct overview_keys *keys)
+{
+    json_t *part = json_object();
+
+    json_put_flag(part, "in_force", keys->lacking.count == 0);
+    json_put_text(part, "kind", keys->certificates ? "certificate" : "key");
+    put_nodes(part, "lacking", &keys->lacking);
+    json_put_text(part, "weakness", keys->weakness[0] ? keys->weakness : NULL);
+    return part;
+}
+
 json_t *status_json(const struct status_facts *facts)
 {
     struct overview overview;
@@ -385,6 +396,7 @@ json_t *status_json(const struct status_facts *facts)
     put_notes(status, "notes", &overview.notes);
     json_put(status, "cluster", founded ? json_cluster(overview.cluster) : NULL);
     json_put(status, "format", founded ? json_format(&overview) : NULL);
+    json_put(status, "keys", overview.takes_part ? json_keys(&overview.keys) : NULL);
     json_put(status, "node", json_node(facts));
     json_put(status, "raft", facts->member ? json_raft(&overview.raft) : NULL);
     json_put(status, "primary", json_primary(&overview.primary));

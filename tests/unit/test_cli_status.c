@@ -256,7 +256,21 @@ static void colour_needs_a_terminal(void)
     CU_ASSERT(fclose(terminal) == 0 && fclose(file) == 0);
 }
 
+/* It is a note, and no problem: a cluster in the middle of an upgrade is well. */
+static void a_weakness_of_keys_is_shown(void)
+{
+    json_t *status = read_golden_status("healthy");
+
+    (void)json_object_set_new(status, "keys", json_pack("{s:b, s:s}", "in_force", 0, "weakness", "db2 has none"));
+    char *text = render_plain(status);
+    CU_ASSERT_PTR_NOT_NULL(strstr(text, "\nKeys: db2 has none\n"));
+    CU_ASSERT_EQUAL(status_exit(decoded(status)), 0);
+    free(text);
+    json_decref(status);
+}
+
 static const struct unit_test tests[] = {
+    { "a weakness of the keys is shown", a_weakness_of_keys_is_shown },
     { "colour needs a terminal, and NO_COLOR forbids it", colour_needs_a_terminal },
     { "a healthy, a fenced, a waiting and an unfounded cluster, word for word", golden_files },
     { "missing fields and fields of another type do not stop the output", anything_missing },

@@ -509,7 +509,41 @@ static void takes_any_text(void)
     json_decref(status);
 }
 
+static void expect_keys(const char *kind, size_t lacking, const char *weakness)
+{
+    json_t *status = status_json(&world.facts);
+    const json_t *keys = at(status, "keys");
+
+    CU_ASSERT_EQUAL(is_true(keys, "in_force"), lacking == 0);
+    CU_ASSERT_STRING_EQUAL(text(keys, "kind"), kind);
+    CU_ASSERT_EQUAL(json_array_size(at(keys, "lacking")), lacking);
+    CU_ASSERT_PTR_NOT_NULL(strstr(text(keys, "weakness"), weakness));
+    json_decref(status);
+}
+
+static void tells_who_has_no_key(void)
+{
+    struct cluster *cluster = &world.manager.cluster;
+
+    world_make(&world);
+    cluster->format = 1;
+    expect_keys("key", 4, "format 2");
+    cluster->format = 2;
+    cluster->members[0].keys.key.bytes[0] = cluster->members[3].keys.key.bytes[0] = 1;
+    expect_keys("key", 2, "node2, node3 are known only by the secret");
+    cluster->members[1].keys.key.bytes[0] = 1;
+    expect_keys("key", 1, "rmctl member remove");
+    cluster->members[2].keys.key.bytes[0] = 1;
+    expect_keys("key", 0, "(none)");
+    (void)text_copy(world.settings.tls_cert_file, sizeof world.settings.tls_cert_file, "/node.crt");
+    expect_keys("certificate", 4, "systemctl reload raftmgrd");
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        cluster->members[i].keys.named = true;
+    expect_keys("certificate", 0, "(none)");
+}
+
 static const struct unit_test tests[] = {
+    { "it names the members that have no key of their own", tells_who_has_no_key },
     { "the object has the documented shape", has_the_documented_shape },
     { "a primary that refuses logins is writable", a_primary_that_refuses_logins_is_writable },
     { "a healthy cluster is described member by member", tells_of_a_healthy_cluster },

@@ -63,6 +63,8 @@ static void print_raft(const struct status *status, FILE *out)
         fprintf(out, LABEL "%s\n", "Cluster:", cluster->id);
     if (status->format.given)
         fprintf(out, LABEL "%" PRId64 "\n", "Format:", status->format.agreed);
+    if (status->keys.given)
+        fprintf(out, LABEL "%s\n", "Keys:", status->keys.in_force ? "in force" : "not in force");
 }
 
 static void print_here(const struct status *status, FILE *out)

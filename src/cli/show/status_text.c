@@ -377,6 +377,8 @@ void status_text(const struct status *status, bool verbose, const struct page *p
         print_candidates(status, page);
         print_module(status, page);
         print_upgrade(status, page);
+        if (status->keys.has_weakness)
+            page_put(page, PAGE_PLAIN, "Keys: ", "%s", status->keys.weakness);
         if (status->notes.count)
             page_put(page, PAGE_PLAIN, "", "Notes:");
         print_list(&status->notes, "  ", page);

@@ -1,0 +1,36 @@
+/* overview_keys.c - which members are known only by something that others have too, and what ends that. */
+#include "view/overview.h"
+
+#include "base/text.h"
+
+static const char *keys_find_remedy(const struct overview *overview)
+{
+    if (overview->cluster->format < command_since(COMMAND_KEY))
+        return "This ends with format 2: upgrade all hosts, and run \"rmctl config set " FORMAT_MAX_SETTING " none\"";
+    if (overview->keys.certificates)
+        return "Give each a certificate with its node_name, and run \"systemctl reload raftmgrd\" there";
+    return "A member records its own key as soon as its raftmgrd runs: start that, or run \"rmctl member remove\"";
+}
+
+void overview_add_keys(struct overview *overview)
+{
+    struct overview_keys *keys = &overview->keys;
+    char names[NOTE_SIZE / 2] = "";
+
+    keys->certificates = overview->facts->settings->tls_cert_file[0] != '\0';
+    for (uint32_t i = 0; i < overview->member_count; i++) {
+        const struct member *member = overview->members[i].member;
+        if (keys->certificates ? member->keys.named : key_is_set(&member->keys.key))
+            continue;
+        (void)text_append(names, sizeof names, keys->lacking.count > 0 ? ", " : "");
+        (void)text_append(names, sizeof names, member->name);
+        keys->lacking.node_ids[keys->lacking.count++] = member->node_id;
+    }
+    if (keys->lacking.count == 0)
+        return;
+    bool one = keys->lacking.count == 1;
+    (void)text_print(keys->weakness, sizeof keys->weakness, "%s %s known only by %s can pose as %s. %s", names,
+                     one ? "is" : "are",
+                     keys->certificates ? "a certificate, so each holder of one" : "the secret, so each holder of it",
+                     one ? "that member" : "them", keys_find_remedy(overview));
+}
