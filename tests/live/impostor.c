@@ -10,6 +10,7 @@
  *            vote     a request for a vote in the name of raft id NUMBER
  *            pause    the command PAUSE in the name of raft id NUMBER
  *            fence    the command FENCE of token NUMBER, in its own name
+ *            password the request for the password of the database, which an invitation allows
  *
  * It prints "welcome", or "refused:" and the reason.
  */
@@ -23,6 +24,7 @@
 #include <unistd.h>
 
 #define LINGER_MS 300 /* for the daemon to read what was sent */
+#define ANSWER_MS 5000
 #define RAFT_VOTE_REQUEST 3
 
 static uv_loop_t loop;
@@ -96,6 +98,15 @@ static void ask_for_vote(void *ctx, int stream)
     end(stream >= 0 && write(stream, words, sizeof words) == (ssize_t)sizeof words ? NULL : "no stream");
 }
 
+static void take_password(void *ctx, int status, const uint8_t *bytes, size_t length, const struct err *err)
+{
+    char answer[ERR_TEXT_MAX];
+
+    (void)ctx;
+    (void)snprintf(answer, sizeof answer, "%.*s", status ? 0 : (int)length, status ? "" : (const char *)bytes);
+    end(status ? err->text : strstr(answer, "\"passfile\"") ? NULL : answer);
+}
+
 /* NOLINTNEXTLINE(readability-non-const-parameter): the signature of the callback */
 static bool believe(void *ctx, const struct net_claim *claim, char *ret_reason, size_t size)
 {
@@ -124,6 +135,7 @@ static int use_key(const char *path, struct err *err)
 
 int main(int argc, char **argv)
 {
+    static const uint8_t redeem[] = "{\"request\":\"redeem\",\"password\":true}";
     const struct net_callbacks callbacks = { .believes = believe, .peer_state = speak };
     struct err err = { .text = "see the head of impostor.c" };
 
@@ -140,6 +152,8 @@ int main(int argc, char **argv)
     net_identify(net, strtoull(argv[4], NULL, 16), 0, call.raft_id, call.start_no, "");
     if (is("vote"))
         net_dial_raft(net, 0, argv[1], ask_for_vote, NULL);
+    else if (is("password"))
+        net_request(net, argv[1], redeem, sizeof redeem - 1, ANSWER_MS, take_password, NULL);
     else
         net_peer_set(net, 0, argv[1]);
     (void)uv_run(&loop, UV_RUN_DEFAULT);

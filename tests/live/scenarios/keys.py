@@ -16,8 +16,9 @@ REGISTER_S = 60
 DAEMONS_ONLY = "it is about the connections of the daemons, which no installation changes"
 FLOOD_RATE = 2500
 FLOOD_CALLS = 5
-ROUND_TRIP_MS = 300     # a busy machine floods less: then each round trip still meets as many connections
-MEETS = 80              # as one of 40 ms under 2000 a second
+FLOOD_S = 4
+PROMISED_RATE, PROMISED_MS = 2000, 40
+FAR_MS = 300            # a busy machine floods less: then each round trip still meets as many connections
 
 
 def keys_of(node):
@@ -52,6 +53,11 @@ def agreed(cluster):
             [(member["node_id"], member["start_no"]) for member in status["members"]], keys_of(cluster.primary())["members"])
 
 
+def unchanged(cluster, before):
+    if agreed(cluster) != before:
+        raise Failure(f"the cluster has changed from {before} to {agreed(cluster)}")
+
+
 class Impostor:
     """Calls the daemons from a node's host, with what that host has."""
 
@@ -67,6 +73,13 @@ class Impostor:
         return self.node.host.run([
             self.cluster.program("impostor"), callee.peer, self.node.host.path("secret"), key or self.key, self.cluster_id,
             str(raft_id or self.member["raft_id"]), str(self.member["start_no"]), action, str(number)]).stdout
+
+
+def refused_in_all(hostile, callee, key):
+    """What a member may say in its own name."""
+    member = hostile.member
+    for action, number in (("greet", 0), ("grant", member["node_id"]), ("vote", member["raft_id"]), ("pause", member["raft_id"])):
+        expect(hostile.call(callee, action, number, key=key), "refused")
 
 
 @scenario(fresh=True, root=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
@@ -87,6 +100,12 @@ def hostile_member(trial):
         expect(hostile.call(primary, "vote", 99, key=key, raft_id=99), "refused")
     wait_event(primary, "peer.refused", f"raft_id={other} ", "has another key")
     wait_event(primary, "peer.refused", "raft_id=99 ")
+    for key in ("new", "none"):  # the secret alone, under the witness's own id
+        refused_in_all(hostile, standby, key)
+        expect(hostile.call(standby, "password", key=key), "refused")
+    wait_event(standby, "peer.refused", f"raft_id={hostile.member['raft_id']} ", "has another key")
+    wait_event(standby, "peer.refused", "raft_id=0 ", "does not know this secret or invitation")
+    expect(hostile.call(primary, "password"), "refused", "does not know this secret or invitation")
     for callee, action, number, words in (
             (primary, "grant", standby.number, ("peer.refused", "a grant of a lease in the name of another")),
             (primary, "vote", other, ("peer.refused", "a vote in the name of another")),
@@ -96,12 +115,16 @@ def hostile_member(trial):
         wait_for(f"the refusal of {action}", lambda callee=callee, action=action, number=number, words=words:
                  "welcome" in hostile.call(callee, action, number) and words[1] in callee.log_tail(200), TOLD_S)
         wait_event(callee, *words)
-    if agreed(cluster) != before:
-        raise Failure(f"the cluster has changed from {before} to {agreed(cluster)}")
+    unchanged(cluster, before)
 
     primary.rmctl("member", "remove", witness.name, timeout_s=REGISTER_S)
     expect(hostile.call(primary, "greet"), "refused", "not a member any more")
     wait_event(primary, "peer.refused", "its key is revoked")
+    before = agreed(cluster)
+    for callee in (primary, standby):
+        wait_for(f"{callee.name} to know of the removal", lambda callee=callee: len(keys_of(callee)["members"]) == 2, TOLD_S)
+        refused_in_all(hostile, callee, hostile.key)
+    unchanged(cluster, before)
     witness.start_daemon()
     wait_for("the witness to learn of its removal", lambda: "register --force" in witness.status_text(), TOLD_S)
     witness.rmctl("witness", "register", "--force", timeout_s=REGISTER_S)
@@ -109,30 +132,43 @@ def hostile_member(trial):
     trial.no_failover()
 
 
-@scenario(fresh=True, root=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
-def flood_of_strangers(trial):
-    """a flood of idle connections from one address: a distant member gets in each time"""
-    cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
-    wait_in_force(cluster)
-    member = Impostor(cluster, witness)
-    trial.fault(witness.stop_daemon())
-    witness.host.move_away(ROUND_TRIP_MS // 2)
-    script = shutil.copy(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "flood.py"), cluster.bin)
-    flood = cluster.client.start(["/usr/bin/python3", "-B", script, primary.host.address, str(primary.peer_port),
-                                  str(FLOOD_RATE)], "flood.log")
+def call_in_flood(member, callee, round_trip_ms):
+    """Holds that each call of a member so far away is welcomed. Returns the mean rate of the flood meanwhile."""
+    cluster, log = member.cluster, f"flood-{round_trip_ms}.log"
+
+    def rates():
+        with open(cluster.client.path(log), encoding="ascii") as file:
+            return [int(rate) for rate in file.read().split()]
+
+    member.node.host.move_away(round_trip_ms // 2)
+    flood = cluster.client.start([cluster.program("flood"), callee.host.address, str(callee.peer_port), str(FLOOD_RATE)], log)
     try:
-        wait_for("the flood", lambda: os.path.getsize(cluster.client.path("flood.log")), TOLD_S)
-        for _ in range(FLOOD_CALLS):
-            expect(member.call(primary, "greet"), "welcome")
+        wait_for("the flood", rates, TOLD_S)
+        calls = 0
+        while calls < FLOOD_CALLS or len(rates()) <= FLOOD_S:
+            expect(member.call(callee, "greet"), "welcome")
+            calls += 1
     finally:
         flood.kill()
         flood.wait()
-    with open(cluster.client.path("flood.log"), encoding="ascii") as file:
-        rate = int(file.read().split()[-1])
-    if rate * ROUND_TRIP_MS < MEETS * 1000:
-        raise Failure(f"the flood had only {rate} connections a second")
-    trial.note(f"{FLOOD_CALLS} calls welcomed under {rate} connections a second")
-    witness.host.move_back()
+        member.node.host.move_back()
+    return sum(rates()[1:]) // len(rates()[1:])
+
+
+@scenario(fresh=True, root=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
+def flood_of_strangers(trial):
+    """2000 idle connections a second from one address: a member that is 40 ms away gets in each time"""
+    cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
+    wait_in_force(cluster)
+    member = Impostor(cluster, witness)
+    shutil.copy(os.path.join(build_directory(), "bin", "flood"), cluster.program("flood"))
+    trial.fault(witness.stop_daemon())
+    near, far = (call_in_flood(member, primary, round_trip_ms) for round_trip_ms in (PROMISED_MS, FAR_MS))
+    if far * FAR_MS < PROMISED_RATE * PROMISED_MS:
+        raise Failure(f"the flood had only {far} connections a second")
+    trial.note(f"welcomed from {PROMISED_MS} ms away under {near} connections a second, from {FAR_MS} ms under {far}")
+    if near < PROMISED_RATE:
+        trial.note(f"left out: {PROMISED_RATE} connections a second, which this machine has not reached")
     witness.start_daemon()
     trial.no_failover()
 
@@ -202,8 +238,7 @@ def invitations(trial):
     refused_with(second, once, "was used already")
     refused_with(second, withdrawn, "was withdrawn")
     refused_with(second, short, "has expired")
-    if agreed(cluster) != before:
-        raise Failure(f"the cluster has changed from {before} to {agreed(cluster)}")
+    unchanged(cluster, before)
     cluster.place.remove(second.host)
 
     lose_state(first)
@@ -364,10 +399,12 @@ def named_certificates(stage, note):
     try:
         trial.fault(now_us())
         wait_for("a warning", lambda: f'is not for "{witness.name}"' in trial.primary.status_text(), TOLD_S)
-        trial.primary.rmctl("status")
+        expect(" ".join(trial.primary.rmctl("status").stdout.split()), "Keys:", "known only by a certificate")
         for node in cluster.nodes:
             issue(node, node.name)
         wait_in_force(cluster)
+        if trial.primary.status()["keys"] != {"in_force": True, "kind": "certificate", "lacking": [], "weakness": None}:
+            raise Failure(f"status has {trial.primary.status()['keys']}")
         issue(witness, trial.standbys[0].name)
         wait_for("the wrong name to be noticed", lambda: "earlier TLS certificate stays" in witness.status_text(), TOLD_S)
         witness.stop_daemon()
