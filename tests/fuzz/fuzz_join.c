@@ -41,7 +41,9 @@ static void make_seeds(void)
     seed_text(FORM_ANSWER, join_message_answer(&(struct join_answer){ .leader = "db1:7654" }));
     seed_text(FORM_ANSWER, join_message_answer(&admission));
     chain = (struct key_chain){ .cluster_id = 77, .count = 2, .links[1] = { .raft_id = 6, .key = { { 1 } } } };
-    ring = (struct keyring){ .cluster_id = 77, .count = 2, .rows[0] = { 1, 1, { { 1 } }, "node1" } };
+    ring = (struct keyring){ .cluster_id = 77,
+                             .count = 2,
+                             .rows[0] = { .raft_id = 1, .node_id = 1, .key = { { 1 } }, .name = "node1" } };
     admission.chain = key_files_chain_text(&chain, chain_text);
     admission.keyring = key_files_ring_text(&ring, ring_text);
     seed_text(FORM_ANSWER, join_message_answer(&admission));
