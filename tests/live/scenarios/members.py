@@ -65,6 +65,26 @@ def member_removed(trial):
     trial.no_failover()
 
 
+@scenario(data=3, fresh=True, voter_replace_after="10min")
+def removed_without_successor(trial):
+    """a voter is removed while the only learner is down: the primary alone votes until that one is back"""
+    cluster, witness = trial.cluster, trial.cluster.witnesses[0]
+    learner = cluster.node(wait_for("one learner", lambda: (len(cluster.status()["raft"]["voters"]) == 3 and
+                                                            cluster.status()["raft"]["learners"]), REMOVE_S)[0])
+    if learner in (trial.primary, witness):
+        raise Failure(f"{learner.name} should have a vote")
+    trial.fault(learner.host.kill())
+    wait_for("its silence", lambda: not all(member["reachable"] for member in cluster.status()["members"]), REMOVE_S)
+    trial.primary.rmctl("member", "remove", witness.name, timeout_s=REMOVE_S)
+    wait_for("one voter", lambda: trial.primary.status()["raft"]["voters"] == [trial.primary.number], REMOVE_S)
+    trial.writes_again()
+    learner.boot()
+    wait_for("three voters", lambda: len(trial.primary.status()["raft"]["voters"]) == 3, REMOVE_S)
+    told(trial, witness)
+    returns(trial, witness)
+    trial.no_failover()
+
+
 @scenario(data=3, root=True)
 def lost_member_removed(trial):
     """a standby's host is lost for good and removed under load; it comes back after all, and harms nothing"""
