@@ -78,14 +78,6 @@ static int64_t lease_length_us(const struct lease_holder *holder, const struct c
     return holder->wanted_us != 0 ? holder->wanted_us : (int64_t)cluster->policy.lease_ttl_ms * 1000;
 }
 
-/* The open renewal was begun under this token, by these voters, and by these settings. */
-static bool lease_is_current(const struct lease_holder *holder, const struct cluster *cluster)
-{
-    return token_is(holder->token, cluster->token) && holder->config_version == cluster->config_version &&
-           holder->length_us == lease_length_us(holder, cluster) &&
-           holder->kill_time_us == (int64_t)cluster->policy.guard_kill_time_ms * 1000;
-}
-
 static bool lease_has_grant(const struct lease_holder *holder, int32_t node_id)
 {
     for (uint32_t i = 0; i < holder->grant_count; i++)
@@ -104,6 +96,19 @@ static bool by_majority(const struct lease_holder *holder, const struct cluster 
         grants += member && member->voter;
     }
     return holder->config_version == cluster->config_version && grants >= cluster_majority(cluster);
+}
+
+/*
+ * The open renewal was begun under this token, by these voters, and by these settings. A longer one does not replace it
+ * before it is granted: the answers of voters far away may be under way.
+ */
+static bool lease_is_current(const struct lease_holder *holder, const struct cluster *cluster)
+{
+    int64_t wanted_us = lease_length_us(holder, cluster);
+
+    return token_is(holder->token, cluster->token) && holder->config_version == cluster->config_version &&
+           (holder->length_us == wanted_us || (holder->length_us < wanted_us && !by_majority(holder, cluster))) &&
+           holder->kill_time_us == (int64_t)cluster->policy.guard_kill_time_ms * 1000;
 }
 
 static void lease_begin(struct lease_holder *holder, const struct cluster *cluster, int64_t now_us)

@@ -294,6 +294,27 @@ static void a_short_renewal_does_not_settle_the_voters(void)
     CU_ASSERT_EQUAL(holder.held_config, cluster.config_version);
 }
 
+/* The answers of voters far away may be under way, and a new renewal would need a whole round trip. */
+static void a_longer_lease_follows_the_open_renewal(void)
+{
+    struct cluster cluster;
+    struct lease_holder holder = { 0 };
+    struct lease_ask first, ask;
+
+    agreed_four(&cluster, 1);
+    granted_by_all(&holder, &cluster, SECOND);
+    holder.wanted_us = SECOND;
+    lease_renew(&holder, &cluster, A, 1, true, 10 * SECOND, &first);
+    holder.wanted_us = 0;
+    lease_renew(&holder, &cluster, A, 1, true, 10 * SECOND + SECOND / 5, &ask);
+    for (int32_t voter = A; voter <= C; voter++)
+        take_reply(&holder, &cluster, reply_of(voter, &first, true));
+    CU_ASSERT(lease_valid(&holder, &cluster, 10 * SECOND + SECOND / 2));
+    CU_ASSERT(lease_due_us(&holder, &cluster) <= 0); /* at once */
+    lease_renew(&holder, &cluster, A, 1, true, 10 * SECOND + SECOND / 3, &ask);
+    CU_ASSERT(ask.round > first.round && ask.length_us == 5 * SECOND);
+}
+
 static void the_holder_stops_in_time(void)
 {
     struct cluster cluster;
@@ -564,6 +585,7 @@ static const struct unit_test tests[] = {
     { "a newer token ends the lease at once", a_newer_token_ends_the_lease_at_once },
     { "a new token begins from nothing", a_new_token_begins_from_nothing },
     { "a short renewal does not settle the voters", a_short_renewal_does_not_settle_the_voters },
+    { "a longer lease follows the open renewal", a_longer_lease_follows_the_open_renewal },
     { "a change of the voters begins a new renewal", a_change_of_voters_begins_a_new_renewal },
     { "the holder stops in time", the_holder_stops_in_time },
     { "a lease only grows", a_lease_only_grows },
