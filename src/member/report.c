@@ -235,7 +235,7 @@ void manager_link_leader(struct manager *manager, int64_t now_us)
 /* -- sending ----------------------------------------------------------------------------------------------------- */
 
 /* Which members stream from this node's server. */
-static void report_walsenders(const struct manager *manager, struct report *report, int64_t now_us)
+static void report_walsenders(const struct manager *manager, struct report *report)
 {
     const struct pg_status *pg = &manager->node.pg;
 
@@ -246,7 +246,7 @@ static void report_walsenders(const struct manager *manager, struct report *repo
             continue;
         report->walsenders[report->walsender_count].node_id = member->node_id;
         report->walsenders[report->walsender_count].streaming =
-            node_walsender_streams(&manager->node, &manager->cluster, walsender, now_us);
+            node_walsender_streams(&manager->node, &manager->cluster, walsender);
         report->walsenders[report->walsender_count].hangs =
             node_walsender_hangs(&manager->node, &manager->cluster, walsender);
         report->walsenders[report->walsender_count].synchronous = walsender->synchronous;
@@ -262,7 +262,7 @@ static enum restart_need report_restart_need(const struct pg_status *pg)
     return pg_waits_for_restart(pg) ? RESTART_NEEDED : RESTART_NOT_NEEDED;
 }
 
-static void report_postgres(struct manager *manager, struct report *report, int64_t now_us)
+static void report_postgres(struct manager *manager, struct report *report)
 {
     const struct pg_status *pg = &manager->node.pg;
     const struct cluster *cluster = &manager->cluster;
@@ -302,7 +302,7 @@ static void report_postgres(struct manager *manager, struct report *report, int6
         logins_report(manager->logins, &report->logins);
     if (manager->traits)
         traits_report(manager->traits, &report->traits);
-    report_walsenders(manager, report, now_us);
+    report_walsenders(manager, report);
 }
 
 void manager_build_report(struct manager *manager, int64_t now_us)
@@ -324,7 +324,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
         report->fetch_from = manager->lead.fetch.from;
     }
     report->want_primary_data = report->leads && manager->leader_plan.want_primary_data;
-    report_postgres(manager, report, now_us);
+    report_postgres(manager, report);
     report->trouble = manager->node_plan.trouble;
     report->lease_valid = lease_valid(&node->lease, &manager->cluster, now_us);
     report->lease_left_us = report->lease_valid ? node->lease.end_us - now_us : 0;

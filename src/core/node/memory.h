@@ -62,6 +62,6 @@ bool node_walsender_hangs(const struct node_view *view, const struct cluster *cl
                           const struct walsender_status *walsender);
 /* This walsender of the newest status query sends to a standby that replies. */
 bool node_walsender_streams(const struct node_view *view, const struct cluster *cluster,
-                            const struct walsender_status *walsender, int64_t now_us);
+                            const struct walsender_status *walsender);
 
 #endif

@@ -85,9 +85,10 @@ bool node_walsender_hangs(const struct node_view *view, const struct cluster *cl
 
 /*
  * A walsender whose standby is gone shows "streaming" until wal_sender_timeout. Missing replies show the loss sooner.
+ * Only a status can miss them: while the primary gives none, its standbys have to stay fit to replace it.
  */
 bool node_walsender_streams(const struct node_view *view, const struct cluster *cluster,
-                            const struct walsender_status *walsender, int64_t now_us)
+                            const struct walsender_status *walsender)
 {
     const struct walsender_reply *reply = find_reply(view, walsender);
     int64_t patience_us = assess_current_us(cluster);
@@ -95,5 +96,5 @@ bool node_walsender_streams(const struct node_view *view, const struct cluster *
     if (patience_us < REPLY_PATIENCE_US)
         patience_us = REPLY_PATIENCE_US;
     return walsender->streaming && !node_walsender_hangs(view, cluster, walsender) &&
-           (!reply || now_us - reply->at_us <= patience_us);
+           (!reply || view->pg.at_us - reply->at_us <= patience_us);
 }
