@@ -508,7 +508,25 @@ static void every_verdict_has_a_text(void)
         CU_ASSERT(verdict_text((enum verdict)i)[0] != '\0');
 }
 
+static void of_equal_standbys_the_quickest_wins(void)
+{
+    static struct bench bench;
+    const struct lsn end = { HELD.at + (1u << 30) };
+
+    all_report(&bench);
+    for (int32_t node = B; node <= D; node++) {
+        add_report(&bench, node, end);
+        struct report *report = &bench.reports[index_of(&bench, node)];
+        report->pg_state = node == B ? PG_STOPPED : PG_STANDBY;
+        report->end = end;
+        report->replayed.at = node == D ? end.at - (1u << 28) : HELD.at;
+    }
+    make_ranking(&bench);
+    CU_ASSERT_EQUAL(bench.ranking.winner, D);
+}
+
 static const struct unit_test tests[] = {
+    { "of equal standbys, a running one with least to replay wins", of_equal_standbys_the_quickest_wins },
     { "the winner holds every acknowledged commit, over all small sets", the_winner_holds_every_acknowledged_commit },
     { "only the primary has commits that it wrote alone", only_the_primary_has_commits_that_it_wrote_alone },
     { "only fitting reports count", only_fitting_reports_count },

@@ -72,6 +72,12 @@ struct order {
     char location[NAME_SIZE]; /* of the replaced primary */
 };
 
+/* A server that is no running standby has to start, and to replay all WAL since its last checkpoint. */
+static uint64_t ranking_replay_steps(const struct report *report)
+{
+    return report && report->pg_state == PG_STANDBY ? assess_unreplayed(report) / REPLAY_STEP_BYTES : UINT64_MAX;
+}
+
 /*
  * Of two members with the same WAL, the left one is preferred. The old primary's location comes before the priority:
  * its clients are near, and priorities then order the standbys of each location. So a standby elsewhere wins only if it
@@ -88,8 +94,8 @@ static bool ranking_goes_first(const struct order *order, uint32_t left, uint32_
     bool b_plain = member_may_confirm(b) && b->replication.upstream == 0;
     bool a_avoid = order->avoid >> left & 1;
     bool b_avoid = order->avoid >> right & 1;
-    uint64_t a_steps = assess_unreplayed(order->assessment->members[left].report) / REPLAY_STEP_BYTES;
-    uint64_t b_steps = assess_unreplayed(order->assessment->members[right].report) / REPLAY_STEP_BYTES;
+    uint64_t a_steps = ranking_replay_steps(order->assessment->members[left].report);
+    uint64_t b_steps = ranking_replay_steps(order->assessment->members[right].report);
 
     if (a_avoid != b_avoid)
         return b_avoid;
