@@ -84,7 +84,66 @@ static void the_preparation_has_a_limit(void)
     CU_ASSERT(!plan.prepare_stop && plan.action.kind == ACT_STOP);
 }
 
+/* The checkpoint ends with this code, and a status query shows that. */
+static void end_checkpoint(int code, int64_t now_us)
+{
+    node_observe_result(&view, &cluster, &(struct pg_result){ .kind = ACT_CHECKPOINT, .code = code }, now_us);
+    view.acting = ACT_NONE;
+    view.acted_at_us = view.failed_at_us = 0;
+}
+
+static void begin_checkpoint(void)
+{
+    view.checkpointed_for = 0;
+    decide(NOW);
+    CU_ASSERT_FATAL(plan.action.kind == ACT_CHECKPOINT && plan.action.hands_over);
+    node_observe_start(&view, &cluster, &plan, NOW);
+}
+
+/* A checkpoint after a promotion prepares no target. */
+static void an_earlier_checkpoint_does_not_count(void)
+{
+    begin_switchover();
+    view.checkpointed_for = 0;
+    struct cluster before = cluster;
+    before.operation = (struct operation){ 0 };
+    node_observe_start(&view, &before, &(struct node_plan){ .action.kind = ACT_CHECKPOINT }, NOW);
+    end_checkpoint(-ERR_CANCELED, NOW);
+    decide(NOW);
+    CU_ASSERT(plan.action.kind == ACT_CHECKPOINT && plan.action.hands_over);
+}
+
+static void a_checkpoint_without_end_calls_it_off(void)
+{
+    begin_switchover();
+    begin_checkpoint();
+    end_checkpoint(-ERR_TIMEOUT, NOW + 20 * SECOND);
+    decide(NOW + 20 * SECOND);
+    CU_ASSERT(plan.action.kind != ACT_STOP && plan.command_count > 0 && plan.commands[0].kind == COMMAND_CALL_OFF);
+}
+
+/* The leader begins a failover 10 s after the limit. */
+static void the_shutdown_ends_within_the_limit(void)
+{
+    static const struct {
+        int64_t limit_s, used_s, fast_s;
+    } rows[] = { { 40, 1, 20 }, { 40, 34, 11 }, { 300, 1, 150 } };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        begin_switchover();
+        cluster.operation.timeout_ms = (uint32_t)rows[i].limit_s * 1000;
+        begin_checkpoint();
+        end_checkpoint(0, NOW + SECOND);
+        decide(NOW + rows[i].used_s * SECOND);
+        CU_ASSERT(plan.action.kind == ACT_STOP && plan.action.stop_fast_us == rows[i].fast_s * SECOND);
+        CU_ASSERT(plan.action.timeout_us > plan.action.stop_fast_us);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "a checkpoint from before the switchover does not count", an_earlier_checkpoint_does_not_count },
+    { "a checkpoint that does not end calls the switchover off", a_checkpoint_without_end_calls_it_off },
+    { "the shutdown ends within the time limit", the_shutdown_ends_within_the_limit },
     { "the server stops when raftmgrd is prepared", the_stop_waits_for_its_preparation },
     { "a refusal calls the switchover off, and the server goes on", a_refusal_calls_the_switchover_off },
     { "a reported stop is not called off", a_reported_stop_is_not_called_off },

@@ -78,13 +78,15 @@ struct node_view {
     struct pg_conf acting_conf;
     bool acting_cancelled;
     int64_t acting_since_us;
-    enum why acting_why;       /* why it was begun */
-    struct token acting_token; /* under which it was begun */
-    uint64_t acting_slots;     /* node_slots() at that time */
-    uint64_t stopped_at;       /* cluster version when PostgreSQL was last seen not running; own HELLO's at first */
-    bool stop_watched;         /* it ended while this daemon watched it run */
-    bool stopped_for_lease;    /* it was the primary, and its lease had ended or was about to end */
-    struct fence_report fence; /* what has been reported under the newest fence or switchover */
+    enum why acting_why;        /* why it was begun */
+    struct token acting_token;  /* under which it was begun, */
+    uint64_t acting_in;         /* and in which operation: its `at` */
+    int64_t operation_since_us; /* when the first action in that operation began */
+    uint64_t acting_slots;      /* node_slots() at that time */
+    uint64_t stopped_at;        /* cluster version when PostgreSQL was last seen not running; own HELLO's at first */
+    bool stop_watched;          /* it ended while this daemon watched it run */
+    bool stopped_for_lease;     /* it was the primary, and its lease had ended or was about to end */
+    struct fence_report fence;  /* what has been reported under the newest fence or switchover */
     struct token rewound_under, unchanged_under; /* a rewind or clone replaced the data; pg_rewind changed nothing */
     int64_t failed_at_us;                        /* newest failed action, for pacing retries; 0: none */
     enum act_kind failed_kind;

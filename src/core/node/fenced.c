@@ -12,6 +12,8 @@
 
 #include "base/text.h"
 
+#define STOP_OVERTIME_US INT64_C(5000000) /* half of what the leader adds to a switchover's limit */
+
 static void report_data(struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
@@ -296,15 +298,21 @@ static bool prepares_stop(struct node_turn *turn)
     return true;
 }
 
-/* The checkpoint, or else the shutdown, of a switchover. Each may take half of the time limit. */
+/*
+ * The checkpoint, or else the shutdown, of a switchover. Each may take half of the time limit. The server is down
+ * before the leader gives the switchover up, so that it can be elected again (G5).
+ */
 static void hand_over(struct node_turn *turn, enum act_kind kind)
 {
     const struct operation *operation = &turn->cluster->operation;
     const struct member *target = cluster_member(turn->cluster, operation->to);
     int64_t half_us = (int64_t)operation->timeout_ms * 500;
-    struct pg_action *action = node_want(turn, kind, kind == ACT_STOP ? STOP_TIMEOUT_US : half_us, NULL);
+    int64_t used_us = turn->view->acting_in == operation->at ? turn->now_us - turn->view->operation_since_us : 0;
+    int64_t left_us = 2 * half_us > used_us ? 2 * half_us - used_us + STOP_OVERTIME_US : STOP_OVERTIME_US;
+    int64_t fast_us = left_us < half_us ? left_us : half_us;
+    struct pg_action *action = node_want(turn, kind, kind == ACT_STOP ? fast_us + STOP_TIMEOUT_US : half_us, NULL);
 
-    action->stop_fast_us = kind == ACT_STOP ? half_us : 0;
+    action->stop_fast_us = kind == ACT_STOP ? fast_us : 0;
     action->rest_archiver = wal_report_takes_archive(turn->cluster, turn->view, operation->to);
     action->hands_over = target != NULL;
     if (target) {

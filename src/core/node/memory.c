@@ -277,6 +277,9 @@ void node_observe_start(struct node_view *view, const struct cluster *cluster, c
     view->acting_since_us = now_us;
     view->acting_why = plan->why;
     view->acting_token = plan->action.token;
+    if (view->acting_in != cluster->operation.at)
+        view->operation_since_us = now_us;
+    view->acting_in = cluster->operation.at;
     view->acting_slots = node_slots(cluster, view->node_id);
 }
 
@@ -307,9 +310,18 @@ static void observe_slots(struct node_view *view, bool done, int64_t now_us)
     view->slots_at_us = soon ? now_us - SLOTS_EVERY_US + SLOTS_AGAIN_US : now_us;
 }
 
-static void observe_checkpoint(struct node_view *view, const struct cluster *cluster, bool done)
+static void observe_checkpoint(struct node_view *view, const struct cluster *cluster, const struct pg_result *result)
 {
-    view->checkpointed_for = cluster->operation.at;
+    bool done = result->code == 0;
+    bool handing_over = view->acting_why == WHY_SWITCHOVER_STOP && view->acting_in == cluster->operation.at;
+
+    view->checkpointed_for = view->acting_in;
+    /* The shutdown would wait for the rest of the checkpoint while no client is served, and end in a crash. */
+    if (handing_over && result->code == -(int)ERR_TIMEOUT && !view->host_stops) {
+        view->refused_for = view->acting_in;
+        (void)text_copy(view->refusal, sizeof view->refusal,
+                        "its checkpoint has taken half of the time limit: try again, or with a longer --timeout");
+    }
     /* A checkpoint that began before the settings were in force proves nothing about them. */
     if (view->acting_conf.requirement_version == view->sync.version)
         view->sync.checkpoint_done = done;
@@ -344,7 +356,7 @@ static enum identity_change observe_effect(struct node_view *view, const struct 
         observe_slots(view, done, now_us);
         break;
     case ACT_CHECKPOINT:
-        observe_checkpoint(view, cluster, done);
+        observe_checkpoint(view, cluster, result);
         /* A checkpoint that gave way to another action is written again. */
         if (view->restart == RESTART_CHECKPOINT && result->code != -(int)ERR_CANCELED)
             restart_go_on(view, view->prepares_stop ? RESTART_PREPARE : RESTART_STOP, now_us);
