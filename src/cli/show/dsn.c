@@ -19,6 +19,8 @@
 #define SILENCE_UNKNOWN_MS 5000 /* an older daemon does not name failure_timeout */
 #define CONNECT_MIN_S 2         /* libpq takes no less */
 
+#define KEEPALIVE_PAIRS 3 /* the last words of libpq's string */
+
 struct dsn {
     const struct options *options;
     int64_t silence_ms; /* after so long without a packet, a host counts as lost */
@@ -90,7 +92,7 @@ static bool dsn_has_one_port(const struct dsn *dsn)
     return true;
 }
 
-static int dsn_put_conninfo(const struct dsn *dsn, struct buf *ret, struct err *err)
+static int dsn_put_conninfo(const struct dsn *dsn, bool keepalives, struct buf *ret, struct err *err)
 {
     char connect[24];
     char idle[24];
@@ -119,7 +121,7 @@ static int dsn_put_conninfo(const struct dsn *dsn, struct buf *ret, struct err *
         { "keepalives_interval", "1" },
         { "tcp_user_timeout", silence },
     };
-    return conninfo_change("", pairs, ARRAY_LEN(pairs), ret, err);
+    return conninfo_change("", pairs, ARRAY_LEN(pairs) - (keepalives ? 0 : KEEPALIVE_PAIRS), ret, err);
 }
 
 /* -- URIs --------------------------------------------------------------------------------------------------------- */
@@ -182,6 +184,15 @@ static void dsn_put_uri(const struct dsn *dsn, struct buf *ret)
     dsn_put_database(dsn, ret);
     dsn_put(ret, "target_session_attrs=");
     dsn_put(ret, dsn_target(dsn));
+}
+
+/* Go's parser of URLs takes one address in brackets, and no list. */
+static bool dsn_has_ipv6_list(const struct dsn *dsn)
+{
+    for (size_t i = 0; dsn->count > 1 && i < dsn->count; i++)
+        if (strchr(dsn->servers[i].host, ':'))
+            return true;
+    return false;
 }
 
 static void dsn_put_pgx(const struct dsn *dsn, struct buf *ret)
@@ -260,7 +271,7 @@ static const struct dsn_driver {
       "give each query a context with a deadline. Before pgx 4.18, a lost host at the head of the list is not passed "
       "over" },
     { "asyncpg", dsn_put_uri,
-      "it needs asyncpg 0.28. Pass command_timeout to connect(). The driver does not pass a silent host over: try "
+      "it needs asyncpg 0.29. Pass command_timeout to connect(). The driver does not pass a silent host over: try "
       "each one by connect(DSN, host=HOST, port=PORT, timeout=2), or use a virtual address, PgBouncer or HAProxy" },
     { "npgsql", dsn_put_npgsql, "add ;Command Timeout=SECONDS, if your statements are much shorter than 30 s" },
     { "node-postgres", NULL,
@@ -296,10 +307,10 @@ int dsn_make(const struct status *status, const struct options *options, struct 
     if (failed)
         return failed;
     dsn_find_timeouts(status, &dsn);
-    if (driver.put)
+    if (driver.put && !(driver.put == dsn_put_pgx && dsn_has_ipv6_list(&dsn)))
         driver.put(&dsn, ret);
     else
-        failed = dsn_put_conninfo(&dsn, ret, err);
+        failed = dsn_put_conninfo(&dsn, !driver.put, ret, err);
     buf_put_u8(ret, 0);
     return failed || !ret->failed ? failed : err_set(err, ERR_TOO_BIG, "connection string is too long");
 }

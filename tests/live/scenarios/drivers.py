@@ -44,7 +44,7 @@ def pgx(client):
 
 
 def asyncpg(client):
-    recent = client.run([*PYTHON, "-c", "from asyncpg import TargetServerAttributeNotMatched"], check=False).returncode == 0
+    recent = client.run([*PYTHON, "-c", "import asyncpg; assert asyncpg.__version__ >= '0.29'"], check=False).returncode == 0
     return [*PYTHON, source(client, "drivers", "writer.py")] if recent else None
 
 
