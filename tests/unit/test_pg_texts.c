@@ -529,6 +529,7 @@ static void a_refused_commit_need_not_be_the_hosts_fault(void)
         { "58030", true, false },  { "XX001", true, false }, { "55P03", false, false }, /* a lock */
         { "57014", false, false },                                                      /* canceled by an operator */
         { "42501", false, false },                                                      /* a right was revoked */
+        { "53200", false, false }, /* clients have filled the table of locks */
         { "54000", false, true },
     };
 

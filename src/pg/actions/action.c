@@ -49,7 +49,7 @@ static void action_finish(struct action *action, int code, const struct err *err
         code = -(int)signal_err.code;
         err = &signal_err;
     }
-    action->running = false;
+    action->running = action->probe->writes_all_pages = false;
     action->result.unchanged = !action->changed;
     action->result.code = code;
     if (code != 0)
@@ -162,6 +162,7 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     action->what = *what;
     if (what->kind == ACT_DETACH || what->kind == ACT_CONFIGURE)
         action->what.timeout_us *= crowd_factor(&action->probe->crowd);
+    action->probe->writes_all_pages = what->kind == ACT_CHECKPOINT || what->kind == ACT_STOP;
     if (what->kind != ACT_SLOTS)
         rest_end(&action->probe->rest);
     conninfo_take_own_files(action->what.source_conninfo, action->config->conninfo);

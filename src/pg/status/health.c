@@ -4,7 +4,8 @@
  * Every knock_ms the postmaster is asked for the first answer of a new connection (greeting.h). On a primary, the open
  * session then commits a few bytes of WAL. The server counts as hung only when the postmaster does not answer, or when
  * that commit does not return. A login that is refused or hangs is no sign: all connections may be taken, the role may
- * have lost the right to log in, or another session may have locked pg_authid, while every open session goes on.
+ * have lost the right to log in, or another session may have locked pg_authid, while every open session goes on. But it
+ * is one if the open session has hung just before: a process may be stuck with a lock that all need.
  *
  * Without a session of its own, the daemon watches whether a process of the server waits for a disk that hangs.
  */
@@ -17,13 +18,16 @@
 #define MS INT64_C(1000)
 #define COMMIT_SQL "SELECT pg_logical_emit_message(true, 'raftmgr', '')"
 #define COMMIT_KEPT_MS (3600 * MS) /* a commit that returns after all shows that the server works again */
+#define BUSY_DISK_FACTOR 3
 #define LOCK_NOT_AVAILABLE "55P03"
 #define LIMIT_EXCEEDED "54000"
 
 /* So long a commit may take. */
 static int64_t health_commit_us(const struct probe *probe)
 {
-    return probe->patience_ms * MS * 3 / 2 * crowd_factor(&probe->crowd);
+    unsigned factor = crowd_factor(&probe->crowd);
+
+    return probe->patience_ms * MS * 3 / 2 * (probe->writes_all_pages && factor == 1 ? BUSY_DISK_FACTOR : factor);
 }
 
 void health_judge(struct probe *probe)
@@ -34,15 +38,16 @@ void health_judge(struct probe *probe)
 
     bool disk_hangs = !probe->conn && probe->disk_wait.pid != 0 &&
                       clock_boot_us() - probe->disk_wait.since_us >= health_commit_us(probe);
-    bool hung = commit_hangs || disk_hangs || probe->greeting_failed;
+    bool hung = commit_hangs || disk_hangs || probe->stall == STALL_ALL || probe->greeting_failed;
     if (status->hung && !hung)
         status->problem[0] = '\0';
     status->hung = hung;
     if (hung)
         (void)text_copy(status->problem, sizeof status->problem,
-                        commit_hangs ? "a commit does not return"
-                        : disk_hangs ? "one of its processes waits for the disk and does not get on"
-                                     : "the postmaster does not answer");
+                        commit_hangs             ? "a commit does not return"
+                        : disk_hangs             ? "one of its processes waits for the disk and does not get on"
+                        : probe->greeting_failed ? "the postmaster does not answer"
+                                                 : "neither an open session nor a new one answers");
 }
 
 void health_forget(struct probe *probe)
@@ -50,6 +55,7 @@ void health_forget(struct probe *probe)
     greeting_drop(probe->greeting);
     probe->greeting = NULL;
     probe->greeting_failed = false;
+    probe->stall = STALL_NONE;
     probe->standby_silent = false;
     probe->commit_since_us = 0;
     probe->disk_wait.pid = 0;
@@ -63,8 +69,8 @@ bool health_met_lock(const struct conn_answer *answer)
 
 void health_judge_commit(struct pg_status *status, const char *sqlstate)
 {
-    /* A read-only transaction, no memory or room, a system error, damaged data. */
-    static const char *const faults[] = { "25006", "53", "58", "XX" };
+    /* A read-only transaction, no room, a system error, damaged data. Clients use up memory and locks on any host. */
+    static const char *const faults[] = { "25006", "53000", "53100", "58", "XX" };
 
     status->write_failed = false;
     for (size_t i = 0; i < ARRAY_LEN(faults); i++)
@@ -118,7 +124,7 @@ static void health_greeted(void *ctx, bool answered)
         probe->greeting_failed = !answered;
     if (answered && probe->conn)
         health_test_commit(probe);
-    else if (answered && probe->disk_wait.pid == 0)
+    else if (answered && probe->disk_wait.pid == 0 && probe->stall == STALL_NONE)
         probe->status.answered_at_us = clock_boot_us();
     pg_status_report(probe);
 }

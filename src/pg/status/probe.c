@@ -302,6 +302,8 @@ static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
         probe_query_if_owed(probe);
         return;
     }
+    if (answer->timed_out && probe->status.state == PG_PRIMARY)
+        probe->stall = STALL_SESSION;
     if (answer->problem[0] || !status_query_parse(answer->rows, &row)) {
         probe_lose_session(probe, answer->problem[0] ? answer->problem : "an unexpected answer");
         return;
@@ -344,6 +346,7 @@ static void probe_new_failed(struct probe *probe, const struct conn_answer *answ
 
     conn_drop(probe->new_conn);
     probe->new_conn = NULL;
+    probe->stall = probe->stall != STALL_NONE && answer->timed_out ? STALL_ALL : STALL_NONE;
     rest_end(&probe->rest);
     probe_note_problem(probe, answer->problem);
     if (!probe_has_session(probe) || answer->timed_out)
@@ -370,6 +373,7 @@ static void probe_new_succeeded(struct probe *probe)
     probe->conn = probe->new_conn;
     probe->new_conn = NULL;
     probe->refused = 0;
+    probe->stall = STALL_NONE;
     probe->status.login_refused = false;
     probe->status.answering = true;
     probe->asked_at_us = probe->renewed_at_us = clock_boot_us();

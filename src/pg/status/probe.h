@@ -44,6 +44,12 @@ struct wal_end {
     struct timespec stopped_at; /* of a stopped server: when its control file changed last; 0: the server runs */
 };
 
+enum stall {
+    STALL_NONE,
+    STALL_SESSION, /* the status query got no answer, and nothing has answered since */
+    STALL_ALL,     /* neither did the login after it */
+};
+
 struct probe {
     /* Set by the caller before probe_begin(). */
     struct pool *pool;
@@ -91,7 +97,9 @@ struct probe {
     pid_t archive_command;      /* which ran at the last check; 0: none did */
     int64_t archive_since_us;   /* and since which check */
     bool standby_silent;        /* by the last two queries: see health_standby_is_silent() */
-    bool greeting_failed;       /* the postmaster did not answer the last time */
+    enum stall stall;
+    bool writes_all_pages; /* raftmgrd has ordered a checkpoint or a shutdown: the disk is busy, and not broken */
+    bool greeting_failed;  /* the postmaster did not answer the last time */
 
     struct postmaster_process postmaster;
     struct pg_status status;

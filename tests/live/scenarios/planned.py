@@ -175,6 +175,20 @@ def switchover_disk_hung(trial):
 
 
 @scenario()
+def switchover_disk_slow(trial):
+    """the old primary's disk takes 3 s for a write of its shutdown: that is no hang, and the switchover completes"""
+    old = trial.primary
+    process, session = hold_in_shutdown(trial)
+    old.host.hang_disk()
+    old.host.signal(session, signal.SIGCONT)
+    trial.silence(3)
+    old.host.free_disk()
+    if process.wait(SWITCHOVER_S) != 0:
+        raise Failure(f"rmctl ended with {process.returncode}")
+    trial.writes_again()
+
+
+@scenario()
 def paused_without_daemon(trial):
     """the daemons of a paused cluster are stopped: writes go on, and no slot that only they move holds WAL"""
     trial.primary.rmctl("pause")

@@ -87,6 +87,28 @@ def catalog_locked(trial):
     trial.no_failover()
 
 
+@scenario(bare="no client could log in")
+def sessions_and_logins_hang(trial):
+    """the daemon's session hangs and so does each login, as behind a stuck lock of the server: the primary is replaced"""
+    old, standby = trial.primary, trial.standbys[0]
+    path = os.path.join(old.data, "postgresql.auto.conf")
+    size, fences = os.path.getsize(path), standby.host.count_in("command=fence", "daemon.log")
+    # A status query comes next. A test commit would be noticed by itself.
+    rows = wait_for("the daemon's test commit", lambda: old.sql(
+        "SELECT pid FROM pg_stat_activity WHERE application_name LIKE 'raftmgrd %' AND state = 'idle'"
+        " AND query LIKE '%pg_logical_emit_message%' AND backend_start > now() - interval '10s'"), 60, 0.01)
+    old.host.signal(int(rows[0][0]), signal.SIGSTOP)
+    with open(path, "a", encoding="utf-8") as file:
+        file.write("post_auth_delay = 30\n")
+    old.host.signal(old.postmaster(), signal.SIGHUP)
+    trial.fault(now_us())
+    try:
+        wait_for("a failover", lambda: standby.host.count_in("command=fence", "daemon.log") > fences, 25, 0.01)
+    finally:
+        os.truncate(path, size)
+    trial.failover()
+
+
 @scenario()
 def connections_taken(trial):
     """superusers take all connections of the primary, and its daemon restarts: no failover, and writes go on"""
