@@ -190,18 +190,20 @@ def clone_from_barman(stage, note):
     first, second = cluster.data_nodes
     home = second.host.mkdir("barman")
     conf = second.host.path("barman.conf")
-    write_file(conf, BARMAN.format(user=cluster.place.user, home=home, pg=cluster.pg, conninfo=first.conninfo), 0o600,
-               cluster.place.owner)
+    write_file(conf, BARMAN.format(user=cluster.place.user, home=home, pg=cluster.pg, conninfo=f"{first.conninfo} user=barman"),
+               0o600, cluster.place.owner)
     second.settings.update(barman_host="localhost", barman_server="main", barman_config=conf)
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])
     first.write_local_conf(INCOMING.format(home=home))
     cluster.initdb(first)
+    with open(os.path.join(first.data, "pg_hba.conf"), "a", encoding="utf-8") as file:
+        file.write(f"host all,replication barman {second.host.address}/32 trust\n")
+    first.sql("CREATE ROLE barman SUPERUSER REPLICATION LOGIN; SELECT pg_reload_conf()")
     cluster.begin(first)
 
     def barman(*words, check=True):
-        return second.host.run(["env", f"PGPASSFILE={second.host.path('passfile')}", "barman", "--config", conf, *words],
-                               check)
+        return second.host.run(["barman", "--config", conf, *words], check)
     barman("check", "main", check=False)  # makes its directories
     first.sql("CREATE TABLE public.used AS SELECT generate_series(1, 1000) AS n; SELECT pg_switch_wal()")
     wait_for("Barman to get the first WAL", lambda: os.listdir(os.path.join(home, "main", "incoming")), 30)
