@@ -77,9 +77,11 @@ int certificate_check_end(SSL_CTX *ctx, const char *file, struct err *err)
 static int certificate_forgive_lists(int valid, X509_STORE_CTX *check)
 {
     int reason = X509_STORE_CTX_get_error(check);
+    /* OpenSSL forgets the current list when it has found it out of date, and two checks follow that one. */
+    bool of_list = X509_STORE_CTX_get0_current_crl(check) || reason == X509_V_ERR_UNABLE_TO_GET_CRL ||
+                   reason == X509_V_ERR_CRL_SIGNATURE_FAILURE || reason == X509_V_ERR_UNHANDLED_CRITICAL_CRL_EXTENSION;
 
-    if (valid || reason == X509_V_ERR_CERT_REVOKED ||
-        (reason != X509_V_ERR_UNABLE_TO_GET_CRL && !X509_STORE_CTX_get0_current_crl(check)))
+    if (valid || reason == X509_V_ERR_CERT_REVOKED || !of_list)
         return valid;
     X509_STORE_CTX_set_error(check, X509_V_OK);
     return 1;
@@ -95,6 +97,34 @@ bool certificate_use_revocations(SSL_CTX *ctx, const char *file)
         return true;
     X509_LOOKUP *lookup = X509_STORE_add_lookup(store, X509_LOOKUP_file());
     return lookup && X509_load_crl_file(lookup, file, X509_FILETYPE_PEM) > 0;
+}
+
+static int certificate_need_own_list(int valid, X509_STORE_CTX *check)
+{
+    int reason = X509_STORE_CTX_get_error(check);
+
+    return valid || X509_STORE_CTX_get_error_depth(check) > 0 ||
+           (reason != X509_V_ERR_UNABLE_TO_GET_CRL && reason != X509_V_ERR_CRL_SIGNATURE_FAILURE);
+}
+
+int certificate_check_revocations(SSL_CTX *ctx, const char *file, struct err *err)
+{
+    STACK_OF(X509) *chain = NULL;
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    int failed = 0;
+
+    (void)SSL_CTX_get0_chain_certs(ctx, &chain);
+    if (!check || !X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(ctx), SSL_CTX_get0_certificate(ctx), chain)) {
+        failed = err_set(err, ERR_MEMORY, "out of memory");
+    } else {
+        X509_STORE_CTX_set_verify_cb(check, certificate_need_own_list);
+        if (X509_verify_cert(check) <= 0)
+            failed = err_set(err, ERR_CONFIG,
+                             "the revocation list '%s' is not from the issuer of this node's certificate", file);
+    }
+    X509_STORE_CTX_free(check);
+    ERR_clear_error();
+    return failed;
 }
 
 bool certificate_is_revoked(SSL_CTX *ctx, SSL *ssl)

@@ -17,6 +17,8 @@ int certificate_check_end(SSL_CTX *ctx, const char *file, struct err *err);
 /* Refuses the certificates that this file (may be NULL) or the file of the authorities revokes. False: it has no list.
  */
 bool certificate_use_revocations(SSL_CTX *ctx, const char *file);
+/* ERR_CONFIG: no list of ctx is from the authority that has issued its certificate, so this file revokes no member. */
+int certificate_check_revocations(SSL_CTX *ctx, const char *file, struct err *err);
 /* The other side's certificate is revoked by the lists that ctx has now. */
 bool certificate_is_revoked(SSL_CTX *ctx, SSL *ssl);
 /* A list of ctx should have been replaced by now. It stays in force. */

@@ -76,7 +76,10 @@ bool net_revocations_are_old(const struct net *net)
 
 int net_check_certificate(const struct net *net, const struct net_config *config, struct err *err)
 {
-    return certificate_check_end(net->tls.dialler, config->cert_file, err);
+    int failed = certificate_check_end(net->tls.dialler, config->cert_file, err);
+
+    return failed || !config->crl_file ? failed
+                                       : certificate_check_revocations(net->tls.dialler, config->crl_file, err);
 }
 
 void net_close(struct net *net, void (*done)(void *ctx), void *ctx)

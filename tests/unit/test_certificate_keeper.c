@@ -114,9 +114,64 @@ static void the_end_is_announced(void)
     loop_end();
 }
 
+/* An empty list in the name of the issuer, which SIGNER.key signs. */
+static void make_list(const char *directory, const char *issuer, const char *signer, int last_day)
+{
+    X509_CRL *list = X509_CRL_new();
+    ASN1_TIME *first = X509_gmtime_adj(NULL, -9L * DAY_S);
+    ASN1_TIME *last = X509_gmtime_adj(NULL, (long)last_day * DAY_S);
+    FILE *file = certificate_open(directory, signer, "key", "r");
+    EVP_PKEY *key = PEM_read_PrivateKey(file, NULL, NULL, NULL);
+
+    (void)fclose(file);
+    certificate_name(X509_CRL_get_issuer(list), issuer);
+    CU_ASSERT(X509_CRL_set1_lastUpdate(list, first) && X509_CRL_set1_nextUpdate(list, last));
+    CU_ASSERT(X509_CRL_sign(list, key, EVP_sha256()) > 0);
+    file = certificate_open(directory, "list", "crl", "w");
+    CU_ASSERT(PEM_write_X509_CRL(file, list));
+    (void)fclose(file);
+    EVP_PKEY_free(key);
+    ASN1_TIME_free(first);
+    ASN1_TIME_free(last);
+    X509_CRL_free(list);
+}
+
+static void a_list_of_another_authority_is_a_problem(void)
+{
+    static const struct {
+        const char *issuer, *signer;
+        int last_day;
+        const char *problem;
+    } lists[] = { { "other", "other", 9, "not from the issuer" },
+                  { "ca", "other", 9, "not from the issuer" },
+                  { "ca", "other", -1, "not from the issuer" },
+                  { "ca", "ca", -1, "out of date" },
+                  { "ca", "ca", 9, NULL } };
+    const char *problem = manager.problems[SOURCE_CERTIFICATE];
+    struct node first, second;
+    struct files files;
+    char path[600];
+
+    loop_start();
+    struct certificate_keeper keeper = open_keeper(&first, &files, "lists", -1, 300);
+    open_with(&second, &keeper.config);
+    certificate_make(files.directory, "other", "other", -1, 300);
+    (void)snprintf(path, sizeof path, "%s/list.crl", files.directory);
+    keeper.config.crl_file = path;
+    for (unsigned i = 0; i < ARRAY_LEN(lists); i++) {
+        make_list(files.directory, lists[i].issuer, lists[i].signer, lists[i].last_day);
+        keeper.loaded_at_us = 0;
+        certificate_keeper_turn(&keeper, first.net, HOUR);
+        CU_ASSERT(lists[i].problem ? strstr(problem, lists[i].problem) != NULL : problem[0] == '\0');
+        CU_ASSERT_EQUAL(ask(&first, &second), 0);
+    }
+    end_two_nodes(&first, &second);
+}
+
 static const struct unit_test tests[] = {
     { "a renewed certificate needs no restart", a_renewed_certificate_needs_no_restart },
     { "a certificate that members would refuse is not loaded", a_certificate_that_members_would_refuse_is_not_loaded },
+    { "a revocation list of another authority is a problem", a_list_of_another_authority_is_a_problem },
     { "the end is announced, by the certificate's length of life", the_end_is_announced },
 };
 
