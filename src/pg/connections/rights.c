@@ -6,6 +6,7 @@
 
 #define ROLE "$role"
 #define DATABASE "$database"
+#define INHERITED "$inherited"
 #define GIVE_ALL "rmctl primary register --force --superuser postgres"
 
 /* Conditions on the row `me` of pg_roles. A predefined role that this version does not have is not missed. */
@@ -37,17 +38,17 @@ static const struct right_row {
     const char *summary; /* NULL: the statement */
 } right_rows[RIGHT_COUNT] = {
     [RIGHT_INHERIT] = { WEIGHT_NEEDED, "cannot use the rights of other roles",
-        "NOT me.rolinherit AND " NO_MEMBER("pg_monitor"),
+        BEFORE("160000") " AND NOT me.rolinherit AND " NO_MEMBER("pg_monitor"),
         "ALTER ROLE " ROLE " INHERIT", NULL },
     [RIGHT_REPLICATION] = { WEIGHT_NEEDED, "cannot keep replication slots",
         "NOT me.rolreplication",
         "ALTER ROLE " ROLE " REPLICATION", NULL },
     [RIGHT_MONITOR] = { WEIGHT_NEEDED, "cannot see the standbys and the settings",
         NO_MEMBER("pg_monitor"),
-        "GRANT pg_monitor TO " ROLE, NULL },
+        "GRANT pg_monitor TO " ROLE INHERITED, NULL },
     [RIGHT_CHECKPOINT] = { WEIGHT_NEEDED, "cannot write the checkpoint that follows a promotion",
         NO_MEMBER("pg_checkpoint") " AND NOT " RIGHTS_MAY_CALL("me.oid", "checkpoint"),
-        "GRANT pg_checkpoint TO " ROLE, NULL },
+        "GRANT pg_checkpoint TO " ROLE INHERITED, NULL },
     [RIGHT_CHECKPOINT_FUNCTION] = { WEIGHT_NEEDED, "cannot write the checkpoint that follows a promotion",
         BEFORE("150000") " AND NOT " RIGHTS_MAY_CALL("me.oid", "checkpoint"),
         RIGHTS_CHECKPOINT_FUNCTION, "CREATE FUNCTION raftmgr.checkpoint(), for " ROLE " alone" },
@@ -82,7 +83,7 @@ static const struct right_row {
         "; GRANT EXECUTE ON FUNCTION pg_show_all_file_settings, pg_hba_file_rules TO " ROLE, NULL },
     [RIGHT_SIGNAL] = { WEIGHT_USEFUL, "cannot end the replication of a removed node",
         NO_MEMBER("pg_signal_backend"),
-        "GRANT pg_signal_backend TO " ROLE, NULL },
+        "GRANT pg_signal_backend TO " ROLE INHERITED, NULL },
     [RIGHT_SUBSCRIPTIONS] = { WEIGHT_SILENT, "",
         "NOT has_column_privilege(me.oid, 'pg_subscription', 'subsynccommit', 'SELECT')",
         "GRANT SELECT (subsynccommit) ON pg_subscription TO " ROLE, NULL },
@@ -92,7 +93,7 @@ static const struct right_row {
         RIGHTS_CONFIGURATION_FUNCTION, "CREATE FUNCTION raftmgr.read_configuration(text), for " ROLE " alone" },
     [RIGHT_RESERVED] = { WEIGHT_SILENT, "",
         NO_MEMBER("pg_use_reserved_connections"),
-        "GRANT pg_use_reserved_connections TO " ROLE, NULL },
+        "GRANT pg_use_reserved_connections TO " ROLE INHERITED, NULL },
     /* Only a superuser can do this within a session: CONN_QUIET_SQL. */
     [RIGHT_QUIET] = { WEIGHT_USEFUL, "fills the server's log with its queries",
         "(SELECT count(DISTINCT c) FROM pg_db_role_setting, unnest(setconfig) AS c WHERE setrole = me.oid"
@@ -105,7 +106,7 @@ static const struct right_row {
 };
 /* clang-format on */
 
-enum { COLUMN_ROLE, COLUMN_DATABASE, COLUMN_FLOODS, COLUMN_RIGHTS };
+enum { COLUMN_ROLE, COLUMN_DATABASE, COLUMN_FLOODS, COLUMN_INHERITS, COLUMN_RIGHTS };
 
 static void rights_put(struct buf *sql, const char *text)
 {
@@ -116,7 +117,7 @@ void rights_query(const char *role, struct buf *ret_sql)
 {
     rights_put(ret_sql, "SELECT quote_ident(me.rolname), quote_ident(current_database())"
                         ", current_setting('log_statement') = 'all' OR current_setting('log_duration')::bool"
-                        " OR current_setting('log_min_duration_statement') = '0'");
+                        " OR current_setting('log_min_duration_statement') = '0', NOT " BEFORE("160000"));
     for (size_t i = 0; i < RIGHT_COUNT; i++) {
         rights_put(ret_sql, ", NOT me.rolsuper AND (");
         rights_put(ret_sql, right_rows[i].lacks);
@@ -136,6 +137,7 @@ bool rights_read(const PGresult *rows, struct rights *ret)
     (void)text_copy(ret->role, sizeof ret->role, PQgetvalue(rows, 0, COLUMN_ROLE));
     (void)text_copy(ret->database, sizeof ret->database, PQgetvalue(rows, 0, COLUMN_DATABASE));
     ret->floods_log = PQgetvalue(rows, 0, COLUMN_FLOODS)[0] == 't';
+    ret->grant_inherits = PQgetvalue(rows, 0, COLUMN_INHERITS)[0] == 't';
     for (int i = 0; i < RIGHT_COUNT; i++)
         ret->lacks[i] = PQgetvalue(rows, 0, COLUMN_RIGHTS + i)[0] == 't';
     return true;
@@ -148,6 +150,9 @@ static void rights_fill_in(const struct rights *rights, const char *text, struct
         if (role || strncmp(text, DATABASE, strlen(DATABASE)) == 0) {
             rights_put(ret, role ? rights->role : rights->database);
             text += strlen(role ? ROLE : DATABASE);
+        } else if (strncmp(text, INHERITED, strlen(INHERITED)) == 0) {
+            rights_put(ret, rights->grant_inherits ? " WITH INHERIT TRUE" : "");
+            text += strlen(INHERITED);
         } else {
             buf_put(ret, text++, 1);
         }
