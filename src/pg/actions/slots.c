@@ -23,6 +23,8 @@
 #include "pg/actions/slot_orders.h"
 #include "pg/connections/postmaster.h"
 
+#include <stdlib.h>
+
 #define SQL_MAX 8192
 
 /*
@@ -42,38 +44,48 @@
     "  OR NOT EXISTS (SELECT FROM pg_replication_slots AS o WHERE o.slot_name ~ '^repmgr_slot_'"                       \
     "   AND o.restart_lsn <= checkpoint_lsn))"
 
+/*
+ * A walsender may still use the slot. That of a superuser refuses pg_terminate_backend(), so the step before has sent
+ * it a signal. The pauses are short, because its standby connects again at once.
+ */
+#define HOLDERS_SQL "SELECT active_pid FROM pg_replication_slots, unnest(ARRAY["
+#define DROP_SQL(slot)                                                                                                 \
+    " FOR i IN 1..500 LOOP BEGIN"                                                                                      \
+    "  PERFORM pg_drop_replication_slot(" slot ");"                                                                    \
+    "  EXIT;"                                                                                                          \
+    "  EXCEPTION WHEN undefined_object THEN EXIT; WHEN object_in_use THEN"                                             \
+    "   IF i = 500 THEN RAISE; END IF;"                                                                                \
+    "   BEGIN PERFORM pg_terminate_backend(active_pid) FROM pg_replication_slots"                                      \
+    "    WHERE slot_name = " slot " AND active_pid IS NOT NULL;"                                                       \
+    "   EXCEPTION WHEN insufficient_privilege THEN NULL; END;"                                                         \
+    "   PERFORM pg_sleep(0.002);"                                                                                      \
+    " END; END LOOP;"
+
 /* Slots of nodes that were admitted anew. Base backups through a former slot go on: they acknowledge nothing. */
 #define ANEW_PATTERN "'^repmgr_slot_[0-9]+_[0-9]+$'"
+#define FORMER_OF_N                                                                                                    \
+    "slot_type = 'physical' AND NOT temporary"                                                                         \
+    " AND slot_name <> n AND slot_name ~ ('^' || substring(n from '^repmgr_slot_[0-9]+') || '(_[0-9]+)?$')"            \
+    " AND (active_pid IS NULL OR active_pid NOT IN (SELECT pid FROM pg_stat_replication"                               \
+    " WHERE application_name = 'pg_basebackup'))"
 #define ANEW_SQL                                                                                                       \
     "]::name[] LOOP"                                                                                                   \
     " CONTINUE WHEN n !~ " ANEW_PATTERN ";"                                                                            \
     " kept := false;"                                                                                                  \
-    " FOR f IN SELECT slot_name, restart_lsn FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary" \
-    "  AND slot_name <> n AND slot_name ~ ('^' || substring(n from '^repmgr_slot_[0-9]+') || '(_[0-9]+)?$')"           \
-    "  AND (active_pid IS NULL OR active_pid NOT IN (SELECT pid FROM pg_stat_replication"                              \
-    "  WHERE application_name = 'pg_basebackup')) ORDER BY restart_lsn"                                                \
-    " LOOP"                                                                                                            \
+    " FOR f IN SELECT slot_name, restart_lsn FROM pg_replication_slots WHERE " FORMER_OF_N                             \
+    " ORDER BY restart_lsn LOOP"                                                                                       \
     "  IF NOT kept AND f.restart_lsn IS NOT NULL THEN BEGIN"                                                           \
     "   PERFORM pg_copy_physical_replication_slot(f.slot_name, 'raftmgr_kept', true);"                                 \
     "   kept := true;"                                                                                                 \
     "   EXCEPTION WHEN OTHERS THEN RAISE NOTICE 'slot %: %', f.slot_name, SQLERRM;"                                    \
-    "  END; END IF;"                                                                                                   \
-    "  FOR i IN 1..100 LOOP BEGIN"                                                                                     \
-    "   PERFORM pg_drop_replication_slot(f.slot_name);"                                                                \
-    "   EXIT;"                                                                                                         \
-    "   EXCEPTION WHEN undefined_object THEN EXIT; WHEN object_in_use THEN"                                            \
-    "    IF i = 100 THEN RAISE; END IF;"                                                                               \
-    "    PERFORM pg_terminate_backend(active_pid) FROM pg_replication_slots"                                           \
-    "     WHERE slot_name = f.slot_name AND active_pid IS NOT NULL;"                                                   \
-    "    PERFORM pg_sleep(0.01);"                                                                                      \
-    "  END; END LOOP;"                                                                                                 \
-    " END LOOP;"                                                                                                       \
-    " IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = n) THEN"                                       \
-    "  IF kept THEN PERFORM pg_copy_physical_replication_slot('raftmgr_kept', n, false);"                              \
-    "  ELSE PERFORM pg_create_physical_replication_slot(n, true); END IF;"                                             \
-    " END IF;"                                                                                                         \
-    " IF kept THEN PERFORM pg_drop_replication_slot('raftmgr_kept'); END IF;"                                          \
-    " END LOOP; END $raftmgr$"
+    "  END; END IF;" DROP_SQL(                                                                                         \
+        "f.slot_name") " END LOOP;"                                                                                    \
+                       " IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = n) THEN"                    \
+                       "  IF kept THEN PERFORM pg_copy_physical_replication_slot('raftmgr_kept', n, false);"           \
+                       "  ELSE PERFORM pg_create_physical_replication_slot(n, true); END IF;"                          \
+                       " END IF;"                                                                                      \
+                       " IF kept THEN PERFORM pg_drop_replication_slot('raftmgr_kept'); END IF;"                       \
+                       " END LOOP; END $raftmgr$"
 
 /*
  * A logical slot that this standby had as the primary. Its name is taken then, and the slot of the new primary could
@@ -82,18 +94,6 @@
 #define FORMER_SQL                                                                                                     \
     "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE pg_is_in_recovery()"                   \
     " AND failover AND NOT synced AND NOT active"
-
-/* The walsender of a removed node may still use its slot. */
-#define DROP_SQL                                                                                                       \
-    "]::name[] LOOP FOR i IN 1..100 LOOP BEGIN"                                                                        \
-    " PERFORM pg_drop_replication_slot(n);"                                                                            \
-    " EXIT;"                                                                                                           \
-    " EXCEPTION WHEN undefined_object THEN EXIT; WHEN object_in_use THEN"                                              \
-    "  IF i = 100 THEN RAISE; END IF;"                                                                                 \
-    "  PERFORM pg_terminate_backend(active_pid) FROM pg_replication_slots"                                             \
-    "   WHERE slot_name = n AND active_pid IS NOT NULL;"                                                               \
-    "  PERFORM pg_sleep(0.01);"                                                                                        \
-    " END; END LOOP; END LOOP; END $raftmgr$"
 
 static void slots_put(struct buf *sql, const char *text)
 {
@@ -117,7 +117,7 @@ static void slots_put_names(struct action *action, struct buf *sql, char (*names
 
 /* Runs a statement with the names in its middle. */
 static int slots_query(struct action *action, const char *before, char (*names)[NAME_SIZE], uint32_t count,
-                       const char *after)
+                       const char *after, answer_fn answered)
 {
     AUTO(buf) sql;
 
@@ -127,7 +127,15 @@ static int slots_query(struct action *action, const char *before, char (*names)[
     slots_put(&sql, after);
     buf_put_u8(&sql, 0);
     assert(!sql.failed);
-    return action_query(action, (const char *)sql.bytes, slot_orders_answered);
+    return action_query(action, (const char *)sql.bytes, answered);
+}
+
+/* pg_terminate_backend() would refuse a superuser's connection to any other role. */
+static int slots_end_found(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    for (int i = 0; answer->rows && i < PQntuples(answer->rows); i++)
+        postmaster_end_child(action->probe->postmaster.pid, (pid_t)strtol(PQgetvalue(answer->rows, i, 0), NULL, 10));
+    return slot_orders_answered(action, answer, err);
 }
 
 static int slots_make(struct action *action, struct err *err)
@@ -136,7 +144,8 @@ static int slots_make(struct action *action, struct err *err)
     return slots_query(action, "SELECT pg_create_physical_replication_slot(n, true) FROM unnest(ARRAY[",
                        action->what.slots, action->what.slot_count,
                        "]::name[]) AS n WHERE n <> '' AND n !~ " ANEW_PATTERN
-                       " AND n NOT IN (SELECT slot_name FROM pg_replication_slots)");
+                       " AND n NOT IN (SELECT slot_name FROM pg_replication_slots)",
+                       slot_orders_answered);
 }
 
 /* Without other nodes it is not made, but a slot from before must not hold WAL for ever. */
@@ -157,11 +166,18 @@ static bool slots_any_anew(const struct action *action)
     return false;
 }
 
+static int slots_end_former(struct action *action, struct err *err)
+{
+    (void)err;
+    return slots_query(action, HOLDERS_SQL, action->what.slots, action->what.slot_count,
+                       "]::name[]) AS n WHERE active AND n ~ " ANEW_PATTERN " AND " FORMER_OF_N, slots_end_found);
+}
+
 static int slots_replace_former(struct action *action, struct err *err)
 {
     (void)err;
     return slots_query(action, "DO $raftmgr$ DECLARE n name; f record; kept boolean; BEGIN FOREACH n IN ARRAY ARRAY[",
-                       action->what.slots, action->what.slot_count, ANEW_SQL);
+                       action->what.slots, action->what.slot_count, ANEW_SQL, slot_orders_answered);
 }
 
 static bool slots_any_removed(const struct action *action)
@@ -169,11 +185,19 @@ static bool slots_any_removed(const struct action *action)
     return action->what.dropped_count > 0;
 }
 
+static int slots_end_removed(struct action *action, struct err *err)
+{
+    (void)err;
+    return slots_query(action, HOLDERS_SQL, action->what.dropped, action->what.dropped_count,
+                       "]::name[]) AS n WHERE active AND slot_name = n", slots_end_found);
+}
+
 static int slots_drop_removed(struct action *action, struct err *err)
 {
     (void)err;
     return slots_query(action, "DO $raftmgr$ DECLARE n name; BEGIN FOREACH n IN ARRAY ARRAY[", action->what.dropped,
-                       action->what.dropped_count, DROP_SQL);
+                       action->what.dropped_count, "]::name[] LOOP" DROP_SQL("n") " END LOOP; END $raftmgr$",
+                       slot_orders_answered);
 }
 
 /* While the new primary has no such slots, the former ones stay: they may be the last ones. */
@@ -193,14 +217,6 @@ static bool slots_has_foreign_walsender(const struct action *action)
     return action->what.foreign_walsender.pid != 0;
 }
 
-/* pg_terminate_backend() would refuse a superuser's connection to any other role. */
-static int slots_found_foreign_walsender(struct action *action, const struct conn_answer *answer, struct err *err)
-{
-    if (answer->rows && PQntuples(answer->rows) == 1)
-        postmaster_end_child(action->probe->postmaster.pid, action->what.foreign_walsender.pid);
-    return slot_orders_answered(action, answer, err);
-}
-
 static int slots_end_foreign_walsender(struct action *action, struct err *err)
 {
     const struct connection_id *foreign = &action->what.foreign_walsender;
@@ -208,10 +224,10 @@ static int slots_end_foreign_walsender(struct action *action, struct err *err)
 
     (void)err;
     (void)snprintf(sql, sizeof sql,
-                   "SELECT FROM pg_stat_replication WHERE pid = %" PRId32
+                   "SELECT pid FROM pg_stat_replication WHERE pid = %" PRId32
                    " AND (extract(epoch FROM backend_start) * 1000000)::bigint = %" PRId64,
                    foreign->pid, foreign->started_us);
-    return action_query(action, sql, slots_found_foreign_walsender);
+    return action_query(action, sql, slots_end_found);
 }
 
 static const struct step slots_steps[] = {
@@ -220,7 +236,9 @@ static const struct step slots_steps[] = {
     { "releasing WAL", slot_orders_run, ALWAYS },
     { "making the slots", slots_make, ALWAYS },
     { "keeping WAL for a rewind of this node", slots_keep_for_rewind, ALWAYS },
+    { "ending the former walsenders of nodes that were admitted anew", slots_end_former, slots_any_anew },
     { "replacing the former slots of nodes that were admitted anew", slots_replace_former, slots_any_anew },
+    { "ending the walsenders of removed nodes", slots_end_removed, slots_any_removed },
     { "dropping the slots of removed nodes", slots_drop_removed, slots_any_removed },
     { "dropping logical slots from this node's time as the primary", slots_drop_former_logical, slots_are_copied },
     { "ending a foreign walsender", slots_end_foreign_walsender, slots_has_foreign_walsender },
