@@ -159,9 +159,9 @@ static void member_withdraw_step(struct request *request)
          permit++) {
         bool meant = task->all || strcmp(task->id, key_id(&permit->pass.key, id)) == 0;
         found = found || meant;
-        /* The key of a node that was left behind still counts for that node's epoch. */
-        if (!meant || permit->state == PERMIT_WITHDRAWN ||
-            !(permit->left_behind || permit_admits(permit, clock_wall_us())))
+        /* The key of a node that was left behind still counts for that node's epoch. The time does not count:
+         * the clock of a Raft leader may be behind this one. */
+        if (!meant || permit->state == PERMIT_WITHDRAWN || (permit->state == PERMIT_USED && !permit->left_behind))
             continue;
         if (!key_is(&task->wanted.permit.pass.key, &permit->pass.key)) {
             task->wanted = (struct command_permit){ .change = PERMIT_WITHDRAW, .permit.pass.key = permit->pass.key };
