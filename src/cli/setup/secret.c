@@ -1,6 +1,11 @@
 /* secret.c - rmctl secret create and secret rotate. */
 #include "base/secret.h"
 
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "base/file.h"
 #include "cli/say.h"
 #include "cli/setup/invitation.h"
@@ -58,16 +63,31 @@ static int secret_replace(struct cli *cli, char *secret, struct err *err)
     return failed;
 }
 
+/* Root reads a file of its own as root, and any other as the user of raftmgrd, who works in another directory. */
+static int secret_take_file(struct cli *cli, const char *given, char *secret, struct err *err)
+{
+    char path[PATH_MAX];
+    struct stat found;
+    bool own = !realpath(given, path) || stat(path, &found) < 0 || found.st_uid == geteuid();
+
+    int failed = own ? secret_read(given, secret, err) : 0;
+    if (!failed)
+        failed = passes_begin(cli, err);
+    if (!failed && !own)
+        failed = secret_read(path, secret, err);
+    if (!failed && invitation_ends(secret))
+        failed = err_set(err, ERR_USAGE, "'%s' has an invitation, and no secret", given);
+    return failed;
+}
+
 int run_secret_rotate(struct cli *cli, struct err *err)
 {
     const char *given = cli->options.arguments[0];
     char secret[SECRET_TEXT_MAX] = "";
 
-    int failed = passes_begin(cli, err);
-    if (!failed)
-        failed = given ? secret_read(given, secret, err) : secret_replace(cli, secret, err);
-    if (!failed && invitation_ends(secret))
-        failed = err_set(err, ERR_USAGE, "'%s' has an invitation, and no secret", given);
+    int failed = given ? secret_take_file(cli, given, secret, err) : passes_begin(cli, err);
+    if (!failed && !given)
+        failed = secret_replace(cli, secret, err);
     if (!failed && (failed = secret_tell_cluster(cli, secret, false, err)) && !cli->hint[0])
         (void)text_copy(cli->hint, sizeof cli->hint, "the former secret may still admit nodes: run this command again");
     secret_wipe(secret, sizeof secret);
