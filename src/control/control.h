@@ -30,8 +30,9 @@ struct control {
     const char *(*try_parameter)(void *ctx, const struct shared_parameter *row);
     /* Founds a cluster on the running server. Its first entry is committed later. */
     int (*found)(void *ctx, struct err *err);
-    /* Asks the members of `join` to admit this node again, even if they know it already. */
-    void (*join_by_force)(void *ctx);
+    /* Adds `inviter` (may be "") and the members that this node has known to `join`, and asks them for admission.
+     * force: even if they know this node already. */
+    void (*join)(void *ctx, const char *inviter, bool force);
     /* Makes a new key for this node, unless its present one is still on its way into the log, which has `recorded`. */
     int (*renew_key)(void *ctx, const struct key *recorded, struct key *ret_key, struct err *err);
     /* Begins the cluster anew on this node alone (R18). The daemon executes itself again after the answer. */

@@ -91,8 +91,6 @@ const char *join_right_reason(enum join_right right)
 
 void join_right_explain(enum join_right right, char *ret_text, size_t size)
 {
-    bool replaces = right == RIGHT_ONLY_NEW || right == RIGHT_PLACE_TAKEN;
-
     if (right == RIGHT_NO_KEY || right == RIGHT_WRONG_NAME)
         (void)text_print(ret_text, size, "%s: %s", join_right_reason(right),
                          right == RIGHT_NO_KEY ? "upgrade it first"
@@ -101,5 +99,5 @@ void join_right_explain(enum join_right right, char *ret_text, size_t size)
         (void)text_print(ret_text, size,
                          "%s: %srun 'rmctl member invite --expires 1h%s' on a member, and register with --join",
                          join_right_reason(right), right == RIGHT_NONE ? "copy the cluster's secret, or " : "",
-                         replaces ? " --replace NODE" : "");
+                         right == RIGHT_ONLY_NEW ? " --replace NODE" : "");
 }

@@ -38,13 +38,22 @@ static int control_found(void *ctx, struct err *err)
     return failed;
 }
 
-static void control_join_by_force(void *ctx)
+/* The setting join may be empty, or name hosts that were lost. */
+static void control_join(void *ctx, const char *inviter, bool force)
 {
     struct daemon *daemon = ctx;
+    struct settings *settings = &daemon->settings;
     struct err err = { 0 };
 
+    addresses_append(inviter, settings->join, sizeof settings->join);
+    addresses_append_others(&daemon->addresses, daemon->identity.epoch, daemon->identity.raft_id,
+                            settings->peer_advertise, settings->join, sizeof settings->join);
+    if (!settings->join[0] || (daemon->identity.removed && !force))
+        return;
+    if (inviter[0])
+        (void)text_copy(daemon->join.leader, sizeof daemon->join.leader, inviter);
     /* The place of a removed node is free. If another host has taken it, the operator has to say so once more. */
-    bool force = !daemon->identity.removed || daemon->join.started;
+    force = force && (!daemon->identity.removed || daemon->join.started);
     if (daemon->identity.removed && identity_forget_log(&daemon->identity, &err) < 0)
         join_refuse(&daemon->join, err.text);
     else
@@ -104,7 +113,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .server_details = control_server_details,
         .try_parameter = control_try_parameter,
         .found = control_found,
-        .join_by_force = control_join_by_force,
+        .join = control_join,
         .renew_key = control_renew_key,
         .begin_anew = control_begin_anew,
         .write_schema = control_write_schema,

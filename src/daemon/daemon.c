@@ -350,17 +350,6 @@ void daemon_connect(struct daemon *daemon)
     };
 }
 
-static void open_addresses(struct daemon *daemon)
-{
-    struct settings *settings = &daemon->settings;
-
-    addresses_open(&daemon->addresses);
-    /* The setting join may be empty, or name hosts that were lost. After its removal a node asks all that it knew. */
-    if (daemon->identity.removed)
-        addresses_append_others(&daemon->addresses, daemon->identity.epoch, daemon->identity.raft_id, settings->join,
-                                sizeof settings->join);
-}
-
 /* The socket for other users. The cluster does not need it, so a failure is only logged. */
 static void open_for_readers(struct daemon *daemon)
 {
@@ -397,7 +386,7 @@ int daemon_open(struct daemon *daemon, struct err *err)
     if (!failed)
         failed = identity_open(&daemon->identity, err);
     if (!failed)
-        open_addresses(daemon);
+        addresses_open(&daemon->addresses);
     if (!failed && settings->node_kind == NODE_DATA) {
         daemon->post_promote = post_promote_new(&daemon->loop, settings, daemon->manager, &daemon->crank);
         daemon->role_change = role_change_new(&daemon->loop, settings, daemon->manager, &daemon->crank);

@@ -40,6 +40,13 @@ static int64_t wall_us(void *ctx)
     return WORLD_WALL_US;
 }
 
+static void ask_nobody(void *ctx, const char *inviter, bool force)
+{
+    (void)ctx;
+    (void)inviter;
+    (void)force;
+}
+
 static void do_nothing(void *ctx)
 {
     (void)ctx;
@@ -107,7 +114,7 @@ static const struct control control = {
     .server_details = server_details,
     .try_parameter = try_parameter,
     .found = refuse,
-    .join_by_force = do_nothing,
+    .join = ask_nobody,
     .renew_key = refuse_key,
     .begin_anew = refuse,
     .write_schema = do_nothing,

@@ -38,6 +38,13 @@ static inline void served_wake(void *ctx)
     (void)ctx; /* hear() makes turns anyway */
 }
 
+static inline void served_join(void *ctx, const char *inviter, bool force)
+{
+    (void)ctx;
+    (void)inviter;
+    (void)force;
+}
+
 static inline void served_facts(void *ctx, int64_t now_us, struct status_facts *ret_facts)
 {
     (void)ctx;
@@ -67,6 +74,7 @@ static inline int open_served(struct err *err)
                                        .manager = &served.manager,
                                        .pg_status = &served.pg_status,
                                        .wake = served_wake,
+                                       .join = served_join,
                                        .facts = served_facts };
     CU_ASSERT_EQUAL_FATAL(uv_loop_init(&served.loop), 0);
     log_set_level(LOG_ERROR);

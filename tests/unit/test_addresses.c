@@ -112,10 +112,13 @@ static void a_removed_node_knows_whom_to_ask(void)
     char join[48] = "";
 
     begin("removed");
-    addresses_append_others(&addresses, 0, cluster_member(&cluster, A)->raft_id, join, sizeof join);
+    addresses_append_others(&addresses, 0, cluster_member(&cluster, A)->raft_id, "moved:7654", join, sizeof join);
     CU_ASSERT_STRING_EQUAL(join, "10.0.0.2:7654,10.0.0.3:7654,10.0.0.9:7654");
+    (void)text_copy(join, sizeof join, "10.0.0.3:7654");
+    addresses_append_others(&addresses, 0, 0, "10.0.0.1:7654", join, sizeof join); /* it has lost its log */
+    CU_ASSERT_STRING_EQUAL(join, "10.0.0.3:7654,10.0.0.2:7654,10.0.0.9:7654");
     (void)text_copy(join, sizeof join, "lost:7654");
-    addresses_append_others(&addresses, 0, cluster_member(&cluster, A)->raft_id, join, 41);
+    addresses_append_others(&addresses, 0, cluster_member(&cluster, A)->raft_id, "", join, 41);
     CU_ASSERT_STRING_EQUAL(join, "lost:7654,10.0.0.2:7654,10.0.0.3:7654");
     addresses_forget(&addresses);
     addresses_open(&addresses);

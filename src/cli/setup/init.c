@@ -124,7 +124,9 @@ static int init_take_invitation(struct init *init, struct err *err)
     if (!init->cli->options.join)
         return 0;
     int failed = invitation_ask(&init->invitation, err);
-    return failed ? failed : invitation_redeem(&init->invitation, !init->cli->options.witness, err);
+    return failed
+               ? failed
+               : invitation_redeem(&init->invitation, init->node_id, init->node_name, !init->cli->options.witness, err);
 }
 
 /* An operator has to agree to what disturbs users: on a terminal, or by --force. */
@@ -231,7 +233,7 @@ static int init_write_secrets(const struct init *init, struct err *err)
     const struct invitation *invitation = &init->invitation;
 
     if (!init->cli->options.join)
-        return file_exists(SECRET_FILE)
+        return invitation_leaves_secret(SECRET_FILE, false)
                    ? 0
                    : init_tell_file(secret_create(SECRET_FILE, err), "the cluster's secret", SECRET_FILE);
     int failed = init_tell_file(file_replace(SECRET_FILE, invitation->secret, strlen(invitation->secret), 0600, err),

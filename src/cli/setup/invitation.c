@@ -4,6 +4,7 @@
 #include <jansson.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/key.h"
 #include "base/utf8.h"
 
@@ -30,6 +31,17 @@ static bool invitation_take_name(const json_t *object, const char *name, char *r
 bool invitation_ends(const char *secret)
 {
     return strncmp(secret, KEY_INVITATION_PREFIX, strlen(KEY_INVITATION_PREFIX)) == 0;
+}
+
+bool invitation_leaves_secret(const char *path, bool dry_run)
+{
+    char text[SECRET_TEXT_MAX];
+    bool invited = secret_read(path, text, NULL) == 0 && invitation_ends(text);
+
+    secret_wipe(text, sizeof text);
+    if (invited && !dry_run)
+        (void)unlink(path); /* if it stays, the next write says why */
+    return !invited && file_exists(path);
 }
 
 /*

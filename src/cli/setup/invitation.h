@@ -42,16 +42,20 @@ bool invitation_find_password(const char *passfile, const char *start, char *ret
 /* This secret is that of an invitation with an end. */
 bool invitation_ends(const char *secret);
 
+/* Removes a secret_file that has such an invitation, used or not. True: the file is there, and has something else. */
+bool invitation_leaves_secret(const char *path, bool dry_run);
+
 /* Prints the line. expires: for people; NULL: it has no end. */
 int invitation_print(const struct invitation *invitation, const char *expires, struct err *err);
 
 /*
- * redeem.c: asks the member that has invited whether an invitation with an end is valid, and fetches the password if it
- * is wanted. Does nothing for other invitations.
+ * redeem.c: asks the member that has invited whether an invitation with an end is valid for this node, and fetches the
+ * password if it is wanted. Does nothing for other invitations.
  */
-int invitation_redeem(struct invitation *invitation, bool wants_password, struct err *err);
+int invitation_redeem(struct invitation *invitation, int32_t node_id, const char *node_name, bool wants_password,
+                      struct err *err);
 
 /* invite.c: "register --join". Reads an invitation, and makes it this node's secret, with which its daemon asks. */
-int invitation_install(struct cli *cli, struct err *err);
+int invitation_install(struct cli *cli, char ret_inviter[ADDRESS_SIZE], struct err *err);
 
 #endif

@@ -120,7 +120,7 @@ int run_member_withdraw(struct cli *cli, struct err *err)
     return failed;
 }
 
-int invitation_install(struct cli *cli, struct err *err)
+int invitation_install(struct cli *cli, char ret_inviter[ADDRESS_SIZE], struct err *err)
 {
     const char *path = cli->settings.secret_file;
     struct invitation invitation = { .secret = "" };
@@ -131,7 +131,7 @@ int invitation_install(struct cli *cli, struct err *err)
         return err_set(err, ERR_CONFIG, "this node has a certificate, and needs no invitation");
     int failed = invitation_ask(&invitation, err);
     if (!failed)
-        failed = invitation_redeem(&invitation, false, err);
+        failed = invitation_redeem(&invitation, cli->settings.node_id, cli->settings.node_name, false, err);
     if (!failed && root)
         failed = system_find_owner(cli->settings.state_directory, &owner, err);
     if (!failed && root)
@@ -140,6 +140,7 @@ int invitation_install(struct cli *cli, struct err *err)
         failed = file_replace(path, invitation.secret, strlen(invitation.secret), 0600, err);
     if (root)
         system_act_as_root();
+    (void)text_copy(ret_inviter, ADDRESS_SIZE, invitation.join);
     explicit_bzero(&invitation, sizeof invitation);
     return failed;
 }

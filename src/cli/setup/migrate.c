@@ -251,7 +251,9 @@ static int migrate_finish(struct migration *migration, struct err *err)
          strcmp(cli->settings.data_directory, migration->settings.data_directory) != 0))
         return err_set(err, ERR_CONFIG, "'%s' is the file of node %d, and '%s' that of node %d", migration->target,
                        (int)cli->settings.node_id, migration->source, (int)migration->settings.node_id);
-    failed = migrate_reach_daemon(migration, err);
+    failed = cli->options.dry_run ? 0 : migrate_renew_invitation(migration, err);
+    if (!failed)
+        failed = migrate_reach_daemon(migration, err);
     if (failed)
         return failed;
     if (cli->options.dry_run) {

@@ -52,6 +52,8 @@ const char *migrate_difference(const char *name);
 
 /* The primary makes the secret, and other nodes ask for an invitation. A secret that exists stays. */
 int migrate_make_secret(struct migration *migration, struct err *err);
+/* Asks for a new invitation if no member takes the one that an earlier run has stored. */
+int migrate_renew_invitation(struct migration *migration, struct err *err);
 /* Writes raftmgr.conf, which must not exist. ERR_CONFIG when raftmgrd would refuse it. */
 int migrate_write_config(struct migration *migration, struct err *err);
 

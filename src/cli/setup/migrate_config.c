@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/key.h"
 #include "base/writable.h"
 #include "cli/old_path.h"
 #include "cli/repmgr.h"
@@ -292,11 +293,26 @@ int migrate_write_config(struct migration *migration, struct err *err)
     return failed;
 }
 
-int migrate_make_secret(struct migration *migration, struct err *err)
+static int migrate_take_invitation(struct migration *migration, const char *path, struct err *err)
 {
     struct invitation invitation = { .secret = "" };
 
-    if (file_exists(migration->secret))
+    int failed = invitation_ask(&invitation, err);
+    if (!failed)
+        failed = invitation_redeem(&invitation, migration->settings.node_id, migration->settings.node_name, false, err);
+    if (failed)
+        (void)snprintf(migration->cli->hint, HINT_SIZE,
+                       "begin with the primary. Then run \"rmctl member invite\" there, and give this command the line "
+                       "that it prints");
+    else
+        failed = file_replace(path, invitation.secret, strlen(invitation.secret), 0600, err);
+    secret_wipe((char *)&invitation, sizeof invitation);
+    return failed;
+}
+
+int migrate_make_secret(struct migration *migration, struct err *err)
+{
+    if (invitation_leaves_secret(migration->secret, migration->cli->options.dry_run))
         return 0;
     if (migration->cli->options.dry_run && migration->self.role != REPMGR_ROLE_PRIMARY) {
         say(SAY_NOTICE, "would ask for an invitation, on the terminal or on standard input");
@@ -306,13 +322,34 @@ int migrate_make_secret(struct migration *migration, struct err *err)
         return 0;
     if (migration->self.role == REPMGR_ROLE_PRIMARY)
         return secret_create(migration->secret, err);
-    int failed = invitation_ask(&invitation, err);
-    if (failed)
-        (void)snprintf(migration->cli->hint, HINT_SIZE,
-                       "begin with the primary. Then run \"rmctl member invite\" there, and give this command the line "
-                       "that it prints");
-    else
-        failed = file_replace(migration->secret, invitation.secret, strlen(invitation.secret), 0600, err);
-    secret_wipe((char *)&invitation, sizeof invitation);
-    return failed;
+    return migrate_take_invitation(migration, migration->secret, err);
+}
+
+/* The daemon overwrites the invitation when it is admitted. */
+static bool migrate_read_invitation(const struct settings *settings, struct invitation *ret)
+{
+    static const char used[] = KEY_INVITATION_PREFIX "used-";
+
+    return secret_read(settings->secret_file, ret->secret, NULL) == 0 && invitation_ends(ret->secret) &&
+           strncmp(ret->secret, used, strlen(used)) != 0;
+}
+
+int migrate_renew_invitation(struct migration *migration, struct err *err)
+{
+    const struct settings *settings = &migration->cli->settings;
+    struct invitation stored = { .secret = "" };
+    struct err refusals[MEMBERS_MAX];
+    const char *next = settings->join;
+    uint32_t count = 0;
+
+    bool doubtful = migrate_read_invitation(settings, &stored);
+    while (doubtful && count < MEMBERS_MAX && settings_next_address(&next, stored.join, sizeof stored.join))
+        doubtful = invitation_redeem(&stored, settings->node_id, settings->node_name, false, &refusals[count++]) < 0 &&
+                   migrate_read_invitation(settings, &stored);
+    secret_wipe((char *)&stored, sizeof stored);
+    if (!doubtful || count == 0)
+        return 0;
+    for (uint32_t i = 0; i < count; i++)
+        say(SAY_WARNING, "%s", refusals[i].text);
+    return migrate_take_invitation(migration, settings->secret_file, err);
 }

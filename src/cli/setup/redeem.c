@@ -44,17 +44,26 @@ static void redeem_take_answer(void *ctx, int status, const uint8_t *bytes, size
     redemption->answered = true;
 }
 
-int invitation_redeem(struct invitation *invitation, bool wants_password, struct err *err)
+int invitation_redeem(struct invitation *invitation, int32_t node_id, const char *node_name, bool wants_password,
+                      struct err *err)
 {
     static uv_loop_t loop; /* a name lookup may outlive this call */
-    const char *request = wants_password ? "{\"request\":\"redeem\",\"password\":true}" : "{\"request\":\"redeem\"}";
+    static bool has_loop;
+    char request[TEXT_SIZE * 2] = "";
     struct net *net = NULL;
     struct key_seed seed;
 
     if (!invitation_ends(invitation->secret))
         return 0;
-    if (uv_loop_init(&loop) < 0)
+    json_t *question = json_pack("{s:s, s:b, s:i, s:s}", "request", "redeem", "password", wants_password, "node_id",
+                                 (int)node_id, "name", node_name);
+    size_t length = json_dumpb(question, request, sizeof request, JSON_COMPACT);
+    json_decref(question);
+    if (length == 0 || length > sizeof request)
+        return err_set(err, ERR_USAGE, "the name of the node is not valid (UTF-8)");
+    if (!has_loop && uv_loop_init(&loop) < 0)
         return err_set(err, ERR_SYSTEM, "could not make an event loop");
+    has_loop = true;
     int failed =
         net_open(&net, &loop, &(struct net_config){ .secret = invitation->secret }, &(struct net_callbacks){ 0 }, err);
     if (failed)
@@ -62,8 +71,7 @@ int invitation_redeem(struct invitation *invitation, bool wants_password, struct
     struct redemption redemption = { .invitation = invitation, .err = err };
     sign_make_seed(&seed); /* the node gets its own key from its daemon */
     net_use_key(net, &seed, &(struct key_chain){ 0 });
-    net_request(net, invitation->join, (const uint8_t *)request, strlen(request), ANSWER_MS, redeem_take_answer,
-                &redemption);
+    net_request(net, invitation->join, (const uint8_t *)request, length, ANSWER_MS, redeem_take_answer, &redemption);
     while (!redemption.answered)
         (void)uv_run(&loop, UV_RUN_ONCE);
     net_close(net, redeem_stop, &loop);

@@ -24,7 +24,7 @@ static int register_load_settings(struct cli *cli, enum repmgr_role role, struct
     if (failed)
         return failed;
     if (cli->settings.node_kind == (uint32_t)kind)
-        return cli->options.join ? invitation_install(cli, err) : 0;
+        return 0;
     (void)snprintf(cli->hint, sizeof cli->hint, "use \"rmctl %s register\", or set node_kind", instead);
     return err_set(err, ERR_CONFIG, "configuration file '%s' is that of a %s node", cli->config_path,
                    cli->settings.node_kind == NODE_WITNESS ? "witness" : "data");
@@ -69,14 +69,18 @@ static int register_send_request(struct cli *cli, const char *name, json_t **ret
 {
     const struct options *options = &cli->options;
     int32_t wait_s = options->wait_start_s > options->timeout_s ? options->wait_start_s : options->timeout_s;
-    json_t *arguments =
-        json_pack("{s:b, s:b, s:i}", "force", options->force, "dry_run", options->dry_run, "timeout_ms", wait_s * 1000);
+    char inviter[ADDRESS_SIZE] = "";
 
+    int failed = options->join ? invitation_install(cli, inviter, err) : 0;
+    if (failed)
+        return failed;
+    json_t *arguments = json_pack("{s:b, s:b, s:i, s:s*}", "force", options->force, "dry_run", options->dry_run,
+                                  "timeout_ms", wait_s * 1000, "join", inviter[0] ? inviter : NULL);
     if (options->upstream_id != 0)
         (void)json_object_set_new(arguments, "upstream_node_id", json_integer(options->upstream_id));
     if (cli->members_follow)
         (void)json_object_set_new(arguments, "members_follow", json_true());
-    int failed = register_ask(cli, name, arguments, wait_s * 1000 + CONTROL_WAIT_EXTRA_MS, ret_result, err);
+    failed = register_ask(cli, name, arguments, wait_s * 1000 + CONTROL_WAIT_EXTRA_MS, ret_result, err);
     if (failed || !options->dry_run)
         return failed;
     json_decref(*ret_result);

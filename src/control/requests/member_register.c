@@ -11,6 +11,7 @@
 #include "core/assess/outlook.h"
 
 #define PATIENCE_US 5000000 /* how long the same refusal must last before the request fails */
+#define INVITE_HINT "give --join an invitation of a member that runs; or set join to its host:port and restart raftmgrd"
 
 enum member_register_step {
     MEMBER_REGISTER_ADMISSION,
@@ -24,8 +25,9 @@ struct member_register {
     bool dry_run;
     bool members_follow;      /* more nodes will join soon: there is no need to ask for them */
     int32_t upstream_node_id; /* the standby to stream from; 0: not given */
+    char join[ADDRESS_SIZE];  /* the member that has invited this node; "": none */
     enum member_register_step step;
-    bool forced;                 /* the members have been asked to admit this node by force */
+    bool asked;                  /* the members have been asked to admit this node */
     bool updated;                /* this node was registered before */
     char problem[TEXT_SIZE * 2]; /* why this node is not admitted */
     int64_t problem_since_us;
@@ -33,11 +35,9 @@ struct member_register {
 };
 
 static const struct argument member_register_arguments[] = {
-    { ARGUMENT(member_register, force, FLAG) },
-    { ARGUMENT(member_register, dry_run, FLAG) },
-    { ARGUMENT(member_register, members_follow, FLAG) },
-    { ARGUMENT(member_register, upstream_node_id, NUMBER) },
-    { .name = NULL },
+    { ARGUMENT(member_register, force, FLAG) },          { ARGUMENT(member_register, dry_run, FLAG) },
+    { ARGUMENT(member_register, members_follow, FLAG) }, { ARGUMENT(member_register, upstream_node_id, NUMBER) },
+    { ARGUMENT(member_register, join, TEXT) },           { .name = NULL },
 };
 
 static const struct member *member_register_self(const struct request *request)
@@ -59,7 +59,9 @@ static void member_register_await_admission(struct request *request)
         (void)text_copy(task->problem, sizeof task->problem, facts.join_problem);
         task->problem_since_us = request->now_us;
     } else if (task->problem[0] && request->now_us - task->problem_since_us >= PATIENCE_US) {
-        request_refuse(request, ERR_REFUSED, NULL, "this node is not admitted: %s", task->problem);
+        bool unreached = strncmp(task->problem, "could not ask", strlen("could not ask")) == 0;
+        request_refuse(request, ERR_REFUSED, unreached && !task->join[0] ? INVITE_HINT : NULL,
+                       "this node is not admitted: %s", task->problem);
     }
 }
 
@@ -72,14 +74,16 @@ static void member_register_admission(struct request *request)
         task->step = MEMBER_REGISTER_BEGIN;
         return;
     }
+    if (!task->asked && !task->dry_run)
+        control->join(control->ctx, task->join, task->force);
+    task->asked = true;
     if (control->settings->join[0] == '\0') {
-        request_refuse(request, ERR_REFUSED, "set join to host:port of a member and restart raftmgrd",
+        request_refuse(request, ERR_REFUSED,
+                       task->dry_run ? "without --dry-run, it also asks its former members, and that of an invitation"
+                                     : INVITE_HINT,
                        "this daemon does not know any member of the cluster: '%s' has no join", control->config_path);
         return;
     }
-    if (task->force && !task->forced && !task->dry_run)
-        control->join_by_force(control->ctx);
-    task->forced = task->force;
     member_register_await_admission(request);
 }
 

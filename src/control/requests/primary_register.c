@@ -83,7 +83,7 @@ static void primary_register_found(struct request *request)
     if (control->settings->join[0]) {
         request_refuse(
             request, ERR_REFUSED, "run \"rmctl standby register\"; or remove join from the file, and restart raftmgrd",
-            "this node cannot found a cluster, because its file names members to join ('%s')", control->settings->join);
+            "this node cannot found a cluster, because it has members to join ('%s')", control->settings->join);
         return;
     }
     if (!primary_register_server_fits(request))

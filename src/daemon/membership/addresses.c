@@ -183,15 +183,24 @@ const char *addresses_find(const struct addresses *addresses, uint32_t epoch, ui
     return place < addresses->count ? addresses->known[place].address : otherwise;
 }
 
-void addresses_append_others(const struct addresses *addresses, uint32_t epoch, uint64_t raft_id, char *join,
-                             size_t size)
+void addresses_append(const char *address, char *join, size_t size)
 {
-    uint32_t self = addresses_place(addresses, epoch, raft_id);
+    char listed[ADDRESS_SIZE];
     size_t length = strlen(join);
 
-    for (uint32_t i = 0; i < addresses->count; i++) {
-        const struct known_address *known = &addresses->known[i];
-        if (i != self && length + 1 + strlen(known->address) < size)
-            length += (size_t)snprintf(join + length, size - length, "%s%s", length ? "," : "", known->address);
-    }
+    for (const char *at = join; settings_next_address(&at, listed, sizeof listed);)
+        if (strcmp(listed, address) == 0)
+            return;
+    if (address[0] && length + 1 + strlen(address) < size)
+        (void)snprintf(join + length, size - length, "%s%s", length ? "," : "", address);
+}
+
+void addresses_append_others(const struct addresses *addresses, uint32_t epoch, uint64_t raft_id, const char *own,
+                             char *join, size_t size)
+{
+    uint32_t self = addresses_place(addresses, epoch, raft_id);
+
+    for (uint32_t i = 0; i < addresses->count; i++)
+        if (i != self && strcmp(addresses->known[i].address, own) != 0)
+            addresses_append(addresses->known[i].address, join, size);
 }

@@ -6,7 +6,7 @@
  * HELLO would never get into the log. Therefore the address in the greeting of a newer start counts at once. A
  * restarted daemon does not know the agreed state before a leader reaches it, so the newest addresses are also kept in
  * a file. The file also says to which number each name led, so a restarted daemon needs no name server. A node that was
- * removed from the cluster asks the members at these addresses for admission.
+ * removed, or has lost its log, asks the members at these addresses for admission.
  *
  * A member that goes on alone in a new epoch (R18) goes on calling those that it left behind. One of them may have gone
  * on alone too, and then neither is a member of the other's cluster. By these calls the two clusters meet. A node that
@@ -51,8 +51,10 @@ void addresses_recall(const struct addresses *addresses, struct net *net);
 void addresses_forget(struct addresses *addresses);
 /* The address of this member; `otherwise` if none is known. */
 const char *addresses_find(const struct addresses *addresses, uint32_t epoch, uint64_t raft_id, const char *otherwise);
-/* Appends all addresses but that of this member to the setting `join`. Those that have no room are left out. */
-void addresses_append_others(const struct addresses *addresses, uint32_t epoch, uint64_t raft_id, char *join,
-                             size_t size);
+/* Appends an address to the setting `join`, unless it is empty, is there already, or has no room. */
+void addresses_append(const char *address, char *join, size_t size);
+/* The same for all known addresses but those of this node. Without a raft id, only `own` tells which that is. */
+void addresses_append_others(const struct addresses *addresses, uint32_t epoch, uint64_t raft_id, const char *own,
+                             char *join, size_t size);
 
 #endif

@@ -112,10 +112,22 @@ static bool admission_is_entitled(const struct admission *admission, const struc
         .wall_us = clock_wall_us(),
     };
     enum join_right right = join_right_find(cluster, &papers, wanted);
+    bool stranger = same && same->start_no != 0 && !text_is_same(same->name, wanted->name);
 
+    /* The rules refuse that too, but they advise --force, which would replace the member. */
+    if (right == RIGHT_GRANTED && stranger && !wanted->force && !papers.former && !key_is_set(&wanted->permit)) {
+        invited_explain_holder(same, wanted->name, papers.place_taken, reason);
+        return false;
+    }
     if (right == RIGHT_GRANTED)
         return true;
-    join_right_explain(right, reason, TEXT_SIZE);
+    if (right == RIGHT_PLACE_TAKEN || (right == RIGHT_ONLY_NEW && (stranger || papers.place_taken)))
+        invited_explain_holder(same, wanted->name, papers.place_taken, reason);
+    else if (right == RIGHT_EXPIRED)
+        invited_explain_end(admission->identity->settings, cluster_permit(cluster, &proof->pass), papers.wall_us,
+                            reason);
+    else
+        join_right_explain(right, reason, TEXT_SIZE);
     refusals_note(admission->refusals, 0, join_right_reason(right), now_us);
     return false;
 }

@@ -2,12 +2,15 @@
 #include "daemon/membership/invited.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "core/join_right.h"
 #include "daemon/common/event_log.h"
 #include "pg/connections/passwords.h"
 
 #include <jansson.h>
 #include <stdlib.h>
+
+#define TIME_SIZE 48
 
 /* Otherwise its state may be one from before a withdrawal. */
 static bool invited_is_in_touch(const struct manager *manager)
@@ -19,16 +22,56 @@ static bool invited_is_in_touch(const struct manager *manager)
     return seen.node->hello && (seen.raft->leader || (report && report->leads));
 }
 
-static int invited_check(const struct manager *manager, const struct key *pass, bool wants_password, struct err *err)
+/* Only minutes: a refusal whose text changes is logged again, and "register" waits until it stays the same. */
+void invited_explain_end(const struct settings *settings, const struct permit *permit, int64_t wall_us,
+                         char ret_text[TEXT_SIZE])
 {
-    const struct permit *permit = cluster_permit(manager_snapshot(manager).cluster, pass);
-    enum join_right right = join_right_of_permit(permit && !permit->left_behind ? permit : NULL, clock_wall_us());
+    char end[TIME_SIZE];
+    char now[TIME_SIZE];
+
+    clock_wall_text(permit->until_us, end, sizeof end);
+    clock_wall_text(wall_us, now, sizeof now);
+    (void)text_print(ret_text, TEXT_SIZE,
+                     "%s: its end is %.16s UTC, and node '%s' has %.16s. If that clock is right, get a new one by "
+                     "'rmctl member invite --expires 1h'",
+                     join_right_reason(RIGHT_EXPIRED), end, settings->node_name, now);
+}
+
+void invited_explain_holder(const struct member *holder, const char *name, bool runs, char ret_text[TEXT_SIZE])
+{
+    (void)text_print(ret_text, TEXT_SIZE,
+                     "node id %d belongs to member '%s' already%s: set another node_id and restart raftmgrd, or give "
+                     "rmctl init --node-id%s",
+                     holder->node_id, holder->name, runs ? ", which is running" : "",
+                     text_is_same(holder->name, name) ? ". To replace that member, stop it first" : "");
+}
+
+static int invited_check(const struct settings *settings, const struct manager *manager, const struct key *pass,
+                         const json_t *question, struct err *err)
+{
+    const struct cluster *cluster = manager_snapshot(manager).cluster;
+    const struct permit *permit = cluster_permit(cluster, pass);
+    const char *name = json_string_value(json_object_get(question, "name"));
+    const struct member *holder =
+        cluster_member(cluster, (int32_t)json_integer_value(json_object_get(question, "node_id")));
+    int64_t wall_us = clock_wall_us();
+    enum join_right right = join_right_of_permit(permit && !permit->left_behind ? permit : NULL, wall_us);
+    char reason[TEXT_SIZE];
 
     if (!invited_is_in_touch(manager))
         return err_set(err, ERR_REFUSED, "the member that has invited is not in touch with its cluster: try again");
-    if (right == RIGHT_GRANTED && wants_password && permit->witness)
-        right = RIGHT_ONLY_WITNESS;
-    return right == RIGHT_GRANTED ? 0 : err_set(err, ERR_REFUSED, "%s", join_right_reason(right));
+    if (permit && right == RIGHT_EXPIRED)
+        invited_explain_end(settings, permit, wall_us, reason);
+    else if (!permit || right != RIGHT_GRANTED)
+        (void)text_copy(reason, sizeof reason, join_right_reason(right));
+    else if (permit->witness && json_is_true(json_object_get(question, "password")))
+        (void)text_copy(reason, sizeof reason, join_right_reason(RIGHT_ONLY_WITNESS));
+    else if (holder && holder->start_no != 0 && holder->node_id != permit->node_id && name &&
+             !text_is_same(holder->name, name))
+        invited_explain_holder(holder, name, false, reason);
+    else
+        return 0;
+    return err_set(err, ERR_REFUSED, "%s", reason);
 }
 
 bool invited_answer(const struct settings *settings, const struct manager *manager, struct refusals *refusals,
@@ -43,10 +86,10 @@ bool invited_answer(const struct settings *settings, const struct manager *manag
     char id[KEY_ID_SIZE];
     struct err err = { 0 };
 
+    int failed = meant ? invited_check(settings, manager, pass, question, &err) : 0;
     json_decref(question);
     if (!meant)
         return false;
-    int failed = invited_check(manager, pass, wants_password, &err);
     if (!failed && wants_password)
         failed = passwords_read(settings, passwords, &err);
     if (failed)

@@ -267,10 +267,91 @@ def init_joining(node, line, *words):
     return run(node.host.wrap(command, as_root=True), check=False, cwd=node.host.directory, input=line)
 
 
+def take_id_of(cluster, member, line):
+    """A host with another name and a member's node id: nothing advises it to replace that member."""
+    node = cluster.stranger(9, "w9", "witness")
+    node.configure(join=[member], node_id=member.number)
+    taken = f"node id {member.number} belongs to member '{member.name}' already"
+    early = init_joining(node, line, "--witness", f"--node-id={member.number}").stderr
+    give_secret(node, json.loads(line)["secret"])
+    node.start_daemon()
+    wait_event(node, "join.refused")
+    give_secret(node, read(cluster.nodes[0], "secret"))
+    told = node.rmctl("witness", "register", check=False, timeout_s=REGISTER_S).stderr + node.log_tail(2000)
+    wrote = os.path.exists(node.host.path("root/etc/raftmgr/raftmgr.conf"))
+    cluster.place.remove(node.host)
+    if wrote or "--replace" in told or "--force" in told:
+        raise Failure(f"init has gone on, or the member should be replaced: {early} {told}")
+    expect(early, taken, "--node-id")
+    expect(told, taken, "which is running: set another node_id")
+
+
+def name_the_clock(cluster, node):
+    """The node that finds an invitation expired names itself, and both times."""
+    line = invite(node, "--expires", "1s")
+    wait_for("its end", lambda: keys_of(node)["invitations"][-1]["state"] == "expired", TOLD_S)
+    end = f"its end is {json.loads(line)['expires'][:16]} UTC"
+    late = start_stranger(cluster, 8)
+    said = register(late, line, check=False).stderr
+    give_secret(late, json.loads(line)["secret"])
+    wait_event(late, "join.refused", "has expired")
+    logged = late.log_tail(2000)
+    cluster.place.remove(late.host)
+    expect(said, end, f"node '{node.name}' has 2")
+    expect(logged, end, f"node '{cluster.leader().name}' has 2")
+
+
+def rotate_as_root(node):
+    """The file is root's or that of raftmgrd's user, and its path is relative."""
+    for name, as_root in (("of-root", True), ("of-owner", False)):
+        before = keys_of(node)["secret"]
+        for verb, root in (("create", as_root), ("rotate", True)):
+            run(node.host.wrap([node.cluster.program("rmctl"), "-f", node.conf, "secret", verb, name], as_root=root),
+                cwd=node.host.directory)
+        if keys_of(node)["secret"] == before:
+            raise Failure(f"the secret {name} is not in force")
+
+
+def join_at_inviter(witness, inviter):
+    """The witness has lost all, and nobody answers at its setting join."""
+    witness.configure(join=[f"{inviter.host.address}:1"])
+    lose_state(witness)
+    said = witness.rmctl("witness", "register", "--force", check=False, timeout_s=REGISTER_S).stderr
+    register(witness, invite(inviter, "--replace", witness.name), "--force")
+    expect(said, "could not ask", "give --join an invitation")
+
+
+def superuser_takes_slot(primary, node):
+    """The node's host ends, and a superuser streams through its slot. Returns a test for the end of that slot."""
+    node.host.kill()
+    slot = primary.value(f"SELECT slot_name FROM pg_replication_slots WHERE slot_name ~ '^repmgr_slot_{node.number}'")
+    active = f"SELECT active FROM pg_replication_slots WHERE slot_name = '{slot}'"
+    wait_for("a free slot", lambda: primary.value(active) == "f", TOLD_S)
+    primary.host.start([os.path.join(primary.cluster.pg, "pg_receivewal"), "--no-loop", "--slot", slot,
+                        "-D", primary.host.mkdir(slot), "-d",
+                        f"host={primary.host.path('sockets')} port={primary.pg_port} user=postgres"], "receiver.log")
+    wait_for("the superuser to stream", lambda: primary.value(active) == "t", TOLD_S)
+    return lambda: not primary.sql(active)
+
+
+def founder_loses_log(founder, primary):
+    """It has no setting join. Its former slot is dropped, and so is its new one after its removal."""
+    slot_is_gone = superuser_takes_slot(primary, founder)
+    founder.host.run(["sh", "-c", "mkdir moved && mv state/raft state/member state/start moved"])
+    founder.boot()
+    founder.cluster.wait_control(founder)
+    founder.rmctl("standby", "register", "--force", timeout_s=REGISTER_S)
+    wait_for("the former slot to be dropped", slot_is_gone, TOLD_S)
+    founder.cluster.wait_settled()
+    slot_is_gone = superuser_takes_slot(primary, founder)
+    primary.rmctl("member", "remove", founder.name, timeout_s=REGISTER_S)
+    wait_for("the slot of the removed node to be dropped", slot_is_gone, TOLD_S)
+
+
 @scenario(durability=(), root=True, bare="it follows a first user")
 def invited_hosts(stage, note):
     """one invitation with an end brings a standby and a witness in by rmctl init; only the standby gets the password"""
-    cluster = stage.new_cluster(data=2, witnesses=1)
+    cluster = stage.new_cluster(data=2, witnesses=1, failure_timeout="3s", lease_ttl="6s")
     first, standby, witness = cluster.nodes
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])
@@ -289,7 +370,15 @@ def invited_hosts(stage, note):
     holders = [member["node_name"] for member in keys_of(first)["members"] if member["has_secret"]]
     if holders != [first.name]:
         raise Failure(f"{holders} have the secret")
-    note("a standby and a witness have joined")
+    take_id_of(cluster, standby, line)
+    name_the_clock(cluster, standby)
+    rotate_as_root(first)
+    join_at_inviter(witness, standby)
+    cluster.wait_settled()
+    standby.rmctl("propose-switchover", "--to", standby.name, timeout_s=2 * REGISTER_S)
+    cluster.wait_settled()
+    founder_loses_log(first, standby)
+    note("a standby and a witness have joined; the witness and the founder have joined again")
 
 
 @scenario(fresh=True, root=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")

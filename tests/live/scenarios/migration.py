@@ -26,6 +26,7 @@ repmgrd_service_start_command='sudo systemctl start repmgrd'
 """
 SLOTS = "use_replication_slots=true\n"  # several standbys need them on the way back
 FORWARD_S = 60
+USED_INVITATION = "invitation-used-5be1c07a94d2e30f6d18b7a50c92f4e6\n"  # in the secret_file of a former member
 
 
 class Hosts(DebianCluster):
@@ -98,10 +99,10 @@ class Old:
             self.start_daemon(node)
 
 
-def migrate(node, *words, check=True):
+def migrate(node, *words, check=True, **kwargs):
     """Runs rmctl migrate; returns what it says, in one line."""
     done = node.host.run(["env", f"PGPASSFILE={node.host.path('passfile')}", node.cluster.program("rmctl"), "-f",
-                          node.conf, "migrate", *words, Old.conf(node)], check)
+                          node.conf, "migrate", *words, Old.conf(node)], check, **kwargs)
     return " ".join(done.stderr.split())
 
 
@@ -211,6 +212,24 @@ def pair_from_repmgr(stage, note):
     move_and_fail(cluster, note, lambda primary: primary.kill_postmaster())
 
 
+def give_dead_invitations(first, node):
+    """A dead invitation is refused at once, and one that has ended since the first run is replaced in the second."""
+    def invite():
+        return first.rmctl("member", "invite", "--expires", "1h").stdout
+
+    write_file(node.host.path("secret"), USED_INVITATION, 0o600, node.cluster.place.owner)
+    line = invite()
+    first.rmctl("member", "withdraw", "--all")
+    expect(migrate(node, check=False, input=line), "was withdrawn")
+    expect(migrate(node, input=invite()), "is written")
+    first.rmctl("member", "withdraw", "--all")
+    expect(migrate(node, check=False, input=invite()), "was withdrawn", "start raftmgrd")
+    said = migrate(node, check=False, input="")
+    if "was withdrawn" in said or "start raftmgrd" not in said:
+        raise Failure(f"the new invitation is not stored: {said}")
+    os.unlink(node.conf)
+
+
 @scenario(durability=(), root=True, repmgr=True, witnesses=0, bare="repmgr makes the installation")
 def synchronous_from_repmgr(stage, _note):
     """commits of a synchronous repmgr cluster wait for its standby while only the primary has moved"""
@@ -222,7 +241,9 @@ def synchronous_from_repmgr(stage, _note):
     def synchronous():
         return first.sql("SELECT application_name FROM pg_stat_replication WHERE sync_priority > 0") == [[second.name]]
     wait_for("a synchronous standby", synchronous, FORWARD_S)
+    write_file(first.host.path("secret"), USED_INVITATION, 0o600, cluster.place.owner)
     said = move(first)
+    first.rmctl("member", "invite")  # it has made a secret
     if not synchronous():
         raise Failure("the move of the primary has ended synchronous replication")
     expect(said, "commits go on waiting for 1")
@@ -231,6 +252,7 @@ def synchronous_from_repmgr(stage, _note):
     wait_for("status to say why commits wait", lambda: "before raftmgr" in first.status_text(), FORWARD_S)
     cluster.start_plain(second)
     wait_for("the standby to be synchronous again", synchronous, FORWARD_S)
+    give_dead_invitations(first, second)
     cluster.share_secret()
     move(second)
     cluster.wait_settled()

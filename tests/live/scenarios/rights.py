@@ -294,13 +294,22 @@ def init_makes_role(stage, _note):
     cluster.initdb(node)
     node.sql("DROP DATABASE repmgr", database="postgres")
     node.sql("DROP ROLE repmgr", database="postgres")
-    migration.expect(init(node), "CREATE ROLE repmgr LOGIN", "OWNER TO repmgr", "GRANT pg_monitor TO repmgr")
+    secret = os.path.join(node.host.path("root", "etc", "raftmgr"), "secret")
+    os.makedirs(os.path.dirname(secret))
+    os.chown(os.path.dirname(secret), *cluster.place.owner)
+    write_file(secret, f"invitation-used-{now_us():032x}\n", 0o600, cluster.place.owner)  # it was a member once
+    migration.expect(init(node), "wrote the cluster's secret", "CREATE ROLE repmgr LOGIN", "OWNER TO repmgr",
+                     "GRANT pg_monitor TO repmgr")
     if is_superuser(node) or "changed in PostgreSQL" in init(node, "--superuser", "postgres"):
         raise Failure("the new role is a superuser, or it lacks a right")
     node.sql("REVOKE pg_monitor FROM repmgr")
     if "changed in PostgreSQL" in init(node):
         raise Failure("a role that existed was changed")
     migration.expect(init(node, "--superuser", "postgres"), "changed in PostgreSQL: GRANT pg_monitor TO repmgr")
+    node.sql("REVOKE pg_monitor FROM repmgr; ALTER ROLE repmgr NOINHERIT; GRANT pg_monitor TO repmgr")
+    init(node, "--superuser", "postgres")
+    if "changed in PostgreSQL" in init(node, "--superuser", "postgres"):
+        raise Failure("a role with NOINHERIT has not got its rights")
     node.sql("REVOKE pg_monitor FROM repmgr; ALTER ROLE repmgr SUPERUSER")
     if "changed in PostgreSQL" in init(node, "--superuser", "postgres") or not is_superuser(node):
         raise Failure("a superuser was changed")
