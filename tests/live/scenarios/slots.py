@@ -113,7 +113,9 @@ def receive(cluster, node):
 def follow(primary, standbys):
     def level():
         found = {node.name: position(node, "backup") for node in (primary, *standbys)}
-        if len(set(found.values())) != 1 or None in found.values():
+        # pg_receivewal may set its slot back to the start of a segment. A copy within that segment holds the same WAL.
+        if None in found.values() or len({at >> 20 for at in found.values()}) != 1 or \
+                min(found.values()) < found[primary.name]:
             raise Failure(str(found))
         return True
     wait_for("the copies to have the primary's position", level, MOVE_S, 0.5)
