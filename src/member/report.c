@@ -215,12 +215,17 @@ static void report_link_peers(struct manager *manager, int64_t now_us)
     }
 }
 
-/* The guard's deadline for a running primary. In a pause it has none, and the primary's lease does not end. */
+/*
+ * The guard's deadline for a running primary. In a pause it has none, and the primary's lease does not end. But the
+ * guard is paused after a boot too, so there only the server shows that it has run on.
+ */
 static int64_t guard_until_us(const struct node_view *node, int64_t now_us)
 {
     if (!node->guard_alive || (node->guard_mode != WISH_PRIMARY && node->guard_mode != WISH_PAUSED))
         return 0;
-    return node->guard_mode == WISH_PAUSED ? now_us + 1 : node->guard_kill_at_us;
+    if (node->guard_mode == WISH_PAUSED)
+        return node->pg.state == PG_PRIMARY ? now_us + 1 : 0;
+    return node->guard_kill_at_us;
 }
 
 void manager_link_leader(struct manager *manager, int64_t now_us)

@@ -4,6 +4,7 @@
  */
 #include "agreed_steps.h"
 #include "core/leader/alone.h"
+#include "member/parts.h"
 
 #define SECOND INT64_C(1000000)
 #define AWAY_US (10 * SECOND) /* longer than lease_ttl, and a turn */
@@ -125,23 +126,52 @@ static void others_decide_together(void)
     CU_ASSERT_FALSE(waits_after(&two, AWAY_US, true, 0));
 }
 
-/* B may know of a registration that A's log lacks. Before its data is known, B cannot have been promoted. */
-static void a_node_counts_once_it_has_data(void)
+/* After its HELLO, B may know of a data directory and a registration that A's log lacks. Before, it proposes none. */
+static void a_node_counts_once_it_has_said_hello(void)
 {
     static struct two two;
 
     agreed_found(&two.cluster);
     ACCEPTED(&two.cluster, agreed_join(&two.cluster, B));
-    ACCEPTED(&two.cluster, agreed_hello(&two.cluster, B, 1));
     CU_ASSERT_FALSE(waits_after(&two, AWAY_US, true, 0));
-    ACCEPTED(&two.cluster, agreed_directory_is(&two.cluster, B, agreed_directory(B)));
+    ACCEPTED(&two.cluster, agreed_hello(&two.cluster, B, 1));
     CU_ASSERT_TRUE(waits_after(&two, AWAY_US, true, 0));
+}
+
+/* A's daemon has just started in a pause, and B is silent. Whether A waits for B once its server is in this state. */
+static bool waits_in_a_pause(enum pg_state state)
+{
+    static struct two two;
+    static struct manager manager;
+
+    begin_two(&two);
+    ACCEPTED(&two.cluster, agreed_pause(&two.cluster, A, PAUSE_ON));
+    memset(&manager, 0, sizeof manager);
+    manager.cluster = two.cluster;
+    manager.config.self = *cluster_member(&two.cluster, A);
+    manager.node.node_id = manager.lead.node_id = A;
+    manager.node.raft_id = manager.lead.raft_id = manager.config.self.raft_id;
+    manager.node.hello = manager.node.guard_alive = true;
+    manager.node.guard_mode = WISH_PAUSED;
+    manager_link_leader(&manager, two.now_us);
+    manager.node.pg.state = state;
+    manager_link_leader(&manager, two.now_us + SECOND);
+    return manager_find_awaited(&manager, two.now_us + SECOND) != NULL;
+}
+
+/* The guard is paused after a boot, too. Only a primary that still runs shows that the host was not away. */
+static void a_pause_proves_nothing(void)
+{
+    CU_ASSERT_TRUE(waits_in_a_pause(PG_STOPPED));
+    CU_ASSERT_TRUE(waits_in_a_pause(PG_STANDBY));
+    CU_ASSERT_FALSE(waits_in_a_pause(PG_PRIMARY));
 }
 
 static const struct unit_test tests[] = {
     { "an operator ends one wait, and not the next", an_operator_ends_one_wait },
     { "after an absence it waits for the other node", it_waits_for_the_other_node },
-    { "the other node counts once it has data", a_node_counts_once_it_has_data },
+    { "the other node counts once it has said hello", a_node_counts_once_it_has_said_hello },
+    { "a pause proves nothing", a_pause_proves_nothing },
     { "a setting turns this off", a_setting_turns_it_off },
     { "a restarted daemon finds the guard's deadline", a_restarted_daemon_finds_the_guard },
     { "an old state proves nothing", an_old_state_proves_nothing },

@@ -3,11 +3,14 @@
 
 #define TURN_US INT64_C(1000000) /* the longest pause between two turns of a daemon */
 
-/* A power cut may have taken the last entry from this log, while the other node has it. That may be its REGISTER. */
+/*
+ * A power cut may have taken the last entries from this log, while the other node has them. They may be its DIRECTORY
+ * and its REGISTER. It proposes these only after its HELLO is committed, so that one is here.
+ */
 static bool alone_is_other_data(const struct member *member, int32_t self_node_id)
 {
     return member->node_id != self_node_id && member->kind == NODE_DATA &&
-           (member->registered || member->directory.no != 0);
+           (member->registered || member->start_no != 0);
 }
 
 const struct member *alone_find_missing(const struct cluster *cluster, int32_t self_node_id,
