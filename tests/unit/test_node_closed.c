@@ -114,11 +114,37 @@ static void a_winner_needs_the_wal_that_it_reported(void)
     CU_ASSERT(plan.action.kind == ACT_NONE && plan.trouble == TROUBLE_FAILED);
 }
 
+/* A delayed standby was elected, and has started since. It has its settings, but cannot tell the end of its WAL. */
+static void a_winner_with_a_hidden_end_is_stopped(void)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+
+    elected_b(&cluster);
+    look_closed(&cluster, PG_STANDBY, &view);
+    view.closed_under = (struct token){ 0 };
+    view.pg.timeline = cluster.primary.from_timeline;
+    view.pg.end = cluster.primary.position;
+    node_conf_detached(&(struct node_turn){ .cluster = &cluster, .view = &view, .self = cluster_member(&cluster, B) },
+                       &view.pg.conf);
+    view.pg.conf_loaded = true;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_NONE && plan.why == WHY_ELECTED_POSITION);
+    view.pg.end_hidden = true;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_STOP && plan.action.read_end);
+    view.pg.end_final = true;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_NONE && plan.why == WHY_ELECTED_LEASE);
+}
+
 static const struct unit_test tests[] = {
     { "a fenced server is stopped, and its WAL is read", a_fenced_server_is_stopped_and_its_wal_is_read },
     { "a late answer counts", a_late_answer_counts },
     { "what cannot be read is started", what_cannot_be_read_is_started },
     { "a stopped winner is started and promoted", a_stopped_winner_is_started_and_promoted },
     { "a winner needs the WAL that it reported", a_winner_needs_the_wal_that_it_reported },
+    { "a winner with a hidden end of WAL is stopped", a_winner_with_a_hidden_end_is_stopped },
 };
 const struct unit_suite suite_node_closed = UNIT_SUITE("node_closed", tests);

@@ -59,7 +59,10 @@ static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, 
     }
 }
 
-/* No session can confirm the settings of the elected server. A start puts them in force, and its WAL stays as it is. */
+/*
+ * No session can confirm the settings of the elected server, or its end of WAL. That is read from disk. A start puts
+ * the settings in force, and the WAL stays as it is.
+ */
 static void elected_closed(struct node_turn *turn, const struct pg_conf *conf)
 {
     if (!node_read_stopped(turn, WHY_ELECTED_CONFIGURE))
@@ -97,7 +100,7 @@ static void elected_standby(struct node_turn *turn)
         node_because(turn, WHY_ELECTED_FAILED, NULL);
     } else if (node_acts(turn->view, ACT_PROMOTE)) {
         elected_because_promote(turn); /* no session may tell more before its end */
-    } else if (!configured && node_closed(turn)) {
+    } else if (configured ? pg->end_hidden && !on_position(turn) : node_closed(turn)) {
         elected_closed(turn, &conf);
     } else if (!configured) {
         (void)node_want(turn, detached ? ACT_CONFIGURE : ACT_DETACH, CONFIRM_TIMEOUT_US, &conf);
