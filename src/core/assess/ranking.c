@@ -130,20 +130,6 @@ bool ranking_prefers(const struct cluster *cluster, const struct assessment *ass
     return ranking_goes_first(&order, left, right);
 }
 
-/*
- * The standbys that have reported hold every acknowledged commit. A delayed standby ranks only if they do not without
- * it, or if an operator has agreed to keep what it holds (ranking_most_advanced()). Otherwise a failover could wait
- * until another standby has copied its WAL.
- */
-static bool ranking_check_standbys(const struct cluster *cluster, enum verdict verdicts[MEMBERS_MAX], bool async)
-{
-    bool covered = ranking_check_coverage(cluster, verdicts, VERDICT_READY);
-
-    if ((covered || async) && !cluster->operation.overrides.accepted)
-        return covered;
-    return ranking_check_coverage(cluster, verdicts, VERDICT_DELAYED);
-}
-
 static int find_furthest(const struct cluster *cluster, const struct assessment *assessment,
                          const enum verdict verdicts[MEMBERS_MAX])
 {
@@ -156,6 +142,25 @@ static int find_furthest(const struct cluster *cluster, const struct assessment 
             furthest = (int)i;
     }
     return furthest;
+}
+
+/*
+ * The standbys that have reported hold every acknowledged commit. A delayed standby ranks only if they do not without
+ * it, or if an operator has agreed to keep what it holds (ranking_most_advanced()). Otherwise a failover could wait
+ * until another standby has copied its WAL.
+ */
+static bool ranking_check_standbys(const struct cluster *cluster, const struct assessment *assessment,
+                                   enum verdict verdicts[MEMBERS_MAX], bool async)
+{
+    static const struct fence_report nothing;
+    bool covered = ranking_check_coverage(cluster, verdicts, VERDICT_READY);
+    int furthest = find_furthest(cluster, assessment, verdicts);
+    const struct fence_report *most = furthest < 0 ? &nothing : &assessment->members[furthest].fence;
+
+    if ((covered || async) && !cluster->operation.overrides.accepted &&
+        !overrides_keep_more(cluster, most->timeline, most->end))
+        return covered;
+    return ranking_check_coverage(cluster, verdicts, VERDICT_DELAYED);
 }
 
 /* Up to which position this member has the replaced primary's WAL. A position on another timeline does not tell that
@@ -263,7 +268,7 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
         else if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].replication.apply_delay_ms != 0)
             ranking.verdicts[i] = VERDICT_DELAYED;
     }
-    bool standbys_cover = ranking_check_standbys(cluster, ranking.verdicts, async_lsn.at != 0);
+    bool standbys_cover = ranking_check_standbys(cluster, assessment, ranking.verdicts, async_lsn.at != 0);
     ranking.covered = standbys_cover || async_lsn.at != 0;
     if (!ranking.covered) {
         ranking.want_primary_data = true;
