@@ -69,6 +69,7 @@ struct check {
     bool unguarded[CHECK_HOSTS];         /* guard and daemon died together, and no guard has had a lease since */
     int32_t present;                     /* last host that became writable, under the newest token; -1: none */
     uint64_t present_token;
+    int64_t disturbed_us; /* of the newest fault */
     int64_t last_ack_us;
     uint32_t last_ack_host;
     uint64_t told_lsn[CHECK_HOSTS]; /* position that it reported when it last renewed its lease */

@@ -96,7 +96,8 @@ void check_acked(struct host *host, struct wal commit)
      * An operator gave this commit up with the member, so the loss is not a bug. There need not have been a promotion
      * since: after a frozen host thaws, it may acknowledge commits until its guard runs.
      */
-    if (present != host && override_give_up(world, commit))
+    bool thawed = cluster_fenced(&check->reference) && check_is_excused(host);
+    if ((present != host || thawed) && override_give_up(world, commit))
         return;
     /* After a host thaws, an asynchronous primary may acknowledge commits until its guard runs. */
     if (check->async && present != host)
@@ -260,6 +261,7 @@ void check_disturbed(struct world *world)
 {
     world->check.switchover_until_us = 0;
     world->check.faults++;
+    world->check.disturbed_us = world->now_us;
 }
 
 static bool check_host_streams(const struct host *host, const struct host *primary)

@@ -328,6 +328,8 @@ void host_daemon_crash(struct host *host)
     if (!host->daemon_up)
         return;
     world_trace(host, "daemon is gone");
+    if (host->data && !host->guard.alive)
+        host->world->check.unguarded[host->index] = true;
     host->daemon_up = false;
     host->server.session = false;
     host->life++;
@@ -348,6 +350,7 @@ void host_power_off(struct host *host)
     server_kill(host, false);
     server->hung_until_us = server->read_only_until_us = server->replay_stuck_until_us = 0;
     guard_die(host);
+    host->world->check.unguarded[host->index] = false; /* no server is left */
     host->frozen_until_us = host->guard.late_us = 0;
     host->up = false;
     host->boot++;

@@ -6,7 +6,7 @@
 #include "world.h"
 
 #define RESTART_US (400 * MS)
-#define COMPLETE_BY_US (15 * SEC)
+#define COMPLETE_BY_US (15 * SEC) /* without a disturbance, such as an upgrade */
 
 static uint32_t pick(struct world *world, const uint32_t *values, uint32_t count)
 {
@@ -217,7 +217,7 @@ static void operator_check_complete(struct world *world)
             world->faults_from_us = world->now_us + world_chance(world, 0, 2 * SEC);
             agenda_put(&world->agenda, (struct moment){ .kind = AT_FAULT, .at_us = world->faults_from_us });
         }
-    } else if (world->now_us > COMPLETE_BY_US && world->faults_from_us == 0) {
+    } else if (world->now_us > world->check.disturbed_us + COMPLETE_BY_US && world->faults_from_us == 0) {
         check_fail(world, "LIVE", "the cluster is not complete after %" PRId64 " s: %s", COMPLETE_BY_US / SEC, why);
     }
 }

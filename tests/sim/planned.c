@@ -320,9 +320,8 @@ void planned_kill_both(struct host *host)
 {
     world_trace(host, "guard and daemon are killed");
     check_disturbed(host->world);
-    host->world->check.unguarded[host->index] = true;
-    host_daemon_crash(host);
     guard_die(host);
+    host_daemon_crash(host);
 }
 
 /* Often the primary's host is cut off as well, so that its next daemon finds no majority. */
