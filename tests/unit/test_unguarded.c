@@ -45,6 +45,17 @@ static void it_stops_when_no_lease_can_be_left(void)
     CU_ASSERT(stops_at(due_us));
 }
 
+/* It may recover to become the primary, or take no new connection while its sessions write. */
+static void a_server_that_does_not_show_its_role_stops(void)
+{
+    int64_t due_us = find_primary();
+
+    view.pg.state = PG_STARTING;
+    CU_ASSERT(!stops_at(due_us - 1) && stops_at(due_us));
+    view.node_id = B;
+    CU_ASSERT_FALSE(stops_at(due_us));
+}
+
 static void other_servers_go_on(void)
 {
     int64_t due_us = find_primary();
@@ -72,6 +83,7 @@ static void other_servers_go_on(void)
 
 static const struct unit_test tests[] = {
     { "it stops when no lease can be left", it_stops_when_no_lease_can_be_left },
+    { "a server that does not show its role stops", a_server_that_does_not_show_its_role_stops },
     { "other servers go on", other_servers_go_on },
 };
 const struct unit_suite suite_unguarded = UNIT_SUITE("unguarded", tests);

@@ -3,10 +3,16 @@
 
 #include "core/node/node.h"
 
-/* A server without raftmgr's settings is not managed yet, and needs no lease. */
-static bool unguarded_may_write(const struct pg_status *pg)
+/*
+ * A server without raftmgr's settings is not managed yet, and needs no lease. One that accepts no connections does not
+ * show its role. On the primary's node it may open at any moment, or have sessions that write.
+ */
+static bool unguarded_may_write(const struct cluster *logged, const struct node_view *view)
 {
-    return pg->conf_present && (pg->state == PG_PRIMARY || (pg->state == PG_ORPHANS && pg->was_primary));
+    const struct pg_status *pg = &view->pg;
+
+    return pg->conf_present && (pg->state == PG_PRIMARY || (pg->state == PG_ORPHANS && pg->was_primary) ||
+                                (pg->state == PG_STARTING && logged->primary.node_id == view->node_id));
 }
 
 void unguarded_decide(const struct cluster *logged, const struct node_view *view, int64_t started_us, int64_t now_us,
@@ -16,7 +22,7 @@ void unguarded_decide(const struct cluster *logged, const struct node_view *view
     bool guarded = view->guard_mode == WISH_PRIMARY || view->guard_mode == WISH_PAUSED;
     bool needs_lease = logged->cluster_id != 0 && logged->pause == PAUSE_OFF;
 
-    if (view->hello || view->removed || guarded || !needs_lease || !unguarded_may_write(&view->pg))
+    if (view->hello || view->removed || guarded || !needs_lease || !unguarded_may_write(logged, view))
         return;
     int64_t stop_at_us = started_us + ((int64_t)logged->policy.lease_ttl_ms - logged->policy.guard_kill_time_ms) * 1000;
     if (now_us >= stop_at_us) {
