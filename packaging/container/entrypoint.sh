@@ -1,5 +1,5 @@
 #!/bin/sh
-# entrypoint.sh - runs one node of a cluster in a container. docs/install.md describes its variables.
+# entrypoint.sh - runs one node of a cluster in a container. docs/reference/container.md has its variables.
 #
 # The variables are those of Bitnami's image for repmgr. The first start makes the data: the node that REPMGR_PRIMARY_HOST names
 # founds the cluster, and the others join it. Later starts only run raftmgrd, which knows the rest.
