@@ -200,6 +200,11 @@ static int guard_take_over(struct guard *guard, int pidfd, pid_t pid, const stru
         guard_wake(&found);
         failed = await_armed(&found, attempt->end_us, err);
     }
+    if (failed == -ERR_TIMEOUT && !copied) { /* it hangs, and would let a primary outlive its lease */
+        struct attempt successor = *attempt;
+        successor.end_us = clock_boot_us() + GUARD_RENEW_MS * 1000;
+        failed = guard_launch(&found, &successor, err);
+    }
     if (failed) {
         guard_detach(&found);
         return failed;

@@ -149,7 +149,7 @@ static pid_t play_guard(const struct host *host, uint32_t version, int64_t kill_
     pid_t pid = fork();
     if (pid == 0) {
         (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-        (void)dup(lock_fd);
+        (void)!dup(lock_fd);
         (void)dup2(page_fd, GUARD_FD_PAGE);
         page->wakes = 1;
         for (;;)
@@ -232,7 +232,27 @@ static void sigterm_ends_it_after_daemon_and_server(void)
     }
 }
 
+static void the_next_daemon_replaces_a_frozen_guard(void)
+{
+    struct host host;
+
+    prepare_host(&host, "handover-frozen");
+    CU_ASSERT_EQUAL_FATAL(attach(&host, host.installed, NULL), 0);
+    pid_t server = fake_server(&host.fake);
+    pid_t first = state_of(&host).pid;
+    CU_ASSERT_EQUAL(kill(first, SIGSTOP), 0);
+    CU_ASSERT_EQUAL(guard_set(&host.guard, GUARD_PRIMARY, clock_boot_us(), 42, NULL), 0);
+    guard_forget(&host.guard);
+    int failed = attach(&host, host.installed, NULL);
+    CU_ASSERT_EQUAL(failed, 0);
+    if (failed)
+        (void)kill(first, SIGCONT);
+    CU_ASSERT_TRUE(WIFSIGNALED(fake_await_end(server)));
+    CU_ASSERT(!failed && state_of(&host).pid != first && fake_end_guard(&host.guard));
+}
+
 static const struct unit_test tests[] = {
+    { "the next daemon replaces a guard that is frozen", the_next_daemon_replaces_a_frozen_guard },
     { "a new program takes page, lock and deadline over", a_new_program_takes_page_lock_and_deadline },
     { "a program that fails leaves the old guard armed", a_program_that_fails_leaves_the_old_guard },
     { "a deadline that the order does not name is inherited", a_deadline_outside_the_order_is_inherited },
