@@ -240,10 +240,13 @@ static void a_proposal_is_waited_for(void)
 }
 
 /* A, and under {B, C; 1} a third standby. The primary sees those stream whose bit is set, from B on. */
-static bool set_changes(unsigned streaming, int64_t changed_at_us)
+static bool set_changes(unsigned streaming, int64_t changed_at_us, bool names_all)
 {
     begin_healthy();
     agreed_grow(&bench.cluster, D);
+    struct requirement *set = &bench.cluster.requirements[0];
+    if (names_all)
+        set->directories[set->count++] = agreed_directory(D);
     bench.cluster.members[index_of(&bench, C)].voter = true;
     lead(&bench, NOW - 500 * SECOND);
     (void)report(&bench, D);
@@ -263,10 +266,11 @@ static bool set_changes(unsigned streaming, int64_t changed_at_us)
 
 static void changes_of_a_large_set_are_gathered(void)
 {
-    CU_ASSERT_FALSE(set_changes(7, NOW - 1000));
-    CU_ASSERT_TRUE(set_changes(7, NOW - assess_current_us(&bench.cluster)));
-    CU_ASSERT_TRUE(set_changes(5, NOW - 1000)); /* only one of the set is left */
-    CU_ASSERT_TRUE(set_changes(0, NOW - 1000));
+    CU_ASSERT_FALSE(set_changes(7, NOW - 1000, false));
+    CU_ASSERT_TRUE(set_changes(7, NOW - assess_current_us(&bench.cluster), false));
+    CU_ASSERT_TRUE(set_changes(5, NOW - 1000, false)); /* only one of the set is left */
+    CU_ASSERT_TRUE(set_changes(0, NOW - 1000, false));
+    CU_ASSERT_TRUE(set_changes(3, NOW - 1000, true)); /* one of three is lost */
 }
 
 static const struct unit_test tests[] = {

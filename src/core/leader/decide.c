@@ -284,8 +284,9 @@ static bool watch_primary(struct leader_turn *turn)
 }
 
 /*
- * After a failover, many standbys attach one by one, and each change makes all servers load their settings. So changes
- * are gathered, as long as more standbys than commits need stay in the set.
+ * After a failover, many standbys attach one by one, and each change makes all servers load their settings. So a set
+ * that has more standbys than commits need gathers its newcomers. One that is lost leaves at once: the next failover
+ * would wait for it.
  */
 static bool requirement_can_wait(const struct leader_turn *turn, const struct requirement *wanted)
 {
@@ -295,7 +296,7 @@ static bool requirement_can_wait(const struct leader_turn *turn, const struct re
     for (uint32_t i = 0; i < wanted->count; i++)
         kept += requirement_names(newest, wanted->directories[i]);
     return turn->cluster->policy.durability == DURABILITY_QUORUM && wanted->k == newest->k && kept > wanted->k &&
-           turn->now_us - turn->view->requirement_since_us < leader_failure_us(turn);
+           kept == newest->count && turn->now_us - turn->view->requirement_since_us < leader_failure_us(turn);
 }
 
 static bool keep_requirements(struct leader_turn *turn)
