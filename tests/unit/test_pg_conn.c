@@ -247,7 +247,30 @@ static void a_server_without_its_socket_does_not_hang(void)
     greets_over_tcp("db1.example.com", "127.0.0.1");
 }
 
+/* A daemon that was held up would take its healthy server for one that hangs. */
+static void an_answer_that_waits_is_in_time(void)
+{
+    static const char answer[] = "C\0\0\0\010SET\0Z\0\0\0\005I";
+    struct pool pool = { .loop = &loop };
+    struct outcome heard = { 0 };
+    char text[1024];
+    int client = -1;
+
+    loop_start();
+    struct conn *conn = open_played(&pool, &client);
+    conn_query(conn, "SET x = 1", 500, note_answer, &heard);
+    RUN_UNTIL(recv(client, text, sizeof text, MSG_DONTWAIT) > 0);
+    CU_ASSERT_EQUAL(write(client, answer, sizeof answer - 1), sizeof answer - 1);
+    (void)poll(NULL, 0, 600);
+    RUN_UNTIL(heard.count == 1);
+    CU_ASSERT(!heard.problem && !heard.timed_out);
+    conn_drop(conn);
+    loop_end();
+    (void)close(client);
+}
+
 static const struct unit_test tests[] = {
+    { "an answer that waits for the loop is in time", an_answer_that_waits_is_in_time },
     { "a last query follows the one under way", a_last_query_follows_the_one_under_way },
     { "a standby keeps its slots unless paused", a_standby_keeps_its_slots_unless_paused },
     { "a server without its socket does not hang", a_server_without_its_socket_does_not_hang },

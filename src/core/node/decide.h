@@ -81,7 +81,8 @@ struct node_view {
     enum why acting_why;        /* why it was begun */
     struct token acting_token;  /* under which it was begun, */
     uint64_t acting_in;         /* and in which operation: its `at` */
-    int64_t operation_since_us; /* when the first action in that operation began */
+    int64_t operation_since_us; /* when this node first saw the open operation, */
+    uint64_t operation_seen;    /* which has this `at` */
     uint64_t acting_slots;      /* node_slots() at that time */
     uint64_t stopped_at;        /* cluster version when PostgreSQL was last seen not running; own HELLO's at first */
     bool stop_watched;          /* it ended while this daemon watched it run */

@@ -307,7 +307,7 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
     const struct operation *operation = &turn->cluster->operation;
     const struct member *target = cluster_member(turn->cluster, operation->to);
     int64_t half_us = (int64_t)operation->timeout_ms * 500;
-    int64_t used_us = turn->view->acting_in == operation->at ? turn->now_us - turn->view->operation_since_us : 0;
+    int64_t used_us = turn->view->operation_seen == operation->at ? turn->now_us - turn->view->operation_since_us : 0;
     int64_t left_us = 2 * half_us > used_us ? 2 * half_us - used_us + STOP_OVERTIME_US : STOP_OVERTIME_US;
     int64_t fast_us = left_us < half_us ? left_us : half_us;
     struct pg_action *action = node_want(turn, kind, kind == ACT_STOP ? fast_us + STOP_TIMEOUT_US : half_us, NULL);

@@ -232,6 +232,9 @@ void node_observe_plan(struct node_view *view, const struct cluster *cluster, co
 {
     view->fence = plan->fence;
     view->lease.wanted_us = plan->lease_us;
+    if (view->operation_seen != cluster->operation.at)
+        view->operation_since_us = now_us;
+    view->operation_seen = cluster->operation.at;
     observe_remedy(view, cluster, plan, now_us);
     if (node_guard_is_due(view, cluster, now_us))
         view->guard_due_us = now_us;
@@ -277,8 +280,6 @@ void node_observe_start(struct node_view *view, const struct cluster *cluster, c
     view->acting_since_us = now_us;
     view->acting_why = plan->why;
     view->acting_token = plan->action.token;
-    if (view->acting_in != cluster->operation.at)
-        view->operation_since_us = now_us;
     view->acting_in = cluster->operation.at;
     view->acting_slots = node_slots(cluster, view->node_id);
 }

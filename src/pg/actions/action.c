@@ -18,6 +18,7 @@
 #include "pg/files/signal_files.h"
 #include "pg/files/start_file.h"
 
+#define CHECKPOINT_REST_US INT64_C(60000000)
 #define CONNECT_MS 3000 /* for one attempt; other attempts follow until the action's deadline */
 #define QUERY_MS 60000
 #define ENDING_EVERY_MS 10
@@ -38,6 +39,11 @@ static void action_release(struct action *action)
     action->state = NULL;
 }
 
+static bool action_writes_all_pages(const struct action *action)
+{
+    return action->what.kind == ACT_CHECKPOINT || action->what.kind == ACT_STOP;
+}
+
 static void action_finish(struct action *action, int code, const struct err *err)
 {
     struct err signal_err = { 0 };
@@ -49,7 +55,10 @@ static void action_finish(struct action *action, int code, const struct err *err
         code = -(int)signal_err.code;
         err = &signal_err;
     }
-    action->running = action->probe->writes_all_pages = false;
+    action->running = false;
+    /* PostgreSQL goes on with a checkpoint for which nobody waits any more. */
+    if (action_writes_all_pages(action))
+        action->probe->busy_disk_until_us = code != 0 ? clock_boot_us() + CHECKPOINT_REST_US : 0;
     action->result.unchanged = !action->changed;
     action->result.code = code;
     if (code != 0)
@@ -162,7 +171,8 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     action->what = *what;
     if (what->kind == ACT_DETACH || what->kind == ACT_CONFIGURE)
         action->what.timeout_us *= crowd_factor(&action->probe->crowd);
-    action->probe->writes_all_pages = what->kind == ACT_CHECKPOINT || what->kind == ACT_STOP;
+    if (action_writes_all_pages(action))
+        action->probe->busy_disk_until_us = INT64_MAX;
     if (what->kind != ACT_SLOTS)
         rest_end(&action->probe->rest);
     conninfo_take_own_files(action->what.source_conninfo, action->config->conninfo);

@@ -157,7 +157,7 @@ static int checkpoint_await_archiver(struct action *action, struct err *err)
     bool runs = postmaster_find_archive_command(action->probe->postmaster.pid) != 0;
 
     (void)err;
-    return runs && action_step_us(action) < ARCHIVER_US
+    return runs && action_step_us(action) < ARCHIVER_US && action_step_us(action) < checkpoint_left_us(action)
                ? action_later(action, ARCHIVER_EVERY_MS, checkpoint_await_archiver)
                : 0;
 }

@@ -284,6 +284,11 @@ static void conn_timer_fired(uv_timer_t *timer)
         conn_lost(conn); /* failed at once; reported from the loop */
         return;
     }
+    /* The loop itself may have been held up, and runs its timers before it reads. */
+    if (conn->state == CONN_ASKING && PQconsumeInput(conn->pq) && conn_take_results(conn)) {
+        conn_hand_over(conn, CONN_IDLE, false);
+        return;
+    }
     (void)snprintf(conn->problem, sizeof conn->problem, "no answer %s in time",
                    conn->state == CONN_CONNECTING ? "to a connection attempt" : "to a query");
     conn_hand_over(conn, CONN_LOST, true);

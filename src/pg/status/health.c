@@ -26,8 +26,9 @@
 static int64_t health_commit_us(const struct probe *probe)
 {
     unsigned factor = crowd_factor(&probe->crowd);
+    bool busy = clock_boot_us() < probe->busy_disk_until_us;
 
-    return probe->patience_ms * MS * 3 / 2 * (probe->writes_all_pages && factor == 1 ? BUSY_DISK_FACTOR : factor);
+    return probe->patience_ms * MS * 3 / 2 * (busy && factor == 1 ? BUSY_DISK_FACTOR : factor);
 }
 
 void health_judge(struct probe *probe)
@@ -56,6 +57,7 @@ void health_forget(struct probe *probe)
     probe->greeting = NULL;
     probe->greeting_failed = false;
     probe->stall = STALL_NONE;
+    probe->busy_disk_until_us = 0;
     probe->standby_silent = false;
     probe->commit_since_us = 0;
     probe->disk_wait.pid = 0;

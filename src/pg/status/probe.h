@@ -98,8 +98,8 @@ struct probe {
     int64_t archive_since_us;   /* and since which check */
     bool standby_silent;        /* by the last two queries: see health_standby_is_silent() */
     enum stall stall;
-    bool writes_all_pages; /* raftmgrd has ordered a checkpoint or a shutdown: the disk is busy, and not broken */
-    bool greeting_failed;  /* the postmaster did not answer the last time */
+    int64_t busy_disk_until_us; /* raftmgrd has ordered a checkpoint or a shutdown: the disk is busy, and not broken */
+    bool greeting_failed;       /* the postmaster did not answer the last time */
 
     struct postmaster_process postmaster;
     struct pg_status status;
