@@ -56,7 +56,8 @@ read_variables() {
     if [ "$KIND" != witness ]; then
         [ -n "$ROLE_PASSWORD" ] || die "set REPMGR_PASSWORD or REPMGR_PASSWORD_FILE, to the same value on all nodes with data"
     elif [ -n "$ROLE_PASSWORD" ]; then
-        say "a witness needs no password of the database: set RAFTMGR_SECRET on all nodes, and remove REPMGR_PASSWORD here"
+        say "a witness needs no password of the database: once all nodes are upgraded, set RAFTMGR_SECRET on all of them," \
+            "and remove REPMGR_PASSWORD here"
     else
         [ -n "$CLUSTER_SECRET" ] || die "set RAFTMGR_SECRET or RAFTMGR_SECRET_FILE, to the same value on all nodes"
     fi

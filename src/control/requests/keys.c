@@ -96,12 +96,13 @@ static void member_keys_step(struct request *request)
     json_t *invitations = json_array();
     for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
         bool keyed = !certificates && key_is_set(&member->keys.key);
+        bool holds = key_is_set(secret) && key_is(&member->keys.secret, secret);
         const char *proof = !certificates ? (keyed ? "key" : "secret") : member->keys.named ? "name" : "certificate";
         (void)json_array_append_new(members,
                                     json_pack("{s:I, s:i, s:s, s:s, s:s?, s:b}", "raft_id", (json_int_t)member->raft_id,
                                               "node_id", (int)member->node_id, "node_name", member->name, "proof",
                                               proof, "key", keyed ? key_id(&member->keys.key, id) : NULL, "has_secret",
-                                              !certificates && (!keyed || key_is(&member->keys.secret, secret))));
+                                              !certificates && (!keyed || holds)));
     }
     for (uint32_t i = 0; i < cluster->admissions.permit_count; i++) {
         const struct permit *permit = &cluster->admissions.permits[i];

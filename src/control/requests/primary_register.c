@@ -80,6 +80,11 @@ static void primary_register_found(struct request *request)
     const struct control *control = request->control;
     struct err err = { 0 };
 
+    if (manager_snapshot(control->manager).node->removed) {
+        request_refuse(request, ERR_REFUSED, "run \"rmctl standby register --force\"",
+                       "this node cannot found a cluster, because it was removed from one");
+        return;
+    }
     if (control->settings->join[0]) {
         request_refuse(
             request, ERR_REFUSED, "run \"rmctl standby register\"; or remove join from the file, and restart raftmgrd",

@@ -104,7 +104,7 @@ void keys_turn(struct keys *keys, int64_t now_us)
     /* "rmctl secret rotate" has written the file first. While the secret opens connections, it is read at a start only.
      */
     if (seen.node->hello && !key_is(&keys->secret, &seen.cluster->admissions.secret.key)) {
-        if (key_is_set(&keys->secret) && keyring_is_in_force(&keys->ring))
+        if (keyring_is_in_force(&keys->ring))
             (void)keys_load_secret(keys, NULL);
         keys->secret = seen.cluster->admissions.secret.key;
     }

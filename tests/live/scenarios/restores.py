@@ -169,5 +169,12 @@ def whole_cluster_restored(stage, note):
         if [rows(node) for node in cluster.data_nodes] != [wanted, wanted]:
             raise Failure(f"the nodes have {[rows(node) for node in cluster.data_nodes]} rows, and not {wanted}")
         note(f"restored on {hosts[0].name}")
+
+    def holders():
+        return [member["node_name"] for member in second.ask("member_keys")["members"] if member["has_secret"]]
+    if holders():
+        raise Failure(f"no node has a secret, but {holders()} are said to")
+    second.rmctl("secret", "rotate")
+    wait_for("the first secret to have its holder", lambda: holders() == [second.name], RECOVERY_S, 0.5)
     switch_over(cluster, first)
     wait_for("a status without problems", lambda: first.rmctl("status"), RECOVERY_S, 0.5)
