@@ -51,14 +51,33 @@ static void else_it_is_left_alone(void)
     view.guard_mode = WISH_PAUSED;
     node_decide(&cluster, &view, NOW, &plan);
     CU_ASSERT(plan.action.kind == ACT_NONE);
-    view.guard_mode = WISH_PRIMARY;
-    view.pg.state = PG_STANDBY; /* the page still says so, because there was no guard that could be told otherwise */
+}
+
+/* An earlier daemon may have ordered the promotion, and the server may be writable before the next status query. */
+static void a_standby_that_may_be_promoted_is_stopped(void)
+{
+    static struct cluster cluster;
+    static struct node_plan plan;
+
+    agreed_four(&cluster, 0);
+    struct node_view view = view_of_primary(&cluster, B);
+    view.pg.state = PG_STANDBY;
     node_decide(&cluster, &view, NOW, &plan);
-    CU_ASSERT(plan.action.kind == ACT_NONE);
+    CU_ASSERT(plan.action.kind == ACT_KILL); /* before HELLO, the log may lack the election */
+    view.hello = true;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind != ACT_KILL); /* there was no guard that could be told that this is a standby */
+    agreed_do_fence(&cluster);
+    ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(0, 0)));
+    node_decide(&cluster, &view, NOW - 1000, &plan);
+    CU_ASSERT(plan.action.kind != ACT_KILL && plan.wake_at_us <= NOW);
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_KILL);
 }
 
 static const struct unit_test tests[] = {
     { "a dead guard's order is the daemon's", a_dead_guards_order_is_the_daemons },
     { "else the server is left alone before HELLO", else_it_is_left_alone },
+    { "a standby that may be promoted is stopped", a_standby_that_may_be_promoted_is_stopped },
 };
 const struct unit_suite suite_decide_guard = UNIT_SUITE("decide_guard", tests);

@@ -56,6 +56,18 @@ static void a_server_that_does_not_show_its_role_stops(void)
     CU_ASSERT_FALSE(stops_at(due_us));
 }
 
+/* The daemon before this one may have ordered its promotion. */
+static void an_elected_standby_stops(void)
+{
+    int64_t due_us = find_primary();
+
+    logged.primary.phase = PRIMARY_ELECTED;
+    view.pg.state = PG_STANDBY;
+    CU_ASSERT(!stops_at(due_us - 1) && stops_at(due_us));
+    view.node_id = B;
+    CU_ASSERT_FALSE(stops_at(due_us));
+}
+
 static void other_servers_go_on(void)
 {
     int64_t due_us = find_primary();
@@ -84,6 +96,7 @@ static void other_servers_go_on(void)
 static const struct unit_test tests[] = {
     { "it stops when no lease can be left", it_stops_when_no_lease_can_be_left },
     { "a server that does not show its role stops", a_server_that_does_not_show_its_role_stops },
+    { "an elected standby stops", an_elected_standby_stops },
     { "other servers go on", other_servers_go_on },
 };
 const struct unit_suite suite_unguarded = UNIT_SUITE("unguarded", tests);

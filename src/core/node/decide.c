@@ -332,12 +332,23 @@ static bool may_write(const struct node_view *view)
            (view->pg.state == PG_STARTING && view->acting != ACT_START_STANDBY);
 }
 
+/* An earlier daemon may have ordered the promotion of this standby. Before HELLO, the log may not show the election. */
+static bool may_be_promoted(const struct node_turn *turn)
+{
+    const struct primary *primary = &turn->cluster->primary;
+    const struct node_view *view = turn->view;
+
+    return view->pg.state == PG_STANDBY &&
+           (!view->hello || (primary->node_id == view->node_id && primary->phase == PRIMARY_ELECTED));
+}
+
 /* The guard is dead, and the next one does not run yet. The daemon itself carries out the guard's order. */
 static void in_place_of_guard(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
 
-    if (view->kind == NODE_WITNESS || view->guard_alive || view->guard_mode != WISH_PRIMARY || !may_write(view))
+    if (view->kind == NODE_WITNESS || view->guard_alive || view->guard_mode != WISH_PRIMARY ||
+        !(may_write(view) || may_be_promoted(turn)))
         return;
     if (turn->now_us >= view->guard_kill_at_us)
         node_kill(turn, WHY_PRIMARY_NO_GUARD);

@@ -5,14 +5,16 @@
 
 /*
  * A server without raftmgr's settings is not managed yet, and needs no lease. One that accepts no connections does not
- * show its role. On the primary's node it may open at any moment, or have sessions that write.
+ * show its role. On the primary's node it may open at any moment, or have sessions that write. The promotion of
+ * an elected standby may be under way.
  */
 static bool unguarded_may_write(const struct cluster *logged, const struct node_view *view)
 {
     const struct pg_status *pg = &view->pg;
+    bool may_open = pg->state == PG_STARTING || (pg->state == PG_STANDBY && logged->primary.phase == PRIMARY_ELECTED);
 
     return pg->conf_present && (pg->state == PG_PRIMARY || (pg->state == PG_ORPHANS && pg->was_primary) ||
-                                (pg->state == PG_STARTING && logged->primary.node_id == view->node_id));
+                                (may_open && logged->primary.node_id == view->node_id));
 }
 
 void unguarded_decide(const struct cluster *logged, const struct node_view *view, int64_t started_us, int64_t now_us,
