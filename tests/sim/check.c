@@ -311,6 +311,12 @@ static void check_address(struct host *host)
         check_fail(host->world, "G1", "n%u has the virtual address for longer than its lease", host->index + 1);
 }
 
+/* A daemon that has no HELLO yet takes a pause in its Raft log for real, agreed or not (core/node/unguarded.h). */
+static bool check_logs_pause(const struct host *host)
+{
+    return !host->manager.node.hello && manager_known_cluster(&host->manager)->pause != PAUSE_OFF;
+}
+
 void check_cranked(struct host *host)
 {
     struct check *check = &host->world->check;
@@ -323,6 +329,8 @@ void check_cranked(struct host *host)
         check->leader_why[lead]++;
     check->last_node_why[host->index] = node;
     check->last_lead_why[host->index] = lead;
+    if (check_logs_pause(host))
+        check->logged_pause_us[host->index] = host->world->now_us;
     check_lease(host);
     check_address(host);
 }
@@ -358,7 +366,10 @@ static bool check_has_just_thawed(const struct host *host)
     return host->frozen_until_us != 0 && host->world->now_us < host->frozen_until_us + grace_us;
 }
 
-/* After guard and daemon have died together, the server may write until the next daemon has run for lease_ttl. */
+/*
+ * After guard and daemon have died together, the server may write until the next daemon has run for lease_ttl, and
+ * while its Raft log says that failover is paused.
+ */
 static bool check_is_unguarded(const struct host *host)
 {
     const struct world *world = host->world;
@@ -367,6 +378,8 @@ static bool check_is_unguarded(const struct host *host)
 
     if (!world->check.unguarded[host->index])
         return false;
+    if (check_logs_pause(host) || world->now_us < world->check.logged_pause_us[host->index] + lease_us)
+        return true;
     return !host->daemon_up || world->now_us < held_us + lease_us ||
            clock_of(host) < host->manager.started_us + lease_us + lease_us / 2;
 }

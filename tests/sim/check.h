@@ -61,13 +61,14 @@ struct check {
     uint64_t commands[COMMAND_COUNT]; /* applied with effect */
     uint64_t node_why[WHY_COUNT], leader_why[WHY_COUNT];
     enum why last_node_why[CHECK_HOSTS], last_lead_why[CHECK_HOSTS];
-    int64_t lease_until_us[CHECK_HOSTS]; /* true time; held now until then */
-    uint32_t lease_boot[CHECK_HOSTS];    /* by the daemon of this boot of the host */
-    int64_t lease_end_us[CHECK_HOSTS];   /* true end of the longest it ever had; 0: never any */
-    uint64_t token_seen[CHECK_HOSTS];    /* newest token that this node ever applied */
-    uint64_t stopped_at[CHECK_HOSTS];    /* version it had applied when its PostgreSQL last ended */
-    bool unguarded[CHECK_HOSTS];         /* guard and daemon died together, and no guard has had a lease since */
-    int32_t present;                     /* last host that became writable, under the newest token; -1: none */
+    int64_t lease_until_us[CHECK_HOSTS];  /* true time; held now until then */
+    uint32_t lease_boot[CHECK_HOSTS];     /* by the daemon of this boot of the host */
+    int64_t lease_end_us[CHECK_HOSTS];    /* true end of the longest it ever had; 0: never any */
+    uint64_t token_seen[CHECK_HOSTS];     /* newest token that this node ever applied */
+    uint64_t stopped_at[CHECK_HOSTS];     /* version it had applied when its PostgreSQL last ended */
+    bool unguarded[CHECK_HOSTS];          /* guard and daemon died together, and no guard has had a lease since */
+    int64_t logged_pause_us[CHECK_HOSTS]; /* when its daemon last had no HELLO, and a pause in its log */
+    int32_t present;                      /* last host that became writable, under the newest token; -1: none */
     uint64_t present_token;
     int64_t disturbed_us; /* of the newest fault */
     int64_t last_ack_us;

@@ -94,10 +94,10 @@ void check_acked(struct host *host, struct wal commit)
         reader_note_commit(host, commit);
     /*
      * An operator gave this commit up with the member, so the loss is not a bug. There need not have been a promotion
-     * since: after a frozen host thaws, it may acknowledge commits until its guard runs.
+     * since: a server whose guard is late may acknowledge commits until that guard runs.
      */
-    bool thawed = cluster_fenced(&check->reference) && check_is_excused(host);
-    if ((present != host || thawed) && override_give_up(world, commit))
+    bool late = cluster_fenced(&check->reference) && check_is_excused(host);
+    if ((present != host || late) && override_give_up(world, commit))
         return;
     /* After a host thaws, an asynchronous primary may acknowledge commits until its guard runs. */
     if (check->async && present != host)
