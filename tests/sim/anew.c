@@ -185,7 +185,9 @@ static void anew_switch_missing_off(struct host *host, const struct sight *sight
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         struct host *other = world_host(host->world, cluster->members[i].node_id);
-        if (other != host && other->joined && !other->held && !sight_recent(sight, &cluster->members[i])) {
+        /* Where the operator has just run the command, the daemon is gone, though its last report may be recent. */
+        bool missing = other->alone || !sight_recent(sight, &cluster->members[i]);
+        if (other != host && other->joined && !other->held && missing) {
             world_trace(other, "operator: is switched off");
             anew_hold_host(other);
         }
