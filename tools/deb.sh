@@ -16,7 +16,7 @@ MAINTAINER="${DEBFULLNAME:-The raftmgr developers} <${DEBEMAIL:-raftmgr@$(uname 
 copy_tree() {
     rm -rf "$ROOT"
     mkdir -p "$TREE/build"
-    (cd "$HERE" && tar -c --exclude=./build --exclude=./.git .) | tar -x -C "$TREE"
+    (cd "$HERE" && tar -c --exclude=./build --exclude=./.git --exclude=./jepsen/store .) | tar -x -C "$TREE"
     cp -r "$TREE/packaging/debian" "$TREE/debian"
     sed -i "s/@MAINTAINER@/$MAINTAINER/" "$TREE/debian/control"
     cat >"$TREE/debian/changelog" <<LOG

@@ -78,7 +78,7 @@ tree=$SYSTEM/root/raftmgr
 mkdir -p "$SYSTEM/root/deps"
 rm -rf "$tree"
 mkdir -p "$tree/build"
-(cd "$HERE" && tar -c --exclude=./build --exclude=./.git .) | tar -x -C "$tree"
+(cd "$HERE" && tar -c --exclude=./build --exclude=./.git --exclude=./jepsen/store .) | tar -x -C "$tree"
 ln -s /root/deps "$tree/build/deps"
 cp /etc/resolv.conf "$SYSTEM/etc/resolv.conf"
 chroot "$SYSTEM" /root/raftmgr/tools/tarball.sh inside
