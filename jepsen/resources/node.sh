@@ -106,6 +106,21 @@ thaw() {
     tell_units cgroup.freeze 0
 }
 
+# A host that thaws may run its processes in any order. This is the worst one: PostgreSQL has half a second alone.
+thaw-server-first() {
+    local pids=() held=()
+    [ ! -d $UNIT ] || mapfile -t pids <$UNIT/cgroup.procs
+    for pid in "${pids[@]}"; do
+        # One that another fault has stopped stays so.
+        if grep -qsE '^[0-9]+ \((raftmgrd|raftmgr-guard)\) [^T]' "/proc/$pid/stat" && kill -s STOP "$pid"; then
+            held+=("$pid")
+        fi
+    done
+    thaw
+    sleep 0.5
+    [ ${#held[@]} -eq 0 ] || kill -s CONT "${held[@]}" || true
+}
+
 # For a host whose power the suite cannot cut.
 halt() {
     tell_units cgroup.kill 1

@@ -54,7 +54,7 @@
     :kill-host                                            (hosts/power-on! test)
     (:kill-postgres :kill-daemon :kill-guard :switchover) nil
     (:freeze-postgres :freeze-daemon :freeze-guard)       (node! :signal :CONT (program fault))
-    :freeze-host                                          (node! :thaw)
+    :freeze-host                                          (node! :thaw-server-first)
     (:hang-disk :fill-disk)                               (some->> disk (node! :free-disk))
     :member                                               (db/patiently 60 #(db/readmit! test victim))
     (c/on-nodes test (keys grudge) (fn [_ _] (node! :pass (table fault))))))
