@@ -12,8 +12,7 @@
             [raftmgr.routes :as routes])
   (:import (java.sql Connection SQLException)
            (java.util Queue)
-           (java.util.concurrent ConcurrentLinkedQueue)
-           (org.postgresql.jdbc PgStatement)))
+           (java.util.concurrent ConcurrentLinkedQueue)))
 
 (def ^:private socket-timeout-s 3)
 (def ^:private backoff-ms 300)
@@ -57,7 +56,10 @@
    (commit! session statement 0))
   ([session statement cancel-ms]
    (with-open [prepared (jdbc/prepare (:connection session) statement)]
-     (.setQueryTimeoutMs ^PgStatement prepared cancel-ms)
+     ;; The driver's own time limits share one thread. A cancel that PgBouncer cannot deliver would hold up those of all clients.
+     (when (pos? cancel-ms)
+       (future (Thread/sleep (long cancel-ms))
+               (.cancel prepared)))
      (reset! (:commit-sent? session) true)
      (.execute prepared)
      (outcome/of-commit (.getWarnings prepared)))))
