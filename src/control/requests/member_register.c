@@ -32,6 +32,7 @@ struct member_register {
     char problem[TEXT_SIZE * 2]; /* why this node is not admitted */
     int64_t problem_since_us;
     struct lsn received; /* the end of WAL when the server was first seen to receive; 0: it was not */
+    int64_t voter_since_us;
 };
 
 static const struct argument member_register_arguments[] = {
@@ -154,15 +155,22 @@ static void member_register_await_streaming(struct request *request)
                      problem[0] ? ", " : "", problem);
 }
 
-/* This node votes, or enough others do (core/leader/votes.h). */
+/*
+ * Enough members vote (core/leader/votes.h). The third member brings the second its vote too, which follows its own
+ * within a lease (R11). Until then no failure is survivable.
+ */
 static bool member_register_voters_complete(struct request *request, const struct member *self)
 {
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    struct member_register *task = request->task;
     uint32_t here = 0;
 
+    if (!self->voter || task->voter_since_us == 0)
+        task->voter_since_us = request->now_us;
     for (uint32_t i = 0; i < cluster->member_count; i++)
         here |= (uint32_t)(cluster->members[i].registered && request_report(request, cluster->members[i].node_id)) << i;
-    return self->voter || cluster_voters(cluster) >= cluster_voters_wanted(cluster, here);
+    return cluster_voters(cluster) >= cluster_voters_wanted(cluster, here) ||
+           request->now_us - task->voter_since_us > 2 * (int64_t)cluster->lease_max_ms * 1000;
 }
 
 /* True when the log names the standby from which this node should stream, or when none was given. */
