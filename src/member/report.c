@@ -351,6 +351,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->daemon_pid = manager->config.daemon_pid;
     report->trials_wanted = manager->upstreams.wanted;
     report->trials_done = manager->upstreams.done;
+    manager_list_reached(manager, now_us, &report->reach);
 }
 
 /* Copies the report without the figures that always move. A change of any other part is sent at once. */
@@ -405,7 +406,6 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us)
     if (cluster->cluster_id == 0)
         return now_us + 1000000;
     manager_build_report(manager, now_us);
-    manager_list_reached(manager, now_us, &manager->report.reach);
     message.kind = MESSAGE_REPORT;
     message.format = FORMAT_NEWEST;
     report_copy_essence(&manager->report, &message.report);
