@@ -359,6 +359,17 @@ bool hba_renew(struct hba *hba, pid_t postmaster, bool agent_only)
            hba_replace_if_changed(hba, ours, &wanted);
 }
 
+int hba_offer(struct hba *hba, pid_t postmaster, struct err *err)
+{
+    AUTO(buf) rules;
+
+    buf_init(&rules, SETTINGS_BYTES_MAX);
+    if (!hba_is_in_use(postmaster))
+        return 0;
+    int failed = hba_read_operators(hba, &rules, err);
+    return failed ? failed : hba_write(hba, false, false, err);
+}
+
 bool hba_judged(struct hba *hba, pid_t postmaster, bool agent_only, char *ret_error)
 {
     char copy[PATH_MAX_OURS];

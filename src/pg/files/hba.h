@@ -58,6 +58,10 @@ int hba_rewrite(struct hba *hba, pid_t postmaster, bool agent_only, struct err *
 /* Copies the operator's file again if it has changed and the server uses raftmgr's file. True: a reload is due. */
 bool hba_renew(struct hba *hba, pid_t postmaster, bool agent_only);
 
+/* Makes sure that PostgreSQL's next check is of the operator's file as it is now. It fails if the server uses raftmgr's
+ * file, and no copy can be made. */
+int hba_offer(struct hba *hba, pid_t postmaster, struct err *err);
+
 /* Finds the operator's file in the text of raftmgr's file, whose first line names it. */
 bool hba_find_source(const char *text, char *ret_path, size_t size);
 

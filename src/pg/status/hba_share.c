@@ -111,8 +111,10 @@ static int hba_share_change(struct probe *probe, const struct shared_parameters 
         failed = err_set(err, ERR_TOO_BIG, "pg_hba.conf would be too large");
     else if (hba_rules_lose_access(&share->owner, before, after))
         failed = err_set(err, ERR_REFUSED, "no rule would be left for raftmgr or for replication: add one first");
-    else if (strcmp(before, after) != 0)
-        return hba_share_write(probe, &share->written, err);
+    else if (strcmp(before, after) != 0) {
+        failed = hba_share_write(probe, &share->written, err);
+        return failed ? failed : hba_offer(&probe->hba, probe->postmaster.pid, err);
+    }
     buf_release(&share->written);
     return failed;
 }

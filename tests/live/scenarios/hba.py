@@ -103,7 +103,8 @@ def group_rule_and_new_program(stage, note):
     wait_for("raftmgrd to learn its groups", lambda: os.path.exists(groups), WAIT_S, 0.2)
     node.rmctl("restart", timeout_s=WAIT_S)
     cluster.wait_settled()
-    node.rmctl("hba", "add", RULE)  # the server reads raftmgr's copy of the file now
+    refused(node, "host app @missing all trust", "missing")  # the server reads raftmgr's copy of the file now
+    node.rmctl("hba", "add", RULE)
     node.sql("CREATE ROLE clerk LOGIN")
     wait_for("the rule to hold", lambda: logs_in(node, node), WAIT_S, 0.2)
     note("group")
