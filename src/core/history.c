@@ -3,118 +3,108 @@
 
 #include <stdlib.h>
 
-#define NUMBER_TEXT_MAX 16 /* longer words are no numbers */
+#define BLANKS " \t\r\f\v"
+#define ROW_READ_MAX 256  /* of a line; the rest is its reason */
+#define EMPTY_ROWS_MAX 4u /* that are kept in a sequence */
 
-/* The next word of a line; false at its end. Moves *at behind the word. */
-static bool next_word(const char **at, const char *end, const char **ret_word, size_t *ret_length)
+/* Moves *at behind the number. */
+static bool read_number(const char **at, int base, uint32_t *ret_number)
 {
-    const char *start = *at;
+    char *stop;
+    unsigned long long number = strtoull(*at, &stop, base);
+    bool found = stop > *at && number <= UINT32_MAX;
 
-    while (start < end && (*start == ' ' || *start == '\t' || *start == '\r'))
-        start++;
-    const char *stop = start;
-    while (stop < end && *stop != ' ' && *stop != '\t' && *stop != '\r')
-        stop++;
     *at = stop;
-    *ret_word = start;
-    *ret_length = (size_t)(stop - start);
-    return stop > start;
-}
-
-static bool digits_only(const char *text, size_t length, int base)
-{
-    const char *digits = base == 16 ? "0123456789abcdefABCDEF" : "0123456789";
-
-    for (size_t i = 0; i < length; i++)
-        if (text[i] == '\0' || !strchr(digits, text[i]))
-            return false;
-    return length > 0;
-}
-
-static bool read_number(const char *text, size_t length, int base, uint32_t *ret_number)
-{
-    char copy[NUMBER_TEXT_MAX];
-
-    if (length >= sizeof copy || !digits_only(text, length, base))
-        return false;
-    memcpy(copy, text, length);
-    copy[length] = '\0';
-    unsigned long long number = strtoull(copy, NULL, base);
-    if (number > UINT32_MAX)
-        return false;
     *ret_number = (uint32_t)number;
-    return true;
+    return found;
 }
 
-static bool read_lsn(const char *text, size_t length, struct lsn *ret_lsn)
+/*
+ * Reads one line as PostgreSQL does, by "%u %X/%X". Returns true with *ret_row->timeline 0 for a line without a row,
+ * false for one that is wrong.
+ */
+static bool read_row(const char *line, const char *end, struct history_row *ret_row)
 {
-    const char *slash = memchr(text, '/', length);
+    char copy[ROW_READ_MAX] = "";
     uint32_t high, low;
 
-    if (!slash || !read_number(text, (size_t)(slash - text), 16, &high) ||
-        !read_number(slash + 1, length - (size_t)(slash - text) - 1, 16, &low))
+    *ret_row = (struct history_row){ 0 };
+    memcpy(copy, line, end - line < ROW_READ_MAX ? (size_t)(end - line) : ROW_READ_MAX - 1);
+    const char *at = copy + strspn(copy, BLANKS);
+    if (*at == '\0' || *at == '#')
+        return true;
+    if (!read_number(&at, 10, &ret_row->timeline.no) || ret_row->timeline.no == 0 || !read_number(&at, 16, &high) ||
+        *at++ != '/' || !read_number(&at, 16, &low))
         return false;
-    ret_lsn->at = (uint64_t)high << 32 | low;
+    ret_row->end.at = (uint64_t)high << 32 | low;
     return true;
 }
 
-/* Reads one line. Returns true with *ret_row->timeline 0 for a line without a row, false for one that is wrong. */
-static bool read_row(const char *line, size_t length, struct history_row *ret_row)
+static int check_rows(const char *text, const char *end, struct timeline timeline, struct err *err)
 {
-    const char *at = line, *end = line + length, *word;
-    size_t word_length;
+    uint32_t last = 0;
 
-    *ret_row = (struct history_row){ 0 };
-    if (!next_word(&at, end, &word, &word_length) || word[0] == '#')
-        return true;
-    if (!read_number(word, word_length, 10, &ret_row->timeline.no) || ret_row->timeline.no == 0)
-        return false;
-    return next_word(&at, end, &word, &word_length) && read_lsn(word, word_length, &ret_row->end);
-}
+    for (unsigned line_no = 1; text < end; line_no++) {
+        const char *stop = memchr(text, '\n', (size_t)(end - text));
+        struct history_row row;
 
-static bool row_fits(const struct history *history, const struct history_row *row, struct timeline timeline)
-{
-    if (row->timeline.no >= timeline.no)
-        return false;
-    if (history->count == 0)
-        return true;
-    const struct history_row *last = &history->rows[history->count - 1];
-    return row->timeline.no > last->timeline.no && lsn_cmp(row->end, last->end) >= 0;
-}
-
-static void add_row(struct history *history, const struct history_row *row)
-{
-    if (history->count == HISTORY_MAX) {
-        memmove(&history->rows[0], &history->rows[1], (HISTORY_MAX - 1) * sizeof history->rows[0]);
-        history->count--;
+        if (!read_row(text, stop ? stop : end, &row))
+            return err_set(err, ERR_CORRUPT, "history of timeline %" PRIu32 ", line %u: cannot be read", timeline.no,
+                           line_no);
+        if (row.timeline.no != 0 && (row.timeline.no <= last || row.timeline.no >= timeline.no))
+            return err_set(err, ERR_CORRUPT,
+                           "history of timeline %" PRIu32 ", line %u: timeline %" PRIu32 " is out of order",
+                           timeline.no, line_no, row.timeline.no);
+        last = row.timeline.no != 0 ? row.timeline.no : last;
+        text = stop ? stop + 1 : end;
     }
-    history->rows[history->count++] = *row;
+    return 0;
+}
+
+/*
+ * Puts a row before the others. Of rows with the same end only the oldest has WAL, so it takes the place of a row
+ * without WAL when there are many. False: the history is full.
+ */
+static bool add_older_row(struct history *history, struct history_row row)
+{
+    if (history->count > 0 && lsn_cmp(row.end, history->rows[0].end) > 0)
+        row.end = history->rows[0].end;
+    if (history->count <= EMPTY_ROWS_MAX || lsn_cmp(row.end, history->rows[EMPTY_ROWS_MAX].end) != 0) {
+        if (history->count == HISTORY_MAX)
+            return false;
+        memmove(&history->rows[1], &history->rows[0], history->count++ * sizeof history->rows[0]);
+    }
+    history->rows[0] = row;
+    return true;
 }
 
 int history_parse(const char *text, size_t length, struct timeline timeline, struct history *ret_history,
                   struct err *err)
 {
-    struct history history = { 0 };
-    const char *end = text + length;
+    int failed = length > 0 ? check_rows(text, text + length, timeline, err) : 0;
 
-    for (unsigned line_no = 1; text < end; line_no++) {
-        const char *stop = memchr(text, '\n', (size_t)(end - text));
-        size_t line_length = stop ? (size_t)(stop - text) : (size_t)(end - text);
+    if (failed)
+        return failed;
+    *ret_history = (struct history){ 0 };
+    for (size_t end = length; end > 0;) {
+        size_t begin = end;
         struct history_row row;
 
-        if (!read_row(text, line_length, &row))
-            return err_set(err, ERR_CORRUPT, "history of timeline %" PRIu32 ", line %u: cannot be read", timeline.no,
-                           line_no);
-        if (row.timeline.no != 0 && !row_fits(&history, &row, timeline))
-            return err_set(err, ERR_CORRUPT,
-                           "history of timeline %" PRIu32 ", line %u: timeline %" PRIu32 " is out of order",
-                           timeline.no, line_no, row.timeline.no);
-        if (row.timeline.no != 0)
-            add_row(&history, &row);
-        text += stop ? line_length + 1 : line_length;
+        while (begin > 0 && text[begin - 1] != '\n')
+            begin--;
+        if (read_row(text + begin, text + end, &row) && row.timeline.no != 0 && !add_older_row(ret_history, row))
+            break;
+        end = begin > 0 ? begin - 1 : 0;
     }
-    *ret_history = history;
     return 0;
+}
+
+bool history_leaves_before(const struct history *history, struct timeline timeline, struct lsn at)
+{
+    for (uint32_t i = 0; i < history->count; i++)
+        if (history->rows[i].timeline.no >= timeline.no)
+            return lsn_cmp(history->rows[i].end, at) < 0;
+    return false;
 }
 
 bool history_contains(const struct history *target, struct timeline target_timeline, struct timeline timeline,

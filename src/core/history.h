@@ -16,12 +16,23 @@
 
 /*
  * Reads the text of `timeline`'s .history file (PostgreSQL manual, "Timelines"): rows of a timeline number, a position
- * and a reason, divided by blanks; "#" begins a comment. Timeline 1 has no file: empty text. Of more than HISTORY_MAX
- * rows the newest are kept. Returns 0, or -ERR_CORRUPT with *ret_history untouched where a row cannot be read, numbers
- * or positions do not grow, or a row's number is not below the timeline's.
+ * and a reason, divided by blanks; "#" begins a comment. Timeline 1 has no file: empty text. Returns 0, or -ERR_CORRUPT
+ * with *ret_history untouched where PostgreSQL refuses the text too: a row cannot be read, numbers do not grow, or a
+ * row's number is not below the timeline's.
+ *
+ * PostgreSQL names as the parent the timeline that recovery aimed at, even if recovery ended before that one began. So
+ * positions in the file may go back. In the result they do not: a timeline ends at the lowest of the later positions,
+ * and one that was never reached has no length. Of many such rows in a sequence only the last few are kept, and of more
+ * than HISTORY_MAX rows the newest.
  */
 int history_parse(const char *text, size_t length, struct timeline timeline, struct history *ret_history,
                   struct err *err);
+
+/*
+ * This history has left `timeline` before the position. pg_rewind takes the positions of a file as they stand, so it
+ * may name such a place as the fork.
+ */
+bool history_leaves_before(const struct history *history, struct timeline timeline, struct lsn at);
 
 /*
  * Can a server follow the target? The server's last record is of `timeline` and ends at `end`. The target is on

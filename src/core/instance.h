@@ -162,6 +162,7 @@ struct pg_action {
     bool from_standby;                   /* CLONE: or a standby that follows it */
     struct lsn fork; /* REWIND: WAL from here on is not the primary's; 0: not known. It is only cut off if the server
                         has not applied it */
+    struct history source_history; /* REWIND: the primary's */
     uint32_t slot_count;
     char slots[MEMBERS_MAX][NAME_SIZE];
     struct slot_plan slot_plan; /* SLOTS */

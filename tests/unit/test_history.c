@@ -46,15 +46,12 @@ static void refuses_a_text_that_is_no_history(void)
         "-1\t0/1\n",
         "1\t0/1FFFFFFFF",
         "4294967296\t0/1\n",
-        "1\t0/1/1\n",
         "5\t0/1\n",
         "9\t0/1\n",
         "1\t0/9\n1\t0/A\n",
         "2\t0/1\n1\t0/2",
-        "1\t0/9\n2\t0/8\n",
         "1x\t0/1\n",
-        "1\t0/ 1\n",
-        "00000000000000000000001\t0/1",
+        "1\t0/9\tat restore point \"two\nlines\"\n",
     };
     struct history history = { .count = 77 };
 
@@ -62,7 +59,9 @@ static void refuses_a_text_that_is_no_history(void)
         CU_ASSERT(parse(wrong[i], 5, &history) != 0);
         CU_ASSERT(history.count == 77);
     }
-    CU_ASSERT(history_parse("1\t0/1\0\n", 7, (struct timeline){ 5 }, &history, NULL) != 0);
+    CU_ASSERT(history_parse("1\t0/\0"
+                            "1\n",
+                            7, (struct timeline){ 5 }, &history, NULL) != 0);
 }
 
 static void keeps_the_newest_rows(void)
@@ -76,6 +75,54 @@ static void keeps_the_newest_rows(void)
     CU_ASSERT(parse(text, 1000, &history) == 0);
     CU_ASSERT(history.count == HISTORY_MAX && history.rows[0].timeline.no == 10);
     CU_ASSERT(history.rows[HISTORY_MAX - 1].timeline.no == HISTORY_MAX + 9);
+}
+
+static void takes_any_reason(void)
+{
+    char text[4096];
+    struct history history;
+
+    CU_ASSERT(parse("1\t0/10\tat restore point \"\t7 0/1 \\\"\xff\r\f\n# \"\n\f\n2\t0/20\tbefore LSN 0/20\n\n", 3,
+                    &history) == 0);
+    CU_ASSERT(history.count == 2 && history.rows[0].end.at == 0x10 && history.rows[1].end.at == 0x20);
+    (void)snprintf(text, sizeof text, "1\t00000000/0000010\t%03000d\n2 0/20;x", 7);
+    CU_ASSERT(parse(text, 3, &history) == 0 && history.count == 2 && history.rows[1].end.at == 0x20);
+}
+
+/* Recovery aimed at timeline 5, and ended on timeline 1 at 0/50. */
+static void positions_may_go_back(void)
+{
+    struct history none = { 0 }, history;
+    struct lineage restored = { &history, { 6 }, { 0x200 } };
+
+    CU_ASSERT_FATAL(parse("1\t0/70\tx\n\n3\t0/90\tx\n\n5\t0/50\tbefore 2026\n\n", 6, &history) == 0);
+    CU_ASSERT(history.count == 3 && history.rows[0].end.at == 0x50 && history.rows[1].end.at == 0x50);
+    CU_ASSERT(history_contains(&history, restored.timeline, (struct timeline){ 1 }, (struct lsn){ 0x50 }));
+    CU_ASSERT(!history_contains(&history, restored.timeline, (struct timeline){ 1 }, (struct lsn){ 0x60 }));
+    CU_ASSERT(!history_contains(&history, restored.timeline, (struct timeline){ 3 }, (struct lsn){ 0x80 }));
+    struct fork fork = history_fork((struct lineage){ &none, { 1 }, { 0x60 } }, restored);
+    CU_ASSERT(fork.diverged && fork.timeline.no == 1 && fork.at.at == 0x50);
+    CU_ASSERT(history_leaves_before(&history, (struct timeline){ 1 }, (struct lsn){ 0x70 }));
+    CU_ASSERT(!history_leaves_before(&history, (struct timeline){ 5 }, (struct lsn){ 0x50 }));
+    CU_ASSERT(!history_leaves_before(&history, restored.timeline, (struct lsn){ 0x100 }));
+}
+
+static void rows_without_wal_push_out_no_other(void)
+{
+    char text[8192] = "1\t0/10\tx\n";
+    size_t length = strlen(text);
+    struct history none = { 0 }, before, after;
+
+    for (unsigned i = 2; i < 200; i++)
+        length += (size_t)snprintf(text + length, sizeof text - length, "%u\t0/20\tx\n", i);
+    CU_ASSERT_FATAL(parse(text, 200, &before) == 0);
+    (void)snprintf(text + length, sizeof text - length, "200\t0/30\tx\n");
+    CU_ASSERT_FATAL(parse(text, 201, &after) == 0);
+    struct lineage primary = { &after, { 201 }, { 0x40 } };
+    CU_ASSERT(history_contains(&after, primary.timeline, (struct timeline){ 2 }, (struct lsn){ 0x20 }));
+    CU_ASSERT(!history_fork((struct lineage){ &none, { 1 }, { 0x10 } }, primary).diverged);
+    CU_ASSERT(!history_fork((struct lineage){ &before, { 200 }, { 0x30 } }, primary).diverged);
+    CU_ASSERT(history_fork((struct lineage){ &before, { 200 }, { 0x31 } }, primary).diverged);
 }
 
 /* Random text must not crash the parser. A history that it accepts is in order. */
@@ -94,7 +141,8 @@ static void survives_chance(void)
         if (history_parse(text, length, (struct timeline){ 90 }, &history, NULL) != 0)
             continue;
         for (uint32_t j = 0; j + 1 < history.count; j++)
-            CU_ASSERT(history.rows[j].timeline.no < history.rows[j + 1].timeline.no);
+            CU_ASSERT(history.rows[j].timeline.no < history.rows[j + 1].timeline.no &&
+                      history.rows[j].end.at <= history.rows[j + 1].end.at);
     }
 }
 
@@ -269,6 +317,9 @@ static void cut_histories_are_aligned(void)
 static const struct unit_test tests[] = {
     { "reads what PostgreSQL writes", reads_what_postgres_writes },
     { "refuses a text that is no history", refuses_a_text_that_is_no_history },
+    { "takes any reason", takes_any_reason },
+    { "positions may go back", positions_may_go_back },
+    { "rows without WAL push out no other", rows_without_wal_push_out_no_other },
     { "keeps the newest rows of a long history", keeps_the_newest_rows },
     { "survives chance", survives_chance },
     { "agrees with WAL written out byte by byte", agrees_with_wal_written_out },

@@ -52,6 +52,22 @@ static bool primary_register_server_fits(struct request *request)
     return false;
 }
 
+/* A primary runs without its history, but no standby can be made from it. */
+static bool primary_register_history_fits(struct request *request)
+{
+    const struct pg_status *status = request->control->pg_status;
+
+    if (status->timeline.no <= 1 || status->history.count > 0)
+        return true;
+    request_refuse(
+        request, ERR_REFUSED,
+        "copy that file from the archive, or correct it. If it is lost, write the line \"1 0/28 lost\" into it",
+        "no standby could follow this server: pg_wal/%08" PRIX32
+        ".history in its data directory is missing, or is no timeline history",
+        status->timeline.no);
+    return false;
+}
+
 /* What becomes of the server's own synchronous_standby_names. */
 static void primary_register_tell_standbys(struct request *request)
 {
@@ -91,7 +107,7 @@ static void primary_register_found(struct request *request)
             "this node cannot found a cluster, because it has members to join ('%s')", control->settings->join);
         return;
     }
-    if (!primary_register_server_fits(request))
+    if (!primary_register_server_fits(request) || !primary_register_history_fits(request))
         return;
     primary_register_tell_standbys(request);
     if (task->dry_run) {

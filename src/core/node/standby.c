@@ -154,6 +154,7 @@ static void standby_rewind_or_clone(struct node_turn *turn, enum act_kind kind, 
     struct pg_action *action = node_want(turn, kind, REPLAY_TIMEOUT_US, &conf);
     const struct member *near = kind == ACT_CLONE ? node_find_near_source(turn, primary) : NULL;
     action->from_standby = near != NULL;
+    action->source_history = report->history;
     (void)text_copy(action->source_conninfo, sizeof action->source_conninfo, (near ? near : primary)->conninfo);
     turn->plan->forget_directory = turn->view->acting == ACT_NONE;
     node_because(turn, why, NULL);

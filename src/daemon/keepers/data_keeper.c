@@ -8,6 +8,7 @@
 #include "pg/files/package.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/volumes.h"
+#include "pg/files/wal.h"
 
 #define LOOK_EVERY_US (10 * INT64_C(1000000))
 #define UNIT_EVERY_US INT64_C(500000)
@@ -35,6 +36,19 @@ static void data_keeper_tell_timeline(const struct data_keeper *keeper, const st
     data_keeper_tell(keeper, SOURCE_TIMELINE, "does not use restore_command", text);
 }
 
+static void data_keeper_tell_history(const struct data_keeper *keeper, const struct pg_config *config)
+{
+    struct timeline timeline = manager_snapshot(keeper->manager).node->pg.timeline;
+    struct history history;
+    char text[TEXT_SIZE] = "";
+
+    if (keeper->ran && timeline.no > 1 && history_read(config->data_directory, timeline, &history, NULL) < 0)
+        (void)text_print(text, sizeof text,
+                         "pg_wal/%08" PRIX32 ".history is missing or damaged. Copy it from another node or the archive",
+                         timeline.no);
+    data_keeper_tell(keeper, SOURCE_HISTORY, "no node could follow it, or be rewound or cloned from it", text);
+}
+
 static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
 {
     struct pg_config config = { 0 };
@@ -59,6 +73,7 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
     data_keeper_tell(keeper, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);
     data_keeper_tell(keeper, SOURCE_SPECIAL, "no node could be rewound from it", files.special);
     data_keeper_tell_timeline(keeper, &config);
+    data_keeper_tell_history(keeper, &config);
     data_keeper_tell(keeper, SOURCE_ENVIRONMENT, "PostgreSQL would start without some variables", environment.text);
 }
 

@@ -14,6 +14,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "core/history.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/server.h"
@@ -374,6 +375,11 @@ static int rewind_have_fork(struct action *action, const struct child_end *end, 
         return rewind_describe_failure(end, err);
     rewind->fork_at = rewind_position_behind(end, "servers diverged at WAL location ");
     rewind->shared_timeline.no = (uint32_t)rewind_number_behind(end->errors, " on timeline ");
+    if (history_leaves_before(&action->what.source_history, rewind->shared_timeline, rewind->fork_at) ||
+        history_leaves_before(&action->probe->status.history, rewind->shared_timeline, rewind->fork_at))
+        return err_set(err, ERR_REJOIN,
+                       "a restore to a point in time has parted the servers earlier than pg_rewind can see: clone this "
+                       "node");
     if (strstr(end->errors, "no rewind required") || strstr(end->output, "no rewind required"))
         return rewind_not_required(action, err);
     rewind->checkpoint_at = rewind_position_behind(end, "rewinding from last common checkpoint at ");

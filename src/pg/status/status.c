@@ -154,8 +154,16 @@ static void pg_status_set_timeline(struct probe *probe, struct timeline newest)
 {
     struct pg_status *status = &probe->status;
     const struct history *history = pg_status_history(probe, newest);
+    struct history earlier;
 
     status->timeline = history_timeline_at(history, newest, status->end);
+    /* A full history lacks its oldest rows. That of an earlier timeline reaches further back. */
+    while (history->count == HISTORY_MAX && status->timeline.no < newest.no &&
+           history_read(probe->config->data_directory, status->timeline, &earlier, NULL) == 0) {
+        history = &earlier;
+        newest = status->timeline;
+        status->timeline = history_timeline_at(history, newest, status->end);
+    }
     status->history = (struct history){ 0 };
     for (uint32_t i = 0; i < history->count && history->rows[i].timeline.no < status->timeline.no; i++)
         status->history.rows[status->history.count++] = history->rows[i];
