@@ -114,7 +114,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
-.PHONY: all deps deps-all need-deps test test-all check demo bench bench-peers install uninstall deb tarball test-hosts dist clean help helpers FORCE
+.PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts dist clean help helpers FORCE
 .PHONY: layers circles purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands unit unit-bin sim sim-bin \
 	sim-many sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
@@ -376,6 +376,9 @@ test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 
 test-all: deps-all ## the same with all live tests
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000" \
 		"plants=$(MAKE) sim-self-test" "live-asan=$(MAKE) live-asan" "live=tests/live/run --jobs $(CLUSTERS)"
+
+test-fresh: ## the README's commands, each in a new Debian (root); T="demo test deb install" picks some, SUITE=trixie a release
+	@tools/fresh.sh $(T)
 
 check: ## before a commit: lint, a build with clang, unit tests, stories, 200 seeds
 	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=200" \
