@@ -235,6 +235,9 @@ class Node:
         self.sql("SELECT pg_logical_emit_message(false, 'live', 'x'), pg_switch_wal() FROM pg_control_init(),"
                  f" generate_series(1, greatest(1, {megabytes} * 1048576 / bytes_per_wal_segment))", timeout_s=60)
 
+    def runs_module(self):
+        return self.value("SELECT coalesce(current_setting('raftmgr.fence', true), 'off')").startswith("on")
+
     def in_recovery(self, database="repmgr"):
         """True for a standby, False for a primary, None when the server does not answer."""
         try:
@@ -306,7 +309,7 @@ class Cluster:
         self.bin = place.install(build)
         self.password = "live"
         self.debug = debug
-        self.settings = settings
+        self.settings = {**place.settings, **settings}
         self.base_port = None if place.several_addresses else free_ports(data + witnesses)
         self.nodes = []
         for number in range(1, data + witnesses + 1):
@@ -322,6 +325,10 @@ class Cluster:
     @property
     def durability(self):
         return self.settings.get("durability", "quorum")
+
+    @property
+    def has_module(self):
+        return self.settings.get("fence_module") == "on"
 
     @property
     def data_nodes(self):
@@ -407,6 +414,8 @@ class Cluster:
         for node in self.nodes[1:]:
             self.join(node)
         self.wait_settled()
+        if self.has_module and (lacking := [node.name for node in self.data_nodes if not node.runs_module()]):
+            raise Failure(f"the fence module is not in force on {', '.join(lacking)}: {first.status_text()}")
 
     def begin(self, first):
         """A node with a server becomes the first member. Returns what rmctl said."""
@@ -415,7 +424,7 @@ class Cluster:
         self.wait_control(first)
         grant = [] if self.superuser else ["--superuser", "postgres"]  # the first release lacks this option
         said = first.rmctl("primary", "register", *grant, timeout_s=REGISTER_S).stderr
-        if self.settings.get("fence_module") == "on":  # only a server that raftmgrd has started has it
+        if self.has_module and not first.runs_module():  # a server that has clients is not restarted by that
             first.rmctl("restart", timeout_s=REGISTER_S)
         return said
 

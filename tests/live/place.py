@@ -325,6 +325,7 @@ class Place:
         self.user = pwd.getpwuid(uid).pw_name
         self.hosts = []
         self.cluster = None     # the newest one on these hosts
+        self.settings = {}      # of each cluster on them, unless that has its own value
         self.count = 0
         self.directory = tempfile.mkdtemp(prefix=f"{prefix}-", dir=os.environ.get("TMPDIR", "/tmp"))
         os.chmod(self.directory, 0o755)

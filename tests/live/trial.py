@@ -16,14 +16,13 @@ ROW_BYTES = 250             # of WAL, for one row of a writer
 
 SCENARIOS = {}
 BOTH = ("quorum", "async")
-LIVED_IN = "lived-in"   # as `quick`: even the short run takes the lived-in installation
 
 
 class Scenario:
     """What `run` knows of a scenario."""
 
     def __init__(self, function, quick, long, durability, data, witnesses, fresh, root, majors, repmgr, program,
-                 bare, lived_in, settings):
+                 bare, lived_in, unfenced, settings):
         self.name = function.__name__.replace("_", "-")
         self.function = function
         self.quick = quick
@@ -37,15 +36,19 @@ class Scenario:
         self.program = program      # it needs this program
         self.bare = bare            # why it cannot run on the lived-in installation
         self.lived_in = lived_in    # it cannot run on a bare cluster
+        self.unfenced = unfenced    # why its servers do not get the fence module
         self.brief = (function.__doc__ or "").strip().splitlines()[0]
 
 
 def scenario(quick=False, long=False, durability=("quorum",), data=2, witnesses=1, fresh=False, root=False, majors=1,
-             repmgr=False, program=None, bare=None, lived_in=False, **settings):
+             repmgr=False, program=None, bare=None, lived_in=False, unfenced=None, **settings):
     """Makes a function a scenario. Without `durability` it gets the stage, not a trial, and founds what it needs."""
     def register(function):
         entry = Scenario(function, quick, long, durability, data, witnesses, fresh, root, majors, repmgr,
-                         program, bare, lived_in, settings)
+                         program, bare, lived_in, unfenced, settings)
+        if not all(isinstance(why, str) and why for why in (bare, unfenced) if why is not None) or \
+                settings.get("fence_module", "on") != "on":
+            raise ValueError(f'{entry.name} must say why it does without: bare="the reason", unfenced="the reason"')
         if entry.name in SCENARIOS:
             raise ValueError(f"{SCENARIOS[entry.name].function.__module__} and {function.__module__} both define the "
                              f"scenario {entry.name}: rename one")

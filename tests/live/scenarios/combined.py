@@ -25,7 +25,7 @@ def leader_stopped(trial):
     trial.no_failover()
 
 
-@scenario()
+@scenario(unfenced="it holds the guard to the end of the lease, without the module's grace")
 def orphans(trial):
     """daemon and postmaster killed together during a long procedure: nothing of the server is left by the deadline"""
     primary = trial.primary

@@ -5,7 +5,7 @@ import signal
 
 from scenarios.rewinds import streams
 from shell import Failure, ms, now_us, wait_for
-from trial import BOTH, LEASE_S, LIVED_IN, SETTLE_S, scenario
+from trial import BOTH, LEASE_S, SETTLE_S, scenario
 
 CUT_S = 12                 # long enough for lease, fence and promotion
 FROZEN_S = 30
@@ -13,6 +13,7 @@ SHUT_DOWN_S = 10
 UNFIT_S = 20               # a silent standby leaves the synchronous set after 12 s
 SMART_S = 5                # a smart shutdown and what follows
 RESTART_US = 1_000_000     # a writer that waits longer has noticed a restart of the daemon
+GUARD_ALONE = "it tests the guard alone"
 
 
 @scenario(quick=True, durability=BOTH)
@@ -55,7 +56,7 @@ def postmaster_hung(trial):
     trial.writes_again()
 
 
-@scenario(quick=LIVED_IN, durability=BOTH)
+@scenario(quick=True, durability=BOTH)
 def host_killed(trial):
     """every process of the primary's host is killed at once; the host boots after the failover"""
     trial.fault(trial.primary.host.kill())
@@ -91,6 +92,18 @@ def partitioned(trial):
     trial.silence(max(0, CUT_S - (now_us() - cut_us) / 1e6))
     if any(row.sent_us > cut_us + 2 * LEASE_S * 1_000_000 for row in trial.load.pinned(trial.primary).acks()):
         raise Failure(f"{trial.primary.name} acknowledged writes long after its lease")
+
+
+@scenario(quick=True, durability=BOTH, root=True, unfenced=GUARD_ALONE)
+def partitioned_unfenced(trial):
+    """the same without the fence module: only the guard keeps it from writing"""
+    partitioned(trial)
+
+
+@scenario(durability=BOTH, root=True, unfenced=GUARD_ALONE)
+def host_frozen_unfenced(trial):
+    """the primary's host stands still and goes on, without the fence module: its guard stops the server at the thaw"""
+    host_frozen(trial)
 
 
 @scenario(durability=BOTH, root=True)
@@ -136,7 +149,7 @@ def daemon_killed(trial):
     trial.all_silent(trial.primary)
 
 
-@scenario(durability=("async",), lease_ttl="8s", guard_kill_time="1s")
+@scenario(durability=("async",), lease_ttl="8s", guard_kill_time="1s", unfenced=GUARD_ALONE)
 def daemon_killed_keeps_all(trial):
     """the same with time for a fast shutdown: the connected standby gets everything, also without synchronous commits"""
     trial.keeps_all = True
@@ -153,7 +166,13 @@ def daemon_stopped(trial):
     trial.primary.daemon.send_signal(signal.SIGCONT)
 
 
-@scenario(durability=("async",), lease_ttl="8s", guard_kill_time="1s")
+@scenario(durability=BOTH, unfenced=GUARD_ALONE)
+def daemon_stopped_unfenced(trial):
+    """the same without the fence module"""
+    daemon_stopped(trial)
+
+
+@scenario(durability=("async",), lease_ttl="8s", guard_kill_time="1s", unfenced=GUARD_ALONE)
 def daemon_stopped_keeps_all(trial):
     """the same with time for a fast shutdown: the connected standby gets everything, also without synchronous commits"""
     trial.keeps_all = True  # the defaults leave the fast shutdown 125 ms, which a busy machine may exceed
@@ -243,7 +262,7 @@ def guard_killed(trial):
     wait_for("the primary's guard to be armed again", guarded, 20)
 
 
-@scenario(durability=("quorum",))
+@scenario(durability=("quorum",), unfenced=GUARD_ALONE)
 def guard_frozen(trial):
     """SIGSTOP of the primary's guard: it is replaced, so it costs no failover, and cannot stop a standby when it thaws"""
     def freeze(node):

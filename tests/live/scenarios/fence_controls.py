@@ -7,6 +7,8 @@ from scenarios.fence_module import (BARE, INSERT, Session, found_with_stuck_stan
 from shell import Failure
 from trial import scenario
 
+CONTROL = "it shows what the module prevents"
+
 
 def must_fail(words, test, *arguments):
     try:
@@ -18,13 +20,13 @@ def must_fail(words, test, *arguments):
     raise Failure(f"without the module, the test does not fail with {words!r}")
 
 
-@scenario(root=True, fence_module="off", bare="the replaced primary would answer the application too")
+@scenario(root=True, bare="the replaced primary would answer the application too", unfenced=CONTROL)
 def stale_read_control(trial):
     """without the module, a replaced primary that thaws before its guard answers with old rows"""
     trial.note(must_fail("the replaced primary has answered: 'old", stale_read, trial))
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, unfenced=CONTROL)
 def canceled_commit_control(stage, note):
     """without the module, the repetition of a canceled commit is acknowledged, though no standby has the row"""
     primary, receiver = found_with_stuck_standby(stage, "off")
@@ -34,7 +36,7 @@ def canceled_commit_control(stage, note):
     primary.host.signal(receiver, signal.SIGCONT)
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, unfenced=CONTROL)
 def standbys_name_control(stage, note):
     """without the module, a program with the name of the synchronous standby confirms a commit"""
     primary, receiver = found_with_stuck_standby(stage, "off")

@@ -55,7 +55,7 @@ def check_operators_libraries(node):
     restart(node, "on", "")
 
 
-@scenario(durability=None, bare="it sets the libraries of the server itself")
+@scenario(durability=None, bare="it sets the libraries of the server itself", unfenced="it turns the module on by itself")
 def fence_loading(stage, note):
     """the module comes at a restart, beside the operator's libraries; without a usable library the server starts"""
     cluster = stage.new_cluster(fence_module="off", **WIDE)
@@ -163,7 +163,8 @@ def fence_in_a_pause(stage, note):
     note("the detached standby was promoted by hand, and answers")
 
 
-@scenario(long=True, durability=None, root=True, bare="the programs of an earlier release take part")
+@scenario(long=True, durability=None, root=True, bare="the programs of an earlier release take part",
+          unfenced="the earlier release has no module")
 def upgrade_1_fence(stage, note):
     """the module beside members of format 1, and under a daemon that goes back to it"""
     cluster = MixedCluster(stage.new_place(), FORMAT_1, failure_timeout="2s", lease_ttl="5s")

@@ -107,7 +107,7 @@ def register_and_clone(stage, note):
     note(f"{len(first.sql('SELECT 1 FROM repmgr.events'))} events in repmgr.events")
 
 
-@scenario(quick=True, durability=(), bare="there is no raftmgr in it")
+@scenario(quick=True, durability=(), bare="there is no raftmgr in it", unfenced="there is no raftmgr in it")
 def harness_control(stage, note):
     """two primaries on purpose, without raftmgr: the checks of these tests must notice both split and loss"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0)

@@ -11,7 +11,7 @@ GAP_MAX_US = 500_000
 OLD_PROGRAMS = "the programs of earlier releases found the cluster"
 PATIENT = {"failure_timeout": "2s", "lease_ttl": "5s"}
 
-upgrade_scenario = scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+upgrade_scenario = scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS)
 
 
 def found(stage, release, **shape):

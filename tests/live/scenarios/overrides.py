@@ -115,7 +115,8 @@ def loss_accepted(trial):
     give_up(trial, lambda dead: ("accept-loss",), "accepted")
 
 
-@scenario(data=3, witnesses=2, fresh=True, root=True, fence_wait="none", lease_ttl="20s")
+@scenario(data=3, witnesses=2, fresh=True, root=True, fence_wait="none", lease_ttl="20s",
+          unfenced="the old primary has to go on writing for a long lease")
 def write_off_while_writing(trial):
     """with fence_wait = none, no write-off is offered while the old primary and that standby still acknowledge commits"""
     left, away = trial.standbys

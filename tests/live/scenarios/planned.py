@@ -5,7 +5,7 @@ import signal
 from place import process_state
 from scenarios.settings import first_line, named, not_named
 from shell import Failure, now_us, wait_for
-from trial import BOTH, LIVED_IN, scenario
+from trial import BOTH, scenario
 
 SWITCHOVER_S = 90
 ATTACH_S = 10
@@ -13,7 +13,7 @@ SILENT_S = 30       # half of authentication_timeout
 TRIED_S = 30        # a node tries the others every ten seconds
 
 
-@scenario(quick=LIVED_IN, durability=BOTH)
+@scenario(quick=True, durability=BOTH)
 def switchover(trial):
     """propose-switchover there and back: no acknowledged row is lost, the old primary follows without a rewind"""
     cluster = trial.cluster

@@ -71,13 +71,13 @@ def read_during_cuts(trial, cuts):
     trial.note(f"{cuts} cuts")
 
 
-@scenario(root=True, **LEASE)
+@scenario(root=True, **LEASE, unfenced="it tests the order in which the guard ends processes")
 def reads_last(trial):
     """a primary that is cut off shows its local clients no row that the failover loses"""
     read_during_cuts(trial, 6)
 
 
-@scenario(root=True, long=True, **LEASE)
+@scenario(root=True, long=True, **LEASE, unfenced="it tests the order in which the guard ends processes")
 def reads_last_long(trial):
     """the same with 50 cuts; it runs only by its name"""
     read_during_cuts(trial, 50)

@@ -21,7 +21,7 @@ def lose_both_and_the_network(trial):
     return now_us()
 
 
-@scenario(root=True)
+@scenario(root=True, unfenced="the module would silence the server that the daemon has to stop")
 def unguarded(trial):
     """daemon and guard of the primary are killed, and its host is cut off: the next daemon stops the server"""
     started_us = lose_both_and_the_network(trial)

@@ -80,19 +80,19 @@ def end_clone(cluster, node, note):
     note(cluster.check_rows())
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE)
+@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
 def upgrade_1_in_rewind(stage, note):
     """33cd4d1 is replaced in the middle of a rewind: the node is rewound again"""
     upgrade_in_rewind(stage, note, FORMAT_1)
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE)
+@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
 def upgrade_0_in_rewind(stage, note):
     """02c6a0d is replaced in the middle of a rewind: the node gets its data by itself"""
     upgrade_in_rewind(stage, note, FORMAT_0)
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE)
+@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
 def upgrade_1_in_clone(stage, note):
     """33cd4d1 is replaced in the middle of a clone, and comes back in the middle of the next one"""
     cluster, programs, node = begin_clone(stage, FORMAT_1)
@@ -105,7 +105,7 @@ def upgrade_1_in_clone(stage, note):
     end_clone(cluster, node, note)
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE)
+@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
 def upgrade_0_in_clone(stage, note):
     """02c6a0d is replaced in the middle of a clone: the clone begins anew"""
     cluster, programs, node = begin_clone(stage, FORMAT_0)
@@ -114,7 +114,7 @@ def upgrade_0_in_clone(stage, note):
     end_clone(cluster, node, note)
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE)
+@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
 def upgrade_1_slow_way_back(stage, note):
     """the primary alone is upgraded, and takes 10 s to go back to 33cd4d1: its guard is replaced, its server is not"""
     cluster = stage.cluster = MixedCluster(stage.new_place(), FORMAT_1, **WIDE)
