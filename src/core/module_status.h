@@ -13,8 +13,17 @@ enum module_state {
     MODULE_ON = 4,      /* the server itself has said that it is in force */
 };
 
+/* What the module says about answers to clients. */
+enum module_output {
+    MODULE_OUTPUT_OPEN = 0,
+    MODULE_OUTPUT_NO_LEASE = 1,
+    MODULE_OUTPUT_UNCONFIRMED = 2, /* a shutdown has ended the wait of a commit that no standby has */
+    MODULE_OUTPUT_UNTOLD = 3,      /* it is the module of version 0.2.0 */
+};
+
 struct module_status {
     enum module_state state;
+    enum module_output output;
     uint32_t grace_ms;               /* how long a primary with it may outlive its lease */
     char problem[TEXT_SIZE];         /* FAILED: why */
     struct walsender_status refused; /* pid, name and address of a foreign connection that it has just refused */

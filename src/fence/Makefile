@@ -1,6 +1,6 @@
 # The fence, by PGXS. tools/fence.mk runs this file in a directory of its own for each major version of PostgreSQL.
 MODULE_big = fence
-OBJS = commit.o lease.o module.o output.o standby.o
+OBJS = commit.o confirm.o lease.o module.o output.o standby.o
 PG_CPPFLAGS = -I$(srcdir)/..
 PG_CONFIG ?= pg_config
 # Nothing here is worth inlining by the JIT compiler, and bitcode needs LLVM.

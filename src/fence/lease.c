@@ -12,14 +12,17 @@
 
 #include <miscadmin.h>
 #include <pgstat.h>
+#include <postmaster/postmaster.h>
 #include <storage/latch.h>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "fence/protocol.h"
 #include "guard/fds.h"
 #include "guard/page_layout.h"
 
@@ -27,6 +30,7 @@
 #define SLEEP_MS_MAX 25
 
 static char lock_path[MAXPGPATH];
+static char role_path[MAXPGPATH];
 static struct guard_page *page;
 static uint64 page_inode;
 
@@ -89,17 +93,27 @@ static bool page_take(int32 pid)
     return mapped;
 }
 
+bool fence_read_file(const char *path, char *ret_text, size_t size)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    ssize_t got = read(fd, ret_text, size - 1);
+    (void)close(fd);
+    ret_text[got > 0 ? got : 0] = '\0';
+    return got > 0;
+}
+
+bool fence_read_role(char ret_role[NAMEDATALEN])
+{
+    return fence_read_file(role_path, ret_role, NAMEDATALEN);
+}
+
 static int32 read_guard_pid(void)
 {
     char text[32];
 
-    int fd = open(lock_path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    ssize_t got = read(fd, text, sizeof text - 1);
-    (void)close(fd);
-    text[got > 0 ? got : 0] = '\0';
-    return (int32)strtol(text, NULL, 10);
+    return fence_read_file(lock_path, text, sizeof text) ? (int32)strtol(text, NULL, 10) : 0;
 }
 
 /* While no guard runs, the last page stays in force: the daemon may still write to it. */
@@ -117,6 +131,7 @@ static void search_page(int64 now_us)
 bool fence_lease_begin(const char *runtime_directory)
 {
     (void)snprintf(lock_path, sizeof lock_path, "%s/guard.lock", runtime_directory);
+    (void)snprintf(role_path, sizeof role_path, "%s/" FENCE_ROLE_FILE, runtime_directory);
     search_page(fence_now_us());
     return page != NULL;
 }
@@ -139,6 +154,14 @@ bool fence_lease_holds(void)
         closes_us = slot->kill_at_us - slot->fast_time_us;
     } while (sequence != page->sequence);
     return mode == GUARD_PAUSED || (mode == GUARD_PRIMARY && now_us < closes_us);
+}
+
+/* The kernel closes the pipe before it sends the signal by which PostmasterIsAlive() learns of it. */
+bool fence_postmaster_lives(void)
+{
+    struct pollfd pipe_end = { .fd = postmaster_alive_fds[POSTMASTER_FD_WATCH], .events = POLLIN };
+
+    return poll(&pipe_end, 1, 0) <= 0;
 }
 
 /* The process's latch stays as it is: the caller may have its own reason to wait for it. */

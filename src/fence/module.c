@@ -2,7 +2,8 @@
  * module.c - the fence: a module in the server that keeps a primary without a lease from answering its clients.
  *
  * The guard can only kill, and comes too late after a thaw. Here each process looks at the lease itself (lease.c),
- * before it sends (output.c) and before it commits (commit.c). standby.c checks who confirms commits.
+ * before it sends (output.c) and before it commits (commit.c). confirm.c keeps a commit hidden until the standbys have
+ * it, and standby.c checks who they are.
  *
  * raftmgrd names the module on the command line of the server, and no file does. So a copy of the data directory, a
  * start by hand and single-user mode know nothing of it. Nothing here may keep a server from starting.
@@ -28,6 +29,7 @@ void _PG_init(void);
 struct fence_shared *fence_shared;
 
 static char *state_setting;
+static char *output_setting;
 static char *written_setting;
 
 /*
@@ -49,16 +51,21 @@ static void restore_libraries(void)
     SetConfigOption(LIBRARIES, list, PGC_POSTMASTER, PGC_S_ARGV);
 }
 
-/* raftmgrd asks several times a second, so a wait for the standbys also ends when no client looks. */
 static const char *show_state(void)
 {
     static char text[sizeof FENCE_ON + 16];
 
     if (!fence_shared || !fence_shared->in_force)
         return "off";
-    (void)fence_commits_are_confirmed();
     (void)snprintf(text, sizeof text, FENCE_ON "%d", MyProcPid);
     return text;
+}
+
+static const char *show_output(void)
+{
+    const char *closure = fence_output_closure();
+
+    return closure ? closure : FENCE_OPEN;
 }
 
 /* `rmctl detach` empties raftmgr's settings file. The postmaster speaks for sessions that are too busy to reload. */
@@ -99,7 +106,11 @@ void _PG_init(void)
                       errdetail("raftmgrd has not started this server, or its guard was not found.")));
         return;
     }
+    DefineCustomStringVariable(FENCE_OUTPUT_SETTING, "Whether raftmgr's fence lets answers pass.", NULL,
+                               &output_setting, FENCE_OPEN, PGC_INTERNAL, GUC_DISALLOW_IN_FILE, NULL, NULL,
+                               show_output);
     fence_output_begin();
+    fence_confirm_begin();
     fence_commit_begin();
     fence_standby_begin();
     ereport(LOG, (errmsg("raftmgr's fence is in force")));

@@ -15,10 +15,12 @@
 #include <miscadmin.h>
 #include <replication/walsender.h>
 #include <storage/ipc.h>
-#include <storage/pmsignal.h>
+#include <utils/acl.h>
 
 #include <signal.h>
 #include <sys/socket.h>
+
+#include "fence/protocol.h"
 
 #define BUFFER_BYTES 8192 /* PQ_SEND_BUFFER_SIZE: the buffer is never smaller */
 #define HEADER_BYTES 5
@@ -48,11 +50,19 @@ static bool needs_no_lease(void)
     return !fence_shared->in_force || RecoveryInProgress();
 }
 
+const char *fence_output_closure(void)
+{
+    if (needs_no_lease())
+        return NULL;
+    if (!fence_lease_holds())
+        return FENCE_CLOSED_NO_LEASE;
+    return fence_commits_are_confirmed() ? NULL : FENCE_CLOSED_UNCONFIRMED;
+}
+
 /* The postmaster's death ends the waits of all commits, too. */
 static bool output_may_leave(void)
 {
-    return exempt || cut_off || (fence_lease_holds() && PostmasterIsAlive() && fence_commits_are_confirmed()) ||
-           needs_no_lease();
+    return exempt || cut_off || needs_no_lease() || (!fence_output_closure() && fence_postmaster_lives());
 }
 
 /* PostgreSQL says its last words from within the handler of SIGQUIT. */
@@ -60,7 +70,7 @@ static bool must_end_at_once(void)
 {
     sigset_t blocked;
 
-    return fence_commit_is_in_doubt() || !PostmasterIsAlive() ||
+    return !fence_postmaster_lives() ||
            (sigprocmask(SIG_BLOCK, NULL, &blocked) == 0 && sigismember(&blocked, SIGQUIT) == 1);
 }
 
@@ -137,7 +147,17 @@ static void output_put_without_send(char type, const char *bytes, size_t length)
     PG_END_TRY();
 }
 
-/* With this code, libpq tries its next host. */
+#if PG_VERSION_NUM < 140000
+/* With protocol 2, the rows of COPY pass no method. Their snapshot is older than this check. */
+static void output_start_copy(void)
+{
+    await_permission();
+    buffered = BUFFER_BYTES;
+    next_methods->startcopyout();
+}
+#endif
+
+/* With this code, libpq tries its next host. It is PostgreSQL that refuses logins in a shutdown. */
 static void admit_or_refuse(void)
 {
     int64 since_us = fence_now_us();
@@ -152,14 +172,29 @@ static void admit_or_refuse(void)
     }
 }
 
+/*
+ * Any client can take the name, so the role of the login counts too. A daemon of version 0.2.0 does not say which role
+ * it has. It is one that may copy the whole server.
+ */
+static bool is_daemon(const Port *port)
+{
+    char role[NAMEDATALEN];
+
+    if (!port->application_name || strcmp(port->application_name, DAEMON_NAME) != 0)
+        return false;
+    if (fence_read_role(role))
+        return strcmp(port->user_name, role) == 0;
+    Oid user = get_role_oid(port->user_name, true);
+    return OidIsValid(user) && (superuser_arg(user) || has_rolreplication(user));
+}
+
 static void authenticated(Port *port, int status)
 {
     if (next_authentication)
         next_authentication(port, status);
     if (status != STATUS_OK || !fence_shared->in_force)
         return;
-    exempt = (am_walsender && !am_db_walsender) ||
-             (port->application_name && strcmp(port->application_name, DAEMON_NAME) == 0);
+    exempt = (am_walsender && !am_db_walsender) || is_daemon(port);
     if (!exempt)
         admit_or_refuse();
     next_methods = PqCommMethods;
@@ -168,6 +203,9 @@ static void authenticated(Port *port, int status)
     methods.flush_if_writable = output_flush_if_writable;
     methods.putmessage = output_put;
     methods.putmessage_noblock = output_put_without_send;
+#if PG_VERSION_NUM < 140000
+    methods.startcopyout = output_start_copy;
+#endif
     buffered = next_methods->is_send_pending() ? BUFFER_BYTES : 0;
     PqCommMethods = &methods;
 }

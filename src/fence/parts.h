@@ -21,8 +21,7 @@ struct fence_shared {
     _Atomic uint64 page_inode;     /* of the page of the newest guard that any process has found */
     _Atomic int64 search_again_us; /* then one process looks for a newer one */
 
-    /* commit.c */
-    _Atomic uint32 doubts;      /* commits whose wait is being ended, and that are not in `unconfirmed` yet */
+    /* confirm.c */
     _Atomic uint64 unconfirmed; /* the standbys must have this position before any output; 0: none */
 
     /* standby.c: only shown to people, so a mix of two refusals does no harm */
@@ -48,6 +47,15 @@ bool fence_lease_holds(void);
 /* Sleeps between two looks at the lease, the longer the longer the wait has lasted. */
 void fence_lease_sleep(int64 since_us);
 
+/* Reads the start of a file as a text. False: there is none. */
+bool fence_read_file(const char *path, char *ret_text, size_t size);
+
+/* The role with which raftmgrd connects. False: no daemon has named it. */
+bool fence_read_role(char ret_role[NAMEDATALEN]);
+
+/* Unlike PostmasterIsAlive(), this knows of the death as early as a process that waits for a standby. */
+bool fence_postmaster_lives(void);
+
 /* --- output.c --- */
 
 void fence_output_begin(void);
@@ -55,15 +63,23 @@ void fence_output_begin(void);
 /* This process serves raftmgrd or a standby, which must work without a lease. */
 bool fence_output_is_exempt(void);
 
+/* Why clients get no answer now: one of the FENCE_CLOSED texts of protocol.h. NULL: they get answers. */
+const char *fence_output_closure(void);
+
 /* --- commit.c --- */
 
 void fence_commit_begin(void);
 
+/* --- confirm.c --- */
+
+void fence_confirm_begin(void);
+
+/* From before the record of a commit until its end. Both may be called again. */
+void fence_confirm_watch(void);
+void fence_confirm_unwatch(void);
+
 /* No commit is visible whose wait for the standbys has ended too early. */
 bool fence_commits_are_confirmed(void);
-
-/* This process itself keeps the fence closed until its commit has ended. */
-bool fence_commit_is_in_doubt(void);
 
 /* --- standby.c --- */
 

@@ -17,6 +17,15 @@
 #define FENCE_STATE_SETTING "raftmgr.fence"
 #define FENCE_ON "on in session "
 
+/* In the runtime directory: the role with which raftmgrd connects, and no line end. */
+#define FENCE_ROLE_FILE "fence-role"
+
+/* Whether clients get answers, and why not. The module of version 0.2.0 lacks this setting. */
+#define FENCE_OUTPUT_SETTING "raftmgr.fence_output"
+#define FENCE_OPEN "open"
+#define FENCE_CLOSED_NO_LEASE "closed: no lease"
+#define FENCE_CLOSED_UNCONFIRMED "closed: unconfirmed commit"
+
 /* "pid address name" of a replication connection that was refused in the last seconds, or nothing. */
 #define FENCE_REFUSED_SETTING "raftmgr.refused_standby"
 

@@ -125,6 +125,25 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
                      pg->pending_parameters);
 }
 
+/* The daemon knows of a lease that has ended also when no session of its own answers. */
+static void problems_of_module(const struct manager *manager, struct problems *problems)
+{
+    enum module_output output = manager->node.pg.module.output;
+
+    if (output == MODULE_OUTPUT_NO_LEASE || manager->node_plan.module_closed)
+        problems_add(problems, PROBLEM_READ_ONLY,
+                     "the fence is closed, because this node has no lease: clients get no answer until a majority of "
+                     "the members grants one");
+    else if (output == MODULE_OUTPUT_UNCONFIRMED)
+        problems_add(problems, PROBLEM_READ_ONLY,
+                     "the fence is closed, because a shutdown has ended the wait of a commit: clients get no answer "
+                     "until a standby has that commit");
+    if (output == MODULE_OUTPUT_UNTOLD && manager->cluster.format >= 2)
+        problems_add(problems, PROBLEM_NOTE,
+                     "its server has the fence module of version 0.2.0, with which a cancel can crash it: \"rmctl "
+                     "restart --all\" loads the new one");
+}
+
 static void problems_of_room(const struct manager *manager, struct problems *problems)
 {
     const struct standby_room *room = &manager->node.pg.room;
@@ -201,6 +220,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         cluster_is_primary(&manager->cluster, manager->node.node_id))
         problems_add(problems, PROBLEM_OTHER,
                      "raftmgr stopped PostgreSQL, because no majority of the members renewed the lease in time");
+    problems_of_module(manager, problems);
     if (pg->no_wal_reason[0])
         problems_add(problems, PROBLEM_OTHER, "receives no WAL: %s", pg->no_wal_reason);
     if (!pg->wal_gone && wal_report_shows_gone(&manager->node, pg))

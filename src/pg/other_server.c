@@ -39,7 +39,7 @@ enum other_server other_server_ask(const struct settings *settings, const char *
     return answers ? OTHER_SERVER_ANSWERS : OTHER_SERVER_SILENT;
 }
 
-/* Each role sees the user and the name of all sessions. Only the launcher of subscriptions has a user and no client. */
+/* Background workers may have a user too. A role without pg_monitor sees no kind, and takes each user for a client. */
 bool other_server_is_unused(const struct settings *settings, const char *conninfo)
 {
     bool answers;
@@ -47,6 +47,6 @@ bool other_server_is_unused(const struct settings *settings, const char *conninf
 
     return other_server_has_row(
         connection, "SELECT WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_stat_activity WHERE usesysid IS NOT NULL"
-                    " AND backend_type IS DISTINCT FROM 'logical replication launcher'"
+                    " AND coalesce(backend_type IN ('client backend', 'walsender'), true)"
                     " AND application_name !~ '^(rmctl|raftmgr|raftmgrd .*)$')");
 }

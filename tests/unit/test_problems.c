@@ -63,6 +63,24 @@ static bool tells_of(const struct manager *manager, const char *text)
     return false;
 }
 
+static void a_closed_fence_is_told_with_its_cause(void)
+{
+    static struct world world;
+    struct manager *manager = world_be(&world, A);
+
+    CU_ASSERT_FALSE(tells_of(manager, "fence"));
+    manager->node_plan.module_closed = true;
+    CU_ASSERT(tells_of(manager, "the fence is closed, because this node has no lease"));
+    manager->node_plan.module_closed = false;
+    manager->node.pg.module.output = MODULE_OUTPUT_NO_LEASE;
+    CU_ASSERT(tells_of(manager, "the fence is closed, because this node has no lease"));
+    manager->node.pg.module.output = MODULE_OUTPUT_UNCONFIRMED;
+    CU_ASSERT(tells_of(manager, "the fence is closed, because a shutdown"));
+    manager->node.pg.module.output = MODULE_OUTPUT_UNTOLD;
+    manager->cluster.format = 2;
+    CU_ASSERT(tells_of(manager, "restart --all") && !tells_of(manager, "closed"));
+}
+
 static void a_name_conflict_is_told_for_minutes(void)
 {
     static struct world world;
@@ -86,6 +104,7 @@ static void a_name_conflict_is_told_for_minutes(void)
 
 static const struct unit_test tests[] = {
     { "a name conflict is told for minutes", a_name_conflict_is_told_for_minutes },
+    { "a closed fence is told with its cause", a_closed_fence_is_told_with_its_cause },
     { "the seventh problem is kept", the_seventh_problem_is_kept },
     { "a flood hides no decision", a_flood_hides_no_decision },
     { "an older member gets those that decide", an_older_member_gets_those_that_decide },

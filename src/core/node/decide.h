@@ -152,6 +152,7 @@ struct node_plan {
     int64_t guard_kill_at_us;
     int64_t guard_fast_us;       /* the guard begins with a fast shutdown, so long before that moment; 0: it does not */
     int64_t guard_grace_us;      /* the guard does all that so much later, because the fence module is in force */
+    bool module_closed;          /* the fence module keeps clients waiting for the lease */
     bool forget_directory;       /* the identity is removed before a rewind or clone begins */
     bool mark_unpermitted;       /* the server is a primary without permission: only a rewind or clone repairs this */
     struct fence_report fence;   /* to be reported from now on */

@@ -384,7 +384,8 @@ static void primary_running(struct node_turn *turn)
         };
     keep_primary(turn);
     node_module_shorten_lease(turn);
-    if (node_module_is_closed(turn) && turn->plan->action.kind == ACT_NONE)
+    turn->plan->module_closed = node_module_is_closed(turn);
+    if (turn->plan->module_closed && turn->plan->action.kind == ACT_NONE)
         node_because(turn, WHY_PRIMARY, "its lease is not renewed, so the fence module keeps its clients waiting");
 }
 

@@ -73,7 +73,7 @@ bool conn_is_lost(const struct conn *conn);
 /* server_version_num. */
 uint32_t conn_version(const struct conn *conn);
 
-/* The libpq handle, for quoting only. */
+/* The libpq handle, only to quote and to read its parameters. It may be NULL. */
 PGconn *conn_pq(struct conn *conn);
 
 /* Sends a last query and closes the connection. The server runs the query, and its answer is lost. An earlier query

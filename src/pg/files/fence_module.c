@@ -87,6 +87,28 @@ enum module_state fence_module_judge(const struct pg_config *config, bool in_for
     return MODULE_FAILED;
 }
 
+/* Without the file, the module exempts each role that may replicate. That is better than an earlier role alone. */
+void fence_module_name_role(const struct pg_config *config, const char *role)
+{
+    char path[FILE_PATH_SIZE];
+    char named[2 * NAME_SIZE];
+
+    (void)snprintf(path, sizeof path, "%s/" FENCE_ROLE_FILE, config->runtime_directory);
+    if (!role || (file_read_start(AT_FDCWD, path, named, sizeof named) > 0 && strcmp(named, role) == 0))
+        return;
+    if (file_replace(path, role, strlen(role), 0600, NULL) < 0)
+        (void)unlink(path);
+}
+
+enum module_output fence_module_parse_output(const char *text)
+{
+    if (strcmp(text, FENCE_CLOSED_NO_LEASE) == 0)
+        return MODULE_OUTPUT_NO_LEASE;
+    if (strcmp(text, FENCE_CLOSED_UNCONFIRMED) == 0)
+        return MODULE_OUTPUT_UNCONFIRMED;
+    return text[0] ? MODULE_OUTPUT_OPEN : MODULE_OUTPUT_UNTOLD;
+}
+
 void fence_module_parse_refused(const char *text, struct walsender_status *ret)
 {
     char *at;

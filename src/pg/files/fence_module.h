@@ -29,6 +29,12 @@ void fence_module_note_error(const struct pg_config *config, const char *error);
 /* Compares the running server with the setting. ret_problem says why a restart would not help; "": it would. */
 enum module_state fence_module_judge(const struct pg_config *config, bool in_force, char ret_problem[TEXT_SIZE]);
 
+/* Tells the module which role is exempt, before that role logs in. Accepts NULL. */
+void fence_module_name_role(const struct pg_config *config, const char *role);
+
+/* Reads what the module says of answers to clients. "": it lacks that setting. */
+enum module_output fence_module_parse_output(const char *text);
+
 /* Reads what the module says of a connection that it has refused. pid 0: there is none. */
 void fence_module_parse_refused(const char *text, struct walsender_status *ret);
 

@@ -19,6 +19,7 @@
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
 #include "pg/connections/server_address.h"
+#include "pg/files/fence_module.h"
 #include "pg/files/settings_file.h"
 #include "pg/status/control_data.h"
 #include "pg/status/health.h"
@@ -462,6 +463,7 @@ static void probe_open_new(struct probe *probe, int64_t now_us)
     target.walsender = !probe->conn && probe->refused % 2 == 1;
     probe->tried_at_us = now_us;
     probe->new_conn = conn_open(probe->pool, &target, probe_attempt_ms(probe), probe_new_opened, probe);
+    fence_module_name_role(probe->config, PQuser(conn_pq(probe->new_conn)));
 }
 
 /*

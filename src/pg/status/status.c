@@ -91,6 +91,8 @@ static void pg_status_check_module(struct probe *probe)
     module->state = fence_module_judge(probe->config, probe->answer.module_on, module->problem);
     if (probe->conn)
         module->refused = probe->answer.refused;
+    if (module->state == MODULE_ON && (probe->conn || probe->answer.module_output == MODULE_OUTPUT_UNTOLD))
+        module->output = probe->answer.module_output;
 }
 
 void pg_status_report(struct probe *probe)

@@ -61,10 +61,11 @@
     ", current_setting('max_wal_senders')::int - (SELECT count(*) FROM pg_stat_get_wal_senders()"                      \
     " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE state = 'streaming'"                              \
     " AND temporary IS NOT TRUE AND coalesce(slot_name, '') !~ '" SLOT_PATTERN "')) END"
-/* NULL: the fence module is not in force. */
+/* Two columns. The first is NULL if the fence module is not in force. */
 #define STATUS_MODULE                                                                                                  \
     "CASE WHEN current_setting('" FENCE_STATE_SETTING "', true) = '" FENCE_ON "' || pg_backend_pid()"                  \
-    " THEN current_setting('" FENCE_REFUSED_SETTING "') END"
+    " THEN current_setting('" FENCE_REFUSED_SETTING "') END"                                                           \
+    ", current_setting('" FENCE_OUTPUT_SETTING "', true)"
 #define STATUS_XID "pg_snapshot_xmax(pg_current_snapshot())"
 /* hba_file and the parameters may be on raftmgrd's command line. Then they differ from the files, which is no reason
  * for a restart (hba.h, parameters.h). */
@@ -93,6 +94,7 @@ enum {
     COLUMN_ROOM,
     COLUMN_READ_ONLY,
     COLUMN_MODULE,
+    COLUMN_MODULE_OUTPUT,
     COLUMN_XID,
     COLUMN_PENDING,
     COLUMN_WAL,
@@ -243,6 +245,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.read_only = status_query_truth(rows, COLUMN_READ_ONLY);
     answer.module_on = !PQgetisnull(rows, 0, COLUMN_MODULE);
     fence_module_parse_refused(status_query_text(rows, COLUMN_MODULE), &answer.refused);
+    answer.module_output = fence_module_parse_output(status_query_text(rows, COLUMN_MODULE_OUTPUT));
     answer.can_rewind = status_query_truth(rows, COLUMN_REWIND);
     answer.room.known = sscanf(status_query_text(rows, COLUMN_ROOM), "%" SCNd32 " %" SCNd32, &answer.room.slots,
                                &answer.room.walsenders) == 2;

@@ -52,6 +52,7 @@ struct status_answer {
     struct wal_status wal;           /* its settings and slots */
     bool module_on;                  /* the fence module says that it is in force */
     struct walsender_status refused; /* by it */
+    enum module_output module_output;
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
 };
