@@ -1,4 +1,10 @@
-/* interface.h - looks at the addresses of this host, and changes them, by rtnetlink. */
+/*
+ * interface.h - looks at the addresses of this host, and changes them, by rtnetlink.
+ *
+ * A virtual address is always a network of its own, /32 or /128. With a wider prefix, the kernel would tie the host's
+ * own addresses and routes of that network to its life. The prefix of the setting only asks for a route, which the
+ * address gets while the host is not in that network itself.
+ */
 #ifndef RAFTMGR_ADDRESS_INTERFACE_H
 #define RAFTMGR_ADDRESS_INTERFACE_H
 
@@ -11,6 +17,8 @@ struct interface {
     unsigned index;
     bool has_address;
     uint8_t prefix; /* with which it has the address */
+    uint32_t
+        network_life_s; /* for so long the host is in the network of the setting's prefix by itself; 0: it is not */
 };
 
 /*
