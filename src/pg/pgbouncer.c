@@ -23,13 +23,14 @@
 #include "pg/connections/conninfo.h"
 #include "pg/connections/server_address.h"
 #include "pg/pgbouncer_databases.h"
+#include "pg/pgbouncer_kill.h"
 
 #define CONNECT_MS 2000
 #define ANSWER_MS 2000
 #define COMMANDS_MAX 16
 #define SETTLED "0.0625" /* seconds; no file has these values */
 #define PAUSING "0.03125"
-#define KILLING "0.015625"
+#define KILLING PGBOUNCER_KILLING
 #define SET_KILLING "SET server_login_retry = '" KILLING "'"
 #define SET_SETTLED "SET server_login_retry = '" SETTLED "'"
 #define SET_PAUSING "SET server_login_retry = '" PAUSING "'"
@@ -48,6 +49,7 @@ struct pgbouncer {
     char sent[COMMAND_SIZE];              /* one of them, or one for a database, which goes before them */
     struct pgbouncer_databases databases; /* as the task has found them */
     struct conninfo_facts primary;        /* to which the task leads */
+    struct pgbouncer_kill kill;
     enum pooler_task task;
     char wanted[PATH_SIZE]; /* the configuration file that the task loads; "": none */
     bool trusts_mark;       /* a settled mark means that a pause is an operator's */
@@ -79,8 +81,10 @@ static void pgbouncer_free(struct pool *pool)
 
 static void pgbouncer_end(struct pgbouncer *bouncer)
 {
+    char warning[TEXT_SIZE] = "";
     const struct pgbouncer_end end = {
         .problem = bouncer->problem,
+        .warning = warning,
         .connected = conn_is_idle(bouncer->conn),
         .config = bouncer->config,
         .mark = bouncer->mark,
@@ -89,6 +93,11 @@ static void pgbouncer_end(struct pgbouncer *bouncer)
         .resumed = bouncer->resumed,
     };
 
+    if (bouncer->databases.spared[0])
+        (void)text_print(warning, sizeof warning,
+                         "clients of the database %s wait for a former primary, and KILL could crash this version: "
+                         "restart PgBouncer to free them, and upgrade it to 1.21 or later",
+                         bouncer->databases.spared);
     pgbouncer_databases_release(&bouncer->databases);
     if (!end.connected) {
         conn_drop(bouncer->conn);
@@ -177,6 +186,7 @@ static void pgbouncer_plan_lead(struct pgbouncer *bouncer)
         pgbouncer_add(bouncer, "RESUME");
     if (may_kill) {
         pgbouncer_add(bouncer, "SHOW DATABASES");
+        pgbouncer_add(bouncer, "SHOW VERSION");
         pgbouncer_add(bouncer, "SHOW SERVERS");
     }
 }
@@ -207,6 +217,8 @@ static void pgbouncer_plan(struct pgbouncer *bouncer)
         pgbouncer_add(bouncer, "PAUSE");
     } else if (bouncer->task == POOLER_RESTORE && bouncer->hurried) {
         pgbouncer_plan_restore(bouncer);
+    } else if (bouncer->task == POOLER_CHECK && bouncer->databases.spared[0]) {
+        pgbouncer_add(bouncer, "SHOW SERVERS");
     }
 }
 
@@ -218,6 +230,8 @@ static bool pgbouncer_take_databases(struct pgbouncer *bouncer, const char *comm
         pgbouncer_databases_read(&bouncer->databases, rows, bouncer->awaits_kill);
     } else if (strcmp(command, "SHOW DATABASES") == 0) {
         pgbouncer_databases_compare(&bouncer->databases, rows, &bouncer->primary);
+    } else if (strcmp(command, "SHOW VERSION") == 0) {
+        bouncer->databases.kill_is_safe = !pgbouncer_kill_is_risky(rows);
     } else if (strcmp(command, "SHOW SERVERS") == 0) {
         /* If the task has not settled the mark by now, a pause may still arrive. */
         bool settles = bouncer->mark == POOLER_MARK_SETTLED || bouncer->next < bouncer->count;
@@ -277,12 +291,43 @@ static void pgbouncer_answered(void *ctx, const struct conn_answer *answer)
         pgbouncer_end(bouncer);
 }
 
+static void pgbouncer_kill_prepared(void *context, enum pgbouncer_kill_end end)
+{
+    struct pgbouncer *bouncer = context;
+
+    if (end == PGBOUNCER_KILL_SAFE) {
+        conn_query(bouncer->conn, bouncer->sent, ANSWER_MS, pgbouncer_answered, bouncer);
+        return;
+    }
+    (void)text_copy(bouncer->databases.spared, sizeof bouncer->databases.spared, bouncer->kill.database);
+    if (end == PGBOUNCER_KILL_PAUSE_LATE) { /* the mark stays, and no other database is paused */
+        bouncer->awaits_kill = bouncer->awaits_pause = true;
+        bouncer->killing = false;
+        bouncer->count = bouncer->next;
+    }
+    if (!conn_is_idle(bouncer->conn))
+        (void)text_copy(bouncer->problem, sizeof bouncer->problem, "it did not answer before a KILL");
+    if (!conn_is_idle(bouncer->conn) || !pgbouncer_send(bouncer))
+        pgbouncer_end(bouncer);
+}
+
 /* Returns false if the task has no command left. */
 static bool pgbouncer_send(struct pgbouncer *bouncer)
 {
     char *command = bouncer->sent;
+    const char *database = pgbouncer_databases_next(&bouncer->databases, bouncer->killing, command, COMMAND_SIZE);
 
-    if (!pgbouncer_databases_next(&bouncer->databases, bouncer->killing, command, COMMAND_SIZE)) {
+    if (database && pgbouncer_is_verb(command, "KILL") && !bouncer->databases.kill_is_safe) {
+        bouncer->kill = (struct pgbouncer_kill){ .pool = &bouncer->pool,
+                                                 .target = &bouncer->address.target,
+                                                 .console = bouncer->conn,
+                                                 .database = database,
+                                                 .ended = pgbouncer_kill_prepared,
+                                                 .context = bouncer };
+        pgbouncer_kill_prepare(&bouncer->kill);
+        return true;
+    }
+    if (!database) {
         if (bouncer->next == bouncer->count)
             return false;
         (void)text_copy(command, COMMAND_SIZE, bouncer->commands[bouncer->next++]);
@@ -429,6 +474,7 @@ void pgbouncer_close(struct pgbouncer *bouncer)
     if (!bouncer)
         return;
     server_address_end(&bouncer->address);
+    pgbouncer_kill_drop(&bouncer->kill);
     pgbouncer_databases_release(&bouncer->databases);
     bouncer->closing = true; /* from here on, the last thing to be closed frees it */
     if (bouncer->pool.alive == 0)

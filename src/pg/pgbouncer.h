@@ -15,6 +15,7 @@ struct pgbouncer;
 
 struct pgbouncer_end {
     const char *problem;   /* one line; "": the task is done. Borrowed until return */
+    const char *warning;   /* one line about its clients, also if the task is done; or "". Borrowed until return */
     bool connected;        /* the next task can use the connection */
     const char *config;    /* after a check or a lead: the configuration file that the PgBouncer uses; otherwise "" */
     enum pooler_mark mark; /* with config: the mark that the task has left */

@@ -16,6 +16,7 @@ struct pgbouncer_database {
     char name[NAME_SIZE];
     char host[ADDRESS_SIZE]; /* before the RELOAD */
     char port[16];
+    bool by_socket; /* after the RELOAD, one of its hosts is a Unix socket */
     enum database_state state;
 };
 
@@ -27,9 +28,29 @@ static const char *value_of(const PGresult *rows, int row, const char *column)
     return number < 0 ? "" : PQgetvalue(rows, row, number);
 }
 
+static bool has(const PGresult *rows, int row, const char *column, const char *value)
+{
+    return strcmp(value_of(rows, row, column), value) == 0;
+}
+
 static bool is_set(const PGresult *rows, int row, const char *column)
 {
-    return strcmp(value_of(rows, row, column), "1") == 0;
+    return has(rows, row, column, "1");
+}
+
+bool pgbouncer_rows_have(const PGresult *rows, const char *column, const char *value, const char *other_column,
+                         const char *other_value)
+{
+    for (int row = 0; row < PQntuples(rows); row++)
+        if (has(rows, row, column, value) && has(rows, row, other_column, other_value))
+            return true;
+    return false;
+}
+
+bool pgbouncer_servers_cancel(const PGresult *rows, const char *database)
+{
+    return pgbouncer_rows_have(rows, "database", database, "state", "active_cancel") ||
+           pgbouncer_rows_have(rows, "database", database, "state", "being_canceled");
 }
 
 static struct pgbouncer_database *database_named(const struct pgbouncer_databases *databases, const char *name)
@@ -68,29 +89,65 @@ void pgbouncer_databases_compare(struct pgbouncer_databases *databases, const PG
         if (database && !is_set(rows, row, "paused") &&
             !database_led_to(database, value_of(rows, row, "host"), value_of(rows, row, "port")) &&
             !database_led_to(database, primary->host, primary->port) &&
-            !(primary->hostaddr[0] && database_led_to(database, primary->hostaddr, primary->port)))
+            !(primary->hostaddr[0] && database_led_to(database, primary->hostaddr, primary->port))) {
             database->state = DATABASE_MOVED;
+            database->by_socket = has(rows, row, "host", "") || strpbrk(value_of(rows, row, "host"), "/@");
+        }
     }
 }
 
 /* PgBouncer closes the others by itself before it would use them. */
+static bool server_is_stuck(const PGresult *rows, int row)
+{
+    return is_set(rows, row, "close_needed") &&
+           (has(rows, row, "state", "active") || has(rows, row, "state", "tested"));
+}
+
+/* The kernel of a frozen host accepts a cancel request, and nobody ever answers it. */
+static bool server_holds_cancel(const PGresult *rows, int stuck)
+{
+    for (int row = 0; row < PQntuples(rows); row++)
+        if (has(rows, row, "state", "active_cancel") && has(rows, row, "database", value_of(rows, stuck, "database")) &&
+            has(rows, row, "addr", value_of(rows, stuck, "addr")) &&
+            has(rows, row, "port", value_of(rows, stuck, "port")))
+            return true;
+    return false;
+}
+
 bool pgbouncer_databases_find_stuck(struct pgbouncer_databases *databases, const PGresult *rows)
 {
     bool found = false;
+    bool spared_waits = false;
 
     for (int row = 0; row < PQntuples(rows); row++) {
         struct pgbouncer_database *database = database_named(databases, value_of(rows, row, "database"));
-        const char *state = value_of(rows, row, "state");
-        if (database && database->state == DATABASE_MOVED && is_set(rows, row, "close_needed") &&
-            (strcmp(state, "active") == 0 || strcmp(state, "tested") == 0)) {
-            database->state = DATABASE_STUCK;
-            found = true;
+        if (!server_is_stuck(rows, row))
+            continue;
+        if (database && database->state == DATABASE_MOVED) {
+            /* A connection to a socket is ready at once, so a pause keeps no cancel request from it. */
+            bool spares = !databases->kill_is_safe && (database->by_socket || server_holds_cancel(rows, row));
+            database->state = spares ? DATABASE_WELL : DATABASE_STUCK;
+            found = found || !spares;
+            if (spares)
+                (void)text_copy(databases->spared, sizeof databases->spared, database->name);
         }
+        spared_waits = spared_waits || has(rows, row, "database", databases->spared);
     }
+    if (!spared_waits)
+        databases->spared[0] = '\0';
     return found;
 }
 
-bool pgbouncer_databases_next(struct pgbouncer_databases *databases, bool may_kill, char *ret_command, size_t size)
+void pgbouncer_database_command(const char *verb, const char *database, char *ret_command, size_t size)
+{
+    (void)text_print(ret_command, size, "%s \"", verb);
+    for (const char *at = database; *at; at++)
+        (void)text_append(ret_command, size, *at == '"' ? "\"\"" : (const char[]){ *at, '\0' });
+    (void)text_append(ret_command, size, "\"");
+}
+
+const char *pgbouncer_databases_next(struct pgbouncer_databases *databases, bool may_kill, char *ret_command,
+                                     size_t size)
 {
     for (size_t i = 0; i < databases->count; i++) {
         struct pgbouncer_database *database = &databases->at[i];
@@ -98,17 +155,16 @@ bool pgbouncer_databases_next(struct pgbouncer_databases *databases, bool may_ki
         if (!kills && database->state != DATABASE_KILLED)
             continue;
         database->state = kills ? DATABASE_KILLED : DATABASE_WELL;
-        (void)text_copy(ret_command, size, kills ? "KILL \"" : "RESUME \"");
-        for (const char *at = database->name; *at; at++)
-            (void)text_append(ret_command, size, *at == '"' ? "\"\"" : (const char[]){ *at, '\0' });
-        (void)text_append(ret_command, size, "\"");
-        return true;
+        pgbouncer_database_command(kills ? "KILL" : "RESUME", database->name, ret_command, size);
+        return database->name;
     }
-    return false;
+    return NULL;
 }
 
 void pgbouncer_databases_release(struct pgbouncer_databases *databases)
 {
     free(databases->at);
-    *databases = (struct pgbouncer_databases){ 0 };
+    databases->at = NULL;
+    databases->count = 0;
+    databases->kill_is_safe = false;
 }

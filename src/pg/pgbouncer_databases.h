@@ -5,6 +5,7 @@
  * After a RELOAD, PgBouncer keeps a server connection until its transaction ends. A lost or frozen host never ends it.
  * Only KILL does, and KILL also closes the idle clients of the database, and pauses it. So a database is killed only if
  * the RELOAD has changed its server, and a connection to the former one is still in use. A RESUME follows each KILL.
+ * A database is spared if its KILL could end the PgBouncer, and pgbouncer_kill.h cannot prevent that.
  */
 #ifndef RAFTMGR_PG_PGBOUNCER_DATABASES_H
 #define RAFTMGR_PG_PGBOUNCER_DATABASES_H
@@ -13,11 +14,15 @@
 
 #include "pg/connections/conninfo.h"
 
+#define PGBOUNCER_DATABASE_COMMAND_SIZE (2 * NAME_SIZE + 16)
+
 struct pgbouncer_database;
 
 struct pgbouncer_databases {
     struct pgbouncer_database *at;
     size_t count;
+    bool kill_is_safe;      /* at any moment, in this version */
+    char spared[NAME_SIZE]; /* one whose transactions are left waiting; "": none. It outlasts a release */
 };
 
 /* Takes SHOW DATABASES from before the RELOAD. resume: the databases that are paused were killed by an earlier task. */
@@ -25,12 +30,20 @@ void pgbouncer_databases_read(struct pgbouncer_databases *databases, const PGres
 /* Takes SHOW DATABASES from after the RELOAD. A database that led to the present primary before is spared. */
 void pgbouncer_databases_compare(struct pgbouncer_databases *databases, const PGresult *rows,
                                  const struct conninfo_facts *primary);
-/* Takes SHOW SERVERS after that. Returns whether there is a database to kill. */
+/* Takes SHOW SERVERS after that, or by itself to renew `spared`. Returns whether there is a database to kill. */
 bool pgbouncer_databases_find_stuck(struct pgbouncer_databases *databases, const PGresult *rows);
 
-/* The next KILL or RESUME; false if there is none. may_kill: the PgBouncer has the mark that a KILL needs. */
-bool pgbouncer_databases_next(struct pgbouncer_databases *databases, bool may_kill, char *ret_command, size_t size);
+/* The next KILL or RESUME, and its database; NULL: none. may_kill: the PgBouncer has the mark that a KILL needs. */
+const char *pgbouncer_databases_next(struct pgbouncer_databases *databases, bool may_kill, char *ret_command,
+                                     size_t size);
 
 void pgbouncer_databases_release(struct pgbouncer_databases *databases);
+
+void pgbouncer_database_command(const char *verb, const char *database, char *ret_command, size_t size);
+/* A row of this answer has both values. */
+bool pgbouncer_rows_have(const PGresult *rows, const char *column, const char *value, const char *other_column,
+                         const char *other_value);
+/* SHOW SERVERS has a cancel request of the database that is on its way. */
+bool pgbouncer_servers_cancel(const PGresult *rows, const char *database);
 
 #endif

@@ -72,7 +72,7 @@ static void poolers_task_ended(void *context, const struct pgbouncer_end *end)
         poolers_log_success(entry, task, end->resumed, now_us);
     /* A new connection does not prove that the command which failed before works now. */
     if (!done || task != POOLER_CONNECT)
-        poolers_set_problem(entry, pgbouncer_name(entry->bouncer), end->problem);
+        poolers_set_problem(entry, pgbouncer_name(entry->bouncer), done ? end->warning : end->problem);
     crank_wake(poolers->crank);
 }
 

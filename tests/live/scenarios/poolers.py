@@ -10,6 +10,7 @@ from scenarios.settings import named
 from shell import Failure, Hopeless, ms, now_us, wait_for, write_file
 from trial import scenario
 
+PROGRAM = os.environ.get("PGBOUNCER", "pgbouncer")
 PORT = 6432
 SWITCHOVERS = 20
 SWITCHOVER_S = 90
@@ -56,7 +57,7 @@ class Pooler:
         return second
 
     def start(self):
-        self.process = self.host.start(["pgbouncer", self.config], "pgbouncer.log")
+        self.process = self.host.start([PROGRAM, self.config], "pgbouncer.log")
         self.wait_log("process up")
 
     def wait_log(self, text):
