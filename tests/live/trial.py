@@ -126,12 +126,14 @@ class Trial:
         """Kills the primary's daemon. Until the guard stops the server, it writes WAL that no standby receives.
 
         Without the second part, standbys receive everything up to the guard's signal, and mostly nothing is to be rewound.
+        The session is open before, since the fence module leaves it less than a second.
         """
-        senders = [int(pid) for pid, in self.primary.sql("SELECT pid FROM pg_stat_replication")]
-        self.fault(self.primary.stop_daemon(signal.SIGKILL))
-        for pid in senders:
-            self.primary.host.signal(pid, signal.SIGSTOP)
-        self.primary.sql("SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'live', 'lost')")
+        primary = self.primary
+        senders = " ".join(pid for pid, in primary.sql("SELECT pid FROM pg_stat_replication"))
+        self.fault(now_us())
+        primary.host.run([*primary.psql("repmgr"), "-c", f"\\! kill -KILL {primary.daemon.pid}; kill -STOP {senders}", "-c",
+                          "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'live', 'lost')"])
+        primary.daemon.wait(FAILOVER_S)
 
     def failover(self, deadline_s=FAILOVER_S):
         """Waits until the writer is acknowledged by another node than the old primary; returns that node."""

@@ -64,7 +64,7 @@ def promoted_by_hand(trial):
     comes_back(trial, unseen=False)
 
 
-@scenario(data=3, root=True, rejoin="clone")
+@scenario(data=3, root=True, rejoin="clone", unfenced="the module would let nobody write there")
 def promoted_by_hand_unseen(trial):
     """the same with its daemon killed before, and rows written there"""
     comes_back(trial, unseen=True)

@@ -72,15 +72,24 @@ def planned_restart_of_only_voter(trial):
 
 @scenario(durability=BOTH, root=True)
 def planned_restart_cut_off(trial):
-    """the primary's host is cut off while its daemon is away: its server is stopped before another one writes"""
+    """the primary's host is cut off while its daemon is away: its server is silent before another one writes"""
     trial.check_records()
     trial.begin_load(pause_ms=20)  # with async, all that it writes during the long lease is lost
     trial.writes_again()
     trial.fault(stop_quickly(trial.primary))
     trial.primary.host.cut([node.host for node in trial.cluster.others(trial.primary)])
     trial.failover(deadline_s=LONG_FAILOVER_S)
-    if trial.primary.postgres_pids():
+    if trial.primary.postgres_pids() and not trial.cluster.has_module:
         raise Failure(f"{trial.primary.name} still runs PostgreSQL")
+    if trial.primary.in_recovery() is not None:
+        raise Failure(f"{trial.primary.name} still answers")
+    trial.all_silent(trial.primary)
+
+
+@scenario(durability=BOTH, root=True, unfenced="it tests the guard alone")
+def planned_cut_off_unfenced(trial):
+    """the same without the fence module: its server is stopped before another one writes"""
+    planned_restart_cut_off(trial)
 
 
 @scenario()
