@@ -313,7 +313,11 @@ static int detach_copy(struct cli *cli, const char *directory, struct err *err)
     if (failed)
         return failed;
     say(SAY_NOTICE, "'%s' does not belong to a cluster any more", directory);
-    say(SAY_HINT, "PostgreSQL starts there as a primary, or recovers first if there is a recovery.signal");
+    if (detached_is_replica(directory))
+        say(SAY_HINT,
+            "PostgreSQL starts there as a standby, by postgresql.auto.conf. For a primary, remove standby.signal");
+    else
+        say(SAY_HINT, "PostgreSQL starts there as a primary, or recovers first if there is a recovery.signal");
     return 0;
 }
 

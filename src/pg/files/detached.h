@@ -6,6 +6,9 @@
 #include "base/err.h"
 #include "core/settings.h"
 
+/* The copy was made to be a standby, as by pg_basebackup -R. It keeps its standby.signal. */
+bool detached_is_replica(const char *data_directory);
+
 /*
  * Replaces raftmgr's settings file, which postgresql.conf goes on including, and removes the directory's identity.
  * standby: the server stays a standby of the same upstream. Otherwise it also removes standby.signal. Can be repeated.

@@ -1,4 +1,7 @@
-"""The archive and a base backup by pgBackRest, which is configured by variables alone. The check restores them."""
+"""An archive and a base backup by pgBackRest, which is configured by variables alone.
+
+The check restores them.
+"""
 
 import glob
 import os
@@ -73,10 +76,8 @@ class Repository:
         if self.segment(primary) > self.backup_segment + RENEW_SEGMENTS:
             self.back_up(primary)
 
-    def archive_the_present(self, primary):
-        """Ends the present segment. Returns what the archiver does not get on with, or an empty text."""
-        last = primary.value("SELECT pg_walfile_name(pg_switch_wal())")
-
+    @staticmethod
+    def wait_archived(primary, last):
         def waiting():
             return primary.sql("SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ '(ready|queued)$'"
                                f" AND name COLLATE \"C\" <= '{last}.ready' ORDER BY 1")
@@ -84,8 +85,7 @@ class Repository:
             try:
                 wait_for(f"the archiver of {primary.name}", lambda: len(waiting()) < len(left), ARCHIVE_S, 0.5)
             except Failure as failure:
-                return f"; {failure}: {len(left)} files are left, the first is {left[0][0]}"
-        return ""
+                raise Failure(f"{failure}: {len(left)} files are left, the first is {left[0][0]}") from failure
 
     def query(self, query):
         return self.host.run([os.path.join(self.cluster.pg, "psql"), "-XAtq", "-h", self.restored, "-p", "5432", "-U",
@@ -94,19 +94,28 @@ class Repository:
     def pg_ctl(self, *words, check=True):
         return self.host.run([os.path.join(self.cluster.pg, "pg_ctl"), "-D", self.restored, *words], check)
 
-    def restore(self):
-        """The way that the manual describes, to the end of the archive."""
+    def restore(self, log, *options, ready="ready to accept connections"):
+        """The way that the manual describes, to the end of the archive and its latest timeline."""
         for directory in (self.restored, self.restored + "-space"):
             shutil.rmtree(directory, ignore_errors=True)
-        self.host.run(["pgbackrest", "restore", f"--tablespace-map-all={self.restored}-space"], timeout_s=120)
+        self.host.run(["pgbackrest", "restore", f"--tablespace-map-all={self.restored}-space", *options], timeout_s=120)
         self.host.run([self.cluster.program("rmctl"), "detach", self.restored])
         with open(os.path.join(self.restored, "postgresql.auto.conf"), "a", encoding="utf-8") as file:
             file.write(RESTORED_CONF.format(sockets=self.restored))
-        write_file(self.host.path("restored.log"), "", owner=self.host.place.owner)
-        self.pg_ctl("-l", self.host.path("restored.log"), "--no-wait", "start")
-        wait_for("the restored server", lambda: self.host.count_in("database system", "restored.log"), RECOVERY_S, 0.1)
-        wait_for("the end of the recovery", lambda: self.host.count_in("ready to accept connections", "restored.log") or
+        write_file(self.host.path(log), "", owner=self.host.place.owner)
+        self.pg_ctl("-l", self.host.path(log), "--no-wait", "start")
+        wait_for("the restored server", lambda: self.host.count_in("database system", log), RECOVERY_S, 0.1)
+        wait_for("the end of the recovery", lambda: self.host.count_in(ready, log) or
                  not os.path.exists(os.path.join(self.restored, "postmaster.pid")), RECOVERY_S, 0.1)
+
+    def check_rows(self, wanted, log, *options):
+        try:
+            self.restore(log, *options)
+            lost = sum(len(ids - set(self.query(f"SELECT id FROM {table}"))) for table, ids in wanted.items())
+        finally:
+            self.pg_ctl("-m", "immediate", "stop", check=False)
+        if lost:
+            raise Failure(f"the restored backup lacks {lost} of {sum(map(len, wanted.values()))} rows ({self.host.path(log)})")
 
     def check_restore(self):
         """The backup from before the fault, restored from the archive, has every row that the primary has.
@@ -117,12 +126,13 @@ class Repository:
         wanted = {table: {row[0] for row in primary.sql(f"SELECT id FROM {table}", database="app", timeout_s=60)}
                   for table in TABLES}
         primary.sql("SELECT pg_logical_emit_message(true, 'live', 'the last commit')", timeout_s=30)
-        backlog = self.archive_the_present(primary)
-        try:
-            self.restore()
-            lost = sum(len(ids - set(self.query(f"SELECT id FROM {table}"))) for table, ids in wanted.items())
-        finally:
-            self.pg_ctl("-m", "immediate", "stop", check=False)
-        if lost or backlog:
-            raise Failure(f"the restored backup lacks {lost} of {sum(map(len, wanted.values()))} rows"
-                          f" ({self.host.path('restored.log')}){backlog}")
+        last = primary.value("SELECT pg_walfile_name(pg_switch_wal())")
+        complaints = []
+        for archive, part in (("pgBackRest", lambda: self.wait_archived(primary, last)),
+                              ("pgBackRest", lambda: self.check_rows(wanted, "restored.log"))):
+            try:
+                part()
+            except Failure as failure:
+                complaints.append(f"{archive}: {failure}")
+        if complaints:
+            raise Failure("\n  ".join(complaints))
