@@ -30,7 +30,7 @@ def unguarded(trial):
     trial.failover()
 
 
-@scenario(root=True)
+@scenario(root=True, unfenced="with the module, the server is silent until a daemon reaches the majority")
 def unguarded_in_pause(trial):
     """the same while failover is paused: the server needs no lease, and goes on"""
     primary = trial.primary
