@@ -235,7 +235,8 @@ def source_is_full(stage, note):
         raise Failure("the source had free connections")
 
 
-@scenario(bare="it adds a replication client of its own", unfenced="the module would refuse that client before the daemon ends it")
+@scenario(bare="it adds a replication client of its own",
+          unfenced="the module would refuse that client before the daemon ends it")
 def superuser_as_standby(trial):
     """a superuser streams under the name of the standby: the daemon ends it, though its own role may not"""
     primary = trial.primary
