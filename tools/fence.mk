@@ -10,22 +10,34 @@ fence_files = $(sort $(foreach server,$(1),$(BUILD)/bin/raftmgr-fence-$(call fen
 FENCES := $(call fence_files,$(FENCE_SYSTEM))
 
 all: $(FENCES)
-helpers: $(call fence_files,$(FENCE_SERVERS))
+helpers: $(call fence_files,$(FENCE_SERVERS)) $(subst /raftmgr-fence-,/guest-,$(call fence_files,$(FENCE_SERVERS)))
 
 # The flags that PostgreSQL was built with may be those of another compiler. Its headers need the first two.
 # PGXS adds the _FORTIFY_SOURCE of the server, which is 2.
 FENCE_CFLAGS = -fno-strict-aliasing -fwrapv $(CSTD) -Wall -Wextra -Wshadow -Wvla $(OPT) $(subst =3,=2,$(HARDEN)) $(CFLAGS) $(WERROR)
 
-$(BUILD)/bin/raftmgr-fence-%.so: SERVER = $(firstword $(filter $*:%,$(FENCE_SERVERS)))
+FENCE_SERVER = $(firstword $(filter $*:%,$(FENCE_SERVERS)))
 $(BUILD)/bin/raftmgr-fence-%.so: $(wildcard src/fence/*) src/guard/page_layout.h src/guard/fds.h
 	@mkdir -p $(@D) $(BUILD)/fence/$*
 	$(call says,PGXS)
 	$(Q)$(MAKE) $(if $(V),,-s) --no-print-directory -C $(BUILD)/fence/$* -f $(CURDIR)/src/fence/Makefile \
-		PG_CONFIG=$(call fence_part,2,$(SERVER)) includedir_server=$(call fence_part,3,$(SERVER)) \
-		PGXS=$(call fence_part,4,$(SERVER)) CC="$(CC)" \
-		CFLAGS="$(FENCE_CFLAGS) -isystem $(call fence_part,3,$(SERVER))" LDFLAGS="-Wl,-z,relro,-z,now $(LDFLAGS)" rpath=
+		PG_CONFIG=$(call fence_part,2,$(FENCE_SERVER)) includedir_server=$(call fence_part,3,$(FENCE_SERVER)) \
+		PGXS=$(call fence_part,4,$(FENCE_SERVER)) CC="$(CC)" \
+		CFLAGS="$(FENCE_CFLAGS) -isystem $(call fence_part,3,$(FENCE_SERVER))" LDFLAGS="-Wl,-z,relro,-z,now $(LDFLAGS)" rpath=
 	$(Q)install -m 755 $(BUILD)/fence/$*/fence.so $@
 
+# Another library in the server, for the live tests.
+$(BUILD)/bin/guest-%.so: tests/module/guest.c
+	@mkdir -p $(@D)
+	$(call says,LD)
+	$(Q)$(CC) $(FENCE_CFLAGS) -Wno-unused-parameter -isystem $(call fence_part,3,$(FENCE_SERVER)) -fPIC -shared -o $@ $<
+
+.PHONY: test-module
+MODULE_MAJORS ?= 15 17 18
+test-module: deps ## the fence module under PostgreSQL's own suites and beside real extensions (MODULE_MAJORS="15 17 18" SEED=1)
+	+@tools/tally.sh $(BUILD)/log $(foreach major,$(MODULE_MAJORS),"module-pg$(major)=tools/postgres.sh $(major) extended && \
+		$(MAKE) $(PARALLEL) PG_BINDIR=build/deps/extended-$(major)/bin all helpers && tests/module/run --seed $(SEED) $(major) $(T)")
+
 # The linters need the headers, too.
-FENCE_UNCHECKED := $(if $(strip $(FENCE_SERVERS)),,src/fence/%)
-$(BUILD)/lint/src/fence/%: CFLAGS_ALL += $(foreach server,$(firstword $(FENCE_SERVERS)),-isystem $(call fence_part,3,$(server)))
+FENCE_UNCHECKED := $(if $(strip $(FENCE_SERVERS)),,src/fence/% tests/module/%)
+$(BUILD)/lint/src/fence/% $(BUILD)/lint/tests/module/%: CFLAGS_ALL += $(foreach server,$(firstword $(FENCE_SERVERS)),-isystem $(call fence_part,3,$(server)))

@@ -1,20 +1,25 @@
 #!/bin/sh
-# postgres.sh MAJOR - puts PostgreSQL of that major below build/deps/postgresql-MAJOR, for tests with versions that this
-# system does not package. It takes a minute, and nothing is installed but patchelf.
+# postgres.sh MAJOR [extended] - puts PostgreSQL of that major below build/deps/postgresql-MAJOR, for tests with versions
+# that this system does not package. It takes a minute, and nothing is installed but patchelf.
 #
 # The programs are those of the Debian release that packages this major, and debian.sh says how they are fetched. They
 # need the libraries of their release. So these are unpacked beside them, with the C library if it is newer than this
 # system's, and patchelf writes into each program where they are. No Debian release has 14 and 16: these come from
 # conda-forge, by micromamba.
+#
+# With "extended", it is a copy for `make test-module`, in build/deps/extended-MAJOR: with PostGIS, pg_cron, PL/Python,
+# PL/Perl, and the test suites of the source package in suites/. The system's own major gets such a copy too, because
+# installing these packages would upgrade and restart its server.
 set -eu
 
 MAJOR=${1:-}
 NAME=postgres
 HERE=$(cd "$(dirname "$0")/.." && pwd)
-PREFIX=$HERE/build/deps/postgresql-$MAJOR
+EXTENDED=${2:-}
+PREFIX=$HERE/build/deps/${EXTENDED:-postgresql}-$MAJOR
 # The programs have to stay where they were unpacked. So $PREFIX is a link, which is made last: half a copy is never taken
 # for a whole one.
-TREE=$HERE/build/deps/tree-$MAJOR
+TREE=$HERE/build/deps/tree-$MAJOR${EXTENDED:+-$EXTENDED}
 ROOT=$TREE/download
 # shellcheck source=tools/debian.sh
 . "$HERE/tools/debian.sh"
@@ -28,8 +33,13 @@ case $MAJOR in
 19) releases="experimental sid" ;;
 *) die "say a major version from 13 to 19" ;;
 esac
+case $EXTENDED:$releases in
+:* | extended:?*) ;;
+*) die "after the version may come \"extended\", if a Debian release has that version" ;;
+esac
 
-# These packages, and all libraries that they need. The JIT compiler, which is larger than all of it, is left out.
+# These packages, and all libraries that they need. Those of the JIT compiler and of PostGIS's rasters and solids, which
+# are larger than all of it, are left out.
 with_libraries() {
     wanted=$*
     while :; do
@@ -37,7 +47,8 @@ with_libraries() {
         more=$({
             printf '%s\n' $wanted
             private_apt apt-cache depends --important $wanted |
-                sed -n 's/^ *|\{0,1\}\(Pre\)\{0,1\}Depends: \(lib[^ ]*\|zlib1g\)$/\2/p' | grep -v '^libllvm'
+                sed -n 's/^ *|\{0,1\}\(Pre\)\{0,1\}Depends: \(lib[^ ]*\|zlib1g\|perl-modules-.*\)$/\2/p' |
+                grep -v '^libllvm\|^libgdal\|^libsfcgal'
         } | sort -u | tr '\n' ' ')
         [ "$more" != "$wanted" ] || break
         wanted=$more
@@ -54,6 +65,16 @@ drop_old_c_library() {
     fi
 }
 
+# The control file of PostGIS gets its name when the package is installed.
+add_suites() {
+    ln -s postgis-3.control "$TREE/usr/share/postgresql/$MAJOR/extension/postgis.control"
+    [ -n "$(command -v bzip2)" ] || install bzip2
+    fetch_source "${releases%% *}" "postgresql-$MAJOR"
+    mkdir "$programs/suites"
+    tar -xf "$ROOT/src"/*.orig.tar.bz2 -C "$programs/suites" --strip-components=3 --wildcards \
+        '*/src/test/regress' '*/src/test/isolation'
+}
+
 unpack_from_debian() {
     [ -n "$(command -v patchelf)" ] || install patchelf
     # shellcheck disable=SC2086
@@ -63,7 +84,9 @@ unpack_from_debian() {
     17 | 18) backup=pgbackrest ;;
     *) backup= ;;
     esac
-    packages=$(with_libraries "postgresql-$MAJOR" "postgresql-client-$MAJOR" ${backup:+"$backup"})
+    extensions="postgresql-$MAJOR-postgis-3 postgresql-$MAJOR-postgis-3-scripts postgresql-$MAJOR-cron"
+    extensions="$extensions postgresql-plpython3-$MAJOR postgresql-plperl-$MAJOR"
+    packages=$(with_libraries "postgresql-$MAJOR" "postgresql-client-$MAJOR" ${backup:+"$backup"} ${EXTENDED:+"$extensions"})
     packages="$packages postgresql-server-dev-$MAJOR" # the headers for the fence, without their compilers
     mkdir -p "$ROOT/packages"
     [ "$(id -u)" -ne 0 ] || chown _apt "$ROOT/packages"
@@ -79,10 +102,11 @@ unpack_from_debian() {
     [ -z "$backup" ] || mv "$TREE/usr/bin/$backup" "$programs/bin"
     loader=$(find "$TREE" -name 'ld-linux*.so.*' | sort | head -n 1)
     libraries=$(find "$TREE" -name 'lib*.so.*' -path '*-linux-gnu/*' -printf '%h\n' | sort -u | tr '\n' ':')
-    for program in "$programs"/bin/*; do
+    for program in "$programs"/bin/* "$programs"/lib/pgxs/src/test/*/*; do
         # Some are scripts.
         patchelf ${loader:+--set-interpreter "$loader"} --force-rpath --set-rpath "$libraries" "$program" 2>/dev/null || :
     done
+    [ -z "$EXTENDED" ] || add_suites
 }
 
 install_from_conda_forge() {
@@ -94,7 +118,7 @@ install_from_conda_forge() {
         "postgresql=$MAJOR" >&2 || die "could not install PostgreSQL $MAJOR from conda-forge: is the network there?"
 }
 
-if [ -x "/usr/lib/postgresql/$MAJOR/bin/pg_rewind" ]; then
+if [ -z "$EXTENDED" ] && [ -x "/usr/lib/postgresql/$MAJOR/bin/pg_rewind" ]; then
     PREFIX=/usr/lib/postgresql/$MAJOR
 elif [ ! -x "$PREFIX/bin/pg_rewind" ] || [ -z "$("$HERE/tools/server-headers.sh" find "$PREFIX/bin/pg_config")" ]; then
     rm -rf "$PREFIX" "$TREE"

@@ -31,6 +31,7 @@
 #endif
 
 #include <signal.h>
+#include <unistd.h>
 
 #define LOOK_EVERY_MS 200 /* neither a smart shutdown nor `rmctl detach` wakes the process */
 #define PID_FILE "postmaster.pid"
@@ -90,7 +91,9 @@ static bool server_shuts_down(void)
 {
     char text[PID_FILE_BYTES];
 
-    return !fence_read_file(PID_FILE, text, sizeof text) || strstr(text, "\n" PM_STATUS_STOPPING "\n");
+    if (fence_read_file(PID_FILE, text, sizeof text))
+        return strstr(text, "\n" PM_STATUS_STOPPING "\n") != NULL;
+    return access(PID_FILE, F_OK) < 0;
 }
 
 /* Some handlers of SIGQUIT and SIGTERM raise a message. They end the process with its commit still hidden. */

@@ -19,16 +19,20 @@ def writer_conninfo(node):
     return f"host={node.host.address} port={node.pg_port} user=writer dbname=app sslmode=disable"
 
 
+def daemons_conninfo(node, name="raftmgr"):
+    return f"{node.conninfo} password={node.cluster.password} application_name={name}"
+
+
 class Session:
     """An open connection from the clients' host."""
 
     serial = 0
 
-    def __init__(self, node):
+    def __init__(self, node, conninfo=None):
         host = node.cluster.client
         Session.serial += 1
         self.path = host.path(f"session-{Session.serial}.log")
-        argv = [os.path.join(node.cluster.pg, "psql"), "-XAt", writer_conninfo(node)]
+        argv = [os.path.join(node.cluster.pg, "psql"), "-XAt", conninfo or writer_conninfo(node)]
         with open(self.path, "wb") as output:
             self.process = subprocess.Popen(  # pylint: disable=consider-using-with
                 host.wrap(argv, "clients"), stdin=subprocess.PIPE, stdout=output, stderr=output, cwd=host.directory,
@@ -90,9 +94,9 @@ def signal_all(node, pids, number):
         node.host.signal(pid, number)
 
 
-def check_refused(node):
-    said = node.cluster.client.run([os.path.join(node.cluster.pg, "psql"), "-X", writer_conninfo(node), "-c", "SELECT"],
-                                   check=False, timeout_s=ANSWER_S).stderr
+def check_refused(node, conninfo=None):
+    argv = [os.path.join(node.cluster.pg, "psql"), "-X", conninfo or writer_conninfo(node), "-c", "SELECT"]
+    said = node.cluster.client.run(argv, check=False, timeout_s=ANSWER_S).stderr
     if "has no lease" not in said:
         raise Failure(f"{node.name} has no lease, and told a new connection: {said!r}")
 
