@@ -12,6 +12,7 @@
 #include <access/xlog.h>
 #include <executor/executor.h>
 #include <miscadmin.h>
+#include <postmaster/bgworker.h>
 #include <storage/ipc.h>
 #include <tcop/utility.h>
 
@@ -25,6 +26,7 @@ static bool lease_awaited; /* by this transaction */
 /*
  * Nothing is written yet, so this wait may be canceled. It keeps WAL that a failover would lose from being written.
  * A process that ends does not wait: it drops its temporary tables, and no signal would reach it.
+ * A background worker may have a handler of SIGTERM that only its own loop knows of, so it looks for the shutdown.
  */
 static void await_lease(void)
 {
@@ -35,6 +37,8 @@ static void await_lease(void)
         if (!fence_postmaster_lives())
             ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN), errmsg("this primary has no lease and no postmaster")));
         CHECK_FOR_INTERRUPTS();
+        if (MyBgworkerEntry && fence_server_shuts_down())
+            ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN), errmsg("this primary has no lease and shuts down")));
         if (ProcDiePending && InterruptHoldoffCount > 0)
             return;
         fence_lease_sleep(since_us);

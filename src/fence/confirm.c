@@ -25,17 +25,13 @@
 #include <tcop/pquery.h>
 #include <tcop/tcopprot.h>
 #include <utils/guc.h>
-#include <utils/pidfile.h>
 #if PG_VERSION_NUM >= 140000
 #include <utils/wait_event.h>
 #endif
 
 #include <signal.h>
-#include <unistd.h>
 
 #define LOOK_EVERY_MS 200 /* neither a smart shutdown nor `rmctl detach` wakes the process */
-#define PID_FILE "postmaster.pid"
-#define PID_FILE_BYTES (4 * MAXPGPATH)
 
 #if PG_VERSION_NUM >= 190000
 #define LOG_LEVEL log_min_messages[MyBackendType]
@@ -86,16 +82,6 @@ static void close_until_confirmed(XLogRecPtr position)
 
 /* --- the wait --- */
 
-/* The postmaster writes this line before it signals a process. Without the file it stops the server by itself. */
-static bool server_shuts_down(void)
-{
-    char text[PID_FILE_BYTES];
-
-    if (fence_read_file(PID_FILE, text, sizeof text))
-        return strstr(text, "\n" PM_STATUS_STOPPING "\n") != NULL;
-    return access(PID_FILE, F_OK) < 0;
-}
-
 /* Some handlers of SIGQUIT and SIGTERM raise a message. They end the process with its commit still hidden. */
 static bool runs_in_signal_handler(void)
 {
@@ -118,7 +104,7 @@ static void await_standbys(void)
         ResetLatch(MyLatch);
         if (MyProc->syncRepState != SYNC_REP_WAITING || !fence_shared->in_force)
             return;
-        if (ProcDiePending && server_shuts_down())
+        if (ProcDiePending && fence_server_shuts_down())
             break;
         if (WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH, LOOK_EVERY_MS, WAIT_EVENT_SYNC_REP) &
             WL_POSTMASTER_DEATH) {

@@ -14,7 +14,9 @@
 #include <pgstat.h>
 #include <postmaster/postmaster.h>
 #include <storage/latch.h>
+#include <utils/pidfile.h>
 
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/mman.h>
@@ -28,6 +30,8 @@
 
 #define SEARCH_EVERY_US 100000
 #define SLEEP_MS_MAX 25
+#define PID_FILE "postmaster.pid"
+#define PID_FILE_BYTES (4 * MAXPGPATH)
 
 static char lock_path[MAXPGPATH];
 static char role_path[MAXPGPATH];
@@ -93,7 +97,8 @@ static bool page_take(int32 pid)
     return mapped;
 }
 
-bool fence_read_file(const char *path, char *ret_text, size_t size)
+/* Reads the start of a file as a text. False: there is none. */
+static bool read_text(const char *path, char *ret_text, size_t size)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
@@ -106,14 +111,14 @@ bool fence_read_file(const char *path, char *ret_text, size_t size)
 
 bool fence_read_role(char ret_role[NAMEDATALEN])
 {
-    return fence_read_file(role_path, ret_role, NAMEDATALEN);
+    return read_text(role_path, ret_role, NAMEDATALEN);
 }
 
 static int32 read_guard_pid(void)
 {
     char text[32];
 
-    return fence_read_file(lock_path, text, sizeof text) ? (int32)strtol(text, NULL, 10) : 0;
+    return read_text(lock_path, text, sizeof text) ? (int32)strtol(text, NULL, 10) : 0;
 }
 
 /* While no guard runs, the last page stays in force: the daemon may still write to it. */
@@ -162,6 +167,16 @@ bool fence_postmaster_lives(void)
     struct pollfd pipe_end = { .fd = postmaster_alive_fds[POSTMASTER_FD_WATCH], .events = POLLIN };
 
     return poll(&pipe_end, 1, 0) <= 0;
+}
+
+/* The postmaster writes this line before it signals a process. Without the file it stops the server by itself. */
+bool fence_server_shuts_down(void)
+{
+    char text[PID_FILE_BYTES];
+
+    if (read_text(PID_FILE, text, sizeof text))
+        return strstr(text, "\n" PM_STATUS_STOPPING "\n") != NULL;
+    return access(PID_FILE, F_OK) < 0 && errno == ENOENT;
 }
 
 /* The process's latch stays as it is: the caller may have its own reason to wait for it. */

@@ -25,10 +25,10 @@
 #define BUFFER_BYTES 8192 /* PQ_SEND_BUFFER_SIZE: the buffer is never smaller */
 #define HEADER_BYTES 5
 #define ERROR_MESSAGE 'E'
-#define SMALL_BYTES 1024            /* an early flush for such a message costs less than a check for each */
-#define LOGIN_PATIENCE_US 500000    /* well below the shortest connect_timeout of libpq */
-#define END_PATIENCE_US 100000      /* for the last words of a session that is being ended */
-#define CONFIRM_PATIENCE_US 1000000 /* a shutdown waits for each walsender, and no signal ends it before */
+#define SMALL_BYTES 1024           /* an early flush for such a message costs less than a check for each */
+#define LOGIN_PATIENCE_US 500000   /* well below the shortest connect_timeout of libpq */
+#define END_PATIENCE_US 100000     /* for the last words of a session that is being ended */
+#define SENDER_PATIENCE_US 1000000 /* a shutdown waits for each walsender, and no signal ends it before */
 #define DAEMON_NAME "raftmgr"
 
 static ClientAuthentication_hook_type next_authentication;
@@ -84,7 +84,7 @@ static void await_permission(void)
         bool ends = ProcDiePending || last_words || proc_exit_inprogress;
         int64 waited_us = fence_now_us() - since_us;
         if (must_end_at_once() || (ends && waited_us >= END_PATIENCE_US) ||
-            (am_walsender && waited_us >= CONFIRM_PATIENCE_US && !fence_commits_are_confirmed())) {
+            (am_walsender && waited_us >= SENDER_PATIENCE_US && fence_server_shuts_down())) {
             (void)shutdown(MyProcPort->sock, SHUT_RDWR);
             cut_off = true;
             return;

@@ -47,14 +47,14 @@ bool fence_lease_holds(void);
 /* Sleeps between two looks at the lease, the longer the longer the wait has lasted. */
 void fence_lease_sleep(int64 since_us);
 
-/* Reads the start of a file as a text. False: there is none. */
-bool fence_read_file(const char *path, char *ret_text, size_t size);
-
 /* The role with which raftmgrd connects. False: no daemon has named it. */
 bool fence_read_role(char ret_role[NAMEDATALEN]);
 
 /* Unlike PostmasterIsAlive(), this knows of the death as early as a process that waits for a standby. */
 bool fence_postmaster_lives(void);
+
+/* A shutdown of any kind has begun. This reads a file. */
+bool fence_server_shuts_down(void);
 
 /* --- output.c --- */
 

@@ -14,6 +14,10 @@
 #include <utils/snapmgr.h>
 
 #include <signal.h>
+#include <unistd.h>
+
+#define NAP_US 10000L
+#define AFTER_DEATH_US 500000L
 
 PG_MODULE_MAGIC;
 
@@ -22,9 +26,11 @@ PG_FUNCTION_INFO_V1(guest_borrow_terminate);
 PG_FUNCTION_INFO_V1(guest_take_log);
 PG_FUNCTION_INFO_V1(guest_start_worker);
 PG_FUNCTION_INFO_V1(guest_end_worker);
+PG_FUNCTION_INFO_V1(guest_outlive_postmaster);
 PGDLLEXPORT void guest_work(Datum database);
 
 static BackgroundWorkerHandle *worker_handle;
+static volatile sig_atomic_t told_to_end;
 
 /* As PL/Java at its start. */
 Datum guest_take_cancel(PG_FUNCTION_ARGS)
@@ -52,10 +58,31 @@ Datum guest_take_log(PG_FUNCTION_ARGS)
     PG_RETURN_VOID();
 }
 
-/* The worker commits one statement, and then idles. */
+/* Returns after the postmaster's death, and before the signal that tells of it. */
+Datum guest_outlive_postmaster(PG_FUNCTION_ARGS)
+{
+    sigset_t death;
+
+    (void)sigemptyset(&death);
+    (void)sigaddset(&death, SIGPWR);
+    (void)sigprocmask(SIG_BLOCK, &death, NULL);
+    while (getppid() == PostmasterPid)
+        pg_usleep(NAP_US);
+    pg_usleep(AFTER_DEATH_US);
+    PG_RETURN_VOID();
+}
+
+/* As pg_cron's launcher: PostgreSQL does not learn of the signal. */
+static void note_end(SIGNAL_ARGS)
+{
+    told_to_end = true;
+    SetLatch(MyLatch);
+}
+
+/* The worker commits one statement, and then idles. A comment in the statement chooses its handler of SIGTERM. */
 void guest_work(Datum database)
 {
-    pqsignal(SIGTERM, die);
+    pqsignal(SIGTERM, strstr(MyBgworkerEntry->bgw_extra, "own handler") ? note_end : die);
     BackgroundWorkerUnblockSignals();
     BackgroundWorkerInitializeConnectionByOid(DatumGetObjectId(database), InvalidOid, 0);
     StartTransactionCommand();
@@ -65,7 +92,7 @@ void guest_work(Datum database)
     SPI_finish();
     PopActiveSnapshot();
     CommitTransactionCommand();
-    for (;;) {
+    while (!told_to_end) {
         CHECK_FOR_INTERRUPTS();
         (void)WaitLatch(MyLatch, WL_LATCH_SET | WL_EXIT_ON_PM_DEATH, -1, 0);
         ResetLatch(MyLatch);

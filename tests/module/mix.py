@@ -234,4 +234,6 @@ def play(primary, seeds):
                 check_rows(node, rows)
         except Failure as failure:
             raise Failure(f"seed {seed}: {failure}") from failure
-    return f"seeds {seeds[0]} to {seeds[-1]}: {len(seeds) * SESSIONS} sessions, {len(rows)} rows"
+    extensions = primary.value("SELECT string_agg(extname || ' ' || extversion, ', ' ORDER BY extname) FROM pg_extension",
+                               database="app")
+    return f"seeds {seeds[0]} to {seeds[-1]}: {len(seeds) * SESSIONS} sessions, {len(rows)} rows, with {extensions}"

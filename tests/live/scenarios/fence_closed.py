@@ -7,6 +7,7 @@ import socket
 import struct
 
 from cluster import server_major
+from scenarios.fence_guest import install_guest
 from scenarios.fence_life import wait_says
 from scenarios.fence_module import (ANSWER_S, INSERT, QUIET_S, Session, check_refused, daemons_conninfo, signal_all, stay_silent,
                                     writer_conninfo)
@@ -18,10 +19,12 @@ NAMED = "application_name=raftmgr"
 EXTENSION = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'Extension'"
 
 
-def found(stage):
+def found(stage, before_first_start=None):
     """A primary that outlives its lease by far, and that nobody replaces meanwhile."""
     cluster = stage.new_cluster(fence_module="on", fence_module_grace="5min", durability="async", failure_timeout="2s",
                                 lease_ttl="4s")
+    if before_first_start:
+        cluster.before_first_start = before_first_start
     cluster.found()
     cluster.claim_tested = True
     primary = cluster.primary()
@@ -141,6 +144,38 @@ def session_ends_without_lease(stage, _note):
     with without_lease(primary):
         primary.host.signal(session.pid, signal.SIGTERM)
         wait_for("the end of the session", lambda: session.pid not in primary.postgres_pids(), ANSWER_S / 2)
+
+
+def allow_decoding(node):
+    with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
+        file.write("wal_level = logical\nwal_sender_timeout = 10min\n")
+
+
+@scenario(durability=None, root=True, bare=BARE)
+def shutdown_without_lease(stage, _note):
+    """a fast shutdown while there is no lease ends a worker with its own signal handler, and a logical walsender"""
+    primary = found(stage, allow_decoding)
+    path = install_guest(stage, primary)
+    primary.sql("SELECT pg_create_logical_replication_slot('changes', 'test_decoding')", database="app")
+    primary.host.start([os.path.join(primary.cluster.pg, "pg_recvlogical"), "--start", "--no-loop", "--slot=changes", "-f", "-",
+                        "-d", f"host={primary.host.path('sockets')} port={primary.pg_port} user=postgres dbname=app"], "changes.log")
+    sender = int(wait_for("the walsender", lambda: primary.sql(
+        "SELECT pid FROM pg_stat_replication WHERE application_name = 'pg_recvlogical' AND state = 'streaming'"), ANSWER_S)[0][0])
+    session, watcher = Session(primary), Session(primary, daemons_conninfo(primary))
+    with without_lease(primary):
+        session.send(f"SELECT guest_start_worker('{path}', '{INSERT.format(1)} -- own handler')")
+
+        def waiting_worker():
+            watcher.ask(f"SELECT ({EXTENSION} AND backend_type = 'guest'), 'waits'", "waits")
+            return watcher.answer().split("|")[0]
+        worker = int(wait_for("the worker to wait for the lease", waiting_worker, ANSWER_S))
+        primary.daemon.send_signal(signal.SIGSTOP)  # it would go on to an immediate shutdown
+        try:
+            primary.kill_postmaster(signal.SIGINT)
+            wait_for("the end of the worker", lambda: worker not in primary.postgres_pids(), ANSWER_S / 2)
+            wait_for("the end of the walsender", lambda: sender not in primary.postgres_pids(), ANSWER_S)
+        finally:
+            primary.daemon.send_signal(signal.SIGCONT)
 
 
 @contextlib.contextmanager

@@ -8,11 +8,12 @@ from cluster import server_major
 from releases import PATIENCE_S
 from scenarios.fence_life import WIDE, wait_says
 from scenarios.fence_module import (ANSWER_S, BARE, INSERT, WAITING, Session, daemons_conninfo, found_with_stuck_standby,
-                                    stay_silent, wait_module, wait_waiting)
+                                    signal_all, stay_silent, wait_module, wait_waiting)
 from shell import Failure, wait_for
 from trial import scenario
 
-FUNCTIONS = ("take_cancel()", "borrow_terminate()", "take_log()", "start_worker(text, text)", "end_worker()")
+FUNCTIONS = ("take_cancel()", "borrow_terminate()", "take_log()", "start_worker(text, text)", "end_worker()",
+             "outlive_postmaster()")
 
 
 def install_guest(stage, node):
@@ -102,6 +103,29 @@ def guest_ends_worker(stage, _note):
     primary.host.signal(receiver, signal.SIGCONT)
     wait_for("the end of the worker", lambda: worker not in primary.postgres_pids(), ANSWER_S)
     session.ask("SELECT 'rows', count(*) FROM once", "rows|1")
+
+
+@scenario(durability=None, bare=BARE)
+def postmaster_dies_unnoticed(stage, _note):
+    """the postmaster's death ends the wait of a commit: a reader that has no signal of it yet does not get the row"""
+    primary, receiver = found_with_stuck_standby(stage)
+    install_guest(stage, primary)
+    writer, reader = Session(primary), Session(primary)
+    late = [primary.daemon.pid, *primary.guard_pids()]  # they would end the reader
+    primary.host.signal(receiver, signal.SIGSTOP)
+    try:
+        writer.send(INSERT.format(1))
+        wait_waiting(primary)
+        reader.send(r"SELECT guest_outlive_postmaster()\; SELECT 'rows', count(*) FROM once")
+        wait_for("the reader", lambda: primary.sql(
+            f"SELECT pid FROM pg_stat_activity WHERE pid = {reader.pid} AND state = 'active'"), ANSWER_S)
+        signal_all(primary, late, signal.SIGSTOP)
+        primary.kill_postmaster(signal.SIGKILL)
+        wait_for("an answer, or the end of the reader", reader.answer, ANSWER_S)
+    finally:
+        signal_all(primary, [*late, receiver], signal.SIGCONT)
+    if "rows" in reader.answer():
+        raise Failure(f"a reader has got {reader.answer()!r}")
 
 
 @scenario(durability=None, bare="it founds a cluster whose server has no clients")
