@@ -158,7 +158,8 @@ def shutdown_without_lease(stage, _note):
     path = install_guest(stage, primary)
     primary.sql("SELECT pg_create_logical_replication_slot('changes', 'test_decoding')", database="app")
     primary.host.start([os.path.join(primary.cluster.pg, "pg_recvlogical"), "--start", "--no-loop", "--slot=changes", "-f", "-",
-                        "-d", f"host={primary.host.path('sockets')} port={primary.pg_port} user=postgres dbname=app"], "changes.log")
+                        "-d", f"host={primary.host.path('sockets')} port={primary.pg_port} user=postgres dbname=app"],
+                       "changes.log")
     sender = int(wait_for("the walsender", lambda: primary.sql(
         "SELECT pid FROM pg_stat_replication WHERE application_name = 'pg_recvlogical' AND state = 'streaming'"), ANSWER_S)[0][0])
     session, watcher = Session(primary), Session(primary, daemons_conninfo(primary))
