@@ -17,7 +17,7 @@ struct archive_debt archive_find_debt(const struct pg_status *pg)
 {
     const struct archive_status *archive = &pg->wal.archive;
     const struct wal_room *room = &pg->wal.room;
-    struct history_row parent = { pg->timeline, room->oldest };
+    struct history_row parent = { .timeline = pg->timeline, .end = room->oldest };
     struct archive_debt debt = { .mark = archive->mark };
 
     if (pg->history.count > 0)

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 
 #define BLANKS " \t\r\f\v"
-#define ROW_READ_MAX 256  /* of a line; the rest is its reason */
+#define ROW_READ_MAX 256 /* of a line; the rest is its reason */
+#define BRIDGED_MAX 16u
 #define EMPTY_ROWS_MAX 4u /* that are kept in a sequence */
 
 /* Moves *at behind the number. */
@@ -131,7 +132,7 @@ static struct history_row row_at(struct lineage lineage, uint32_t index)
     if (index < lineage.history->count)
         return lineage.history->rows[index];
     struct lsn without_limit = { UINT64_MAX };
-    return (struct history_row){ lineage.timeline, lineage.end.at == 0 ? without_limit : lineage.end };
+    return (struct history_row){ lineage.timeline, lineage.end.at == 0 ? without_limit : lineage.end, 0 };
 }
 
 /* Skips the rows that the other history may have dropped as too old: they are common by construction. */
@@ -165,4 +166,31 @@ struct fork history_fork(struct lineage server, struct lineage target)
     if (fork.at.at == UINT64_MAX)
         fork.at.at = 0;
     return fork;
+}
+
+bool history_may_bridge(struct timeline own, struct timeline next)
+{
+    return own.no != 0 && next.no > own.no + 1 && next.no - own.no - 1 <= BRIDGED_MAX;
+}
+
+/* The first timeline with WAL after this position, and where it begins. */
+static struct history_row timeline_after(struct lineage lineage, struct lsn at)
+{
+    struct history_row found = { 0 };
+    uint32_t i = 0;
+
+    for (; i < lineage.history->count && lsn_cmp(lineage.history->rows[i].end, at) <= 0; i++)
+        found.end = lineage.history->rows[i].end;
+    found.timeline = row_at(lineage, i).timeline;
+    return found;
+}
+
+enum twin history_twin(struct lineage server, struct lineage target, struct lsn at)
+{
+    struct history_row own = timeline_after(server, at);
+
+    for (uint32_t i = 1; i < row_count(target); i++)
+        if (row_at(target, i).timeline.no == own.timeline.no)
+            return lsn_cmp(row_at(target, i - 1).end, own.end) == 0 ? TWIN_POSITION : TWIN_NUMBER;
+    return TWIN_NO;
 }

@@ -55,6 +55,22 @@ struct fork {
     bool diverged; /* the server has WAL beyond the fork: a rewind must remove it before it can follow the target */
 };
 
+/*
+ * A promotion from `own` to `next` skips numbers, and few enough that each can become a timeline of zero length. Each
+ * of these costs a segment file on each node, and in a streamed archive.
+ */
+bool history_may_bridge(struct timeline own, struct timeline next);
+
+/* A server that was promoted by hand may have a timeline whose number the cluster has given out too (R36). */
+enum twin {
+    TWIN_NO,
+    TWIN_NUMBER,   /* the two begin at different positions */
+    TWIN_POSITION, /* they begin at the same one, so only their records differ */
+};
+
+/* Has the target the timeline that follows the position `at` in the server's history? */
+enum twin history_twin(struct lineage server, struct lineage target, struct lsn at);
+
 /* Where the server's WAL and the target's WAL diverge. */
 struct fork history_fork(struct lineage server, struct lineage target);
 

@@ -7,6 +7,7 @@
 #ifndef RAFTMGR_INSTANCE_H
 #define RAFTMGR_INSTANCE_H
 
+#include "core/history.h"
 #include "core/module_status.h"
 #include "core/wal_status.h"
 #include "core/walsender.h"
@@ -156,13 +157,15 @@ struct pg_action {
     bool hands_over;      /* CHECKPOINT, STOP: for a switchover. source_conninfo and slots[0] are the target's */
     bool read_end;        /* STOP: then find the end of WAL on disk */
     bool stopped;         /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
-    struct timeline timeline;            /* PROMOTE: the reserved number. START_STANDBY: the primary's, or 0 */
+    struct timeline timeline;            /* PROMOTE: the reserved number. START_STANDBY, REWIND: the primary's */
+    bool consecutive;                    /* PROMOTE: it asks the archive for that number, and bridges skipped ones */
     struct token token;                  /* names the directory for a diverged tail: diverged/<token>/ */
     char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */
     bool from_standby;                   /* CLONE: or a standby that follows it */
     struct lsn fork; /* REWIND: WAL from here on is not the primary's; 0: not known. It is only cut off if the server
                         has not applied it */
     struct history source_history; /* REWIND: the primary's */
+    enum twin twin;                /* REWIND: how much the server's own timeline at `fork` looks like the primary's */
     uint32_t slot_count;
     char slots[MEMBERS_MAX][NAME_SIZE];
     struct slot_plan slot_plan; /* SLOTS */
@@ -182,6 +185,7 @@ struct pg_result {
     bool clean;             /* STOP: ended by a fast shutdown */
     struct lsn end;         /* STOP: end of the shutdown checkpoint, where clean */
     bool unchanged;         /* REWIND, CLONE: it failed early, or had nothing to do: the data has not changed */
+    struct timeline taken;  /* PROMOTE: the archive has this timeline already, so nothing was done; 0: no */
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */
 };
 

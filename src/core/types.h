@@ -74,6 +74,7 @@ static inline bool directory_is_unpermitted(struct directory_id directory)
 struct history_row {
     struct timeline timeline;
     struct lsn end;
+    uint64_t stamp; /* the checksum of the record after `end`, which has the time of the promotion; 0: not known */
 };
 
 /* The timelines of a server before its present one, oldest first (a .history file's rows). */

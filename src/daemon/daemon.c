@@ -158,6 +158,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         if (daemon->settings.node_kind == NODE_DATA) {
             address_keeper_turn(&daemon->address_keeper, now_us);
             data_keeper_turn(&daemon->data_keeper, now_us);
+            bridge_keeper_turn(&daemon->bridge_keeper, now_us);
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
             preparation_turn(daemon->preparation, now_us);
@@ -405,6 +406,8 @@ int daemon_open(struct daemon *daemon, struct err *err)
         .pg = daemon->pg, .manager = daemon->manager, .settings = settings, .crank = &daemon->crank
     };
     daemon->data_keeper = (struct data_keeper){ .manager = daemon->manager, .settings = settings };
+    daemon->bridge_keeper =
+        (struct bridge_keeper){ .loop = &daemon->loop, .manager = daemon->manager, .settings = settings };
     daemon->sharer = (struct sharer){
         .pg = daemon->pg, .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank
     };

@@ -20,6 +20,7 @@
 #include "daemon/hooks/preparation.h"
 #include "daemon/hooks/role_change.h"
 #include "daemon/keepers/address_keeper.h"
+#include "daemon/keepers/bridge_keeper.h"
 #include "daemon/keepers/certificate_keeper.h"
 #include "daemon/keepers/data_keeper.h"
 #include "daemon/keepers/guard_keeper.h"
@@ -89,6 +90,7 @@ struct daemon {
     struct unreadable unreadable;
     struct refusals refusals;
     struct data_keeper data_keeper;
+    struct bridge_keeper bridge_keeper;
     char policy_notice[2 * TEXT_SIZE]; /* how the file's cluster settings differ, as last logged */
     uint64_t detach_checked;           /* the state for which the note of `rmctl detach` was removed */
     bool member_compared;              /* this node's settings too */

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "core/assess/sync_set.h"
 #include "core/node/wal_report.h"
+#include "core/skipped.h"
 
 #define FOREIGN_TOLD_US INT64_C(300000000) /* such a program comes back again and again, each time for a moment */
 
@@ -144,6 +145,18 @@ static void problems_of_module(const struct manager *manager, struct problems *p
                      "restart --all\" loads the new one");
 }
 
+static void problems_of_timelines(const struct manager *manager, struct problems *problems)
+{
+    const struct pg_status *pg = &manager->node.pg;
+    struct timeline last = skipped_last(&manager->cluster, &pg->history, pg->timeline);
+
+    if (last.no > skipped_repaired(&manager->cluster).no && skipped_find_receiver(pg) && pg->state == PG_PRIMARY)
+        problems_add(problems, PROBLEM_OTHER,
+                     "the archive that %s streams lacks the skipped timeline %" PRIu32
+                     ", so a restore from it stops early: run \"rmctl archive repair [HOST:]DIRECTORY\"",
+                     skipped_find_receiver(pg), last.no);
+}
+
 static void problems_of_room(const struct manager *manager, struct problems *problems)
 {
     const struct standby_room *room = &manager->node.pg.room;
@@ -233,6 +246,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     else if (pg->problem[0] && !unheard)
         problems_add(problems, PROBLEM_OTHER, "%s", pg->problem);
     problems_of_sources(manager, problems);
+    problems_of_timelines(manager, problems);
     if (node_other_system(&manager->cluster, pg))
         problems_add(problems, PROBLEM_OTHER,
                      "its data directory belongs to another PostgreSQL system (%" PRIu64 "; the cluster's is %" PRIu64

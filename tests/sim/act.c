@@ -177,6 +177,16 @@ static int64_t step_detach(struct host *host)
     return server_answers(host) ? DONE : 50 * MS;
 }
 
+/* Another server's history has the reserved number: in pg_wal, or now and then that of a restored copy in the archive.
+ */
+static bool act_finds_taken(const struct host *host)
+{
+    uint32_t timeline = host->act.action.timeline.no;
+
+    return histories_has(&host->server, timeline) ||
+           profile_has(host->world, FAMILY_COPIES, (host->world->seed + timeline) % 11 == 0);
+}
+
 static int64_t step_promote(struct host *host)
 {
     struct act_fake *act = &host->act;
@@ -199,6 +209,13 @@ static int64_t step_promote(struct host *host)
         if (world->now_us < server->hung_until_us)
             return 50 * MS;
         check_promote(host, &act->action);
+        if (act->action.consecutive && act_finds_taken(host)) {
+            act->result.taken = act->action.timeline;
+            return DONE;
+        }
+        server->bridged =
+            act->action.consecutive &&
+            history_may_bridge((struct timeline){ wal_timeline(world, server->wal) }, act->action.timeline);
         for (uint32_t timeline = 2; timeline < act->action.timeline.no; timeline++)
             if (world->plant != PLANT_NO_PLACEHOLDERS)
                 histories_add(server, timeline);
@@ -248,7 +265,7 @@ static bool rewinds_in_vain(const struct host *host, const struct host *source)
     struct world *world = host->world;
     uint32_t own = wal_timeline(world, host->server.wal), other = wal_timeline(world, source->server.wal);
 
-    if (server_needs_wal(host))
+    if (server_needs_wal(host) || host->act.action.twin != TWIN_NO)
         return false;
     if (own == other)
         return wal_visible_fork(world, host->server.wal, source->server.wal) == UINT64_MAX;
@@ -262,7 +279,7 @@ static bool act_cut_wal(struct host *host)
     uint64_t fork = host->act.action.fork.at;
 
     if (host->act.action.kind != ACT_REWIND || server->was_primary || !server->clean || server_needs_wal(host) ||
-        fork == 0 || server->replayed > fork || server->wal.end < fork)
+        host->act.action.twin != TWIN_NO || fork == 0 || server->replayed > fork || server->wal.end < fork)
         return false;
     server->wal.end = fork;
     while (host->world->branches[server->wal.branch].parent >= 0 &&

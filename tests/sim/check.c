@@ -145,6 +145,8 @@ static void on_commit(struct host *host, const struct command *command)
         anew_committed(world);
     if (command->kind == COMMAND_ELECT || command->kind == COMMAND_FOUND)
         token_given(world, &check->reference);
+    if (command->kind == COMMAND_RESERVE && command->reserve.token.no != 0 && !check->failed)
+        check->token_timeline[epoch_token_count(command->reserve.token.no)] = check->reference.primary.timeline.no;
     if (check->reference.policy.durability == DURABILITY_ASYNC)
         check->async = true;
     if (command->kind == COMMAND_SWITCHOVER)

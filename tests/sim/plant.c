@@ -39,6 +39,7 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_NO_DETACH] = "no-wait",
         [PLANT_EARLY_REPORT] = "last-wal",
         [PLANT_FOREIGN_PASSES] = "meddling",
+        [PLANT_NO_STAMPS] = "meddling",
         [PLANT_NO_SIGNAL] = "meddling",
         [PLANT_SHORT_MEMORY] = "async",
         [PLANT_MUTE_SWITCHOVER] = "switchovers",

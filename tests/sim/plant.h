@@ -26,6 +26,7 @@
     PLANT(FORGED_REPORTS, "elect-ignores-requirement", "G3", "silent members count as having reported")                \
     PLANT(FOLLOW_DIVERGED, "follow-without-compare", "G3", "a diverged standby is pointed at the primary (R6)")        \
     PLANT(FOREIGN_PASSES, "foreign-passes", "G3 LIVE", "WAL made by hand passes for the newest given out (R36)")       \
+    PLANT(NO_STAMPS, "no-stamps", "G3", "two timelines that begin at the same position pass for one (R36)")            \
     PLANT(NO_CHECKPOINT, "no-checkpoint", "G3",                                                                        \
           "a new primary claims a checkpoint that it lacks, a rewind that finds nothing counts (R6)")                  \
     PLANT(FORMER_PASSES, "former-passes", "G3", "who was left behind streams on as if it were its successor (R7)")     \

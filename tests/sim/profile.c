@@ -15,7 +15,7 @@ static const struct named_profile profiles[] = {
       .always = FAMILY_REPLICATION | FAMILY_SITES, .may = BASIC | FAMILY_MAJORITY | FAMILY_MISUSE },
     { "operators", "emergencies, with upgrades, planned work and the advice of status",
       .always = FAMILY_REPLICATION | FAMILY_SITES,
-      .may = EVERY_FAMILY & ~(uint32_t)(FAMILY_LONG_DELAYS | FAMILY_MODULE) },
+      .may = EVERY_FAMILY & ~(uint32_t)(FAMILY_LONG_DELAYS | FAMILY_MODULE | FAMILY_COPIES) },
     { "long-delays", "all, with standbys that are over a minute behind",
       .always = FAMILY_REPLICATION | FAMILY_LONG_DELAYS, .may = EVERY_FAMILY, .hosts = 5, .data = 4 },
     { "upgrades", "all, with hosts of two releases", .always = FAMILY_VERSIONS, .may = EVERY_FAMILY },

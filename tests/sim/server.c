@@ -123,6 +123,7 @@ static void open_for_writing(struct host *host, uint32_t timeline)
     server->control_timeline = server->starting_primary ? timeline : wal_timeline(host->world, server->wal);
     server->wal.branch = wal_branch(host->world, timeline, server->wal.branch, server->wal.end);
     host->world->branches[server->wal.branch].host = host->index;
+    host->world->branches[server->wal.branch].bridged = server->bridged;
     server->wal.end += CHECKPOINT_BYTES;
     server->replayed = server->checkpoint = server->wal.end;
     server->state = SERVER_PRIMARY;
@@ -153,7 +154,7 @@ void server_start(struct host *host, bool as_primary)
     server->state = SERVER_STARTING;
     server->starting_primary = as_primary;
     server->module = false;
-    server->promoting = false;
+    server->promoting = server->bridged = false;
     server->by_hand = server->system != SYSTEM_OWN; /* another database system: our clients do not write there */
     server->orphans = false;
     server->session = server->end_read = false;

@@ -32,6 +32,7 @@ struct branch {
     uint64_t shown_orderly;   /* the same during an orderly shutdown */
     uint32_t host;            /* the host that wrote it */
     uint64_t lost_with_disks; /* `acked` when a fault destroyed its last copy */
+    bool bridged;             /* each number between its parent's and its own has a row of zero length */
     bool outdated;            /* its server was still writable when a successor acknowledged a commit (reader.h) */
 };
 
@@ -100,7 +101,8 @@ struct server {
     /* its processes */
     enum server_state state, stopping_from;
     bool starting_primary, promoting, by_hand;
-    bool module; /* the fence module is in force */
+    bool bridged; /* the next promotion takes the skipped numbers into its history */
+    bool module;  /* the fence module is in force */
     struct module_page page;
     uint64_t run; /* counts starts and ends */
     int64_t started_us;

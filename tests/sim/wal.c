@@ -72,14 +72,17 @@ void wal_history(const struct world *world, struct wal wal, struct history *ret_
         if (branch->parent < 0 || world->branches[branch->parent].timeline == branch->timeline)
             continue;
         /* A timeline that ends where it began left no row of its own. */
-        rows[count].timeline.no = world->branches[branch->parent].timeline;
-        rows[count++].end.at = limit;
+        uint32_t parent = world->branches[branch->parent].timeline;
+        uint64_t stamp = world->plant == PLANT_NO_STAMPS ? 0 : (uint64_t)at;
+        for (uint32_t no = branch->bridged ? branch->timeline - 1 : parent; no >= parent && count < HISTORY_MAX; no--)
+            rows[count++] = (struct history_row){ { no }, { limit }, stamp };
     }
     memset(ret_history, 0, sizeof *ret_history); /* padding too: reports are compared as bytes */
     ret_history->count = count;
     for (uint32_t i = 0; i < count; i++) {
         ret_history->rows[i].timeline = rows[count - 1 - i].timeline;
         ret_history->rows[i].end = rows[count - 1 - i].end;
+        ret_history->rows[i].stamp = rows[count - 1 - i].stamp;
     }
 }
 

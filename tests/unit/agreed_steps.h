@@ -124,7 +124,7 @@ static inline struct command agreed_promoted(const struct cluster *cluster)
 {
     struct command command = agreed_by(cluster, cluster->primary.node_id, COMMAND_PROMOTED);
 
-    command.promoted = (struct command_promoted){ cluster->token, cluster->primary.timeline, { 1000 } };
+    command.promoted = (struct command_promoted){ cluster->token, cluster->primary.timeline, { 1000 }, 0 };
     return command;
 }
 

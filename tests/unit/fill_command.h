@@ -145,6 +145,8 @@ static inline void fill_command(struct command *command, enum command_kind kind)
     case COMMAND_PROMOTED:
         FILL2(&command->promoted, token, timeline);
         FILL(&command->promoted, begin);
+        if (command->format >= 3)
+            FILL(&command->promoted, stamp);
         break;
     case COMMAND_RESTART:
         FILL4(&command->restart, node_id, directory, token, permitted_at);
@@ -160,6 +162,8 @@ static inline void fill_command(struct command *command, enum command_kind kind)
         break;
     case COMMAND_RESERVE:
         FILL(&command->reserve, timeline);
+        if (command->format >= 3)
+            FILL(&command->reserve, token);
         break;
     case COMMAND_WRITE_OFF:
     case COMMAND_ACCEPT_LOSS:

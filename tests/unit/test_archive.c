@@ -13,7 +13,7 @@ static struct pg_status *promoted(struct archive_mark mark, bool own)
     static struct pg_status pg;
 
     pg = (struct pg_status){ .state = PG_PRIMARY, .timeline = { 5 } };
-    pg.history = (struct history){ 2, { { { 1 }, { 3 * SEGMENT } }, { { 3 }, { 20 * SEGMENT + 100 } } } };
+    pg.history = (struct history){ 2, { { { 1 }, { 3 * SEGMENT }, 0 }, { { 3 }, { 20 * SEGMENT + 100 }, 0 } } };
     pg.wal.room = (struct wal_room){ .segment_bytes = SEGMENT, .oldest = { 8 * SEGMENT } };
     pg.wal.archive = (struct archive_status){ .mode = ARCHIVE_ON, .mark = mark, .own = own };
     return &pg;

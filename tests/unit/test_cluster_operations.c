@@ -143,13 +143,13 @@ static void timelines_are_given_out_once(void)
             agreed_elect(&cluster, winner, winner == B ? REQUIREMENT(1, A, C) : REQUIREMENT(1, A, B));
         elect.elect.timeline.no = AGREED_TIMELINE;
         ACCEPTED(&cluster, elect);
-        CU_ASSERT(cluster.primary.timeline.no > last + 1); /* a promotion by hand may have used that number */
+        CU_ASSERT(cluster.primary.timeline.no == last + 1);
         CU_ASSERT(cluster.timeline_max.no == cluster.primary.timeline.no);
         last = cluster.timeline_max.no;
         if (i == 1)
             ACCEPTED(&cluster, agreed_promoted(&cluster));
         if (i == 2)
-            ACCEPTED(&cluster, agreed_reserve(&cluster, B, last + 1));
+            ACCEPTED(&cluster, agreed_reserve(&cluster, B, ++last));
     }
     CU_ASSERT(!cluster_gave_out(&cluster, (struct timeline){ last - 1 }));
     CU_ASSERT(cluster_gave_out(&cluster, (struct timeline){ last }));
@@ -184,7 +184,7 @@ static void hand_made_timelines_are_foreign(void)
         REFUSED(&cluster, elect);
     }
     ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(1, A, C)));
-    CU_ASSERT(cluster.primary.timeline.no == AGREED_TIMELINE + 5);
+    CU_ASSERT(cluster.primary.timeline.no == AGREED_TIMELINE + 4);
 }
 
 static void there_is_an_end_to_foreign_timelines(void)

@@ -211,7 +211,7 @@ static void check_election(const struct cluster *before, const struct cluster *a
     CU_ASSERT_FATAL(token < TOKENS_MAX && past->owner_of[token] == 0 && token_is(after->token, after->primary.token));
     past->owner_of[token] = after->primary.node_id;
     CU_ASSERT_FATAL(before->operation.kind != OPERATION_NONE && before->pause != PAUSE_ON);
-    CU_ASSERT_FATAL(after->primary.timeline.no > past->timeline_last + 1);
+    CU_ASSERT_FATAL(after->primary.timeline.no > past->timeline_last + (after->format < 3));
     CU_ASSERT_FATAL(!cluster_member(before, after->primary.node_id)->written_off);
     CU_ASSERT_FATAL(!overrides_keep_more(before, after->primary.from_timeline, after->primary.position));
     CU_ASSERT_FATAL(cluster_fenced(before) ||

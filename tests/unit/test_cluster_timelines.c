@@ -3,11 +3,12 @@
  *
  * A small world of three servers with PostgreSQL's rule for the next number plays every sequence of elections (also
  * interrupted ones), promotions by hand, copies and reservations. Positions are as alike as possible: all forks are
- * identical except for their numbers.
+ * identical except for their numbers, and from format 3 on for their stamps.
  */
 #include "agreed_steps.h"
 #include "core/history.h"
 #include "core/log/rules.h"
+#include "core/skipped.h"
 
 #include <stdarg.h>
 
@@ -56,7 +57,8 @@ static void promote_by_hand(struct scene *scene, int node)
     struct server *server = &scene->servers[node];
     struct timeline next = next_number(server);
 
-    server->history.rows[server->history.count++] = (struct history_row){ server->timeline, server->end };
+    server->history.rows[server->history.count++] =
+        (struct history_row){ server->timeline, server->end, agreed.format >= 3 ? scene->promotions + 1 : 0 };
     server->timeline = next;
     server->files |= UINT64_C(1) << next.no;
     server->origin[next.no] = ++scene->promotions;
@@ -72,6 +74,8 @@ static bool elect_node(struct scene *scene, int node, enum fate fate)
     if (!server_wal_counts(server))
         return false;
     struct timeline number = rules_give_timeline(&agreed, node + 1, server->timeline);
+    if (agreed.format >= 3 && (server->files >> number.no & 1))
+        return false; /* it asks for another number */
     for (uint32_t no = server->timeline.no + 1; no < number.no; no++)
         server->files |= UINT64_C(1) << no;
     scene->primary = node;
@@ -82,7 +86,7 @@ static bool elect_node(struct scene *scene, int node, enum fate fate)
     promote_by_hand(scene, node);
     CU_ASSERT_FATAL(server->timeline.no == number.no && server_wal_counts(server));
     if (fate == REPORTS)
-        rules_timeline_begins(&agreed, number, begin);
+        rules_timeline_begins(&agreed, number, begin, agreed.format >= 3 ? scene->promotions : 0);
     return true;
 }
 
@@ -158,6 +162,15 @@ static bool take_step(struct scene *scene, uint32_t choice)
 
 #define CHOICES (8 * NODES)
 
+/* A winner of format 3 has not reported. Then only the mark in the directory shows a twin: test_decide_unpermitted.c.
+ */
+static bool lacks_stamp(uint32_t no)
+{
+    const struct known_timeline *given = cluster_known_timeline(&agreed, (struct timeline){ no });
+
+    return agreed.format >= 3 && given && given->stamp == 0;
+}
+
 /* If WAL of two servers counts as the cluster's and has the same timeline number, it is the same WAL. */
 static bool wal_is_distinguishable(const struct scene *scene)
 {
@@ -167,7 +180,8 @@ static bool wal_is_distinguishable(const struct scene *scene)
             if (!server_wal_counts(one) || !server_wal_counts(other))
                 continue;
             for (uint32_t no = FIRST; no < FILES_MAX; no++)
-                if (one->origin[no] != 0 && other->origin[no] != 0 && one->origin[no] != other->origin[no])
+                if (one->origin[no] != 0 && other->origin[no] != 0 && one->origin[no] != other->origin[no] &&
+                    !lacks_stamp(no))
                     return false;
         }
     return true;
@@ -197,13 +211,14 @@ static uint64_t walk_sequences(const struct scene *scene, int depth)
     return wrong;
 }
 
-static uint64_t walk_all(void)
+static uint64_t walk_all(uint32_t format)
 {
     struct scene scene = { .active = true };
 
-    agreed = (struct cluster){ .timeline_max = { FIRST },
+    agreed = (struct cluster){ .format = format,
+                               .timeline_max = { FIRST },
                                .known_timeline_count = 1,
-                               .known_timelines = { { { FIRST }, 1, { 0 }, { 0 } } } };
+                               .known_timelines = { { .timeline = { FIRST }, .node_id = 1 } } };
     for (int i = 0; i < NODES; i++) {
         scene.servers[i] = (struct server){ .timeline = { FIRST }, .end = { 1000 } };
         scene.servers[i].origin[FIRST] = 1;
@@ -216,15 +231,18 @@ static uint64_t walk_all(void)
 static void no_promotion_by_hand_passes_for_an_election(void)
 {
     partly = false;
-    CU_ASSERT_EQUAL(walk_all(), 0);
+    CU_ASSERT_EQUAL(walk_all(2), 0);
+    CU_ASSERT(walked > 100000);
+    partly = true;
+    CU_ASSERT_EQUAL(walk_all(3), 0);
     CU_ASSERT(walked > 100000);
 }
 
-/* In this case only the data directory's identity shows the difference: decision 0013. */
+/* Before format 3, only the data directory's identity shows the difference in this case. */
 static void only_a_broken_fetch_leaves_that_number_free(void)
 {
     partly = true;
-    CU_ASSERT(walk_all() > 0);
+    CU_ASSERT(walk_all(2) > 0);
 }
 
 static bool history_counts(const struct cluster *cluster, uint32_t timeline, uint32_t rows, ...)
@@ -249,6 +267,7 @@ static void wal_is_compared_with_known_timelines(void)
     struct cluster cluster;
 
     agreed_four(&cluster, 1);
+    ACCEPTED(&cluster, agreed_reserve(&cluster, C, T0 + 1));
     agreed_do_fence(&cluster);
     ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(1, A, C)));
     uint32_t first = cluster.primary.timeline.no;
@@ -295,6 +314,7 @@ static void old_timelines_are_forgotten_in_order(void)
     struct cluster cluster;
 
     agreed_four(&cluster, 1);
+    cluster.format = 2;
     for (int i = 0; i < 2 * KNOWN_TIMELINES_MAX; i++) {
         agreed_do_fence(&cluster);
         ACCEPTED(&cluster, agreed_elect(&cluster, i % 2 ? C : B, i % 2 ? REQUIREMENT(1, A, B) : REQUIREMENT(1, A, C)));
@@ -308,7 +328,77 @@ static void old_timelines_are_forgotten_in_order(void)
     CU_ASSERT(!cluster_gave_out(&cluster, (struct timeline){ cluster.timeline_old.no + 1 }));
 }
 
+static void an_election_takes_the_next_number(void)
+{
+    struct cluster cluster;
+    struct history history = { 1, { { { T0 }, { 1000 }, 7 } } };
+
+    agreed_four(&cluster, 1);
+    agreed_do_fence(&cluster);
+    ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(1, A, C)));
+    CU_ASSERT_EQUAL(cluster.primary.timeline.no, T0 + 1);
+    struct command promoted = agreed_promoted(&cluster);
+    promoted.promoted.stamp = 7;
+    ACCEPTED(&cluster, promoted);
+    CU_ASSERT(cluster_owns_wal(&cluster, &history, cluster.primary.timeline));
+    history.rows[0].stamp = 0; /* its segment is gone */
+    CU_ASSERT(cluster_owns_wal(&cluster, &history, cluster.primary.timeline));
+    history.rows[0].stamp = 8;
+    CU_ASSERT(!cluster_owns_wal(&cluster, &history, cluster.primary.timeline));
+    CU_ASSERT_PTR_EQUAL(cluster_leaves_wal_at(&cluster, &history, cluster.primary.timeline), &history.rows[0]);
+}
+
+static struct command number_is_taken(const struct cluster *cluster, int32_t by, uint32_t timeline)
+{
+    struct command command = agreed_reserve(cluster, by, timeline);
+
+    command.reserve.token = cluster->primary.token;
+    return command;
+}
+
+static void a_winner_passes_over_a_number_of_the_archive(void)
+{
+    struct cluster cluster;
+    char reason[TEXT_SIZE];
+
+    agreed_four(&cluster, 1);
+    agreed_do_fence(&cluster);
+    ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(1, A, C)));
+    REFUSED(&cluster, number_is_taken(&cluster, C, T0 + 1));
+    struct command taken = number_is_taken(&cluster, B, T0 + 1);
+    ACCEPTED(&cluster, taken);
+    CU_ASSERT_EQUAL(cluster_apply(&cluster, &taken, reason), APPLY_NOTHING);
+    CU_ASSERT_EQUAL(cluster.primary.timeline.no, T0 + 2);
+    CU_ASSERT(cluster_gave_to(&cluster, B, (struct timeline){ T0 + 1 })); /* the command may have come late */
+    ACCEPTED(&cluster, agreed_promoted(&cluster));
+    REFUSED(&cluster, number_is_taken(&cluster, B, T0 + 2));
+}
+
+static uint32_t last_skipped(const struct cluster *cluster, const char *text, uint32_t timeline)
+{
+    struct history history;
+
+    CU_ASSERT_EQUAL_FATAL(history_parse(text, strlen(text), (struct timeline){ timeline }, &history, NULL), 0);
+    return skipped_last(cluster, &history, (struct timeline){ timeline }).no;
+}
+
+static void gaps_of_a_history_are_found(void)
+{
+    struct cluster cluster = { .known_timeline_count = 1, .known_timelines = { { .timeline = { 1 } } } };
+
+    CU_ASSERT_EQUAL(last_skipped(&cluster, "", 1), 0);
+    CU_ASSERT_EQUAL(last_skipped(&cluster, "1 0/10\n2 0/20\n", 3), 0);
+    CU_ASSERT_EQUAL(last_skipped(&cluster, "1 0/10\n3 0/20\n5 0/30\n", 6), 4);
+    CU_ASSERT_EQUAL(last_skipped(&cluster, "1 0/10\n", 117), 116);
+    CU_ASSERT_EQUAL(last_skipped(&cluster, "1 0/8\n2 0/8\n3 0/8\n4 0/8\n5 0/8\n6 0/8\n7 0/8\n8 0/8\n", 9), 0);
+    cluster.known_timelines[0].timeline.no = 3; /* founded on a restored copy */
+    CU_ASSERT_EQUAL(last_skipped(&cluster, "1 0/10\n3 0/20\n", 4), 0);
+}
+
 static const struct unit_test tests[] = {
+    { "an election takes the next number, and its stamp tells a twin", an_election_takes_the_next_number },
+    { "a winner passes over a number that the archive has", a_winner_passes_over_a_number_of_the_archive },
+    { "the gaps of a history are found", gaps_of_a_history_are_found },
     { "no promotion by hand passes for an election", no_promotion_by_hand_passes_for_an_election },
     { "only a broken fetch leaves that number free", only_a_broken_fetch_leaves_that_number_free },
     { "WAL is compared with the timelines that were given out", wal_is_compared_with_known_timelines },

@@ -15,12 +15,15 @@
 
 /* --- filling messages --------------------------------------------------------------------------------------------- */
 
-static void fill_history(struct history *history)
+static void fill_history(struct history *history, uint32_t format)
 {
     memset(history, 0, sizeof *history);
     history->count = number_to(HISTORY_MAX);
-    for (uint32_t i = 0; i < history->count; i++)
+    for (uint32_t i = 0; i < history->count; i++) {
         FILL2(&history->rows[i], timeline, end);
+        if (format >= 3)
+            FILL(&history->rows[i], stamp);
+    }
 }
 
 static void fill_fence(struct fence_report *fence)
@@ -126,7 +129,7 @@ static void fill_report(struct report *report, uint32_t format)
     report->pg_state = (enum pg_state)number_to(PG_PRIMARY);
     report->trouble = (enum trouble)number_to(TROUBLE_NO_SPACE);
     report->acting = (enum act_kind)number_to(ACT_RECEIVE);
-    fill_history(&report->history);
+    fill_history(&report->history, format);
     report->walsender_count = number_to(MEMBERS_MAX);
     for (uint32_t i = 0; i < report->walsender_count; i++) {
         FILL2(&report->walsenders[i], node_id, flushed);
@@ -440,14 +443,14 @@ static void refusal_leaves_the_value_alone(void)
 
 static void other_versions_and_kinds_are_refused(void)
 {
-    struct command command = { .kind = COMMAND_RESERVE, .reserve = { { 7 } } };
+    struct command command = { .kind = COMMAND_REGISTER, .registration = { 7 } };
     AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
 
     command_encode(&command, &bytes);
     CU_ASSERT(accepted(redo_command, bytes.bytes, bytes.length));
-    for (int version = 0; version < 256; version++) {
+    for (unsigned version = 0; version < 256; version++) {
         bytes.bytes[0] = (uint8_t)version;
-        CU_ASSERT(accepted(redo_command, bytes.bytes, bytes.length) == (version == 1 || version == 2));
+        CU_ASSERT(accepted(redo_command, bytes.bytes, bytes.length) == (version >= 1 && version <= FORMAT_NEWEST));
     }
     bytes.bytes[0] = 1;
     uint8_t none[128] = { 1, 0 }, unknown[128] = { 1, COMMAND_COUNT };
@@ -513,7 +516,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 59320);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 59576);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
@@ -524,7 +527,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_policy), 328);
     CU_ASSERT_EQUAL(sizeof(struct command_fence), 264);
     CU_ASSERT_EQUAL(sizeof(struct command_elect), 336);
-    CU_ASSERT_EQUAL(sizeof(struct command_promoted), 24);
+    CU_ASSERT_EQUAL(sizeof(struct command_promoted), 32);
     CU_ASSERT_EQUAL(sizeof(struct command_restart), 296);
     CU_ASSERT_EQUAL(sizeof(struct command_switchover), 24);
     CU_ASSERT_EQUAL(sizeof(struct command_add), 288);
@@ -541,7 +544,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 2536);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 24168); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 24424); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

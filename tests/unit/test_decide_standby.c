@@ -117,7 +117,7 @@ static void begin_without_its_source(struct bench *bench, uint64_t needs)
     ACCEPTED(&bench->cluster, agreed_directory_is(&bench->cluster, B, bench->view.directory));
     bench->cluster.timeline_max.no = 7;
     bench->cluster.primary.timeline.no = bench->primary.timeline.no = 7;
-    bench->primary.history = (struct history){ 1, { { { 1 }, { 1000 } } } };
+    bench->primary.history = (struct history){ 1, { { { 1 }, { 1000 }, 0 } } };
     bench->primary.end.at = 2000;
     bench->view.rewound_under.no = 0;
     bench->view.rejoin = REJOIN_REWIND;

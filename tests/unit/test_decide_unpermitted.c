@@ -15,9 +15,10 @@ static struct node_plan plan;
 static struct report primary;
 
 /* B is primary on a timeline that begins at 1000; this is C's view. */
-static void begin_unpermitted(enum rejoin rejoin)
+static void begin_in_format(enum rejoin rejoin, uint32_t format)
 {
     agreed_four(&cluster, 1);
+    cluster.format = format;
     agreed_do_fence(&cluster);
     ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(1, A, C)));
     ACCEPTED(&cluster, agreed_promoted(&cluster));
@@ -27,7 +28,7 @@ static void begin_unpermitted(enum rejoin rejoin)
                                .timeline = cluster.primary.timeline,
                                .end = { 5000 },
                                .checkpointed = true };
-    primary.history = (struct history){ 1, { { { AGREED_TIMELINE }, { 1000 } } } };
+    primary.history = (struct history){ 1, { { { AGREED_TIMELINE }, { 1000 }, 0 } } };
     view = standby_view(&cluster, C, &primary);
     view.rejoin = rejoin;
     view.pg = (struct pg_status){ .state = PG_PRIMARY,
@@ -35,6 +36,11 @@ static void begin_unpermitted(enum rejoin rejoin)
                                   .history = primary.history,
                                   .end = { 2000 },
                                   .can_rewind = true };
+}
+
+static void begin_unpermitted(enum rejoin rejoin)
+{
+    begin_in_format(rejoin, FORMAT_NEWEST);
 }
 
 static enum act_kind decide_action(void)
@@ -135,7 +141,7 @@ static void a_visible_fork_allows_a_rewind(void)
 {
     begin_unpermitted(REJOIN_REWIND);
     becomes_a_standby();
-    view.pg.timeline.no--; /* the number between */
+    ACCEPTED(&cluster, agreed_reserve(&cluster, C, ++view.pg.timeline.no));
     expect_stop();
     view.pg.timeline.no = AGREED_TIMELINE; /* of its last checkpoint */
     view.pg.history.count = 0;
@@ -207,7 +213,7 @@ static void one_not_seen_as_a_standby_is_not_marked(void)
 /* The log has forgotten the timelines below the primary's, as after a new beginning. C is on the last of them. */
 static void begin_after_new_epoch(void)
 {
-    begin_unpermitted(REJOIN_CLONE);
+    begin_in_format(REJOIN_CLONE, 2); /* there is a number between the two timelines */
     cluster.epoch = 1;
     cluster.timeline_before_epoch.no = AGREED_TIMELINE;
     view.pg.timeline.no = cluster.timeline_old.no = AGREED_TIMELINE + 1;
@@ -239,7 +245,8 @@ static void the_first_node_of_an_epoch_is_not_marked(void)
 static void a_twin_is_cloned_when_it_joins(void)
 {
     begin_after_new_epoch();
-    primary.history = (struct history){ 2, { { { AGREED_TIMELINE }, { 1000 } }, { view.pg.timeline, { 3000 } } } };
+    primary.history =
+        (struct history){ 2, { { { AGREED_TIMELINE }, { 1000 }, 0 }, { view.pg.timeline, { 3000 }, 0 } } };
     becomes_a_standby();
     view.directory = agreed_directory(C);
     cluster.timeline_before_epoch.no++; /* the control: an election gave that number out */
@@ -250,7 +257,41 @@ static void a_twin_is_cloned_when_it_joins(void)
     CU_ASSERT_EQUAL(decide_action(), ACT_CLONE);
 }
 
+/* C has ended as a primary on B's number while its daemon was away. B's timeline has the stamp 7. */
+static void begin_stopped_twin(uint64_t begin, uint64_t stamp)
+{
+    begin_unpermitted(REJOIN_REWIND);
+    cluster.known_timelines[cluster.known_timeline_count - 1].stamp = 7;
+    view.pg.state = PG_STOPPED;
+    view.pg.was_primary = view.pg.clean = view.pg.end_final = true;
+    view.pg.history.rows[0] = (struct history_row){ { AGREED_TIMELINE }, { begin }, stamp };
+}
+
+static void a_twin_is_rewound_from_its_beginning(void)
+{
+    begin_stopped_twin(1000, 8);
+    CU_ASSERT(decide_action() == ACT_REWIND && plan.action.twin == TWIN_POSITION && plan.action.fork.at == 1000);
+    CU_ASSERT_EQUAL(plan.action.timeline.no, primary.timeline.no);
+    begin_stopped_twin(900, 8);
+    CU_ASSERT(decide_action() == ACT_REWIND && plan.action.twin == TWIN_NUMBER && plan.action.fork.at == 900);
+    begin_stopped_twin(1000, 7); /* a copy of the primary */
+    CU_ASSERT(decide_action() == ACT_START_STANDBY && !plan.mark_unpermitted);
+}
+
+static void a_stopped_primary_without_a_stamp_is_marked(void)
+{
+    begin_stopped_twin(1000, 0);
+    CU_ASSERT(decide_action() == ACT_NONE && plan.mark_unpermitted);
+    view.pg.unstarted_copy = true;
+    CU_ASSERT(decide_action() == ACT_START_STANDBY && !plan.mark_unpermitted);
+    view.pg.unstarted_copy = false;
+    view.directory_at = 1;
+    CU_ASSERT(decide_action() == ACT_START_STANDBY && !plan.mark_unpermitted);
+}
+
 static const struct unit_test tests[] = {
+    { "a twin of the primary's timeline is rewound from its beginning", a_twin_is_rewound_from_its_beginning },
+    { "a stopped primary without a stamp is marked", a_stopped_primary_without_a_stamp_is_marked },
     { "a promotion that no status query saw is marked", an_unseen_promotion_is_marked },
     { "a promotion of an earlier daemon is not marked", a_promotion_of_an_earlier_daemon_is_not_marked },
     { "one that was not seen as a standby is not marked", one_not_seen_as_a_standby_is_not_marked },

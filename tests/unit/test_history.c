@@ -174,7 +174,7 @@ static struct history history_of(int branch)
 
     for (; branch > 0; branch = branches[branch].parent)
         reversed.rows[reversed.count++] =
-            (struct history_row){ { branches[branches[branch].parent].number }, { branches[branch].left_at } };
+            (struct history_row){ { branches[branches[branch].parent].number }, { branches[branch].left_at }, 0 };
     while (history.count < reversed.count) {
         history.rows[history.count] = reversed.rows[reversed.count - 1 - history.count];
         history.count++;
@@ -248,8 +248,8 @@ static void agrees_with_wal_written_out(void)
 
 static void distinguishes_twins_by_their_beginning(void)
 {
-    struct history left = { 2, { { { 1 }, { 100 } }, { { 2 }, { 200 } } } };
-    struct history right = { 2, { { { 1 }, { 150 } }, { { 2 }, { 200 } } } };
+    struct history left = { 2, { { { 1 }, { 100 }, 0 }, { { 2 }, { 200 }, 0 } } };
+    struct history right = { 2, { { { 1 }, { 150 }, 0 }, { { 2 }, { 200 }, 0 } } };
     struct fork fork =
         history_fork((struct lineage){ &left, { 3 }, { 300 } }, (struct lineage){ &right, { 3 }, { 300 } });
     struct rand chance;
@@ -266,7 +266,7 @@ static void distinguishes_twins_by_their_beginning(void)
 
 static void an_unlimited_end_is_beyond_all(void)
 {
-    struct history none = { 0 }, one = { 1, { { { 1 }, { 100 } } } };
+    struct history none = { 0 }, one = { 1, { { { 1 }, { 100 }, 0 } } };
     struct lineage open = { &none, { 1 }, { 0 } }, closed = { &none, { 1 }, { 70 } }, later = { &one, { 3 }, { 0 } };
     struct fork fork = history_fork(closed, open);
 
@@ -281,7 +281,7 @@ static void an_unlimited_end_is_beyond_all(void)
 
 static void unknown_timelines_are_on_no_history(void)
 {
-    struct history none = { 0 }, one = { 1, { { { 1 }, { 100 } } } };
+    struct history none = { 0 }, one = { 1, { { { 1 }, { 100 }, 0 } } };
     struct fork fork;
 
     CU_ASSERT(!history_contains(&none, (struct timeline){ 0 }, (struct timeline){ 0 }, (struct lsn){ 5 }));
@@ -300,8 +300,8 @@ static void cut_histories_are_aligned(void)
     struct history cut = { .count = HISTORY_MAX }, longer = { .count = HISTORY_MAX };
 
     for (uint32_t i = 0; i < HISTORY_MAX; i++) {
-        cut.rows[i] = (struct history_row){ { i + 8 }, { (i + 8) * 10 } };
-        longer.rows[i] = (struct history_row){ { i + 5 }, { (i + 5) * 10 } };
+        cut.rows[i] = (struct history_row){ { i + 8 }, { (i + 8) * 10 }, 0 };
+        longer.rows[i] = (struct history_row){ { i + 5 }, { (i + 5) * 10 }, 0 };
     }
     /* The longer one is a server that stayed on timeline 37, where the cut one went on to 40. */
     struct lineage old = { &longer, { HISTORY_MAX + 5 }, { 369 } }, now = { &cut, { HISTORY_MAX + 8 }, { 999 } };

@@ -206,7 +206,7 @@ static void a_diverged_standby_does_not_fetch(void)
     agreed_give(&bench.cluster, A, 0);
     struct report *furthest = &bench.reports[index_of(&bench, B)];
     furthest->timeline = furthest->fence.timeline = bench.cluster.timeline_max;
-    furthest->history = (struct history){ 1, { { { AGREED_TIMELINE }, { MISSED } } } };
+    furthest->history = (struct history){ 1, { { { AGREED_TIMELINE }, { MISSED }, 0 } } };
     leader_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
     CU_ASSERT(bench.plan.fetch.node_id == C); /* it ends where the furthest's timeline began */
     furthest->history.rows[0].end.at = MISSED - 1;

@@ -185,7 +185,7 @@ static void a_promoted_winner_stops_at_the_guards_moment(void)
         in_order();
         elected_a(&cluster);
         view.pg.timeline = cluster.primary.timeline;
-        view.pg.history = (struct history){ 1, { { cluster.primary.from_timeline, { 1000 } } } };
+        view.pg.history = (struct history){ 1, { { cluster.primary.from_timeline, { 1000 }, 0 } } };
         view.lease.token = restarted ? (struct token){ 0 } : cluster.token;
         view.lease.end_us = restarted ? 0 : NOW + 4 * SECOND;
         view.lease.held_kill_time_us = SECOND;

@@ -339,7 +339,7 @@ static void does_not_follow_what_a_rewind_left(void)
 
 static void tells_the_timeline_of_a_position(void)
 {
-    struct history history = { 2, { { { 1 }, { 0x100 } }, { { 3 }, { 0x200 } } } };
+    struct history history = { 2, { { { 1 }, { 0x100 }, 0 }, { { 3 }, { 0x200 }, 0 } } };
 
     CU_ASSERT_EQUAL(history_timeline_at(&history, (struct timeline){ 7 }, (struct lsn){ 0x100 }).no, 1);
     CU_ASSERT_EQUAL(history_timeline_at(&history, (struct timeline){ 7 }, (struct lsn){ 0x101 }).no, 3);

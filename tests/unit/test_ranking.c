@@ -188,7 +188,7 @@ static void of_a_timeline_that_begins_elsewhere(struct bench *bench)
 
     agreed_give(&bench->cluster, C, 1000);
     report->timeline = report->fence.timeline = bench->cluster.timeline_max;
-    report->history = (struct history){ 1, { { { AGREED_TIMELINE }, { 999 } } } };
+    report->history = (struct history){ 1, { { { AGREED_TIMELINE }, { 999 }, 0 } } };
 }
 
 static void of_no_known_directory(struct bench *bench)
@@ -243,7 +243,7 @@ static void a_report_is_not_judged_by_a_newer_history(void)
         add_report(&bench, node, node == B ? HELD : MISSED);
     struct report *report = report_of(&bench, B);
     report->history =
-        (struct history){ 2, { { { AGREED_TIMELINE }, { 1500 } }, { { AGREED_TIMELINE + 1 }, { 1600 } } } };
+        (struct history){ 2, { { { AGREED_TIMELINE }, { 1500 }, 0 }, { { AGREED_TIMELINE + 1 }, { 1600 }, 0 } } };
     report->timeline.no = AGREED_TIMELINE + 2;
     make_ranking(&bench);
     CU_ASSERT(bench.ranking.winner == B);

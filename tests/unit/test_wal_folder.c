@@ -33,7 +33,8 @@ static void a_timeline_within_one_segment_is_served(void)
     (void)unit_path(data, sizeof data, "wal-folder");
     pg.wal.room.segment_bytes = MIB;
     pg.history = (struct history){
-        3, { { { 1 }, { 0x15 * MIB + 100 } }, { { 3 }, { 0x15 * MIB + 900 } }, { { 5 }, { 0x20 * MIB + 100 } } }
+        3,
+        { { { 1 }, { 0x15 * MIB + 100 }, 0 }, { { 3 }, { 0x15 * MIB + 900 }, 0 }, { { 5 }, { 0x20 * MIB + 100 }, 0 } }
     };
     put_partial(PASSED);
     put_partial(ENDED);

@@ -4,6 +4,7 @@
 #include "control/format_max.h"
 #include "core/member_settings.h"
 #include "core/shared_rules.h"
+#include "core/skipped.h"
 
 /*
  * The settings contain no secrets, only the names of the files with secrets. `member`: this node; NULL before it has
@@ -35,7 +36,8 @@ static json_t *config_show_shared(const struct shared_parameters *shared)
     struct shared_parameter row;
 
     for (const char *at = shared->text; (at = shared_next(at, &row)) != NULL;)
-        if (strcmp(row.name, FORMAT_MAX_PARAMETER) != 0 && !shared_is_rule(row.name))
+        if (strcmp(row.name, FORMAT_MAX_PARAMETER) != 0 && strcmp(row.name, SKIPPED_REPAIRED_PARAMETER) != 0 &&
+            !shared_is_rule(row.name))
             (void)json_object_set_new(object, row.name, request_text_json(row.value));
     return object;
 }

@@ -202,11 +202,14 @@ static const char *check_primary_step(const struct cluster *before, const struct
 {
     const struct primary *old = &before->primary, *now = &after->primary;
 
-    if (token_is(old->token, now->token))
-        return old->node_id != now->node_id || old->timeline.no != now->timeline.no ||
-                       !directory_is(old->directory, now->directory)
-                   ? "two primaries would have one token"
-                   : NULL;
+    if (token_is(old->token, now->token)) {
+        bool same = old->timeline.no == now->timeline.no;
+        if (old->node_id != now->node_id || !directory_is(old->directory, now->directory) ||
+            (!same && now->phase != PRIMARY_ELECTED))
+            return "two primaries would have one token";
+        if (same)
+            return NULL;
+    }
     return now->timeline.no <= before->timeline_max.no ? "a timeline would be given out twice" : NULL;
 }
 

@@ -26,6 +26,8 @@ static void walk_known_timeline(struct walk *walk, struct known_timeline *given)
     walk_i32(walk, &given->node_id);
     walk_timeline(walk, &given->parent);
     walk_lsn(walk, &given->begin);
+    if (walk->format >= 3)
+        walk_u64(walk, &given->stamp);
 }
 
 static void walk_operation(struct walk *walk, struct operation *operation)

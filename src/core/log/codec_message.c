@@ -14,6 +14,8 @@ static void walk_history(struct walk *walk, struct history *history)
     for (uint32_t i = 0; i < history->count; i++) {
         walk_timeline(walk, &history->rows[i].timeline);
         walk_lsn(walk, &history->rows[i].end);
+        if (walk->format >= 3)
+            walk_u64(walk, &history->rows[i].stamp);
     }
 }
 

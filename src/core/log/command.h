@@ -51,7 +51,8 @@ struct command_elect {
 struct command_promoted {
     struct token token;
     struct timeline timeline;
-    struct lsn begin; /* where the timeline begins */
+    struct lsn begin; /* where the timeline begins, */
+    uint64_t stamp;   /* and with which record (struct history_row) */
 };
 
 /* The primary may be started in place, once. */
@@ -92,6 +93,7 @@ struct command_end {
 /* A server has a timeline that the log did not give out. Its number is taken out of use. */
 struct command_reserve {
     struct timeline timeline;
+    struct token token; /* or the archive has it, and the winner under this token needs another one; 0: no */
 };
 
 struct command_pause {

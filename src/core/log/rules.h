@@ -46,7 +46,7 @@ void rules_fence_survivor(struct cluster *cluster, const struct command *command
 /* Gives out the next timeline to this winner. The winner's last record is of timeline `parent`. */
 struct timeline rules_give_timeline(struct cluster *cluster, int32_t node_id, struct timeline parent);
 /* Notes where this timeline begins. Its winner has reported it. */
-void rules_timeline_begins(struct cluster *cluster, struct timeline timeline, struct lsn begin);
+void rules_timeline_begins(struct cluster *cluster, struct timeline timeline, struct lsn begin, uint64_t stamp);
 
 /* rules_requirements.c: merges the two requirements into one, {union of S, least k}. */
 void rules_merge_requirements(struct cluster *cluster);

@@ -131,6 +131,8 @@ void fields_promoted(struct walk *walk, struct command *command)
     walk_token(walk, &command->promoted.token);
     walk_timeline(walk, &command->promoted.timeline);
     walk_lsn(walk, &command->promoted.begin);
+    if (walk->format >= 3)
+        walk_u64(walk, &command->promoted.stamp);
 }
 
 enum apply_result rules_promoted(struct cluster *cluster, const struct command *command, char *reason)
@@ -163,7 +165,7 @@ enum apply_result rules_promoted(struct cluster *cluster, const struct command *
                      "node \"%s\" (ID: %d) promoted to primary; old primary \"%s\" (ID: %d) marked as failed",
                      proposer->name, primary->node_id, old_name, from);
     rules_last_record(cluster)->former_primary = from != primary->node_id ? from : 0;
-    rules_timeline_begins(cluster, primary->timeline, promoted->begin);
+    rules_timeline_begins(cluster, primary->timeline, promoted->begin, cluster->format >= 3 ? promoted->stamp : 0);
     primary->phase = PRIMARY_ACTIVE;
     primary->position = promoted->begin;
     primary->since_us = command->wall_us;

@@ -2,16 +2,12 @@
  * rules_timelines.c - which timelines are the cluster's own: given out by FOUND or ELECT, each once (R9, R36;
  * decision 0013).
  *
- * A promoted server takes the next timeline number for which PostgreSQL finds no history file. An election gives out a
- * number that is at least TIMELINE_STEP above all that were given out or seen. Only the winner creates placeholders for
- * the numbers below it, so only the winner gets this number.
- *
- * A server that is promoted by hand gets one of the skipped numbers, or a number above all that were given out. RESERVE
- * then takes that number out of use.
+ * An election gives out the next number above all that were given out or seen, as PostgreSQL would take it: a restore
+ * looks for newer timelines number by number. A server that is promoted by hand may take the same number. Its WAL is
+ * told from the winner's by the position and the first record of the timeline.
  */
 #include "core/log/rules.h"
 
-#define TIMELINE_STEP 2
 #define RESERVE_SPAN_MAX 1000
 #define TIMELINE_LIMIT (UINT32_MAX - 100000) /* leaves numbers for later elections */
 
@@ -60,21 +56,37 @@ static bool row_fits(const struct cluster *cluster, const struct history *histor
     for (uint32_t i = 0; i < index; i++)
         of_parent = of_parent ||
                     (history->rows[i].timeline.no == given->parent.no && lsn_cmp(history->rows[i].end, begin) == 0);
-    return of_parent && (given->begin.at == 0 || lsn_cmp(given->begin, begin) == 0);
+    uint64_t stamp = history->rows[index - 1].stamp;
+    return of_parent && (given->begin.at == 0 || lsn_cmp(given->begin, begin) == 0) &&
+           (given->stamp == 0 || stamp == 0 || given->stamp == stamp);
 }
 
-bool cluster_owns_wal(const struct cluster *cluster, const struct history *history, struct timeline timeline)
+/* The index of the first foreign timeline: a row of the history, or after these the present one. -1: there is none. */
+static int32_t find_foreign(const struct cluster *cluster, const struct history *history, struct timeline timeline)
 {
     if (timeline.no == 0)
-        return true;
+        return -1;
     for (uint32_t i = 0; i < history->count; i++) {
         /* A timeline that ends where it begins has no WAL. */
         if (i > 0 && lsn_cmp(history->rows[i].end, history->rows[i - 1].end) == 0)
             continue;
         if (!row_fits(cluster, history, i, history->rows[i].timeline))
-            return false;
+            return (int32_t)i;
     }
-    return row_fits(cluster, history, history->count, timeline);
+    return row_fits(cluster, history, history->count, timeline) ? -1 : (int32_t)history->count;
+}
+
+bool cluster_owns_wal(const struct cluster *cluster, const struct history *history, struct timeline timeline)
+{
+    return find_foreign(cluster, history, timeline) < 0;
+}
+
+const struct history_row *cluster_leaves_wal_at(const struct cluster *cluster, const struct history *history,
+                                                struct timeline timeline)
+{
+    int32_t index = find_foreign(cluster, history, timeline);
+
+    return index > 0 ? &history->rows[index - 1] : NULL;
 }
 
 struct timeline rules_own_timeline(uint64_t raft_id, uint32_t above)
@@ -91,7 +103,8 @@ struct timeline rules_own_timeline(uint64_t raft_id, uint32_t above)
  */
 static struct timeline next_timeline(const struct cluster *cluster, int32_t node_id, struct timeline parent)
 {
-    uint32_t next = cluster->timeline_max.no + TIMELINE_STEP;
+    /* Earlier formats have no stamps. They leave one number to a promotion by hand. */
+    uint32_t next = cluster->timeline_max.no + (cluster->format >= 3 ? 1 : 2);
 
     if (cluster->epoch == 0 || parent.no > cluster->timeline_old.no)
         return (struct timeline){ next };
@@ -112,11 +125,14 @@ struct timeline rules_give_timeline(struct cluster *cluster, int32_t node_id, st
     return cluster->timeline_max;
 }
 
-void rules_timeline_begins(struct cluster *cluster, struct timeline timeline, struct lsn begin)
+void rules_timeline_begins(struct cluster *cluster, struct timeline timeline, struct lsn begin, uint64_t stamp)
 {
-    for (uint32_t i = 0; i < cluster->known_timeline_count; i++)
-        if (cluster->known_timelines[i].timeline.no == timeline.no)
+    for (uint32_t i = 0; i < cluster->known_timeline_count; i++) {
+        if (cluster->known_timelines[i].timeline.no == timeline.no) {
             cluster->known_timelines[i].begin = begin;
+            cluster->known_timelines[i].stamp = stamp;
+        }
+    }
 }
 
 bool cluster_may_reserve(const struct cluster *cluster, struct timeline timeline)
@@ -127,12 +143,40 @@ bool cluster_may_reserve(const struct cluster *cluster, struct timeline timeline
 void fields_reserve(struct walk *walk, struct command *command)
 {
     walk_timeline(walk, &command->reserve.timeline);
+    if (walk->format >= 3)
+        walk_token(walk, &command->reserve.token);
+}
+
+/*
+ * The archive has the winner's number already, from a restored copy for example. The winner keeps that number too: if
+ * this command comes late, its server may have taken it.
+ */
+static enum apply_result reserve_for_winner(struct cluster *cluster, const struct command *command, char *reason)
+{
+    struct primary *primary = &cluster->primary;
+    const struct member *proposer = cluster_member_by_raft(cluster, command->raft_id);
+    struct timeline taken = command->reserve.timeline;
+
+    if (primary->phase != PRIMARY_ELECTED || cluster_fenced(cluster) ||
+        !token_is(command->reserve.token, primary->token) || !proposer || proposer->node_id != primary->node_id)
+        return rules_refuse(reason, "only the elected node can ask for another timeline");
+    if (taken.no != primary->timeline.no)
+        return APPLY_NOTHING;
+    if (!cluster_may_reserve(cluster, cluster->timeline_max))
+        return rules_refuse(reason, "no timeline is left after %" PRIu32, cluster->timeline_max.no);
+    primary->timeline = rules_give_timeline(cluster, primary->node_id, primary->from_timeline);
+    rules_record(cluster, command, primary->node_id, RECORD_FOREIGN_TIMELINE,
+                 "the archive has a timeline %" PRIu32 " of another server: node %d gets timeline %" PRIu32, taken.no,
+                 primary->node_id, primary->timeline.no);
+    return APPLY_OK;
 }
 
 enum apply_result rules_reserve(struct cluster *cluster, const struct command *command, char *reason)
 {
     struct timeline timeline = command->reserve.timeline;
 
+    if (cluster->format >= 3 && command->reserve.token.no != 0)
+        return reserve_for_winner(cluster, command, reason);
     if (timeline.no <= cluster->timeline_max.no)
         return APPLY_NOTHING;
     if (!cluster_may_reserve(cluster, timeline))

@@ -16,6 +16,7 @@ struct known_timeline {
     int32_t node_id;        /* the node that got it: no other node is a primary on it */
     struct timeline parent; /* of the last record before it; 0: the founder's own */
     struct lsn begin;       /* where it begins, as PROMOTED reported it; 0: not known to the log */
+    uint64_t stamp;         /* of its first record (struct history_row), likewise */
 };
 
 /* What is remembered of a timeline that was given out; NULL for any other. */
@@ -38,12 +39,15 @@ bool cluster_may_reserve(const struct cluster *cluster, struct timeline timeline
 /*
  * Is this WAL the cluster's own, as far as the log can tell? `timeline` is the timeline of its last record, `history`
  * the history of that timeline. Each timeline in it must have been given out, must come from the parent that it was
- * given out for, and must begin where its winner reported.
+ * given out for, and must begin at the position and with the record that its winner reported.
  *
  * Other WAL is foreign: it does not count or rank, a server with it cannot follow another one, and it may be
  * overwritten (R36). The answer is valid for timelines up to timeline_max. For timeline 0, which means unknown, it is
  * always true.
  */
 bool cluster_owns_wal(const struct cluster *cluster, const struct history *history, struct timeline timeline);
+/* The row of the history after which such foreign WAL begins. NULL: there is none, or it begins before all rows. */
+const struct history_row *cluster_leaves_wal_at(const struct cluster *cluster, const struct history *history,
+                                                struct timeline timeline);
 
 #endif

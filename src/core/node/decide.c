@@ -141,6 +141,23 @@ bool node_other_system(const struct cluster *cluster, const struct pg_status *pg
 }
 
 /*
+ * The server has ended as a primary while no daemon ran, and no stamp shows whether its timeline is the winner's (R36).
+ * A copy of a primary looks alike, but has not run yet, or has got its identity from this daemon.
+ */
+static bool ended_as_twin(const struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    const struct pg_status *pg = &view->pg;
+    const struct known_timeline *given = cluster_known_timeline(turn->cluster, pg->timeline);
+
+    if (turn->cluster->format < 3 || pg->state != PG_STOPPED || !pg->was_primary || pg->unstarted_copy || !given ||
+        given->parent.no == 0 || pg->history.count == 0)
+        return false;
+    return (given->stamp == 0 || pg->history.rows[pg->history.count - 1].stamp == 0) && view->acting == ACT_NONE &&
+           view->directory.no != 0 && view->directory_at == 0 && directory_is(view->directory, turn->self->directory);
+}
+
+/*
  * The server is a primary on a timeline that the log did not give to this node. It may write WAL that no other node
  * ever receives.
  */
@@ -151,7 +168,8 @@ static bool unpermitted_primary(const struct node_turn *turn)
     bool was_standby =
         pg->conf_present && pg->conf.upstream != 0 && !cluster_known_timeline(turn->cluster, pg->timeline);
 
-    return pg->state == PG_PRIMARY && pg->timeline.no != 0 && !cluster_is_primary(turn->cluster, turn->view->node_id) &&
+    return (pg->state == PG_PRIMARY || ended_as_twin(turn)) && pg->timeline.no != 0 &&
+           !cluster_is_primary(turn->cluster, turn->view->node_id) &&
            !cluster_adopts_wal_of(turn->cluster, turn->view->node_id) &&
            (was_standby || !cluster_gave_to(turn->cluster, turn->view->node_id, pg->timeline));
 }
@@ -291,6 +309,12 @@ static void decide_server(struct node_turn *turn)
     if (node_timeline_unknown(turn->cluster, &turn->view->pg) && turn->view->pg.state != PG_ABSENT &&
         cluster_may_reserve(turn->cluster, turn->view->pg.timeline))
         node_propose(turn, COMMAND_RESERVE)->reserve.timeline = turn->view->pg.timeline;
+    /* The mark counts from the next turn on. Nothing starts the server before, or reports its WAL. */
+    if (turn->plan->mark_unpermitted && turn->view->pg.state == PG_STOPPED) {
+        node_because(turn, WHY_UNPERMITTED_PRIMARY, NULL);
+        turn->plan->wake_at_us = turn->now_us + 1000;
+        return;
+    }
     decide_role(turn);
     node_keep_listening(turn);
     if (turn->view->host_stops)

@@ -386,6 +386,7 @@ static enum identity_change observe_effect(struct node_view *view, const struct 
         break;
     case ACT_PROMOTE:
         view->in_place = false; /* that was an earlier server */
+        view->taken = result->taken;
         if (!done)
             view->promote_failed = view->acting_token;
         break;

@@ -47,13 +47,19 @@ static void elected_because_promote(struct node_turn *turn)
 /* The server has its settings and the position. It becomes the primary with a lease and an armed guard. */
 static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, bool stopped)
 {
-    if (!node_lease_valid(turn)) {
+    const struct primary *primary = &turn->cluster->primary;
+
+    if (turn->view->taken.no == primary->timeline.no) {
+        node_propose(turn, COMMAND_RESERVE)->reserve = (struct command_reserve){ primary->timeline, primary->token };
+        node_because(turn, WHY_ELECTED_PROMOTE, "the archive has its timeline already, so it asks for the next one");
+    } else if (!node_lease_valid(turn)) {
         node_because(turn, WHY_ELECTED_LEASE, NULL);
     } else if (!node_guard_armed(turn)) {
         node_because(turn, WHY_PRIMARY_NO_GUARD, NULL);
     } else {
         struct pg_action *promote = node_want(turn, ACT_PROMOTE, stopped ? REPLAY_TIMEOUT_US : START_TIMEOUT_US, conf);
-        promote->timeline = turn->cluster->primary.timeline;
+        promote->timeline = primary->timeline;
+        promote->consecutive = turn->cluster->format >= 3;
         promote->stopped = stopped;
         elected_because_promote(turn);
     }
@@ -148,6 +154,7 @@ static void elected_promoted(struct node_turn *turn)
         .token = turn->cluster->token,
         .timeline = pg->timeline,
         .begin = pg->history.rows[pg->history.count - 1].end,
+        .stamp = turn->cluster->format >= 3 ? pg->history.rows[pg->history.count - 1].stamp : 0,
     };
 }
 

@@ -121,7 +121,10 @@ static bool other_major(const struct node_turn *turn, const struct report *prima
  */
 static bool standby_fork_is_hidden(const struct node_turn *turn)
 {
-    return standby_may_be_twin(turn) || (directory_is_unpermitted(turn->view->directory) && !turn->view->foreign_shown);
+    const struct node_view *view = turn->view;
+    bool shown = view->foreign_shown || !cluster_owns_wal(turn->cluster, &view->pg.history, view->pg.timeline);
+
+    return standby_may_be_twin(turn) || (directory_is_unpermitted(view->directory) && !shown);
 }
 
 /* Rewind or clone, while the primary is active; both give the directory a new identity. */
@@ -203,6 +206,22 @@ static struct lsn standby_find_fork(const struct node_turn *turn)
     return standby_fork_from(pg, primary).at;
 }
 
+/* pg_rewind takes timelines with the same number for the same WAL. So the rewind is told where they differ. */
+static void standby_name_twin(const struct node_turn *turn, struct pg_action *action)
+{
+    const struct pg_status *pg = &turn->view->pg;
+    const struct report *primary = primary_report(turn);
+    const struct history_row *last = cluster_leaves_wal_at(turn->cluster, &pg->history, pg->timeline);
+
+    if (action->kind != ACT_REWIND || !last)
+        return;
+    action->twin = history_twin((struct lineage){ &pg->history, pg->timeline, pg->end },
+                                (struct lineage){ &primary->history, primary->timeline, primary->end }, last->end);
+    action->timeline = primary->timeline;
+    if (action->twin != TWIN_NO)
+        action->fork = last->end;
+}
+
 static void standby_rejoin_diverged(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
@@ -242,6 +261,7 @@ static void standby_rejoin_diverged(struct node_turn *turn)
     else
         standby_rewind_or_clone(turn, ACT_REWIND, WHY_STANDBY_REWIND);
     turn->plan->action.fork = turn->plan->diverged_at;
+    standby_name_twin(turn, &turn->plan->action);
 }
 
 /* What an operator can do about a server that ends in recovery. This depends on the repairs that `rejoin` allows. */

@@ -244,11 +244,16 @@ int action_connect_walsender(struct action *action, answer_fn fn)
     return action_connect_as(action, true, fn);
 }
 
-int action_query(struct action *action, const char *sql, answer_fn fn)
+int action_query_within(struct action *action, const char *sql, int64_t limit_us, answer_fn fn)
 {
     action->on_answer = fn;
-    conn_query(action->conn, sql, QUERY_MS, action_answered, action);
+    conn_query(action->conn, sql, limit_us / 1000, action_answered, action);
     return STEP_WAITS;
+}
+
+int action_query(struct action *action, const char *sql, answer_fn fn)
+{
+    return action_query_within(action, sql, QUERY_MS * INT64_C(1000), fn);
 }
 
 int action_query_patiently(struct action *action, const char *sql, answer_fn fn)

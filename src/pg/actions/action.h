@@ -93,6 +93,7 @@ int action_connect(struct action *action, answer_fn fn);
 /* The same, to a walsender: it takes commands of the replication protocol as well as SQL. */
 int action_connect_walsender(struct action *action, answer_fn fn);
 int action_query(struct action *action, const char *sql, answer_fn fn);
+int action_query_within(struct action *action, const char *sql, int64_t limit_us, answer_fn fn);
 /* Sends a statement that may take until the action's deadline. */
 int action_query_patiently(struct action *action, const char *sql, answer_fn fn);
 /* Runs a program with LC_ALL=C until the action's deadline. env: one more "NAME=value", or NULL. */

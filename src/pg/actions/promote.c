@@ -2,16 +2,18 @@
  * promote.c - ACT_PROMOTE: makes the standby the primary, on the timeline number that was reserved for it.
  *
  * PostgreSQL chooses the number itself: it follows the history files without a gap, and takes the next number.
- * Placeholders fill the gap up to the reserved number (R9). When the order to promote comes, the startup process may
- * sleep for wal_retrieve_retry_interval. Each reload wakes it (R41), so the server is reloaded before the order and
- * together with it. The promotion removes standby.signal, and the engine puts it back.
+ * Usually that is the reserved one. Otherwise bridges or placeholders fill the gap up to it (R9). When the order to
+ * promote comes, the startup process may sleep for wal_retrieve_retry_interval. Each reload wakes it (R41), so the
+ * server is reloaded before the order and together with it. The promotion removes standby.signal, and the engine puts
+ * it back.
  *
  * A server that takes no new connection is promoted right after its start, which has put its settings in force (R8).
  * Its end of WAL has been read from disk before.
  */
+#include "pg/actions/promote.h"
+
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
-#include "pg/actions/start.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
 #include "pg/files/settings_text.h"
@@ -23,14 +25,27 @@
 #define HELD_EVERY_US (250 * INT64_C(1000)) /* and again so long after they were ended */
 #define ARCHIVE_US (2 * INT64_C(1000000))   /* so long a restore_command may hold it up */
 
-struct promote {
-    struct start start;   /* of a server that begins stopped */
-    int64_t unblocked_us; /* when the startup process was last freed, after the step's begin */
-};
+static void promote_release(void *state)
+{
+    struct promote *promote = state;
+
+    bridge_release(&promote->bridge);
+    start_release(&promote->start);
+}
 
 static bool promote_begins_stopped(const struct action *action)
 {
     return action->what.stopped;
+}
+
+static bool promote_is_consecutive(const struct action *action)
+{
+    return action->what.consecutive;
+}
+
+static bool promote_goes_on(const struct action *action)
+{
+    return action->result.taken.no == 0;
 }
 
 static int promote_have_names(struct action *action, const struct child_end *end, struct err *err)
@@ -172,12 +187,14 @@ static const struct step promote_steps[] = {
     { "waiting for the server to accept connections", start_await_server, promote_begins_stopped },
     { "checking synchronous_standby_names", promote_check_settings, promote_begins_stopped },
     { "finding the standby", promote_find_standby, ALWAYS },
-    { "reserving the timeline", promote_reserve_timeline, ALWAYS },
-    { "waking the startup process", step_load_settings, ALWAYS },
-    { "ordering the promotion", promote_order, ALWAYS },
-    { "waiting for the end of recovery", promote_await_end, ALWAYS },
-    { "checking the new timeline", promote_check_timeline, ALWAYS },
+    { "asking the archive for the timeline", promote_check_number, promote_is_consecutive },
+    { "bridging skipped timelines", promote_bridge, promote_may_bridge },
+    { "reserving the timeline", promote_reserve_timeline, promote_goes_on },
+    { "waking the startup process", step_load_settings, promote_goes_on },
+    { "ordering the promotion", promote_order, promote_goes_on },
+    { "waiting for the end of recovery", promote_await_end, promote_goes_on },
+    { "checking the new timeline", promote_check_timeline, promote_goes_on },
 };
 
 const struct procedure promote_procedure = { promote_steps, ARRAY_LEN(promote_steps), sizeof(struct promote),
-                                             start_release };
+                                             promote_release };

@@ -76,7 +76,7 @@ static int rewind_check_directory(struct action *action, struct err *err)
                        "it lacks WAL since an earlier rewind, and the primary has other WAL there: "
                        "clone this node");
     rewind->again = rewind->interrupted || needs_wal;
-    if (!rewind->again && rewind_is_unapplied(action->what.fork, &control)) {
+    if (!rewind->again && action->what.twin == TWIN_NO && rewind_is_unapplied(action->what.fork, &control)) {
         rewind->fork = REWIND_FORK_UNAPPLIED;
         rewind->fork_at = action->what.fork;
         rewind->shared_timeline = control.minimum_timeline;
@@ -260,6 +260,37 @@ static int rewind_wrote_checkpoint(struct action *action, const struct child_end
     return end->problem[0] ? rewind_describe_failure(end, err) : 0;
 }
 
+int rewind_unlock(struct action *action, struct err *err)
+{
+    struct rewind *rewind = action->state;
+
+    rewind->wrote_checkpoint = true;
+    action->standby_signal_owed = true;
+    action->changed = true; /* the server will have WAL that no other server has */
+    return signal_files_remove_standby(action->config->data_directory, err);
+}
+
+int rewind_run_alone(struct action *action, const char *const *options)
+{
+    const struct rewind *rewind = action->state;
+    char program[PROGRAM_PATH_SIZE];
+    char config[FILE_PATH_SIZE + 16];
+    const char *argv[24] = { action_program(action, "postgres", program),
+                             "--single",
+                             "-D",
+                             action->config->data_directory,
+                             "-c",
+                             config,
+                             "--logging_collector=off" };
+    size_t used = 7;
+
+    (void)snprintf(config, sizeof config, "config_file=%s", rewind->config_file);
+    while (*options && used + 2 < ARRAY_LEN(argv))
+        argv[used++] = *options++;
+    argv[used] = "template1";
+    return action_run(action, argv, NULL, rewind_wrote_checkpoint);
+}
+
 /*
  * A server that died soon after its promotion has no checkpoint on its new timeline. pg_rewind then uses the checkpoint
  * of the older timeline. It looks for WAL that does not exist, or finds that no rewind is needed. A recovery in
@@ -268,29 +299,12 @@ static int rewind_wrote_checkpoint(struct action *action, const struct child_end
  */
 static int rewind_write_checkpoint(struct action *action, struct err *err)
 {
+    static const char *const none[] = { NULL };
     struct rewind *rewind = action->state;
-    char program[PROGRAM_PATH_SIZE];
-    char config[FILE_PATH_SIZE + 16];
 
     rewind->lacks_checkpoint = false;
-    rewind->wrote_checkpoint = true;
-    action->standby_signal_owed = true;
-    action->changed = true; /* the server will have WAL that no other server has */
-    int failed = signal_files_remove_standby(action->config->data_directory, err);
-    if (failed)
-        return failed;
-    (void)snprintf(config, sizeof config, "config_file=%s", rewind->config_file);
-    const char *argv[] = { action_program(action, "postgres", program),
-                           "--single",
-                           "-D",
-                           action->config->data_directory,
-                           "-c",
-                           config,
-                           "-c",
-                           "logging_collector=off",
-                           "template1",
-                           NULL };
-    return action_run(action, argv, NULL, rewind_wrote_checkpoint);
+    int failed = rewind_unlock(action, err);
+    return failed ? failed : rewind_run_alone(action, none);
 }
 
 /* No time limit while the program reports progress. A dry run would copy all files too, only to throw them away. So it
@@ -483,8 +497,10 @@ static int rewind_ended(struct action *action, const struct child_end *end, stru
 
 static int rewind_run(struct action *action, struct err *err)
 {
-    (void)err;
-    return rewind_run_program(action, false, rewind_ended);
+    const struct rewind *rewind = action->state;
+
+    int failed = rewound_mark_fork(action->config->data_directory, rewind->fork_at, err);
+    return failed ? failed : rewind_run_program(action, false, rewind_ended);
 }
 
 static int rewind_restore_own_files(struct action *action, struct err *err)
@@ -516,6 +532,12 @@ static int rewind_make_standby(struct action *action, struct err *err)
     return failed;
 }
 
+static int rewind_cut_kept(struct action *action, struct err *err)
+{
+    const struct rewind *rewind = action->state;
+    return rewound_cut_marked(action->config->data_directory, rewind->fork_at, err);
+}
+
 static int rewind_clear_mark(struct action *action, struct err *err)
 {
     rewound_note_end(action->config);
@@ -533,6 +555,8 @@ static const struct step rewind_steps[] = {
     { "asking for restore_command", rewind_ask_restore_command, rewind_lacks_fork },
     { "looking for a checkpoint on the newest timeline", rewind_find_checkpoint, rewind_lacks_fork },
     { "writing the missing checkpoint", rewind_write_checkpoint, rewind_lacks_checkpoint },
+    { "leaving the timeline whose number the primary has too", rewind_twin_leave, rewind_twin_applies },
+    { "telling the two histories apart", rewind_twin_mark, rewind_twin_applies },
     { "finding the fork", rewind_find_fork, rewind_lacks_fork },
     { "writing the checkpoint that pg_rewind misses", rewind_write_checkpoint, rewind_lacks_checkpoint },
     { "finding the fork again", rewind_find_fork, rewind_lacks_fork },
@@ -549,6 +573,7 @@ static const struct step rewind_steps[] = {
     { "running pg_rewind", rewind_run, rewind_has_fork },
     { "restoring this node's own files", rewind_restore_own_files, rewind_has_fork },
     { "restoring the WAL that the server starts from", preserve_wal_restore, rewind_has_fork },
+    { "cutting off diverged WAL that pg_rewind has kept", rewind_cut_kept, rewind_has_fork },
     { "making the server a standby", rewind_make_standby, ALWAYS },
     { "clearing the mark", rewind_clear_mark, rewind_has_fork },
 };

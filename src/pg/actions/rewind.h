@@ -39,6 +39,16 @@ struct rewind {
     struct err failure;       /* of pg_rewind; reported after this node's files were put back */
 };
 
+/* rewind.c: removes standby.signal, until rewind_run_alone() has ended. */
+int rewind_unlock(struct action *action, struct err *err);
+/* Has the server recover and end in single-user mode, with these options. They end with NULL. */
+int rewind_run_alone(struct action *action, const char *const *options);
+
+/* rewind_twin.c: makes pg_rewind see a fork between two timelines of the same number. */
+bool rewind_twin_applies(const struct action *action);
+int rewind_twin_leave(struct action *action, struct err *err);
+int rewind_twin_mark(struct action *action, struct err *err);
+
 /* save_diverged_wal.c: copies the segments from the fork on, and the timeline histories, to diverged/<token>/ in the
  * state directory. pg_waldump can read them there. ERR_NO_SPACE, before anything is copied, when they would not fit. */
 int save_diverged_wal(struct action *action, struct err *err);

@@ -8,11 +8,11 @@
 #include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
 
-#define HISTORY_PATH_SIZE (PATH_SIZE + 64)
-#define RESERVED_TEXT "1\t0/28\treserved\n" /* R9 */
-#define RESERVED_SPAN_MAX 10000             /* a greater distance can only be a mistake */
+#define RESERVED_TEXT "1\t0/28" HISTORY_RESERVED /* R9 */
+#define STAMP_WITHIN_BYTES 128                   /* of the beginning of its timeline, page headers included */
+#define RESERVED_SPAN_MAX 10000                  /* a greater distance can only be a mistake */
 
-static void history_path(const char *data_directory, struct timeline timeline, char *path)
+void history_path(const char *data_directory, struct timeline timeline, char *path)
 {
     (void)snprintf(path, HISTORY_PATH_SIZE, "%s/pg_wal/%08" PRIX32 ".history", data_directory, timeline.no);
 }
@@ -40,6 +40,42 @@ int history_read(const char *data_directory, struct timeline timeline, struct hi
         return failed;
     failed = history_parse((const char *)text.bytes, text.length, timeline, ret, err);
     return failed ? err_wrap(err, "file '%s' is not a timeline history", path) : 0;
+}
+
+/* If a later timeline begins in the same segment, pg_wal may have only that one's file. */
+static uint64_t history_find_stamp(const char *data_directory, const struct history *history, struct timeline timeline,
+                                   uint32_t row, struct lsn end, uint64_t segment_bytes)
+{
+    struct lsn begin = history->rows[row].end;
+    uint64_t segment = (begin.at + STAMP_WITHIN_BYTES) / segment_bytes;
+    uint64_t stamp = 0;
+
+    for (uint32_t i = row + 1; i <= history->count && stamp == 0; i++) {
+        if (history->rows[i - 1].end.at / segment_bytes > segment)
+            break;
+        if (i == history->count || lsn_cmp(history->rows[i].end, begin) > 0)
+            stamp = wal_read_stamp(data_directory, i < history->count ? history->rows[i].timeline : timeline, begin,
+                                   end, segment_bytes);
+    }
+    return stamp;
+}
+
+void history_read_stamps(const char *data_directory, struct history *history, struct timeline timeline, struct lsn end,
+                         struct lsn *from)
+{
+    uint64_t segment_bytes = 0;
+    struct lsn tried = *from;
+
+    for (uint32_t i = 0; i < history->count && lsn_cmp(history->rows[i].end, end) < 0; i++) {
+        struct history_row *row = &history->rows[i];
+        if (lsn_cmp(row->end, tried) < 0)
+            continue;
+        if (segment_bytes == 0 && wal_segment_bytes(data_directory, &segment_bytes, NULL) < 0)
+            return;
+        row->stamp = history_find_stamp(data_directory, history, timeline, i, end, segment_bytes);
+        if (row->stamp != 0 || end.at - row->end.at > STAMP_WITHIN_BYTES)
+            from->at = row->end.at + 1;
+    }
 }
 
 struct timeline history_timeline_at(const struct history *history, struct timeline timeline, struct lsn end)
@@ -86,6 +122,27 @@ int history_reserve(const char *data_directory, struct timeline own, struct time
         (void)text_copy(first, sizeof first, path);
     }
     return first[0] ? file_sync_parent(first, err) : 0;
+}
+
+int history_move_ends(const char *data_directory, struct timeline timeline, struct lsn at, struct err *err)
+{
+    char path[HISTORY_PATH_SIZE];
+    AUTO(buf) text = { 0 };
+
+    history_path(data_directory, timeline, path);
+    int failed = file_read_text(path, HISTORY_BYTES_MAX, &text, err);
+    if (failed)
+        return failed;
+    for (char *line = (char *)text.bytes; line; line = strchr(line + 1, '\n')) {
+        uint32_t high;
+        uint32_t low;
+        int length = 0;
+        /* Records are aligned, so the last digit is 0 or 8. */
+        if (sscanf(line, "%*u %" SCNx32 "/%" SCNx32 "%n", &high, &low, &length) == 2 &&
+            ((uint64_t)high << 32 | low) == at.at && low % 8 == 0)
+            line[length - 1]++;
+    }
+    return data_directory_write(data_directory, path, text.bytes, strlen((const char *)text.bytes), err);
 }
 
 static bool history_descends(const struct history *history, struct timeline known, struct lsn end)
@@ -137,8 +194,9 @@ static bool history_is_placeholder(const char *path)
     AUTO(buf) text;
 
     buf_init(&text, HISTORY_BYTES_MAX);
-    return file_read(path, &text, NULL) == 0 && text.length == strlen(RESERVED_TEXT) &&
-           memcmp(text.bytes, RESERVED_TEXT, text.length) == 0;
+    size_t length = strlen(HISTORY_RESERVED);
+    return file_read(path, &text, NULL) == 0 && text.length >= length &&
+           memcmp(text.bytes + text.length - length, HISTORY_RESERVED, length) == 0;
 }
 
 int history_clean(const char *data_directory, struct timeline own, struct err *err)

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -11,6 +12,7 @@
 #include "pg/files/data_directory.h"
 
 #define LABEL_BYTES_MAX 4096
+#define MARKED_AT_S 1 /* the time of the last change of a marked segment */
 
 /* PostgreSQL renames the label at the first start, and then notes the position in the control file. */
 static bool rewound_has_label(const char *data_directory)
@@ -81,26 +83,20 @@ static int rewound_cut_segment(const char *path, off_t at, off_t size, struct er
     return cut ? 0 : err_set_errno(err, number, "could not cut file '%s'", path);
 }
 
+/* What happens to the segment file with the position, at its offset `at`, or to a later one (`at` is negative). */
+typedef int (*segment_fn)(const char *path, off_t at, off_t size, struct err *err);
+
 /* Segments are compared by their position: by the name behind the timeline. */
-static int rewound_cut_file(const char *wal, const char *name, const char *first, off_t at, off_t size, struct err *err)
-{
-    char path[FILE_PATH_SIZE + 256];
-    struct timeline timeline;
-    uint64_t high;
-    uint64_t low;
-
-    if (!wal_name_parse(name, &timeline, &high, &low) || strcmp(name + 8, first + 8) < 0)
-        return 0;
-    (void)snprintf(path, sizeof path, "%s/%s", wal, name);
-    return strcmp(name + 8, first + 8) == 0 ? rewound_cut_segment(path, at, size, err) : file_remove(path, err);
-}
-
-int rewound_cut_wal_at(const char *data_directory, struct lsn from, struct err *err)
+static int rewound_each_from(const char *data_directory, struct lsn from, segment_fn visit, struct err *err)
 {
     char wal[FILE_PATH_SIZE];
+    char path[FILE_PATH_SIZE + 256];
     char first[WAL_NAME_SIZE];
     uint64_t segment_bytes = 1;
     struct dirent *entry;
+    struct timeline timeline;
+    uint64_t high;
+    uint64_t low;
 
     int failed = wal_segment_bytes(data_directory, &segment_bytes, err);
     if (failed)
@@ -110,11 +106,52 @@ int rewound_cut_wal_at(const char *data_directory, struct lsn from, struct err *
     DIR *directory = opendir(wal);
     if (!directory)
         return err_set_errno(err, errno, "could not open directory '%s'", wal);
-    while (!failed && (entry = readdir(directory)) != NULL)
-        failed =
-            rewound_cut_file(wal, entry->d_name, first, (off_t)(from.at % segment_bytes), (off_t)segment_bytes, err);
+    while (!failed && (entry = readdir(directory)) != NULL) {
+        int order = wal_name_parse(entry->d_name, &timeline, &high, &low) ? strcmp(entry->d_name + 8, first + 8) : -1;
+        (void)snprintf(path, sizeof path, "%s/%s", wal, entry->d_name);
+        if (order >= 0)
+            failed = visit(path, order == 0 ? (off_t)(from.at % segment_bytes) : -1, (off_t)segment_bytes, err);
+    }
     (void)closedir(directory);
     return failed;
+}
+
+static int rewound_cut_file(const char *path, off_t at, off_t size, struct err *err)
+{
+    return at >= 0 ? rewound_cut_segment(path, at, size, err) : file_remove(path, err);
+}
+
+int rewound_cut_wal_at(const char *data_directory, struct lsn from, struct err *err)
+{
+    return rewound_each_from(data_directory, from, rewound_cut_file, err);
+}
+
+static int rewound_mark_file(const char *path, off_t at, off_t size, struct err *err)
+{
+    const struct timespec times[2] = { { .tv_nsec = UTIME_OMIT }, { .tv_sec = MARKED_AT_S } };
+
+    (void)size;
+    if (at >= 0 && utimensat(AT_FDCWD, path, times, 0) < 0)
+        return err_set_errno(err, errno, "could not set the time of file '%s'", path);
+    return 0;
+}
+
+int rewound_mark_fork(const char *data_directory, struct lsn fork, struct err *err)
+{
+    return rewound_each_from(data_directory, fork, rewound_mark_file, err);
+}
+
+static int rewound_cut_if_marked(const char *path, off_t at, off_t size, struct err *err)
+{
+    struct stat file;
+
+    return at >= 0 && stat(path, &file) == 0 && file.st_mtime == MARKED_AT_S ? rewound_cut_segment(path, at, size, err)
+                                                                             : 0;
+}
+
+int rewound_cut_marked(const char *data_directory, struct lsn fork, struct err *err)
+{
+    return rewound_each_from(data_directory, fork, rewound_cut_if_marked, err);
 }
 
 int rewound_cut_wal(const char *data_directory, const struct control *control, struct err *err)

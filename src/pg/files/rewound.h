@@ -38,4 +38,12 @@ bool rewound_can_repeat(const struct pg_config *config);
 void rewound_remember(const struct pg_config *config);
 void rewound_forget(const struct pg_config *config);
 
+/*
+ * pg_rewind keeps the server's own segment with the fork if the source lacks a file of that name. The primary's history
+ * may have that timeline too, and then recovery would read on beyond the fork. So these files are marked before
+ * pg_rewind runs. Afterwards those that it has not replaced are cut off at the fork.
+ */
+int rewound_mark_fork(const char *data_directory, struct lsn fork, struct err *err);
+int rewound_cut_marked(const char *data_directory, struct lsn fork, struct err *err);
+
 #endif

@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "core/shared_rules.h"
+#include "core/skipped.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
@@ -27,6 +28,7 @@ static const struct {
     { "port", NULL, HOSTS },
     { "unix_socket_directories", NULL, HOSTS },
     { "raftmgr.format_max", NULL, "it is no parameter: run \"rmctl config set format_max\"" },
+    { SKIPPED_REPAIRED_PARAMETER, NULL, "it is no parameter: run \"rmctl archive repair\"" },
     { "include", NULL, "it is no parameter" },
     { "include_dir", NULL, "it is no parameter" },
     { "include_if_exists", NULL, "it is no parameter" },

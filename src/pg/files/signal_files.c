@@ -38,6 +38,14 @@ int signal_files_remove_standby(const char *data_directory, struct err *err)
     return failed ? failed : signal_files_remove(data_directory, "standby.signal", err);
 }
 
+int signal_files_make_recovery(const char *data_directory, struct err *err)
+{
+    char path[FILE_PATH_SIZE];
+
+    (void)snprintf(path, sizeof path, "%s/recovery.signal", data_directory);
+    return data_directory_write(data_directory, path, "", 0, err);
+}
+
 int signal_files_remove_promote(const char *data_directory, struct err *err)
 {
     return signal_files_remove(data_directory, "promote", err);

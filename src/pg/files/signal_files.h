@@ -12,6 +12,8 @@ int signal_files_make_standby(const char *data_directory, struct err *err);
 bool signal_files_has_standby(const char *data_directory);
 /* Removes standby.signal: for a start in place, and for a recovery in single-user mode. */
 int signal_files_remove_standby(const char *data_directory, struct err *err);
+/* Makes recovery.signal: the next start ends its recovery on a new timeline. signal_files_make_standby() removes it. */
+int signal_files_make_recovery(const char *data_directory, struct err *err);
 
 /* Removes an order of pg_ctl promote that has not been signalled yet. The postmaster looks for the file whenever a
  * child signals it, and would promote long after the decision. After the signal, a promotion no longer needs the file.

@@ -45,7 +45,11 @@ static const struct {
 #define RECORD_BYTES_MIN 24 /* XLogRecord: length, transaction, previous record, info, resource manager, checksum */
 #define RECORD_INFO 16
 #define RECORD_MANAGER 17
-#define RECORD_SWITCH 0x40 /* XLOG_SWITCH of the resource manager 0 */
+#define RECORD_SWITCH 0x40   /* XLOG_SWITCH of the resource manager 0 */
+#define RECORD_SHUTDOWN 0x00 /* this record or one of the next two begins a timeline, and has the time */
+#define RECORD_END_OF_RECOVERY 0x90
+#define RECORD_OVERWRITE 0xD0
+#define RECORD_CHECKSUM 20
 #define WAL_PATH_SIZE (PATH_SIZE + 64)
 
 static uint32_t wal_u32_at(const uint8_t *bytes, size_t at)
@@ -247,6 +251,24 @@ static bool wal_is_switch(const char *data_directory, struct timeline timeline, 
            wal_read_wal(data_directory, timeline, wal_record_end(at, RECORD_MANAGER + 1, segment_bytes) - 1,
                         segment_bytes, &manager, 1, NULL) == 0 &&
            manager == 0 && (info & 0xF0) == RECORD_SWITCH;
+}
+
+uint64_t wal_read_stamp(const char *data_directory, struct timeline timeline, struct lsn at, struct lsn end,
+                        uint64_t segment_bytes)
+{
+    uint8_t kind[2] = { 0, 1 }; /* RECORD_INFO and RECORD_MANAGER */
+    uint32_t checksum = 0;
+    /* Records are aligned, so no page header lies within these fields. */
+    uint64_t kind_at = wal_record_end(at.at, RECORD_INFO + 1, segment_bytes) - 1;
+    uint64_t checksum_at = kind_at - RECORD_INFO + RECORD_CHECKSUM;
+
+    if (checksum_at + sizeof checksum > end.at ||
+        wal_read_wal(data_directory, timeline, kind_at, segment_bytes, kind, sizeof kind, NULL) < 0 ||
+        wal_read_wal(data_directory, timeline, checksum_at, segment_bytes, &checksum, sizeof checksum, NULL) < 0)
+        return 0;
+    uint8_t info = kind[0] & 0xF0;
+    bool begins = info == RECORD_SHUTDOWN || info == RECORD_END_OF_RECOVERY || info == RECORD_OVERWRITE;
+    return kind[1] == 0 && begins ? checksum : 0;
 }
 
 int wal_read_record_end(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes,

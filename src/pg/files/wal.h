@@ -9,6 +9,8 @@
 #include "core/types.h"
 
 #define WAL_NAME_SIZE 25
+#define HISTORY_PATH_SIZE (PATH_SIZE + 64)
+#define HISTORY_RESERVED "\treserved\n" /* the end of each row that raftmgr writes */
 
 /* DBState of pg_control; the numbers are PostgreSQL's since 9.x. */
 enum control_state {
@@ -44,11 +46,21 @@ int control_read(const char *data_directory, struct control *ret, struct err *er
 int wal_read_record_end(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes,
                         struct lsn *ret_end, struct err *err);
 
+/* The stamp (struct history_row) of the timeline that begins at `at`, from a segment file of `timeline`. The WAL is
+ * valid up to `end`. 0: the record is not there. */
+uint64_t wal_read_stamp(const char *data_directory, struct timeline timeline, struct lsn at, struct lsn end,
+                        uint64_t segment_bytes);
+
 /* The end of the latest checkpoint's record, where new WAL begins. It is read from the segment file itself. */
 int control_end(const char *data_directory, const struct control *control, struct lsn *ret_end, struct err *err);
 
 /* Reads pg_wal/XXXXXXXX.history; timeline 1 has none and an empty history. ERR_NOT_FOUND, ERR_CORRUPT. */
 int history_read(const char *data_directory, struct timeline timeline, struct history *ret, struct err *err);
+
+/* Gives the rows of `timeline`'s history their stamps, as far as pg_wal has the records before `end`. Rows that end
+ * before *from are left out; it moves behind each row that another call need not try again. */
+void history_read_stamps(const char *data_directory, struct history *history, struct timeline timeline, struct lsn end,
+                         struct lsn *from);
 
 /* The timeline of the record that ends at `end`, in a log that follows `history` up to `timeline`. */
 struct timeline history_timeline_at(const struct history *history, struct timeline timeline, struct lsn end);
@@ -57,8 +69,14 @@ struct timeline history_timeline_at(const struct history *history, struct timeli
  * no history. The server then promotes to `reserved` (R9). ERR_REFUSED when that number cannot be next. */
 int history_reserve(const char *data_directory, struct timeline own, struct timeline reserved, struct err *err);
 
-/* Removes placeholders that no real history follows. A standby does not start when its newest history is a placeholder:
- * "requested timeline is not a child of this server's history". Only while no server runs. */
+/* In the history file of this timeline, each row that ends at `at` ends one byte later from now on. */
+int history_move_ends(const char *data_directory, struct timeline timeline, struct lsn at, struct err *err);
+
+/* The path of a history file. Size HISTORY_PATH_SIZE. */
+void history_path(const char *data_directory, struct timeline timeline, char *path);
+
+/* Removes placeholders and bridges (bridge.h) that no real history follows. A standby does not start when its newest
+ * history is a placeholder: "requested timeline is not a child of this server's history". Only while no server runs. */
 int history_clean(const char *data_directory, struct timeline own, struct err *err);
 
 /* True when pg_wal has a history file for this timeline. */

@@ -120,6 +120,7 @@ struct probe {
         newest_timeline;        /* standby: the timeline its WAL goes up to, as known since the postmaster started */
     struct timeline history_of; /* the timeline whose history is cached */
     struct history history;
+    struct lsn stamps_from;    /* its rows from here on may still get their stamps */
     struct wal_end wal_end;    /* for pg_status.end */
     struct wal_end stored_end; /* for pg_status.stored */
     struct config_check config_check;

@@ -139,15 +139,17 @@ void pg_status_read_settings(struct probe *probe)
         status->conf = (struct pg_conf){ 0 };
 }
 
-/* History of a timeline, cached; an unreadable one is empty. */
-static const struct history *pg_status_history(struct probe *probe, struct timeline timeline)
+/* History of a timeline, cached, with the stamps of the WAL before `end`; an unreadable one is empty. */
+static const struct history *pg_status_history(struct probe *probe, struct timeline timeline, struct lsn end)
 {
     if (timeline.no != probe->history_of.no || timeline.no == 0) {
         probe->history = (struct history){ 0 };
         probe->history_of.no = 0;
+        probe->stamps_from.at = 0;
         if (timeline.no > 0 && history_read(probe->config->data_directory, timeline, &probe->history, NULL) == 0)
             probe->history_of = timeline;
     }
+    history_read_stamps(probe->config->data_directory, &probe->history, timeline, end, &probe->stamps_from);
     return &probe->history;
 }
 
@@ -155,7 +157,7 @@ static const struct history *pg_status_history(struct probe *probe, struct timel
 static void pg_status_set_timeline(struct probe *probe, struct timeline newest)
 {
     struct pg_status *status = &probe->status;
-    const struct history *history = pg_status_history(probe, newest);
+    const struct history *history = pg_status_history(probe, newest, status->end);
     struct history earlier;
 
     status->timeline = history_timeline_at(history, newest, status->end);
@@ -227,7 +229,7 @@ static void pg_status_of_primary_files(struct probe *probe, const struct control
     struct pg_status *status = &probe->status;
     /* Until the first checkpoint after a promotion, the control file names the timeline before it. */
     struct timeline timeline = history_promoted(probe->config->data_directory, control->timeline);
-    const struct history *history = pg_status_history(probe, timeline);
+    const struct history *history = pg_status_history(probe, timeline, (struct lsn){ UINT64_MAX });
     struct lsn end = control->checkpoint;
 
     if (history->count > 0)
@@ -330,7 +332,7 @@ static void pg_status_find_stored(struct probe *probe, const struct control *con
         return;
     status->stored.end = found->end;
     status->stored.timeline =
-        history_timeline_at(pg_status_history(probe, found->timeline), found->timeline, found->end);
+        history_timeline_at(pg_status_history(probe, found->timeline, found->end), found->timeline, found->end);
 }
 
 void pg_status_without_server(struct probe *probe)
@@ -343,6 +345,7 @@ void pg_status_without_server(struct probe *probe)
     int left = probe_server_is_ending(probe) ? 0 : instance_count(&probe->instance, &err);
 
     pg_status_clear_running(status);
+    probe->history_of.no = 0; /* a rewind or clone may bring another timeline of the same number */
     status->end_hidden = received_exists(probe->config->data_directory);
     pg_status_read_settings(probe);
     int unreadable = control_read(probe->config->data_directory, &control, &err);

@@ -1,0 +1,28 @@
+/* promote.h - the state of a promotion, and those of its steps that have files of their own. */
+#ifndef RAFTMGR_PG_ACTIONS_PROMOTE_H
+#define RAFTMGR_PG_ACTIONS_PROMOTE_H
+
+#include "pg/actions/start.h"
+#include "pg/files/archive_reader.h"
+#include "pg/files/bridge.h"
+
+struct promote {
+    struct start start;   /* of a server that begins stopped */
+    int64_t unblocked_us; /* when the startup process was last freed, after the step's begin */
+    struct archive_reader archive;
+    struct bridge bridge;
+    struct timeline asked; /* the skipped timeline that the archive was asked for last */
+    struct lsn replayed;   /* how far the server has come, */
+    int64_t replayed_us;   /* and since when, after the step's begin */
+};
+
+/* promote_archive.c: sets the result's `taken` if another server's history has the reserved number. */
+int promote_check_number(struct action *action, struct err *err);
+/* After that step: fn gets no problem if the archive has this file. */
+int promote_ask_archive(struct action *action, const char *name, program_fn fn, struct err *err);
+
+/* promote_bridge.c: has the server take the skipped numbers into its history. If it cannot, the promotion goes on. */
+bool promote_may_bridge(const struct action *action);
+int promote_bridge(struct action *action, struct err *err);
+
+#endif

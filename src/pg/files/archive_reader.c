@@ -1,0 +1,58 @@
+/* archive_reader.c - see archive_reader.h. */
+#include "pg/files/archive_reader.h"
+
+#include "base/text.h"
+
+#define BETWEEN_WORDS " \t\"';&|<>()="
+#define PGBACKREST_PUSH "archive-push %p"
+/* For %r, as from a server that needs all WAL. A command may remove what is older than this file. */
+#define NO_RESTART_POINT "000000000000000000000000"
+
+void archive_reader_open(struct archive_reader *reader, const struct pg_config *config, const char *archive_command,
+                         const char *restore_command)
+{
+    const char *push = strstr(archive_command, PGBACKREST_PUSH);
+
+    (void)text_copy(reader->archive_command, sizeof reader->archive_command, archive_command);
+    (void)text_copy(reader->restore_command, sizeof reader->restore_command,
+                    config->restore_command[0] ? config->restore_command : restore_command);
+    if (!reader->restore_command[0] && push && strstr(archive_command, "pgbackrest") &&
+        !strpbrk(archive_command, ";&|<>`$"))
+        (void)text_print(reader->restore_command, sizeof reader->restore_command, "%.*sarchive-get %%f %%p%s",
+                         (int)(push - archive_command), archive_command, push + strlen(PGBACKREST_PUSH));
+}
+
+/* Fills in the placeholders as PostgreSQL does. False: the result is too long. */
+static bool archive_reader_fill(const char *text, size_t length, const char *name, const char *copy,
+                                char ret[ARCHIVE_COMMAND_SIZE])
+{
+    bool fits = true;
+
+    ret[0] = '\0';
+    for (size_t i = 0; i < length && fits; i++) {
+        bool placeholder = text[i] == '%' && i + 1 < length && strchr("fpr%", text[i + 1]);
+        i += placeholder;
+        const char letter[] = { text[i], '\0' };
+        const char *value = text[i] == 'f' ? name : NO_RESTART_POINT;
+        if (text[i] == 'p')
+            value = copy;
+        fits = text_append(ret, ARCHIVE_COMMAND_SIZE, placeholder && text[i] != '%' ? value : letter);
+    }
+    return fits;
+}
+
+void archive_reader_find(const struct archive_reader *reader, const char *name, const char *copy,
+                         struct archive_file *ret)
+{
+    ret->path_count = 0;
+    if (!archive_reader_fill(reader->restore_command, strlen(reader->restore_command), name, copy, ret->restore))
+        ret->restore[0] = '\0';
+    const char *at = reader->archive_command + strspn(reader->archive_command, BETWEEN_WORDS);
+    while (*at && ret->path_count < ARCHIVE_PATHS_MAX) {
+        size_t length = strcspn(at, BETWEEN_WORDS);
+        if (memmem(at, length, "%f", 2) && archive_reader_fill(at, length, name, copy, ret->paths[ret->path_count]))
+            ret->path_count++;
+        at += length;
+        at += strspn(at, BETWEEN_WORDS);
+    }
+}

@@ -1,0 +1,40 @@
+/*
+ * archive_reader.h - the ways to a file of the WAL archive: restore_command, and the paths that the archiver writes to.
+ */
+#ifndef RAFTMGR_PG_FILES_ARCHIVE_READER_H
+#define RAFTMGR_PG_FILES_ARCHIVE_READER_H
+
+#include "pg/files/config.h"
+#include "pg/files/settings_text.h"
+
+#define ARCHIVE_PATHS_MAX 4
+#define ARCHIVE_COMMAND_SIZE (2 * CONNINFO_SIZE)
+
+/* One row: the two texts of archive_reader_open(). raftmgr's own file empties restore_command without an upstream. */
+#define ARCHIVE_READER_SQL                                                                                             \
+    "SELECT CASE WHEN coalesce(current_setting('archive_library', true), '') = ''"                                     \
+    " THEN current_setting('archive_command') ELSE (SELECT setting || '/%f' FROM pg_file_settings"                     \
+    "  WHERE lower(name) = 'basic_archive.archive_directory' ORDER BY seqno DESC LIMIT 1) END"                         \
+    ", (SELECT setting FROM pg_file_settings WHERE lower(name) = 'restore_command'"                                    \
+    "  AND sourcefile NOT LIKE '%/" SETTINGS_FILE "' ORDER BY seqno DESC LIMIT 1)"
+
+struct archive_reader {
+    char archive_command[CONNINFO_SIZE];
+    char restore_command[CONNINFO_SIZE];
+};
+
+/* One file of the archive, as arguments for a script that runs in the data directory. */
+struct archive_file {
+    char restore[ARCHIVE_COMMAND_SIZE]; /* a command that fetches it; "": there is none */
+    size_t path_count;
+    char paths[ARCHIVE_PATHS_MAX][ARCHIVE_COMMAND_SIZE]; /* where it may lie */
+};
+
+/* The restore_command of raftmgr.conf goes first. Without any, pgBackRest's is known from its archive_command. */
+void archive_reader_open(struct archive_reader *reader, const struct pg_config *config, const char *archive_command,
+                         const char *restore_command);
+/* `copy`: where the command puts the file. */
+void archive_reader_find(const struct archive_reader *reader, const char *name, const char *copy,
+                         struct archive_file *ret);
+
+#endif
