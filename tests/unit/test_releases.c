@@ -98,6 +98,9 @@ static void a_member_gets_the_format_that_it_has(void)
     CU_ASSERT(sent.count == 2 && sent.kinds[0] == MESSAGE_RELEASE && sent.formats[0] == 1 && sent.formats[1] == 1);
     hear(B, &release_this);
     send_report_to(B);
+    CU_ASSERT(sent.count == 1 && sent.formats[0] == FORMAT_NEWEST);
+    hear(B, &(struct release){ 1, 2, "0.2.0" });
+    send_report_to(B);
     CU_ASSERT(sent.count == 1 && sent.formats[0] == 2);
     hear(B, &(struct release){ 1, 9, "9.0.0" });
     send_report_to(B);
@@ -119,12 +122,12 @@ static void the_format_waits_for_every_member(void)
     CU_ASSERT_EQUAL(next_format(), 0);
     expect_waiting_for("a sign of raftmgrd on node3 (start it, or run \"rmctl member remove\")");
     (void)world_hear(&world, C, 0);
-    CU_ASSERT_EQUAL(next_format(), 2);
+    CU_ASSERT_EQUAL(next_format(), FORMAT_NEWEST);
     struct command format = agreed_by(&world.manager.cluster, W, COMMAND_FORMAT);
-    format.format = 2;
+    format.format = FORMAT_NEWEST;
     CU_ASSERT_EQUAL(agreed_apply(&world.manager.cluster, &format), APPLY_OK);
     CU_ASSERT_EQUAL(agreed_apply(&world.manager.cluster, &format), APPLY_NOTHING);
-    CU_ASSERT(world.manager.cluster.format == 2 && next_format() == 0);
+    CU_ASSERT(world.manager.cluster.format == FORMAT_NEWEST && next_format() == 0);
     expect_waiting_for("");
 }
 
@@ -152,7 +155,7 @@ static void a_host_that_goes_back_stops_the_upgrade(void)
     command_encode(&hello, &bytes);
     memcpy(forward.forward.bytes, bytes.bytes, bytes.length);
     forward.forward.length = (uint32_t)bytes.length;
-    CU_ASSERT_EQUAL(next_format(), 2);
+    CU_ASSERT_EQUAL(next_format(), FORMAT_NEWEST);
     manager_message(&world.manager, hello.raft_id, &forward, WORLD_NOW_US);
     CU_ASSERT_EQUAL(next_format(), 0);
 }
