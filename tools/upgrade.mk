@@ -2,12 +2,12 @@
 
 .PHONY: releases test-upgrade test-upgrade-hosts
 
-# The commits of format 0 and format 1.
-RELEASES := 02c6a0d 33cd4d1
+# The commits of the formats 0, 1 and 2.
+RELEASES := 02c6a0d 33cd4d1 aa441fe
 RELEASES_DIR := $(BUILD)/releases
 UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes upgrade-0-without-pause upgrade-1-rolling \
 	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
-	upgrade-1-mixed upgrade-1-fence
+	upgrade-1-mixed upgrade-1-fence upgrade-2-rolling upgrade-2-mixed upgrade-2-barman
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }

@@ -138,7 +138,7 @@ enum act_kind {
     ACT_KILL = 5,          /* immediate and SIGKILL at once; done when no process is left */
     ACT_CONFIGURE = 6,     /* write `conf`, reload, done when a new connection sees it */
     ACT_DETACH = 7,        /* like CONFIGURE with upstream 0, and the WAL receiver is ended; done when none is left */
-    ACT_PROMOTE = 8,       /* placeholders for unknown timelines below `timeline`, reload, promote, check the number */
+    ACT_PROMOTE = 8,       /* histories for unknown timelines below `timeline`, reload, promote, check the number */
     ACT_REWIND = 9, /* save the diverged tail, pg_rewind from `source_conninfo`, leave it stopped with standby.signal */
     ACT_CLONE = 10, /* pg_basebackup from `source_conninfo` into an empty or set-aside directory, leave it stopped */
     ACT_SLOTS = 11, /* create `slots`, carry out `slot_plan`, drop `dropped`, end `foreign_walsender` */

@@ -1,5 +1,6 @@
 """Clusters whose hosts run different versions of raftmgr, and the history that an upgrade must keep."""
 
+import glob
 import os
 import shutil
 
@@ -7,7 +8,8 @@ from acks import Load, lost_rows, overlap_us
 from cluster import Cluster
 from shell import Failure, build_directory, now_us, wait_for, write_file
 
-FORMAT_0, FORMAT_1, TODAY = "02c6a0d", "33cd4d1", "today"
+FORMAT_0, FORMAT_1, FORMAT_2, TODAY = "02c6a0d", "33cd4d1", "aa441fe", "today"
+NEWEST = 3                  # the format of TODAY
 PROGRAMS = ("raftmgrd", "rmctl", "raftmgr-guard")
 SNAPSHOT_ENTRIES = 1024     # after so many entries a member takes a snapshot
 PATIENCE_S = 90
@@ -40,7 +42,7 @@ class MixedCluster(Cluster):
     @staticmethod
     def install(node, release):
         """Replaces the files as a package does. Processes that run keep the old ones."""
-        for name in PROGRAMS:
+        for name in (*PROGRAMS, *glob.glob("raftmgr-fence-*.so", root_dir=programs_of(release))):
             path = os.path.join(node.host.mkdir("bin"), name)
             shutil.copy(os.path.join(programs_of(release), name), path + ".new")
             os.replace(path + ".new", path)

@@ -1,6 +1,6 @@
 /*
- * versions.c - see versions.h. The older release is the same manager with the formats of version 0.1.0: it writes
- * format 1, reads nothing else, and does not name itself. `make test-upgrade` runs the real one.
+ * versions.c - see versions.h. The older release is the same manager with the formats of version 0.1.0 or 0.2.0. The
+ * first writes format 1, reads nothing else, and does not name itself. `make test-upgrade` runs the real ones.
  *
  * The draws of this file have a random source of their own.
  */
@@ -30,6 +30,7 @@ void versions_draw(struct world *world)
         versions->hold_from_us = versions->next_at_us;
         versions->hold_until_us = rand_between(rand, versions->hold_from_us, world->heal_us);
     }
+    versions->release = rand_below(rand, 2) == 0 ? release_unnamed : (struct release){ 1, 2, "0.2.0" };
 }
 
 struct release versions_start(struct host *host)
@@ -42,14 +43,14 @@ struct release versions_start(struct host *host)
     assert(versions->older_count < VERSIONS_STARTS);
     versions->older_starts[versions->older_count++] =
         (struct older_start){ host->epoch, host->raft.raft_id, host->start_no };
-    return release_unnamed;
+    return versions->release;
 }
 
 static void versions_install(struct host *host, bool older)
 {
     struct world *world = host->world;
 
-    world_trace(host, "operator: installs %s", older ? release_unnamed.version : release_this.version);
+    world_trace(host, "operator: installs %s", older ? world->versions.release.version : release_this.version);
     world->versions.older[host->index] = older;
     if (!host->daemon_up)
         return;
@@ -81,17 +82,18 @@ static void versions_keep_hold(struct world *world)
         return;
     struct command command = {
         .kind = COMMAND_PARAMETER,
-        .parameter = { { FORMAT_MAX_PARAMETER, "1" }, .remove = !wanted, through->manager.cluster.shared.version },
+        .parameter = { { FORMAT_MAX_PARAMETER }, .remove = !wanted, through->manager.cluster.shared.version },
     };
+    command.parameter.row.value[0] = (char)('0' + versions->release.format_max);
     (void)operator_submit(through, &command);
 }
 
-/* One host after the other, or several at once. While status shows format 1, some of them go back. */
+/* One host after the other, or several at once. While status shows the older format, some of them go back. */
 static void versions_roll(struct world *world)
 {
     struct versions *versions = &world->versions;
     struct host *host = &world->hosts[rand_below(&versions->rand, world->profile.hosts)];
-    bool back = world->check.reference.format == 1 && rand_below(&versions->rand, 4) == 0;
+    bool back = world->check.reference.format <= versions->release.format_max && rand_below(&versions->rand, 4) == 0;
 
     versions->next_at_us = world->now_us + rand_between(&versions->rand, 0, 1500 * MS);
     if (versions->older[host->index] != back && !host_frozen(host))
@@ -120,7 +122,8 @@ bool versions_carry(const struct host *to, struct message *message)
 
     if (!to->world->versions.mixed)
         return true;
-    if (to->manager.lead.releases.own.format_max == 1 && (message->format != 1 || message->kind == MESSAGE_RELEASE))
+    uint32_t reads = to->manager.lead.releases.own.format_max;
+    if (message->format > reads || (reads == 1 && message->kind == MESSAGE_RELEASE))
         return false;
     message_encode(message, &bytes);
     return message_decode(bytes.bytes, bytes.length, message, NULL) == 0;
@@ -130,8 +133,9 @@ void versions_committed(struct world *world, const struct command *command)
 {
     const struct versions *versions = &world->versions;
     const struct cluster *cluster = &world->check.reference;
+    bool shuts_out = command->kind == COMMAND_FORMAT && cluster->format > versions->release.format_max;
 
-    for (uint32_t i = 0; i < versions->older_count && command->kind == COMMAND_FORMAT; i++) {
+    for (uint32_t i = 0; i < versions->older_count && shuts_out; i++) {
         const struct older_start *start = &versions->older_starts[i];
         const struct member *member = cluster_member_by_raft(cluster, start->raft_id);
         if (member && start->epoch == cluster->epoch && member->start_no == start->start_no)

@@ -4,6 +4,7 @@
 
 #include "base/rand.h"
 #include "core/log/command.h"
+#include "core/releases.h"
 #include "core/report.h"
 #include "profile.h"
 
@@ -11,8 +12,9 @@
 
 struct versions {
     struct rand rand;
-    bool mixed;    /* the run begins with the older release; otherwise all hosts have this one */
-    bool finishes; /* after the repairs, the operator upgrades the remaining hosts */
+    bool mixed;             /* the run begins with the older release; otherwise all hosts have this one */
+    bool finishes;          /* after the repairs, the operator upgrades the remaining hosts */
+    struct release release; /* the older one */
     int64_t next_at_us, hold_from_us, hold_until_us;
     bool older[HOSTS_MAX];   /* the release that is installed */
     bool stopped[HOSTS_MAX]; /* its daemon has met what it cannot read */

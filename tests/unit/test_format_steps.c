@@ -16,6 +16,7 @@
 #define SHOWN_MAX 5
 #define FORMAT_0_COMMANDS 20
 #define FORMAT_1_COMMANDS 29
+#define FORMAT_2_COMMANDS 33
 
 enum field { FIELD_MARK, FIELD_CLASS, FIELD_STATE, FIELD_COMMAND, FIELD_RESULT, FIELD_HASH, FIELD_COUNT };
 
@@ -58,7 +59,7 @@ static const char *repeat_step(uint32_t format, char *const fields[FIELD_COUNT],
     applied_kinds[applied.command.kind] |= applied.result == APPLY_OK;
     state.length = 0;
     if (cluster.cluster_id == 0)
-        cluster.format = 1;
+        cluster.format = format > 1 ? format : 1;
     cluster_encode(&cluster, &state);
     return step_hash(state.bytes, state.length) == strtoull(fields[FIELD_HASH], NULL, 16) ? NULL : "another state";
 }
@@ -105,9 +106,15 @@ static void format_1_keeps_its_rules(void)
     CU_ASSERT_EQUAL(repeat_steps(1), FORMAT_1_COMMANDS);
 }
 
+static void format_2_keeps_its_rules(void)
+{
+    CU_ASSERT_EQUAL(repeat_steps(2), FORMAT_2_COMMANDS);
+}
+
 static const struct unit_test tests[] = {
     { "each command of format 0 does what it did in its release", format_0_keeps_its_rules },
     { "each command of format 1 does what it did in its release", format_1_keeps_its_rules },
+    { "each command of format 2 does what it did in its release", format_2_keeps_its_rules },
 };
 
 const struct unit_suite suite_format_steps = UNIT_SUITE("format_steps", tests);

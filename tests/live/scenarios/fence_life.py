@@ -171,7 +171,6 @@ def upgrade_1_fence(stage, note):
     cluster.found()
     cluster.start_load()
     node = cluster.primary()
-    os.link(library(cluster), node.host.path("bin", os.path.basename(library(cluster))))
     node.configure(fence_module="on")
     cluster.replace(node, TODAY)
     cluster.wait_settled(PATIENCE_S)

@@ -3,7 +3,7 @@
 import signal
 
 from acks import longest_gap
-from releases import FORMAT_0, FORMAT_1, PATIENCE_S, TODAY, MixedCluster, agreed_facts, check_kept, has_snapshot
+from releases import FORMAT_0, FORMAT_1, NEWEST, PATIENCE_S, TODAY, MixedCluster, agreed_facts, check_kept, has_snapshot
 from shell import Failure, ms, now_us, stays, wait_for
 from trial import scenario
 
@@ -72,7 +72,7 @@ def pause(cluster):
 
 def go_on(cluster, facts):
     """All daemons are replaced. Nothing is forgotten, and the cluster becomes complete."""
-    wait_format(cluster, 2)
+    wait_format(cluster, NEWEST)
     for node in cluster.nodes:
         check_kept(facts, node)
     cluster.nodes[0].rmctl("unpause")
@@ -109,7 +109,7 @@ def upgrade_0_host_by_host(stage, note):
     wait_says(primary, "format 0", "Install this version", f"{other.name} runs an older version")
     wait_logs(other, "this raftmgrd is too old")
     cluster.replace(behind, TODAY)
-    wait_format(cluster, 2, [primary, behind])
+    wait_format(cluster, NEWEST, [primary, behind])
     wait_says(behind, f"{other.name} runs an older version")
     if not has_snapshot(behind) or not other.daemon_runs():
         raise Failure(f"{behind.name} should have got a snapshot, and the old daemon of {other.name} should run")
@@ -135,7 +135,7 @@ def upgrade_0_reboot(stage, note):
         cluster.install(node, TODAY)
     for node in cluster.nodes:
         node.boot()
-    wait_format(cluster, 2)
+    wait_format(cluster, NEWEST)
     for node in cluster.nodes:
         check_kept(facts, node)
 
@@ -149,7 +149,7 @@ def upgrade_0_reboot(stage, note):
         node.host.kill()
         cluster.install(node, TODAY)
         node.boot()
-    wait_format(cluster, 2)
+    wait_format(cluster, NEWEST)
     cluster.nodes[0].rmctl("unpause")
     cluster.wait_settled(PATIENCE_S)
     if copies_made(cluster) != copies:
@@ -228,7 +228,7 @@ def upgrade_1_rolling(stage, note):
         raise Failure(f"only {last.name} runs the old version, but the status has {versions}")
     wait_format(cluster, 1, [first, primary])
     replace_and_settle(cluster, last, TODAY)
-    wait_format(cluster, 2)
+    wait_format(cluster, NEWEST)
     cluster.writes_go_on()
     check_no_gap(cluster, begun_us, note)
     check_same_servers(cluster, postmasters)
