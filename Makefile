@@ -115,7 +115,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts dist clean help helpers FORCE
-.PHONY: layers circles purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands unit unit-bin sim sim-bin \
+.PHONY: layers circles observers purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands unit unit-bin sim sim-bin \
 	sim-many sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
 
@@ -207,6 +207,9 @@ layers: ## hold every include against tests/lint/layers.txt
 
 circles: $(call objects,*) ## no files call each other in a circle across folders, or in src/daemon and src/control
 	@nm -A $(filter-out %/main.o,$^) | awk -v top=$(BUILD)/obj/ -f tests/lint/circles.awk
+
+observers: $(call objects,base) $(call objects,guard) $(call objects,pg) ## nothing that src/pg/status calls changes a file
+	@objdump -dr $^ | awk -v top=$(BUILD)/obj/ -f tests/lint/observers.awk
 
 purity: $(CORE) ## core's objects may need nothing but what tests/lint/core-symbols.txt allows
 	@$(if $(SANITIZE),echo "purity: look at objects without sanitizers"; false,:)
@@ -362,6 +365,7 @@ PARALLEL = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
 test test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 LINT_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin" "purity=$(MAKE) purity" "circles=$(MAKE) circles" \
+	"observers=$(MAKE) observers" \
 	"hardening=$(MAKE) hardening" "hdr-check=$(MAKE) $(PARALLEL) hdr-check" "format-check=$(MAKE) format-check" \
 	"limits=$(MAKE) limits" "man-check=$(MAKE) man-check" "references=$(MAKE) references" "texts=$(MAKE) texts" \
 	$(foreach goal,schemas monitoring commands $(LINTERS),"$(goal)=$(MAKE) --keep-going $(PARALLEL) $(goal)")

@@ -342,6 +342,20 @@ static const struct command failover_commands[] = {
     END,
 };
 
+static const struct command archive_commands[] = {
+    { .name = "confirm-backup",
+      .args = "POSITION",
+      .args_min = 1,
+      .args_max = 1,
+      .takes = TAKES_CONFIG | TAKES(DRY_RUN),
+      .brief = "confirm a new base backup, which ends the warning of a gap or a refused file in the archive",
+      .more = "Run it on the primary, with the position that \"rmctl status\" names. The backup must begin there or "
+              "later.\n"
+              "The nodes then give up their copies of the refused files.",
+      .run = run_confirm_backup },
+    END,
+};
+
 static const struct command config_commands[] = {
     { .name = "check",
       .args = "[FILE]",
@@ -526,6 +540,7 @@ static const struct command top_commands[] = {
       .more = "The answers come from the code that decides. Every user of this host may run it.",
       .run = run_why },
     { .name = "failover", .brief = "show a failover that waits, and let it continue", .children = failover_commands },
+    { .name = "archive", .brief = "deal with damage in the WAL archive", .children = archive_commands },
     { .name = "pause",
       .takes = TAKES_CONFIG | TAKES(DRY_RUN),
       .brief = "pause automatic failover for maintenance",

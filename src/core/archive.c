@@ -5,6 +5,7 @@
 #define REFUSALS_MAX 2 /* after the first one */
 #define PAUSE_FIRST_US INT64_C(5000000)
 #define PAUSE_LAST_US INT64_C(60000000)
+#define LATER_US INT64_C(150000000) /* Barman takes files in once a minute */
 
 bool archive_is_unclaimed(const struct pg_status *pg)
 {
@@ -49,6 +50,102 @@ void archive_note_gap(struct archive_mark *mark, struct lsn segment, uint64_t se
     mark->gap_to = lsn_max(mark->gap_to, (struct lsn){ segment.at + segment_bytes });
 }
 
+/* Without a mark, the archive has most of these files already. */
+enum archive_note archive_claim_segment(struct archive_debt *debt, const struct wal_file *file, uint64_t segment_bytes)
+{
+    if (file->size == (int64_t)segment_bytes)
+        return debt->certain ? NOTE_READY : NOTE_QUEUED;
+    if (debt->certain)
+        archive_note_gap(&debt->mark, debt->from, segment_bytes);
+    return NOTE_NONE;
+}
+
+bool archive_owes_history(const struct archive_debt *debt, const struct wal_file *file)
+{
+    return file->size >= 0 && !(file->notes[NOTE_DONE] && debt->trusts_histories);
+}
+
+bool archive_fill_gap(struct archive_mark *mark, const struct wal_file *file, uint64_t segment_bytes)
+{
+    assert(mark->gap_from.at < mark->gap_to.at);
+    if (file->size != (int64_t)segment_bytes)
+        return false;
+    if (mark->gap_from.at < mark->wal.at)
+        mark->wal = mark->gap_from;
+    mark->gap_from.at += segment_bytes;
+    if (mark->gap_from.at >= mark->gap_to.at)
+        mark->gap_from = mark->gap_to = (struct lsn){ 0 };
+    return true;
+}
+
+/* The server notes a segment as ready before it shows a later position as flushed. It removes none that is pending. One
+ * that was killed may have left a segment without a note. */
+bool archive_may_pass(const struct pg_status *pg, const struct wal_file *file)
+{
+    return !wal_file_is_pending(file) && (pg->state != PG_STOPPED || file->notes[NOTE_DONE] || file->size < 0);
+}
+
+static bool archive_is_in_gap(const struct archive_mark *mark, struct lsn at)
+{
+    return at.at >= mark->gap_from.at && at.at < mark->gap_to.at;
+}
+
+bool archive_is_behind_mark(const struct wal_status *wal, const char *name)
+{
+    const struct archive_mark *mark = &wal->archive.mark;
+    struct lsn at;
+
+    return wal_file_position(name, wal->room.segment_bytes, &at) ? at.at < mark->wal.at && !archive_is_in_gap(mark, at)
+                                                                 : wal_file_timeline(name).no <= mark->histories.no;
+}
+
+/* Without archive_mode = always, a standby never archives what it has left as the primary, or got by a rewind. */
+bool archive_may_tick_off(const struct wal_status *wal, const char *name, enum archive_note note)
+{
+    return archive_is_behind_mark(wal, name) && (note != NOTE_READY || wal->archive.mode == ARCHIVE_ON);
+}
+
+/* A checkpoint notes a file as ready that has no note of PostgreSQL's. It removes only one that is archived. */
+bool archive_note_is_void(const struct wal_file *file, enum archive_note note)
+{
+    assert(note != NOTE_READY && note != NOTE_DONE);
+    return file->notes[NOTE_DONE] || file->size < 0 || (note == NOTE_QUEUED && file->notes[NOTE_READY]);
+}
+
+enum archive_note archive_judge_proof(const char *name, enum archive_proof proof, int64_t refused_for_us)
+{
+    assert(proof != PROOF_AWAITED);
+    /* No restore reads the part of a segment, or the note of a backup. */
+    if (proof == PROOF_EQUAL || !(wal_file_is_segment(name) || wal_file_is_history(name)))
+        return NOTE_DONE;
+    return proof == PROOF_LATER && refused_for_us < LATER_US ? NOTE_ASIDE : NOTE_DOUBTED;
+}
+
+/* History files come first. So if the mark names a segment, its positions cover all that is doubted. */
+bool archive_doubts_first(const char *name, const char *other)
+{
+    if (!other[0])
+        return true;
+    return wal_file_is_history(name) != wal_file_is_history(other) ? wal_file_is_history(name)
+                                                                   : strcmp(name, other) < 0;
+}
+
+void archive_add_doubt(struct pg_status *pg, const char *name)
+{
+    struct archive_mark *mark = &pg->wal.archive.mark;
+    struct lsn at = wal_segment_of(&pg->wal.room, pg->end);
+
+    if (wal_file_position(name, pg->wal.room.segment_bytes, &at))
+        at.at += pg->wal.room.segment_bytes;
+    mark->doubted_to = lsn_max(mark->doubted_to, at);
+    if (!archive_doubts_first(name, mark->doubted))
+        return;
+    if (!mark->doubted[0])
+        mark->doubter = mark->timeline;
+    memset(mark->doubted, 0, sizeof mark->doubted);
+    (void)text_copy(mark->doubted, sizeof mark->doubted, name);
+}
+
 void archive_note_doubted(struct archive_mark *mark, const char *name)
 {
     if (mark->doubted[0] && mark->doubter.no != mark->timeline.no)
@@ -56,6 +153,52 @@ void archive_note_doubted(struct archive_mark *mark, const char *name)
     memset(mark->doubted, 0, sizeof mark->doubted);
     (void)text_copy(mark->doubted, sizeof mark->doubted, name);
     mark->doubter = name[0] ? mark->timeline : (struct timeline){ 0 };
+}
+
+struct archive_spares archive_find_spares(const struct pg_status *pg)
+{
+    const struct archive_mark *mark = &pg->wal.archive.mark;
+    uint64_t segment_bytes = pg->wal.room.segment_bytes;
+    struct archive_spares spares = { 0 };
+    char name[WAL_NAME_SIZE];
+
+    if (!wal_file_position(mark->doubted, segment_bytes, &spares.from))
+        return spares;
+    spares.to.at = spares.from.at + ARCHIVE_SPARES_MAX * segment_bytes;
+    wal_file_name_segment(pg, spares.from, name);
+    spares.all = mark->doubted_to.at <= spares.to.at && strcmp(name, mark->doubted) == 0;
+    if (mark->doubted_to.at < spares.to.at)
+        spares.to = mark->doubted_to;
+    return spares;
+}
+
+/* A primary that has never heard of the doubt has an older mark too, and comes to the file again. */
+bool archive_may_drop_spare(const struct wal_status *wal, const char *name)
+{
+    return !wal->archive.mark.doubted[0] && archive_is_behind_mark(wal, name);
+}
+
+bool archive_is_damaged(const struct pg_status *pg)
+{
+    const struct archive_status *archive = &pg->wal.archive;
+
+    return pg->state == PG_PRIMARY && archive->mode != ARCHIVE_OFF && archive->own &&
+           (archive->mark.gap_to.at != 0 || archive->mark.doubted[0]);
+}
+
+struct lsn archive_is_sound_from(const struct archive_mark *mark)
+{
+    return lsn_max(mark->gap_to, mark->doubted[0] ? mark->doubted_to : (struct lsn){ 0 });
+}
+
+void archive_take_backup(struct archive_mark *mark, struct lsn begin)
+{
+    if (begin.at >= mark->gap_to.at)
+        mark->gap_from = mark->gap_to = (struct lsn){ 0 };
+    if (begin.at < mark->doubted_to.at)
+        return;
+    mark->doubter = mark->timeline;
+    archive_note_doubted(mark, "");
 }
 
 static void archive_observe(struct archive_rounds *rounds, const struct archiver_look *look, int64_t now_us)
@@ -96,7 +239,7 @@ static enum archive_step archive_end_round(struct archive_rounds *rounds, int64_
 enum archive_step archive_next(struct archive_rounds *rounds, const struct archiver_look *look, int64_t now_us)
 {
     archive_observe(rounds, look, now_us);
-    if (look->failed_is_owed && look->failures - rounds->failures >= ATTEMPTS) {
+    if (look->failed_is_owed && look->failures - rounds->failures >= (look->failed_before ? 1 : ATTEMPTS)) {
         rounds->failures = look->failures;
         rounds->works = false;
         return ARCHIVE_PUT_ASIDE;

@@ -8,12 +8,17 @@
  * the first one for ever, and archive nothing else. So a refused file is put aside. An archive that is down looks the
  * same. Therefore the file is offered again, until it is refused each time right after the archive has taken a segment.
  * Then it counts as archived if the archive's copy can be read and is equal. Otherwise it is doubted: a primary may
- * have died while it wrote that copy. The mark passes a doubted file, and names it.
+ * have died while it wrote that copy. The mark passes a doubted file, and names it. Each node keeps a spare copy.
+ *
+ * A gap or a doubt ends when the archive has taken the files, or when an operator says that a base backup needs none of
+ * them. What pg_wal shows of a backup proves nothing: it may have been a clone, or a copy for a test.
  */
 #ifndef RAFTMGR_CORE_ARCHIVE_H
 #define RAFTMGR_CORE_ARCHIVE_H
 
-#include "core/instance.h"
+#include "core/wal_files.h"
+
+#define ARCHIVE_SPARES_MAX 16 /* segments from the first doubted one on, of which a node keeps copies */
 
 /* What a new primary hands to its archiver. */
 struct archive_debt {
@@ -27,10 +32,63 @@ struct archive_debt {
 /* The primary has not taken over the work of its predecessors yet. */
 bool archive_is_unclaimed(const struct pg_status *pg);
 struct archive_debt archive_find_debt(const struct pg_status *pg);
+/* The note for the first segment of the debt; NOTE_NONE: it is missing. */
+enum archive_note archive_claim_segment(struct archive_debt *debt, const struct wal_file *file, uint64_t segment_bytes);
+bool archive_owes_history(const struct archive_debt *debt, const struct wal_file *file);
 /* Notes that this segment is missing. */
 void archive_note_gap(struct archive_mark *mark, struct lsn segment, uint64_t segment_bytes);
+/* The first segment of the gap has turned up. False: it has not. */
+bool archive_fill_gap(struct archive_mark *mark, const struct wal_file *file, uint64_t segment_bytes);
+
+/* The primary's mark may pass this segment. */
+bool archive_may_pass(const struct pg_status *pg, const struct wal_file *file);
+/* By the mark, nobody has to hand this file to an archiver any more. */
+bool archive_is_behind_mark(const struct wal_status *wal, const char *name);
+/* A standby may note the file as archived, in place of this note. */
+bool archive_may_tick_off(const struct wal_status *wal, const char *name, enum archive_note note);
+/* One of raftmgr's notes says nothing any more. */
+bool archive_note_is_void(const struct wal_file *file, enum archive_note note);
+
+/* What a comparison with the archive has found. */
+enum archive_proof {
+    PROOF_AWAITED,
+    PROOF_EQUAL,
+    PROOF_NONE,  /* the archive's copy differs, or cannot be read */
+    PROOF_LATER, /* likewise, but this archive refuses and hides a file for a while after it has got it */
+};
+
+/* The note that a refused file gets after this comparison; NOTE_ASIDE: it is too early to say. */
+enum archive_note archive_judge_proof(const char *name, enum archive_proof proof, int64_t refused_for_us);
+/* This primary doubts one more file. */
+void archive_add_doubt(struct pg_status *pg, const char *name);
+/* Whether the mark names `name` rather than `other`, which may be "". */
+bool archive_doubts_first(const char *name, const char *other);
 /* Notes the first file that this primary doubts; "": none. A doubt of an earlier primary stays. */
 void archive_note_doubted(struct archive_mark *mark, const char *name);
+
+/* The doubted segments of which a node keeps spare copies. `all`: no other file is doubted. */
+struct archive_spares {
+    struct lsn from, to;
+    bool all;
+};
+
+struct archive_spares archive_find_spares(const struct pg_status *pg);
+bool archive_may_drop_spare(const struct wal_status *wal, const char *name);
+
+/* This primary knows of a gap, or of a doubted file. */
+bool archive_is_damaged(const struct pg_status *pg);
+/* A base backup that begins here needs no file of the gap, and none that is doubted; 0: there are none. */
+struct lsn archive_is_sound_from(const struct archive_mark *mark);
+/* An operator has a base backup that begins here or later. */
+void archive_take_backup(struct archive_mark *mark, struct lsn begin);
+
+enum archiver_answer { ARCHIVER_AWAITED, ARCHIVER_ANSWERED, ARCHIVER_SILENT };
+
+/* pg_stat_archiver. */
+struct archiver_counts {
+    int64_t archived, failures;
+    char last_archived[NAME_SIZE], last_failed[NAME_SIZE];
+};
 
 /* One look at the archiver: pg_stat_archiver, and the notes in archive_status. */
 struct archiver_look {
@@ -38,6 +96,7 @@ struct archiver_look {
     int64_t failures;    /* attempts so far */
     bool took_segment;   /* the last file that was archived is a whole segment */
     bool failed_is_owed; /* the last one that failed is of an earlier timeline, and still waits */
+    bool failed_before;  /* and it was put aside or doubted already */
     uint32_t waiting;    /* all files that wait */
     uint32_t owed;       /* those of earlier timelines among them */
     uint32_t aside;      /* files that were put aside */

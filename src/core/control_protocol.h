@@ -12,6 +12,6 @@
  * daemon passes over arguments that it does not know, so a new argument of an old request needs a row in
  * cli/revision.c.
  */
-#define CONTROL_REVISION 2
+#define CONTROL_REVISION 3
 
 #endif

@@ -16,7 +16,6 @@ struct server_details {
     char archive_mode[16]; /* off, on, always */
     char archive_command[CONNINFO_SIZE];
     int32_t archive_ready; /* WAL files that wait for archiving */
-    bool archive_gap;      /* primary: WAL was lost before it was archived */
     int32_t walsenders;    /* in use */
     int32_t walsenders_max;
     int32_t slots_max;

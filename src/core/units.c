@@ -1,7 +1,11 @@
 /* units.c - durations, sizes and tokens for people. See units.h. */
 #include "core/units.h"
 
+#include <stdlib.h>
+
 #include "core/epoch.h"
+
+#define HEX_DIGITS "0123456789ABCDEFabcdef"
 
 void duration_text(int64_t ms, char *text, size_t size)
 {
@@ -55,4 +59,21 @@ void token_text(int64_t token, char *text, size_t size)
         (void)snprintf(text, size, "%" PRIu32 ":%" PRIu64, epoch, count);
     else
         (void)snprintf(text, size, "%" PRIu64, count);
+}
+
+const char *lsn_to_text(struct lsn at, char text[LSN_TEXT_SIZE])
+{
+    (void)snprintf(text, LSN_TEXT_SIZE, "%" PRIX32 "/%" PRIX32, (uint32_t)(at.at >> 32), (uint32_t)at.at);
+    return text;
+}
+
+bool lsn_from_text(const char *text, struct lsn *ret_at)
+{
+    size_t high = strspn(text, HEX_DIGITS);
+    size_t low = text[high] == '/' ? strspn(text + high + 1, HEX_DIGITS) : 0;
+
+    if (high < 1 || high > 8 || low < 1 || low > 8 || text[high + 1 + low] != '\0')
+        return false;
+    ret_at->at = (uint64_t)strtoul(text, NULL, 16) << 32 | strtoul(text + high + 1, NULL, 16);
+    return true;
 }

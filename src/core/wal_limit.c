@@ -59,14 +59,21 @@ uint64_t wal_limit_setting(const struct wal_room *room, int64_t present)
     return wanted - wanted % MEGABYTE;
 }
 
+bool wal_limit_is_stuck(const struct wal_room *room)
+{
+    return room->total_bytes != 0 && room->free_bytes < RESCUE_SEGMENTS * room->segment_bytes;
+}
+
 struct lsn wal_limit_rescue(const struct wal_room *room, struct lsn end)
 {
     uint64_t limit = wal_limit(room);
     uint64_t least = wal_limit_least(room);
 
-    if (room->free_bytes >= RESCUE_SEGMENTS * room->segment_bytes || room->wal_bytes <= limit || end.at <= least)
+    if (!wal_limit_is_stuck(room) || room->wal_bytes <= limit || end.at <= least)
         return (struct lsn){ 0 };
-    uint64_t before = wal_limit_smaller(room->oldest.at + (room->wal_bytes - limit), end.at - least);
+    /* A doubted segment may lie far before all others. */
+    uint64_t first = end.at > room->oldest.at + room->wal_bytes ? end.at - room->wal_bytes : room->oldest.at;
+    uint64_t before = wal_limit_smaller(first + (room->wal_bytes - limit), end.at - least);
     struct lsn segment = wal_segment_of(room, (struct lsn){ wal_limit_smaller(before, room->redo.at) });
     return segment.at > room->oldest.at ? segment : (struct lsn){ 0 };
 }

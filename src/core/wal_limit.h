@@ -26,10 +26,9 @@ bool wal_limit_is_near(const struct wal_room *room);
  */
 uint64_t wal_limit_setting(const struct wal_room *room, int64_t present);
 
-/*
- * A server without any room neither starts nor ends a checkpoint, so it cannot remove WAL itself. Returns the position
- * before which raftmgrd removes the segments in its place; 0: none.
- */
+/* A server without any room neither starts nor ends a checkpoint, so it cannot remove WAL itself. */
+bool wal_limit_is_stuck(const struct wal_room *room);
+/* The position before which raftmgrd removes the segments in its place; 0: none. */
 struct lsn wal_limit_rescue(const struct wal_room *room, struct lsn end);
 
 #endif

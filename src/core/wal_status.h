@@ -45,7 +45,9 @@ struct wal_room {
     uint64_t segment_bytes;
     uint64_t checkpoint_bytes; /* max_wal_size */
     struct lsn oldest;         /* where the oldest segment begins */
-    struct lsn redo;           /* the server itself needs the WAL from here on */
+    struct lsn whole_from;     /* from here on it has each complete segment of the server's history */
+    struct lsn foreign_from; /* other programs' physical slots hold WAL from here on; UINT64_MAX: none; 0: not known */
+    struct lsn redo;         /* the server itself needs the WAL from here on */
 };
 
 enum archive_mode { ARCHIVE_OFF, ARCHIVE_ON, ARCHIVE_ALWAYS };
@@ -62,11 +64,19 @@ struct archive_mark {
     struct timeline doubter;   /* of the primary that keeps the file */
 };
 
+/* What a member keeps in its state directory. */
+struct archive_record {
+    struct archive_mark mark;
+    bool own;
+};
+
+/* A status query shows the mode. The rest is what the member has made of earlier ones (node/wal_care.h). */
 struct archive_status {
     enum archive_mode mode;
     struct archive_mark mark;
     bool own;                 /* this server made the mark, as the primary */
     int64_t lacks_since_us;   /* standby: since when it lacks segments from the mark on; 0: it has them all */
+    bool has_spare;           /* the state directory has a copy of the file that the mark doubts */
     uint32_t waiting;         /* files that wait for the archiver */
     int64_t stalled_since_us; /* since when files wait, and none was archived; 0: the archiver gets on */
     char failed[NAME_SIZE];   /* the file that it has failed to archive since then; "": none */
@@ -125,9 +135,11 @@ struct slot_plan {
     bool complete; /* false: the slots were not known, and the notes of shared names stay */
     uint32_t count;
     struct slot_order orders[SLOT_ORDERS_MAX];
-    uint64_t keep_bytes;   /* for max_slot_wal_keep_size, unless the operator has set it; 0: leave it */
-    struct lsn fetch_from; /* the segments from here on that are missing are fetched from the primary; 0: none */
-    bool checkpoint;       /* WAL is given up, and a checkpoint has to remove it */
+    uint64_t keep_bytes;          /* for max_slot_wal_keep_size, unless the operator has set it; 0: leave it */
+    struct lsn fetch_from;        /* the segments from here on that are missing are fetched from the primary; 0: none */
+    struct archive_record record; /* is saved first: the slot for the archive follows it */
+    bool saves_record;
+    bool checkpoint; /* WAL is given up, and a checkpoint has to remove it */
 };
 
 /* Whose a physical slot of this name is. */

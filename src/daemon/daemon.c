@@ -4,11 +4,11 @@
 #include "base/clock.h"
 #include "base/rand.h"
 #include "core/member_settings.h"
-#include "core/node/wal_report.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/manager_begin.h"
 #include "daemon/membership/new_epoch.h"
 #include "daemon/run.h"
+#include "pg/files/wal_records.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -162,9 +162,6 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
             preparation_turn(daemon->preparation, now_us);
-            int64_t archive_at_us = pg_care_for_archive(daemon->pg, manager_serves_writes(daemon->manager, now_us),
-                                                        wal_report_heard_mark(manager_snapshot(daemon->manager).node));
-            wake_at_us = archive_at_us < wake_at_us ? archive_at_us : wake_at_us;
         }
     }
     admission_turn(&daemon->admission, now_us);
@@ -229,6 +226,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
     identity_describe(&daemon->identity, &config.self);
     bool data = config.self.kind == NODE_DATA;
     if (data) {
+        config.archive = wal_records_read_archive(daemon->settings.state_directory);
         int failed = identity_read_directory(&daemon->identity, &cluster_id, &config.directory, err);
         if (failed)
             return failed;

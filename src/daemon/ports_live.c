@@ -190,6 +190,7 @@ struct ports live_ports(struct daemon *daemon)
         .identity = port_identity,
         .wall_us = port_wall,
         .event = port_event,
+        .wal = pg_wal_ports(daemon->pg),
     };
 }
 
@@ -365,13 +366,6 @@ static void live_details_done(void *ctx, const struct server_details *details)
     inspector_done(&daemon->inspector, details);
 }
 
-static void pg_archive_refused(void *ctx, const char *name)
-{
-    const struct daemon *daemon = ctx;
-
-    event_log(EVENT_ARCHIVE_REFUSED, "node=%d file=%s", daemon->settings.node_id, name);
-}
-
 struct pg_callbacks live_pg_callbacks(struct daemon *daemon)
 {
     return (struct pg_callbacks){
@@ -383,6 +377,5 @@ struct pg_callbacks live_pg_callbacks(struct daemon *daemon)
         .tried_parameter = live_tried_parameter,
         .schema_done = schema_done,
         .details_done = live_details_done,
-        .archive_refused = pg_archive_refused,
     };
 }

@@ -56,6 +56,8 @@ void manager_init(struct manager *manager, const struct manager_config *config, 
     manager->node.removed = config->removed;
     manager->lead.disconnect_after_us = config->disconnect_after_s * INT64_C(1000000);
     manager->node.directory = config->directory;
+    manager->node.pg.wal.archive.mark = config->archive.mark;
+    manager->node.pg.wal.archive.own = config->archive.own;
     manager->node.guard_mode = WISH_LEAVE;
     manager->lead.node_id = config->self.node_id;
     manager->lead.raft_id = config->self.raft_id;
@@ -265,7 +267,6 @@ static void decide_node(struct manager *manager, int64_t now_us)
     struct node_view *node = &manager->node;
     enum why before = manager->node_plan.why;
 
-    manager_link_reports(manager, now_us);
     node->grants_end_us = lease_voter_over_at(&manager->voter, &manager->cluster);
     node->holder_guard_us = lease_voter_guard_at(&manager->voter, &manager->cluster);
     node_decide(&manager->cluster, node, now_us, &manager->node_plan);
@@ -292,10 +293,13 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
 
     manager->turned_at_us = now_us;
     say_hello(manager, now_us);
+    manager_link_reports(manager, now_us);
+    int64_t care_at_us = manager_care_for_wal(manager, now_us);
     decide_node(manager, now_us);
     manager_decide_lead(manager, now_us);
     manager_try_upstreams(manager, now_us);
     wake_at_us = manager_send_report(manager, now_us);
+    wake_at_us = care_at_us < wake_at_us ? care_at_us : wake_at_us;
     if (manager->node_plan.wake_at_us < wake_at_us)
         wake_at_us = manager->node_plan.wake_at_us;
     if (manager->lead.raft.leader && manager->leader_plan.wake_at_us < wake_at_us)

@@ -19,6 +19,7 @@ struct manager_config {
     enum rejoin rejoin;
     int32_t disconnect_after_s;    /* child_nodes_check_interval */
     struct directory_id directory; /* found in the data directory; 0: none */
+    struct archive_record archive; /* found in the state directory */
     int32_t daemon_pid;            /* for people */
     uint32_t epoch;                /* of the cluster, as this daemon knows it from its own files (R18) */
     bool removed;                  /* the cluster has removed this member: only its server is cared for */
@@ -103,6 +104,8 @@ void manager_restart_server(struct manager *manager, int64_t until_us);
 const struct member *manager_find_awaited(const struct manager *manager, int64_t now_us);
 /* An operator ends that wait. */
 void manager_start_alone(struct manager *manager, int64_t now_us);
+/* An operator has a base backup that begins here or later. Only for a primary that has taken over the archive. */
+int manager_confirm_backup(struct manager *manager, struct lsn begin, struct err *err);
 /* The host shuts down: PostgreSQL is stopped, and stays so. */
 void manager_host_stops(struct manager *manager);
 

@@ -19,6 +19,8 @@ bool manager_may_propose(struct manager *manager, const struct command *command,
                          int64_t now_us);
 /* Decides for the cluster, and carries out the plan if this member leads. */
 void manager_decide_lead(struct manager *manager, int64_t now_us);
+/* Makes the plan for pg_wal and the archive, and carries it out. Returns when the next one is due. */
+int64_t manager_care_for_wal(struct manager *manager, int64_t now_us);
 /* Answers a lease renewal of another node or of this node itself, and notes the sign of life. */
 void manager_answer_lease(struct manager *manager, uint64_t from_raft_id, const struct lease_ask *ask, int64_t now_us);
 /* Points the node's view at the primary's and the leader's newest reports. */

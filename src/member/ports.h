@@ -8,6 +8,7 @@
 #include "core/event.h"
 #include "core/leader/decide.h"
 #include "core/node/decide.h"
+#include "core/wal_ports.h"
 
 struct ports {
     void *ctx;
@@ -42,6 +43,7 @@ struct ports {
     int64_t (*wall_us)(void *ctx);
     /* One event: a log line and hooks in the daemon, a trace in the simulator. text is logfmt pairs. */
     void (*event)(void *ctx, enum event event, const char *text);
+    struct wal_ports wal;
 };
 
 #endif

@@ -5,6 +5,7 @@
 #ifndef RAFTMGR_MEMBER_PRIVATE_H
 #define RAFTMGR_MEMBER_PRIVATE_H
 
+#include "core/node/wal_care.h"
 #include "member/manager.h"
 
 struct received_report {
@@ -33,6 +34,7 @@ struct manager {
     struct manager_config config;
     struct cluster cluster;
     struct node_view node;
+    struct wal_care wal_care;
     struct leader_view lead;
     struct lease_voter voter;
     struct received_report peers[MEMBERS_MAX];

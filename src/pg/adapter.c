@@ -83,8 +83,9 @@ static int pg_find_programs(struct pg *pg, const struct pg_config *config, struc
 
 static void pg_have_status(void *ctx, const struct pg_status *status)
 {
-    const struct pg *pg = ctx;
+    struct pg *pg = ctx;
 
+    upkeep_follow_status(&pg->probe);
     if (pg->callbacks.status)
         pg->callbacks.status(pg->callbacks.ctx, status);
 }
@@ -131,6 +132,7 @@ static void pg_connect_parts(struct pg *pg)
     probe->address.data_directory = pg->config.data_directory;
     probe->address.resolved = pg_address_resolved;
     probe->address.ctx = pg;
+    upkeep_begin(&pg->upkeep, probe);
     pg->action.probe = probe;
     pg->action.began_step = pg_began_step;
     pg->action.ended = pg_action_ended;
@@ -194,13 +196,12 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     pg->closed = done;
     pg->closed_ctx = ctx;
     server_address_end(&pg->probe.address);
-    hba_share_undo(&pg->probe);
+    upkeep_end(&pg->probe);
     probe_end(&pg->probe);
     action_close(&pg->action);
     schema_end(pg);
     details_end(pg);
-    archive_care_end(pg);
-    archive_proof_end(pg);
+    wal_ports_end(pg);
     survey_end(pg);
     try_upstream_end(pg);
     parameter_trial_end(pg);

@@ -8,12 +8,12 @@
 #ifndef RAFTMGR_PG_ADAPTER_H
 #define RAFTMGR_PG_ADAPTER_H
 
-#include "core/archive.h"
 #include "pg/actions/action.h"
 #include "pg/archive_proof.h"
 #include "pg/pg.h"
 #include "pg/status/probe.h"
 #include "pg/survey.h"
+#include "pg/upkeep/upkeep.h"
 
 struct schema_run {
     bool running;
@@ -30,18 +30,12 @@ struct details_run {
     struct server_details details;
 };
 
-struct archive_care {
-    struct archive_debt debt; /* what is left of it, while a new primary takes it over */
-    struct archiver_look look;
-    struct archive_rounds rounds;
-    int64_t next_at_us;
-    int64_t hurry_until_us;
-    int64_t asked_at_us; /* the server */
-    int64_t woken_at_us; /* the archiver */
-    struct conn *conn;   /* open while files wait */
-    bool settles;        /* the files that were put aside are compared with the archive's */
-    struct archive_proof proof;
-    int64_t retry_at_us; /* when a doubted file is offered again; 0: there is none */
+/* A question for pg_stat_archiver. */
+struct archiver_run {
+    struct conn *conn; /* open while files wait */
+    bool asked;
+    enum archiver_answer answer;
+    struct archiver_counts counts;
 };
 
 struct pg {
@@ -50,10 +44,12 @@ struct pg {
     struct pg_callbacks callbacks;
     char bindir[PATH_SIZE];
     struct probe probe;
+    struct upkeep upkeep;
     struct action action;
     struct schema_run schema;
     struct details_run details;
-    struct archive_care archive_care;
+    struct archiver_run archiver;
+    struct proof_run proof;
     struct survey survey;
     struct child *upstream_trial;  /* try_upstream.c */
     struct child *parameter_trial; /* shared.c */
@@ -74,8 +70,8 @@ void parameter_trial_end(struct pg *pg);
 /* schema.c */
 void schema_end(struct pg *pg);
 
-/* archive_care.c */
-void archive_care_end(struct pg *pg);
+/* wal_ports.c */
+void wal_ports_end(struct pg *pg);
 
 /* details.c */
 void details_end(struct pg *pg);

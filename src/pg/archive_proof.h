@@ -7,22 +7,23 @@
 #ifndef RAFTMGR_PG_ARCHIVE_PROOF_H
 #define RAFTMGR_PG_ARCHIVE_PROOF_H
 
+#include "core/archive.h"
 #include "pg/connections/child.h"
 #include "pg/connections/conn.h"
+#include "pg/files/archive_reader.h"
 
 struct pg;
 
-struct archive_proof {
+struct proof_run {
     char name[NAME_SIZE]; /* of the file; "": no proof is under way */
-    char archive_command[CONNINFO_SIZE];
+    struct archive_reader reader;
     struct conn *conn;
     struct child *child;
-    void (*done)(struct pg *pg, const char *name, bool whole);
+    enum archive_proof result;
 };
 
-/* One at a time. done() comes once, never from within this call. */
-void archive_proof_begin(struct pg *pg, const char *name, void (*done)(struct pg *pg, const char *name, bool whole));
-/* Ends a proof without its done(). */
+/* Begins the comparison of this file, unless it is under way. A later call gives the result, once. */
+enum archive_proof archive_proof_poll(struct pg *pg, const char *name);
 void archive_proof_end(struct pg *pg);
 
 #endif

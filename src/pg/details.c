@@ -81,10 +81,6 @@ static void details_parse(const PGresult *rows, struct server_details *details)
 /* A standby's copies of the primary's slots wait for a failover, like those of the other nodes. */
 static void details_add_watched(const struct probe *probe, struct server_details *details)
 {
-    const struct archive_status *archive = &probe->status.wal.archive;
-
-    details->archive_gap = probe->status.state == PG_PRIMARY && archive->mode != ARCHIVE_OFF &&
-                           (archive->mark.gap_to.at != 0 || archive->mark.doubted[0]);
     for (uint32_t i = 0; i < details->slot_count; i++)
         details->slots[i].copy =
             probe->status.state == PG_STANDBY && wal_records_has_slot(&probe->wal_watch.shared, details->slots[i].name);

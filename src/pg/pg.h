@@ -17,6 +17,7 @@
 #include "core/server_details.h"
 #include "core/shared_parameters.h"
 #include "core/traits.h"
+#include "core/wal_ports.h"
 #include "pg/files/config.h"
 #include "pg/repmgr/schema.h"
 
@@ -46,8 +47,6 @@ struct pg_callbacks {
     void (*tried_parameter)(void *ctx, const char *reason);
     /* Exactly once for every pg_details(), never from within it. The value is borrowed until return. */
     void (*details_done)(void *ctx, const struct server_details *details);
-    /* The archive refuses this file and takes others, and is not known to have it whole. May be NULL. */
-    void (*archive_refused)(void *ctx, const char *name);
 };
 
 /* Observes the server from now on; the first status() comes soon after. Writes the latch where a server runs, and puts
@@ -101,9 +100,8 @@ void pg_schema_rest(struct pg *pg);
  * called before the last one's details_done(). Takes some seconds at most. */
 void pg_details(struct pg *pg, bool with_size);
 
-/* Has a primary archive what its predecessors have left, and watches the archiver. Call it in every turn. heard: what
- * the primary says about the archive, or NULL. Returns when it has to be called again. */
-int64_t pg_care_for_archive(struct pg *pg, bool serves_writes, const struct archive_mark *heard);
+/* pg_wal and the archive, for the plan of core/node/wal_care.h. They are valid until pg_close(). pg may be NULL. */
+struct wal_ports pg_wal_ports(struct pg *pg);
 
 /* Writes the parameters that all nodes share into this server's configuration, and has it load them. Costs little if
  * nothing has changed. *ret_changed: something had. Must not be called during an action. */

@@ -13,7 +13,7 @@
 #include "pg/files/shared_file.h"
 #include "pg/files/start_file.h"
 #include "pg/files/tls_files.h"
-#include "pg/status/config_check.h"
+#include "pg/upkeep/config_check.h"
 
 #include <signal.h>
 
@@ -26,8 +26,8 @@ int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, b
     pg->parameters_shared = !failed || *ret_changed;
     if (*ret_changed && probe_find_postmaster(&pg->probe)) {
         (void)probe_signal_postmaster(&pg->probe, SIGHUP);
-        pg->probe.config_check.checked_at_us = 0; /* it tells whether the primary has to restart in its place */
-        pg->probe.renewed_at_us = 0;              /* a new connection shows which settings wait for a restart */
+        pg->upkeep.config_check.checked_at_us = 0; /* it tells whether the primary has to restart in its place */
+        pg->probe.renewed_at_us = 0;               /* a new connection shows which settings wait for a restart */
         probe_refresh(&pg->probe);
     }
     return failed;
@@ -41,7 +41,7 @@ void pg_share_rules(struct pg *pg, uint64_t cluster_id, const struct shared_para
 const struct login_rules *pg_read_rules(struct pg *pg)
 {
     hba_share_look(&pg->probe);
-    return &pg->probe.hba_share.rules;
+    return &pg->upkeep.hba_share.rules;
 }
 
 static void parameter_trial_path(const struct pg *pg, char *path)
@@ -106,8 +106,8 @@ int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct e
 
     assert(!pg->parameter_trial);
     if (shared_is_rule(row->name)) {
-        pg->probe.hba_share.tried = pg->callbacks.tried_parameter;
-        pg->probe.hba_share.tried_ctx = pg->callbacks.ctx;
+        pg->upkeep.hba_share.tried = pg->callbacks.tried_parameter;
+        pg->upkeep.hba_share.tried_ctx = pg->callbacks.ctx;
         return hba_share_try(&pg->probe, row, err);
     }
     if (refusal)

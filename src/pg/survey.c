@@ -258,7 +258,7 @@ static void survey_have_rights(void *ctx, const struct conn_answer *answer)
 
     if (rights_read(answer->rows, &rights)) {
         rights_tell(&rights, &pg->survey.found.rights);
-        pg->probe.config_check.refused = pg->probe.config_check.refused && rights.lacks[RIGHT_FILE_VIEWS];
+        pg->upkeep.config_check.refused = pg->upkeep.config_check.refused && rights.lacks[RIGHT_FILE_VIEWS];
     } else if (strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) != 0) {
         survey_finish(pg, false);
         return;

@@ -71,18 +71,18 @@ static void a_standby_has_no_slot_for_the_copy(void)
 static void a_backup_without_its_wal_needs_some(void)
 {
     struct control control = { .redo = { 3 * HOST_SEGMENT_BYTES }, .timeline = { 5 } };
-    char data[PATH_SIZE];
+    struct pg_config config = { 0 };
 
     (void)unit_path(host_top, sizeof host_top, "restored");
     CU_ASSERT_EQUAL_FATAL(mkdir(host_top, 0700), 0);
     host_make_directory("data");
     host_make_data();
-    host_path("data", data);
-    CU_ASSERT_FALSE(restored_needs_wal(data, &control));
+    host_path("data", config.data_directory);
+    CU_ASSERT_FALSE(restored_needs_wal(&config, &control));
     host_put("data/backup_label", "LABEL: x\n");
-    CU_ASSERT_FALSE(restored_needs_wal(data, &control)); /* its WAL is there */
+    CU_ASSERT_FALSE(restored_needs_wal(&config, &control)); /* its WAL is there */
     control.redo.at = 2 * HOST_SEGMENT_BYTES;
-    CU_ASSERT_TRUE(restored_needs_wal(data, &control));
+    CU_ASSERT_TRUE(restored_needs_wal(&config, &control));
 }
 
 static const struct unit_test tests[] = {

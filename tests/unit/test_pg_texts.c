@@ -473,7 +473,8 @@ static void only_a_missing_privilege_ends_the_config_check(void)
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         const struct conn_answer answer = { .problem = "refused", .sqlstate = rows[i].sqlstate };
-        struct probe probe = { 0 };
+        struct upkeep upkeep = { 0 };
+        struct probe probe = { .upkeep = &upkeep };
         config_check_answered(&probe, &answer);
         CU_ASSERT_EQUAL(config_check_is_due(&probe), rows[i].due);
     }

@@ -297,6 +297,23 @@ static void status_names_what_endangers_the_archive(void)
     CU_ASSERT(says("would leave a gap"));
 }
 
+static void status_names_a_slot_that_is_unused_since_the_promotion(void)
+{
+    begin_as(A);
+    view.pg.wal.room.segment_bytes = MB;
+    view.pg.history = (struct history){ .count = 1, .rows = { { .timeline = { 1 }, .end = { 995 * MB } } } };
+    view.primary_since_us = NOW - SECOND;
+    struct slot_status *slot = has("backup", 994);
+    slot->idle_since_us = NOW - SLOT_IDLE_US;
+    CU_ASSERT_FALSE(says(""));
+    view.primary_since_us = NOW - SLOT_IDLE_US;
+    CU_ASSERT(says("from 0000000100000000000003E2 on by an empty 0000000100000000000003E2.partial"));
+    slot->from.at = 995 * MB; /* the old timeline has ended with a segment */
+    CU_ASSERT(says("from 0000000100000000000003E3 on by an empty 0000000300000000000003E3.partial"));
+    slot->from.at++;
+    CU_ASSERT_FALSE(says(""));
+}
+
 static void status_names_a_logical_slot_that_a_standby_has_left(void)
 {
     begin_as(B);
@@ -360,6 +377,8 @@ static void status_names_more_slots_than_are_copied(void)
 }
 
 static const struct unit_test tests[] = {
+    { "status names a slot that is unused since the promotion",
+      status_names_a_slot_that_is_unused_since_the_promotion },
     { "status names more slots than standbys copy", status_names_more_slots_than_are_copied },
     { "a standby keeps WAL for nodes that are away", a_standby_keeps_wal_for_nodes_that_are_away },
     { "a moved slot holds no xmin", a_moved_slot_holds_no_xmin },

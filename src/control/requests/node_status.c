@@ -1,5 +1,7 @@
 /* node_status.c - the status, and the details of this node's server: for `rmctl node status` and `node check`. */
 #include "control/request.h"
+
+#include "core/archive.h"
 #include "core/server_details.h"
 #include "view/status_json.h"
 
@@ -24,7 +26,7 @@ static json_t *node_status_slots(const struct server_details *details)
 }
 
 /* archive_command may contain secrets: other users of this host do not see it. */
-static json_t *node_status_server(const struct server_details *details, bool everyone)
+static json_t *node_status_server(const struct server_details *details, bool archive_gap, bool everyone)
 {
     if (details->problem[0])
         return json_pack("{s:o}", "problem", request_text_json(details->problem));
@@ -32,7 +34,7 @@ static json_t *node_status_server(const struct server_details *details, bool eve
         "{s:n, s:o, s:s, s:o, s:i, s:b, s:i, s:i, s:i, s:o, s:o, s:o}", "problem", "data_directory",
         request_text_json(details->data_directory), "archive_mode", details->archive_mode, "archive_command",
         everyone ? json_null() : request_text_json(details->archive_command), "archive_ready",
-        (int)details->archive_ready, "archive_gap", (int)details->archive_gap, "walsenders", (int)details->walsenders,
+        (int)details->archive_ready, "archive_gap", (int)archive_gap, "walsenders", (int)details->walsenders,
         "walsenders_max", (int)details->walsenders_max, "slots_max", (int)details->slots_max, "replay_age_ms",
         details->replay_age_ms < 0 ? json_null() : json_integer(details->replay_age_ms), "size_bytes",
         details->size_bytes < 0 ? json_null() : json_integer(details->size_bytes), "slots", node_status_slots(details));
@@ -51,9 +53,10 @@ static void node_status_step(struct request *request)
         request_wait(request, "the answer of PostgreSQL");
         return;
     }
+    bool damaged = archive_is_damaged(&manager_snapshot(control->manager).node->pg);
     control->facts(control->ctx, request->now_us, &facts);
     request_answer(request, json_pack("{s:o, s:o}", "status", status_json(&facts), "server",
-                                      details ? node_status_server(details, request->everyone) : json_null()));
+                                      details ? node_status_server(details, damaged, request->everyone) : json_null()));
 }
 
 const struct request_kind requests_node_status[] = {

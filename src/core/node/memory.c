@@ -183,7 +183,10 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     if (seen->state == PG_STANDBY && !seen->from_files && seen->conf_loaded && !seen->receiver &&
         token_is(seen->conf.token, view->closed_under))
         view->closed_under = (struct token){ 0 };
+    struct archive_status archive = view->pg.wal.archive;
+    archive.mode = seen->wal.archive.mode;
     view->pg = *seen;
+    view->pg.wal.archive = archive;
     if (!primary)
         view->primary_since_us = 0;
     else if (view->primary_since_us == 0)

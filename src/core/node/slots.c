@@ -311,6 +311,9 @@ bool slots_plan(const struct cluster *cluster, const struct node_view *view, int
     ret->fetch_from.at = 0;
     ret->checkpoint = false;
     ret->complete = slots_are_known(&view->pg);
+    ret->record = (struct archive_record){ view->pg.wal.archive.mark, view->pg.wal.archive.own };
+    ret->saves_record =
+        ret->complete && (view->pg.wal.archive.mode != ARCHIVE_OFF || ret->record.mark.timeline.no == 0);
     if (!ret->complete)
         return false;
     if (planner.standby && primary && primary->wal.listed && primary->pg_state == PG_PRIMARY &&

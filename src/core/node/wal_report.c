@@ -2,6 +2,7 @@
 #include "core/node/wal_report.h"
 
 #include "base/text.h"
+#include "core/archive.h"
 #include "core/node/slots.h"
 #include "core/units.h"
 #include "core/wal_limit.h"
@@ -169,6 +170,49 @@ static bool wal_report_much_wal(const struct cluster *cluster, const struct node
     return true;
 }
 
+/* The primary's slot stands still before the promotion, and its program has not gone on with a standby either. */
+static bool wal_report_is_stranded(const struct cluster *cluster, const struct node_view *view,
+                                   const struct slot_status *slot)
+{
+    const struct pg_status *pg = &view->pg;
+
+    if (slot->kind != SLOT_PHYSICAL || slot->lost || slot->from.at == 0 || pg->history.count == 0 ||
+        view->primary_since_us == 0 || pg->at_us - view->primary_since_us < SLOT_IDLE_US)
+        return false;
+    struct lsn fork = pg->history.rows[pg->history.count - 1].end;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = view->reports[i];
+        const struct reported_slot *there = report ? slots_find_reported(&report->wal, slot->name) : NULL;
+        if (there && there->used && there->from.at > fork.at)
+            return false;
+    }
+    return slot->from.at <= fork.at;
+}
+
+/*
+ * pg_receivewal begins where its folder ends. The server refuses that beyond the end of a timeline, and pg_receivewal
+ * gives up exactly at that end. It had all WAL before the slot's segment, and the server has all from there on.
+ */
+static void wal_report_stranded(const struct pg_status *pg, const struct slot_status *slot, struct problems *problems)
+{
+    const struct history *history = &pg->history;
+    struct lsn from = wal_segment_of(&pg->wal.room, slot->from);
+    char names[2][WAL_NAME_SIZE];
+    uint32_t row = 0;
+
+    while (row + 1 < history->count && history->rows[row].end.at < from.at)
+        row++;
+    wal_file_name(history->rows[row].timeline, from, pg->wal.room.segment_bytes, names[0]);
+    while (row < history->count && history->rows[row].end.at <= from.at)
+        row++;
+    wal_file_name(row < history->count ? history->rows[row].timeline : pg->timeline, from, pg->wal.room.segment_bytes,
+                  names[1]);
+    problems_add(problems, PROBLEM_OTHER,
+                 "no program has used the slot %s since the promotion. If pg_receivewal or Barman fails, replace its "
+                 "files from %s on by an empty %s.partial",
+                 slot->name, names[0], names[1]);
+}
+
 static void wal_report_slot(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot,
                             struct problems *problems)
 {
@@ -177,6 +221,8 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
     bool idle = !slot->active && view->pg.at_us - slot->idle_since_us >= SLOT_IDLE_US;
     const struct member *member = slot->kind == SLOT_OF_NODE ? slots_find_member(cluster, slot->name) : NULL;
 
+    if (primary && idle && view->pg.wal.room.segment_bytes != 0 && wal_report_is_stranded(cluster, view, slot))
+        wal_report_stranded(&view->pg, slot, problems);
     if (member && primary && idle && (slot->lost || slot->from.at == 0))
         problems_add(problems, PROBLEM_OTHER,
                      "has given up the WAL for %s: without an archive, that node needs \"rmctl standby clone --force\"",
@@ -212,6 +258,25 @@ static void wal_report_archiver(const struct pg_status *pg, struct problems *pro
                      archive->waiting);
 }
 
+static void wal_report_damage(const struct archive_mark *mark, struct problems *problems)
+{
+    char texts[3][LSN_TEXT_SIZE];
+    char backup[TEXT_SIZE];
+
+    (void)text_print(backup, sizeof backup, "a new base backup, then run \"rmctl archive confirm-backup %s\" there",
+                     lsn_to_text(archive_is_sound_from(mark), texts[0]));
+    if (mark->gap_to.at != 0)
+        problems_add(problems, PROBLEM_OTHER,
+                     "the archive has a gap: WAL between %s and %s was lost with an earlier primary, and a restore "
+                     "ends there. Take %s",
+                     lsn_to_text(mark->gap_from, texts[1]), lsn_to_text(mark->gap_to, texts[2]), backup);
+    if (mark->doubted[0])
+        problems_add(problems, PROBLEM_OTHER,
+                     "the archive refuses %s, and may have it damaged: a restore ends there. %s %s", mark->doubted,
+                     mark->doubter.no == mark->timeline.no ? "Move that file out of the archive, or take" : "Take",
+                     backup);
+}
+
 static void wal_report_archive(const struct node_view *view, struct problems *problems)
 {
     const struct pg_status *pg = &view->pg;
@@ -219,20 +284,13 @@ static void wal_report_archive(const struct node_view *view, struct problems *pr
     const struct archive_mark *mark = &archive->mark;
 
     wal_report_archiver(pg, problems);
-    if (pg->state == PG_PRIMARY && archive->mode != ARCHIVE_OFF && archive->own && mark->gap_to.at != 0)
-        problems_add(
-            problems, PROBLEM_OTHER,
-            "the archive has a gap: WAL between %" PRIX32 "/%" PRIX32 " and %" PRIX32 "/%" PRIX32
-            " was lost with an earlier primary, and a restore ends there. Take a new base backup of the primary",
-            (uint32_t)(mark->gap_from.at >> 32), (uint32_t)mark->gap_from.at, (uint32_t)(mark->gap_to.at >> 32),
-            (uint32_t)mark->gap_to.at);
-    if (pg->state == PG_PRIMARY && archive->mode != ARCHIVE_OFF && archive->own && mark->doubted[0])
+    if (archive_is_damaged(pg))
+        wal_report_damage(mark, problems);
+    if (pg->state == PG_STANDBY && mark->doubted[0] && mark->doubter.no != mark->timeline.no && archive->has_spare)
         problems_add(problems, PROBLEM_OTHER,
-                     "the archive refuses %s, and may have a damaged file of this name, at which a restore ends. %s",
-                     mark->doubted,
-                     mark->doubter.no == mark->timeline.no
-                         ? "Move that file out of the archive, and it is archived again within a minute"
-                         : "Take a new base backup of the primary");
+                     "has a whole copy of %s, which the primary lacks: copy the files of the folder \"doubted\" in its "
+                     "state directory into the primary's pg_wal",
+                     mark->doubted);
     if (pg->state != PG_STANDBY || mark->wal.at == 0)
         return;
     if (archive->mode == ARCHIVE_OFF)

@@ -28,7 +28,7 @@ static bool fetch_wal_is_missing(const struct action *action, struct lsn at, cha
 {
     const struct pg_status *status = &action->probe->status;
 
-    wal_folder_name(status, at, ret_name);
+    wal_file_name_segment(status, at, ret_name);
     return at.at + status->wal.room.segment_bytes <= status->replayed.at &&
            wal_folder_size(action->config->data_directory, ret_name) < 0;
 }
@@ -80,7 +80,7 @@ static int fetch_wal_prepare(const struct action *action, struct lsn first, stru
 
     (void)file_tree_remove(fetch_wal_path(action, "", path), NULL);
     int failed = data_directory_make(action->config->data_directory, path, err);
-    wal_folder_name(&action->probe->status, first, name);
+    wal_file_name_segment(&action->probe->status, first, name);
     (void)text_append(name, sizeof name, ".partial");
     return failed
                ? failed

@@ -111,14 +111,14 @@ static void slot_orders_note_shared(struct action *action)
 
 int slot_orders_note(struct action *action, struct err *err)
 {
-    const struct archive_status *archive = &action->probe->status.wal.archive;
-    const struct archive_record record = { archive->mark, archive->own };
+    const struct slot_plan *plan = &action->what.slot_plan;
 
     (void)err;
-    if (action->what.slot_plan.complete)
+    if (plan->complete)
         slot_orders_note_shared(action);
-    if (action->what.slot_plan.complete && (archive->mode != ARCHIVE_OFF || archive->mark.timeline.no == 0))
-        (void)wal_records_write_archive(action->config->state_directory, &record, slot_orders_first_failure(action));
+    if (plan->saves_record)
+        (void)wal_records_write_archive(action->config->state_directory, &plan->record,
+                                        slot_orders_first_failure(action));
     return 0;
 }
 

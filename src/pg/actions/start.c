@@ -26,6 +26,7 @@
 #include "pg/files/signal_files.h"
 #include "pg/files/start_file.h"
 #include "pg/status/server_log.h"
+#include "pg/upkeep/config_check.h"
 
 #define CHECK_EVERY_MS 5
 #define LOCKS_MAX 8 /* a server has one for each directory of sockets */

@@ -25,50 +25,34 @@ static const char *archive_notes_path(const char *data_directory, const char *na
     return path;
 }
 
-bool archive_notes_has(const char *data_directory, const char *name, enum archive_note note)
+void archive_notes_look(const char *data_directory, struct wal_file *file)
 {
     char path[NOTE_PATH_SIZE];
 
-    return file_exists(archive_notes_path(data_directory, name, note, path));
+    /* The archiver turns the first of these into the second, so one of the two is found. */
+    for (enum archive_note note = NOTE_READY; note < NOTE_KINDS; note++)
+        file->notes[note] = file_exists(archive_notes_path(data_directory, file->name, note, path));
 }
 
-bool archive_notes_is_pending(const char *data_directory, const char *name)
-{
-    return archive_notes_has(data_directory, name, NOTE_READY) ||
-           archive_notes_has(data_directory, name, NOTE_QUEUED) || archive_notes_has(data_directory, name, NOTE_ASIDE);
-}
-
-bool archive_notes_change(const char *data_directory, const char *name, enum archive_note from, enum archive_note to)
+int archive_notes_change(const char *data_directory, const char *name, enum archive_note from, enum archive_note to,
+                         struct err *err)
 {
     char old[NOTE_PATH_SIZE];
     char new[NOTE_PATH_SIZE];
+    int result;
 
-    return rename(archive_notes_path(data_directory, name, from, old),
-                  archive_notes_path(data_directory, name, to, new)) == 0;
-}
-
-int archive_notes_owe(const char *data_directory, const char *name, enum archive_note note, struct err *err)
-{
-    char path[NOTE_PATH_SIZE];
-
-    if (archive_notes_is_pending(data_directory, name)) {
-        archive_notes_remove(data_directory, name, NOTE_DONE);
-        return 0;
+    assert(from != to);
+    if (from == NOTE_NONE) {
+        result = data_directory_open(data_directory, archive_notes_path(data_directory, name, to, new), 0);
+        if (result >= 0)
+            (void)close(result);
+    } else if (to == NOTE_NONE) {
+        result = unlink(archive_notes_path(data_directory, name, from, old));
+    } else {
+        result = rename(archive_notes_path(data_directory, name, from, old),
+                        archive_notes_path(data_directory, name, to, new));
     }
-    if (archive_notes_change(data_directory, name, NOTE_DONE, note))
-        return 0;
-    int fd = data_directory_open(data_directory, archive_notes_path(data_directory, name, note, path), 0);
-    if (fd < 0)
-        return err_set_errno(err, errno, "could not create file '%s'", path);
-    (void)close(fd);
-    return 0;
-}
-
-void archive_notes_remove(const char *data_directory, const char *name, enum archive_note note)
-{
-    char path[NOTE_PATH_SIZE];
-
-    (void)unlink(archive_notes_path(data_directory, name, note, path));
+    return result < 0 ? err_set_errno(err, errno, "could not change the note of %s in " FOLDER, name) : 0;
 }
 
 int archive_notes_sync(const char *data_directory, struct err *err)
@@ -79,8 +63,7 @@ int archive_notes_sync(const char *data_directory, struct err *err)
     return file_sync_dir(path, err);
 }
 
-bool archive_notes_each(const char *data_directory, void (*visit)(void *ctx, const char *name, enum archive_note note),
-                        void *ctx)
+bool archive_notes_each(const char *data_directory, wal_visit_fn visit, void *ctx)
 {
     char path[NOTE_PATH_SIZE];
 
@@ -94,7 +77,7 @@ bool archive_notes_each(const char *data_directory, void (*visit)(void *ctx, con
         if (!ending || ending - entry->d_name >= NAME_SIZE)
             continue;
         (void)snprintf(name, sizeof name, "%.*s", (int)(ending - entry->d_name), entry->d_name);
-        for (enum archive_note note = 0; note < NOTE_KINDS; note++)
+        for (enum archive_note note = NOTE_READY; note < NOTE_KINDS; note++)
             if (note != NOTE_DONE && strcmp(ending, endings[note]) == 0)
                 visit(ctx, name, note);
     }

@@ -55,7 +55,7 @@ bool foreign_timeline_leave(const struct pg_config *config, struct timeline prim
         (void)text_print(text, sizeof text, "%08" PRIX32 ".history", at.no);
         (void)text_print(path, sizeof path, "%s/pg_wal/%s", config->data_directory, text);
         (void)unlink(path);
-        archive_notes_remove(config->data_directory, text, NOTE_DONE);
+        (void)archive_notes_change(config->data_directory, text, NOTE_DONE, NOTE_NONE, NULL);
     }
     (void)text_print(text, sizeof text, "token %" PRIx64 "\ntimeline %" PRIx32 "\n", token.no, first.no);
     return state_file_write(foreign_timeline_path(config, path), text, NULL, NULL) == 0;

@@ -7,25 +7,6 @@
 #include "base/state_file.h"
 #include "pg/files/data_directory.h"
 
-bool restored_is_unstarted(const char *data_directory)
-{
-    char label[FILE_PATH_SIZE];
-
-    (void)snprintf(label, sizeof label, "%s/backup_label", data_directory);
-    return file_exists(label);
-}
-
-bool restored_needs_wal(const char *data_directory, const struct control *control)
-{
-    uint64_t segment_bytes;
-
-    /* PostgreSQL renames the label at the first start, and then notes the position in the control file. */
-    if (control->backup_start.at == 0 && !restored_is_unstarted(data_directory))
-        return false;
-    return wal_segment_bytes(data_directory, &segment_bytes, NULL) < 0 ||
-           !wal_exists(data_directory, control->timeline, control->redo, segment_bytes);
-}
-
 struct own_label {
     char path[FILE_PATH_SIZE];
     char note[FILE_PATH_SIZE];
@@ -47,6 +28,26 @@ static void restored_look_at_label(const struct pg_config *config, struct own_la
                    (uint64_t)file.st_ctim.tv_sec * 1000000000 + (uint64_t)file.st_ctim.tv_nsec);
     ret->noted = state_file_read(ret->note, &noted, NULL) == 0 &&
                  strncmp((const char *)noted.bytes, ret->text, strlen(ret->text)) == 0;
+}
+
+bool restored_is_unstarted(const struct pg_config *config)
+{
+    struct own_label label;
+
+    restored_look_at_label(config, &label);
+    return label.text[0] && !label.noted;
+}
+
+bool restored_needs_wal(const struct pg_config *config, const struct control *control)
+{
+    const char *data_directory = config->data_directory;
+    uint64_t segment_bytes;
+
+    /* PostgreSQL renames the label at the first start, and then notes the position in the control file. */
+    if (control->backup_start.at == 0 && !restored_is_unstarted(config))
+        return false;
+    return wal_segment_bytes(data_directory, &segment_bytes, NULL) < 0 ||
+           !wal_exists(data_directory, control->timeline, control->redo, segment_bytes);
 }
 
 void restored_note_own_label(const struct pg_config *config)

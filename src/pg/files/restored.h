@@ -11,9 +11,9 @@
 #include "pg/files/wal.h"
 
 /* The directory is a backup on which no server has run yet. */
-bool restored_is_unstarted(const char *data_directory);
+bool restored_is_unstarted(const struct pg_config *config);
 /* True while the server is not consistent, and the WAL that it starts with is not in pg_wal. */
-bool restored_needs_wal(const char *data_directory, const struct control *control);
+bool restored_needs_wal(const struct pg_config *config, const struct control *control);
 
 /*
  * Up to PostgreSQL 14, an exclusive backup puts backup_label into the data directory of the running primary. After a

@@ -6,9 +6,8 @@
 #define RAFTMGR_PG_FILES_WAL_H
 
 #include "base/err.h"
-#include "core/types.h"
+#include "core/wal_files.h"
 
-#define WAL_NAME_SIZE 25
 #define HISTORY_PATH_SIZE (PATH_SIZE + 64)
 #define HISTORY_RESERVED "\treserved\n" /* the end of each row that raftmgr writes */
 

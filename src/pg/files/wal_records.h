@@ -8,11 +8,6 @@
 #include "base/err.h"
 #include "core/wal_status.h"
 
-struct archive_record {
-    struct archive_mark mark;
-    bool own;
-};
-
 struct shared_slots {
     uint32_t count;
     char names[SLOT_ORDERS_MAX][NAME_SIZE];

@@ -19,7 +19,6 @@
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
 #include "pg/connections/server_address.h"
-#include "pg/files/fence_module.h"
 #include "pg/files/settings_file.h"
 #include "pg/status/control_data.h"
 #include "pg/status/health.h"
@@ -153,7 +152,6 @@ static bool probe_take_postmaster(struct probe *probe, pid_t pid)
     probe->tried_at_us = 0;
     probe->commit_owed = false;
     probe->refused = 0;
-    probe->config_check.refused = false;
     return true;
 }
 
@@ -240,7 +238,7 @@ static void probe_query_status(struct probe *probe, struct conn *conn, bool full
     conn_query(conn, sql, probe_attempt_ms(probe), answered, probe);
 }
 
-static void probe_config_checked(void *ctx, const struct conn_answer *answer)
+static void probe_guest_answered(void *ctx, const struct conn_answer *answer)
 {
     struct probe *probe = ctx;
 
@@ -248,7 +246,7 @@ static void probe_config_checked(void *ctx, const struct conn_answer *answer)
         probe_lose_session(probe, answer->problem);
         return;
     }
-    config_check_answered(probe, answer);
+    probe->guest_answered(probe, answer);
     if (probe->commit_owed)
         health_test_commit(probe);
     probe_query_if_owed(probe);
@@ -266,13 +264,14 @@ static void probe_watch_archive(struct probe *probe, int64_t now_us)
     probe->status.archive_hangs = now_us - probe->archive_since_us >= ARCHIVE_HANGS_US ? command : 0;
 }
 
-static void probe_check_config(struct probe *probe)
+static void probe_lend_session(struct probe *probe)
 {
-    if (!conn_is_idle(probe->conn) || !config_check_is_due(probe))
+    const char *sql = conn_is_idle(probe->conn) ? probe->guest_asks(probe) : NULL;
+
+    if (!sql)
         return;
-    config_check_begin(probe);
     probe_watch_archive(probe, clock_boot_us());
-    conn_query(probe->conn, config_check_sql(), probe_attempt_ms(probe), probe_config_checked, probe);
+    conn_query(probe->conn, sql, probe_attempt_ms(probe), probe_guest_answered, probe);
 }
 
 /*
@@ -316,7 +315,7 @@ static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
     wal_end_find(probe, &row);
     if (probe->commit_owed)
         health_test_commit(probe);
-    probe_check_config(probe);
+    probe_lend_session(probe);
     probe_query_if_owed(probe);
     pg_status_report(probe);
 }
@@ -368,8 +367,7 @@ static void probe_new_failed(struct probe *probe, const struct conn_answer *answ
 /* The new session replaces the old one. If a commit hangs in the old one, the new one goes on with the test. */
 static void probe_new_succeeded(struct probe *probe)
 {
-    if (hba_renew(&probe->hba, probe->postmaster.pid, probe->status.conf.agent_only))
-        (void)probe_signal_postmaster(probe, SIGHUP);
+    probe->sessions++;
     conn_drop(probe->conn);
     probe->conn = probe->new_conn;
     probe->new_conn = NULL;
@@ -463,7 +461,7 @@ static void probe_open_new(struct probe *probe, int64_t now_us)
     target.walsender = !probe->conn && probe->refused % 2 == 1;
     probe->tried_at_us = now_us;
     probe->new_conn = conn_open(probe->pool, &target, probe_attempt_ms(probe), probe_new_opened, probe);
-    fence_module_name_role(probe->config, PQuser(conn_pq(probe->new_conn)));
+    probe->logs_in(probe->config, PQuser(conn_pq(probe->new_conn)));
 }
 
 /*
@@ -553,7 +551,6 @@ void probe_end(struct probe *probe)
     child_kill(probe->controldata);
     wal_end_forget(&probe->wal_end);
     wal_end_forget(&probe->stored_end);
-    child_kill(probe->config_check.program);
     uv_close((uv_handle_t *)&probe->timer, probe_timer_closed);
     uv_close((uv_handle_t *)&probe->wake_timer, probe_timer_closed);
 }

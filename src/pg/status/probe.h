@@ -1,8 +1,8 @@
 /*
  * probe.h - observes the server: its postmaster as a process, its state over a connection, its health over new ones.
  *
- * The status of the last query is in probe->status. Nothing here changes the server, with two exceptions: startup is
- * woken after a change of its upstream, and pg_hba.conf and its copy are kept up to date.
+ * The status of the last query is in probe->status. Nothing in this folder changes a file (`make observers`). The
+ * server only gets a test commit, and its startup process is woken after a change of the upstream.
  */
 #ifndef RAFTMGR_PG_STATUS_PROBE_H
 #define RAFTMGR_PG_STATUS_PROBE_H
@@ -16,10 +16,8 @@
 #include "pg/files/config.h"
 #include "pg/files/hba.h"
 #include "pg/files/wal.h"
-#include "pg/status/config_check.h"
 #include "pg/status/crowd.h"
 #include "pg/status/disk_wait.h"
-#include "pg/status/hba_share.h"
 #include "pg/status/rest.h"
 #include "pg/status/status_query.h"
 #include "pg/status/wal_watch.h"
@@ -50,6 +48,8 @@ enum stall {
     STALL_ALL,     /* neither did the login after it */
 };
 
+struct upkeep;
+
 struct probe {
     /* Set by the caller before probe_begin(). */
     struct pool *pool;
@@ -57,6 +57,11 @@ struct probe {
     const char *bindir;
     void (*report)(void *ctx, const struct pg_status *status); /* after every query, and when the postmaster ends */
     void *report_ctx;
+    void (*logs_in)(const struct pg_config *config, const char *role); /* a login begins; role may be NULL */
+    /* A guest may use the idle session after a status query. It returns its statement; NULL: it has none. */
+    const char *(*guest_asks)(struct probe *probe);
+    void (*guest_answered)(struct probe *probe, const struct conn_answer *answer);
+    struct upkeep *upkeep; /* that guest's own state */
     unsigned query_ms;
     unsigned knock_ms;
     unsigned patience_ms; /* for the postmaster's first answer; twice as long for a connection or a statement */
@@ -82,6 +87,7 @@ struct probe {
     struct conn *conn;          /* stays open for the regular queries */
     int64_t asked_at_us;        /* when the newest query over it began */
     int64_t renewed_at_us;      /* when it was opened */
+    uint64_t sessions;          /* so many were opened */
     struct conn *new_conn;      /* being tried: it replaces conn */
     int64_t tried_at_us;        /* when the last new connection was begun */
     int64_t new_asked_at_us;    /* when the query over the new connection began */
@@ -105,6 +111,7 @@ struct probe {
     struct pg_status status;
     int64_t status_at_us; /* when the status was asked for: later changes by an action are not in it */
     struct status_answer answer;
+    bool came_to_end; /* by that answer the server streams or writes WAL, and needs no other receiver */
 
     uint64_t settings_written;            /* the number in the settings file */
     uint64_t settings_loaded;             /* raftmgr.written, as a new connection saw it last */
@@ -123,8 +130,6 @@ struct probe {
     struct lsn stamps_from;    /* its rows from here on may still get their stamps */
     struct wal_end wal_end;    /* for pg_status.end */
     struct wal_end stored_end; /* for pg_status.stored */
-    struct config_check config_check;
-    struct hba_share hba_share;
     struct wal_watch wal_watch;
     struct child *controldata;
     struct parameters required; /* by the control file, which has the primary's values; all 0: not read yet */

@@ -25,7 +25,6 @@
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
-#include "pg/files/signal_files.h"
 #include "pg/files/unfinished.h"
 #include "pg/status/control_data.h"
 #include "pg/status/health.h"
@@ -102,8 +101,6 @@ void pg_status_report(struct probe *probe)
     health_judge(probe);
     pg_status_check_room(probe);
     pg_status_check_module(probe);
-    if (status->state == PG_PRIMARY && !status->from_files)
-        restored_note_own_label(probe->config);
     wal_watch_files(&probe->wal_watch, probe->config, status);
     pg_status_find_reason_without_wal(probe);
     status->at_us = probe->status_at_us;
@@ -180,7 +177,7 @@ static void pg_status_check_rewound(struct probe *probe, const struct control *c
 
     status->needs_wal = rewound_lacks_wal(probe->config, control);
     if (!status->needs_wal) {
-        status->needs_wal = restored_needs_wal(probe->config->data_directory, control);
+        status->needs_wal = restored_needs_wal(probe->config, control);
         return;
     }
     status->end = control->minimum;
@@ -210,8 +207,7 @@ static void pg_status_from_control(struct probe *probe, const struct control *co
     status->clean = control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUT_DOWN_IN_RECOVERY;
     status->was_primary = control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUTTING_DOWN ||
                           control->state == CONTROL_IN_PRODUCTION;
-    restored_remove_own_label(probe->config);
-    status->unstarted_copy = restored_is_unstarted(probe->config->data_directory);
+    status->unstarted_copy = restored_is_unstarted(probe->config);
     pg_status_set_newest_record(probe, control);
     if (wal_end_of_stopped(probe)) {
         status->end = probe->wal_end.end;
@@ -489,17 +485,12 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
 
     pg_status_read_settings(probe);
     status->stopping = postmaster_read(probe->config->data_directory, &file) && file.status == POSTMASTER_STOPPING;
-    if (status->state == PG_STANDBY && !answer->in_recovery)
-        probe->config_check.checked_at_us = 0; /* it may have values that only a standby needed */
     status->state = answer->in_recovery ? PG_STANDBY : PG_PRIMARY;
     status->from_files = false;
     status->clean = false;
     status->needs_wal = false;
     status->was_primary = !answer->in_recovery;
     status->unstarted_copy = false;
-    if (!answer->in_recovery && status->conf_present && !signal_files_has_standby(probe->config->data_directory))
-        (void)signal_files_make_standby(probe->config->data_directory,
-                                        NULL); /* a promotion removed it; the next query tries again */
     status->postmaster_started_us = answer->postmaster_started_us;
     status->replayed = answer->in_recovery ? answer->replayed : answer->flushed;
     pg_status_set_paused(probe, answer);
@@ -512,10 +503,8 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->read_only = answer->read_only;
     status->room = answer->room;
     pg_status_find_system(probe);
-    /* It has come to the end of its WAL, and needs no other receiver. */
-    if (!answer->in_recovery || answer->receiver_streaming)
-        received_forget(probe->config->data_directory);
-    status->end_hidden = received_exists(probe->config->data_directory) ||
+    probe->came_to_end = !answer->in_recovery || answer->receiver_streaming;
+    status->end_hidden = (!probe->came_to_end && received_exists(probe->config->data_directory)) ||
                          (answer->delayed && answer->received.at == 0 && !answer->receiver);
     if (answer->in_recovery) {
         pg_status_of_standby(probe, answer);
@@ -530,10 +519,8 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     memcpy(status->walsenders, answer->walsenders, sizeof status->walsenders);
     wal_watch_answer(&probe->wal_watch, probe->config, &answer->wal, status);
     pg_status_check_settings(probe, answer, new_conn);
-    if (new_conn) {
-        rewound_forget_end(probe->config);
+    if (new_conn)
         (void)text_copy(status->pending_restart, sizeof status->pending_restart, answer->pending_restart);
-    }
     /* The settings file always has wal_log_hints, but this session may be older than the file. */
     if (!answer->can_rewind && !status->pending_restart[0])
         (void)text_copy(status->pending_restart, sizeof status->pending_restart, "wal_log_hints");

@@ -25,11 +25,10 @@
     " FROM pg_get_replication_slots() AS s WHERE NOT temporary), '')"
 
 struct wal_watch {
-    bool begun; /* the files in the state directory have been read */
+    bool begun; /* the file in the state directory has been read */
     struct shared_slots shared;
     int64_t server_started_us; /* of the server whose slots the status shows */
     int64_t looked_at_us;      /* at pg_wal */
-    struct lsn backup;         /* see struct wal_folder */
 };
 
 /* Reads the column into the settings and the slots of *ret. */
@@ -37,7 +36,7 @@ void wal_watch_parse(const char *text, struct wal_status *ret);
 /* Takes these from an answer of the server. Everything else in *pg has to be of the same answer. */
 void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, const struct wal_status *answer,
                       struct pg_status *pg);
-/* Looks at the files, with or without a server. Where no room is left at all, it removes WAL beyond the limit. */
+/* Looks at the files, with or without a server. */
 void wal_watch_files(struct wal_watch *watch, const struct pg_config *config, struct pg_status *pg);
 
 #endif

@@ -4,8 +4,10 @@ import glob
 import os
 import re
 import shutil
+import signal
 
-from shell import Failure, now_us, wait_for, write_file
+from cluster import server_major
+from shell import Failure, now_us, stays, wait_for, write_file
 from trial import scenario
 from wal import BARE, is_well, new_cluster, remove_unheld_wal, says, switch_to, write_segments
 
@@ -45,9 +47,9 @@ class Archive:
         write_segments(self.cluster.primary(), 1)
         self.back_up(self.cluster.primary())
 
-    def back_up(self, node):
-        shutil.rmtree(self.host.path("backup"), ignore_errors=True)
-        self.host.run([os.path.join(self.cluster.pg, "pg_basebackup"), "-D", self.host.path("backup"), "-X", "none", "-c",
+    def back_up(self, node, name="backup"):
+        shutil.rmtree(self.host.path(name), ignore_errors=True)
+        self.host.run([os.path.join(self.cluster.pg, "pg_basebackup"), "-D", self.host.path(name), "-X", "none", "-c",
                        "fast", "-d", f"{node.conninfo} password={self.cluster.password}"], timeout_s=ARCHIVE_S)
 
     def set(self, state, on=True):
@@ -69,22 +71,34 @@ class Archive:
             return wait_for("the archiver", nothing_waits, 2 * SLOW_S, 0.2)
         wait_for("all WAL to be archived", after_a_segment, ARCHIVE_S)
 
+    def confirm_backup(self, primary):
+        """Runs the command that status names."""
+        named = re.search(r'"rmctl (archive confirm-backup \w+/\w+)"', primary.status_text())
+        if not named:
+            raise Failure(f"status names no command: {primary.status_text()}")
+        primary.rmctl(*named.group(1).split())
+
     def check_restore(self, primary):
         self.await_all(primary)
         self.restores += 1
         copy = self.cluster.stranger(10 + self.restores, f"copy{self.restores}")
         copy.host.run(["cp", "-a", self.host.path("backup"), copy.data])
-        copy.write_local_conf()
-        copy.host.run([self.cluster.program("rmctl"), "detach", copy.data])
-        copy.host.run(["touch", os.path.join(copy.data, "recovery.signal")])
-        with open(os.path.join(copy.data, "postgresql.conf"), "a", encoding="utf-8") as file:
-            file.write(f"include '../local.conf'\narchive_mode = off\nrestore_command = 'cp {self.folder}/%f %p'\n")
-        self.cluster.start_plain(copy)
-        wait_for("the end of the recovery", lambda: copy.in_recovery() is False, RECOVERY_S, 0.2)
-        found, wanted = copy.value(COUNT), primary.value(COUNT)
-        copy.host.kill()
-        if found != wanted:
-            raise Failure(f"the restored server has {found} of {wanted} rows; the archive: {sorted(os.listdir(self.folder))}")
+        check_copy(self.cluster, copy, primary, self.folder)
+
+
+def check_copy(cluster, copy, primary, folder, conf=""):
+    """Recovers a base backup from the WAL in this folder. It must have every row of the primary."""
+    copy.write_local_conf()
+    copy.host.run([cluster.program("rmctl"), "detach", copy.data])
+    copy.host.run(["touch", os.path.join(copy.data, "recovery.signal")])
+    with open(os.path.join(copy.data, "postgresql.conf"), "a", encoding="utf-8") as file:
+        file.write(f"include '../local.conf'\narchive_mode = off\nrestore_command = 'cp {folder}/%f %p'\n{conf}")
+    cluster.start_plain(copy)
+    wait_for("the end of the recovery", lambda: copy.in_recovery() is False, RECOVERY_S, 0.2)
+    found, wanted = copy.value(COUNT), primary.value(COUNT)
+    copy.host.kill()
+    if found != wanted:
+        raise Failure(f"the restored server has {found} of {wanted} rows; the archive: {sorted(os.listdir(folder))}")
 
 
 def pending(node, pattern="?" * 24 + ".ready"):
@@ -171,6 +185,79 @@ def archive_always(stage, note):
     is_well(second)
 
 
+def change_primaries(archive, note):
+    """The primary is lost with files in the archive that it has not noted as archived. Then it becomes primary again."""
+    cluster = archive.cluster
+    first = cluster.primary()
+    write_segments(first, 2)
+    archive.await_all(first)
+    first.stop_daemon(signal.SIGKILL)
+    write_segments(first, 2)
+    wait_for("the archiver", lambda: not pending(first), ARCHIVE_S, 0.05)
+    first.host.kill()
+    second = cluster.wait_primary(not_node=first, deadline_s=60)
+    first.boot()
+    cluster.wait_settled(90)
+    archive.await_all(second)
+    note("failover")
+    write_segments(second, 2)
+    switch_to(cluster, first)
+    archive.check_restore(first)
+    note("restored")
+    is_well(first)
+    for node in cluster.data_nodes:
+        wait_for(f"no file to wait on {node.name}", lambda node=node: not pending(node, "*"), ARCHIVE_S, 0.5)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_by_library(stage, note):
+    """basic_archive gets files twice after a failover, and has all WAL after a switchover too"""
+    for mode in ("on", "always"):
+        archive = Archive(stage)
+        if server_major(archive.cluster.pg) < 15:
+            note("left out: archive_library needs PostgreSQL 15")
+            return
+        archive.cluster.conf = (f"archive_mode = {mode}\narchive_library = 'basic_archive'\n"
+                                f"basic_archive.archive_directory = '{archive.folder}'\n")
+        archive.found()
+        change_primaries(archive, note)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_always_twice(stage, note):
+    """with archive_mode = always each file is offered by both nodes, through a failover and a switchover"""
+    archive = Archive(stage, mode="always")
+    archive.found()
+    change_primaries(archive, note)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_without_mark(stage, note):
+    """without a mark, as in format 1, a new primary offers all old WAL few files at a time: pgBackRest drops a long queue"""
+    archive = Archive(stage, mode="always")
+    cluster = archive.cluster
+    queue = archive.host.path("queue")
+    cluster.conf += (f"archive_mode = on\nwal_keep_size = 64MB\narchive_command = 'ls pg_wal/archive_status | grep -c ready"
+                     f" >>{queue}; {archive.host.path('archive.sh')} %p %f'\n")
+    first, second = cluster.data_nodes
+    archive.found()
+    write_segments(first, 2 * BACKLOG)
+    archive.await_all(first)
+    wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], ARCHIVE_S, 0.2)
+    second.stop_daemon(signal.SIGKILL)
+    first.host.kill()
+    os.unlink(second.host.path("state", "archive"))
+    os.unlink(queue)
+    second.start_daemon()
+    cluster.wait_primary(not_node=first, deadline_s=60)
+    archive.check_restore(second)
+    with open(queue, encoding="ascii") as file:
+        lengths = [int(line) for line in file]
+    note(f"{len(lengths)} offers, at most {max(lengths)} files ready")
+    if len(lengths) < 2 * BACKLOG or max(lengths) > BACKLOG:
+        raise Failure(f"so many files were ready at each offer: {lengths}")
+
+
 @scenario(durability=(), bare=BARE)
 def archive_after_clone(stage, note):
     """the standby is cloned anew while the archive is down: it gets the WAL from before its copy, and archives it later"""
@@ -196,7 +283,7 @@ def archive_after_clone(stage, note):
 
 @scenario(durability=(), bare=BARE)
 def archive_gap(stage, note):
-    """WAL is lost together with the primary: status asks for a base backup, also after a switchover, until there is one"""
+    """WAL is lost together with the primary: status asks for a base backup, also after a switchover, until one is confirmed"""
     archive = Archive(stage)
     cluster = archive.cluster
     first, second = cluster.data_nodes
@@ -220,5 +307,7 @@ def archive_gap(stage, note):
     note("named")
     archive.await_all(first)
     archive.back_up(first)
+    stays("the warning", lambda: "the archive has a gap" in first.status_text(), 4, 0.5)
+    archive.confirm_backup(first)
     is_well(first)
     archive.check_restore(first)

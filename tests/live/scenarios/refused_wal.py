@@ -1,12 +1,14 @@
 """An archive refuses a file that a lost primary has begun to write."""
 
 import os
+import shutil
 
 from scenarios.archives import ARCHIVE_S, Archive, lose, pending
+from scenarios.receivers import Barman
 from scenarios.settings import problems
-from shell import Failure, wait_for
+from shell import Failure, stays, wait_for, write_file
 from trial import scenario
-from wal import BARE, is_well, switch_to, write_segments
+from wal import BARE, is_well, remove_unheld_wal, says, switch_to, write_segments
 
 
 def leave_copies(archive, primary):
@@ -49,7 +51,7 @@ def archive_half_written(stage, note):
 
 @scenario(durability=(), bare=BARE)
 def archive_unreadable(stage, note):
-    """a script's archive cannot be read: a switchover leaves no doubt, and that of a failover lasts until a base backup"""
+    """a script's archive cannot be read: a switchover leaves no doubt, and that of a failover lasts until a backup is confirmed"""
     archive = Archive(stage)
     cluster = archive.cluster
     first, second = cluster.data_nodes
@@ -68,5 +70,125 @@ def archive_unreadable(stage, note):
     switch_to(cluster, second)
     await_doubt(cluster, second, half)
     archive.back_up(second)
+    archive.confirm_backup(second)
     is_well(second)
     archive.check_restore(second)
+
+
+def refuse_words(primary, standby):
+    """Each of these leaves the warning as it is."""
+    for node, words, said in ((primary, ["0/1"], "begins at"), (primary, ["now"], "no position"),
+                              (primary, ["0/1/2"], "no position"), (standby, ["FF/0"], f'"{primary.name}" is the primary'),
+                              (primary, ["FF/0", "--dry-run"], "would give up")):
+        done = node.rmctl("archive", "confirm-backup", *words, check=False)
+        if said not in done.stderr or (done.returncode == 0) != ("--dry-run" in words):
+            raise Failure(f"{words}: status {done.returncode}, {done.stderr}")
+    says(primary, "the archive refuses")
+
+
+@scenario(durability=(), bare=BARE)
+def archive_doubt_lasts(stage, note):
+    """a clone, a copy for a test and two switchovers end no warning, and the whole segment still repairs the archive"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    first = cluster.nodes[0]
+    first.settings["rejoin"] = "clone"
+    archive.found()
+    half = leave_copies(archive, first)
+    os.unlink(os.path.join(archive.folder, pending(first)[0][:24]))
+    second = lose(cluster, first)
+    archive.set("down", False)
+    await_doubt(cluster, second, half)
+    shutil.rmtree(first.data)
+    first.boot()
+    cluster.wait_settled(90)
+    archive.back_up(second, "test-copy")
+    stays("the warning", lambda: f"the archive refuses {half}" in second.status_text(), 4, 0.5)
+    refuse_words(second, first)
+    note("cloned")
+
+    switch_to(cluster, first)
+    write_segments(first, 12)
+    remove_unheld_wal(first, [second])
+    if os.path.exists(os.path.join(second.data, "pg_wal", half)):
+        raise Failure("the standby's pg_wal was to lose the segment")
+    says(first, f"the archive refuses {half}", f"has a whole copy of {half}")
+    switch_to(cluster, second)
+    says(second, "Move that file out of the archive")
+    os.unlink(os.path.join(archive.folder, half))
+    is_well(second)
+    archive.check_restore(second)
+    wait_for("the spare copy to go", lambda: not os.listdir(second.host.path("state", "doubted")), ARCHIVE_S, 0.5)
+
+
+# It cleans up by %r, as pg_standby did.
+CLEANING = """#!/bin/sh
+{pg}/pg_archivecleanup {folder} "$3"
+cp "{folder}/$1" "$2"
+"""
+
+
+@scenario(durability=(), bare=BARE)
+def archive_compared(stage, note):
+    """a restore_command that cleans up by %r removes nothing when raftmgrd compares a file with it"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    first, second = cluster.data_nodes
+    archive.found()
+    script = archive.host.path("restore.sh")
+    write_file(script, CLEANING.format(pg=cluster.pg, folder=archive.folder), 0o755, cluster.place.owner)
+    archive.await_all(first)
+    archive.set("down")
+    write_segments(first, 2)
+    first.host.run(["cp", os.path.join(first.data, "pg_wal", pending(first)[0][:24]), archive.folder])
+    lose(cluster, first)
+    with open(os.path.join(second.data, "postgresql.conf"), "a", encoding="utf-8") as file:
+        file.write(f"restore_command = '{script} %f %p %r'\n")
+    archive.set("down", False)
+    archive.check_restore(second)
+    note("restored")
+
+
+# Barman's put-wal, as barman-wal-archive runs it over ssh.
+PUT_WAL = """#!/bin/sh
+test ! -e {down} || exit 1
+PATH={bin}:$PATH exec /usr/bin/barman-wal-archive -c {conf} localhost main "$1"
+"""
+SSH = """#!/bin/sh
+while [ "$1" != barman ]; do shift; done
+exec sh -c "$*"
+"""
+
+
+@scenario(durability=(), program="barman-wal-archive", bare=BARE)
+def archive_by_barman(stage, note):
+    """Barman refuses a file twice until its cron has run: that gives no warning"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    first = cluster.nodes[0]
+    barman = Barman(cluster, "archiver = on")
+    barman.lead_to(first)
+    tools = archive.host.mkdir("bin")
+    script = archive.host.path("barman-wal-archive")
+    write_file(os.path.join(tools, "ssh"), SSH, 0o755, cluster.place.owner)
+    write_file(script, PUT_WAL.format(down=archive.host.path("down"), bin=tools, conf=barman.conf), 0o755, cluster.place.owner)
+    cluster.conf += f"archive_command = '{script} %p'\n"
+    cluster.found()
+    write_segments(first, 1)
+    archive.await_all(first)
+    archive.set("down")
+    write_segments(first, 1)
+    twice = pending(first)[0][:24]
+    first.host.run(["cp", os.path.join(first.data, "pg_wal", twice), barman.path("incoming")])
+    second = lose(cluster, first)
+    archive.set("down", False)
+
+    def refused_often():
+        write_segments(second, 1)
+        return int(second.value("SELECT failed_count FROM pg_stat_archiver")) >= 18 or "refuses" in second.status_text()
+    wait_for("the file to be refused again and again", refused_often, ARCHIVE_S, 2)
+    if "refuses" in second.status_text():
+        raise Failure(second.status_text())
+    note("refused")
+    barman.run("archive-wal", "main")
+    archive.await_all(second)

@@ -1,5 +1,5 @@
 /* hba_share.c - see hba_share.h. */
-#include "pg/status/hba_share.h"
+#include "pg/upkeep/hba_share.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -11,7 +11,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "pg/files/settings_text.h"
-#include "pg/status/probe.h"
+#include "pg/upkeep/upkeep.h"
 
 #define TRIAL_US 5000000
 #define RETRY_US 20000000
@@ -19,7 +19,7 @@
 
 static void hba_share_check_soon(struct probe *probe)
 {
-    probe->config_check.checked_at_us = 0;
+    probe->upkeep->config_check.checked_at_us = 0;
     probe_refresh(probe);
 }
 
@@ -32,7 +32,7 @@ static bool hba_share_has_rules(const struct shared_parameters *shared)
 
 void hba_share_set(struct probe *probe, uint64_t cluster_id, const struct shared_parameters *shared)
 {
-    struct hba_share *share = &probe->hba_share;
+    struct hba_share *share = &probe->upkeep->hba_share;
 
     if (share->owner.cluster_id == cluster_id && share->agreed.version == shared->version)
         return;
@@ -48,9 +48,9 @@ void hba_share_set(struct probe *probe, uint64_t cluster_id, const struct shared
 
 int hba_share_try(struct probe *probe, const struct shared_parameter *row, struct err *err)
 {
-    struct hba_share *share = &probe->hba_share;
+    struct hba_share *share = &probe->upkeep->hba_share;
 
-    if (probe->config_check.refused)
+    if (probe->upkeep->config_check.refused)
         return err_set(err, ERR_REFUSED, NO_PRIVILEGE);
     if (!probe->status.answering)
         return err_set(err, ERR_REFUSED, "PostgreSQL does not answer here: run the command on another node");
@@ -85,7 +85,7 @@ static void hba_share_forget(struct hba_share *share)
 /* An edit that an operator has made meanwhile stays. Somebody may have caused a reload meanwhile, too. */
 void hba_share_undo(struct probe *probe)
 {
-    struct hba_share *share = &probe->hba_share;
+    struct hba_share *share = &probe->upkeep->hba_share;
     AUTO(buf) now = { 0 };
 
     if (share->written.length > 0 && file_read_text(probe->hba.operators_file, SETTINGS_BYTES_MAX, &now, NULL) == 0 &&
@@ -97,7 +97,7 @@ void hba_share_undo(struct probe *probe)
 
 static int hba_share_change(struct probe *probe, const struct shared_parameters *wanted, struct err *err)
 {
-    struct hba_share *share = &probe->hba_share;
+    struct hba_share *share = &probe->upkeep->hba_share;
     int failed = file_read_text(probe->hba.operators_file, SETTINGS_BYTES_MAX, &share->before, err);
 
     if (failed)
@@ -121,7 +121,7 @@ static int hba_share_change(struct probe *probe, const struct shared_parameters 
 
 static void hba_share_end_trial(struct probe *probe, const char *reason)
 {
-    struct hba_share *share = &probe->hba_share;
+    struct hba_share *share = &probe->upkeep->hba_share;
 
     if (share->checks == SHARE_TRIAL)
         hba_share_undo(probe);
@@ -137,7 +137,7 @@ static void hba_share_note(struct hba_share *share, const char *reason)
 
 static void hba_share_fail(struct probe *probe, const char *reason)
 {
-    struct hba_share *share = &probe->hba_share;
+    struct hba_share *share = &probe->upkeep->hba_share;
 
     if (share->checks == SHARE_TRIAL) {
         hba_share_end_trial(probe, reason);
@@ -150,7 +150,7 @@ static void hba_share_fail(struct probe *probe, const char *reason)
 
 void hba_share_begin(struct probe *probe)
 {
-    struct hba_share *share = &probe->hba_share;
+    struct hba_share *share = &probe->upkeep->hba_share;
     struct shared_parameters wanted = share->agreed;
     struct err err = { 0 };
     bool trial = share->trial_until_us != 0;
@@ -169,7 +169,7 @@ void hba_share_begin(struct probe *probe)
 
 bool hba_share_answered(struct probe *probe, const char *error)
 {
-    struct hba_share *share = &probe->hba_share;
+    struct hba_share *share = &probe->upkeep->hba_share;
     bool changed = share->written.length > 0;
     char reason[TEXT_SIZE];
 
@@ -208,11 +208,11 @@ static bool hba_share_list(struct hba_share *share, const char *path, bool ident
 
 void hba_share_look(struct probe *probe)
 {
-    struct hba_share *share = &probe->hba_share;
+    struct hba_share *share = &probe->upkeep->hba_share;
 
     if (share->trial_until_us != 0 && clock_boot_us() > share->trial_until_us)
         hba_share_end_trial(probe, "PostgreSQL has not checked the rule in time: try again, or on another node");
-    if (probe->config_check.refused && hba_share_has_rules(&share->agreed))
+    if (probe->upkeep->config_check.refused && hba_share_has_rules(&share->agreed))
         hba_share_note(share, NO_PRIVILEGE);
     if (share->written.length > 0 || !share->owner.cluster_id || !share->ident_file[0] || !probe->status.answering)
         return;

@@ -1,5 +1,5 @@
 /* config_check.c - see config_check.h. */
-#include "pg/status/config_check.h"
+#include "pg/upkeep/config_check.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 #include "pg/files/settings_text.h"
 #include "pg/files/start_file.h"
 #include "pg/files/tls_files.h"
-#include "pg/status/probe.h"
+#include "pg/upkeep/upkeep.h"
 
 #define CHECK_EVERY_MS 2000
 #define PROGRAM_EVERY_US 5000000 /* starting a program costs more than a query */
@@ -109,7 +109,7 @@ const char *config_check_sql(void)
 
 bool config_check_is_due(const struct probe *probe)
 {
-    const struct config_check *check = &probe->config_check;
+    const struct config_check *check = &probe->upkeep->config_check;
 
     return !check->refused && clock_boot_us() - check->checked_at_us >=
                                   rest_pace_ms(&probe->rest, CHECK_EVERY_MS, REST_CONFIG_MS) * INT64_C(1000);
@@ -117,7 +117,7 @@ bool config_check_is_due(const struct probe *probe)
 
 void config_check_begin(struct probe *probe)
 {
-    probe->config_check.checked_at_us = clock_boot_us();
+    probe->upkeep->config_check.checked_at_us = clock_boot_us();
     hba_share_begin(probe);
 }
 
@@ -153,9 +153,9 @@ static void config_check_note_with_remedy(struct probe *probe, const char *error
 void config_check_note_start(struct probe *probe, const char *error)
 {
     last_start_note_error(probe->config, error);
-    probe->config_check.checked_at_us = probe->config_check.tested_at_us = 0;
+    probe->upkeep->config_check.checked_at_us = probe->upkeep->config_check.tested_at_us = 0;
     if (error[0])
-        config_check_note_with_remedy(probe, error, probe->config_check.pending);
+        config_check_note_with_remedy(probe, error, probe->upkeep->config_check.pending);
     else
         config_check_note(probe, "", false);
 }
@@ -169,7 +169,7 @@ static void config_check_start_error(struct probe *probe)
 
     if (!error[0])
         return;
-    (void)snprintf(suspects, sizeof suspects, "%s%s", probe->config_check.pending, tls ? " " TLS_SETTINGS : "");
+    (void)snprintf(suspects, sizeof suspects, "%s%s", probe->upkeep->config_check.pending, tls ? " " TLS_SETTINGS : "");
     if (suspects[0])
         config_check_note_with_remedy(probe, error, suspects);
     else
@@ -179,7 +179,7 @@ static void config_check_start_error(struct probe *probe)
 /* Puts the copy or the operator's files into effect. */
 static bool config_check_use(struct probe *probe, bool accepted)
 {
-    probe->config_check.switched_at_us = clock_boot_us();
+    probe->upkeep->config_check.switched_at_us = clock_boot_us();
     return start_file_write(probe->config, accepted, NULL) == 0 && probe_signal_postmaster(probe, SIGHUP);
 }
 
@@ -198,7 +198,7 @@ static void config_check_tested(void *ctx, const struct child_end *end)
     struct probe *probe = ctx;
     char error[TEXT_SIZE];
 
-    probe->config_check.program = NULL;
+    probe->upkeep->config_check.program = NULL;
     if (!end->problem[0]) {
         /* The error of a start stays, until the next check knows what these files would change. */
         if (config_check_use(probe, false) && !last_start_read_error(probe->config, error))
@@ -213,7 +213,7 @@ static void config_check_tested(void *ctx, const struct child_end *end)
 /* While the copy is in effect, the server does not read the operator's files. So a program of PostgreSQL does. */
 static void config_check_test_operators_files(struct probe *probe)
 {
-    struct config_check *check = &probe->config_check;
+    struct config_check *check = &probe->upkeep->config_check;
     char program[PROGRAM_PATH_SIZE];
     char main_conf[FILE_PATH_SIZE];
     char config[FILE_PATH_SIZE + 16];
@@ -261,7 +261,7 @@ static void config_check_hba(struct probe *probe, const PGresult *rows)
 /* Copies a configuration without errors. A running server goes on without the files for TLS, but none starts. */
 static void config_check_accept(struct probe *probe, const PGresult *rows)
 {
-    struct config_check *check = &probe->config_check;
+    struct config_check *check = &probe->upkeep->config_check;
     int64_t started_us = strtoll(PQgetvalue(rows, 0, COLUMN_STARTED), NULL, 10);
     struct err missing = { 0 };
 
@@ -287,7 +287,7 @@ static bool config_check_logins(struct probe *probe, const PGresult *rows)
     bool gone = hba_share_answered(probe, PQgetvalue(rows, 0, COLUMN_HBA_ERROR));
     hba_note(&probe->hba, PQgetvalue(rows, 0, COLUMN_HBA_FILE),
              probe->status.conf.agent_only ? NULL : PQgetvalue(rows, 0, COLUMN_GROUPS));
-    (void)text_copy(probe->hba_share.ident_file, sizeof probe->hba_share.ident_file,
+    (void)text_copy(probe->upkeep->hba_share.ident_file, sizeof probe->upkeep->hba_share.ident_file,
                     PQgetvalue(rows, 0, COLUMN_IDENT_FILE));
     return !gone;
 }
@@ -297,9 +297,9 @@ void config_check_answered(struct probe *probe, const struct conn_answer *answer
     const PGresult *rows = answer->rows;
     char start_file[FILE_PATH_SIZE];
 
-    probe->config_check.refused = strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) == 0;
+    probe->upkeep->config_check.refused = strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) == 0;
     if (!config_check_logins(probe, rows) || !rows || PQntuples(rows) != 1 ||
-        probe->config_check.checked_at_us < probe->config_check.switched_at_us)
+        probe->upkeep->config_check.checked_at_us < probe->upkeep->config_check.switched_at_us)
         return;
     (void)text_copy(probe->status.pending_parameters, sizeof probe->status.pending_parameters,
                     PQgetvalue(rows, 0, COLUMN_PARAMETERS));

@@ -1,0 +1,146 @@
+/* wal_care.c - see wal_care.h. */
+#include "core/node/wal_care.h"
+
+#include "core/node/wal_report.h"
+#include "core/wal_limit.h"
+
+#define POLL_US INT64_C(20000) /* for an answer */
+
+void wal_care_observe(struct node_view *view, int64_t now_us)
+{
+    const struct archive_mark *heard = wal_report_heard_mark(view);
+    struct archive_status *archive = &view->pg.wal.archive;
+
+    if (heard) {
+        archive->mark = *heard;
+        archive->own = false;
+    }
+    if (view->pg.state != PG_STANDBY || archive->mark.wal.at == 0 ||
+        archive->mark.wal.at >= view->pg.wal.room.whole_from.at)
+        archive->lacks_since_us = 0;
+    else if (archive->lacks_since_us == 0)
+        archive->lacks_since_us = now_us;
+}
+
+static bool wal_care_has_files(const struct pg_status *pg)
+{
+    return (pg->state == PG_PRIMARY || pg->state == PG_STANDBY || pg->state == PG_STOPPED) &&
+           pg->wal.room.segment_bytes != 0;
+}
+
+static void wal_care_decide_room(const struct node_view *view, const struct wal_care *care, struct care_plan *plan)
+{
+    const struct pg_status *pg = &view->pg;
+    /* A backup or a rewound directory starts from an earlier checkpoint than its control file names. */
+    bool ours = pg->conf_present && !pg->unstarted_copy && !pg->needs_wal && view->acting != ACT_REWIND &&
+                view->acting != ACT_CLONE;
+
+    if (!ours || pg->at_us <= care->removed_at_us)
+        return;
+    plan->remove_before = wal_limit_rescue(&pg->wal.room, pg->end);
+    if (pg->wal.room.foreign_from.at < plan->remove_before.at)
+        plan->remove_before = pg->wal.room.foreign_from;
+    plan->steps[CARE_MAKE_ROOM] = plan->remove_before.at > pg->wal.room.oldest.at;
+}
+
+static void wal_care_decide_primary(const struct pg_status *pg, struct care_plan *plan)
+{
+    const struct archive_mark *mark = &pg->wal.archive.mark;
+    bool unclaimed = archive_is_unclaimed(pg);
+
+    if (pg->wal.room.oldest.at == 0 || (pg->timeline.no > 1 && pg->history.count == 0))
+        return;
+    plan->steps[CARE_CLAIM] = unclaimed;
+    plan->steps[CARE_FILL_GAP] = !unclaimed && mark->gap_to.at != 0;
+    plan->steps[CARE_TAKE_DOUBT] = !unclaimed && mark->doubter.no != pg->timeline.no && archive_find_spares(pg).all;
+}
+
+void wal_care_decide(const struct node_view *view, const struct wal_care *care, bool serves_writes, int64_t now_us,
+                     struct care_plan *ret_plan)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct archive_status *archive = &pg->wal.archive;
+    bool archives = wal_care_has_files(pg) && archive->mode != ARCHIVE_OFF;
+    bool runs = archives && !pg->from_files;
+    bool primary = runs && pg->state == PG_PRIMARY && serves_writes;
+    bool standby = runs && pg->state == PG_STANDBY;
+    bool watches = primary || (standby && archive->mode == ARCHIVE_ALWAYS);
+    /* A shutdown archives one more segment, which the next primary shall not offer again. */
+    bool shown = pg->state == PG_PRIMARY ? runs : archives && pg->state == PG_STOPPED && pg->was_primary;
+
+    *ret_plan = (struct care_plan){ .primary = primary, .regular = (primary || standby) && now_us >= care->next_at_us };
+    if (wal_care_has_files(pg))
+        wal_care_decide_room(view, care, ret_plan);
+    /* The copy is made before the slot for the archive follows the mark. */
+    ret_plan->steps[CARE_SPARE] = ret_plan->regular || (standby && archive->mark.doubted[0] && !archive->has_spare &&
+                                                        pg->at_us != care->status_at_us);
+    if (ret_plan->regular && primary)
+        wal_care_decide_primary(pg, ret_plan);
+    ret_plan->steps[CARE_TICK_OFF] = ret_plan->regular && standby && wal_report_heard_mark(view);
+    ret_plan->steps[CARE_TEND_NOTES] = ret_plan->regular && watches;
+    ret_plan->steps[CARE_HEAR] = watches && care->asks;
+    ret_plan->steps[CARE_COMPARE] = primary && care->compared[0];
+    ret_plan->steps[CARE_MOVE_MARK] = shown && !archive_is_unclaimed(pg) && pg->at_us != care->status_at_us;
+    ret_plan->steps[CARE_REST] = !watches && care->watches;
+}
+
+int64_t wal_care_due_us(const struct node_view *view, const struct wal_care *care, int64_t now_us)
+{
+    if (care->asks || care->compared[0])
+        return now_us + POLL_US;
+    return view->pg.wal.archive.mode != ARCHIVE_OFF && care->next_at_us > now_us ? care->next_at_us : INT64_MAX;
+}
+
+bool wal_care_may_remove(const struct pg_status *pg, const struct care_plan *plan, const struct wal_file *file)
+{
+    const struct archive_status *archive = &pg->wal.archive;
+    struct lsn at;
+
+    assert(plan->remove_before.at <= pg->wal.room.redo.at);
+    if (!wal_file_position(file->name, pg->wal.room.segment_bytes, &at) ||
+        at.at + pg->wal.room.segment_bytes > plan->remove_before.at || wal_file_is_pending(file) ||
+        file->notes[NOTE_DOUBTED])
+        return false;
+    if (!pg->was_primary || archive->mark.wal.at == 0 || at.at < archive->mark.wal.at)
+        return true;
+    /* Until a primary has taken over, its notes are those of a standby, which takes all WAL for archived. */
+    return archive->own && archive->mark.timeline.no == pg->timeline.no && file->notes[NOTE_DONE];
+}
+
+static void wal_care_count_queued(const struct pg_status *pg, const char *name, struct care_tally *tally)
+{
+    struct timeline timeline = wal_file_timeline(name);
+    char own[WAL_NAME_SIZE] = "";
+    struct lsn at = { 0 };
+
+    if (wal_file_position(name, pg->wal.room.segment_bytes, &at))
+        wal_file_name_segment(pg, at, own);
+    if (wal_file_is_history(name))
+        tally->history = timeline.no > tally->history.no ? timeline : tally->history;
+    else if (strcmp(own, name) != 0)
+        (void)text_copy(tally->other, sizeof tally->other, name);
+    else if (tally->segment.at == 0 || at.at < tally->segment.at)
+        tally->segment = at;
+}
+
+void wal_care_count(const struct pg_status *pg, const char *name, enum archive_note note, struct care_tally *tally)
+{
+    bool history = wal_file_is_history(name);
+    bool owed = wal_file_timeline(name).no < pg->timeline.no;
+
+    if (note == NOTE_DOUBTED) {
+        if (archive_doubts_first(name, tally->doubted))
+            (void)text_copy(tally->doubted, sizeof tally->doubted, name);
+        return;
+    }
+    tally->history_pending = tally->history_pending || history;
+    tally->history_ready = tally->history_ready || (history && note == NOTE_READY);
+    tally->owed_ready += owed && note == NOTE_READY;
+    if (note == NOTE_QUEUED)
+        wal_care_count_queued(pg, name, tally);
+    if (note == NOTE_ASIDE)
+        (void)text_copy(tally->aside, sizeof tally->aside, name);
+    tally->look.aside += note == NOTE_ASIDE;
+    tally->look.waiting += note != NOTE_ASIDE;
+    tally->look.owed += note != NOTE_ASIDE && owed;
+}

@@ -1,0 +1,66 @@
+/* wal_files.c - see wal_files.h. */
+#include "core/wal_files.h"
+
+#include <stdlib.h>
+
+#define HEX_DIGITS "0123456789ABCDEF"
+#define NUMBER_DIGITS 8
+
+bool wal_file_is_pending(const struct wal_file *file)
+{
+    return file->notes[NOTE_READY] || file->notes[NOTE_QUEUED] || file->notes[NOTE_ASIDE];
+}
+
+void wal_file_name(struct timeline timeline, struct lsn at, uint64_t segment_bytes, char *ret_name)
+{
+    assert(segment_bytes != 0);
+    (void)snprintf(ret_name, WAL_NAME_SIZE, "%08" PRIX32 "%08" PRIX32 "%08" PRIX32, timeline.no,
+                   (uint32_t)(at.at >> 32), (uint32_t)((uint32_t)at.at / segment_bytes));
+}
+
+/* A segment in which a timeline ends goes by the next one, whose first file has all of it. */
+void wal_file_name_segment(const struct pg_status *pg, struct lsn at, char *ret_name)
+{
+    uint64_t segment_bytes = pg->wal.room.segment_bytes;
+    uint32_t row = 0;
+
+    while (row < pg->history.count && pg->history.rows[row].end.at < at.at + segment_bytes)
+        row++;
+    wal_file_name(row < pg->history.count ? pg->history.rows[row].timeline : pg->timeline, at, segment_bytes, ret_name);
+}
+
+void wal_file_name_history(struct timeline timeline, char *ret_name)
+{
+    (void)snprintf(ret_name, WAL_NAME_SIZE, "%08" PRIX32 ".history", timeline.no);
+}
+
+bool wal_file_is_history(const char *name)
+{
+    return strspn(name, HEX_DIGITS) == NUMBER_DIGITS && strcmp(name + NUMBER_DIGITS, ".history") == 0;
+}
+
+bool wal_file_is_segment(const char *name)
+{
+    return strspn(name, HEX_DIGITS) == WAL_NAME_SIZE - 1 && name[WAL_NAME_SIZE - 1] == '\0';
+}
+
+static uint32_t wal_file_number(const char *name, size_t index)
+{
+    char digits[NUMBER_DIGITS + 1] = "";
+
+    memcpy(digits, name + index * NUMBER_DIGITS, NUMBER_DIGITS);
+    return (uint32_t)strtoul(digits, NULL, 16);
+}
+
+struct timeline wal_file_timeline(const char *name)
+{
+    return (struct timeline){ strspn(name, HEX_DIGITS) >= NUMBER_DIGITS ? wal_file_number(name, 0) : 0 };
+}
+
+bool wal_file_position(const char *name, uint64_t segment_bytes, struct lsn *ret_at)
+{
+    if (strspn(name, HEX_DIGITS) != WAL_NAME_SIZE - 1)
+        return false;
+    ret_at->at = ((uint64_t)wal_file_number(name, 1) << 32) + wal_file_number(name, 2) * segment_bytes;
+    return true;
+}

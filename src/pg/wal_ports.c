@@ -1,0 +1,178 @@
+/* wal_ports.c - pg_wal, the spare copies and the archiver of the real server. See core/wal_ports.h. */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "pg/adapter.h"
+#include "pg/connections/postmaster.h"
+#include "pg/files/archive_notes.h"
+#include "pg/files/wal_folder.h"
+
+#define CONNECT_MS 2000
+#define QUERY_MS 2000
+#define SPARES "doubted"                      /* in the state directory */
+#define SPARE_ROOM_BYTES (UINT64_C(64) << 20) /* stay free there, for the Raft log */
+#define FOLDER_SIZE (PATH_SIZE + 16)
+#define WAL_PATH_SIZE (FOLDER_SIZE + 2 * NAME_SIZE)
+
+#define ARCHIVER_SQL "SELECT archived_count, failed_count, last_archived_wal, last_failed_wal FROM pg_stat_archiver"
+
+static void wal_ports_look(void *ctx, const char *name, struct wal_file *ret_file)
+{
+    const struct pg *pg = ctx;
+
+    *ret_file = (struct wal_file){ .size = wal_folder_size(pg->config.data_directory, name) };
+    (void)text_copy(ret_file->name, sizeof ret_file->name, name);
+    archive_notes_look(pg->config.data_directory, ret_file);
+}
+
+static bool wal_ports_each(void *ctx, enum wal_list list, wal_visit_fn visit, void *visit_ctx)
+{
+    const struct pg_config *config = &((const struct pg *)ctx)->config;
+
+    if (list == LIST_NOTES)
+        return archive_notes_each(config->data_directory, visit, visit_ctx);
+    return list == LIST_SEGMENTS ? wal_folder_each(config->data_directory, "pg_wal", visit, visit_ctx)
+                                 : wal_folder_each(config->state_directory, SPARES, visit, visit_ctx);
+}
+
+static int wal_ports_note(void *ctx, const char *name, enum archive_note from, enum archive_note to, struct err *err)
+{
+    return archive_notes_change(((const struct pg *)ctx)->config.data_directory, name, from, to, err);
+}
+
+static int wal_ports_sync(void *ctx, struct err *err)
+{
+    return archive_notes_sync(((const struct pg *)ctx)->config.data_directory, err);
+}
+
+static int wal_ports_spare(const struct pg *pg, const char *path, const char *spares, const char *name, struct err *err)
+{
+    struct statvfs disk;
+
+    if (statvfs(pg->config.state_directory, &disk) < 0 ||
+        (uint64_t)disk.f_bavail * disk.f_frsize < pg->probe.status.wal.room.segment_bytes + SPARE_ROOM_BYTES)
+        return err_set(err, ERR_NO_SPACE, "the state directory has no room for a copy of %s", name);
+    int failed = file_make_directory(spares, 0700, err);
+    return failed ? failed : wal_folder_copy(path, spares, name, err);
+}
+
+static int wal_ports_file(void *ctx, const char *name, enum wal_deed deed, struct err *err)
+{
+    struct pg *pg = ctx;
+    char folder[FOLDER_SIZE];
+    char spares[FOLDER_SIZE];
+    char path[WAL_PATH_SIZE];
+    char spare[WAL_PATH_SIZE];
+
+    (void)snprintf(folder, sizeof folder, "%s/pg_wal", pg->config.data_directory);
+    (void)snprintf(spares, sizeof spares, "%s/" SPARES, pg->config.state_directory);
+    (void)snprintf(path, sizeof path, "%s/%s%s", folder, name, deed == DEED_UNPARTIAL ? ".partial" : "");
+    (void)snprintf(spare, sizeof spare, "%s/%s", spares, name);
+    if (deed == DEED_SPARE)
+        return wal_ports_spare(pg, path, spares, name, err);
+    if (deed == DEED_DROP_SPARE)
+        return file_remove(spare, err);
+    pg->probe.wal_watch.looked_at_us = 0;
+    if (deed == DEED_REMOVE)
+        return unlink(path) < 0 ? err_set_errno(err, errno, "could not remove file '%s'", path) : 0;
+    return wal_folder_copy(deed == DEED_PUT_BACK ? spare : path, folder, name, err);
+}
+
+static int wal_ports_save(void *ctx, const struct archive_record *record, struct err *err)
+{
+    return wal_records_write_archive(((const struct pg *)ctx)->config.state_directory, record, err);
+}
+
+/* --- the archiver --- */
+
+static void wal_ports_wake_archiver(void *ctx)
+{
+    postmaster_wake_archiver(((const struct pg *)ctx)->probe.postmaster.pid);
+}
+
+static void wal_ports_archiver_answered(void *ctx, const struct conn_answer *answer)
+{
+    struct archiver_run *run = ctx;
+    struct archiver_counts *counts = &run->counts;
+
+    if (answer->problem[0] || PQntuples(answer->rows) != 1) {
+        conn_drop(run->conn);
+        run->conn = NULL;
+        run->answer = ARCHIVER_SILENT;
+        return;
+    }
+    counts->archived = strtoll(PQgetvalue(answer->rows, 0, 0), NULL, 10);
+    counts->failures = strtoll(PQgetvalue(answer->rows, 0, 1), NULL, 10);
+    (void)text_copy(counts->last_archived, sizeof counts->last_archived, PQgetvalue(answer->rows, 0, 2));
+    (void)text_copy(counts->last_failed, sizeof counts->last_failed, PQgetvalue(answer->rows, 0, 3));
+    run->answer = ARCHIVER_ANSWERED;
+}
+
+static void wal_ports_archiver_opened(void *ctx, const struct conn_answer *answer)
+{
+    struct archiver_run *run = ctx;
+
+    if (answer->problem[0])
+        wal_ports_archiver_answered(run, answer);
+    else
+        conn_query(run->conn, ARCHIVER_SQL, QUERY_MS, wal_ports_archiver_answered, run);
+}
+
+static enum archiver_answer wal_ports_ask_archiver(void *ctx, struct archiver_counts *ret_counts)
+{
+    struct pg *pg = ctx;
+    struct archiver_run *run = &pg->archiver;
+
+    if (run->asked) {
+        run->asked = run->answer == ARCHIVER_AWAITED;
+        *ret_counts = run->counts;
+        return run->answer;
+    }
+    run->asked = true;
+    run->answer = ARCHIVER_AWAITED;
+    if (!conn_is_lost(run->conn) && conn_is_idle(run->conn)) {
+        conn_query(run->conn, ARCHIVER_SQL, QUERY_MS, wal_ports_archiver_answered, run);
+    } else {
+        conn_drop(run->conn);
+        server_address_guess(&pg->probe.address);
+        run->conn = conn_open(&pg->pool, &pg->probe.address.target, CONNECT_MS, wal_ports_archiver_opened, run);
+    }
+    return ARCHIVER_AWAITED;
+}
+
+static enum archive_proof wal_ports_compare(void *ctx, const char *name)
+{
+    return archive_proof_poll(ctx, name);
+}
+
+void wal_ports_end(struct pg *pg)
+{
+    conn_drop(pg->archiver.conn);
+    pg->archiver = (struct archiver_run){ 0 };
+    archive_proof_end(pg);
+}
+
+static void wal_ports_rest(void *ctx)
+{
+    wal_ports_end(ctx);
+}
+
+struct wal_ports pg_wal_ports(struct pg *pg)
+{
+    return (struct wal_ports){
+        .ctx = pg,
+        .look = wal_ports_look,
+        .each = wal_ports_each,
+        .note = wal_ports_note,
+        .sync = wal_ports_sync,
+        .file = wal_ports_file,
+        .save = wal_ports_save,
+        .wake_archiver = wal_ports_wake_archiver,
+        .ask_archiver = wal_ports_ask_archiver,
+        .compare = wal_ports_compare,
+        .rest = wal_ports_rest,
+    };
+}

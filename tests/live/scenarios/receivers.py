@@ -1,0 +1,183 @@
+"""A program that streams WAL cannot go on with the next primary: status names it, with a remedy that loses no row."""
+
+import glob
+import os
+import re
+
+from scenarios.archives import check_copy
+from shell import Failure, wait_for, write_file
+from trial import scenario
+from wal import BARE, is_well, new_cluster, position, says, write_segments
+
+SLOT = "backup"
+SEGMENT_BYTES = 1 << 20
+WAIT_S = 60
+TRIES = 5
+BARMAN = """[barman]
+barman_user = {user}
+barman_home = {home}
+log_file = {home}/log
+[main]
+description = "a test"
+path_prefix = {pg}
+conninfo = {conninfo} user=postgres
+streaming_conninfo = {conninfo} user=postgres
+backup_method = postgres
+immediate_checkpoint = on
+{way}
+"""
+
+
+class Receivewal:
+    """pg_receivewal on the client's host. It ends at an error, and `lead_to` starts it again."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.host = cluster.client
+        self.folder = self.host.mkdir("streamed")
+        self.process = None
+
+    def lead_to(self, node):
+        self.process = self.host.start([os.path.join(self.cluster.pg, "pg_receivewal"), "-D", self.folder, "--slot", SLOT,
+                                        "--no-loop", "--synchronous", "-d", f"{node.conninfo} user=postgres"], "receiver.log")
+
+    def back_up(self, node):
+        self.host.run([os.path.join(self.cluster.pg, "pg_basebackup"), "-D", self.host.path("backup"), "-X", "none", "-c", "fast",
+                       "-d", f"{node.conninfo} user=postgres"])
+
+    def tidy(self):
+        """What happens to the folder by itself now and then."""
+
+    def restore(self, copy):
+        """Returns the folder with the WAL."""
+        copy.host.run(["cp", "-a", self.host.path("backup"), copy.data])
+        return self.folder
+
+
+class Barman(Receivewal):
+    """Barman on the client's host, without its cron."""
+
+    def __init__(self, cluster, way=f"streaming_archiver = on\nslot_name = {SLOT}"):
+        super().__init__(cluster)
+        self.way = way
+        self.home = self.host.mkdir("barman")
+        self.conf = self.host.path("barman.conf")
+        self.folder = self.path("streaming")
+
+    def path(self, name):
+        return os.path.join(self.home, "main", name)
+
+    def run(self, *words, check=True):
+        return self.host.run(["barman", "--config", self.conf, *words], check)
+
+    def lead_to(self, node):
+        write_file(self.conf, BARMAN.format(user=self.cluster.place.user, home=self.home, pg=self.cluster.pg,
+                                            conninfo=node.conninfo, way=self.way), 0o600, self.cluster.place.owner)
+        if SLOT in self.way:
+            self.process = self.host.start(["barman", "--config", self.conf, "receive-wal", "main"], "receiver.log")
+
+    def back_up(self, node):
+        self.tidy()
+        self.run("backup", "main")
+
+    def tidy(self):
+        self.run("archive-wal", "main")
+
+    def restore(self, copy):
+        self.tidy()
+        self.run("recover", "--target-tli", "latest", "main", "latest", copy.data)
+        os.unlink(os.path.join(copy.data, "postgresql.auto.conf"))
+        return os.path.join(copy.data, "barman_wal")
+
+
+def switch_wal(node, receiver):
+    """Ends the segment, without a commit that waits for a standby. Returns the position once the program has it."""
+    node.sql("SET synchronous_commit = local; CREATE TEMPORARY TABLE filler (n int)")
+    end = -(-int(node.value("SELECT pg_switch_wal() - '0/0'")) // SEGMENT_BYTES) * SEGMENT_BYTES
+    name = "?" * 16 + f"{end // SEGMENT_BYTES - 1:08X}"
+    wait_for("the program to have the segment", lambda: glob.glob(os.path.join(receiver.folder, name)), WAIT_S, 0.005)
+    return end
+
+
+def lose_beyond(cluster, receiver, primary):
+    """The primary loses the other members, but not the program."""
+    primary.host.cut([node.host for node in cluster.others(primary)])
+    switch_wal(primary, receiver)
+    switch_wal(primary, receiver)
+    primary.host.kill()
+    primary.host.heal()
+
+
+def lose_at_boundary(cluster, receiver, primary):
+    """The primary is lost just after it has ended a segment, as by archive_timeout, and the slot's copy is up to date."""
+    standby = cluster.others(primary, *cluster.witnesses)[0]
+    end = switch_wal(primary, receiver)
+    primary.host.kill()
+    standby.sql(f"SELECT pg_replication_slot_advance('{SLOT}', '0/0'::pg_lsn + {end})")
+
+
+def strand(cluster, receiver, lose):
+    """Returns the primary with which the program cannot go on. A record may come between the switch and the loss."""
+    for _ in range(TRIES):
+        old = cluster.primary()
+        write_segments(old, 2)
+        wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], WAIT_S, 0.2)
+        lose(cluster, receiver, old)
+        primary = cluster.wait_primary(not_node=old, deadline_s=WAIT_S)
+        receiver.process.wait(WAIT_S)
+        receiver.tidy()
+        old.boot()
+        cluster.wait_settled(90)
+        receiver.lead_to(primary)
+        write_segments(primary, 1)
+        end = int(primary.value("SELECT pg_current_wal_lsn() - '0/0'")) - SEGMENT_BYTES
+        wait_for("the program to end or to go on",
+                 lambda node=primary, end=end: receiver.process.poll() is not None or position(node, SLOT) > end, WAIT_S, 0.2)
+        if receiver.process.poll() is not None:
+            return primary
+    raise Failure(f"the program has gone on after each of {TRIES} failovers")
+
+
+def follow_remedy(receiver, primary):
+    says(primary, f"no program has used the slot {SLOT}")
+    first, empty = re.search(r"files from (\w{24}) on by an empty (\S+\.partial)", " ".join(primary.status_text().split())).groups()
+    for path in glob.glob(os.path.join(receiver.folder, "?" * 24 + "*")):
+        if os.path.basename(path) >= first:
+            os.unlink(path)
+    receiver.host.run(["touch", os.path.join(receiver.folder, empty)])
+    receiver.lead_to(primary)
+    is_well(primary)
+
+
+def strand_twice(stage, note, kind):
+    cluster = new_cluster(stage)
+    first = cluster.nodes[0]
+    cluster.found()
+    first.rmctl("hba", "add", f"host all,replication postgres {cluster.client.address}/32 trust")
+    first.sql(f"SELECT pg_create_physical_replication_slot('{SLOT}', true)")
+    receiver = kind(cluster)
+    receiver.lead_to(first)
+    wait_for("the program to stream", lambda: first.value(f"SELECT active FROM pg_replication_slots WHERE slot_name = '{SLOT}'")
+             == "t", WAIT_S, 0.2)
+    switch_wal(first, receiver)
+    receiver.back_up(first)
+    for lose in (lose_beyond, lose_at_boundary):
+        primary = strand(cluster, receiver, lose)
+        follow_remedy(receiver, primary)
+        note(lose.__name__)
+    write_segments(primary, 1)
+    switch_wal(primary, receiver)
+    copy = cluster.stranger(11, "copy")
+    check_copy(cluster, copy, primary, receiver.restore(copy))
+
+
+@scenario(durability=(), root=True, bare=BARE)
+def receivewal_stranded(stage, note):
+    """pg_receivewal has more WAL than the next primary, and then exactly as much, up to the end of a segment"""
+    strand_twice(stage, note, Receivewal)
+
+
+@scenario(durability=(), root=True, program="barman", bare=BARE)
+def barman_stranded(stage, note):
+    """the same with Barman, which has moved the complete segments out of its folder"""
+    strand_twice(stage, note, Barman)

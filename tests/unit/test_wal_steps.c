@@ -1,0 +1,194 @@
+/* test_wal_steps.c - the plan for pg_wal and the archive, carried out on real files. G7.12. */
+#include "unit.h"
+
+#include <unistd.h>
+
+#include "base/file.h"
+#include "member/parts.h"
+#include "node_views.h"
+#include "pg/adapter.h"
+
+#define MB (UINT64_C(1) << 20)
+
+static struct manager manager;
+static struct pg adapter;
+static struct pg_status *const pg = &manager.node.pg;
+static int64_t now_us;
+
+static void drop_event(void *ctx, enum event event, const char *text)
+{
+    (void)ctx;
+    (void)event;
+    (void)text;
+}
+
+static void wake_nobody(void *ctx)
+{
+    (void)ctx;
+}
+
+static enum archiver_answer ask_nobody(void *ctx, struct archiver_counts *ret_counts)
+{
+    (void)ctx;
+    (void)ret_counts;
+    return ARCHIVER_SILENT;
+}
+
+static void put(const char *name, uint64_t bytes)
+{
+    char path[2 * PATH_SIZE];
+
+    (void)snprintf(path, sizeof path, "%s/pg_wal/%s", adapter.config.data_directory, name);
+    CU_ASSERT_EQUAL_FATAL(file_make_parents(path, 0700, NULL), 0);
+    CU_ASSERT_EQUAL_FATAL(file_replace(path, "", 0, 0600, NULL), 0);
+    CU_ASSERT_EQUAL(truncate(path, (off_t)bytes), 0);
+}
+
+static const char *name_of(uint64_t segment)
+{
+    static char name[WAL_NAME_SIZE];
+
+    wal_file_name_segment(pg, (struct lsn){ segment * MB }, name);
+    return name;
+}
+
+static struct wal_file look(const char *name)
+{
+    struct wal_file file;
+
+    manager.ports.wal.look(&adapter, name, &file);
+    return file;
+}
+
+static void put_segment(uint64_t segment, enum archive_note note)
+{
+    put(name_of(segment), MB);
+    CU_ASSERT(note == NOTE_NONE || manager.ports.wal.note(&adapter, name_of(segment), NOTE_NONE, note, NULL) == 0);
+}
+
+/* A is the primary, on timeline 5 since segment 32. Timeline 3 lay within segment 21. */
+static void begin_care(const char *folder, struct archive_mark mark)
+{
+    memset(&manager, 0, sizeof manager);
+    (void)unit_path(adapter.config.data_directory, PATH_SIZE, folder);
+    (void)text_copy(adapter.config.state_directory, PATH_SIZE, adapter.config.data_directory);
+    put("archive_status/none", 0);
+    active(&manager.cluster);
+    manager.cluster.pause = PAUSE_ON;
+    manager.ports = (struct ports){ .event = drop_event, .wal = pg_wal_ports(&adapter) };
+    manager.ports.wal.wake_archiver = wake_nobody;
+    manager.ports.wal.ask_archiver = ask_nobody;
+    manager.node.node_id = A;
+    manager.node.hello = true;
+    *pg = (struct pg_status){ .state = PG_PRIMARY, .was_primary = true, .conf_present = true, .timeline = { 5 } };
+    pg->end.at = 32 * MB + 500;
+    pg->history.count = 3;
+    pg->history.rows[0] = (struct history_row){ .timeline = { 1 }, .end = { 21 * MB + 100 } };
+    pg->history.rows[1] = (struct history_row){ .timeline = { 3 }, .end = { 21 * MB + 900 } };
+    pg->history.rows[2] = (struct history_row){ .timeline = { 4 }, .end = { 32 * MB + 100 } };
+    pg->wal.room = (struct wal_room){ .segment_bytes = MB, .oldest = { 10 * MB }, .redo = { 32 * MB } };
+    pg->wal.archive = (struct archive_status){ .mode = ARCHIVE_ON, .mark = mark, .own = mark.timeline.no == 5 };
+}
+
+static void turn(void)
+{
+    now_us += 2 * SECOND;
+    pg->at_us = now_us;
+    (void)manager_care_for_wal(&manager, now_us);
+}
+
+static void a_timeline_within_one_segment_is_served(void)
+{
+    begin_care("steps-passed", (struct archive_mark){ .timeline = { 4 }, .wal = { 32 * MB } });
+    put("000000030000000000000015.partial", MB);
+    put("000000040000000000000020.partial", MB);
+    turn();
+    CU_ASSERT(look("000000030000000000000015").size == MB && look("000000030000000000000015").notes[NOTE_DONE]);
+    CU_ASSERT_EQUAL(look("000000030000000000000015.partial").size, MB);
+    CU_ASSERT_EQUAL(look("000000040000000000000020").size, -1); /* its clients read the next timeline's segment */
+}
+
+static void without_a_mark_few_files_are_ready_at_a_time(void)
+{
+    unsigned ready = 0;
+
+    begin_care("steps-queue", (struct archive_mark){ 0 });
+    for (uint64_t segment = 10; segment < 32; segment++)
+        put_segment(segment, NOTE_DONE);
+    turn();
+    turn();
+    for (uint64_t segment = 10; segment < 32; segment++) {
+        const struct wal_file file = look(name_of(segment));
+        CU_ASSERT(wal_file_is_pending(&file) && !file.notes[NOTE_DONE]);
+        ready += file.notes[NOTE_READY];
+    }
+    CU_ASSERT(ready == CARE_READY_MAX && look(name_of(10)).notes[NOTE_READY]);
+    CU_ASSERT_EQUAL(pg->wal.archive.mark.wal.at, 10 * MB);
+}
+
+static void fill_disk(void)
+{
+    pg->wal.room.total_bytes = 100 * MB;
+    pg->wal.room.wal_bytes = 23 * MB;
+    pg->wal.room.checkpoint_bytes = 4 * MB;
+    pg->wal.room.foreign_from.at = 16 * MB;
+}
+
+static void a_full_disk_loses_no_wal_that_the_archive_needs(void)
+{
+    begin_care("steps-room", (struct archive_mark){ .timeline = { 5 }, .wal = { 12 * MB } });
+    put_segment(10, NOTE_DONE);
+    put_segment(11, NOTE_DOUBTED);
+    put_segment(12, NOTE_READY);
+    put_segment(13, NOTE_NONE); /* the server was killed before it had noted this one */
+    put_segment(14, NOTE_DONE);
+    put_segment(16, NOTE_DONE); /* another program's slot holds it */
+    fill_disk();
+    turn();
+    for (uint64_t segment = 10; segment <= 16; segment++)
+        CU_ASSERT_EQUAL(look(name_of(segment)).size < 0, segment == 10 || segment == 14 || segment == 15);
+
+    begin_care("steps-room-new", (struct archive_mark){ .timeline = { 4 }, .wal = { 12 * MB } });
+    put_segment(11, NOTE_DONE);
+    put_segment(12, NOTE_DONE); /* as it was received */
+    fill_disk();
+    turn();
+    CU_ASSERT(look(name_of(11)).size < 0 && look(name_of(12)).size == MB);
+}
+
+static void only_the_right_word_ends_a_doubt(void)
+{
+    struct archive_mark *mark = &pg->wal.archive.mark;
+
+    begin_care("steps-word", (struct archive_mark){ .timeline = { 5 }, .wal = { 32 * MB } });
+    put_segment(25, NOTE_DOUBTED);
+    archive_add_doubt(pg, name_of(25));
+    put("000000050000000000000020.00000028.backup", 300);
+    turn();
+    CU_ASSERT(archive_is_damaged(pg) && pg->wal.archive.has_spare && archive_is_sound_from(mark).at == 26 * MB);
+    CU_ASSERT_EQUAL(manager_confirm_backup(&manager, (struct lsn){ 26 * MB - 1 }, NULL), 0);
+    CU_ASSERT(archive_is_damaged(pg) && look(name_of(25)).notes[NOTE_DOUBTED]);
+    CU_ASSERT_EQUAL(manager_confirm_backup(&manager, (struct lsn){ 26 * MB }, NULL), 0);
+    turn();
+    CU_ASSERT(!archive_is_damaged(pg) && !pg->wal.archive.has_spare && look(name_of(25)).notes[NOTE_DONE]);
+}
+
+static void barman_gets_time_for_a_file_that_it_has(void)
+{
+    const char *name = "000000010000000000000005";
+
+    CU_ASSERT_EQUAL(archive_judge_proof(name, PROOF_LATER, 70 * SECOND), NOTE_ASIDE);
+    CU_ASSERT_EQUAL(archive_judge_proof(name, PROOF_LATER, 600 * SECOND), NOTE_DOUBTED);
+    CU_ASSERT_EQUAL(archive_judge_proof(name, PROOF_NONE, 0), NOTE_DOUBTED);
+    CU_ASSERT_EQUAL(archive_judge_proof("000000010000000000000005.partial", PROOF_NONE, 0), NOTE_DONE);
+}
+
+static const struct unit_test tests[] = {
+    { "a timeline within one segment is served", a_timeline_within_one_segment_is_served },
+    { "without a mark few files are ready at a time", without_a_mark_few_files_are_ready_at_a_time },
+    { "a full disk loses no WAL that the archive needs", a_full_disk_loses_no_wal_that_the_archive_needs },
+    { "only the right word ends a doubt", only_the_right_word_ends_a_doubt },
+    { "Barman gets time for a file that it has", barman_gets_time_for_a_file_that_it_has },
+};
+
+const struct unit_suite suite_wal_steps = UNIT_SUITE("wal_steps", tests);
