@@ -366,6 +366,7 @@ static int64_t step_copy(struct host *host)
     if (source->server.state != SERVER_PRIMARY && rewind)
         return act_fail(host, ERR_REJOIN, "the source is no primary any more");
     take_source(host, source);
+    disk_copy(host, source, rewind);
     server_write_conf(host, &act->action.conf);
     return DONE;
 }
@@ -429,6 +430,7 @@ static int64_t step_slots(struct host *host)
         end_former(host);
     for (uint32_t i = 0; i < act->action.slot_count && server->slot_count < MEMBERS_MAX; i++)
         (void)text_copy(server->slots[server->slot_count++], NAME_SIZE, act->action.slots[i]);
+    disk_order_slots(host, &act->action);
     return DONE;
 }
 

@@ -48,6 +48,7 @@ enum moment_kind {
     AT_HEAL,       /* all faults end */
     AT_GREETED,    /* the other members have answered a new daemon: it may have been removed */
     AT_PLANNED,    /* a shutdown or `rmctl restart --all` looks whether its next step is due */
+    AT_ARCHIVES,   /* disks, archivers and the operator of the archives make a step */
     AT_KIND_COUNT
 };
 

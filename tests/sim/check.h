@@ -10,6 +10,9 @@
  *           that the primary reported last
  *   G5      a switchover that loses a commit, or does not end within its deadline
  *   G7      PostgreSQL started on an unfinished directory
+ *   G8      a restore from a backup and its archive lacks an acknowledged commit, though the operator does what status
+ *           says; a node removes a segment that the archive lacks (restore.c)
+ *   ROOM    a disk stays full of WAL that nobody needs (restore.c)
  *   LIVE    after healing: no primary, a standby that does not stream, an open operation, no acknowledgement
  *   CALM    a healthy cluster replaces its primary
  *   ROLL    `rmctl restart --all` in a healthy cluster stalls, or takes two servers away at once (planned.c)
@@ -30,8 +33,8 @@
 
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
-    "G1", "G2", "G3", "READ", "G4", "G5", "G7", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "STALE", "STATE", "FORMAT", \
-        "RAFT", "CIRCLE"
+    "G1", "G2", "G3", "READ", "G4", "G5", "G7", "G8", "ROOM", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "STALE",      \
+        "STATE", "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */
@@ -48,6 +51,8 @@ enum gap {
     GAP_VOTE_MOVES,      /* CLAIM: "survivable" is not put to the test, since a vote moves */
     GAP_STALE_READ,      /* STALE: a server without the fence module answers a reader before a guard stops it */
     GAP_LATE_WRITE,      /* G1: such a server writes after its lease's end */
+    GAP_NEW_BACKUP,      /* G8: WAL was lost before an archive had it, and the operator takes a new backup */
+    GAP_OLD_NUMBER,      /* G8: the streamed archive lacks a number that was skipped in a format before 3 */
     GAP_COUNT
 };
 

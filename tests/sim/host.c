@@ -232,6 +232,7 @@ static void on_look(struct host *host, const struct moment *moment)
     }
     server_look(host, &host->seen);
     module_look(host, &host->seen);
+    disk_look(host, &host->seen);
     plant_look(host, &host->seen);
     world_put(host, AT_LOOKED, hung ? 300 * MS : world_chance(host->world, 300, 4 * MS), 0, 0);
 }
@@ -306,6 +307,7 @@ void host_daemon_start(struct host *host)
     stream_end_beside(host); /* the program of an earlier daemon */
     host_describe_member(host, &config.self);
     config.now_us = clock_of(host);
+    ports.wal = disk_ports(host, &config.archive);
     config.removed = host->removed;
     config.release = versions_start(host);
     world_trace(host, "daemon starts, life %" PRIu64, host->start_no);
@@ -369,6 +371,7 @@ void host_lose_disks(struct host *host)
     assert(!host->up);
     host->server.present = host->server.conf_present = false;
     host->server.wal.branch = -1;
+    disk_lose(host);
     host->directory.no = 0;
     host->start_no = 0;
     host->left_behind = 0;

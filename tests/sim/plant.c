@@ -55,6 +55,11 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_MODULE_LETS_READ] = "thaws",
         [PLANT_ROLL_UNSEEN] = "rolling",
         [PLANT_UNKNOWN_ADVICE] = "pair",
+        [PLANT_MARK_RUNS_AHEAD] = "archives",
+        [PLANT_REFUSED_IS_THERE] = "archives",
+        [PLANT_CLONE_IS_BACKUP] = "archives",
+        [PLANT_COPY_RUNS_AHEAD] = "archives",
+        [PLANT_NO_ROOM_MADE] = "full-disks",
     };
 
     return profile_by_name(names[plant] ? names[plant] : "all");

@@ -6,6 +6,10 @@
 #define BASIC (FAMILY_OVERRIDES | FAMILY_PAUSES | FAMILY_KEEPER_LOST | FAMILY_REMOVALS)
 #define FAULT(name) (1U << FAULT_##name)
 
+#define ARCHIVE_FAULTS                                                                                                 \
+    (FAULT(ISOLATE) | FAULT(CUT_WAL) | FAULT(DAEMON_CRASH) | FAULT(DAEMON_PAUSE) | FAULT(FREEZE) | FAULT(POWER) |      \
+     FAULT(ALL_POWER) | FAULT(POSTGRES) | FAULT(SLOW_WAL) | FAULT(ACTIONS) | FAULT(SWITCHOVER) | FAULT(WIPE))
+
 static const struct named_profile profiles[] = {
     { "all", "the seed draws from every family of faults and every shape", .may = EVERY_FAMILY },
     { "basic", "equal members at one site; single faults, overrides and removals", .may = BASIC },
@@ -50,6 +54,10 @@ static const struct named_profile profiles[] = {
       .data = 3 },
     { "replacements", "hosts are replaced, and other systems' data appears",
       .faults = FAULT(WIPE) | FAULT(OTHER_SYSTEM), .every_ms = 3000 },
+    { "archives", "primaries change while WAL is archived and streamed, and both archives are restored",
+      .always = FAMILY_ARCHIVES, .may = FAMILY_VERSIONS | FAMILY_COPIES, .faults = ARCHIVE_FAULTS, .every_ms = 3000 },
+    { "full-disks", "archives, on disks that WAL and other files fill", .always = FAMILY_ARCHIVES | FAMILY_SMALL_DISKS,
+      .faults = ARCHIVE_FAULTS, .every_ms = 3000 },
 };
 
 const struct named_profile *profile_by_name(const char *name)

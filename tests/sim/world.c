@@ -52,6 +52,7 @@ static const struct {
     [AT_FAULT] = { SCOPE_WORLD, NULL },
     [AT_HEAL] = { SCOPE_WORLD, NULL },
     [AT_PLANNED] = { SCOPE_WORLD, NULL },
+    [AT_ARCHIVES] = { SCOPE_WORLD, NULL },
     [AT_GREETED] = { SCOPE_DAEMON, host_moment },
 };
 
@@ -220,6 +221,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     planned_draw(world);
     advice_draw(world);
     module_draw(world);
+    archives_draw(world);
     agenda_clear(&world->agenda);
     world->free_count = SLOTS_MAX;
     for (uint32_t i = 0; i < SLOTS_MAX; i++)
@@ -227,6 +229,8 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     for (uint32_t i = 0; i < world->profile.hosts; i++)
         host_init(&world->hosts[i], world, i);
     agenda_put(&world->agenda, (struct moment){ .kind = AT_OPERATOR });
+    if (world->archives.on)
+        agenda_put(&world->agenda, (struct moment){ .kind = AT_ARCHIVES });
 }
 
 bool world_next(struct world *world, int64_t until_us)
@@ -247,6 +251,8 @@ bool world_next(struct world *world, int64_t until_us)
         fault_moment(world, &moment);
     else if (moment.kind == AT_PLANNED)
         planned_step(world);
+    else if (moment.kind == AT_ARCHIVES)
+        archives_moment(world);
     else if (moment.kind == AT_HEAL)
         fault_heal(world);
     else
@@ -277,6 +283,8 @@ void world_run(struct world *world, uint64_t seed, int64_t seconds)
         check_end(world);
     if (!world->check.failed)
         versions_check_end(world);
+    if (!world->check.failed)
+        restore_check_end(world);
     if (!world->check.failed)
         check_claim(world);
 }

@@ -9,6 +9,7 @@
 #include "advice.h"
 #include "agenda.h"
 #include "anew.h"
+#include "archives.h"
 #include "base/rand.h"
 #include "check.h"
 #include "fault.h"
@@ -134,6 +135,7 @@ struct world {
     struct planned planned;
     struct advice advice;
     struct versions versions;
+    struct archives archives;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
     struct slot slots[SLOTS_MAX];
