@@ -214,7 +214,7 @@ static int64_t step_promote(struct host *host)
             return DONE;
         }
         server->bridged =
-            act->action.consecutive &&
+            act->action.consecutive && world->plant != PLANT_NO_BRIDGE &&
             history_may_bridge((struct timeline){ wal_timeline(world, server->wal) }, act->action.timeline);
         for (uint32_t timeline = 2; timeline < act->action.timeline.no; timeline++)
             if (world->plant != PLANT_NO_PLACEHOLDERS)

@@ -59,6 +59,7 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_REFUSED_IS_THERE] = "archives",
         [PLANT_CLONE_IS_BACKUP] = "archives",
         [PLANT_COPY_RUNS_AHEAD] = "archives",
+        [PLANT_NO_BRIDGE] = "archives",
         [PLANT_NO_ROOM_MADE] = "full-disks",
     };
 

@@ -41,6 +41,7 @@
     PLANT(REFUSED_IS_THERE, "refused-is-there", "G8", "a file that the archive refuses passes for archived")           \
     PLANT(CLONE_IS_BACKUP, "clone-is-backup", "G8", "the warning of a gap or a refused file ends without a backup")    \
     PLANT(COPY_RUNS_AHEAD, "copy-runs-ahead", "G8", "the copy of a program's slot follows the standby's replay")       \
+    PLANT(NO_BRIDGE, "no-bridge", "G8", "a skipped number gets no timeline of zero length")                            \
     PLANT(NO_ROOM_MADE, "no-room-made", "ROOM", "nobody removes WAL from a full disk")                                 \
     PLANT(MUTE_FENCE, "mute-fence", "LIVE", "nobody is ever fenced")                                                   \
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \

@@ -1,4 +1,4 @@
-/* test_slots.c - the orders for replication slots, and what status says about slots and the archive. G7.10, G7.12. */
+/* test_slots.c - the orders for replication slots, and what status says about slots and the archive. G7.10, G8. */
 #include "unit.h"
 
 #include "core/node/slots.h"

@@ -1,4 +1,4 @@
-/* test_wal_steps.c - the plan for pg_wal and the archive, carried out on real files. G7.12. */
+/* test_wal_steps.c - the plan for pg_wal and the archive, carried out on real files. G8. */
 #include "unit.h"
 
 #include <unistd.h>

@@ -1,5 +1,5 @@
 /*
- * slots.h - what a member does about the replication slots of its server (G7.10, G7.12).
+ * slots.h - what a member does about the replication slots of its server (G7.10, G8).
  *
  * raftmgrd moves each slot that no client of this server moves: those of nodes that stream elsewhere, a standby's
  * copies of other programs' slots, and the one for WAL that is not archived. Such a slot holds no xmin, and no more WAL
