@@ -121,6 +121,31 @@ static void a_standby_keeps_wal_for_nodes_that_are_away(void)
     CU_ASSERT(is_ordered("repmgr_slot_1", SLOT_KEEP, 0) && is_ordered(SLOT_OF_C, SLOT_KEEP, 0));
 }
 
+static bool frees_wal(void)
+{
+    (void)slots_plan(&cluster, &view, NOW, &plan);
+    return slots_plan_frees_wal(&view.pg.wal, &plan);
+}
+
+static void a_move_that_frees_a_segment_comes_sooner(void)
+{
+    begin_as(B);
+    struct slot_status *slot = has("repmgr_slot_1", 992);
+    CU_ASSERT(is_ordered("repmgr_slot_1", SLOT_ADVANCE, 1000) && !frees_wal());
+    slot->from.at--;
+    CU_ASSERT(frees_wal());
+
+    begin_as(A);
+    slot = has(SLOT_OF_C, 990);
+    slot->active = true;
+    struct slot_status *rewind = has(REWIND_SLOT, 976);
+    CU_ASSERT(!frees_wal());
+    rewind->from.at--;
+    CU_ASSERT(frees_wal());
+    slot->from = view.pg.wal.room.redo; /* that node lacks the checkpoint */
+    CU_ASSERT(!frees_wal());
+}
+
 static void a_moved_slot_holds_no_xmin(void)
 {
     begin_as(B);
@@ -332,13 +357,16 @@ static void a_left_logical_slot_goes_when_its_client_has_a_new_one(void)
     view.pg.history = (struct history){ .count = 1, .rows = { { { 1 }, { 995 * MB } } } };
     struct slot_status *slot = has("feed", 990);
     slot->kind = SLOT_LOGICAL;
-    slot->idle_since_us = NOW - SLOT_IDLE_US;
+    view.pg.timeline = cluster.primary.timeline;
     CU_ASSERT(is_ordered("feed", SLOT_KEEP, 0));
     struct reported_slot *next = lists(&primary, "feed", 992);
     next->logical = true;
     CU_ASSERT(is_ordered("feed", SLOT_KEEP, 0)); /* an extension has copied it there */
     next->from.at = 996 * MB;
     CU_ASSERT(is_ordered("feed", SLOT_DROP, 0));
+    view.pg.timeline.no--; /* its last fork is an earlier one */
+    CU_ASSERT(is_ordered("feed", SLOT_KEEP, 0));
+    view.pg.timeline.no++;
     view.pg.version_number = 160000;
     CU_ASSERT(is_ordered("feed", SLOT_KEEP, 0));
 }
@@ -381,6 +409,7 @@ static const struct unit_test tests[] = {
       status_names_a_slot_that_is_unused_since_the_promotion },
     { "status names more slots than standbys copy", status_names_more_slots_than_are_copied },
     { "a standby keeps WAL for nodes that are away", a_standby_keeps_wal_for_nodes_that_are_away },
+    { "a move that frees a segment comes sooner", a_move_that_frees_a_segment_comes_sooner },
     { "a moved slot holds no xmin", a_moved_slot_holds_no_xmin },
     { "slots are given up beyond the limit", slots_are_given_up_beyond_the_limit },
     { "a lost slot holds WAL again when its node reports", a_lost_slot_holds_wal_again_when_its_node_reports },

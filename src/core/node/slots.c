@@ -5,6 +5,7 @@
 #include "core/wal_limit.h"
 
 #define URGENT_EVERY_US INT64_C(1000000)
+#define FREE_EVERY_US INT64_C(3000000)
 #define FETCH_AFTER_US INT64_C(2000000) /* mostly the primary is just archiving what a new clone lacks */
 #define DECODING_STANDBY_VERSION 160000 /* from this version on a client can read a logical slot on a standby */
 
@@ -221,10 +222,11 @@ static bool slots_is_superseded(const struct planner *planner, const struct slot
     const struct pg_status *pg = &planner->view->pg;
     const struct reported_slot *next = planner->primary ? slots_find_reported(planner->primary, slot->name) : NULL;
 
-    if (!next || !next->logical || pg->history.count == 0 || pg->version_number >= DECODING_STANDBY_VERSION)
+    if (!next || !next->logical || pg->history.count == 0 || pg->version_number >= DECODING_STANDBY_VERSION ||
+        pg->timeline.no != planner->cluster->primary.timeline.no)
         return false;
     struct lsn fork = pg->history.rows[pg->history.count - 1].end;
-    return !slot->used && slots_is_idle(planner, slot) && slot->from.at < fork.at && next->from.at >= fork.at;
+    return !slot->used && !slot->active && slot->from.at < fork.at && next->from.at >= fork.at;
 }
 
 static void slots_plan_missing_copies(struct planner *planner)
@@ -357,6 +359,31 @@ static void slots_drop_removed(const struct node_turn *turn, struct pg_action *a
                       action->dropped[action->dropped_count++]);
 }
 
+/* The slot for the rewind follows a checkpoint that all other nodes have received. */
+static bool slots_rewind_frees_wal(const struct wal_status *wal)
+{
+    const struct slot_status *slot = slots_find(wal, REWIND_SLOT);
+
+    for (uint32_t i = 0; i < wal->slot_count; i++)
+        if (wal->slots[i].kind == SLOT_OF_NODE && wal->slots[i].from.at != 0 &&
+            wal->slots[i].from.at <= wal->room.redo.at)
+            return false;
+    return slot && slot->from.at != 0 && slot->from.at < wal_segment_of(&wal->room, wal->room.redo).at;
+}
+
+bool slots_plan_frees_wal(const struct wal_status *wal, const struct slot_plan *plan)
+{
+    if (!plan->complete || wal->room.segment_bytes == 0)
+        return false;
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct slot_order *order = &plan->orders[i];
+        const struct slot_status *slot = slots_find(wal, order->name);
+        if (order->deed == SLOT_ADVANCE && slot && slot->from.at < wal_segment_of(&wal->room, order->to).at)
+            return true;
+    }
+    return slots_rewind_frees_wal(wal);
+}
+
 /* After a failure the urgent orders wait for the regular turn, so that they do not hold up the node's other work. */
 static bool slots_are_due(const struct node_turn *turn)
 {
@@ -367,7 +394,10 @@ static bool slots_are_due(const struct node_turn *turn)
     if (view->foreign_walsender_again || view->slots_at_us == 0 || since_us >= SLOTS_EVERY_US ||
         view->slots_for != node_slots(turn->cluster, view->node_id))
         return true;
-    return since_us >= URGENT_EVERY_US && !view->slots_failed && slots_plan(turn->cluster, view, turn->now_us, &plan);
+    if (since_us < URGENT_EVERY_US || view->slots_failed)
+        return false;
+    return slots_plan(turn->cluster, view, turn->now_us, &plan) ||
+           (since_us >= FREE_EVERY_US && slots_plan_frees_wal(&view->pg.wal, &plan));
 }
 
 bool node_keep_slots(struct node_turn *turn, enum why why)
