@@ -6,7 +6,7 @@
  * (D), and SIGQUIT has no effect. SIGKILL still ends it, which a real disk may prevent.
  *
  * While a file of that name with ".slow" exists, each sync of raftmgrd takes as many milliseconds as the file has
- * bytes.
+ * bytes. With RAFTMGR_LIVE_NO_SYNC set, syncs do nothing: for a host whose files are thrown away after one use.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -21,6 +21,7 @@
 
 static const char *disk; /* NULL: this program is no PostgreSQL server */
 static char slow[4096];  /* "": it is no raftmgrd */
+static bool no_sync;
 
 __attribute__((constructor)) static void disk_find(void)
 {
@@ -28,6 +29,7 @@ __attribute__((constructor)) static void disk_find(void)
     char program[4096] = "";
     const char *name = getenv("RAFTMGR_LIVE_DISK");
 
+    no_sync = getenv("RAFTMGR_LIVE_NO_SYNC") != NULL;
     if (!name || readlink("/proc/self/exe", program, sizeof program - 1) <= 0)
         return;
     const char *slash = strrchr(program, '/');
@@ -83,7 +85,7 @@ static void *disk_next(const char *name)
     return found;
 }
 
-#define DISK_CALL(wait, type, name, parameters, arguments)                                                             \
+#define DISK_CALL(wait, skip, type, name, parameters, arguments)                                                       \
     __attribute__((visibility("default"))) type name parameters;                                                       \
     type name parameters                                                                                               \
     {                                                                                                                  \
@@ -91,10 +93,12 @@ static void *disk_next(const char *name)
         if (!next)                                                                                                     \
             *(void **)&next = disk_next(#name);                                                                        \
         wait();                                                                                                        \
-        return next arguments;                                                                                         \
+        return (skip) ? 0 : next arguments;                                                                            \
     }
 
-DISK_CALL(disk_sync, int, fsync, (int fd), (fd))
-DISK_CALL(disk_sync, int, fdatasync, (int fd), (fd))
-DISK_CALL(disk_wait, ssize_t, pwrite, (int fd, const void *bytes, size_t count, off_t at), (fd, bytes, count, at))
-DISK_CALL(disk_wait, ssize_t, pwrite64, (int fd, const void *bytes, size_t count, off64_t at), (fd, bytes, count, at))
+DISK_CALL(disk_sync, no_sync, int, fsync, (int fd), (fd))
+DISK_CALL(disk_sync, no_sync, int, fdatasync, (int fd), (fd))
+DISK_CALL(disk_wait, false, ssize_t, pwrite, (int fd, const void *bytes, size_t count, off_t at),
+          (fd, bytes, count, at))
+DISK_CALL(disk_wait, false, ssize_t, pwrite64, (int fd, const void *bytes, size_t count, off64_t at),
+          (fd, bytes, count, at))
