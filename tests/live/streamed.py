@@ -27,6 +27,14 @@ path_prefix = {pg}
 """
 
 
+def end_segment(primary):
+    """Returns the name of a complete segment that ends all that the primary has written so far."""
+    primary.sql("SELECT pg_logical_emit_message(true, 'live', 'the last commit')", timeout_s=30)
+    segment = primary.value("SELECT pg_walfile_name(pg_switch_wal())")
+    primary.sql("SELECT pg_logical_emit_message(true, 'live', 'the next segment')", timeout_s=30)
+    return segment
+
+
 class StreamedBackup:
     """A base backup and pg_receivewal, on a host of their own. The restored server runs there too."""
 
@@ -68,10 +76,7 @@ class StreamedBackup:
 
     def catch_up(self):
         """Waits until the archive has all that the primary has written."""
-        primary = self.cluster.wait_settled()
-        primary.sql("SELECT pg_logical_emit_message(true, 'live', 'the last commit')", timeout_s=30)
-        segment = primary.value("SELECT pg_walfile_name(pg_switch_wal())")
-        primary.sql("SELECT pg_logical_emit_message(true, 'live', 'the next segment')", timeout_s=30)
+        segment = end_segment(self.cluster.wait_settled())
         wait_for(f"the streamed archive to have {segment} ({self.host.path('receiver.log')})",
                  lambda: self.has(segment), WAIT_S, 0.3)
 

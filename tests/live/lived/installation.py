@@ -65,6 +65,7 @@ class LivedInCluster(Cluster):
         self.locales = belongings.make_locale(self.place)
         self.authority = Authority(self.place)
         elsewhere = self.place.host("elsewhere")
+        elsewhere.variables["RAFTMGR_LIVE_NO_SYNC"] = "1"  # a restore would spend most of its time on syncing 1600 files
         self.repository = Repository(self, elsewhere)
         self.receiver = WalReceiver(self, elsewhere)
         self.subscriber = Subscriber(self, elsewhere)
@@ -94,7 +95,7 @@ class LivedInCluster(Cluster):
 
     def begin(self, first):
         said = super().begin(first)
-        self.receiver.start(first)
+        self.receiver.begin(first)
         self.subscriber.start(first)
         self.repository.back_up(first)
         return said
@@ -152,7 +153,9 @@ class LivedInCluster(Cluster):
         if self.checked:  # by a scenario that takes its hosts down at its end
             return
         self.checked = True
-        begun_us = now_us()
+        begun_us, remedies = now_us(), self.receiver.remedies
         if complaints := self.complaints():
             raise Failure("\n".join(f"check '{name}': {text}" for name, text in complaints.items()))
         note(f"five checks in {(now_us() - begun_us) / 1e6:.0f} s")
+        if self.receiver.remedies > remedies:
+            note("pg_receivewal needed the remedy of status")

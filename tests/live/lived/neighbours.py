@@ -3,14 +3,19 @@
 Both find the primary by themselves. Their operator looks after them only when a scenario is over.
 """
 
+import glob
 import os
-import shutil
+import re
+import signal
+import subprocess
 
 from cluster import server_major
 from shell import Failure, run, wait_for
 
 FAILOVER_SLOTS_MAJOR = 17
 DELIVERY_S = 30
+BY_ITSELF_S = 12    # pg_receivewal tries again every 5 s
+NAMED_S = 60        # status names an unused slot after 30 s
 
 SUBSCRIBER_CONF = """
 listen_addresses = ''
@@ -18,6 +23,7 @@ port = 5432
 unix_socket_directories = '{sockets}'
 logging_collector = off
 wal_retrieve_retry_interval = 2s
+wal_receiver_status_interval = 1s
 autovacuum = off
 fsync = off
 """
@@ -35,29 +41,70 @@ def has_slot(node, name):
 
 
 class WalReceiver:
-    """pg_receivewal with a physical slot, as Barman runs it."""
+    """pg_receivewal with a physical slot, as Barman runs it. Its directory is the streamed archive."""
 
     SLOT = "backup"
 
     def __init__(self, cluster, host):
         self.cluster = cluster
         self.host = host
+        self.directory = host.mkdir("streamed")
         self.process = None
+        self.remedies = 0
 
     def start(self, primary):
-        """Begins with an empty directory: after an asynchronous failover it may have WAL that the cluster has lost."""
+        """It goes on where its directory ends, with the present hosts, and without its pause between two tries."""
         self.stop()
         if not has_slot(primary, self.SLOT):
+            primary.sql(f"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '{self.SLOT}'")
             primary.sql(f"SELECT pg_create_physical_replication_slot('{self.SLOT}', true)")
-        shutil.rmtree(self.host.path("streamed"), ignore_errors=True)
-        self.process = self.host.start([os.path.join(self.cluster.pg, "pg_receivewal"), "-D", self.host.mkdir("streamed"),
+        self.process = self.host.start([os.path.join(self.cluster.pg, "pg_receivewal"), "-D", self.directory,
                                         "--slot", self.SLOT, "--status-interval=1", "-d", primary_conninfo(self.cluster)],
                                        "receivewal.log")
 
+    def begin(self, primary):
+        """A backup needs the WAL from its start on."""
+        self.start(primary)
+        wait_for("pg_receivewal to stream", lambda: os.listdir(self.directory), DELIVERY_S)
+
     def stop(self):
+        """SIGKILL alone could leave a file of a wrong size, which it refuses to go on with."""
         if self.process:
-            self.process.kill()
-            self.process.wait()
+            self.process.send_signal(signal.SIGINT)
+            try:
+                self.process.wait(1)
+            except subprocess.TimeoutExpired:
+                self.process.kill()
+                self.process.wait()
+
+    def follow_remedy(self, primary):
+        """What the manual says for a program that has more WAL than the new primary, if status names the slot."""
+        found = re.search(rf"has used the slot {self.SLOT} .*? files from (\w{{24}}) on by an empty (\w{{24}}\.partial)",
+                          primary.status_text())
+        if not found:
+            raise Failure("status names no remedy")
+        self.stop()
+        for path in glob.glob(os.path.join(self.directory, "?" * 24 + "*")):
+            if os.path.basename(path) >= found.group(1):
+                os.unlink(path)
+        self.host.run(["touch", os.path.join(self.directory, found.group(2))])
+        if histories := glob.glob(os.path.join(primary.data, "pg_wal", "*.history")):
+            self.host.run(["cp", "--no-clobber", *histories, self.directory], check=False)
+        self.start(primary)
+        self.remedies += 1
+        return True
+
+    def wait_segment(self, primary, name):
+        """The program goes on by itself. If it cannot, status has to say so, and its remedy has to work."""
+        what = f"{name} in the streamed archive ({self.host.path('receivewal.log')})"
+
+        def arrived():
+            return os.path.exists(os.path.join(self.directory, name))
+        try:
+            wait_for(what, arrived, BY_ITSELF_S, 0.1)
+        except Failure:
+            wait_for(what, lambda: arrived() or self.follow_remedy(primary), NAMED_S, 1)
+            wait_for(f"{what}, after the remedy", arrived, DELIVERY_S, 0.1)
 
 
 class Subscriber:

@@ -7,8 +7,8 @@ and then the operator drops it.
 from shell import Failure, wait_for
 
 VACUUM_S = 30
-MOVE_S = 70     # raftmgrd moves slots every 20 s, and a slot on a standby may have to wait for one on the primary
-LOOK_S = 2
+MOVE_S = 70     # a left logical slot is named after 30 s, and a slot on a standby may have to wait for one on the primary
+LOOK_S = 1
 
 
 class Mark:

@@ -42,12 +42,14 @@ def comes_back(trial, unseen):
     def without_it():
         return all(node.number not in requirement["members"] for requirement in trial.cluster.status()["requirements"])
     wait_for(f"commits to go on without {node.name}", without_it, 20)
+    # Only the archive can tell the winner of that number. Otherwise both have it, as in the scenario twin-number.
+    archived = trial.cluster.lived_in and trial.cluster.repository.files(f"{took:08X}.history")
     trial.fault(trial.primary.kill_postmaster())
     winner = trial.failover()
     given = next(row.timeline for row in reversed(trial.main.acks()) if row.host == winner.name)
     trial.note(f"{node.name} took timeline {took}, {winner.name} got {given}")
-    if given <= took:
-        raise Failure(f"timeline {given} was given to {winner.name} and taken by {node.name}")
+    if archived and given <= took:
+        raise Failure(f"timeline {given} was given to {winner.name}, though {node.name} has archived it")
     trial.heal()
     trial.cluster.wait_settled()
     saved = glob.glob(node.host.path("state", "diverged", "*", "*")) + glob.glob(node.data + ".old-*")

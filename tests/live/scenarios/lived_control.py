@@ -1,6 +1,5 @@
 """Each damage that the checks of the lived-in installation look for is done on purpose, and they have to name it."""
 
-import glob
 import os
 from unittest import mock
 
@@ -34,10 +33,11 @@ def deny_writes(cluster, _primary):
 
 def make_a_hole(cluster, primary):
     segment = primary.value("SELECT pg_walfile_name(pg_switch_wal())")
-    pattern = os.path.join(cluster.repository.path, "archive", "main", "*", "*", f"{segment}-*.lz4")
-    os.unlink(wait_for("the segment in the archive", lambda: glob.glob(pattern), DAMAGE_S)[0])
+    os.unlink(wait_for("the segment in the archive", lambda: cluster.repository.files(f"{segment}-*.lz4"), DAMAGE_S)[0])
     primary.sql("INSERT INTO live_rows VALUES (-1, 0, 'behind the hole')", database="app")
-    return [("restore", "the restored backup lacks")]
+    cluster.receiver.wait_segment(primary, primary.value("SELECT pg_walfile_name(pg_switch_wal())"))
+    os.unlink(os.path.join(cluster.receiver.directory, segment))  # as its last one, it would be fetched again
+    return [("restore", f"{archive}: the restored backup lacks") for archive in ("pgBackRest", "the stream")]
 
 
 def change_a_host(cluster, primary):
@@ -59,6 +59,20 @@ def hold_back(cluster, primary):
     wait_for("a row at the subscriber", lambda: cluster.subscriber.script("DELETE FROM shop.live_rows RETURNING id"), DAMAGE_S)
     return [("vacuum and slots", text) for text in ("dead but not yet removable", f"{primary.name}: forgotten at",
                                                     "the rows at the subscriber")]
+
+
+@scenario(root=True, lived_in=True, fresh=True, failure_timeout="4s", lease_ttl="6s")
+def lived_in_stranded(trial):
+    """pg_receivewal gets WAL that the next primary lacks: the check follows the remedy of status, and restores every row"""
+    cluster, old = trial.cluster, trial.primary
+    wait_for("the copy of the slot", lambda: neighbours.has_slot(trial.standbys[0], cluster.receiver.SLOT), DAMAGE_S)
+    trial.fault(old.host.cut([node.host for node in cluster.others(old)]))
+    old.pass_wal(2)
+    trial.failover()
+    trial.finish(next_failure=False)
+    cluster.after_scenario(trial.note)
+    if not cluster.receiver.remedies:
+        raise Failure("pg_receivewal has gone on by itself: this proves nothing")
 
 
 @scenario(durability=(), lived_in=True)

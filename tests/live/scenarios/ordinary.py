@@ -3,6 +3,7 @@
 import os
 
 from cluster import server_major
+from lived.backup import Copy
 from shell import Failure, now_us, wait_for
 from trial import scenario
 from wal import BARE, new_cluster, switch_to
@@ -70,17 +71,17 @@ def replica_outside(stage, note):
 @scenario(lived_in=True)
 def replica_from_archive(trial):
     """pgbackrest restore --type=standby makes a replica that follows the archive, and takes no writes"""
-    repository = trial.cluster.repository
+    replica = Copy(trial.cluster.repository, "replica")
     trial.fault(now_us())
     try:
-        repository.restore("replica.log", "--type=standby", ready="entering standby mode")
+        replica.restore("--type=standby", ready="entering standby mode")
         trial.primary.sql("SELECT pg_switch_wal()")
-        wait_for("a consistent replica", lambda: repository.host.count_in("consistent recovery", "replica.log"), PATIENCE_S)
+        wait_for("a consistent replica", lambda: replica.host.count_in("consistent recovery", replica.log), PATIENCE_S)
         trial.silence(2)
-        if repository.host.count_in("ready to accept connections", "replica.log"):
+        if replica.host.count_in("ready to accept connections", replica.log):
             raise Failure("the replica takes writes")
     finally:
-        repository.pg_ctl("-m", "immediate", "stop", check=False)
+        replica.pg_ctl("-m", "immediate", "stop", check=False)
 
 
 @scenario(durability=(), bare=BARE)
