@@ -353,6 +353,15 @@ static const struct command archive_commands[] = {
               "later.\n"
               "The nodes then give up their copies of the refused files.",
       .run = run_confirm_backup },
+    { .name = "repair",
+      .args = "[[[USER@]HOST:]DIRECTORY]",
+      .args_max = 1,
+      .takes = TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(FORCE),
+      .brief = "fill the skipped timeline numbers into the archive of pg_receivewal or Barman",
+      .more = "A restore stops at the first number without a history file. DIRECTORY is that of pg_receivewal, or\n"
+              "Barman's for this server. Another host is reached by ssh, and needs no raftmgr.\n"
+              "--force without DIRECTORY only ends the warning of \"rmctl status\".",
+      .run = run_archive_repair },
     END,
 };
 

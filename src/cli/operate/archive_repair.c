@@ -1,0 +1,130 @@
+/*
+ * archive_repair.c - rmctl archive repair: gives a streamed archive a history file for each timeline number that it
+ * lacks (core/skipped.h).
+ *
+ * The archive is usually on a host without raftmgr. So a shell script does the work, there by ssh or here, and needs
+ * nothing but the archive's own files.
+ */
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/buf.h"
+#include "base/text.h"
+#include "cli/control.h"
+#include "cli/host/system.h"
+#include "cli/say.h"
+
+#define COMMAND_BYTES_LIMIT 65536
+
+/*
+ * Its arguments: the directory, the number after which the archive must have a timeline, and "yes" to write. A file for
+ * Barman goes into `streaming`, from where Barman takes it into `wals`. A placeholder is never the newest history,
+ * which a restore would follow.
+ */
+static const char script[] =
+    "cd -- \"$1\" || exit 1\n"
+    "case $PWD in */streaming | */wals) [ -d ../streaming ] && [ -d ../wals ] && cd .. ;; esac\n"
+    "to=. from=.\n"
+    "[ -d streaming ] && [ -d wals ] && to=streaming from='streaming wals'\n"
+    "numbers=$(find $from -maxdepth 2 -name '[0-9A-F]*' | sed -n -e 's|.*/\\([0-9A-F]\\{8\\}\\)\\.history$|\\1|p' \\\n"
+    "    -e 's|.*/\\([0-9A-F]\\{8\\}\\)[0-9A-F]\\{16\\}[.a-z0-9]*$|\\1|p' | LC_ALL=C sort -u)\n"
+    "[ -n \"$numbers\" ] || { echo \"there is no WAL archive in $PWD\" >&2; exit 1; }\n"
+    "at=$((0x$(echo \"$numbers\" | head -n 1))) last=$((0x$(echo \"$numbers\" | tail -n 1)))\n"
+    "while [ $((at += 1)) -lt $last ]; do\n"
+    "    name=$(printf %08X.history $at)\n"
+    "    [ -e $to/$name ] || [ -e wals/$name ] && continue\n"
+    "    echo \"$PWD lacks $name\" >&2\n"
+    "    [ \"$3\" = yes ] || continue\n"
+    "    printf '1\\t0/28\\treserved\\n' >$to/$name.tmp && sync $to/$name.tmp && mv $to/$name.tmp $to/$name &&\n"
+    "        sync $to || exit 1\n"
+    "done\n"
+    "[ $last -gt \"$2\" ] || { echo \"$PWD ends at timeline $last: let its receiver catch up\" >&2; exit 1; }\n"
+    "[ $to = . ] || [ \"$3\" != yes ] || echo 'the next run of \"barman cron\" takes new files in' >&2\n";
+
+static void put_quoted(struct buf *command, const char *word)
+{
+    buf_put(command, " '", 2);
+    for (; *word; word++)
+        buf_put(command, *word == '\'' ? "'\\''" : word, *word == '\'' ? 4 : 1);
+    buf_put_u8(command, '\'');
+}
+
+static int run_there(const char *place, size_t host_length, const char *const *words, struct err *err)
+{
+    char host[TEXT_SIZE];
+    AUTO(buf) command;
+
+    buf_init(&command, COMMAND_BYTES_LIMIT);
+    for (; *words; words++)
+        put_quoted(&command, *words);
+    buf_put_u8(&command, 0);
+    if (command.failed || !text_print(host, sizeof host, "%.*s", (int)host_length, place))
+        return err_set(err, ERR_TOO_BIG, "the name of the archive is too long");
+    return system_run((const char *const[]){ "ssh", "--", host, (const char *)command.bytes, NULL }, err);
+}
+
+static int fill_archive(const char *place, json_int_t skipped, bool writes, struct err *err)
+{
+    size_t length = strcspn(place, ":/");
+    bool remote = length > 0 && place[length] == ':';
+    char number[24];
+    struct stat directory;
+
+    (void)snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, skipped);
+    const char *words[] = { "runuser",
+                            "-u",
+                            NULL,
+                            "--",
+                            "sh",
+                            "-c",
+                            script,
+                            "sh",
+                            remote ? place + length + 1 : place,
+                            number,
+                            writes ? "yes" : "no",
+                            NULL };
+    if (remote)
+        return run_there(place, length, words + 4, err);
+    if (stat(place, &directory) < 0 || !S_ISDIR(directory.st_mode))
+        return err_set(err, ERR_NOT_FOUND, "there is no directory '%s'", place);
+    const struct passwd *owner = geteuid() == 0 && directory.st_uid != 0 ? getpwuid(directory.st_uid) : NULL;
+    words[2] = owner ? owner->pw_name : NULL;
+    return system_run(owner ? words : words + 4, err);
+}
+
+static int ask_cluster(struct cli *cli, json_int_t repaired, json_int_t *ret_skipped, struct err *err)
+{
+    json_t *result = NULL;
+    int failed =
+        control_command(cli, "archive_repair", json_pack("{s:I}", "repaired", repaired), CONTROL_WAIT_MS, &result, err);
+
+    *ret_skipped = json_integer_value(json_object_get(result, "skipped"));
+    json_decref(result);
+    return failed;
+}
+
+int run_archive_repair(struct cli *cli, struct err *err)
+{
+    const char *place = cli->options.argument_count > 0 ? cli->options.arguments[0] : NULL;
+    json_int_t skipped = 0;
+    struct err unasked = { 0 };
+
+    if (!place && !cli->options.force)
+        return err_set(err, ERR_USAGE, "name the archive's directory, or give --force if no archive needs the repair");
+    bool asked = ask_cluster(cli, 0, &skipped, place ? &unasked : err) == 0;
+    if (!place && !asked)
+        return err->code;
+    cli->hint[0] = '\0';
+    int failed = place ? fill_archive(place, skipped, !cli->options.dry_run, err) : 0;
+    if (failed || cli->options.dry_run)
+        return failed ? err_wrap(err, "the archive is not repaired") : 0;
+    if (place)
+        say(SAY_NOTICE, "the archive has a history file for each timeline number");
+    if (!asked) {
+        say(SAY_NOTICE, "no cluster was told (%s): \"rmctl archive repair --force\" on a node ends its warning",
+            unasked.text);
+        return 0;
+    }
+    return skipped != 0 ? ask_cluster(cli, skipped, &skipped, err) : 0;
+}

@@ -1,0 +1,57 @@
+/* archive_repair.c - which timeline numbers a streamed archive lacks, and an operator's word that it has them now. */
+#include "base/text.h"
+#include "control/request.h"
+#include "core/skipped.h"
+
+struct archive_repair {
+    int32_t repaired; /* up to this number; 0: nothing changes */
+};
+
+static const struct argument archive_repair_arguments[] = {
+    { ARGUMENT(archive_repair, repaired, NUMBER) },
+    { .name = NULL },
+};
+
+static void archive_repair_propose(struct request *request, const struct cluster *cluster, int32_t repaired)
+{
+    struct command command = {
+        .kind = COMMAND_PARAMETER,
+        .parameter = { .row.name = SKIPPED_REPAIRED_PARAMETER, .version = cluster->shared.version },
+    };
+
+    (void)text_print(command.parameter.row.value, sizeof command.parameter.row.value, "%" PRId32, repaired);
+    request_wait(request, "the repair to be committed");
+    (void)request_propose(request, &command);
+}
+
+static void archive_repair_step(struct request *request)
+{
+    const struct archive_repair *repair = request->task;
+
+    if (!request_knows_cluster(request))
+        return;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    const struct node_view *node = manager_snapshot(request->control->manager).node;
+    bool own = cluster->primary.node_id == node->node_id;
+    if (repair->repaired < 0 || (uint32_t)repair->repaired >= cluster->primary.timeline.no) {
+        request_refuse(request, ERR_REFUSED, NULL, "the cluster has not skipped timeline %" PRId32, repair->repaired);
+    } else if ((uint32_t)repair->repaired > skipped_repaired(cluster).no) {
+        archive_repair_propose(request, cluster, repair->repaired);
+    } else if (!own && !node->primary) {
+        request_wait(request, "a report of the primary");
+    } else {
+        struct timeline last = own ? skipped_last(cluster, &node->pg.history, node->pg.timeline)
+                                   : skipped_last(cluster, &node->primary->history, node->primary->timeline);
+        request_answer(request, json_pack("{s:I, s:I}", "skipped", (json_int_t)last.no, "repaired",
+                                          (json_int_t)skipped_repaired(cluster).no));
+    }
+}
+
+const struct request_kind requests_archive_repair[] = {
+    { .name = "archive_repair",
+      .timeout_ms = REQUEST_QUICK_MS,
+      .arguments = archive_repair_arguments,
+      .task_size = sizeof(struct archive_repair),
+      .step = archive_repair_step },
+    { .name = NULL },
+};
