@@ -158,6 +158,7 @@ struct pg_action {
     bool read_end;        /* STOP: then find the end of WAL on disk */
     bool stopped;         /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
     struct timeline timeline;            /* PROMOTE: the reserved number. START_STANDBY, REWIND: the primary's */
+    struct timeline seen;                /* the server's own, in the status that the action was decided on */
     bool consecutive;                    /* PROMOTE: it asks the archive for that number, and bridges skipped ones */
     struct token token;                  /* names the directory for a diverged tail: diverged/<token>/ */
     char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */

@@ -66,7 +66,7 @@ static int pg_repair_files(struct pg *pg, struct err *err)
     int failed = signal_files_remove_promote(pg->config.data_directory, err);
     if (!failed && instance_postmaster_pid(&pg->probe.instance) > 0)
         failed = settings_file_write_latch(&pg->config, err);
-    return failed ? failed : signal_files_make_standby(pg->config.data_directory, err);
+    return failed ? failed : signal_files_restore_standby(&pg->config, err);
 }
 
 static int pg_find_programs(struct pg *pg, const struct pg_config *config, struct err *err)

@@ -68,6 +68,11 @@ static int64_t step_start(struct host *host, bool as_primary)
             return act_fail(host, ERR_CORRUPT, "no usable data directory");
         if (server_runs(server) || server->orphans)
             return act_fail(host, ERR_REFUSED, "a server runs already");
+        if (!as_primary && !server->signal && server->was_primary &&
+            wal_timeline(host->world, server->wal) > act->action.seen.no) {
+            server->signal = true;
+            return act_fail(host, ERR_REFUSED, "somebody has promoted the server meanwhile");
+        }
         if (act->action.cut_wal && server->needs.end != 0 && server->wal.end > server->needs.end)
             server->wal.end = server->needs.end;
         if (server->system != SYSTEM_OWN)

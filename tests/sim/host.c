@@ -230,6 +230,8 @@ static void on_look(struct host *host, const struct moment *moment)
         host_look(host);
         return;
     }
+    if (host->server.state == SERVER_PRIMARY && host->server.by_hand)
+        server_restore_signal(host);
     server_look(host, &host->seen);
     module_look(host, &host->seen);
     disk_look(host, &host->seen);
@@ -303,7 +305,7 @@ void host_daemon_start(struct host *host)
     /* These must be in place, whatever happened while the daemon was down. */
     if (server_runs(&host->server))
         host->latched_boot = host->boot;
-    server_place_signal(host);
+    server_restore_signal(host);
     stream_end_beside(host); /* the program of an earlier daemon */
     host_describe_member(host, &config.self);
     config.now_us = clock_of(host);

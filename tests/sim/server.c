@@ -46,6 +46,14 @@ void server_write_conf(struct host *host, const struct pg_conf *conf)
     host->latched_boot = host->boot;
 }
 
+void server_restore_signal(struct host *host)
+{
+    const struct server *server = &host->server;
+
+    if (!server->was_primary || !server->conf_present || server->conf.upstream == 0)
+        server_place_signal(host);
+}
+
 void server_place_signal(struct host *host)
 {
     host->server.signal = host->server.present && host->world->plant != PLANT_NO_SIGNAL;
@@ -212,7 +220,8 @@ void server_started(struct host *host, const struct moment *moment)
         return;
     }
     if (server->starting_primary) {
-        server_place_signal(host); /* put back beside the running primary */
+        if (!server->by_hand || server->system != SYSTEM_OWN)
+            server_place_signal(host); /* put back beside the running primary */
         open_for_writing(host, wal_timeline(world, server->wal));
     } else if (!server_recovers(host)) {
         world_put(host, AT_STARTED, 100 * MS, server->run, 0);
@@ -375,7 +384,9 @@ void server_promoted(struct host *host, const struct moment *moment)
     stream_end_all(host);
     server->replayed = server->wal.end;
     server->replaying = false;
-    server_place_signal(host); /* removed by the promotion, put back by the adapter */
+    server->signal = false;
+    if (!server->by_hand)
+        server_place_signal(host); /* the action puts it back */
     if (!server->by_hand)
         check_promoted(host, timeline);
     open_for_writing(host, timeline);

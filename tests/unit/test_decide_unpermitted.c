@@ -289,7 +289,27 @@ static void a_stopped_primary_without_a_stamp_is_marked(void)
     CU_ASSERT(decide_action() == ACT_START_STANDBY && !plan.mark_unpermitted);
 }
 
+static void a_stopped_primary_on_a_free_number_is_marked(void)
+{
+    begin_stopped_twin(1000, 8);
+    view.pg.timeline.no++;
+    CU_ASSERT(decide_action() == ACT_NONE && plan.mark_unpermitted);
+}
+
+static void an_earlier_rewind_attaches_no_marked_server(void)
+{
+    begin_unpermitted(REJOIN_CLONE);
+    becomes_a_standby();
+    view.pg.state = PG_STOPPED;
+    view.pg.end_final = false;
+    view.rewound_under = cluster.primary.token;
+    CU_ASSERT(decide_action() == ACT_START_STANDBY && plan.action.conf.upstream == 0);
+    CU_ASSERT_EQUAL(plan.action.seen.no, view.pg.timeline.no);
+}
+
 static const struct unit_test tests[] = {
+    { "a stopped primary on a number that is still free is marked", a_stopped_primary_on_a_free_number_is_marked },
+    { "an earlier rewind attaches no marked server", an_earlier_rewind_attaches_no_marked_server },
     { "a twin of the primary's timeline is rewound from its beginning", a_twin_is_rewound_from_its_beginning },
     { "a stopped primary without a stamp is marked", a_stopped_primary_without_a_stamp_is_marked },
     { "a promotion that no status query saw is marked", an_unseen_promotion_is_marked },

@@ -21,6 +21,7 @@ struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t 
     struct pg_action *action = &turn->plan->action;
 
     *action = (struct pg_action){ .kind = kind, .timeout_us = timeout_us, .token = turn->cluster->token };
+    action->seen = turn->view->pg.timeline;
     if (conf)
         action->conf = *conf;
     return action;
@@ -150,11 +151,14 @@ static bool ended_as_twin(const struct node_turn *turn)
     const struct pg_status *pg = &view->pg;
     const struct known_timeline *given = cluster_known_timeline(turn->cluster, pg->timeline);
 
-    if (turn->cluster->format < 3 || pg->state != PG_STOPPED || !pg->was_primary || pg->unstarted_copy || !given ||
-        given->parent.no == 0 || pg->history.count == 0)
+    if (turn->cluster->format < 3 || pg->state != PG_STOPPED || !pg->was_primary || pg->unstarted_copy ||
+        pg->history.count == 0)
         return false;
-    return (given->stamp == 0 || pg->history.rows[pg->history.count - 1].stamp == 0) && view->acting == ACT_NONE &&
-           view->directory.no != 0 && view->directory_at == 0 && directory_is(view->directory, turn->self->directory);
+    bool unstamped =
+        given ? given->parent.no != 0 && (given->stamp == 0 || pg->history.rows[pg->history.count - 1].stamp == 0)
+              : node_timeline_unknown(turn->cluster, pg); /* the next election may give it out */
+    return unstamped && view->acting == ACT_NONE && view->directory.no != 0 && view->directory_at == 0 &&
+           directory_is(view->directory, turn->self->directory);
 }
 
 /*

@@ -332,7 +332,9 @@ static void standby_start_server(struct node_turn *turn)
     }
     if (standby_repair_recovery(turn) || standby_awaits_identity(turn))
         return;
-    bool follow = comparison == COMPARE_FOLLOW || token_is(view->rewound_under, turn->cluster->primary.token);
+    bool rewound =
+        token_is(view->rewound_under, turn->cluster->primary.token) && !directory_is_unpermitted(view->directory);
+    bool follow = comparison == COMPARE_FOLLOW || rewound;
     if (!follow && view->pg.needs_wal) {
         node_because(turn, WHY_STANDBY_COMPARE, "needs WAL from a primary after its rewind");
         return;

@@ -69,9 +69,17 @@ static int start_cut_wal(struct action *action, struct err *err)
     return failed ? failed : rewound_cut_wal(action->config->data_directory, &control, err);
 }
 
+/* After its start as a standby, pg_control no longer shows that a server was promoted by hand (R36). */
 int start_make_signal(struct action *action, struct err *err)
 {
-    return signal_files_make_standby(action->config->data_directory, err);
+    const char *directory = action->config->data_directory;
+    struct control control;
+
+    bool unseen = !signal_files_has_standby(directory) && control_read(directory, &control, NULL) == 0 &&
+                  control_was_primary(&control) &&
+                  history_promoted(directory, control.timeline).no > action->what.seen.no;
+    int failed = signal_files_make_standby(directory, err);
+    return failed || !unseen ? failed : err_set(err, ERR_REFUSED, "somebody has promoted the server meanwhile");
 }
 
 int start_write_settings(struct action *action, struct err *err)

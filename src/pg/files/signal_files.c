@@ -2,6 +2,8 @@
 #include "pg/files/signal_files.h"
 
 #include "base/file.h"
+#include "pg/files/settings_file.h"
+#include "pg/files/wal.h"
 
 static int signal_files_remove(const char *data_directory, const char *name, struct err *err)
 {
@@ -30,6 +32,19 @@ int signal_files_make_standby(const char *data_directory, struct err *err)
             return failed;
     }
     return signal_files_remove(data_directory, "recovery.signal", err);
+}
+
+int signal_files_restore_standby(const struct pg_config *config, struct err *err)
+{
+    struct pg_conf conf;
+    struct control control;
+    uint64_t written;
+
+    bool promoted = settings_file_read(config, &conf, &written, NULL) == 0 && conf.upstream != 0 &&
+                    control_read(config->data_directory, &control, NULL) == 0 && control_was_primary(&control);
+    if (promoted && !signal_files_has_standby(config->data_directory))
+        return 0;
+    return signal_files_make_standby(config->data_directory, err);
 }
 
 int signal_files_remove_standby(const char *data_directory, struct err *err)

@@ -5,10 +5,16 @@
 #define RAFTMGR_PG_FILES_SIGNAL_FILES_H
 
 #include "base/err.h"
+#include "pg/files/config.h"
 #include "pg/files/data_directory.h"
 
 /* Makes standby.signal, where it is missing, and removes recovery.signal. Durable before it returns. */
 int signal_files_make_standby(const char *data_directory, struct err *err);
+/*
+ * The same, unless a standby has been promoted by hand. As a standby it would stream from its upstream again, which may
+ * have another timeline of the same number by now (R36). Its next start by raftmgrd makes the file.
+ */
+int signal_files_restore_standby(const struct pg_config *config, struct err *err);
 bool signal_files_has_standby(const char *data_directory);
 /* Removes standby.signal: for a start in place, and for a recovery in single-user mode. */
 int signal_files_remove_standby(const char *data_directory, struct err *err);

@@ -45,6 +45,12 @@ int control_read(const char *data_directory, struct control *ret, struct err *er
 int wal_read_record_end(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes,
                         struct lsn *ret_end, struct err *err);
 
+static inline bool control_was_primary(const struct control *control)
+{
+    return control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUTTING_DOWN ||
+           control->state == CONTROL_IN_PRODUCTION;
+}
+
 /* The stamp (struct history_row) of the timeline that begins at `at`, from a segment file of `timeline`. The WAL is
  * valid up to `end`. 0: the record is not there. */
 uint64_t wal_read_stamp(const char *data_directory, struct timeline timeline, struct lsn at, struct lsn end,

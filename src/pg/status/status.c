@@ -205,8 +205,7 @@ static void pg_status_from_control(struct probe *probe, const struct control *co
 
     status->system_identifier = control->system_identifier;
     status->clean = control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUT_DOWN_IN_RECOVERY;
-    status->was_primary = control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUTTING_DOWN ||
-                          control->state == CONTROL_IN_PRODUCTION;
+    status->was_primary = control_was_primary(control);
     status->unstarted_copy = restored_is_unstarted(probe->config);
     pg_status_set_newest_record(probe, control);
     if (wal_end_of_stopped(probe)) {

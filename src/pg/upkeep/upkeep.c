@@ -39,7 +39,7 @@ static bool upkeep_has_new_session(const struct probe *probe)
 
 static void upkeep_place_signal(struct probe *probe)
 {
-    (void)signal_files_make_standby(probe->config->data_directory, NULL);
+    (void)signal_files_restore_standby(probe->config, NULL);
 }
 
 static void upkeep_note_label(struct probe *probe)
