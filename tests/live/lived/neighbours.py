@@ -105,6 +105,12 @@ class WalReceiver:
         except Failure:
             wait_for(what, lambda: arrived() or self.follow_remedy(primary), NAMED_S, 1)
             wait_for(f"{what}, after the remedy", arrived, DELIVERY_S, 0.1)
+        self.repair_after_new_epoch(primary)
+
+    def repair_after_new_epoch(self, primary):
+        """Only `standby promote` may leave a gap in the timeline numbers, and status has to name it."""
+        if self.cluster.status()["cluster"]["epoch"] and "rmctl archive repair" in primary.status_text():
+            primary.rmctl("archive", "repair", self.directory, timeout_s=NAMED_S)
 
 
 class Subscriber:
