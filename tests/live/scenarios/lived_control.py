@@ -5,6 +5,7 @@ from unittest import mock
 
 from lived import application, neighbours, slots
 from shell import Failure, now_us, wait_for
+from streamed import end_segment
 from trial import scenario
 
 DAMAGE_S = 30
@@ -68,9 +69,9 @@ def lived_in_stranded(trial):
     wait_for("the copy of the slot", lambda: neighbours.has_slot(trial.standbys[0], cluster.receiver.SLOT), DAMAGE_S)
     trial.fault(old.host.cut([node.host for node in cluster.others(old)]))
     old.pass_wal(2)
-    trial.failover()
-    trial.finish(next_failure=False)
-    cluster.after_scenario(trial.note)
+    primary = trial.failover()
+    trial.heal()
+    cluster.receiver.wait_segment(primary, end_segment(primary))
     if not cluster.receiver.remedies:
         raise Failure("pg_receivewal has gone on by itself: this proves nothing")
 
