@@ -121,12 +121,12 @@ enum archive_note archive_judge_proof(const char *name, enum archive_proof proof
     return proof == PROOF_LATER && refused_for_us < LATER_US ? NOTE_ASIDE : NOTE_DOUBTED;
 }
 
-/* History files come first. So if the mark names a segment, its positions cover all that is doubted. */
+/* Segments come first, since the nodes keep spare copies by that name. A doubted history file holds the mark back. */
 bool archive_doubts_first(const char *name, const char *other)
 {
     if (!other[0])
         return true;
-    return wal_file_is_history(name) != wal_file_is_history(other) ? wal_file_is_history(name)
+    return wal_file_is_history(name) != wal_file_is_history(other) ? wal_file_is_history(other)
                                                                    : strcmp(name, other) < 0;
 }
 

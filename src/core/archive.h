@@ -66,7 +66,7 @@ bool archive_doubts_first(const char *name, const char *other);
 /* Notes the first file that this primary doubts; "": none. A doubt of an earlier primary stays. */
 void archive_note_doubted(struct archive_mark *mark, const char *name);
 
-/* The doubted segments of which a node keeps spare copies. `all`: no other file is doubted. */
+/* The doubted segments of which a node keeps spare copies. `all`: no other segment is doubted. */
 struct archive_spares {
     struct lsn from, to;
     bool all;

@@ -6,6 +6,7 @@
 #define HURRY_US INT64_C(3000000)        /* and the archiver has taken one within this time */
 #define WAKE_EVERY_US INT64_C(5000000)   /* after three failures the archiver would sleep for a minute */
 #define RETRY_EVERY_US INT64_C(45000000) /* each offer of a doubted file holds the archiver up for seconds */
+#define RETRY_NEXT_US INT64_C(3000000)   /* the archive has taken one, so an operator is at work */
 #define FILES_MAX 2048                   /* that one step goes through */
 
 /* One plan, while it is carried out. */
@@ -336,8 +337,11 @@ static void step_keep_doubt(struct work *work)
 {
     struct wal_care *care = work->care;
     const char *doubted = work->tally.doubted;
+    const struct archive_mark before = work->archive->mark;
 
     archive_note_doubted(&work->archive->mark, doubted);
+    if (before.doubted[0] && strcmp(before.doubted, work->archive->mark.doubted) != 0)
+        care->retry_at_us = work->now_us + RETRY_NEXT_US;
     if (doubted[0] && care->retry_at_us != 0 && work->now_us < care->retry_at_us)
         return;
     if (doubted[0] && care->retry_at_us != 0)

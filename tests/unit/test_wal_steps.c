@@ -173,6 +173,19 @@ static void only_the_right_word_ends_a_doubt(void)
     CU_ASSERT(!archive_is_damaged(pg) && !pg->wal.archive.has_spare && look(name_of(25)).notes[NOTE_DONE]);
 }
 
+static void a_doubted_history_file_costs_no_spare_copy(void)
+{
+    begin_care("steps-history", (struct archive_mark){ .timeline = { 5 }, .histories = { 3 }, .wal = { 32 * MB } });
+    put_segment(25, NOTE_DOUBTED);
+    put("00000004.history", 40);
+    CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, "00000004.history", NOTE_NONE, NOTE_DOUBTED, NULL), 0);
+    archive_add_doubt(pg, name_of(25));
+    archive_add_doubt(pg, "00000004.history");
+    turn();
+    CU_ASSERT(pg->wal.archive.has_spare);
+    CU_ASSERT_EQUAL(pg->wal.archive.mark.histories.no, 3); /* so the next primary offers it again */
+}
+
 static void barman_gets_time_for_a_file_that_it_has(void)
 {
     const char *name = "000000010000000000000005";
@@ -188,6 +201,7 @@ static const struct unit_test tests[] = {
     { "without a mark few files are ready at a time", without_a_mark_few_files_are_ready_at_a_time },
     { "a full disk loses no WAL that the archive needs", a_full_disk_loses_no_wal_that_the_archive_needs },
     { "only the right word ends a doubt", only_the_right_word_ends_a_doubt },
+    { "a doubted history file costs no spare copy", a_doubted_history_file_costs_no_spare_copy },
     { "Barman gets time for a file that it has", barman_gets_time_for_a_file_that_it_has },
 };
 

@@ -128,12 +128,12 @@ void wal_care_count(const struct pg_status *pg, const char *name, enum archive_n
     bool history = wal_file_is_history(name);
     bool owed = wal_file_timeline(name).no < pg->timeline.no;
 
+    tally->history_pending = tally->history_pending || history;
     if (note == NOTE_DOUBTED) {
         if (archive_doubts_first(name, tally->doubted))
             (void)text_copy(tally->doubted, sizeof tally->doubted, name);
         return;
     }
-    tally->history_pending = tally->history_pending || history;
     tally->history_ready = tally->history_ready || (history && note == NOTE_READY);
     tally->owed_ready += owed && note == NOTE_READY;
     if (note == NOTE_QUEUED)

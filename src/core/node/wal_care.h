@@ -63,7 +63,7 @@ struct care_tally {
     struct archiver_look look;
     uint32_t owed_ready;     /* files of earlier timelines that are ready */
     bool history_ready;      /* a history file is so, */
-    bool history_pending;    /* or pending in any way */
+    bool history_pending;    /* or pending in any way, or doubted */
     struct timeline history; /* the highest one that is queued; 0: none */
     struct lsn segment;      /* the lowest one that is queued; 0: none */
     char other[NAME_SIZE];   /* a queued file that is neither, or is not of the server's history */

@@ -209,7 +209,7 @@ static void wal_report_stranded(const struct pg_status *pg, const struct slot_st
                   names[1]);
     problems_add(problems, PROBLEM_OTHER,
                  "no program has used the slot %s since the promotion. If pg_receivewal or Barman fails, replace its "
-                 "files from %s on by an empty %s.partial",
+                 "files from %s on by an empty %s.partial, and take a base backup",
                  slot->name, names[0], names[1]);
 }
 
