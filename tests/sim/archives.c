@@ -97,7 +97,7 @@ static void archives_move_out(struct host *primary, const char *text)
     const struct file *own = folder_find_name(&disk_of(primary)->pg_wal, name);
     const struct file *copies = &primary->world->archives.archivers[primary->index].copies;
     /* Status is a second behind: the archive may have taken the file just now. */
-    if (!file || !file->there || !own || own->notes[NOTE_DONE] ||
+    if (!file || !file->there || !own || !own->there || own->notes[NOTE_DONE] ||
         (copies->there && copies->timeline == file->timeline && copies->at == file->at))
         return;
     world_trace(primary, "operator: moves %s out of the archive", name);

@@ -217,9 +217,12 @@ void disk_order_slots(struct host *host, const struct pg_action *action)
 
 /* -- checkpoints, copies, and a look ------------------------------------------------------------------------------ */
 
+/* A real server stops on a full disk. This one writes on, so its redo position moves too. But it removes nothing. */
 static void disk_checkpoint(struct host *host, struct disk *disk)
 {
     disk->redo = host->server.replayed;
+    if (disk->full_since_us != 0)
+        return;
     uint64_t keep = disk->redo - KEEP_BYTES;
     for (uint32_t i = 0; i < disk->slot_count; i++)
         if (disk->slots[i].from != 0 && disk->slots[i].from < keep)
@@ -238,6 +241,15 @@ static void disk_checkpoint(struct host *host, struct disk *disk)
     folder_tidy(&disk->pg_wal);
 }
 
+/* A restartpoint needs a later checkpoint record, which the WAL that a server has written itself does not have. */
+static bool disk_may_checkpoint(const struct host *host)
+{
+    const struct server *server = &host->server;
+
+    return server->state == SERVER_PRIMARY ||
+           (server->state == SERVER_STANDBY && host->world->branches[server->wal.branch].host != host->index);
+}
+
 void disk_tick(struct host *host)
 {
     struct world *world = host->world;
@@ -252,8 +264,7 @@ void disk_tick(struct host *host)
     disk->full_since_us = !full ? 0 : disk->full_since_us ? disk->full_since_us : world->now_us;
     if (full)
         disk->other_bytes = disk->total_bytes > disk_wal_bytes(disk) ? disk->total_bytes - disk_wal_bytes(disk) : 0;
-    if (!full && world->now_us >= disk->checkpoint_at_us && !host_frozen(host) &&
-        (server->state == SERVER_PRIMARY || server->state == SERVER_STANDBY)) {
+    if (world->now_us >= disk->checkpoint_at_us && !host_frozen(host) && disk_may_checkpoint(host)) {
         disk_checkpoint(host, disk);
         disk->checkpoint_at_us = world->now_us + rand_between(&world->archives.rand, 2 * SEC, 8 * SEC);
     }

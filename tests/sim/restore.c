@@ -78,10 +78,18 @@ static bool restore_wait(struct world *world, int64_t until_us)
 /* For the trace of a run that has failed. */
 static void restore_show(struct host *host)
 {
-    const struct folder *pg_wal = &disk_of(host)->pg_wal;
+    const struct disk *disk = disk_of(host);
+    const struct folder *pg_wal = &disk->pg_wal;
+    const struct archive_mark *mark = &host->manager.node.pg.wal.archive.mark;
     const struct problems *problems = &host->manager.report.problems;
     char name[WAL_NAME_SIZE];
 
+    world_trace(host, "archive: WAL from %" PRIX64 " to %" PRIX64 ", redo %" PRIX64 ", mark %" PRIX64,
+                disk_oldest(disk), disk->known.end, disk->redo, mark->wal.at);
+    world_trace(host, "archive: the disk has %" PRIu64 " segments, other files take %" PRIu64,
+                disk->total_bytes / SEGMENT_BYTES, disk->other_bytes / SEGMENT_BYTES);
+    for (uint32_t i = 0; i < disk->slot_count; i++)
+        world_trace(host, "archive: slot %s at %" PRIX64, disk->slots[i].name, disk->slots[i].from);
     for (uint32_t i = 0; i < problems->count; i++)
         world_trace(host, "archive: status says: %s", problems->list[i].text);
     for (uint32_t i = 0; i < pg_wal->count; i++) {
@@ -117,8 +125,10 @@ void restore_check_end(struct world *world)
         until_us = world->now_us + FULL_FOR_US;
         while (disk->full_since_us != 0 && restore_wait(world, until_us))
             continue;
-        if (disk->full_since_us != 0)
-            check_fail(world, "ROOM", "the disk of n%u stays full", i + 1);
+        if (disk->full_since_us == 0)
+            continue;
+        restore_show(&world->hosts[i]);
+        check_fail(world, "ROOM", "the disk of n%u stays full", i + 1);
     }
 }
 
@@ -137,7 +147,11 @@ void restore_check_removal(struct host *host, const struct file *file)
         return;
     bool named = file->at >= mark->gap_from.at && file->at < mark->gap_to.at;
     bool young = (disk->copied || disk->wrote) && !disk_find_slot(disk, ARCHIVE_SLOT);
-    if (host == primary || !(named || young || disk->small))
-        check_fail(world, "G8", "n%u removes the segment at %" PRIX64 " of timeline %u, which the archive lacks",
-                   host->index + 1, file->at, file->timeline);
+    /* Its slot has given way while it was a standby, and the gap is named as soon as it takes over. */
+    bool gave_way = disk->small && archive_is_unclaimed(&host->manager.node.pg) && mark->wal.at < disk_oldest(disk);
+    if (host == primary ? gave_way : named || young || disk->small)
+        return;
+    restore_show(host);
+    check_fail(world, "G8", "n%u removes the segment at %" PRIX64 " of timeline %u, which the archive lacks",
+               host->index + 1, file->at, file->timeline);
 }

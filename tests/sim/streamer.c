@@ -74,8 +74,15 @@ static void streamer_judge_slot(struct host *primary, const struct disk_slot *sl
 {
     struct archives *archives = &primary->world->archives;
     const struct disk *disk = disk_of(primary);
+    uint64_t needed = archives->streamer.at;
+    struct history history;
 
-    if (!slot ? disk->copied : (disk->copied || disk->small) && segment_of(slot->from) > archives->streamer.at)
+    /* What the program has beyond the end of its timeline is of no use. */
+    wal_history(primary->world, primary->server.wal, &history);
+    for (uint32_t i = 0; i < history.count; i++)
+        if (history.rows[i].timeline.no == archives->streamer.timeline && history.rows[i].end.at < needed)
+            needed = segment_of(history.rows[i].end.at);
+    if (!slot ? disk->copied : (disk->copied || disk->small) && segment_of(slot->from) > needed)
         archives->streamer.may_lack = true;
 }
 
