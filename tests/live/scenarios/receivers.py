@@ -140,7 +140,8 @@ def strand(cluster, receiver, lose):
 
 def follow_remedy(receiver, primary):
     says(primary, f"no program has used the slot {SLOT}")
-    first, empty = re.search(r"files from (\w{24}) on by an empty (\S+\.partial)", " ".join(primary.status_text().split())).groups()
+    status = " ".join(primary.status_text().split())
+    first, empty = re.search(r"files from (\w{24}) on by an empty (\S+\.partial)", status).groups()
     for path in glob.glob(os.path.join(receiver.folder, "?" * 24 + "*")):
         if os.path.basename(path) >= first:
             os.unlink(path)

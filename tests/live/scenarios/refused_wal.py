@@ -51,7 +51,7 @@ def archive_half_written(stage, note):
 
 @scenario(durability=(), bare=BARE)
 def archive_unreadable(stage, note):
-    """a script's archive cannot be read: a switchover leaves no doubt, and that of a failover lasts until a backup is confirmed"""
+    """a script's archive cannot be read: a switchover leaves no doubt, and a failover's lasts until a backup is confirmed"""
     archive = Archive(stage)
     cluster = archive.cluster
     first, second = cluster.data_nodes
