@@ -74,9 +74,12 @@ bool tls_key_prepare(struct tls_key *key, SSL_CTX *dialler, SSL_CTX *acceptor)
         SSL_CTX_set_cert_verify_callback(both[i], tls_key_take_any, NULL);
         (void)SSL_CTX_set_mode(both[i], SSL_MODE_NO_AUTO_CHAIN);
         (void)SSL_CTX_set_max_cert_list(both[i], CERTIFICATES_BYTES_MAX);
+        /* openssl.cnf may have other lists. With this one, a stranger cannot make a node check a costly signature. */
+        if (SSL_CTX_set1_sigalgs_list(both[i], "ed25519") != 1 ||
+            SSL_CTX_set1_client_sigalgs_list(both[i], "ed25519") != 1)
+            return false;
     }
-    /* A stranger cannot make this node check a costly signature. */
-    return SSL_CTX_set1_client_sigalgs_list(acceptor, "ed25519") == 1;
+    return true;
 }
 
 bool tls_key_offer(const struct tls_key *key, SSL *ssl)
