@@ -399,7 +399,20 @@ static void clone_refusals(void)
     CU_ASSERT_EQUAL(run.status, 1);
 }
 
+static void dsn_names_its_limits(void)
+{
+    static const char status[] = "{\"ok\":true,\"result\":{\"members\":[{\"node_id\":1,\"kind\":\"data\","
+                                 "\"registered\":true,\"conninfo\":\"host=db1\"}]}}\n";
+
+    write_config("data");
+    RMCTL(status, "dsn", "--driver", "npgsql");
+    SAYS("free connection of the pool");
+    RMCTL(status, "dsn", "--driver", "libpq");
+    SAYS("Windows or macOS ignores tcp_user_timeout");
+}
+
 static const struct unit_test tests[] = {
+    { "dsn says where its timeouts act otherwise", dsn_names_its_limits },
     { "register: the documented request, and repmgr's output", registers },
     { "register hands over what clone was told", hands_over_what_clone_was_told },
     { "a refusal has its reason, its hint and repmgr's exit status", refusals },

@@ -265,7 +265,9 @@ static const struct dsn_driver {
     void (*put)(const struct dsn *dsn, struct buf *ret); /* NULL: libpq's words */
     const char *lacks;                                   /* what the string cannot say */
 } dsn_drivers[] = {
-    { "libpq", NULL, NULL },
+    { "libpq", NULL,
+      "a client on Windows or macOS ignores tcp_user_timeout, and waits longer for a lost host: limit each statement "
+      "there" },
     { "jdbc", dsn_put_jdbc, "add &socketTimeout=SECONDS, longer than your longest statement" },
     { "pgx", dsn_put_pgx,
       "give each query a context with a deadline. Before pgx 4.18, a lost host at the head of the list is not passed "
@@ -273,7 +275,9 @@ static const struct dsn_driver {
     { "asyncpg", dsn_put_uri,
       "it needs asyncpg 0.29. Pass command_timeout to connect(). The driver does not pass a silent host over: try "
       "each one by connect(DSN, host=HOST, port=PORT, timeout=2), or use a virtual address, PgBouncer or HAProxy" },
-    { "npgsql", dsn_put_npgsql, "add ;Command Timeout=SECONDS, if your statements are much shorter than 30 s" },
+    { "npgsql", dsn_put_npgsql,
+      "add ;Command Timeout=SECONDS, if your statements are much shorter than 30 s. Timeout also limits the wait for a "
+      "free connection of the pool, which is 15 s by default: raise it, or Maximum Pool Size, if the pool runs full" },
     { "node-postgres", NULL,
       "pass it to connect() of pg-native, or to pg.native as nativeConnectionString, which pg 8.8 does not know. "
       "Without pg-native the driver knows one host alone: use a virtual address, PgBouncer or HAProxy" },
