@@ -13,6 +13,7 @@ static const struct {
     const char *names;
 } orders[] = {
     { ACT_ADOPT, "finding the server\n"
+                 "removing what a restore has left\n"
                  "writing the settings file\n"
                  "connecting\n"
                  "reading postgresql.auto.conf\n"

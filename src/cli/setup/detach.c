@@ -27,8 +27,10 @@
 #include "pg/connections/conninfo.h"
 #include "pg/connections/stale_programs.h"
 #include "pg/detached_server.h"
+#include "pg/files/copy_config.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/detached.h"
+#include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/repmgr/repmgr_cluster.h"
 
@@ -285,6 +287,40 @@ static bool detach_is_of_node(const struct settings *settings, const char *direc
            own.st_ino == copy.st_ino;
 }
 
+/* The host has a configuration for this directory in another place. */
+static bool detach_is_configured(const struct settings *settings, const char *directory)
+{
+    struct debian_server server;
+    struct pg_config config = { 0 };
+
+    pg_config_take(&config, settings);
+    return (detach_is_of_node(settings, directory) && settings_file_config_is_apart(&config)) ||
+           debian_find_server(directory, &server, NULL) == 0;
+}
+
+static int detach_configure_copy(const struct settings *settings, const char *directory, struct err *err)
+{
+    struct copy_config copy;
+
+    if (detach_is_configured(settings, directory))
+        return copy_config_remove(directory, err);
+    int failed = copy_config_write(directory, settings->pg_bindir, &copy, err);
+    if (failed)
+        return failed;
+    if (copy.other_data[0])
+        say(SAY_WARNING, "its postgresql.conf sets data_directory to '%s': a start would use that directory",
+            copy.other_data);
+    if (!copy.written)
+        return 0;
+    say(SAY_NOTICE, "wrote a postgresql.conf for the copy: no network, no archiving, no subscriptions");
+    if (copy.suspended[0])
+        say(SAY_NOTICE, "these lines of its postgresql.auto.conf are comments now: %s", copy.suspended);
+    if (!copy.has_parameters)
+        say(SAY_WARNING, "pg_controldata could not be run: set max_connections and the like as on the primary");
+    say(SAY_HINT, "connect to it by: psql -h '%s' -p " COPY_CONFIG_PORT, directory);
+    return 0;
+}
+
 /* directory: an absolute path. If root runs this command, rmctl goes on as the user who owns the copy, and in the
  * directory "/". */
 static int detach_copy(struct cli *cli, const char *directory, struct err *err)
@@ -309,7 +345,9 @@ static int detach_copy(struct cli *cli, const char *directory, struct err *err)
         say(SAY_INFO, "would detach '%s'", directory);
         return 0;
     }
-    failed = detached_write(directory, false, "", err);
+    failed = detach_configure_copy(&cli->settings, directory, err);
+    if (!failed)
+        failed = detached_write(directory, false, "", err);
     if (failed)
         return failed;
     say(SAY_NOTICE, "'%s' does not belong to a cluster any more", directory);

@@ -11,6 +11,7 @@
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/connections/rights.h"
+#include "pg/files/copy_config.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/signal_files.h"
@@ -101,6 +102,14 @@ static int adopt_strip_auto_conf(struct action *action, struct err *err)
     return settings_file_strip_auto_conf(action->config, err);
 }
 
+static int adopt_end_restore(struct action *action, struct err *err)
+{
+    const struct pg_config *config = action->config;
+    int failed = settings_file_config_is_apart(config) ? copy_config_remove(config->data_directory, err) : 0;
+
+    return failed ? failed : copy_config_forget_target(config, err);
+}
+
 static int adopt_make_signal(struct action *action, struct err *err)
 {
     return signal_files_make_standby(action->config->data_directory, err);
@@ -108,6 +117,7 @@ static int adopt_make_signal(struct action *action, struct err *err)
 
 static const struct step adopt_steps[] = {
     { "finding the server", adopt_find_server, ALWAYS },
+    { "removing what a restore has left", adopt_end_restore, ALWAYS },
     { "writing the settings file", step_write_settings, ALWAYS },
     { "connecting", step_connect, ALWAYS },
     { "reading postgresql.auto.conf", adopt_find_clashes, ALWAYS },

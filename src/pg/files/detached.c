@@ -86,7 +86,8 @@ int detached_write(const char *data_directory, bool standby, const char *upstrea
 
     buf_init(&text, SETTINGS_BYTES_MAX);
     (void)snprintf(path, sizeof path, "%s/" SETTINGS_FILE, data_directory);
-    int failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
+    /* A backup from before the founding lacks the file, which the host's postgresql.conf includes. */
+    int failed = standby ? file_read_text(path, SETTINGS_BYTES_MAX, &old, err) : 0;
     if (failed)
         return failed;
     buf_put(&text, note, strlen(note));
@@ -113,7 +114,7 @@ int detached_forget_options(const struct settings *settings, struct err *err)
     char path[FILE_PATH_SIZE];
     char own[FILE_PATH_SIZE + 32] = "";
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { 0 };
 
     (void)text_print(path, sizeof path, "%s/postmaster.opts", settings->data_directory);
     if (file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) < 0)

@@ -126,6 +126,11 @@ int settings_file_add_stand_in(const struct pg_config *config, struct err *err)
     return data_directory_write(config->data_directory, path, text.bytes, text.length, err);
 }
 
+bool settings_file_is_stand_in(const char *text)
+{
+    return strncmp(text, STAND_IN_NOTE, strlen(STAND_IN_NOTE)) == 0;
+}
+
 int settings_file_remove_stand_in(const struct pg_config *config, struct err *err)
 {
     char path[FILE_PATH_SIZE];
@@ -135,7 +140,7 @@ int settings_file_remove_stand_in(const struct pg_config *config, struct err *er
     if (!settings_file_config_is_apart(config) || !file_exists(path))
         return 0;
     int failed = file_read_text(path, SETTINGS_BYTES_MAX, &text, err);
-    if (failed || strncmp((const char *)text.bytes, STAND_IN_NOTE, strlen(STAND_IN_NOTE)) != 0)
+    if (failed || !settings_file_is_stand_in((const char *)text.bytes))
         return failed;
     return file_remove(path, err);
 }

@@ -61,5 +61,7 @@ bool settings_file_config_is_apart(const struct pg_config *config);
 int settings_file_add_stand_in(const struct pg_config *config, struct err *err);
 /* Removes that file; leaves any other postgresql.conf alone. */
 int settings_file_remove_stand_in(const struct pg_config *config, struct err *err);
+/* This text of a postgresql.conf is that of the stand-in. */
+bool settings_file_is_stand_in(const char *text);
 
 #endif
