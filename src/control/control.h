@@ -5,6 +5,7 @@
 #ifndef RAFTMGR_CONTROL_CONTROL_H
 #define RAFTMGR_CONTROL_CONTROL_H
 
+#include "core/inheritance.h"
 #include "member/manager.h"
 #include "view/status.h"
 
@@ -28,6 +29,12 @@ struct control {
     /* Why PostgreSQL refuses a parameter with this value; "": it accepts it. NULL: it is being asked; try again after
      * the next turn. */
     const char *(*try_parameter)(void *ctx, const struct shared_parameter *row);
+    /* The digest of a rule of pg_hba.conf, as in the reports. */
+    uint32_t (*rule_digest)(const char *rule);
+    /* What other clusters have left in the files of this data node. */
+    int (*inheritance)(void *ctx, struct inheritance *ret, struct err *err);
+    /* The same before this daemon first wrote its own cluster's parameters and rules there. */
+    const struct inheritance *(*replaced)(void *ctx);
     /* Founds a cluster on the running server. Its first entry is committed later. */
     int (*found)(void *ctx, struct err *err);
     /* Adds `inviter` (may be "") and the members that this node has known to `join`, and asks them for admission.

@@ -31,7 +31,7 @@ static bool logins_is_hidden(const struct login_rules *own, uint32_t index, cons
         if (own->list[i].digest == rule->digest)
             return false;
     for (uint32_t i = index + 1; i < own->count && !rule->rejects; i++)
-        if (own->list[i].rejects && logins_find(other, own->list[i].digest) < place)
+        if (own->list[i].rejects && !own->list[i].internal && logins_find(other, own->list[i].digest) < place)
             return true;
     return false;
 }
@@ -54,7 +54,7 @@ void logins_compare(const struct login_rules *own, bool primary, const struct lo
     uint32_t count = 0;
     char more[32] = "";
 
-    if (primary && own->known && other->known && own->count == LOGIN_RULES_MAX)
+    if (primary && own->known && other->known && own->count == LOGIN_RULES_MAX && !own->list[own->count - 1].internal)
         problems_add(problems, PROBLEM_NOTE,
                      "has more rules for logins than raftmgr compares: compare pg_hba.conf and pg_ident.conf with %s's",
                      other_name);
@@ -63,7 +63,7 @@ void logins_compare(const struct login_rules *own, bool primary, const struct lo
         return;
     for (uint32_t i = 0; i < own->count && i < limit; i++) {
         const struct login_rule *rule = &own->list[i];
-        if (rule->shared || (!primary && !rule->rejects))
+        if (rule->shared || rule->internal || (!primary && !rule->rejects))
             continue;
         if (logins_find(other, rule->digest) < LOGIN_RULES_MAX && !logins_is_hidden(own, i, other))
             continue;

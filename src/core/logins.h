@@ -13,9 +13,10 @@
 
 struct login_rule {
     uint32_t digest;
-    bool ident;   /* of pg_ident.conf */
-    bool rejects; /* its method is "reject" */
-    bool shared;  /* the cluster keeps it on all nodes (shared_rules.h) */
+    bool ident;    /* of pg_ident.conf */
+    bool internal; /* for replication or for raftmgr alone: it may differ between the nodes */
+    bool rejects;  /* its method is "reject" */
+    bool shared;   /* the cluster keeps it on all nodes (shared_rules.h) */
     char text[LOGIN_RULE_SHOWN];
 };
 

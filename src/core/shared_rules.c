@@ -33,6 +33,18 @@ bool shared_find_rule(const struct shared_parameters *shared, struct shared_para
     return false;
 }
 
+bool shared_inherit_rule(struct shared_parameters *shared, const char *rule)
+{
+    struct shared_parameter row;
+    unsigned count = 0;
+
+    for (const char *at = shared_next_rule(shared->text, &row); at; at = shared_next_rule(at, &row), count++)
+        if (strcmp(row.value, rule) == 0)
+            return true;
+    (void)text_print(row.name, sizeof row.name, PREFIX "%010x%02x", 0u, count);
+    return shared_set(shared, row.name, rule);
+}
+
 const char *shared_tidy_rule(const char *text, char *ret_rule)
 {
     size_t used = 0;

@@ -16,6 +16,8 @@ bool shared_is_rule(const char *name);
 const char *shared_next_rule(const char *at, struct shared_parameter *ret);
 /* Whether the cluster has the rule in row->value. row->name becomes its name, or the name that a new rule gets. */
 bool shared_find_rule(const struct shared_parameters *shared, struct shared_parameter *row);
+/* Appends a rule for a founding. Its name comes before those of all rules that are added later. False: no room. */
+bool shared_inherit_rule(struct shared_parameters *shared, const char *rule);
 /* Writes a rule with one blank between its fields; size SHARED_VALUE_SIZE. Returns why it is no rule, or NULL. */
 const char *shared_tidy_rule(const char *text, char *ret_rule);
 

@@ -3,6 +3,7 @@
 #include "daemon/membership/new_epoch.h"
 
 #include "control/request.h"
+#include "pg/files/hba_rules.h"
 
 static void control_wake(void *ctx)
 {
@@ -26,6 +27,20 @@ static const char *control_try_parameter(void *ctx, const struct shared_paramete
     struct daemon *daemon = ctx;
 
     return sharer_try(&daemon->sharer, row);
+}
+
+static int control_inheritance(void *ctx, struct inheritance *ret, struct err *err)
+{
+    const struct daemon *daemon = ctx;
+
+    return founding_inherit(&daemon->founding, ret, err);
+}
+
+static const struct inheritance *control_replaced(void *ctx)
+{
+    struct daemon *daemon = ctx;
+
+    return sharer_replaced(&daemon->sharer);
 }
 
 static int control_found(void *ctx, struct err *err)
@@ -112,6 +127,9 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .facts = control_facts,
         .server_details = control_server_details,
         .try_parameter = control_try_parameter,
+        .rule_digest = hba_rules_digest_of,
+        .inheritance = control_inheritance,
+        .replaced = control_replaced,
         .found = control_found,
         .join = control_join,
         .renew_key = control_renew_key,

@@ -399,6 +399,8 @@ int daemon_open(struct daemon *daemon, struct err *err)
         addresses_recall(&daemon->addresses, daemon->net);
     if (!failed && settings->node_kind == NODE_DATA)
         failed = open_pg(daemon, err);
+    daemon->founding.pg = daemon->pg;
+    daemon->founding.config_path = daemon->config_path;
     daemon->inspector = (struct inspector){ .pg = daemon->pg, .crank = &daemon->crank };
     daemon->publisher = (struct publisher){
         .pg = daemon->pg, .manager = daemon->manager, .settings = settings, .crank = &daemon->crank

@@ -12,6 +12,7 @@
 #include <uv.h>
 
 #include "base/err.h"
+#include "core/inheritance.h"
 #include "core/instance.h"
 #include "core/logins.h"
 #include "core/server_details.h"
@@ -111,8 +112,14 @@ int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, b
  * (core/shared_rules.h), which an empty value removes. */
 int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct err *err);
 
-/* Has pg_hba.conf keep the rules among these parameters from now on. */
-void pg_share_rules(struct pg *pg, uint64_t cluster_id, const struct shared_parameters *shared);
+/* Has pg_hba.conf keep the rules among these parameters from now on. inherited: see cluster.inherited_rules. */
+void pg_share_rules(struct pg *pg, uint64_t cluster_id, const struct shared_parameters *shared, bool inherited);
+/* Keeps a copy of the cluster's settings in the data directory. */
+int pg_copy_settings(struct pg *pg, const struct inheritance *left, struct err *err);
+/* Reads what other clusters than this one have left; all but `policy`. */
+int pg_read_inheritance(struct pg *pg, uint64_t cluster_id, struct inheritance *ret, struct err *err);
+/* Before a founding: the data directory gets exactly these shared parameters, so no later reload has others. */
+int pg_keep_inheritance(struct pg *pg, const struct inheritance *found, struct err *err);
 /* Reads this server's rules again. They are valid until pg_close(). Call it every second. */
 const struct login_rules *pg_read_rules(struct pg *pg);
 /* Reads this server's traits now and then, soon if its settings have changed, and at once for a new round of trials.

@@ -9,6 +9,8 @@
 #include "base/text.h"
 #include "pg/adapter.h"
 #include "pg/connections/programs.h"
+#include "pg/files/cluster_file.h"
+#include "pg/files/inherited.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/shared_file.h"
 #include "pg/files/start_file.h"
@@ -33,9 +35,25 @@ int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, b
     return failed;
 }
 
-void pg_share_rules(struct pg *pg, uint64_t cluster_id, const struct shared_parameters *shared)
+void pg_share_rules(struct pg *pg, uint64_t cluster_id, const struct shared_parameters *shared, bool inherited)
 {
+    pg->probe.upkeep->hba_share.owner.inherited = inherited;
     hba_share_set(&pg->probe, cluster_id, shared);
+}
+
+int pg_read_inheritance(struct pg *pg, uint64_t cluster_id, struct inheritance *ret, struct err *err)
+{
+    return inherited_read(&pg->config, pg->probe.hba.operators_file, cluster_id, ret, err);
+}
+
+int pg_keep_inheritance(struct pg *pg, const struct inheritance *found, struct err *err)
+{
+    return shared_file_put(&pg->config, &found->shared, err);
+}
+
+int pg_copy_settings(struct pg *pg, const struct inheritance *left, struct err *err)
+{
+    return cluster_file_write(pg->config.data_directory, left, err);
 }
 
 const struct login_rules *pg_read_rules(struct pg *pg)

@@ -90,6 +90,27 @@ static const char *try_parameter(void *ctx, const struct shared_parameter *row)
     return "";
 }
 
+static const struct inheritance *replaced(void *ctx)
+{
+    static const struct inheritance found = { .shared.text = "raftmgr.hba_0=local a b peer\nwork_mem=1MB\n",
+                                              .members = "db2 priority 7\n" };
+
+    (void)ctx;
+    return &found;
+}
+
+static int inheritance(void *ctx, struct inheritance *ret, struct err *err)
+{
+    (void)err;
+    *ret = *replaced(ctx);
+    return 0;
+}
+
+static uint32_t rule_digest(const char *rule)
+{
+    return (uint32_t)strlen(rule);
+}
+
 static bool schema_written(void *ctx, const char **ret_problem)
 {
     (void)ctx;
@@ -113,6 +134,9 @@ static const struct control control = {
     .facts = facts,
     .server_details = server_details,
     .try_parameter = try_parameter,
+    .rule_digest = rule_digest,
+    .inheritance = inheritance,
+    .replaced = replaced,
     .found = refuse,
     .join = ask_nobody,
     .renew_key = refuse_key,

@@ -133,8 +133,8 @@ static void read_hba(const char *text)
     (void)hba_each_file(text, visit, &bytes, NULL);
     (void)hba_find_source(text, path, sizeof path);
     rules.count = 0;
-    hba_rules_list(&owner, text, false, &rules);
-    hba_rules_list(&owner, text, true, &rules);
+    hba_rules_list(&owner, text, HBA_CLIENTS, &rules);
+    hba_rules_list(&owner, text, HBA_IDENT, &rules);
     if (!strchr(text, '@')) /* it would open that file */
         (void)hba_narrow(text, owner.user, "+admins\n/^rep", true, &second);
 }

@@ -14,6 +14,7 @@
 #include "control/request.h"
 #include "control/socket.h"
 #include "member/private.h"
+#include "pg/files/hba_rules.h"
 #include "unit.h"
 
 #define WAIT_MS 5000
@@ -32,6 +33,22 @@ static struct served {
 } served;
 static bool served_everyone;  /* open_served() opens the status socket */
 static int64_t served_now_us; /* the time of the next turn */
+
+static inline const struct inheritance *served_replaced(void *ctx)
+{
+    static const struct inheritance nothing;
+
+    (void)ctx;
+    return &nothing;
+}
+
+static inline int served_inheritance(void *ctx, struct inheritance *ret, struct err *err)
+{
+    (void)err;
+    *ret = *served_replaced(ctx);
+    ret->policy = served.settings.policy;
+    return 0;
+}
 
 static inline void served_wake(void *ctx)
 {
@@ -75,6 +92,9 @@ static inline int open_served(struct err *err)
                                        .pg_status = &served.pg_status,
                                        .wake = served_wake,
                                        .join = served_join,
+                                       .rule_digest = hba_rules_digest_of,
+                                       .inheritance = served_inheritance,
+                                       .replaced = served_replaced,
                                        .facts = served_facts };
     CU_ASSERT_EQUAL_FATAL(uv_loop_init(&served.loop), 0);
     log_set_level(LOG_ERROR);

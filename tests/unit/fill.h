@@ -186,6 +186,7 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     cluster->pause_version = rand_next(&chance);
     cluster->shared.version = rand_next(&chance);
     fill_text(cluster->shared.text, sizeof cluster->shared.text);
+    cluster->inherited_rules = cluster->format >= 3 && number_to(1);
     uint32_t kept = number_to(2 * members_max > RECORDS_MAX ? RECORDS_MAX : 2 * members_max);
     cluster->record_count = kept == RECORDS_MAX ? RECORDS_MAX + rand_below(&chance, 100) : kept;
     for (uint32_t i = 0; i < kept; i++)

@@ -126,6 +126,8 @@ static inline void fill_command(struct command *command, enum command_kind kind)
     switch (kind) {
     case COMMAND_FOUND:
         fill_found(&command->found);
+        if (command->format >= 3)
+            fill_text(command->found.shared, sizeof command->found.shared);
         break;
     case COMMAND_HELLO:
         fill_profile(&command->hello.profile);

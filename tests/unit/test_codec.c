@@ -491,6 +491,8 @@ static void fullest_values_fit(void)
     fill_command(&command, COMMAND_FOUND);
     memset(command.found.profile.conninfo, 'c', CONNINFO_SIZE - 1);
     memset(command.found.profile.config_file, 'p', PATH_SIZE - 1);
+    memset(command.found.shared, 's', SHARED_BYTES_MAX - 1);
+    command.format = FORMAT_NEWEST;
     command_encode(&command, &bytes);
     CU_ASSERT(bytes.length <= COMMAND_BYTES_MAX);
     bytes.length = 0;
@@ -516,9 +518,9 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 59576);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 59584);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
-    CU_ASSERT_EQUAL(sizeof(struct command_found), 2496);
+    CU_ASSERT_EQUAL(sizeof(struct command_found), 6592);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_key), 129);
     CU_ASSERT_EQUAL(sizeof(struct command_permit), 136);
@@ -542,7 +544,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_call_off), 264);
     CU_ASSERT_EQUAL(sizeof(struct command_connection), 16);
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
-    CU_ASSERT_EQUAL(sizeof(struct command), 2536);
+    CU_ASSERT_EQUAL(sizeof(struct command), 6632);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
     CU_ASSERT_EQUAL(sizeof(struct report), 24424); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);

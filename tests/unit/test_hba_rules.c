@@ -7,6 +7,7 @@
 #include "unit.h"
 
 #define MARK " # kept by \"rmctl hba\" in cluster 0000000000000007\n"
+#define OLD " # kept by \"rmctl hba\" in cluster 0000000000000008\n"
 #define OWN "host all,replication repmgr samenet trust\n"
 #define APP "host shop app samenet md5"
 #define ALL "host all all all md5"
@@ -51,6 +52,22 @@ static void rules_get_their_places(void)
     expect_rendered(full, &shared, full);
 }
 
+static void rules_of_earlier_clusters_are_taken_over(void)
+{
+    static const char text[] = APP OLD OWN "# local a b peer" OLD ALL OLD APP OLD "local c d peer" MARK;
+    const struct hba_owner heir = { .cluster_id = 7, .user = "repmgr", .inherited = true };
+    struct shared_parameters shared = { .version = 1 };
+    AUTO(buf) result;
+
+    CU_ASSERT(hba_rules_inherit(text, owner.cluster_id, &shared, NULL) == 0 && shared_is_sound(&shared));
+    add(&shared, "local e f peer");
+    expect_rendered(text, &shared, APP MARK "local e f peer" MARK OWN "# local a b peer" OLD ALL MARK);
+    buf_init(&result, TEXT_MAX);
+    hba_rules_render(&heir, APP OLD OWN, &(struct shared_parameters){ 0 }, &result);
+    buf_put_u8(&result, 0);
+    CU_ASSERT_STRING_EQUAL((const char *)result.bytes, "# " APP OLD OWN);
+}
+
 static void other_texts_are_refused(void)
 {
     static const char *const texts[] = { "", "# x", "include x", APP "\n" ALL, APP " \\", "host \"a b c d", "host\r" };
@@ -79,11 +96,11 @@ static void expect_named(const char *own, const char *other, bool primary, bool 
     struct login_report report;
 
     rules = (struct login_rules){ .known = true };
-    hba_rules_list(&owner, other, ident, &rules);
+    hba_rules_list(&owner, other, ident ? HBA_IDENT : HBA_CLIENTS, &rules);
     logins_report(&rules, &report);
     rules.count = 0;
     problems.count = 0;
-    hba_rules_list(&owner, own, ident, &rules);
+    hba_rules_list(&owner, own, ident ? HBA_IDENT : HBA_CLIENTS, &rules);
     logins_compare(&rules, primary, &report, 2, "db2", &problems);
     CU_ASSERT_EQUAL_FATAL(problems.count, words ? 1 : 0);
     CU_ASSERT(!words || (strstr(problems.list[0].text, words) && problems.list[0].node_id == 2));
@@ -132,6 +149,7 @@ static void groups_of_the_agent_count(void)
 }
 
 static const struct unit_test tests[] = {
+    { "rules of earlier clusters are taken over", rules_of_earlier_clusters_are_taken_over },
     { "rules go before or behind the host's own, which stay", rules_get_their_places },
     { "what is not one rule is refused", other_texts_are_refused },
     { "raftmgr and standbys are not locked out", raftmgr_is_not_locked_out },

@@ -14,6 +14,8 @@ static int hba_set(struct cli *cli, bool remove, struct err *err)
         return failed;
     if (result_number(result, "nodes_behind", 0) > 0)
         say(SAY_NOTICE, "the rule is %s. The other nodes follow as soon as they can", remove ? "removed" : "added");
+    else if (result_number(result, "nodes_with_equal_line", 0) > 0)
+        say(SAY_NOTICE, "the cluster's rule is removed, but an equal line stays");
     else
         say(SAY_NOTICE, "the rule is %s pg_hba.conf on all nodes", remove ? "removed from" : "in");
     json_decref(result);

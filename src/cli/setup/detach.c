@@ -27,6 +27,7 @@
 #include "pg/connections/conninfo.h"
 #include "pg/connections/stale_programs.h"
 #include "pg/detached_server.h"
+#include "pg/files/cluster_file.h"
 #include "pg/files/copy_config.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/detached.h"
@@ -163,6 +164,19 @@ static void detach_print_witnesses(const struct settings *settings)
                 registered.nodes[i].node_id, facts.host, facts.user, facts.dbname);
 }
 
+/* pg_upgrade does not take these files along. */
+static void detach_print_inheritance(const struct settings *settings)
+{
+    static const char *const names[] = { SHARED_FILE, CLUSTER_FILE };
+    char path[FILE_PATH_SIZE];
+
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", settings->data_directory, names[i]);
+        if (file_exists(path))
+            say(SAY_HINT, "a new cluster takes over '%s'. After pg_upgrade, copy it into the new data directory", path);
+    }
+}
+
 /* The server goes on, and its files do not name raftmgr any more. */
 static int detach_server(const struct settings *settings, const char *note, bool dry_run, struct err *err)
 {
@@ -197,6 +211,7 @@ static int detach_server(const struct settings *settings, const char *note, bool
     say(SAY_NOTICE, "raftmgr does not manage this %s any more; PostgreSQL goes on", standby ? "standby" : "primary");
     if (!standby) {
         say(SAY_HINT, "commits wait for no standby from now on, unless you set synchronous_standby_names");
+        detach_print_inheritance(settings);
         detach_print_witnesses(settings);
     }
     if (!standby && settings->virtual_address[0]) {

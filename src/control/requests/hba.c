@@ -21,6 +21,34 @@ static const struct argument hba_set_arguments[] = {
     { .name = NULL },
 };
 
+/*
+ * Names each node whose pg_hba.conf has a line of its own that is equal to this rule. kept: the cluster has the rule,
+ * so one such line is the cluster's. Returns their number.
+ */
+static int hba_tell_equal_lines(struct request *request, const char *rule, bool kept)
+{
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    uint32_t digest = request->control->rule_digest(rule);
+    int nodes = 0;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = request_report(request, cluster->members[i].node_id);
+        uint32_t lines = 0;
+        if (!report || report->logins.loaded < cluster->shared.version)
+            continue;
+        for (uint32_t line = 0; line < report->logins.count; line++)
+            lines += report->logins.digests[line] == digest;
+        if (lines <= (kept ? 1u : 0u))
+            continue;
+        nodes++;
+        request_tell(request, "WARNING",
+                     "pg_hba.conf of node \"%s\" has an equal line of its own, which stays in force until you remove "
+                     "it there and reload: '%s'",
+                     cluster->members[i].name, rule);
+    }
+    return nodes;
+}
+
 static void hba_begin(struct request *request, const struct cluster *cluster)
 {
     struct hba_set *set = request->task;
@@ -32,6 +60,8 @@ static void hba_begin(struct request *request, const struct cluster *cluster)
         return;
     }
     bool kept = shared_find_rule(&cluster->shared, &set->row);
+    if (set->remove && !kept)
+        (void)hba_tell_equal_lines(request, set->row.value, false);
     if (cluster->format < SHARED_RULES_FORMAT)
         request_refuse(request, ERR_REFUSED, "\"rmctl status\" shows what the upgrade waits for",
                        "rules for all nodes need format %u, and the cluster has format %" PRIu32, SHARED_RULES_FORMAT,
@@ -97,8 +127,9 @@ static void hba_await_nodes(struct request *request, const struct cluster *clust
     for (uint32_t i = 0; i < count; i++)
         request_tell(request, "WARNING", "node \"%s\" has not loaded the change yet: \"rmctl status\" shows its state",
                      behind[i]->name);
-    request_answer(request, json_pack("{s:o, s:b, s:i}", "rule", request_text_json(set->row.value), "changed",
-                                      set->changes, "nodes_behind", (int)count));
+    int equal = set->remove ? hba_tell_equal_lines(request, set->row.value, false) : 0;
+    request_answer(request, json_pack("{s:o, s:b, s:i, s:i}", "rule", request_text_json(set->row.value), "changed",
+                                      set->changes, "nodes_behind", (int)count, "nodes_with_equal_line", equal));
 }
 
 static void hba_set_step(struct request *request)
@@ -118,6 +149,20 @@ static void hba_set_step(struct request *request)
         hba_await_nodes(request, cluster);
 }
 
+static void hba_tell_earlier_rules(struct request *request)
+{
+    const struct control *control = request->control;
+    struct inheritance found;
+    struct shared_parameter row;
+
+    if (control->settings->node_kind == NODE_WITNESS || control->inheritance(control->ctx, &found, NULL) < 0)
+        return;
+    for (const char *at = shared_next_rule(found.shared.text, &row); at; at = shared_next_rule(at, &row))
+        request_tell(request, "WARNING",
+                     "pg_hba.conf of this node has a rule of an earlier cluster. To take it over: rmctl hba add '%s'",
+                     row.value);
+}
+
 static void hba_list_step(struct request *request)
 {
     const struct shared_parameters *shared = &manager_snapshot(request->control->manager).cluster->shared;
@@ -126,8 +171,11 @@ static void hba_list_step(struct request *request)
     if (!request_knows_cluster(request))
         return;
     json_t *rules = json_array();
-    for (const char *at = shared_next_rule(shared->text, &row); at; at = shared_next_rule(at, &row))
+    for (const char *at = shared_next_rule(shared->text, &row); at; at = shared_next_rule(at, &row)) {
         (void)json_array_append_new(rules, request_text_json(row.value));
+        (void)hba_tell_equal_lines(request, row.value, true);
+    }
+    hba_tell_earlier_rules(request);
     request_answer(request, json_pack("{s:o}", "rules", rules));
 }
 

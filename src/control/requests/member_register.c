@@ -8,6 +8,7 @@
 #include "control/request.h"
 
 #include "base/text.h"
+#include "control/inherited.h"
 #include "core/assess/outlook.h"
 
 #define PATIENCE_US 5000000 /* how long the same refusal must last before the request fails */
@@ -224,6 +225,8 @@ static void member_register_vote(struct request *request)
         int32_t upstream = self->replication.upstream ? self->replication.upstream : cluster->primary.node_id;
         if (!witness)
             request_warn_no_rewind(request);
+        if (!witness && !task->updated)
+            inherited_tell_replaced(request, request->control->replaced(request->control->ctx));
         if (outlook_is_pair(cluster) && !task->members_follow)
             request_tell(request, "WARNING", "%s", OUTLOOK_PAIR_TEXT);
         request_answer(request, json_pack("{s:i, s:s, s:o, s:b}", "node_id", (int)self->node_id, "node_name",

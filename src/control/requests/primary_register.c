@@ -6,6 +6,7 @@
  */
 #include "control/request.h"
 
+#include "control/inherited.h"
 #include "core/assess/sync_set.h"
 
 #define PATIENCE_US 5000000 /* how long a primary may refuse connections before the request fails */
@@ -59,6 +60,10 @@ static bool primary_register_history_fits(struct request *request)
 
     if (status->timeline.no <= 1 || status->history.count > 0)
         return true;
+    if (request->now_us - request->begun_us < PATIENCE_US) { /* the file may be newer than the last look at it */
+        request_wait(request, "the timeline history of the server to be read");
+        return false;
+    }
     request_refuse(
         request, ERR_REFUSED,
         "copy that file from the archive, or correct it. If it is lost, write the line \"1 0/28 lost\" into it",
@@ -69,10 +74,9 @@ static bool primary_register_history_fits(struct request *request)
 }
 
 /* What becomes of the server's own synchronous_standby_names. */
-static void primary_register_tell_standbys(struct request *request)
+static void primary_register_tell_standbys(struct request *request, const struct policy *policy)
 {
     const struct pg_status *seen = request->control->pg_status;
-    const struct policy *policy = &request->control->settings->policy;
     struct pg_conf kept = { 0 };
 
     if (seen->conf.sync_count == 0)
@@ -94,6 +98,7 @@ static void primary_register_found(struct request *request)
 {
     struct primary_register *task = request->task;
     const struct control *control = request->control;
+    struct inheritance inheritance;
     struct err err = { 0 };
 
     if (manager_snapshot(control->manager).node->removed) {
@@ -109,7 +114,12 @@ static void primary_register_found(struct request *request)
     }
     if (!primary_register_server_fits(request) || !primary_register_history_fits(request))
         return;
-    primary_register_tell_standbys(request);
+    if (control->inheritance(control->ctx, &inheritance, &err) < 0) {
+        request_fail(request, &err, "correct that file");
+        return;
+    }
+    inherited_tell_taken(request, &inheritance);
+    primary_register_tell_standbys(request, &inheritance.policy);
     if (task->dry_run) {
         request_answer(request, NULL);
         return;

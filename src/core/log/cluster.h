@@ -154,6 +154,7 @@ struct cluster {
     enum origin origin;
     uint64_t pause_version; /* of its last change: a command about an earlier pause is refused */
     struct shared_parameters shared;
+    bool inherited_rules; /* format 3: its founding has taken over the rules of earlier clusters, so no others count */
     struct admissions admissions;
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */
     struct record records[RECORDS_MAX];

@@ -145,6 +145,8 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     walk_small(walk, &cluster->admissions.permit_count, PERMITS_MAX);
     for (uint32_t i = 0; i < cluster->admissions.permit_count; i++)
         walk_permit(walk, &cluster->admissions.permits[i]);
+    if (walk->format >= 3)
+        walk_bool(walk, &cluster->inherited_rules);
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)

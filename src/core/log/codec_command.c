@@ -3,8 +3,9 @@
 #include "core/log/rules.h"
 
 _Static_assert(COMMAND_COUNT - 1 <= UINT8_MAX, "the kind of a command is one byte");
-/* No field takes more than twice the room that it has in memory. */
-_Static_assert(2 * sizeof(struct command) <= COMMAND_BYTES_MAX, "every command must fit, or a decision could be lost");
+/* An encoding is longer than its struct by a few bytes for each text. */
+_Static_assert(sizeof(struct command) + 512 <= COMMAND_BYTES_MAX,
+               "every command must fit, or a decision could be lost");
 
 static void walk_command(struct walk *walk, struct command *command)
 {

@@ -15,6 +15,7 @@ struct command_found {
     int32_t node_id;
     char name[NAME_SIZE];
     struct node_profile profile;
+    char shared[SHARED_BYTES_MAX]; /* format 3: the text of the shared parameters that it takes over */
 };
 
 /* A daemon has started. Its start number is the one of this command from now on. */

@@ -19,6 +19,8 @@ void fields_found(struct walk *walk, struct command *command)
     walk_i32(walk, &found->node_id);
     walk_text(walk, found->name, sizeof found->name);
     walk_profile(walk, &found->profile);
+    if (walk->format >= 3)
+        walk_text(walk, found->shared, sizeof found->shared);
 }
 
 static void rules_add_founder(struct cluster *cluster, const struct command *command)
@@ -67,6 +69,11 @@ enum apply_result rules_found(struct cluster *cluster, const struct command *com
         .known_timelines = { { .timeline = found->timeline, .node_id = found->node_id } },
     };
     rules_add_founder(cluster, command);
+    if (cluster->format >= 3) {
+        cluster->inherited_rules = true;
+        cluster->shared.version = found->shared[0] ? version : 0;
+        (void)text_copy(cluster->shared.text, sizeof cluster->shared.text, found->shared);
+    }
     cluster->requirements[0] = (struct requirement){ .version = 1, .token = cluster->token };
     cluster->primary = (struct primary){
         .node_id = found->node_id,

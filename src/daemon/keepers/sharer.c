@@ -109,9 +109,28 @@ static const struct traits *sharer_traits(struct sharer *sharer)
     return &sharer->traits;
 }
 
+const struct inheritance *sharer_replaced(struct sharer *sharer)
+{
+    if (sharer->pg && !sharer->looked)
+        (void)pg_read_inheritance(sharer->pg, manager_snapshot(sharer->manager).cluster->cluster_id, &sharer->replaced,
+                                  NULL);
+    sharer->looked = true;
+    return &sharer->replaced;
+}
+
+/* Also if the cluster has not changed: a clone or a rewind may have brought an older file. */
+static void sharer_copy_settings(const struct sharer *sharer, const struct cluster *cluster, struct err *err)
+{
+    struct inheritance left;
+
+    inheritance_of_settings(cluster, &left);
+    (void)pg_copy_settings(sharer->pg, &left, err);
+}
+
 void sharer_turn(struct sharer *sharer, int64_t now_us)
 {
-    const struct shared_parameters *shared = &manager_snapshot(sharer->manager).cluster->shared;
+    const struct cluster *cluster = manager_snapshot(sharer->manager).cluster;
+    const struct shared_parameters *shared = &cluster->shared;
     struct err err = { 0 };
     char quoted[TEXT_SIZE * 2];
     bool changed = false;
@@ -127,8 +146,10 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
         return;
     sharer->next_at_us = now_us + CHECK_EVERY_US;
     sharer->version = shared->version;
-    pg_share_rules(sharer->pg, manager_snapshot(sharer->manager).cluster->cluster_id, shared);
-    (void)pg_share_parameters(sharer->pg, shared, &changed, &err);
+    (void)sharer_replaced(sharer);
+    pg_share_rules(sharer->pg, cluster->cluster_id, shared, cluster->inherited_rules);
+    if (pg_share_parameters(sharer->pg, shared, &changed, &err) == 0)
+        sharer_copy_settings(sharer, cluster, &err);
     if (changed)
         (void)pg_survey(sharer->pg, sharer->trials, true);
     if (changed || strcmp(sharer->problem, err.text) != 0)

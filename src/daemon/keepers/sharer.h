@@ -20,6 +20,8 @@ struct sharer {
     int64_t read_at_us; /* when the rules of pg_hba.conf are read again */
     uint64_t trials;    /* the round of a switchover for which they were read */
     uint64_t version;   /* of the parameters that were written last */
+    bool looked;        /* `replaced` is filled */
+    struct inheritance replaced;
     char problem[TEXT_SIZE];
     struct shared_parameter tried; /* the newest value that PostgreSQL has tried or is trying */
     bool trying;
@@ -31,6 +33,9 @@ struct sharer {
 
 /* Call after every turn of the manager. */
 void sharer_turn(struct sharer *sharer, int64_t now_us);
+
+/* What the files had before this daemon first wrote the cluster's parameters and rules into them. */
+const struct inheritance *sharer_replaced(struct sharer *sharer);
 
 /* Why PostgreSQL refuses this value; "": it accepts it. NULL: it is being asked; try again after the next turn. */
 const char *sharer_try(struct sharer *sharer, const struct shared_parameter *row);

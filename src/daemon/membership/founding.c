@@ -2,10 +2,11 @@
  * founding.c - founds a cluster. See founding.h.
  *
  * The identity is durable before the Raft log exists. Then FOUND is proposed until it is in the log, also after a
- * restart of the daemon.
+ * restart of the daemon. It carries what an earlier cluster has left, so no state of the new one is without that.
  */
 #include "daemon/membership/founding.h"
 
+#include "base/ini.h"
 #include "base/rand.h"
 
 #define FOUND_EVERY_US 500000
@@ -34,6 +35,43 @@ static int founding_check_directory(const struct founding *founding, struct err 
                    cluster_id);
 }
 
+static int founding_note_setting(void *context, const struct ini_entry *entry, struct err *err)
+{
+    const struct setting *row = settings_find(entry->name);
+
+    (void)err;
+    if (row)
+        (void)shared_set(context, row->name, NULL);
+    return 0;
+}
+
+/* The founder's file wins. If the settings do not fit together then, it alone counts. */
+static struct policy founding_find_policy(const struct founding *founding, const struct inheritance *found)
+{
+    const struct policy *own = &founding->identity->settings->policy;
+    struct shared_parameters unset = found->settings;
+    struct shared_parameter row;
+    struct settings whole = { .policy = *own };
+
+    if (!unset.text[0] || ini_load(founding->config_path, founding_note_setting, &unset, NULL) < 0)
+        return *own;
+    for (const char *at = shared_next(unset.text, &row); at; at = shared_next(at, &row)) {
+        const struct setting *setting = settings_find(row.name);
+        if (setting && setting->scope == SCOPE_CLUSTER)
+            (void)settings_put(&whole, setting, row.value, NULL);
+    }
+    return settings_policy_check(&whole.policy, NULL) == 0 ? whole.policy : *own;
+}
+
+int founding_inherit(const struct founding *founding, struct inheritance *ret, struct err *err)
+{
+    int failed = pg_read_inheritance(founding->pg, founding->identity->cluster_id, ret, err);
+
+    if (!failed)
+        ret->policy = founding_find_policy(founding, ret);
+    return failed;
+}
+
 int founding_begin(struct founding *founding, struct err *err)
 {
     struct identity identity = *founding->identity;
@@ -56,6 +94,7 @@ void founding_turn(struct founding *founding, int64_t now_us)
 {
     struct command command = { .kind = COMMAND_FOUND };
     struct command_found *found = &command.found;
+    struct inheritance inheritance;
     struct member self;
     uint64_t cluster_id;
 
@@ -66,15 +105,18 @@ void founding_turn(struct founding *founding, int64_t now_us)
         now_us - founding->proposed_at_us < FOUND_EVERY_US)
         return;
     founding->proposed_at_us = now_us;
+    if (founding_inherit(founding, &inheritance, NULL) < 0 || pg_keep_inheritance(founding->pg, &inheritance, NULL) < 0)
+        return;
     identity_describe(founding->identity, &self);
     *found = (struct command_found){
         .cluster_id = founding->identity->cluster_id,
         .system_identifier = founding->identity->system_identifier,
         .timeline = founding->pg_status->timeline,
-        .policy = founding->identity->settings->policy,
+        .policy = inheritance.policy,
         .node_id = self.node_id,
     };
     (void)text_copy(found->name, sizeof found->name, self.name);
+    (void)text_copy(found->shared, sizeof found->shared, inheritance.shared.text);
     member_profile(&self, &found->profile);
     if (identity_read_directory(founding->identity, &cluster_id, &found->directory, NULL) < 0)
         return;

@@ -5,6 +5,7 @@
 #include "pg/files/hba.h"
 #include "pg/files/settings_text.h"
 
+#define MARK " # kept by \"rmctl hba\" in cluster " /* and its identifier */
 #define MARK_SIZE 64
 
 enum { ACCESS_AGENT = 1, ACCESS_REPLICATION = 2 };
@@ -87,7 +88,38 @@ bool hba_rules_lose_access(const struct hba_owner *owner, const char *before, co
 
 static void hba_rules_mark(const struct hba_owner *owner, char *mark)
 {
-    (void)snprintf(mark, MARK_SIZE, " # kept by \"rmctl hba\" in cluster %016" PRIx64, owner->cluster_id);
+    (void)snprintf(mark, MARK_SIZE, MARK "%016" PRIx64, owner->cluster_id);
+}
+
+/* Whether the line is a rule with the mark of some cluster. ret->value is empty if it is none that a cluster could
+ * keep. */
+static bool hba_rules_is_marked(const char *line, size_t length, struct shared_parameter *ret)
+{
+    const char *mark = memmem(line, length, MARK, strlen(MARK));
+    char rule[2 * SHARED_VALUE_SIZE];
+
+    if (!mark || line[strspn(line, " \t")] == '#')
+        return false;
+    (void)text_print(rule, sizeof rule, "%.*s", (int)(mark - line), line);
+    if (shared_tidy_rule(rule, ret->value))
+        ret->value[0] = '\0';
+    return true;
+}
+
+int hba_rules_inherit(const char *text, uint64_t cluster_id, struct shared_parameters *ret, struct err *err)
+{
+    const struct hba_owner owner = { .cluster_id = cluster_id };
+    struct shared_parameter row;
+    char mark[MARK_SIZE];
+
+    hba_rules_mark(&owner, mark);
+    for (size_t length; *text; text += length + (text[length] == '\n')) {
+        length = strcspn(text, "\n");
+        if (!memmem(text, length, mark, strlen(mark)) && hba_rules_is_marked(text, length, &row) && row.value[0] &&
+            !shared_inherit_rule(ret, row.value))
+            return err_set(err, ERR_TOO_BIG, "there is no room for '%s': remove the comment of some lines", row.value);
+    }
+    return 0;
 }
 
 static void hba_rules_put(const struct hba_owner *owner, const struct shared_parameters *shared, bool behind,
@@ -109,9 +141,20 @@ static void hba_rules_put(const struct hba_owner *owner, const struct shared_par
     }
 }
 
+/* Another cluster that uses the same file writes its line again. The file must not grow for ever then. */
+static bool hba_rules_has_comment(const char *text, const char *line, size_t length)
+{
+    for (const char *at = strstr(text, "# "); at; at = strstr(at + 1, "# "))
+        if (strncmp(at + strlen("# "), line, length) == 0)
+            return true;
+    return false;
+}
+
 void hba_rules_render(const struct hba_owner *owner, const char *text, const struct shared_parameters *shared,
                       struct buf *ret)
 {
+    const char *whole = text;
+    struct shared_parameter row;
     char mark[MARK_SIZE];
 
     hba_rules_mark(owner, mark);
@@ -119,7 +162,12 @@ void hba_rules_render(const struct hba_owner *owner, const char *text, const str
     while (*text) {
         size_t length = strcspn(text, "\n");
         length += text[length] == '\n';
-        if (!memmem(text, length, mark, strlen(mark)))
+        bool own = memmem(text, length, mark, strlen(mark)) != NULL;
+        bool earlier = !own && hba_rules_is_marked(text, length, &row) && row.value[0];
+        bool replaced = own || (earlier && shared_find_rule(shared, &row));
+        if (!replaced && earlier && owner->inherited && !hba_rules_has_comment(whole, text, length))
+            buf_put(ret, "# ", strlen("# "));
+        if (!replaced)
             buf_put(ret, text, length);
         text += length;
     }
@@ -167,7 +215,15 @@ static bool hba_rules_is_internal(const struct hba_owner *owner, const struct ru
            (!hba_rules_has(rule->users, ",") && hba_lists(rule->users, owner->user, false));
 }
 
-void hba_rules_list(const struct hba_owner *owner, const char *text, bool ident, struct login_rules *rules)
+uint32_t hba_rules_digest_of(const char *rule)
+{
+    struct login_rule described = { 0 };
+
+    hba_rules_describe(rule, &described);
+    return described.digest;
+}
+
+void hba_rules_list(const struct hba_owner *owner, const char *text, enum hba_listed which, struct login_rules *rules)
 {
     struct rule rule;
     char mark[MARK_SIZE];
@@ -177,10 +233,14 @@ void hba_rules_list(const struct hba_owner *owner, const char *text, bool ident,
     hba_rules_mark(owner, mark);
     while (rules->count < LOGIN_RULES_MAX && hba_next_line(&text, owner->continues, &line)) {
         const char *words = (const char *)line.bytes;
-        if (!hba_rules_parse(words, &rule) || (!ident && hba_rules_is_internal(owner, &rule)))
+        if (!hba_rules_parse(words, &rule) ||
+            (which != HBA_IDENT && hba_rules_is_internal(owner, &rule) != (which == HBA_INTERNAL)))
             continue;
         struct login_rule *listed = &rules->list[rules->count++];
-        *listed = (struct login_rule){ .ident = ident, .rejects = rule.rejects, .shared = strstr(words, mark) != NULL };
+        *listed = (struct login_rule){ .ident = which == HBA_IDENT,
+                                       .internal = which == HBA_INTERNAL,
+                                       .rejects = rule.rejects,
+                                       .shared = strstr(words, mark) != NULL };
         hba_rules_describe(words, listed);
     }
 }

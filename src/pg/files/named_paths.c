@@ -20,6 +20,7 @@ struct walk {
     named_path_fn *visit;
     void *context;
     unsigned files;
+    named_setting_fn *visit_setting; /* may be NULL */
 };
 
 /* A file that is being read. */
@@ -106,6 +107,8 @@ static int named_paths_of_setting(void *context, const char *name, const char *v
     char path[PATH_MAX];
 
     (void)err;
+    if (reading->walk->visit_setting)
+        reading->walk->visit_setting(reading->walk->context, reading->path, name, value);
     if (value[0] && settings_text_is_include(name))
         named_paths_include(reading, name, value);
     if (end && text_is_same(end, "_command"))
@@ -163,7 +166,7 @@ static void named_paths_of_raftmgr(const struct walk *walk)
 
 void named_paths_visit(const struct pg_config *config, named_path_fn *visit, void *context)
 {
-    struct walk walk = { config, visit, context, 0 };
+    struct walk walk = { config, visit, context, 0, NULL };
     char main_conf[FILE_PATH_SIZE];
     char path[PATH_MAX];
     const struct reading settings = { &walk, main_conf, false, 0 };
@@ -179,6 +182,25 @@ void named_paths_visit(const struct pg_config *config, named_path_fn *visit, voi
     named_paths_include(&rules, "include", "pg_hba.conf");
     named_paths_include(&rules, "include", "pg_ident.conf");
     named_paths_include(&settings, "include", main_conf);
+    named_paths_in_data(&walk, "postgresql.auto.conf", path);
+    named_paths_read(&settings, path, false);
+}
+
+static void named_paths_pass_over(void *context, const char *setting, const char *path)
+{
+    (void)context;
+    (void)setting;
+    (void)path;
+}
+
+void named_paths_each_setting(const struct pg_config *config, named_setting_fn *visit, void *context)
+{
+    struct walk walk = { config, named_paths_pass_over, context, 0, visit };
+    char path[PATH_MAX];
+    const struct reading settings = { &walk, path, false, 0 };
+
+    settings_file_main_path(config, path);
+    named_paths_read(&settings, path, false);
     named_paths_in_data(&walk, "postgresql.auto.conf", path);
     named_paths_read(&settings, path, false);
 }

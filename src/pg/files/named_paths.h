@@ -17,4 +17,10 @@ typedef void named_path_fn(void *context, const char *setting, const char *path)
  * value gives the data directory. */
 void named_paths_visit(const struct pg_config *config, named_path_fn *visit, void *context);
 
+/* Gets a line of a configuration file, with its name in lower case. */
+typedef void named_setting_fn(void *context, const char *file, const char *name, const char *value);
+
+/* Visits the settings of all files in PostgreSQL's order: a later value wins. */
+void named_paths_each_setting(const struct pg_config *config, named_setting_fn *visit, void *context);
+
 #endif

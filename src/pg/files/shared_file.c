@@ -104,6 +104,19 @@ static int shared_file_replace(const struct pg_config *config, const struct shar
     return failed;
 }
 
+int shared_file_put(const struct pg_config *config, const struct shared_parameters *shared, struct err *err)
+{
+    char path[FILE_PATH_SIZE];
+    AUTO(buf) text;
+
+    buf_init(&text, SETTINGS_BYTES_MAX);
+    (void)snprintf(path, sizeof path, "%s/" SHARED_FILE, config->data_directory);
+    if (!file_exists(path) && !shared->text[0])
+        return 0;
+    shared_file_render(shared, &text);
+    return data_directory_write(config->data_directory, path, text.bytes, text.length, err);
+}
+
 static bool shared_file_sets(const void *ctx, const char *name)
 {
     struct shared_parameter row;

@@ -25,4 +25,7 @@ const char *shared_file_refusal(const char *name, const char *value);
 int shared_file_write(const struct pg_config *config, const struct shared_parameters *shared, bool again,
                       bool *ret_changed, struct err *err);
 
+/* Writes the file, and changes no other one. */
+int shared_file_put(const struct pg_config *config, const struct shared_parameters *shared, struct err *err);
+
 #endif

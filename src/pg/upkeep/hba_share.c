@@ -193,7 +193,7 @@ bool hba_share_answered(struct probe *probe, const char *error)
     return changed;
 }
 
-static bool hba_share_list(struct hba_share *share, const char *path, bool ident)
+static bool hba_share_list(struct hba_share *share, const char *path, enum hba_listed which)
 {
     AUTO(buf) text;
 
@@ -202,7 +202,7 @@ static bool hba_share_list(struct hba_share *share, const char *path, bool ident
         return false;
     buf_put_u8(&text, 0);
     if (!text.failed)
-        hba_rules_list(&share->owner, (const char *)text.bytes, ident, &share->rules);
+        hba_rules_list(&share->owner, (const char *)text.bytes, which, &share->rules);
     return !text.failed;
 }
 
@@ -218,6 +218,7 @@ void hba_share_look(struct probe *probe)
         return;
     share->owner.continues = hba_continues(probe->config);
     share->rules.count = 0;
-    share->rules.known = hba_share_list(share, probe->hba.operators_file, false);
-    (void)hba_share_list(share, share->ident_file, true); /* a server runs without it */
+    share->rules.known = hba_share_list(share, probe->hba.operators_file, HBA_CLIENTS);
+    (void)hba_share_list(share, share->ident_file, HBA_IDENT); /* a server runs without it */
+    (void)hba_share_list(share, probe->hba.operators_file, HBA_INTERNAL);
 }

@@ -57,6 +57,9 @@ def rules_on_all_nodes(stage, note):
     differences_are_named(cluster, first, second)
     note("named")
 
+    first.rmctl("restart", timeout_s=WAIT_S)  # with a synchronous standby, it then reads raftmgr's copy of the file
+    cluster.wait_settled()
+    refused(first, "host app @missing all trust", "missing")
     refused(second, "host app clerk all trsut", "trsut")
     refused(first, "host all all all reject", "lock out")
     second.rmctl("hba", "add", RULE)
@@ -103,8 +106,7 @@ def group_rule_and_new_program(stage, note):
     wait_for("raftmgrd to learn its groups", lambda: os.path.exists(groups), WAIT_S, 0.2)
     node.rmctl("restart", timeout_s=WAIT_S)
     cluster.wait_settled()
-    refused(node, "host app @missing all trust", "missing")  # the server reads raftmgr's copy of the file now
-    node.rmctl("hba", "add", RULE)
+    node.rmctl("hba", "add", RULE)  # the server reads raftmgr's copy of the file now
     node.sql("CREATE ROLE clerk LOGIN")
     wait_for("the rule to hold", lambda: logs_in(node, node), WAIT_S, 0.2)
     note("group")

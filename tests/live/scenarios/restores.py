@@ -6,10 +6,16 @@ import re
 import shutil
 
 from scenarios.copies import ARCHIVE, ArchivedCluster, rows
-from scenarios.keys import give_secret, invite, wait_in_force
+from scenarios.keys import expect, give_secret, invite, wait_in_force
+from scenarios.layout import FILES, PLACES
+from scenarios.settings import first_line
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
+from wal import PATIENT
 
+RULE = "host app clerk all trust"
+OTHER_RULE = "host postgres clerk all trust"
+OTHER_MARK = ' # kept by "rmctl hba" in cluster 0000000000000008'
 RECOVERY_S = 30
 COUNT = "SELECT count(*) FROM restored"
 
@@ -91,41 +97,51 @@ def restored_after_switchovers(stage, note):
     copy.pg_ctl("-m", "fast", "stop")
 
 
-def printed_restore():
-    """The commands of the manual for the restore of a whole cluster: the number of the host, and the command."""
+def printed(heading, prompt):
+    """The commands of a section of the manual: the groups of the prompt, and the command."""
     with open(os.path.join(os.path.dirname(__file__), "../../../docs/backups.md"), encoding="utf-8") as file:
-        section = file.read().partition("## Restore the whole cluster")[2].partition("\n## ")[0]
-    return re.findall(r"^    db(\d)# (.*?)(?: +#.*)?$", section, re.M)
+        section = file.read().partition(f"## {heading}")[2].partition("\n## ")[0]
+    return re.findall(rf"^    {prompt} (.*?)(?:  +#.*)?$", section, re.M)
 
 
-def put_backup_in_place(cluster, node, moment):
-    os.rename(node.data, f"{node.data}.{now_us()}")
-    node.host.run(["cp", "-a", cluster.backup, node.data])
-    node.rmctl("detach", node.data)
-    with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
-        file.write(f"include '../local.conf'\nrestore_command = 'cp {cluster.archive}/%f %p'\n"
-                   f"recovery_target_time = '{moment}'\nrecovery_target_action = 'promote'\n")
-    node.host.run(["touch", os.path.join(node.data, "recovery.signal")])
+def run_printed(node, command, directory, moment):
+    """Runs a command of the manual in a shell, with the places of the test. Returns its output."""
+    cluster = node.cluster
+    places = {"/restore/copy": directory, "/var/lib/postgresql/15/main": directory, "/archive": cluster.archive,
+              "/usr/lib/postgresql/15/bin": cluster.pg, "2026-01-31 12:00:00": moment, "runuser -u postgres -- ": ""}
+    command = re.sub("|".join(map(re.escape, places)), lambda found: places[found.group()], command)
+    return node.host.run(["env", f"PATH={cluster.bin}:{cluster.pg}:/usr/bin:/bin", "PGUSER=postgres",
+                          f"PGHOST={node.host.path('sockets')}", f"PGPORT={node.pg_port}", "sh", "-c", command]).stdout
 
 
-def restore_as_printed(cluster, hosts, moment):
-    """hosts: the nodes that are db1, db2 and db3. The test does what systemd and Debian's tools would do."""
-    line = None
-    for number, command in printed_restore():
+def stands_read_only(node):
+    wait_for("recovery to stand at the target", lambda: node.value("SELECT pg_is_wal_replay_paused()") == "t", RECOVERY_S)
+    if node.value("SHOW transaction_read_only") != "on":
+        raise Failure("applications can write to the copy")
+
+
+def restore_as_printed(cluster, hosts, moment, while_stopped=lambda: None):
+    """hosts: the nodes that are db1, db2 and db3. The test does what systemd and Debian's tools would do.
+
+    Returns what rmctl has said."""
+    line, said = None, ""
+    for number, command in printed("Restore the whole cluster", r"db(\d)#"):
         node, words = hosts[int(number) - 1], command.split()[1:]
         if command == "systemctl stop raftmgrd":
             for each in hosts:
                 each.stop_daemon()
+            while_stopped()
         elif command.endswith("-m fast stop"):
             for each in cluster.data_nodes:
-                each.pg_ctl("-m", "fast", "stop")
+                run_printed(each, command, each.data, moment)
         elif command.startswith("rmctl detach /"):
-            put_backup_in_place(cluster, node, moment)
+            os.rename(node.data, f"{node.data}.{now_us()}")
+            node.host.run(["cp", "-a", cluster.backup, node.data])
+            node.rmctl("detach", node.data)
         elif command.startswith("pg_ctlcluster "):
             cluster.start_plain(node)
-            wait_for("the end of the recovery", lambda node=node: node.in_recovery() is False, RECOVERY_S)
-            node.configure(join=[])
-            node.write_local_conf(ARCHIVE.format(archive=cluster.archive))
+            stands_read_only(node)
+            cluster.forget_join(node)
         elif command.startswith("find /var/lib/raftmgr "):
             for each in hosts:
                 each.host.run(["find", each.host.path("state"), *words[1:]])
@@ -135,17 +151,167 @@ def restore_as_printed(cluster, hosts, moment):
             if "register" in words:
                 node.start_daemon()
                 cluster.wait_control(node)
-            line = node.rmctl(*words, input=line, timeout_s=90).stdout or line
+            done = node.rmctl(*words, input=line, timeout_s=90)
+            line, said = done.stdout or line, said + done.stderr
         else:
-            raise Failure(f"the test does not know this command of the manual: {command}")
+            run_printed(node, command, node.data, moment)
     cluster.wait_settled()
+    return " ".join(said.split())
+
+
+def make_mistake(cluster):
+    """Returns the number of rows before it, and that moment."""
+    primary = cluster.primary()
+    primary.sql("INSERT INTO public.used VALUES (3)")
+    wanted, moment = rows(primary), primary.value("SELECT now()")
+    primary.sql("DELETE FROM public.used")
+    segment = primary.value("SELECT pg_walfile_name(pg_switch_wal())")
+    wait_for(f"the archive to have {segment}", lambda: segment in os.listdir(cluster.archive), RECOVERY_S)
+    return wanted, moment
+
+
+class Restorable(ArchivedCluster):
+    """Its nodes archive by their own settings."""
+
+    def forget_join(self, node):
+        node.configure(join=[])
+        node.write_local_conf(ARCHIVE.format(archive=self.archive))
+
+
+class RestorableDebian(ArchivedCluster):
+    """The configuration is outside of the data directory, and the nodes archive by shared parameters."""
+
+    def start_plain(self, node):
+        etc = node.host.path("etc")
+        if not os.listdir(etc):
+            for name in FILES:
+                shutil.move(os.path.join(node.data, name), etc)
+            self.name_places(node)
+        node.pg_ctl("-w", "-l", node.host.path("log", "start.log"), "-o", f"-c config_file={etc}/postgresql.conf", "start")
+
+    def name_places(self, node):
+        with open(node.host.path("etc", "postgresql.conf"), "a", encoding="utf-8") as file:
+            file.write(PLACES.format(data=node.data, etc=node.host.path("etc")))
+
+    @staticmethod
+    def forget_join(node):
+        node.configure(join=[])
+
+    def found_first(self):
+        first = self.nodes[0]
+        for node in self.nodes:
+            node.configure(join=[] if node is first else [first],
+                           config_directory=node.host.mkdir("etc") if node.is_data else None)
+        self.initdb(first)
+        self.begin(first)
+        for name, value in (*re.findall(r"(\w+) = '?(.*?)'?$", ARCHIVE.format(archive=self.archive), re.M),
+                            ("max_connections", "150")):
+            first.rmctl("config", "set", "--postgresql", name, value)
+        wait_for("the server to see its parameters", lambda: "max_connections" in first.status_text(), RECOVERY_S, 0.2)
+        first.rmctl("restart", timeout_s=90)
+        self.wait_settled(nodes=[first])
+        os.truncate(first.host.path("log", "postgresql.log"), 0)
+        return first
+
+    def join(self, node):
+        if node.is_data:
+            node.host.run(["cp", "-a", self.nodes[0].host.path("etc"), node.host.directory])
+            self.name_places(node)
+        return super().join(node)
+
+
+def never_changed(node, name):
+    with open(node.host.path("log", "postgresql.log"), encoding="utf-8") as file:
+        lines = [line for line in file if f'parameter "{name}"' in line]
+    if lines:
+        raise Failure(f"{name} was changed: {lines}")
+
+
+@scenario(durability=(), bare="it has an archive and a backup of its own")
+def debian_copy_restored(stage, _note):
+    """the steps of docs/backups.md restore a backup without postgresql.conf beside the live server, which notices nothing"""
+    cluster = RestorableDebian(stage.new_place(), stage.build, data=1, witnesses=0, debug=stage.debug, **PATIENT)
+    live = cluster.found_first()
+    live.sql(f"ALTER SYSTEM SET listen_addresses = '{live.host.address}'")  # as rmctl init does
+    live.sql(f"ALTER SYSTEM SET port = {live.pg_port}")
+    cluster.back_up(live)
+    wanted, moment = make_mistake(cluster)
+    postmaster, copy = live.postmaster(), live.host.path("copy")
+    live.host.run(["cp", "-a", cluster.backup, copy])
+
+    def ask(query):
+        return run_printed(live, f'psql -XAt -h /restore/copy -p 5499 -d repmgr -c "{query}"', copy, moment).strip()
+    for command in printed("Restore to a point in time", r"\$"):
+        run_printed(live, command, copy, moment)
+        if "pg_is_wal_replay_paused" in command:
+            wait_for("recovery to stand at the target", lambda: ask("SELECT pg_is_wal_replay_paused()") == "t", RECOVERY_S)
+    found = [ask(query) for query in ("SELECT count(*) FROM public.used", "SELECT pg_is_in_recovery()", "SHOW archive_mode",
+                                      "SHOW listen_addresses", "SHOW max_connections",
+                                      "SELECT count(*) FROM pg_file_settings WHERE name ~ '^recovery_target'")]
+    run_printed(live, "pg_ctl -D /restore/copy stop", copy, moment)
+    if found != [wanted, "f", "off", "", "150", "0"]:
+        raise Failure(f"the copy shows {found}")
+    if live.postmaster() != postmaster or [name for name in os.listdir(cluster.archive) if name.endswith(".history")]:
+        raise Failure("the copy has disturbed the live server or its archive")
+
+
+def check_rules(cluster, first, second):
+    """The rule of the old cluster can be removed. Only the node's own equal line stays, and is named."""
+    expect(first.rmctl("hba", "list").stdout, RULE)
+    undo = first_line(second, RULE, "../etc/pg_hba.conf")
+    wait_for("the equal line to be named", lambda: second.name in first.rmctl("hba", "list").stderr, RECOVERY_S, 0.5)
+    undo()
+    with open(second.host.path("etc", "pg_hba.conf"), "a", encoding="utf-8") as file:
+        file.write(f"{RULE}\n")
+    expect(" ".join(first.rmctl("hba", "remove", RULE).stderr.split()), f'"{second.name}" has an equal line')
+    admitted = {node.name: node.value("SELECT count(*) FROM pg_hba_file_rules WHERE 'clerk' = ANY (user_name)")
+                for node in cluster.data_nodes}
+    if admitted != {first.name: "0", second.name: "1"}:
+        raise Failure(f"the nodes have these numbers of rules for the user: {admitted}")
+    first_line(first, RULE, "../etc/pg_hba.conf")
+
+
+@scenario(durability=(), bare="it has an archive and a backup of its own")
+def debian_cluster_restored(stage, note):
+    """the steps of docs/backups.md restore to a time before a switchover: parameters, rules and settings stay, the target goes"""
+    cluster = RestorableDebian(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **PATIENT)
+    first, second, _ = cluster.nodes
+    cluster.found_first()
+    for node in cluster.others(first):
+        cluster.join(node)
+    first.rmctl("hba", "add", RULE)
+    first.rmctl("config", "set", "durability", "strict")
+    first.rmctl("config", "set", "failure_timeout", "3s")
+    first.rmctl("member", "set", second.name, "priority", "70")
+    copied = os.path.join(first.data, "raftmgr.cluster-settings")
+    wait_for("the settings to be copied", lambda: first.host.run(["grep", "priority", copied]), RECOVERY_S, 0.2)
+    first.sql("CREATE TABLE public.used (n int)")
+    first.host.run([os.path.join(cluster.pg, "pg_basebackup"), "-D", cluster.make("backup"), "-X", "none", "-c", "fast", "-h",
+                    first.host.path("sockets"), "-p", str(first.pg_port), "-U", "postgres"])
+    wanted, moment = make_mistake(cluster)
+    switch_over(cluster, second)
+
+    said = restore_as_printed(cluster, cluster.nodes, moment,
+                              lambda: first_line(second, OTHER_RULE + OTHER_MARK, "../etc/pg_hba.conf"))
+    expect(said, "archive_command = ", "max_connections = '150'", RULE, "durability = strict",
+           "rmctl config set failure_timeout 3s", f"rmctl member set {second.name} priority 70",
+           f"rmctl hba add '{OTHER_RULE}'")
+    never_changed(first, "archive_command")
+    note("restored")
+    shown = first.ask("config_show")
+    left = first.sql("SELECT sourcefile FROM pg_file_settings WHERE name ~ '^recovery_target' AND sourcefile !~ 'raftmgr.post'")
+    if (rows(second), shown["cluster"]["durability"], second.value("SHOW max_connections"), left) != (wanted, "strict", "150", []):
+        raise Failure(f"{rows(second)} of {wanted} rows; a target in {left}; {shown}")
+    check_rules(cluster, first, second)
+    switch_over(cluster, second)
+    wait_for("a status without problems", lambda: first.rmctl("status"), RECOVERY_S, 0.5)
 
 
 @scenario(durability=(), bare="it has an archive and a backup of its own")
 def whole_cluster_restored(stage, note):
     """the steps of docs/backups.md restore a cluster to a point in time: on the founder, then on a node without the secret"""
-    cluster = ArchivedCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug,
-                              failure_timeout="5s", lease_ttl="10s")
+    cluster = Restorable(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug,
+                         failure_timeout="5s", lease_ttl="10s")
     first, second, witness = cluster.nodes
     cluster.configure()
     cluster.initdb(first)
@@ -158,12 +324,7 @@ def whole_cluster_restored(stage, note):
     switch_over(cluster, second)
 
     for hosts in ((first, second, witness), (second, first, witness)):
-        primary = cluster.primary()
-        primary.sql("INSERT INTO public.used VALUES (3)")
-        wanted, moment = rows(primary), primary.value("SELECT now()")
-        primary.sql("DELETE FROM public.used")
-        segment = primary.value("SELECT pg_walfile_name(pg_switch_wal())")
-        wait_for(f"the archive to have {segment}", lambda segment=segment: segment in os.listdir(cluster.archive), RECOVERY_S)
+        wanted, moment = make_mistake(cluster)
         restore_as_printed(cluster, hosts, moment)
         wait_in_force(cluster)
         if [rows(node) for node in cluster.data_nodes] != [wanted, wanted]:

@@ -8,6 +8,7 @@ from shell import Failure, write_file
 from trial import scenario
 
 ROWS = 1000
+RULE = "host app clerk all trust"
 UPGRADE_S = 120
 
 
@@ -42,6 +43,9 @@ def upgrade(cluster, node, bindir):
         with open(os.path.join(old, name), encoding="utf-8") as file:
             lines = [line for line in file if "raftmgr.postgresql.conf" not in line]
         write_file(os.path.join(new, name), "".join(lines), 0o600, cluster.place.owner)
+    for name in ("raftmgr.shared-parameters.conf", "raftmgr.cluster-settings"):
+        if os.path.exists(os.path.join(old, name)):
+            node.host.run(["cp", os.path.join(old, name), new])
 
 
 def found_again(cluster, first):
@@ -67,6 +71,9 @@ def major_upgrade(stage, note):
     cluster.pg = bindirs()[old]
     cluster.found()
     cluster.primary().sql(f"INSERT INTO live_rows SELECT i, 0, '' FROM generate_series(1, {ROWS}) i", database="app")
+    cluster.primary().rmctl("config", "set", "--postgresql", "work_mem", "5MB")
+    cluster.primary().rmctl("config", "set", "synchronous_count", "2")
+    cluster.primary().rmctl("hba", "add", RULE)
     first = give_up(cluster)
     upgrade(cluster, first, bindirs()[new])
     cluster.pg = bindirs()[new]
@@ -75,4 +82,8 @@ def major_upgrade(stage, note):
         found = node.sql("SELECT current_setting('server_version_num')::int / 10000, count(*) FROM live_rows", database="app")
         if found != [[str(new), str(ROWS)]]:
             raise Failure(f"{node.name} should have {ROWS} rows and PostgreSQL {new}: {found}")
+    shown = first.ask("config_show")
+    kept = shown["postgresql"], shown["cluster"]["synchronous_count"], first.ask("hba_list")["rules"]
+    if kept != ({"work_mem": "5MB"}, "2", [RULE]):
+        raise Failure(f"the new cluster has not taken over all that the old one had: {kept}")
     note(f"from {old} to {new}")
