@@ -170,6 +170,9 @@ def move_all(cluster, others):
     cluster.wait_settled()
     if servers != [node.postmaster() for node in cluster.data_nodes]:
         raise Failure("a server was restarted")
+    modules = [member["fence_module"] for member in cluster.status()["members"] if member["kind"] == "data"]
+    if set(modules) != {"pending"}:
+        raise Failure(f"the servers do not get the fence module at their next start: {modules}")
     return writer
 
 
