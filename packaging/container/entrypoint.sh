@@ -10,7 +10,9 @@ DATA=${POSTGRESQL_DATA_DIR:-$VOLUME/data}
 STATE=$VOLUME/raftmgr
 REGISTERED=$VOLUME/registered # exists when the first start is complete
 FOUNDS=$VOLUME/founds         # exists on the node that founds the cluster
-MANAGED=$DATA/raftmgr.postgresql.conf # exists when raftmgrd has taken the server over
+FENCED=$VOLUME/fenced         # exists in a volume whose server gets the fence module
+MEMBER=$STATE/member          # exists when this node belongs to a cluster
+MANAGED=$DATA/raftmgr.postgresql.conf # exists when raftmgrd has taken the server over, and in restored data
 INIT_SCRIPTS=/docker-entrypoint-initdb.d
 ETC=/etc/raftmgr
 PASSFILE=$ETC/pgpass
@@ -103,6 +105,11 @@ write_secrets() {
         (umask 077 && printf '*:*:*:%s:%s\n' "$ROLE" "$(printf '%s' "$ROLE_PASSWORD" | sed 's/[\\:]/\\&/g')" >"$PASSFILE")
 }
 
+# An upgrade of the image changes nothing for the server of an older volume.
+wants_module() {
+    [ -e "$FENCED" ] && ! read_variable RAFTMGR_SETTINGS '' | grep -q '^[[:space:]]*fence_module[[:space:]=]'
+}
+
 write_raftmgr_conf() {
     {
         setting node_id "$ID"
@@ -116,6 +123,7 @@ write_raftmgr_conf() {
             setting passfile "$PASSFILE"
             setting data_directory "$DATA"
             setting rejoin clone
+            ! wants_module || setting fence_module on
         fi
         setting priority "$(read_variable REPMGR_NODE_PRIORITY '')"
         setting location "$(read_variable REPMGR_NODE_LOCATION '')"
@@ -327,8 +335,9 @@ chmod 700 "$STATE"
 PATH=$(find /usr/lib/postgresql -maxdepth 2 -name bin | sort -V | tail -n 1):$PATH
 write_secrets
 [ "$KIND" != data ] || write_node_conf
+[ -e "$REGISTERED" ] || [ -e "$MEMBER" ] || : >"$FENCED"
 role=standby
-if [ -e "$FOUNDS" ] && [ -e "$MANAGED" ]; then
+if [ -e "$FOUNDS" ] && [ -e "$MEMBER" ] && [ -e "$MANAGED" ]; then
     : >"$REGISTERED" # the container was killed before it could note this
 fi
 if [ -e "$REGISTERED" ]; then

@@ -6,13 +6,15 @@ import re
 
 from acks import Client, longest_gap
 from container import TOP, Container
-from shell import Failure, ms, now_us, wait_for, write_file
+from scenarios.keys import expect
+from shell import Failure, ms, now_us, run, wait_for, write_file
 from trial import Trial, scenario
 
 FOUND_S = 90
 GOES_ON_S = 30
 NAMES = ("pg-0", "pg-1", "pg-2")
 PORT = "5433"
+RULE = "host app clerk all trust"
 TABLE = "CREATE TABLE live_rows (id bigint PRIMARY KEY, sent_us bigint NOT NULL, host text NOT NULL);\n"
 OWNER = "words=(ALTER TABLE live_rows OWNER TO customuser)\n" \
         f"psql -h /run/postgresql -p {PORT} -d customdatabase -c \"${{words[*]}}\"\n"  # sh has no such lists
@@ -121,6 +123,8 @@ def containers(stage, note):
     for node in nodes:
         node.start()
     wait_for("all containers to return", lambda: settled(nodes), FOUND_S, 0.5)
+    if not all(node.sql("SHOW raftmgr.fence", "postgres").startswith("on") for node in nodes[:2]):
+        raise Failure("a server runs without the fence module")
     acknowledged = len(writer.acks())
     stored = [int(node.sql("SELECT count(*) FROM live_rows", "customdatabase")) for node in nodes[:2]]
     if min(stored) < acknowledged:
@@ -150,3 +154,25 @@ def containers_without_secret(stage, note):
     witness.start()
     wait_for("the witness to join by the new secret", lambda: settled(nodes), FOUND_S, 0.5)
     note("the witness has joined again")
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_on_old_data(stage, _note):
+    """a new volume has the data of an earlier cluster: the container takes its parameters and rules over, with the fence module"""
+    place, (node, *_) = make_containers(stage, example_variables)
+    volume = os.path.join(node.root, "bitnami", "postgresql")
+
+    def found():
+        node.start()
+        wait_for("the founder to note its registration", lambda: os.path.exists(os.path.join(volume, "registered")), FOUND_S)
+    found()
+    node.execute("rmctl", "config", "set", "--postgresql", "archive_command", "true")
+    node.execute("rmctl", "hba", "add", RULE)
+    node.order_stop()
+    node.wait_stopped()
+    run(["find", volume, "-mindepth", "1", "-maxdepth", "1", "!", "-name", "data", "-exec", "rm", "-r", "{}", "+"])
+    node.host.run([os.path.join(place.directory, "bin", "rmctl"), "detach", os.path.join(volume, "data")])
+    found()
+    expect(node.execute("rmctl", "hba", "list").stdout, RULE)
+    expect(node.execute("rmctl", "config", "show").stdout, "archive_command")
+    wait_for("the module to be in force", lambda: node.sql("SHOW raftmgr.fence").startswith("on"), GOES_ON_S, 0.5)
