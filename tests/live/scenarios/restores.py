@@ -63,9 +63,26 @@ def history(cluster, timeline):
     return os.path.join(cluster.archive, f"{timeline:08X}.history")
 
 
+def restores_all(cluster, primary):
+    """The backup, recovered with PostgreSQL's default target, has the rows of the primary."""
+    copy = cluster.stranger(9, "copy")
+    shutil.copytree(cluster.backup, copy.data, symlinks=True)
+    copy.write_local_conf(f"restore_command = 'cp {cluster.archive}/%f %p'\n")
+    write_file(os.path.join(copy.data, "recovery.signal"), "")
+    for directory, names, files in os.walk(copy.data):
+        for name in [".", *names, *files]:
+            os.chown(os.path.join(directory, name), *cluster.place.owner)
+    copy.host.run([cluster.program("rmctl"), "detach", copy.data])
+    cluster.start_plain(copy)
+    wait_for("the end of the recovery", lambda: copy.in_recovery() is False, RECOVERY_S)
+    if rows(copy) != rows(primary):
+        raise Failure(f"the restored server has {rows(copy)} rows, and not the {rows(primary)} of the cluster")
+    copy.pg_ctl("-m", "fast", "stop")
+
+
 @scenario(durability=(), bare="it has an archive and a backup of its own")
 def restored_after_switchovers(stage, note):
-    """a restore with recovery_target_timeline = latest goes through switchovers; a refused placeholder delays no WAL"""
+    """a restore with recovery_target_timeline = latest goes through switchovers, and past the timeline of another server"""
     cluster = ArchivedCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
     first, second = cluster.data_nodes
     cluster.configure()
@@ -77,24 +94,13 @@ def restored_after_switchovers(stage, note):
     cluster.wait_settled()
 
     timeline = switch_over(cluster, second)
-    wait_for("the archive to have the placeholder", lambda: os.path.exists(history(cluster, timeline - 1)), RECOVERY_S)
+    if timeline != 2 or not os.path.exists(history(cluster, timeline)):
+        raise Failure(f"the first switchover has given timeline {timeline}, or the archive lacks its history")
     write_file(history(cluster, timeline + 1), "1\t0/28\tpromoted by hand\n", 0o600, cluster.place.owner)
-    switch_over(cluster, first)
+    if switch_over(cluster, first) != timeline + 2:
+        raise Failure("the second switchover has not taken the next free number")
     note("archived")
-
-    copy = cluster.stranger(9, "copy")
-    shutil.copytree(cluster.backup, copy.data, symlinks=True)
-    copy.write_local_conf(f"restore_command = 'cp {cluster.archive}/%f %p'\n")
-    write_file(os.path.join(copy.data, "recovery.signal"), "")
-    for directory, names, files in os.walk(copy.data):
-        for name in [".", *names, *files]:
-            os.chown(os.path.join(directory, name), *cluster.place.owner)
-    copy.host.run([cluster.program("rmctl"), "detach", copy.data])
-    cluster.start_plain(copy)
-    wait_for("the end of the recovery", lambda: copy.in_recovery() is False, RECOVERY_S)
-    if rows(copy) != rows(first):
-        raise Failure(f"the restored server has {rows(copy)} rows, and not the {rows(first)} of the cluster")
-    copy.pg_ctl("-m", "fast", "stop")
+    restores_all(cluster, first)
 
 
 def printed(heading, prompt):
