@@ -6,6 +6,7 @@ import re
 from scenarios.copies import ArchivedCluster, rows
 from scenarios.keys import expect
 from scenarios.layout import went_well
+from scenarios.restores import history, restores_all, switch_over
 from scenarios.settings import named
 from shell import Failure, wait_for, write_file
 from trial import scenario
@@ -110,6 +111,47 @@ def history_goes_back(stage, note):
     fail_over_and_rewind(cluster, second)
     if [rows(first), rows(second)] != [wanted, wanted]:
         raise Failure(f"the nodes have {rows(first)} and {rows(second)} rows, and not {wanted}")
+
+
+def go_on_elsewhere(cluster, node):
+    """The server that was copied archives two more timelines, above that of the restored copy."""
+    with open(os.path.join(node.data, "postgresql.auto.conf"), "a", encoding="utf-8") as file:
+        file.write(f"restore_command = 'cp {cluster.archive}/%f %p'\nrecovery_target_timeline = current\n"
+                   f"archive_command = 'case %f in 00000001*) ;; *) cp %p {cluster.archive}/%f ;; esac'\n")
+    cluster.start_plain(node)
+    for _ in range(2):
+        promote_by_hand(cluster, node)
+        archive_all(cluster, node)
+    node.pg_ctl("-m", "fast", "stop")
+    node.host.run(["rm", "-r", node.data])
+
+
+@scenario(durability=(), root=True, bare="it makes the history of its server by hand")
+def archive_is_ahead(stage, note):
+    """a cluster on a restored copy keeps the old archive, which has higher timelines: it changes its primary, and is restored"""
+    cluster = ArchivedCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **PATIENT)
+    first, second = cluster.nodes[0], cluster.nodes[1]
+    for node in (first, second):
+        node.settings.update(restore_command=f"cp {cluster.archive}/%f %p")
+    cluster.configure()
+    cluster.initdb(first)
+    restore_before_promotion(cluster, first, second)
+    archive_all(cluster, first)
+    own = int(os.path.basename(history_of(first)[0])[:8], 16)
+    go_on_elsewhere(cluster, second)
+    if not os.path.exists(history(cluster, own + 2)):
+        raise Failure(f"the archive has no timelines above {own}: {sorted(os.listdir(cluster.archive))}")
+    cluster.begin(first)
+    for node in cluster.others(first):
+        cluster.join(node)
+    cluster.wait_settled()
+    note("founded")
+
+    timelines = [switch_over(cluster, node) for node in (second, first)]
+    if timelines != [own + 3, own + 4]:
+        raise Failure(f"the switchovers from timeline {own} have given {timelines}")
+    wait_for("a status without problems", lambda: first.rmctl("status"), WAIT_S, 0.5)
+    restores_all(cluster, first)
 
 
 @scenario(durability=(), bare="it damages the history of its server")
