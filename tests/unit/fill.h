@@ -1,7 +1,4 @@
-/*
- * fill.h - values from chance for the tests of the codecs. Each field is filled on zeroed storage, so that values can
- * be compared as bytes.
- */
+/* fill.h - values from chance for the tests of the codecs. Made on zeroed storage, to be compared as bytes. */
 #ifndef RAFTMGR_TEST_FILL_H
 #define RAFTMGR_TEST_FILL_H
 

@@ -4,13 +4,14 @@
 
 #include "fill.h"
 
-static inline void fill_found(struct command_found *found)
+static inline void fill_found(struct command_found *found, uint32_t format)
 {
     FILL4(found, cluster_id, system_identifier, timeline, directory);
     FILL(found, node_id);
     fill_policy(&found->policy);
     fill_text(found->name, sizeof found->name);
     fill_profile(&found->profile);
+    fill_text(found->shared, format >= 3 ? sizeof found->shared : 1);
 }
 
 static inline void fill_join(struct command_join *join)
@@ -125,9 +126,7 @@ static inline void fill_command(struct command *command, enum command_kind kind)
     FILL(command, wall_us);
     switch (kind) {
     case COMMAND_FOUND:
-        fill_found(&command->found);
-        if (command->format >= 3)
-            fill_text(command->found.shared, sizeof command->found.shared);
+        fill_found(&command->found, command->format);
         break;
     case COMMAND_HELLO:
         fill_profile(&command->hello.profile);
