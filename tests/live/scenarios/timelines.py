@@ -6,6 +6,7 @@ import os
 import signal
 
 from scenarios.by_hand import history
+from scenarios.majority import code_of, rejoin
 from shell import Failure, now_us, wait_for, write_file
 from streamed import BarmanBackup, StreamedBackup
 from trial import Trial, scenario
@@ -107,6 +108,35 @@ def skipped_numbers_streamed(trial):
     if timeline(cluster) != skipped + 2:
         raise Failure(f"the timeline is {timeline(cluster)}, and not {skipped + 2}")
     os.killpg(backup.receiver.pid, signal.SIGCONT)
+    backup.check(trial)
+    is_well(trial.primary)
+
+
+@scenario(fresh=True, root=True, bare=BARE, **PATIENT)
+def gap_after_promote(trial):
+    """standby promote skips many numbers: status names the streamed archive, and one command repairs it over ssh"""
+    cluster, survivor = trial.cluster, trial.standbys[0]
+    backup = StreamedBackup(cluster).begin()
+    trial.fault(now_us())
+    for node in cluster.others(survivor):
+        node.host.kill()
+    wait_for("the survivor to miss the others", lambda: "no majority" in survivor.status_text(), WAIT_S)
+    survivor.rmctl("standby", "promote", f"--confirm={code_of(survivor, trial)}", timeout_s=2 * WAIT_S)
+    trial.failover(WAIT_S)
+    for node in cluster.others(survivor):
+        node.boot()
+        rejoin(node)
+    backup.catch_up()
+    wait_for("status to name the gap", lambda: "rmctl archive repair" in survivor.status_text(), WAIT_S, 0.3)
+
+    # As ssh does, this gives the last argument to a shell.
+    folder = survivor.host.mkdir("it's ssh")
+    write_file(os.path.join(folder, "ssh"), '#!/bin/sh\n[ "$2" = me@backups ] && exec sh -c "$3"\n', 0o755)
+    os.symlink(backup.folder, os.path.join(folder, "$wal"))
+    survivor.host.run(["env", f"PATH={folder}:/usr/bin:/bin", cluster.program("rmctl"), "-f", survivor.conf, "archive",
+                       "repair", f"me@backups:{folder}/$wal"])
+    wait_for("the end of the warning", lambda: "rmctl archive repair" not in survivor.status_text(), WAIT_S, 0.3)
+    change_primary(trial)
     backup.check(trial)
     is_well(trial.primary)
 
