@@ -371,6 +371,8 @@ static void a_winner_passes_over_a_number_of_the_archive(void)
     CU_ASSERT_EQUAL(cluster.primary.timeline.no, T0 + 2);
     CU_ASSERT(cluster_gave_to(&cluster, B, (struct timeline){ T0 + 1 })); /* the command may have come late */
     ACCEPTED(&cluster, agreed_promoted(&cluster));
+    CU_ASSERT(!cluster_gave_out(&cluster, (struct timeline){ T0 + 1 })); /* so the other server is rewound */
+    CU_ASSERT(cluster_gave_to(&cluster, B, (struct timeline){ T0 + 2 }));
     REFUSED(&cluster, number_is_taken(&cluster, B, T0 + 2));
 }
 

@@ -47,6 +47,9 @@ void rules_fence_survivor(struct cluster *cluster, const struct command *command
 struct timeline rules_give_timeline(struct cluster *cluster, int32_t node_id, struct timeline parent);
 /* Notes where this timeline begins. Its winner has reported it. */
 void rules_timeline_begins(struct cluster *cluster, struct timeline timeline, struct lsn begin, uint64_t stamp);
+/* The winner has reported. The numbers that it got before for the same WAL, and did not take, are foreign from now on.
+ */
+void rules_take_back_timelines(struct cluster *cluster);
 
 /* rules_requirements.c: merges the two requirements into one, {union of S, least k}. */
 void rules_merge_requirements(struct cluster *cluster);

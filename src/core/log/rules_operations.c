@@ -166,6 +166,8 @@ enum apply_result rules_promoted(struct cluster *cluster, const struct command *
                      proposer->name, primary->node_id, old_name, from);
     rules_last_record(cluster)->former_primary = from != primary->node_id ? from : 0;
     rules_timeline_begins(cluster, primary->timeline, promoted->begin, cluster->format >= 3 ? promoted->stamp : 0);
+    if (cluster->format >= 3)
+        rules_take_back_timelines(cluster);
     primary->phase = PRIMARY_ACTIVE;
     primary->position = promoted->begin;
     primary->since_us = command->wall_us;

@@ -135,6 +135,19 @@ void rules_timeline_begins(struct cluster *cluster, struct timeline timeline, st
     }
 }
 
+void rules_take_back_timelines(struct cluster *cluster)
+{
+    while (cluster->known_timeline_count > 1) {
+        struct known_timeline *newest = &cluster->known_timelines[cluster->known_timeline_count - 1];
+        struct known_timeline *earlier = newest - 1;
+        if (earlier->node_id != newest->node_id || earlier->parent.no != newest->parent.no || earlier->begin.at != 0)
+            return;
+        *earlier = *newest;
+        memset(newest, 0, sizeof *newest);
+        cluster->known_timeline_count--;
+    }
+}
+
 bool cluster_may_reserve(const struct cluster *cluster, struct timeline timeline)
 {
     return timeline.no <= TIMELINE_LIMIT && timeline.no <= cluster->timeline_max.no + RESERVE_SPAN_MAX;

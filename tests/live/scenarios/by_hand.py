@@ -55,7 +55,8 @@ def comes_back(trial, unseen):
     saved = glob.glob(node.host.path("state", "diverged", "*", "*")) + glob.glob(node.data + ".old-*")
     if not saved:
         raise Failure(f"what {node.name} had written on timeline {took} was not kept")
-    trial.note(f"came back by a {'clone' if saved[-1].startswith(node.data) else 'rewind'}")
+    if saved[-1].startswith(node.data):
+        raise Failure(f"{node.name} was cloned, though a rewind can remove timeline {took}")
     if unseen and node.value("SELECT count(*) FROM pg_class WHERE relname = 'by_hand'", database="app") != "0":
         raise Failure(f"{node.name} still has what was written on timeline {took}")
 
