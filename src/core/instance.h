@@ -186,7 +186,7 @@ struct pg_result {
     bool clean;             /* STOP: ended by a fast shutdown */
     struct lsn end;         /* STOP: end of the shutdown checkpoint, where clean */
     bool unchanged;         /* REWIND, CLONE: it failed early, or had nothing to do: the data has not changed */
-    struct timeline taken;  /* PROMOTE: the archive has this timeline already, so nothing was done; 0: no */
+    struct timeline taken;  /* nothing was done: the archive (PROMOTE) or a promotion by hand (START) has this one */
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */
 };
 

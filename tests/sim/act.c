@@ -71,6 +71,7 @@ static int64_t step_start(struct host *host, bool as_primary)
         if (!as_primary && !server->signal && server->was_primary &&
             wal_timeline(host->world, server->wal) > act->action.seen.no) {
             server->signal = true;
+            act->result.taken.no = wal_timeline(host->world, server->wal);
             return act_fail(host, ERR_REFUSED, "somebody has promoted the server meanwhile");
         }
         if (act->action.cut_wal && server->needs.end != 0 && server->wal.end > server->needs.end)

@@ -47,7 +47,9 @@ const char *check_gap_name(enum gap gap)
                                                   [GAP_STALE_READ] = "STALE (no fence module, and the guard is late)",
                                                   [GAP_LATE_WRITE] = "G1 (no fence module, and the guard is late)",
                                                   [GAP_NEW_BACKUP] = "G8 (a new backup is needed)",
-                                                  [GAP_OLD_NUMBER] = "G8 (a number was skipped before format 3)" };
+                                                  [GAP_OLD_NUMBER] = "G8 (a number was skipped before format 3)",
+                                                  [GAP_TWIN_STREAMS] =
+                                                      "G3 (a standby has followed a promotion by hand)" };
 
     return names[gap];
 }

@@ -53,6 +53,7 @@ enum gap {
     GAP_LATE_WRITE,      /* G1: such a server writes after its lease's end */
     GAP_NEW_BACKUP,      /* G8: WAL was lost before an archive had it, and the operator takes a new backup */
     GAP_OLD_NUMBER,      /* G8: the streamed archive lacks a number that was skipped in a format before 3 */
+    GAP_TWIN_STREAMS,    /* G3: a standby without its daemon has followed a promotion by hand, and streams on */
     GAP_COUNT
 };
 
@@ -130,6 +131,8 @@ void check_left_behind(struct host *host, const struct host *former);
 void check_acked(struct host *host, struct wal commit);
 /* A fast shutdown has ended the wait of this commit, so other sessions could read it for a moment. */
 void check_shown(struct host *host, struct wal commit);
+/* The standby has WAL from a promotion by hand of this upstream, and no daemon has attached it since the election. */
+bool check_excuses_twin(const struct host *host, const struct host *upstream);
 void check_attached(struct host *host, struct host *upstream);
 void check_data_lost(struct host *host);
 /* A majority was lost with its disks. No later rewind is to blame for the commits that only they held. */

@@ -212,14 +212,29 @@ void check_loss(struct host *host)
     check_shown_kept(host);
 }
 
+static bool has_other_wal(const struct host *host, const struct host *upstream)
+{
+    return !wal_holds(host->world, upstream->server.wal, host->server.wal) &&
+           !wal_holds(host->world, host->server.wal, upstream->server.wal);
+}
+
+bool check_excuses_twin(const struct host *host, const struct host *upstream)
+{
+    const struct server *server = &host->server;
+    const struct branch *branch = &host->world->branches[server->wal.branch];
+
+    if (!branch->by_hand || branch->host != upstream->index || !has_other_wal(host, upstream) ||
+        server->conf.token.no >= host->world->check.reference.primary.token.no)
+        return false;
+    check_excuse(host, GAP_TWIN_STREAMS);
+    return true;
+}
+
 void check_attached(struct host *host, struct host *upstream)
 {
-    struct world *world = host->world;
-
-    if (!wal_holds(world, upstream->server.wal, host->server.wal) &&
-        !wal_holds(world, host->server.wal, upstream->server.wal))
-        check_fail(world, "G3", "n%u streams timeline %u from n%u and has other WAL of that number", host->index + 1,
-                   wal_timeline(world, host->server.wal), upstream->index + 1);
+    if (has_other_wal(host, upstream))
+        check_fail(host->world, "G3", "n%u streams timeline %u from n%u and has other WAL of that number",
+                   host->index + 1, wal_timeline(host->world, host->server.wal), upstream->index + 1);
 }
 
 static bool some_host_holds(struct world *world, struct wal commit)

@@ -131,6 +131,7 @@ static void open_for_writing(struct host *host, uint32_t timeline)
     server->control_timeline = server->starting_primary ? timeline : wal_timeline(host->world, server->wal);
     server->wal.branch = wal_branch(host->world, timeline, server->wal.branch, server->wal.end);
     host->world->branches[server->wal.branch].host = host->index;
+    host->world->branches[server->wal.branch].by_hand = server->by_hand;
     host->world->branches[server->wal.branch].bridged = server->bridged;
     server->wal.end += CHECKPOINT_BYTES;
     server->replayed = server->checkpoint = server->wal.end;

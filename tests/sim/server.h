@@ -32,6 +32,7 @@ struct branch {
     uint64_t shown_orderly;   /* the same during an orderly shutdown */
     uint32_t host;            /* the host that wrote it */
     uint64_t lost_with_disks; /* `acked` when a fault destroyed its last copy */
+    bool by_hand;             /* somebody has promoted that server */
     bool bridged;             /* each number between its parent's and its own has a row of zero length */
     bool outdated;            /* its server was still writable when a successor acknowledged a commit (reader.h) */
 };

@@ -196,6 +196,8 @@ static void connect_to(struct host *host, struct host *upstream)
         stream_retry_later(host);
         return;
     }
+    if (fork == UINT64_MAX && check_excuses_twin(host, upstream))
+        fork = wal_common(world, upstream->server.wal, server->wal); /* the next record does not fit */
     server->wal_gone = server->wal.end < upstream->server.oldest;
     struct sender *sender = server->wal_gone ? NULL : new_sender(upstream, host);
     if (!sender) {

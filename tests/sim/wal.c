@@ -94,9 +94,14 @@ uint64_t wal_visible_fork(const struct world *world, struct wal wal, struct wal 
     if (wal_timeline(world, other) == timeline)
         return UINT64_MAX;
     wal_history(world, other, &history);
-    for (uint32_t i = 0; i < history.count; i++)
-        if (history.rows[i].timeline.no == timeline)
-            return wal.end <= history.rows[i].end.at ? UINT64_MAX : history.rows[i].end.at;
+    for (uint32_t i = 0; i < history.count; i++) {
+        if (history.rows[i].timeline.no != timeline)
+            continue;
+        /* A bridge over its timeline: recovery ends with an error, since that history has no WAL of this number. */
+        if (i > 0 && history.rows[i - 1].end.at == history.rows[i].end.at && wal.end <= history.rows[i].end.at)
+            return wal_common(world, other, wal);
+        return wal.end <= history.rows[i].end.at ? UINT64_MAX : history.rows[i].end.at;
+    }
     return 0;
 }
 

@@ -375,6 +375,7 @@ static enum identity_change observe_effect(struct node_view *view, const struct 
         break;
     case ACT_START_STANDBY:
     case ACT_DETACH:
+        view->pg_stays_standby = view->pg_stays_standby || result->taken.no != 0; /* for promoted_unseen() */
         if (result->code == -(int)ERR_TIMEOUT && !receiver_is_late(view, result))
             view->closed_under = view->acting_token;
         break;

@@ -75,11 +75,14 @@ int start_make_signal(struct action *action, struct err *err)
     const char *directory = action->config->data_directory;
     struct control control;
 
-    bool unseen = !signal_files_has_standby(directory) && control_read(directory, &control, NULL) == 0 &&
-                  control_was_primary(&control) &&
-                  history_promoted(directory, control.timeline).no > action->what.seen.no;
+    bool promoted = !signal_files_has_standby(directory) && control_read(directory, &control, NULL) == 0 &&
+                    control_was_primary(&control);
+    struct timeline timeline = promoted ? history_promoted(directory, control.timeline) : action->what.seen;
     int failed = signal_files_make_standby(directory, err);
-    return failed || !unseen ? failed : err_set(err, ERR_REFUSED, "somebody has promoted the server meanwhile");
+    if (failed || timeline.no <= action->what.seen.no)
+        return failed;
+    action->result.taken = timeline;
+    return err_set(err, ERR_REFUSED, "somebody has promoted the server meanwhile");
 }
 
 int start_write_settings(struct action *action, struct err *err)
