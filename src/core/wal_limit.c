@@ -71,8 +71,8 @@ struct lsn wal_limit_rescue(const struct wal_room *room, struct lsn end)
 
     if (!wal_limit_is_stuck(room) || room->wal_bytes <= limit || end.at <= least)
         return (struct lsn){ 0 };
-    /* A doubted segment may lie far before all others. */
-    uint64_t first = end.at > room->oldest.at + room->wal_bytes ? end.at - room->wal_bytes : room->oldest.at;
+    /* Doubted segments may lie far before all others. They stay, so the room has to come from those. */
+    uint64_t first = lsn_max(room->oldest, room->whole_from).at;
     uint64_t before = wal_limit_smaller(first + (room->wal_bytes - limit), end.at - least);
     struct lsn segment = wal_segment_of(room, (struct lsn){ wal_limit_smaller(before, room->redo.at) });
     return segment.at > room->oldest.at ? segment : (struct lsn){ 0 };

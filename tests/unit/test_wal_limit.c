@@ -81,6 +81,8 @@ static void a_full_disk_loses_only_wal_beyond_the_limit(void)
     CU_ASSERT_EQUAL(wal_limit_rescue(&room, end_of(&room)).at, 0); /* the server can help itself */
     room = room_of(400 * MB, 0, 400 * MB, 64 * MB);
     CU_ASSERT_EQUAL(wal_limit_rescue(&room, end_of(&room)).at, room.oldest.at + 96 * MB);
+    room.whole_from.at = room.oldest.at + 64 * MB; /* what lies before may be doubted, and then frees nothing */
+    CU_ASSERT_EQUAL(wal_limit_rescue(&room, end_of(&room)).at, room.whole_from.at + 96 * MB);
     room.redo.at = room.oldest.at + 40 * MB;
     CU_ASSERT_EQUAL(wal_limit_rescue(&room, end_of(&room)).at, room.oldest.at + 32 * MB);
     room = room_of(400 * MB, 336 * MB, 64 * MB, 64 * MB); /* tables have filled it */
