@@ -68,7 +68,7 @@ static int64_t step_start(struct host *host, bool as_primary)
             return act_fail(host, ERR_CORRUPT, "no usable data directory");
         if (server_runs(server) || server->orphans)
             return act_fail(host, ERR_REFUSED, "a server runs already");
-        if (!as_primary && !server->signal && server->was_primary &&
+        if (!as_primary && !server->signal && server->was_primary && act->action.seen.no != 0 &&
             wal_timeline(host->world, server->wal) > act->action.seen.no) {
             server->signal = true;
             act->result.taken.no = wal_timeline(host->world, server->wal);

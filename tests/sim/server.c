@@ -41,6 +41,7 @@ void server_write_conf(struct host *host, const struct pg_conf *conf)
     struct server *server = &host->server;
 
     server->conf = *conf;
+    server->cut_off = false;
     server->conf_present = true;
     server->conf_no++;
     host->latched_boot = host->boot;
@@ -48,10 +49,10 @@ void server_write_conf(struct host *host, const struct pg_conf *conf)
 
 void server_restore_signal(struct host *host)
 {
-    const struct server *server = &host->server;
+    struct server *server = &host->server;
 
-    if (!server->was_primary || !server->conf_present || server->conf.upstream == 0)
-        server_place_signal(host);
+    server->cut_off = server->cut_off || (!server->signal && server->was_primary);
+    server_place_signal(host);
 }
 
 void server_place_signal(struct host *host)
@@ -64,7 +65,7 @@ static void take_settings(struct host *host)
     struct server *server = &host->server;
 
     server->loaded_no = server->conf_no;
-    server->upstream = server->conf_present ? server->conf.upstream : 0;
+    server->upstream = server->conf_present && !server->cut_off ? server->conf.upstream : 0;
     (void)text_copy(server->slot, sizeof server->slot, server->conf_present ? server->conf.slot : "");
     server->agent_only = server->conf_present && server->conf.agent_only;
     server->apply_delay_us = server->conf_present ? (int64_t)server->conf.apply_delay_ms * MS : 0;

@@ -75,8 +75,8 @@ int start_make_signal(struct action *action, struct err *err)
     const char *directory = action->config->data_directory;
     struct control control;
 
-    bool promoted = !signal_files_has_standby(directory) && control_read(directory, &control, NULL) == 0 &&
-                    control_was_primary(&control);
+    bool promoted = action->what.seen.no != 0 && !signal_files_has_standby(directory) &&
+                    control_read(directory, &control, NULL) == 0 && control_was_primary(&control);
     struct timeline timeline = promoted ? history_promoted(directory, control.timeline) : action->what.seen;
     int failed = signal_files_make_standby(directory, err);
     if (failed || timeline.no <= action->what.seen.no)

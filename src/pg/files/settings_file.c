@@ -202,19 +202,28 @@ int settings_file_write_for_rewind(const struct pg_config *config, const struct 
     return settings_file_write_as(config, &detached, true, ret_written, err);
 }
 
-/* Not synced: the server may be stopped because its disk hangs, and each start writes the file anew. */
-int settings_file_limit_senders(const struct pg_config *config, struct err *err)
+static int settings_file_append(const struct pg_config *config, const char *line, int flags, struct err *err)
 {
-    static const char line[] = "wal_sender_timeout = '" CONNINFO_SILENCE "'\n";
     char path[FILE_PATH_SIZE];
 
     settings_file_path(config, path);
-    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC | flags);
     bool written = fd >= 0 && write(fd, line, strlen(line)) == (ssize_t)strlen(line);
     int failed = written ? 0 : err_set_errno(err, errno, "could not write file '%s'", path);
     if (fd >= 0)
         (void)close(fd);
     return failed;
+}
+
+/* Not synced: the server may be stopped because its disk hangs, and each start writes the file anew. */
+int settings_file_limit_senders(const struct pg_config *config, struct err *err)
+{
+    return settings_file_append(config, "wal_sender_timeout = '" CONNINFO_SILENCE "'\n", 0, err);
+}
+
+int settings_file_cut_off(const struct pg_config *config, struct err *err)
+{
+    return settings_file_append(config, "primary_conninfo = ''\nrestore_command = ''\n", O_SYNC, err);
 }
 
 int settings_file_read(const struct pg_config *config, struct pg_conf *ret_conf, uint64_t *ret_written, struct err *err)

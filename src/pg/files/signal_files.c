@@ -40,11 +40,11 @@ int signal_files_restore_standby(const struct pg_config *config, struct err *err
     struct control control;
     uint64_t written;
 
-    bool promoted = settings_file_read(config, &conf, &written, NULL) == 0 && conf.upstream != 0 &&
+    bool promoted = !signal_files_has_standby(config->data_directory) &&
+                    settings_file_read(config, &conf, &written, NULL) == 0 && conf.upstream != 0 &&
                     control_read(config->data_directory, &control, NULL) == 0 && control_was_primary(&control);
-    if (promoted && !signal_files_has_standby(config->data_directory))
-        return 0;
-    return signal_files_make_standby(config->data_directory, err);
+    int failed = promoted ? settings_file_cut_off(config, err) : 0;
+    return failed ? failed : signal_files_make_standby(config->data_directory, err);
 }
 
 int signal_files_remove_standby(const char *data_directory, struct err *err)

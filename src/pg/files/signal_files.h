@@ -11,8 +11,8 @@
 /* Makes standby.signal, where it is missing, and removes recovery.signal. Durable before it returns. */
 int signal_files_make_standby(const char *data_directory, struct err *err);
 /*
- * The same, unless a standby has been promoted by hand. As a standby it would stream from its upstream again, which may
- * have another timeline of the same number by now (R36). Its next start by raftmgrd makes the file.
+ * The same for a server that may have been promoted by hand. It loses its sources of WAL first: they may have another
+ * timeline of the same number by the time that somebody starts it (R36).
  */
 int signal_files_restore_standby(const struct pg_config *config, struct err *err);
 bool signal_files_has_standby(const char *data_directory);

@@ -190,5 +190,10 @@ def archive_by_barman(stage, note):
     if "refuses" in second.status_text():
         raise Failure(second.status_text())
     note("refused")
-    barman.run("archive-wal", "main")
+
+    def after_cron():
+        barman.run("archive-wal", "main")
+        write_segments(second, 1)
+        return not [name for name in pending(second, "*") if name[:24] <= twice]
+    wait_for("Barman to take the file", after_cron, ARCHIVE_S, 2)
     archive.await_all(second)
