@@ -33,7 +33,7 @@ struct member_register {
     char problem[TEXT_SIZE * 2]; /* why this node is not admitted */
     int64_t problem_since_us;
     struct lsn received; /* the end of WAL when the server was first seen to receive; 0: it was not */
-    int64_t voter_since_us;
+    int64_t registered_since_us, voter_since_us;
 };
 
 static const struct argument member_register_arguments[] = {
@@ -168,8 +168,14 @@ static bool member_register_voters_complete(struct request *request, const struc
 
     if (!self->voter || task->voter_since_us == 0)
         task->voter_since_us = request->now_us;
-    for (uint32_t i = 0; i < cluster->member_count; i++)
-        here |= (uint32_t)(cluster->members[i].registered && request_report(request, cluster->members[i].node_id)) << i;
+    if (task->registered_since_us == 0)
+        task->registered_since_us = request->now_us;
+    /* A member's first report may still be on its way to this node. */
+    bool early = request->now_us - task->registered_since_us < (int64_t)cluster->policy.failure_timeout_ms * 1000;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        here |= (uint32_t)(member->registered && (early || request_report(request, member->node_id))) << i;
+    }
     return cluster_voters(cluster) >= cluster_voters_wanted(cluster, here) ||
            request->now_us - task->voter_since_us > 2 * (int64_t)cluster->lease_max_ms * 1000;
 }
