@@ -109,7 +109,7 @@ def upgrade_0_host_by_host(stage, note):
     wait_says(primary, "format 0", "Install this version", f"{other.name} runs an older version")
     wait_logs(other, "this raftmgrd is too old")
     cluster.replace(behind, TODAY)
-    wait_format(cluster, NEWEST, [primary, behind])
+    wait_format(cluster, 2, [primary, behind])  # the next one waits for every member
     wait_says(behind, f"{other.name} runs an older version")
     if not has_snapshot(behind) or not other.daemon_runs():
         raise Failure(f"{behind.name} should have got a snapshot, and the old daemon of {other.name} should run")
@@ -150,6 +150,7 @@ def upgrade_0_reboot(stage, note):
         cluster.install(node, TODAY)
         node.boot()
     wait_format(cluster, NEWEST)
+    cluster.wait_settled(PATIENCE_S)  # a slow crash recovery would end in a failover
     cluster.nodes[0].rmctl("unpause")
     cluster.wait_settled(PATIENCE_S)
     if copies_made(cluster) != copies:
