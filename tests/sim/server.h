@@ -91,7 +91,7 @@ struct server {
     struct wal wal;
     struct wal needs; /* after a rewind: recovery must come so far before the server is consistent; end 0: it is */
     bool clean, was_primary, signal;
-    bool cut_off; /* settings_file_cut_off() */
+    bool cut_off;              /* settings_file_cut_off() */
     uint32_t control_timeline; /* of the newest checkpoint, which pg_rewind takes for that of the server */
     uint64_t checkpoint;
     bool conf_present;
