@@ -82,7 +82,9 @@ class StreamedBackup:
 
     def put_in_place(self):
         self.host.run(["cp", "-a", self.host.path("base"), self.copy.data])
-        self.copy.write_local_conf(f"restore_command = 'cp {self.folder}/%f %p'\narchive_mode = off\n")
+        self.copy.write_local_conf()
+        with open(os.path.join(self.copy.data, "postgresql.auto.conf"), "a", encoding="utf-8") as file:
+            file.write(f"restore_command = 'cp {self.folder}/%f %p'\narchive_mode = off\n")
 
     def missing_rows(self, load):
         """Restores the backup to the end of the archive. Returns how many acknowledged rows it lacks."""
