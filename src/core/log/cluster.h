@@ -7,7 +7,7 @@
 #define RAFTMGR_CORE_LOG_CLUSTER_H
 
 #include "core/log/format.h"
-#include "core/log/keys.h"
+#include "core/log/member.h"
 #include "core/log/override.h"
 #include "core/log/records.h"
 #include "core/log/requirement.h"
@@ -15,79 +15,9 @@
 #include "core/policy.h"
 #include "core/shared_parameters.h"
 
-#define REQUIREMENTS_MAX 2           /* the current one and one older (R1) */
-#define VOTERS_MIN 3                 /* the number of voters does not fall below this by itself */
-#define REMOVED_MAX 16               /* removed members whose slots the servers still drop */
-#define APPLY_DELAY_MAX_MS INT32_MAX /* PostgreSQL's limit */
-
-enum vote_wish { VOTE_AUTOMATIC = 0, VOTE_VOTER = 1, VOTE_LEARNER = 2 }; /* the setting `vote` */
-
-/* What a member receives and confirms: of the WAL while it is a standby, and of the Raft log. */
-struct replication {
-    bool nosync;             /* it never confirms commits */
-    uint32_t apply_delay_ms; /* it replays commits so much later (recovery_min_apply_delay); 0: at once */
-    int32_t upstream;        /* the standby that it streams from when that is possible; 0: always the primary */
-    enum vote_wish vote;
-};
-
-/* Settings from a member's configuration file that the cluster must know. Its daemon reports them at each start. */
-struct node_profile {
-    int32_t priority;
-    bool manual;
-    struct replication replication;
-    char address[ADDRESS_SIZE];
-    char conninfo[CONNINFO_SIZE];
-    char location[NAME_SIZE];
-    char replication_user[NAME_SIZE];
-    char config_file[PATH_SIZE];
-};
-
-/* Settings of a member that an operator may change for the whole cluster (MEMBER_SET). */
-enum member_setting {
-    MEMBER_SET_PRIORITY = 1,
-    MEMBER_SET_FAILOVER = 2,
-    MEMBER_SET_LOCATION = 4,
-    MEMBER_SET_NOSYNC = 8,
-    MEMBER_SET_APPLY_DELAY = 16,
-    MEMBER_SET_UPSTREAM = 32,
-    MEMBER_SET_VOTE = 64,
-    MEMBER_SET_ADDRESS = 128,
-    MEMBER_SET_ALL = 255,
-};
-
-struct member {
-    int32_t node_id;
-    uint64_t raft_id;
-    enum node_kind kind;
-    int32_t priority;   /* 0: never elected */
-    bool voter;         /* counts for leases and fences */
-    bool registered;    /* may be elected, has a row in repmgr.nodes */
-    bool manual;        /* becomes primary only by a switchover (failover=manual) */
-    bool nominated;     /* may be elected until this failover ends, despite `manual` and `priority` (NOMINATE) */
-    bool written_off;   /* its data does not count any more, until it has another data directory (WRITE_OFF) */
-    bool being_removed; /* it loses its duties one by one, and then its place in the cluster (REMOVE) */
-    bool disconnected;  /* the last event about its replication connection says so (CONNECTION); no decision uses it */
-    bool detached;      /* as the primary of the present pause, it leaves raftmgr's care (DETACH) */
-    struct replication replication;
-    char name[NAME_SIZE];
-    char address[ADDRESS_SIZE]; /* host:port of its daemon */
-    char conninfo[CONNINFO_SIZE];
-    char location[NAME_SIZE];
-    char replication_user[NAME_SIZE];
-    char config_file[PATH_SIZE];
-    struct directory_id directory; /* its data directory; 0: none, or unknown */
-    uint64_t start_no;             /* of its last HELLO; 0: none yet */
-    uint64_t slot_no;              /* a part of its slot's name: see member_slot(); 0: none */
-    uint32_t set_by_operator;      /* enum member_setting, combined: the file does not change these */
-    uint64_t set_version;          /* of the last MEMBER_SET; 0: none */
-    struct member_keys keys;
-};
-
-/* A data node that was removed from the cluster. Its replication slot is dropped. */
-struct removed_member {
-    int32_t node_id;
-    uint64_t slot_no;
-};
+#define REQUIREMENTS_MAX 2 /* the current one and one older (R1) */
+#define VOTERS_MIN 3       /* the number of voters does not fall below this by itself */
+#define REMOVED_MAX 16     /* removed members whose slots the servers still drop */
 
 enum primary_phase {
     PRIMARY_NONE = 0,

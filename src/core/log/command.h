@@ -9,6 +9,7 @@
 
 #include "core/log/cluster.h"
 #include "core/log/command_members.h"
+#include "core/log/command_operators.h"
 
 enum command_kind {
 #define COMMAND(number, kind, name, fields, rule) COMMAND_##kind = (number),
@@ -100,44 +101,6 @@ struct command_pause {
     enum pause_state state;
     uint64_t pause_version; /* of the pause that it changes */
     struct token token;     /* PAUSE_OFF: of the primary, whose guard is armed again */
-};
-
-/* An operator's override about data, in a failover: see override.h. */
-struct command_override {
-    int32_t node_id;
-    struct directory_id directory;
-    struct token token;           /* of the fence under which it was given */
-    uint64_t requirement_version; /* of the requirements that the operator was shown */
-    struct timeline timeline;     /* of the last record that is kept, */
-    struct lsn position;          /* and where it ends */
-    char loss[TEXT_SIZE];         /* for people */
-};
-
-/* An operator confirms that the host of the replaced primary is off. */
-struct command_host_off {
-    int32_t node_id;
-    struct token token;
-    uint64_t start_no; /* the last one of its daemon */
-};
-
-/* The majority was lost for good. An operator lets the proposer go on alone, in a new epoch: see epoch.h. */
-struct command_begin_anew {
-    uint32_t epoch;
-    struct directory_id directory; /* the proposer's data directory */
-};
-
-/* An operator has deleted rows of repmgr.monitoring_history, as `rmctl cluster cleanup` does. */
-struct command_cleanup {
-    int32_t standby_id; /* the rows of this node; 0: of all */
-    int32_t keep_days;
-    uint64_t record_count; /* of the state that the proposer knew */
-};
-
-/* An operator sets a parameter of PostgreSQL on all nodes. */
-struct command_parameter {
-    struct shared_parameter row;
-    bool remove;      /* each node uses its own value again */
-    uint64_t version; /* of the parameters that it changes */
 };
 
 struct command {

@@ -1,0 +1,133 @@
+/* view.h - what a member sees and remembers of its own node: the input of node_decide(), beside the agreed state. */
+#ifndef RAFTMGR_CORE_NODE_VIEW_H
+#define RAFTMGR_CORE_NODE_VIEW_H
+
+#include "core/assess/sync_set.h"
+#include "core/lease.h"
+#include "core/log/command.h"
+#include "core/node/leave.h"
+#include "core/node/listening.h"
+#include "core/node/repair.h"
+#include "core/report.h"
+#include "core/settings.h"
+#include "core/why.h"
+
+enum guard_wish { WISH_STANDBY, WISH_PRIMARY, WISH_PAUSED, WISH_LEAVE };
+
+/* The newest proposals of a member itself. They are repeated when the state has not changed for a while. */
+struct proposed {
+    enum command_kind kind; /* of the first one */
+    int64_t at_us;          /* 0: never */
+    uint64_t version;       /* cluster version at that time */
+    uint32_t refused;       /* how often in a row that kind was refused */
+};
+
+/* When a walsender of this node's server last received a reply from its standby. */
+struct walsender_reply {
+    int32_t pid;
+    int64_t replied_us;    /* as the server shows it */
+    int64_t at_us;         /* when that last changed */
+    int64_t owed_since_us; /* the first status query since then that showed unconfirmed WAL; 0: none did */
+    struct lsn owed;       /* the server's end of WAL in that query */
+};
+
+/* An operator has ordered a restart of the server. */
+enum restart_step {
+    RESTART_NONE,
+    RESTART_CHECKPOINT, /* a primary writes a checkpoint first, so that its shutdown is short */
+    RESTART_PREPARE,    /* then raftmgrd prepares its clients, until node_observe_prepared() */
+    RESTART_STOP,
+    RESTART_START, /* the server has stopped for this, and does not run yet: that is no failure */
+};
+
+/* What one member sees and remembers: node/memory.h has the events that change it. node_decide() only reads it. */
+struct node_view {
+    int32_t node_id;
+    uint64_t raft_id;
+    uint64_t start_no;
+    enum node_kind kind;
+    bool hello;   /* own HELLO applied */
+    bool removed; /* the cluster has removed this member: its server is stopped and stays so */
+    enum rejoin rejoin;
+    struct pg_status pg;           /* newest status query */
+    struct directory_id directory; /* identity found in the data directory; 0: none, or an unfinished clone or rewind */
+    bool foreign_shown;            /* its history shows the foreign WAL, so pg_rewind can find the fork */
+    bool directory_known;          /* the log names it */
+    uint64_t directory_at;         /* cluster version when the log learned of it during this start; 0: it knew before */
+    bool mark_unsaved;             /* DIRECTORY_UNPERMITTED is not durable yet */
+    struct directory_id reworked;  /* the identity that the newest rewind or clone removed; 0: none of this cluster's */
+    struct lease_holder lease;
+    struct leave leave;
+    int64_t guard_due_us;    /* when the guard may last have been stopping the running server; 0: it was not */
+    int64_t grants_end_us;   /* when all grants of this voter have ended (lease_voter_over_at()) */
+    int64_t holder_guard_us; /* when the lease holder's guard stops its server (lease_voter_guard_at()) */
+    bool guard_alive;
+    enum guard_wish guard_mode; /* what the guard's page says */
+    int64_t guard_kill_at_us;
+    int64_t guard_fast_us;  /* of the newest order: see the plan */
+    int64_t guard_grace_us; /* likewise */
+    enum act_kind acting;   /* the newest action, until a status query shows its effect; ACT_NONE */
+    int64_t acted_at_us;    /* when it ended; 0: it runs */
+    enum act_kind unseen;   /* the action before a kill, until a status query shows its effect; ACT_NONE */
+    struct pg_conf acting_conf;
+    bool acting_cancelled;
+    int64_t acting_since_us;
+    enum why acting_why;        /* why it was begun */
+    struct token acting_token;  /* under which it was begun, */
+    uint64_t acting_in;         /* and in which operation: its `at` */
+    int64_t operation_since_us; /* when this node first saw the open operation, */
+    uint64_t operation_seen;    /* which has this `at` */
+    uint64_t acting_slots;      /* node_slots() at that time */
+    uint64_t stopped_at;        /* cluster version when PostgreSQL was last seen not running; own HELLO's at first */
+    bool stop_watched;          /* it ended while this daemon watched it run */
+    bool stopped_for_lease;     /* it was the primary, and its lease had ended or was about to end */
+    struct fence_report fence;  /* what has been reported under the newest fence or switchover */
+    struct token rewound_under, unchanged_under; /* a rewind or clone replaced the data; pg_rewind changed nothing */
+    int64_t failed_at_us;                        /* newest failed action, for pacing retries; 0: none */
+    enum act_kind failed_kind;
+    uint32_t failed_count;       /* in a row */
+    struct repair repair;        /* of a server that ends in recovery */
+    struct token wal_gone_under; /* this token's primary has removed WAL that the standby needs */
+    struct token promote_failed; /* the promotion under this token failed: do not try again */
+    struct timeline taken;       /* the archive has this timeline of another server, so no promotion may take it */
+    struct token closed_under;   /* no session has confirmed the server's settings in time under this token */
+    struct listening_memory listening;
+    struct sync_progress sync;
+    struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */
+    bool foreign_walsender_again;           /* the status query before showed it too */
+    struct walsender_status foreign_last;   /* the newest one that two queries showed, */
+    int64_t foreign_last_us;                /* and when; 0: never */
+    struct walsender_reply replies[MEMBERS_MAX];
+    int64_t slots_at_us;             /* last time slots were brought in line; 0: never */
+    bool slots_failed;               /* that time */
+    uint64_t slots_for;              /* node_slots() they were made for */
+    uint64_t checkpointed_for;       /* operation.at of the switchover whose checkpoint is done */
+    struct token checkpointed_under; /* a checkpoint has been written since the promotion under this token */
+    int64_t primary_since_us;        /* since when it runs as the current token's primary; 0: it does not */
+    struct token diverged_under;     /* its WAL is not on the history of this token's primary, */
+    struct lsn diverged_at;          /* from here on; 0: not known */
+    bool pg_started_standby;         /* the running server has been seen as a standby */
+    bool pg_stays_standby;           /* likewise, and this daemon has not begun to promote it */
+    bool open_anyway;                /* the running server could not be closed to clients */
+    bool in_place;                   /* started in place, and k of S have not flushed the recovered end of WAL yet */
+    struct proposed proposed;
+    enum restart_step restart;
+    int64_t restart_until_us; /* the order ends then; from RESTART_STOP on: the server should serve again by then */
+    bool host_stops;          /* the host shuts down: the server is stopped, and not started again */
+    bool prepares_stop;       /* raftmgrd has work to do before the primary stops: it pauses clients */
+    uint64_t prepared_for;    /* operation.at of the switchover for which that is done */
+    uint64_t refused_for;     /* likewise, for which it has failed, so that this node refuses the switchover */
+    char refusal[TEXT_SIZE];  /* why */
+    uint64_t preparing_for;   /* likewise, for which it has begun */
+    int64_t preparing_since_us;
+    bool want_primary_data; /* the leader asks the replaced primary for its end of WAL */
+    int32_t fetch_from;     /* the leader asks this fenced standby to copy WAL from that fenced node; 0: it does not */
+    const struct report *primary;              /* newest report of the present primary; NULL: no current one */
+    int64_t silent_since_us;                   /* since when a cascaded server receives nothing; 0: it does */
+    int64_t direct_until_us;                   /* until then it streams from the primary */
+    const struct report *reports[MEMBERS_MAX]; /* of the others, by index in cluster->members; NULL: no current one */
+    struct lsn cascaded[MEMBERS_MAX]; /* what the members that stream from a standby have, by their own reports and by
+                                         index in cluster->members; 0: others */
+};
+
+#endif

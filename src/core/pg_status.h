@@ -1,0 +1,127 @@
+/* pg_status.h - what the adapter observes of a PostgreSQL instance. The actions on it are in instance.h. */
+#ifndef RAFTMGR_CORE_PG_STATUS_H
+#define RAFTMGR_CORE_PG_STATUS_H
+
+#include "core/history.h"
+#include "core/module_status.h"
+#include "core/wal_status.h"
+#include "core/walsender.h"
+
+enum pg_state {
+    PG_UNKNOWN = 0,  /* there was no status query yet */
+    PG_ABSENT = 1,   /* the data directory is missing, empty, or a clone that did not finish */
+    PG_STOPPED = 2,  /* no PostgreSQL process of the directory is left */
+    PG_ORPHANS = 3,  /* the postmaster is gone, but other processes of the directory still run */
+    PG_STARTING = 4, /* a postmaster runs and does not accept connections yet */
+    PG_STANDBY = 5,  /* runs in recovery */
+    PG_PRIMARY = 6,  /* runs read-write */
+};
+
+/* Does the server listen at the address of `conninfo`? A firewall, a refused login or a name service is not asked. */
+enum listening {
+    LISTENING_UNKNOWN = 0,
+    LISTENING_YES,
+    LISTENING_NOT,        /* this host has the address, and nothing answers there */
+    LISTENING_NO_ADDRESS, /* this host does not have the address, and nothing answers there */
+};
+
+/* The content of raftmgr's own settings file in the data directory. A durable rename replaces the whole file. */
+struct pg_conf {
+    /* upstream: node id whose conninfo stands in primary_conninfo; 0 = none (detached) */
+    int32_t upstream;
+    bool cascaded; /* the upstream is another standby that follows the primary under the same token */
+    char upstream_conninfo[CONNINFO_SIZE]; /* as registered; the adapter adds user, application_name, passfile */
+    char slot[NAME_SIZE];                  /* primary_slot_name */
+    char name[NAME_SIZE];                  /* application_name: this node's name in the log; "": node_name */
+    uint64_t source; /* a hash of upstream_conninfo and name: noted in the file, read back; 0: none */
+    /* synchronous_standby_names: ANY sync_count (names...); sync_count 0 = empty */
+    uint32_t sync_count;
+    uint32_t sync_name_count;
+    char sync_names[MEMBERS_MAX][NAME_SIZE];
+    /* synchronized_standby_slots: the slots of these standbys, not read back */
+    uint32_t sync_slot_count;
+    char sync_slots[MEMBERS_MAX][NAME_SIZE];
+    bool copy_slots;              /* a standby keeps copies of the primary's logical failover slots */
+    uint64_t requirement_version; /* of the requirement in the log: noted in the file as a comment, read back */
+    struct token token;           /* the token under which the file was written: noted and read back as well */
+    bool agent_only;              /* only raftmgrd itself can connect (after a start in place: R22) */
+    uint32_t apply_delay_ms;      /* recovery_min_apply_delay */
+};
+
+/* How many replication slots and walsenders other programs leave for the cluster's standbys. */
+struct standby_room {
+    bool known;
+    int32_t slots, walsenders;
+};
+
+struct pg_status {
+    enum pg_state state;
+    int64_t at_us;           /* CLOCK_BOOTTIME when this status query began: it does not show later changes */
+    bool stopping;           /* STARTING, STANDBY, PRIMARY: it shuts down, and may wait for its sessions to end */
+    bool clean;              /* STOPPED: pg_control says "shut down" or "shut down in recovery" */
+    bool was_primary;        /* it runs as a primary, or pg_control says that it did ("shut down", "in production") */
+    bool unstarted_copy;     /* a backup that has not run yet: its pg_control is that of the server it was taken from */
+    bool answering;          /* a new connection and a trivial query worked when last tried (STANDBY, PRIMARY) */
+    bool hung;               /* the postmaster does not answer, or a commit in an open session does not return */
+    int64_t answered_at_us;  /* CLOCK_BOOTTIME when the server last did both; 0 = never */
+    bool write_failed;       /* PRIMARY: the write-path check failed with an error (read-only, no space, I/O error) */
+    bool read_only;          /* PRIMARY: default_transaction_read_only is on for all clients */
+    int32_t archive_hangs;   /* PRIMARY: the process of an archive_command that does not return; 0: none */
+    bool no_xids;            /* PRIMARY: the same check found that no transaction IDs are left */
+    int64_t full_since_us;   /* the data directory has been full since (CLOCK_BOOTTIME); 0: not full, or unknown */
+    char problem[TEXT_SIZE]; /* why not answering or not writable, for people */
+    bool login_refused;      /* the server has refused the newest connection, and `problem` says why */
+    bool resting;            /* nobody has written for a while (pg/status/rest.h) */
+    bool from_files;         /* STANDBY, PRIMARY: no session answers, so positions and walsenders are out of date */
+
+    enum listening listening;
+    char listening_at[NAME_SIZE + 16]; /* "192.0.2.11 port 5432", for people */
+
+    uint64_t system_identifier;
+    uint32_t version_number; /* server_version_num, 0 = unknown */
+    uint32_t programs_major; /* of this host's PostgreSQL programs, 0 = unknown */
+    int64_t postmaster_started_us;
+
+    struct timeline timeline; /* of the last record on disk */
+    struct history history;   /* of that timeline */
+    struct lsn end;           /* PRIMARY: pg_current_wal_flush_lsn; STANDBY: greatest of flushed and replayed; STOPPED:
+                                 latest checkpoint's position, a lower bound */
+    bool end_final;           /* STANDBY without receiver and startup waiting for more WAL: `end` is the end of WAL on
+                                 disk. STOPPED: likewise, after a clean shutdown of a primary or a STOP with read_end */
+    bool needs_wal;           /* STARTING, STOPPED: a rewound or restored server needs WAL to become consistent */
+    bool can_rewind_again;    /* ABSENT: a rewind was interrupted, and another one can follow */
+    struct stored_wal stored; /* STOPPED, unless was_primary or needs_wal */
+    struct lsn replayed;
+    bool replay_paused;
+    bool replay_delayed; /* STANDBY: startup waits for recovery_min_apply_delay, */
+    bool replay_starved; /* or for more WAL: it has replayed all that it has found */
+    bool end_hidden;     /* STANDBY, STOPPED: a delayed server does not know the end of its WAL, because ACT_RECEIVE has
+                            added some, or because it has started since. ACT_STOP with read_end finds it */
+    char low_parameter[NAME_SIZE]; /* replay has stopped, because this setting is lower than on the primary; "": no */
+    bool receiver;                 /* a WAL receiver process is there */
+    bool receiver_streaming;       /* and it streams */
+    bool wal_gone;                 /* the upstream has removed WAL that this standby needs */
+    char no_wal_reason[TEXT_SIZE]; /* why no WAL has come from the upstream for a while, for people */
+    int64_t replay_lag_us;         /* STANDBY: age of the last replayed commit while behind, 0 when level */
+
+    uint32_t walsender_count;
+    struct walsender_status walsenders[MEMBERS_MAX];
+    struct standby_room room; /* STANDBY */
+    struct wal_status wal;
+    struct module_status module;
+
+    bool conf_present;                  /* raftmgr's own settings file is there and readable */
+    struct pg_conf conf;                /* what it says; upstream_conninfo and name are not read back */
+    char overridden[NAME_SIZE];         /* a setting of raftmgr that another program has changed; "": none */
+    bool conf_loaded;                   /* a connection opened after the last write of that file has seen its values */
+    char config_error[TEXT_SIZE];       /* an error in the configuration files of PostgreSQL; empty: none is known */
+    bool config_kept;                   /* nevertheless the server loads settings of raftmgr */
+    char pending_restart[TEXT_SIZE];    /* names of settings that wait for a restart, blank separated */
+    char pending_parameters[TEXT_SIZE]; /* likewise: those of pg/files/parameters.h that the command line sets now */
+    bool lowered;                       /* PRIMARY: one of these is lower in the files than in effect */
+    bool can_rewind;                    /* wal_log_hints or data checksums are on */
+    bool failover_slots;                /* PRIMARY: it has logical slots that standbys can copy (PostgreSQL 17) */
+    char lost_slot[NAME_SIZE];          /* PRIMARY: a logical slot that no standby copies; "": none */
+};
+
+#endif

@@ -1,0 +1,50 @@
+/* report_parts.h - what a report says about a fence, a server's trouble, and the lease holder's position. */
+#ifndef RAFTMGR_CORE_REPORT_PARTS_H
+#define RAFTMGR_CORE_REPORT_PARTS_H
+
+#include "core/types.h"
+
+/* How far a member has come under a FENCE that it has applied (R4, R5). */
+struct fence_report {
+    struct token token; /* of the fence, or the token reserved for the switchover; 0: nothing reported */
+    bool stopped;       /* the old primary: no PostgreSQL process is left, lease and pending actions given up */
+    bool clean;         /* stopped by a fast shutdown, and the shutdown checkpoint ends at `end` */
+    bool data;          /* detached for good, and timeline and end below are the end of WAL on disk */
+    struct directory_id directory;
+    struct timeline timeline;
+    struct lsn end;
+    bool grants_over; /* voter: all its grants have ended, including forgotten ones */
+};
+
+enum trouble {
+    TROUBLE_NONE = 0,
+    TROUBLE_STOPPED = 1,   /* primary: PostgreSQL died while the daemon watched */
+    TROUBLE_DOWN = 2,      /* primary: the daemon started and found it stopped */
+    TROUBLE_HUNG = 3,      /* primary: its postmaster or a commit hangs */
+    TROUBLE_READ_ONLY = 4, /* primary: cannot write */
+    TROUBLE_GIVING_UP = 5, /* primary: no majority renews the lease */
+    TROUBLE_FAILED = 6,    /* winner: the promotion failed */
+    TROUBLE_NO_SPACE = 7,  /* primary, standby: no room in the data directory */
+    TROUBLE_NO_XIDS = 8,   /* primary: it refuses writes until VACUUM has set transaction IDs free */
+    TROUBLE_UNHEARD = 9,   /* primary: no client can connect, and no restart helps. In format 1: READ_ONLY */
+};
+
+/* Whether parameters of PostgreSQL wait for a restart. */
+enum restart_need {
+    RESTART_NOT_NEEDED = 0,
+    RESTART_NEEDED = 1,
+    /* Primary: a lowered parameter that standbys need as high as it is here. A switchover would keep its old value. */
+    RESTART_IN_PLACE = 2,
+};
+
+/* What a voter remembers of the lease holder's position: the newest report that it has granted (lag_limit.h). */
+struct reported_lsn {
+    struct token token; /* of that holder */
+    bool known; /* this voter has granted no renewal with a newer report than `lsn`, not even before a restart */
+    uint64_t start_no;
+    uint64_t round;
+    struct lsn lsn;    /* 0: no renewal has reported a position */
+    uint64_t voted_at; /* not sent. config_version by which it got its vote, if `known` rests on that alone */
+};
+
+#endif
