@@ -98,6 +98,7 @@ static int configure_messages(const struct options *options, struct err *err)
     if (options->dry_run && least > SAY_INFO && !options->quiet)
         least = SAY_INFO;
     say_configure(least, options->terse);
+    say_show_checks(options->verbose || options->dry_run || least == SAY_DEBUG);
     return 0;
 }
 

@@ -423,7 +423,18 @@ void command_path(const struct command *command, char *text, size_t size)
     (void)find_path(&command_top, command, text, size, 0);
 }
 
-static void help_options(option_set takes, FILE *out)
+/* --all means something else to each command. */
+static const char *option_text_for(const struct command *command, int id)
+{
+    if (id != OPTION_ALL)
+        return option_rows[id].text;
+    return command->run == run_restart           ? "all nodes, one after the other"
+           : command->run == run_cluster_event   ? "all events"
+           : command->run == run_member_withdraw ? "all invitations"
+                                                 : option_rows[id].text;
+}
+
+static void help_options(const struct command *command, option_set takes, FILE *out)
 {
     char left[64];
 
@@ -442,7 +453,7 @@ static void help_options(option_set takes, FILE *out)
                        : row->arg ? "="
                                   : "",
                        row->arg ? row->arg : "", maybe ? "]" : "");
-        fprintf(out, "  %-28s %s\n", left, row->text);
+        fprintf(out, "  %-28s %s\n", left, option_text_for(command, id));
     }
 }
 
@@ -455,7 +466,19 @@ static void help_unneeded(const struct command *command, FILE *out)
             fprintf(out, "  --%-24s %s\n", option_rows[id].name, repmgr_why_unneeded(id));
 }
 
-static void help_children(const struct command *parent, const char *prefix, FILE *out)
+static const char *const topic_headings[TOPIC_COUNT] = {
+    [TOPIC_LOOK] = "Look at the cluster",
+    [TOPIC_PLAN] = "Do planned work",
+    [TOPIC_SET] = "Change settings",
+    [TOPIC_NODES] = "Add and remove nodes",
+    [TOPIC_KEYS] = "Change keys and passwords",
+    [TOPIC_REPAIR] = "Repair, and act in an emergency",
+    [TOPIC_REPMGR] = "Further commands of repmgr",
+};
+
+/* Lists the commands of the topic `wanted`; TOPIC_OF_GROUP: all. `topic` is that of the parent. */
+static void help_children(const struct command *parent, const char *prefix, enum topic topic, enum topic wanted,
+                          FILE *out)
 {
     char path[64];
 
@@ -463,9 +486,10 @@ static void help_children(const struct command *parent, const char *prefix, FILE
         if (child->hidden)
             continue;
         (void)snprintf(path, sizeof path, "%s%s%s", prefix, *prefix ? " " : "", child->name);
+        enum topic own = child->topic != TOPIC_OF_GROUP ? child->topic : topic;
         if (child->children)
-            help_children(child, path, out);
-        else
+            help_children(child, path, own, wanted, out);
+        else if (wanted == TOPIC_OF_GROUP || wanted == own)
             fprintf(out, "  %-28s %s\n", path, child->brief);
     }
 }
@@ -478,12 +502,16 @@ void command_help(const struct command *command, FILE *out)
     if (command->children) {
         bool top = command == &command_top;
         fprintf(out, "Usage: %s %s\n\n", path, top ? "[OPTION...] COMMAND" : "COMMAND [OPTION...]");
-        if (top)
-            fprintf(out, "rmctl is the operator's tool of raftmgr, a failover manager for PostgreSQL.\n\n");
-        fprintf(out, "Commands:\n");
-        help_children(command, top ? "" : command->name, out);
+        fprintf(out,
+                top ? "rmctl is the operator's tool of raftmgr, a failover manager for PostgreSQL.\n" : "Commands:\n");
+        for (enum topic topic = TOPIC_LOOK; top && topic < TOPIC_COUNT; topic++) {
+            fprintf(out, "\n%s:\n", topic_headings[topic]);
+            help_children(command, "", TOPIC_OF_GROUP, topic, out);
+        }
+        if (!top)
+            help_children(command, command->name, command->topic, TOPIC_OF_GROUP, out);
         fprintf(out, "\nOptions of all commands:\n");
-        help_options(TAKES_ALWAYS | TAKES(CONFIG_FILE), out);
+        help_options(command, TAKES_ALWAYS | TAKES(CONFIG_FILE), out);
         fprintf(out, "\n\"rmctl COMMAND --help\" tells a command's own.\n");
         return;
     }
@@ -492,6 +520,6 @@ void command_help(const struct command *command, FILE *out)
     if (command->more)
         fprintf(out, "%s\n", command->more);
     fprintf(out, "\nOptions:\n");
-    help_options(command->takes | TAKES_ALWAYS, out);
+    help_options(command, command->takes | TAKES_ALWAYS, out);
     help_unneeded(command, out);
 }

@@ -74,6 +74,19 @@ struct cli {
     char hint[HINT_SIZE];         /* advice, printed after an error */
 };
 
+/* The headings of the general help, in their order. */
+enum topic {
+    TOPIC_OF_GROUP,
+    TOPIC_LOOK,
+    TOPIC_PLAN,
+    TOPIC_SET,
+    TOPIC_NODES,
+    TOPIC_KEYS,
+    TOPIC_REPAIR,
+    TOPIC_REPMGR,
+    TOPIC_COUNT
+};
+
 struct command {
     const char *name;
     const char *alias; /* or NULL */
@@ -83,7 +96,8 @@ struct command {
     option_set unneeded; /* repmgr's command takes them, this one has no use for them: repmgr.def says why */
     const char *brief;   /* one line */
     const char *more;    /* paragraph of the help, or NULL */
-    bool hidden;         /* for developers: not in the help */
+    enum topic topic;
+    bool hidden; /* for developers: not in the help */
     /* Returns the exit status, or a negative code with err and perhaps cli->hint. NULL for a group. */
     int (*run)(struct cli *cli, struct err *err);
     const struct command *children; /* ends with an entry without a name; NULL for a command */

@@ -167,7 +167,8 @@ static void print_progress(const json_t *line)
     enum say_level level = SAY_INFO;
 
     (void)say_level_of(result_text(line, "level"), &level);
-    say(level, "%s", result_text(line, "progress"));
+    if (!result_true(line, "passed") || say_shows_checks())
+        say(level, "%s", result_text(line, "progress"));
 }
 
 /* Reads lines up to the result or the error, and prints progress lines. */

@@ -16,7 +16,7 @@ static const char *const names[] = {
 static struct {
     enum say_level least;
     bool terse;
-    bool hushed;
+    bool checks;
     bool shown;
 } terminal = { .least = SAY_INFO, .shown = true };
 
@@ -27,9 +27,14 @@ void say_configure(enum say_level least, bool terse)
     terminal.shown = true;
 }
 
-void say_hush(bool hushed)
+void say_show_checks(bool shown)
 {
-    terminal.hushed = hushed;
+    terminal.checks = shown;
+}
+
+bool say_shows_checks(void)
+{
+    return terminal.checks;
 }
 
 void say(enum say_level level, const char *format, ...)
@@ -38,7 +43,7 @@ void say(enum say_level level, const char *format, ...)
     char *text;
 
     if (level < SAY_DETAIL)
-        terminal.shown = level >= terminal.least && !(terminal.hushed && level == SAY_INFO);
+        terminal.shown = level >= terminal.least;
     if (!terminal.shown || (level >= SAY_DETAIL && terminal.terse))
         return;
     (void)fflush(stdout);

@@ -10,8 +10,9 @@ enum say_level { SAY_DEBUG, SAY_INFO, SAY_NOTICE, SAY_WARNING, SAY_ERROR, SAY_DE
 /* least: the lowest level to show. terse: hides DETAIL and HINT. */
 void say_configure(enum say_level least, bool terse);
 
-/* Hides INFO for a while, or shows it again as configured. */
-void say_hush(bool hushed);
+/* Sets and tells whether checks are printed that pass. Those that fail always are. */
+void say_show_checks(bool shown);
+bool say_shows_checks(void);
 
 void say(enum say_level level, const char *format, ...) PRINTF_LIKE(2, 3);
 

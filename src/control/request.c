@@ -57,6 +57,12 @@ void request_tell(struct request *request, const char *level, const char *format
     request_send(request, json_pack("{s:o, s:s}", "progress", request_text_json(text), "level", level));
 }
 
+void request_tell_passed(struct request *request, const char *text)
+{
+    request_send(request,
+                 json_pack("{s:o, s:s, s:b}", "progress", request_text_json(text), "level", "INFO", "passed", 1));
+}
+
 void request_warn_no_rewind(struct request *request)
 {
     if (!manager_snapshot(request->control->manager).node->pg.can_rewind)

@@ -68,6 +68,8 @@ json_t *request_text_json(const char *text);
 void request_warn_no_rewind(struct request *request);
 /* One line of progress. level: "INFO", "NOTICE", "WARNING" or "ERROR". */
 void request_tell(struct request *request, const char *level, const char *format, ...) PRINTF_LIKE(3, 4);
+/* A check that has passed. rmctl prints it only for --verbose and --dry-run. */
+void request_tell_passed(struct request *request, const char *text);
 /* Each of these three ends the request. */
 void request_answer(struct request *request, json_t *result); /* takes ownership of result */
 void request_refuse(struct request *request, enum err_code code, const char *hint, const char *format, ...)

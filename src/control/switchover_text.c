@@ -109,6 +109,9 @@ void switchover_tell_conditions(struct request *request, const struct conditions
         char line[LINE_SIZE] = "";
         if (!text)
             say_condition(cluster, condition, line);
-        request_tell(request, condition->met ? "INFO" : "ERROR", "%s", text ? text : line);
+        if (condition->met)
+            request_tell_passed(request, text ? text : line);
+        else
+            request_tell(request, "ERROR", "%s", text ? text : line);
     }
 }

@@ -96,7 +96,7 @@ static void options_anywhere(void)
 
 static void wrong_use(void)
 {
-    expect_refusal("stats", "unknown command 'stats': there are status, primary");
+    expect_refusal("stats", "unknown command 'stats': there are status, why");
     expect_refusal("standby promot", "unknown command 'standby promot': there are clone, register");
     expect_refusal("status --nonsense", "unknown option '--nonsense'");
     expect_refusal("status -Z", "unknown option '-Z'");
@@ -126,8 +126,7 @@ static void words_of_repmgr(void)
         { "node dance", "" },
         { "standby promot", "did you mean \"rmctl standby promote\"?" },
         { "STATS", "did you mean \"rmctl status\"?" },
-        { "switchover", "run \"rmctl propose-switchover\"" },
-        { "switchover now", "run \"rmctl propose-switchover\"" },
+        { "swichover", "did you mean \"rmctl switchover\"?" },
         { "bdr register", "raftmgr does not manage BDR" },
         { "node startup", "run \"rmctl node service --action=start\"" },
     };
@@ -190,6 +189,46 @@ static void help_of_all(void)
     every_help(&command_top);
 }
 
+static void count_in_help(const struct command *command, const char *help)
+{
+    char path[64];
+    char line[80];
+
+    for (const struct command *child = command->children; child && child->name; child++)
+        if (!child->hidden)
+            count_in_help(child, help);
+    if (command->children)
+        return;
+    command_path(command, path, sizeof path);
+    (void)snprintf(line, sizeof line, "\n  %-28s ", path + strlen("rmctl "));
+    const char *first = strstr(help, line);
+    CU_ASSERT_STRING_EQUAL(first && !strstr(first + 1, line) ? path : "not once in the help", path);
+}
+
+static void help_by_task(void)
+{
+    static const char *const order[] = { "\nLook at the cluster:\n  status ",
+                                         "\n  switchover ",
+                                         "\n  init ",
+                                         "\n  failover accept-loss ",
+                                         "\nFurther commands of repmgr:\n",
+                                         "\n  standby switchover ",
+                                         "\n  service pause " };
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+
+    CU_ASSERT_PTR_NOT_NULL_FATAL(out);
+    command_help(&command_top, out);
+    CU_ASSERT_EQUAL(fclose(out), 0);
+    count_in_help(&command_top, text);
+    const char *at = text;
+    for (size_t i = 0; at && i < ARRAY_LEN(order); i++)
+        at = strstr(at, order[i]);
+    CU_ASSERT_PTR_NOT_NULL(at);
+    free(text);
+}
+
 static option_set options_below(const struct command *command)
 {
     option_set known = command->takes | command->unneeded;
@@ -221,6 +260,7 @@ static void option_values(void)
 
 static const struct unit_test tests[] = {
     { "commands by their names and repmgr's other names", command_names },
+    { "the help has each command once, by task, and repmgr's last", help_by_task },
     { "options stand anywhere and have their values", options_anywhere },
     { "each word of repmgr exists, or names another one", words_of_repmgr },
     { "each usage error has its own message", wrong_use },

@@ -142,7 +142,7 @@ static void switches_over(void)
     SAYS("NOTICE: STANDBY SWITCHOVER has completed successfully\n");
     CU_ASSERT_EQUAL(run.status, 0);
     RMCTL("", "propose-switchover", "--to", "node2", "--to-location", "north");
-    SAYS("ERROR: --to and --to-location cannot be used together\n");
+    SAYS("ERROR: a node and --to-location cannot be used together\n");
     RMCTL("", "propose-switchover", "--to-location", ""); /* "$SITE" of a script that has not set it */
     SAYS("ERROR: --to-location must not be empty\n");
 }

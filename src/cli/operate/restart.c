@@ -137,9 +137,7 @@ static int restart_next(struct cli *cli, const struct interval *interval, struct
     if (rolling_way(&interval->rolling) == ROLLING_RESTART)
         return restart_node(cli, node_name, err);
     cli->options.to = NULL;
-    say_hush(!cli->options.verbose && !cli->options.dry_run); /* the checks that pass */
     int failed = run_switchover(cli, err);
-    say_hush(false);
     if (failed)
         (void)snprintf(cli->hint, sizeof cli->hint, "\"rmctl restart %s\" restarts the primary without a switchover",
                        node_name);

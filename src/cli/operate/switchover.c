@@ -1,4 +1,4 @@
-/* switchover.c - rmctl propose-switchover, and repmgr's standby switchover, which also works during a pause. */
+/* switchover.c - rmctl switchover, and repmgr's standby switchover, which also works during a pause. */
 #include "cli/await.h"
 #include "cli/operate/interrupted.h"
 #include "cli/say.h"
@@ -50,12 +50,16 @@ static int switchover_request(struct cli *cli, bool ends_pause, struct err *err)
 
 int run_switchover(struct cli *cli, struct err *err)
 {
-    const struct options *options = &cli->options;
+    struct options *options = &cli->options;
 
+    if (options->argument_count > 0 && options->to && strcmp(options->to, options->arguments[0]) != 0)
+        return err_set(err, ERR_USAGE, "two nodes are named: '%s' and --to=%s", options->arguments[0], options->to);
+    if (options->argument_count > 0)
+        options->to = options->arguments[0];
     if (options->to && options->to_location)
-        return err_set(err, ERR_USAGE, "--to and --to-location cannot be used together");
+        return err_set(err, ERR_USAGE, "a node and --to-location cannot be used together");
     if ((options->to && !options->to[0]) || (options->to_location && !options->to_location[0]))
-        return err_set(err, ERR_USAGE, "%s must not be empty", options->to ? "--to" : "--to-location");
+        return err_set(err, ERR_USAGE, "%s must not be empty", options->to ? "the name of the node" : "--to-location");
     return switchover_request(cli, false, err);
 }
 

@@ -202,7 +202,7 @@ static void switchover_check(struct request *request)
     if (!request->open)
         return;
     if (to == from) {
-        request_refuse(request, ERR_SWITCHOVER, "\"--to NAME\" names the standby that shall become primary",
+        request_refuse(request, ERR_SWITCHOVER, "\"rmctl switchover NODE\" names the standby that shall become primary",
                        "node \"%s\" (ID: %d) is the primary already", to->name, to->node_id);
         return;
     }

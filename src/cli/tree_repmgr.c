@@ -1,0 +1,256 @@
+/* tree_repmgr.c - the groups of commands that repmgr has too, with their options and arguments. */
+#include "cli/tree.h"
+
+/* repmgr's commands connect to the other nodes by themselves. */
+#define A_CONNECTION (TAKES(HOST) | TAKES(PORT) | TAKES(USERNAME) | TAKES(DBNAME))
+#define TAKES_UNREGISTER (TAKES_CONFIG | TAKES(NODE_ID) | TAKES(NODE_NAME) | TAKES(DRY_RUN) | TAKES(TIMEOUT))
+
+#define TAKES_MATRIX (TAKES_CONFIG | TAKES(CSV) | TAKES(NODE_ID) | TAKES(NODE_NAME))
+#define CHECKS                                                                                                         \
+    (TAKES(CHECK_ARCHIVE) | TAKES(CHECK_DOWNSTREAM) | TAKES(CHECK_UPSTREAM) | TAKES(CHECK_LAG) | TAKES(CHECK_ROLE) |   \
+     TAKES(CHECK_SLOTS) | TAKES(CHECK_MISSING_SLOTS) | TAKES(CHECK_DAEMON) | TAKES(CHECK_DATA_DIRECTORY))
+#define INTERNAL_CHECKS                                                                                                \
+    (TAKES(CHECK_CONNECTION) | TAKES(CHECK_REPLICATION) | TAKES(REMOTE_NODE_ID) | TAKES(CHECK_OWNER) |                 \
+     TAKES(HAS_PASSFILE))
+/* repmgr has these two in the groups of primaries and standbys as well. */
+#define NODE_STATUS                                                                                                    \
+    .name = "status", .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(SHUT_CLEANLY),                                        \
+    .brief = "show the state of this node and its server, as repmgr does",                                             \
+    .more = "The exit status is 25 if there is an issue. Every user of this host may run it.", .run = run_node_status
+#define NODE_CHECK                                                                                                     \
+    .name = "check", .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(NAGIOS) | TAKES(OPTFORMAT) | CHECKS | INTERNAL_CHECKS, \
+    .unneeded = TAKES(SUPERUSER), .brief = "check this node, for monitoring",                                          \
+    .more =                                                                                                            \
+        "Without a check, it makes all checks, and the exit status is 25 if one of them is not OK. With one check, "   \
+        "the\nexit status is that of a Nagios plugin: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN. Every user of this "     \
+        "host may\nrun it. \"rmctl status --nagios\" checks the whole cluster.",                                       \
+    .run = run_node_check
+
+const struct command primary_commands[] = {
+    { .name = "register",
+      .topic = TOPIC_NODES,
+      .takes = TAKES_CONFIG | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(SUPERUSER),
+      .unneeded = TAKES(REPLUSER),
+      .brief = "found a cluster; the running PostgreSQL of this host becomes its primary",
+      .more =
+          "The daemon of this host must run, with an empty state directory and without \"join\" in its configuration.\n"
+          "PostgreSQL goes on running. --force writes the record of a registered primary again. --superuser\n"
+          "gives the role of conninfo the rights that it lacks.",
+      .run = run_primary_register },
+    { .name = "unregister",
+      .takes = TAKES_UNREGISTER,
+      .unneeded = TAKES(FORCE) | A_CONNECTION,
+      .brief = "remove a former primary from the cluster",
+      .more = "Refused for the present primary: switch over first. See \"rmctl member remove\".",
+      .run = run_primary_unregister },
+    { NODE_STATUS, .hidden = true },
+    { NODE_CHECK, .hidden = true },
+    END,
+};
+
+const struct command standby_commands[] = {
+    { .name = "clone",
+      .topic = TOPIC_NODES,
+      .takes = TAKES(CONFIG_FILE) | TAKES(HOST) | TAKES(PORT) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(BINDIR) |
+               TAKES(REPLUSER) | TAKES(FAST) | TAKES(WALDIR) | TAKES(TABLESPACE) | TAKES(COPY_CONFIG) |
+               TAKES(SUPERUSER) | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(NO_UPSTREAM) | TAKES(NO_BARMAN) |
+               TAKES(CONF_ONLY) | TAKES(VERIFY) | TAKES(APPLY_DELAY) | TAKES(UPSTREAM_ID) | TAKES(UPSTREAM_CONNINFO),
+      .unneeded = TAKES(PGDATA),
+      .brief = "copy the data of the primary or a standby into the data directory of this node",
+      .more =
+          "Connects to the server given by -h (or a connection string in -d); the daemon must not run. Creates the\n"
+          "replication slot of this node on the primary. PostgreSQL stays stopped, because raftmgrd starts it. --force "
+          "keeps an "
+          "existing\n"
+          "data directory under another name. Run this command as root, or as the owner of the data directory.",
+      .run = run_standby_clone },
+    { .name = "register",
+      .topic = TOPIC_NODES,
+      .takes = TAKES_CONFIG | TAKES(JOIN) | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(WAIT_START) |
+               TAKES(UPSTREAM_ID),
+      .unneeded = TAKES(REPLUSER) | TAKES(WAIT_SYNC) | A_CONNECTION,
+      .brief = "let this node vote and become primary",
+      .more =
+          "The daemon of this host must run and must have joined the cluster (setting \"join\"). --force registers a\n"
+          "node again, for example after it has lost its state directory. With --upstream-node-id the node streams\n"
+          "from that standby whenever it can, and otherwise from the primary.",
+      .run = run_standby_register },
+    { .name = "promote",
+      .topic = TOPIC_REPAIR,
+      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .unneeded = TAKES(FORCE) | TAKES(SIBLINGS),
+      .brief = "make this node the primary where no failover does so by itself",
+      .more = "While a majority of the members answers, the cluster fails over by itself. A standby with\n"
+              "failover = manual or priority 0 takes part in a failover only by this command.\n"
+              "Without a majority it prints what may be lost and a confirmation code, and fails with exit status 8.\n"
+              "With --confirm=CODE this node goes on alone, and all other nodes have to be registered again.",
+      .run = run_standby_promote },
+    { .name = "follow",
+      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(WAIT) | TAKES(TIMEOUT) | TAKES(UPSTREAM_ID),
+      .unneeded = A_CONNECTION | TAKES(PGDATA),
+      .brief = "wait until this standby streams from its upstream",
+      .more =
+          "raftmgrd connects the standby by itself. The command shows what it does. --upstream-node-id changes the\n"
+          "upstream for good: the number of another standby, or that of the primary.",
+      .run = run_standby_follow },
+    { .name = "switchover",
+      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(FORCE_UNPAUSE),
+      .unneeded = TAKES(FORCE) | TAKES(ALWAYS_PROMOTE) | TAKES(FORCE_REWIND) | TAKES(SIBLINGS) | TAKES(NO_PAUSE) |
+                  TAKES(SUPERUSER),
+      .brief = "make this node the primary without losing data",
+      .more = "The same as \"rmctl switchover NODE\" with the node of this host. If failover is paused, the "
+              "pause\n"
+              "ends for the switchover, and begins again after it, except with --repmgrd-force-unpause.",
+      .run = run_standby_switchover },
+    { .name = "unregister",
+      .takes = TAKES_UNREGISTER | TAKES(FORCE),
+      .unneeded = A_CONNECTION,
+      .brief = "remove a standby from the cluster, and stop its PostgreSQL",
+      .more = "Unlike repmgr, raftmgr stops the removed server, because its data grows old. So --force is needed while "
+              "it\n"
+              "accepts connections. Without --node-id, the node of this host is removed. See \"rmctl member remove\".",
+      .run = run_standby_unregister },
+    { NODE_STATUS, .hidden = true },
+    { NODE_CHECK, .hidden = true },
+    END,
+};
+
+/* Both `service` and `daemon` have these in repmgr. */
+#define SERVICE_STATUS                                                                                                 \
+    {                                                                                                                  \
+        .name = "status", .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(COMPACT) | TAKES(DETAIL),                         \
+        .brief = "show the daemon of each node, as repmgr does",                                                       \
+        .more = "The exit status is 0 also if a node has a problem. \"rmctl status\" says more.",                      \
+        .run = run_service_status                                                                                      \
+    }
+#define SERVICE_PAUSE                                                                                                  \
+    {                                                                                                                  \
+        .name = "pause", .takes = TAKES_CONFIG | TAKES(DRY_RUN),                                                       \
+        .brief = "pause automatic failover for maintenance: \"rmctl pause\"", .run = run_pause                         \
+    }
+#define SERVICE_UNPAUSE                                                                                                \
+    {                                                                                                                  \
+        .name = "unpause", .takes = TAKES_CONFIG | TAKES(DRY_RUN), .brief = "end the pause: \"rmctl unpause\"",        \
+        .run = run_unpause                                                                                             \
+    }
+
+const struct command service_commands[] = {
+    SERVICE_STATUS,
+    SERVICE_PAUSE,
+    SERVICE_UNPAUSE,
+    END,
+};
+
+#define TAKES_DAEMON (TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(WAIT) | TAKES(NO_WAIT))
+
+const struct command daemon_commands[] = {
+    { .name = "start",
+      .takes = TAKES_DAEMON,
+      .brief = "start raftmgrd on this host",
+      .more =
+          "It runs repmgrd_service_start_command of raftmgr.conf, or \"systemctl start raftmgrd\", and waits 15 s for "
+          "an answer.",
+      .run = run_daemon_start },
+    { .name = "stop",
+      .takes = TAKES_DAEMON | TAKES(FORCE),
+      .brief = "stop raftmgrd on this host; PostgreSQL goes on",
+      .more =
+          "Refused if another node would take over, or if the primary would be stopped: run \"rmctl service pause\" "
+          "first.\n"
+          "--force stops raftmgrd anyway.",
+      .run = run_daemon_stop },
+    SERVICE_STATUS,
+    SERVICE_PAUSE,
+    SERVICE_UNPAUSE,
+    END,
+};
+
+const struct command witness_commands[] = {
+    { .name = "register",
+      .topic = TOPIC_NODES,
+      .takes = TAKES_CONFIG | TAKES(JOIN) | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .unneeded = TAKES(SUPERUSER) | A_CONNECTION,
+      .brief = "let this witness vote",
+      .more =
+          "The daemon of this host must run and must have joined the cluster (setting \"join\"). --force registers a\n"
+          "witness again, for example after it has lost its state directory.",
+      .run = run_witness_register },
+    { .name = "unregister",
+      .takes = TAKES_UNREGISTER,
+      .unneeded = TAKES(FORCE) | A_CONNECTION,
+      .brief = "remove a witness from the cluster",
+      .more = "Without --node-id, the witness of this host is removed. See \"rmctl member remove\".",
+      .run = run_witness_unregister },
+    { NODE_STATUS, .hidden = true },
+    { NODE_CHECK, .hidden = true },
+    END,
+};
+
+const struct command node_commands[] = {
+    { NODE_STATUS },
+    { NODE_CHECK },
+    { .name = "rejoin",
+      .takes =
+          TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(NO_WAIT) | TAKES(FORCE_REWIND) | TAKES(CONFIG_FILES),
+      .unneeded = A_CONNECTION | TAKES(CONFIG_ARCHIVE),
+      .brief = "wait until this node is a standby again",
+      .more =
+          "It starts raftmgrd if necessary. raftmgrd rewinds or clones the node by itself, as the setting \"rejoin\" "
+          "allows.",
+      .run = run_node_rejoin },
+    { .name = "service",
+      .takes = TAKES_CONFIG | TAKES(ACTION) | TAKES(LIST_ACTIONS) | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(FORCE),
+      .unneeded = TAKES(CHECKPOINT) | TAKES(PGDATA) | TAKES(SUPERUSER),
+      .brief = "start, stop, restart, reload or promote PostgreSQL on this host",
+      .more =
+          "stop: another node becomes primary first, and raftmgrd is stopped too. promote: a switchover to this node.",
+      .run = run_node_service },
+    { .name = "claim",
+      .topic = TOPIC_NODES,
+      .takes = TAKES(CONFIG_FILE),
+      .brief = "take the running server out of the distribution's unit",
+      .more = "An upgrade of PostgreSQL's package then does not stop it. It needs root. A registration by root does it "
+              "too.",
+      .run = run_node_claim },
+    END,
+};
+
+const struct command cluster_commands[] = {
+    { .name = "show",
+      .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(COMPACT),
+      .unneeded = A_CONNECTION,
+      .brief = "list the registered nodes, as repmgr does",
+      .more = "The exit status is 25 if a node has a problem.",
+      .run = run_cluster_show },
+    { .name = "matrix",
+      .takes = TAKES_MATRIX,
+      .unneeded = A_CONNECTION,
+      .brief = "show which nodes reach which others",
+      .more = "* reached, x not reached, ? unknown, because this node does not reach the node of the row. The exit "
+              "status is "
+              "25\n"
+              "unless all nodes reach each other.",
+      .run = run_cluster_matrix },
+    { .name = "crosscheck",
+      .takes = TAKES_MATRIX,
+      .unneeded = A_CONNECTION,
+      .brief = "the same, with the rows of unreachable nodes that other nodes still reach",
+      .run = run_cluster_crosscheck },
+    { .name = "event",
+      .topic = TOPIC_LOOK,
+      .alias = "events",
+      .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(COMPACT) | TAKES(LIMIT) | TAKES(ALL) | TAKES(EVENT) | TAKES(NODE_ID) |
+               TAKES(NODE_NAME),
+      .brief = "list events, the newest first",
+      .more = "The cluster keeps the newest 32 events. If these do not fill the request, rmctl adds those of the table "
+              "repmgr.events, also the events that repmgr wrote. For that, this user must be able to connect to "
+              "PostgreSQL.",
+      .run = run_cluster_event },
+    { .name = "cleanup",
+      .takes = TAKES_CONFIG | TAKES(KEEP_HISTORY) | TAKES(NODE_ID) | TAKES(DRY_RUN),
+      .unneeded = A_CONNECTION,
+      .brief = "delete old rows of repmgr.monitoring_history",
+      .more = "Without -k, all rows are deleted. With --node-id, only those of this standby. Runs on each node.",
+      .run = run_cluster_cleanup },
+    END,
+};
