@@ -17,6 +17,7 @@ static struct {
     enum say_level least;
     bool terse;
     bool checks;
+    bool rehearses;
     bool shown;
 } terminal = { .least = SAY_INFO, .shown = true };
 
@@ -37,13 +38,20 @@ bool say_shows_checks(void)
     return terminal.checks;
 }
 
+void say_rehearse(bool on)
+{
+    terminal.rehearses = on;
+}
+
 void say(enum say_level level, const char *format, ...)
 {
     va_list args;
     char *text;
 
+    if (terminal.rehearses && level == SAY_ERROR)
+        level = SAY_WARNING;
     if (level < SAY_DETAIL)
-        terminal.shown = level >= terminal.least;
+        terminal.shown = level >= terminal.least && (!terminal.rehearses || terminal.checks || level >= SAY_WARNING);
     if (!terminal.shown || (level >= SAY_DETAIL && terminal.terse))
         return;
     (void)fflush(stdout);

@@ -14,6 +14,10 @@ void say_configure(enum say_level least, bool terse);
 void say_show_checks(bool shown);
 bool say_shows_checks(void);
 
+/* While a command only tries what another run will do, errors are warnings, and less than a warning is a passed check.
+ */
+void say_rehearse(bool on);
+
 void say(enum say_level level, const char *format, ...) PRINTF_LIKE(2, 3);
 
 /* Finds a level by its name, such as "NOTICE", in upper or lower case. False: there is none. */

@@ -218,7 +218,9 @@ static const struct command debug_commands[] = {
 
 #define SWITCHOVER                                                                                                     \
     .args = "[NODE]", .args_max = 1,                                                                                   \
-    .takes = TAKES_CONFIG | TAKES(TO) | TAKES(TO_LOCATION) | TAKES(DRY_RUN) | TAKES(TIMEOUT), .run = run_switchover
+    .takes =                                                                                                           \
+        TAKES_CONFIG | TAKES(TO) | TAKES(TO_LOCATION) | TAKES(AT) | TAKES(CANCEL) | TAKES(DRY_RUN) | TAKES(TIMEOUT),   \
+    .run = run_switchover
 
 static const struct command top_commands[] = {
     { .name = "status",
@@ -258,7 +260,7 @@ static const struct command top_commands[] = {
       .topic = TOPIC_PLAN,
       .args = "[NODE]",
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(ALL) | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = TAKES_CONFIG | TAKES(ALL) | TAKES(FORCE) | TAKES(AT) | TAKES(CANCEL) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .brief = "restart PostgreSQL on a node, for settings that need it",
       .more =
           "Without NODE, it is this node. The primary stays the primary if it is back within 10 s. "

@@ -87,6 +87,7 @@ struct report {
     enum module_state module;
     struct trait_report traits;
     struct value_check check;
+    bool restarts;            /* format 3: its server is down, because an operator restarts it */
     struct problems problems; /* the last field: see report_size() */
 };
 

@@ -155,6 +155,8 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         publisher_turn(&daemon->publisher, now_us);
         sharer_turn(&daemon->sharer, now_us);
         hook_turn(daemon->hook, manager_snapshot(daemon->manager).raft->leader);
+        if (daemon->departure.step == DEPARTURE_NONE)
+            job_runner_turn(&daemon->job_runner, now_us);
         if (daemon->settings.node_kind == NODE_DATA) {
             address_keeper_turn(&daemon->address_keeper, now_us);
             data_keeper_turn(&daemon->data_keeper, now_us);
@@ -327,6 +329,10 @@ void daemon_connect(struct daemon *daemon)
     };
     daemon->founding =
         (struct founding){ .identity = &daemon->identity, .manager = daemon->manager, .pg_status = &daemon->seen };
+    daemon->job_runner = (struct job_runner){ .settings = &daemon->settings,
+                                              .config_path = daemon->config_path,
+                                              .manager = daemon->manager,
+                                              .crank = &daemon->crank };
     daemon->addresses.directory = daemon->settings.state_directory;
     daemon->keys = (struct keys){ .identity = &daemon->identity, .manager = daemon->manager, .net = &daemon->net };
     daemon->admission = (struct admission){ .identity = &daemon->identity,
@@ -384,8 +390,10 @@ int daemon_open(struct daemon *daemon, struct err *err)
     int failed = identity_make_directory(settings->runtime_directory, 0711, "runtime_directory", err);
     if (!failed)
         failed = identity_open(&daemon->identity, err);
-    if (!failed)
+    if (!failed) {
         addresses_open(&daemon->addresses);
+        job_runner_open(&daemon->job_runner, &daemon->loop);
+    }
     if (!failed && settings->node_kind == NODE_DATA) {
         daemon->post_promote = post_promote_new(&daemon->loop, settings, daemon->manager, &daemon->crank);
         daemon->role_change = role_change_new(&daemon->loop, settings, daemon->manager, &daemon->crank);

@@ -16,6 +16,7 @@
 #include "daemon/common/unreadable.h"
 #include "daemon/departure.h"
 #include "daemon/hooks/hook.h"
+#include "daemon/hooks/job_runner.h"
 #include "daemon/hooks/post_promote.h"
 #include "daemon/hooks/preparation.h"
 #include "daemon/hooks/role_change.h"
@@ -91,6 +92,7 @@ struct daemon {
     struct refusals refusals;
     struct data_keeper data_keeper;
     struct bridge_keeper bridge_keeper;
+    struct job_runner job_runner;
     char policy_notice[2 * TEXT_SIZE]; /* how the file's cluster settings differ, as last logged */
     uint64_t detach_checked;           /* the state for which the note of `rmctl detach` was removed */
     bool member_compared;              /* this node's settings too */

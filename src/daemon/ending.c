@@ -111,6 +111,7 @@ void daemon_close(struct daemon *daemon)
     http_keeper_close(&daemon->http_keeper);
     hook_close(daemon->hook);
     daemon->hook = NULL;
+    job_runner_close(&daemon->job_runner);
     post_promote_close(daemon->post_promote);
     daemon->post_promote = NULL;
     role_change_close(daemon->role_change);

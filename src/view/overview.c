@@ -1,6 +1,8 @@
 /* overview.c - what this node is, and the cluster's parts. Members and lease: overview_members.c; the operation in
  * progress and the next election: overview_outlook.c. See overview.h. */
 #include "view/overview.h"
+#include "base/moment.h"
+#include "core/operate/jobs.h"
 #include "core/operate/survivor.h"
 
 #include "base/text.h"
@@ -337,6 +339,11 @@ static void overview_add_problems(struct overview *overview, const struct leader
 
 static void overview_add_notes(struct overview *overview)
 {
+    const struct record *failure = jobs_find_failure(overview->cluster, overview->facts->wall_us);
+    char when[MOMENT_TEXT_SIZE];
+
+    if (failure)
+        notes_add(&overview->notes, "%s: %s", moment_text(failure->wall_us, when), failure->text);
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct overview_member *row = &overview->members[i];
         uint32_t count = row->last && status_fresh(overview->facts, row->member) ? row->last->problems.count : 0;

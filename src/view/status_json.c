@@ -5,6 +5,7 @@
 #include "core/control_protocol.h"
 #include "view/json_put.h"
 #include "view/overview.h"
+#include "view/schedule_json.h"
 
 #define VERSION_OF_FORMAT 1
 
@@ -406,6 +407,9 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "requirements", json_requirements(&overview));
     json_put(status, "demands", json_requirements(&overview)); /* their name in the first release */
     json_put(status, "operation", json_operation(&overview.operation));
+    json_put(status, "schedule",
+             schedule_json(overview.cluster, overview.cluster->schedule.jobs, overview.cluster->schedule.count,
+                           facts->wall_us));
     json_put(status, "candidates", json_candidates(&overview));
     json_put(status, "survivable", overview.takes_part ? json_survivable(&overview) : NULL);
     json_put(status, "history", json_history(&overview));

@@ -40,7 +40,7 @@ static bool planned_answers(const struct host *host)
     return host->daemon_up && !host_frozen(host) && host->world->now_us >= host->paused_until_us;
 }
 
-static void planned_keep_stepping(struct world *world)
+void planned_keep_stepping(struct world *world)
 {
     if (!world->planned.stepping)
         agenda_put(&world->agenda, (struct moment){ .kind = AT_PLANNED, .at_us = world->now_us + STEP_US });
@@ -312,7 +312,10 @@ void planned_step(struct world *world)
                     planned->roll.rolling.next, planned->roll.rolling.count);
         planned->roll.through = NULL;
     }
-    if (planned->roll.through)
+    for (uint32_t i = 0; i < world->profile.hosts && world->now_us < planned->jobs_until_us; i++)
+        if (planned_answers(&world->hosts[i]))
+            planned_run_jobs(&world->hosts[i]);
+    if (planned->roll.through || world->now_us < planned->jobs_until_us)
         planned_keep_stepping(world);
 }
 

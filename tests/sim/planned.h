@@ -31,15 +31,27 @@ struct planned {
         int64_t since_us;   /* of that */
         int64_t started_us; /* of its server before */
     } roll;
+    struct job_run {
+        uint32_t life;
+        uint64_t started; /* id of the scheduled job that this daemon has run last */
+        bool refused;
+        int64_t since_us, proposed_us;
+    } runs[HOSTS_MAX];
+    uint64_t last_job;     /* that any daemon has run */
+    int64_t jobs_until_us; /* a job may be in the schedule until then */
 };
 
 void planned_draw(struct world *world);
 /* Begins new work when it is due. */
 void planned_moment(struct world *world);
 void planned_step(struct world *world);
+void planned_keep_stepping(struct world *world);
 
 /* `rmctl propose-switchover` on this host; to 0: the best standby. False: a condition is not met. */
 bool planned_switchover(struct host *through, int32_t to, int64_t timeout_ms);
+/* jobs.c: the same with --at, and a turn of this host's job_runner. */
+bool planned_schedule(struct host *through, int32_t to, int64_t in_us);
+void planned_run_jobs(struct host *host);
 /* Both are false if the host's daemon does not run, or such work is under way. */
 bool planned_shut_down(struct host *host);
 bool planned_restart_all(struct host *through);

@@ -245,6 +245,18 @@ static bool happen_switchover(struct story *story, struct host *node)
     return through && planned_switchover(through, node->node_id, SWITCHOVER_MS);
 }
 
+static bool happen_scheduled_to(struct story *story, struct host *node)
+{
+    (void)story;
+    return planned_schedule(node, node->node_id, 10 * SEC);
+}
+
+static bool happen_scheduled(struct story *story, struct host *node)
+{
+    (void)story;
+    return planned_schedule(node, 0, 10 * SEC);
+}
+
 static bool happen_shut_down(struct story *story, struct host *node)
 {
     (void)story;
@@ -380,6 +392,8 @@ static const struct {
     { "the operator shuts the host of NODE down", happen_shut_down },
     { "the operator runs restart --all on NODE", happen_all_restarted },
     { "the operator switches over to NODE", happen_switchover },
+    { "the operator schedules a switchover to NODE, in 10 s", happen_scheduled_to },
+    { "the operator schedules a switchover on NODE, in 10 s", happen_scheduled },
     { "pre_demote fails on NODE from now on", happen_stop_refused },
     { "pre_demote succeeds on NODE again", happen_stop_refused },
     { "the operator accepts the loss", happen_loss_accepted },

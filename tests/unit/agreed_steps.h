@@ -132,7 +132,7 @@ static inline struct command agreed_switchover(const struct cluster *cluster, in
 {
     struct command command = agreed_by(cluster, W, COMMAND_SWITCHOVER);
 
-    command.switchover = (struct command_switchover){ to, cluster->token, 30000 };
+    command.switchover = (struct command_switchover){ .node_id = to, .token = cluster->token, .timeout_ms = 30000 };
     return command;
 }
 

@@ -2,58 +2,7 @@
 #ifndef RAFTMGR_TEST_FILL_COMMAND_H
 #define RAFTMGR_TEST_FILL_COMMAND_H
 
-#include "fill.h"
-
-static inline void fill_found(struct command_found *found, uint32_t format)
-{
-    FILL4(found, cluster_id, system_identifier, timeline, directory);
-    FILL(found, node_id);
-    fill_policy(&found->policy);
-    fill_text(found->name, sizeof found->name);
-    fill_profile(&found->profile);
-    fill_text(found->shared, format >= 3 ? sizeof found->shared : 1);
-}
-
-static inline void fill_join(struct command_join *join)
-{
-    FILL(join, node_id);
-    FILL2(join, system_identifier, config_version);
-    join->kind = (enum node_kind)number_to(NODE_WITNESS);
-    join->force = number_to(1);
-    fill_text(join->name, sizeof join->name);
-    fill_profile(&join->profile);
-}
-
-static inline void fill_elect(struct command_elect *elect)
-{
-    FILL4(elect, node_id, directory, token, requirement_version);
-    FILL2(elect, timeline, position);
-    FILL(elect, stopped_start_no);
-    fill_requirement(&elect->requirement, DIRECTORIES_MAX);
-}
-
-static inline void fill_override(struct command_override *override)
-{
-    FILL4(override, node_id, directory, token, requirement_version);
-    FILL2(override, timeline, position);
-    fill_text(override->loss, sizeof override->loss);
-}
-
-static inline void fill_keys(struct command *command)
-{
-    if (command->kind == COMMAND_KEY) {
-        FILL(command, key.former);
-        FILL(command, key.key);
-        FILL(command, key.secret.answer);
-        command->key.named = number_to(1);
-    } else if (command->kind == COMMAND_PERMIT) {
-        command->permit.change = (enum permit_change)number_to(PERMIT_NEW_SECRET);
-        fill_permit(&command->permit.permit);
-        FILL(command, permit.former);
-    } else {
-        CU_FAIL_FATAL("a command that this test does not know");
-    }
-}
+#include "fill_parts.h"
 
 /* Commands that follow from people's actions. */
 static inline void fill_change(struct command *command)
@@ -80,6 +29,14 @@ static inline void fill_change(struct command *command)
     case COMMAND_SWITCHOVER:
         FILL2(&command->switchover, node_id, token);
         FILL(&command->switchover, timeout_ms);
+        fill_text(command->switchover.reason, command->format >= 3 ? sizeof command->switchover.reason : 1);
+        break;
+    case COMMAND_SCHEDULE:
+        command->schedule.step = (enum schedule_step)number_to(SCHEDULE_END);
+        command->schedule.successful = number_to(1);
+        FILL(&command->schedule, version);
+        fill_job(&command->schedule.job);
+        fill_text(command->schedule.text, sizeof command->schedule.text);
         break;
     case COMMAND_REMOVE:
         FILL2(&command->remove, node_id, raft_id);

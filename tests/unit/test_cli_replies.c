@@ -90,6 +90,8 @@ static void the_daemon_writes_each_key(void)
         served.manager.peers[i].report.wal =
             (struct wal_report){ .slot_count = 1, .slots = { { .name = "two", .logical = true } } };
     (void)text_copy(cluster->members[1].location, NAME_SIZE, "south");
+    cluster->schedule = (struct schedule){ .count = 1, .jobs = { { .at_us = 1 } } };
+    ask("{\"command\":\"unschedule\",\"work\":\"switchover\",\"dry_run\":true}\n", schedule_reply_note);
     ask("{\"command\":\"node_status\"}\n", node_reply_note);
     ACCEPTED(cluster, agreed_fence(cluster));
     ask("{\"command\":\"why\"}\n", why_reply_note);

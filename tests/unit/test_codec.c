@@ -154,6 +154,7 @@ static void fill_report(struct report *report, uint32_t format)
     }
     if (format >= 2)
         fill_report_of_2(report);
+    report->restarts = format >= 3 && number_to(1);
 }
 
 static void fill_message(struct message *message, enum message_kind kind)
@@ -518,7 +519,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 59584);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 60560);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 6592);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
@@ -531,7 +532,8 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_elect), 336);
     CU_ASSERT_EQUAL(sizeof(struct command_promoted), 32);
     CU_ASSERT_EQUAL(sizeof(struct command_restart), 296);
-    CU_ASSERT_EQUAL(sizeof(struct command_switchover), 24);
+    CU_ASSERT_EQUAL(sizeof(struct command_switchover), 280);
+    CU_ASSERT_EQUAL(sizeof(struct command_schedule), 400);
     CU_ASSERT_EQUAL(sizeof(struct command_add), 288);
     CU_ASSERT_EQUAL(sizeof(struct command_pause), 24);
     CU_ASSERT_EQUAL(sizeof(struct command_override), 304);
@@ -546,7 +548,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 6632);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 24424); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 24432); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

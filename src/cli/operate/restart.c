@@ -3,6 +3,7 @@
 #include "cli/await.h"
 #include "cli/control.h"
 #include "cli/operate/interrupted.h"
+#include "cli/operate/schedule.h"
 #include "cli/say.h"
 #include "core/operate/rolling.h"
 #include "core/units.h"
@@ -215,9 +216,12 @@ int run_restart(struct cli *cli, struct err *err)
 {
     const char *node_name = cli->options.arguments[0];
 
-    if (!cli->options.all)
-        return restart_node(cli, node_name ? node_name : "", err);
-    if (node_name)
+    if (cli->options.all && node_name)
         return err_set(err, ERR_USAGE, "--all restarts every node: leave the name out");
-    return restart_all(cli, err);
+    if (!schedule_is_meant(&cli->options))
+        return cli->options.all ? restart_all(cli, err) : restart_node(cli, node_name ? node_name : "", err);
+    int failed = cli_load_settings(cli, err);
+    if ((!node_name || !node_name[0]) && !cli->options.all && !cli->options.cancel)
+        node_name = cli->settings.node_name;
+    return failed ? failed : schedule_command(cli, "restart", node_name, run_restart, err);
 }

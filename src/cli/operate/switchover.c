@@ -1,6 +1,7 @@
 /* switchover.c - rmctl switchover, and repmgr's standby switchover, which also works during a pause. */
 #include "cli/await.h"
 #include "cli/operate/interrupted.h"
+#include "cli/operate/schedule.h"
 #include "cli/say.h"
 #include "core/units.h"
 
@@ -60,6 +61,8 @@ int run_switchover(struct cli *cli, struct err *err)
         return err_set(err, ERR_USAGE, "a node and --to-location cannot be used together");
     if ((options->to && !options->to[0]) || (options->to_location && !options->to_location[0]))
         return err_set(err, ERR_USAGE, "%s must not be empty", options->to ? "the name of the node" : "--to-location");
+    if (schedule_is_meant(options))
+        return schedule_command(cli, "switchover", options->to, run_switchover, err);
     return switchover_request(cli, false, err);
 }
 

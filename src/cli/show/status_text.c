@@ -146,6 +146,20 @@ static void print_operation(const struct status *status, const struct page *page
     print_list(&operation->why, "  - ", page);
 }
 
+static void print_schedule(const struct status *status, const struct page *page)
+{
+    char left[48];
+
+    EACH (job, status->schedule) {
+        duration_text(job->in_ms, left, sizeof left);
+        page_put(page, PAGE_PLAIN, "Scheduled: ", "%s at %.19s UTC (%s%s)", job->text, job->at,
+                 job->running ? "running"
+                 : job->in_ms ? "in "
+                              : "due",
+                 job->in_ms && !job->running ? left : "");
+    }
+}
+
 static void print_lost_slot(const struct page *page, const char *name, bool logical, const char *missing_on)
 {
     if (missing_on[0])
@@ -374,6 +388,7 @@ void status_text(const struct status *status, bool verbose, const struct page *p
                  status->waiting_for);
     if (status->cluster.given) {
         print_operation(status, page);
+        print_schedule(status, page);
         print_outlook(status, page);
         print_members(status, page);
         print_synchronous(status, page);

@@ -268,6 +268,8 @@ static void switchover_propose(struct request *request)
         .kind = COMMAND_SWITCHOVER,
         .switchover = conditions_make_command(switchover->to_id, switchover->token, request->timeout_ms),
     };
+    (void)text_copy(command.switchover.reason, sizeof command.switchover.reason,
+                    switchover->hurry ? "the primary's host shuts down" : "");
     request_wait(request, "the switchover to be committed");
     (void)request_propose(request, &command);
 }

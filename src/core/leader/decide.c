@@ -132,7 +132,8 @@ static void restart_in_place(struct leader_turn *turn, const struct report *repo
     restart->token = primary->token;
     restart->permitted_at = primary->permitted_at;
     restart->start_no = report->start_no;
-    (void)text_copy(restart->reason, sizeof restart->reason, trouble_text(report->trouble));
+    (void)text_copy(restart->reason, sizeof restart->reason,
+                    report->restarts ? "an operator restarts it" : trouble_text(report->trouble));
     leader_because(turn, WHY_RESTART_IN_PLACE, NULL);
 }
 

@@ -11,6 +11,7 @@
 #include "core/log/override.h"
 #include "core/log/records.h"
 #include "core/log/requirement.h"
+#include "core/log/schedule.h"
 #include "core/log/timelines.h"
 #include "core/policy.h"
 #include "core/shared_parameters.h"
@@ -86,6 +87,7 @@ struct cluster {
     struct shared_parameters shared;
     bool inherited_rules; /* format 3: its founding has taken over the rules of earlier clusters, so no others count */
     struct admissions admissions;
+    struct schedule schedule;
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */
     struct record records[RECORDS_MAX];
 };

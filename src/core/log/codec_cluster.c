@@ -145,8 +145,13 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     walk_small(walk, &cluster->admissions.permit_count, PERMITS_MAX);
     for (uint32_t i = 0; i < cluster->admissions.permit_count; i++)
         walk_permit(walk, &cluster->admissions.permits[i]);
-    if (walk->format >= 3)
-        walk_bool(walk, &cluster->inherited_rules);
+    if (walk->format < 3)
+        return;
+    walk_bool(walk, &cluster->inherited_rules);
+    walk_u64(walk, &cluster->schedule.version);
+    walk_small(walk, &cluster->schedule.count, JOBS_MAX);
+    for (uint32_t i = 0; i < cluster->schedule.count; i++)
+        walk_job(walk, &cluster->schedule.jobs[i]);
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)

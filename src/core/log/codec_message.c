@@ -226,6 +226,9 @@ static void walk_report(struct walk *walk, struct report *report)
     WALK_ENUM(walk, &report->module, MODULE_ON);
     walk_traits(walk, &report->traits);
     walk_check(walk, &report->check);
+    if (walk->format < 3)
+        return;
+    walk_bool(walk, &report->restarts);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

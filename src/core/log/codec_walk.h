@@ -72,6 +72,7 @@ void walk_replication(struct walk *walk, bool *manual, struct replication *repli
 void walk_profile(struct walk *walk, struct node_profile *profile);
 void walk_member(struct walk *walk, struct member *member);
 void walk_requirement(struct walk *walk, struct requirement *requirement);
+void walk_job(struct walk *walk, struct job *job);
 void walk_records(struct walk *walk, struct cluster *cluster);
 
 #endif

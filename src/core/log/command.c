@@ -14,7 +14,7 @@ const char *command_name(enum command_kind kind)
 
 uint32_t command_since(enum command_kind kind)
 {
-    return kind < COMMAND_FORMAT ? 1 : 2;
+    return kind < COMMAND_FORMAT ? 1 : kind <= COMMAND_PERMIT ? 2 : 3;
 }
 
 int32_t command_about(const struct command *command)
@@ -45,6 +45,8 @@ int32_t command_about(const struct command *command)
         return command->restart_order.node_id;
     case COMMAND_MEMBER_SET:
         return command->member_set.node_id;
+    case COMMAND_SCHEDULE:
+        return command->schedule.job.node_id;
     default:
         return 0;
     }

@@ -71,6 +71,7 @@ struct command_switchover {
     int32_t node_id;
     struct token token;
     uint32_t timeout_ms;
+    char reason[TEXT_SIZE]; /* format 3, for people: "its host shuts down"; "": an operator has asked for it */
 };
 
 /* The old primary's node refuses to stop its server for this switchover. The server goes on as the primary. */
@@ -139,6 +140,7 @@ struct command {
         struct command_nominate nominate;
         struct command_key key;
         struct command_permit permit;
+        struct command_schedule schedule;
     };
     uint32_t format; /* in which it is written. FOUND and FORMAT: also the cluster's from now on */
 };

@@ -104,6 +104,8 @@ static bool proposal_is_leaders(const struct command *command)
         return true;
     case COMMAND_REMOVE:
         return command->remove.finish;
+    case COMMAND_SCHEDULE:
+        return command->schedule.step == SCHEDULE_BEGIN;
     default:
         return false;
     }

@@ -45,3 +45,15 @@ struct record *rules_last_record(struct cluster *cluster)
     assert(cluster->record_count > 0);
     return &cluster->records[(cluster->record_count - 1) % RECORDS_MAX];
 }
+
+struct node_words rules_node(const struct cluster *cluster, int32_t node_id)
+{
+    const struct member *member = cluster->format >= 3 ? cluster_member(cluster, node_id) : NULL;
+    struct node_words words;
+
+    if (member)
+        (void)snprintf(words.text, sizeof words.text, "node \"%s\" (ID: %d)", member->name, node_id);
+    else
+        (void)snprintf(words.text, sizeof words.text, "node %d", node_id);
+    return words;
+}

@@ -36,6 +36,11 @@ struct member *rules_member(struct cluster *cluster, int32_t node_id);
 enum apply_result rules_refuse(char *reason, const char *format, ...) PRINTF_LIKE(2, 3);
 void rules_record(struct cluster *cluster, const struct command *command, int32_t node_id, enum record_kind kind,
                   const char *format, ...) PRINTF_LIKE(5, 6);
+/* For a record: 'node "db1" (ID: 1)'. Before format 3, and for a node that is no member, it is "node 1". */
+struct node_words {
+    char text[NAME_SIZE + 32];
+};
+struct node_words rules_node(const struct cluster *cluster, int32_t node_id);
 struct record *rules_last_record(struct cluster *cluster);
 
 /* rules_timelines.c: the next number above `above` that no other member takes for its first timeline of an epoch. */

@@ -37,8 +37,8 @@ enum apply_result rules_fence(struct cluster *cluster, const struct command *com
     cluster->operation.overrides = kept;
     (void)text_copy(cluster->operation.reason, sizeof cluster->operation.reason, fence->reason);
     cluster->token.no++;
-    rules_record(cluster, command, from, RECORD_FENCE, "a failover begins (token %" PRIu64 "); node %d is replaced: %s",
-                 cluster->token.no, from, fence->reason);
+    rules_record(cluster, command, from, RECORD_FENCE, "a failover begins (token %" PRIu64 "); %s is replaced: %s",
+                 cluster->token.no, rules_node(cluster, from).text, fence->reason);
     return APPLY_OK;
 }
 
@@ -121,8 +121,8 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
     cluster->requirements[0].token = cluster->token;
     cluster->pause = PAUSE_OFF; /* only the old primary's lease had no end, and it is over; the winner's lease ends */
     rules_record(cluster, command, elect->node_id, RECORD_ELECT,
-                 "node %d elected under token %" PRIu64 " for timeline %" PRIu32, elect->node_id, cluster->token.no,
-                 cluster->primary.timeline.no);
+                 "%s elected under token %" PRIu64 " for timeline %" PRIu32, rules_node(cluster, elect->node_id).text,
+                 cluster->token.no, cluster->primary.timeline.no);
     return APPLY_OK;
 }
 
@@ -216,6 +216,8 @@ void fields_switchover(struct walk *walk, struct command *command)
     walk_i32(walk, &command->switchover.node_id);
     walk_token(walk, &command->switchover.token);
     walk_u32(walk, &command->switchover.timeout_ms);
+    if (walk->format >= 3)
+        walk_text(walk, command->switchover.reason, sizeof command->switchover.reason);
 }
 
 enum apply_result rules_switchover(struct cluster *cluster, const struct command *command, char *reason)
@@ -241,8 +243,9 @@ enum apply_result rules_switchover(struct cluster *cluster, const struct command
         .since_us = command->wall_us,
         .overrides = overrides_kept(cluster),
     };
-    rules_record(cluster, command, target->node_id, RECORD_SWITCHOVER, "switchover from node %d to node %d begins",
-                 cluster->primary.node_id, target->node_id);
+    rules_record(cluster, command, target->node_id, RECORD_SWITCHOVER, "switchover from %s to %s begins%s%s",
+                 rules_node(cluster, cluster->primary.node_id).text, rules_node(cluster, target->node_id).text,
+                 wanted->reason[0] ? ": " : "", wanted->reason);
     return APPLY_OK;
 }
 
@@ -263,8 +266,8 @@ enum apply_result rules_call_off(struct cluster *cluster, const struct command *
         return rules_refuse(reason, "that switchover is not open, or another primary was elected");
     if (!proposer || proposer->node_id != operation->from)
         return rules_refuse(reason, "only the old primary's node can call a switchover off");
-    rules_record(cluster, command, operation->to, RECORD_CALL_OFF, "switchover from node %d to node %d refused: %s",
-                 operation->from, operation->to, call_off->reason);
+    rules_record(cluster, command, operation->to, RECORD_CALL_OFF, "switchover from %s to %s refused: %s",
+                 rules_node(cluster, operation->from).text, rules_node(cluster, operation->to).text, call_off->reason);
     rules_last_record(cluster)->successful = false;
     cluster->operation = (struct operation){ .kind = OPERATION_NONE, .overrides = overrides_kept(cluster) };
     return APPLY_OK;
