@@ -52,9 +52,10 @@ const struct command standby_commands[] = {
     { .name = "clone",
       .topic = TOPIC_NODES,
       .takes = TAKES(CONFIG_FILE) | TAKES(HOST) | TAKES(PORT) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(BINDIR) |
-               TAKES(REPLUSER) | TAKES(FAST) | TAKES(WALDIR) | TAKES(TABLESPACE) | TAKES(COPY_CONFIG) |
-               TAKES(SUPERUSER) | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(NO_UPSTREAM) | TAKES(NO_BARMAN) |
-               TAKES(CONF_ONLY) | TAKES(VERIFY) | TAKES(APPLY_DELAY) | TAKES(UPSTREAM_ID) | TAKES(UPSTREAM_CONNINFO),
+               TAKES(REPLUSER) | TAKES(FAST) | TAKES(WALDIR) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS) |
+               TAKES(TABLESPACE) | TAKES(COPY_CONFIG) | TAKES(SUPERUSER) | TAKES(FORCE) | TAKES(DRY_RUN) |
+               TAKES(NO_UPSTREAM) | TAKES(NO_BARMAN) | TAKES(CONF_ONLY) | TAKES(VERIFY) | TAKES(APPLY_DELAY) |
+               TAKES(UPSTREAM_ID) | TAKES(UPSTREAM_CONNINFO),
       .unneeded = TAKES(PGDATA),
       .brief = "copy the data of the primary or a standby into the data directory of this node",
       .more =
@@ -189,6 +190,29 @@ const struct command witness_commands[] = {
 const struct command node_commands[] = {
     { NODE_STATUS },
     { NODE_CHECK },
+    { .name = "reinit",
+      .topic = TOPIC_REPAIR,
+      .args = "NODE",
+      .args_min = 1,
+      .args_max = 1,
+      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(NO_WAIT) | TAKES(TIMEOUT) | TAKES(FORCE) | TAKES(CANCEL) |
+               TAKES(DISCARD) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS),
+      .brief = "clone a standby anew, from any host",
+      .more =
+          "The node's raftmgrd does it, in each state of its data, and goes on if this command ends. The node\n"
+          "keeps its configuration and its paths. Its present data is kept until \"rmctl node cleanup\".\n"
+          "--force accepts that commits wait (durability = strict), or that commits of this node alone are deleted.\n"
+          "Without --timeout, it waits until the copy streams.",
+      .run = run_node_reinit },
+    { .name = "cleanup",
+      .topic = TOPIC_REPAIR,
+      .args = "[NODE]",
+      .args_max = 1,
+      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(FORCE) | TAKES(ALL),
+      .brief = "remove the old data that clones have kept",
+      .more = "--all also removes the WAL that rewinds have saved: the only copy of commits that a failover lost.\n"
+              "--force removes it from a node that does not stream; without NODE it then needs no raftmgrd.",
+      .run = run_node_cleanup },
     { .name = "rejoin",
       .takes =
           TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(NO_WAIT) | TAKES(FORCE_REWIND) | TAKES(CONFIG_FILES),

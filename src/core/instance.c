@@ -18,6 +18,8 @@ const char *act_name(enum act_kind kind)
         [ACT_SLOTS] = "slots",
         [ACT_CHECKPOINT] = "checkpoint",
         [ACT_RECEIVE] = "receive WAL",
+        [ACT_CHECK_CLONE] = "check for a clone",
+        [ACT_REMOVE_OLD] = "remove old data",
     };
 
     assert((size_t)kind < ARRAY_LEN(names));

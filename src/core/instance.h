@@ -24,6 +24,8 @@ enum act_kind {
     ACT_SLOTS = 11, /* create `slots`, carry out `slot_plan`, drop `dropped`, end `foreign_walsender` */
     ACT_CHECKPOINT = 12, /* CHECKPOINT */
     ACT_RECEIVE = 13, /* receive WAL by the upstream and slot of `conf`, in place of the server; ends after a while */
+    ACT_CHECK_CLONE = 14, /* the checks of CLONE, while the server may run; changes nothing */
+    ACT_REMOVE_OLD = 15,  /* remove what clones and rewinds have kept */
 };
 
 struct pg_action {
@@ -43,6 +45,10 @@ struct pg_action {
     struct token token;                  /* names the directory for a diverged tail: diverged/<token>/ */
     char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */
     bool from_standby;                   /* CLONE: or a standby that follows it */
+    int32_t source_id;                   /* its node id, for people */
+    uint64_t order;                      /* the `at` of the operator's order that this is done for; 0: none */
+    bool discard, moves_foreign, forgets_mounts; /* CLONE, CHECK_CLONE: see enum reinit_permit */
+    bool with_diverged;                          /* REMOVE_OLD: likewise */
     struct lsn fork; /* REWIND: WAL from here on is not the primary's; 0: not known. It is only cut off if the server
                         has not applied it */
     struct history source_history; /* REWIND: the primary's */
@@ -69,6 +75,12 @@ struct pg_result {
     struct timeline taken;  /* nothing was done: the archive (PROMOTE) or a promotion by hand (START) has this one */
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */
 };
+
+/* An errand for an operator. It leaves the server alone, so its failure is no problem of the node. */
+static inline bool act_is_errand(enum act_kind kind)
+{
+    return kind == ACT_CHECK_CLONE || kind == ACT_REMOVE_OLD;
+}
 
 /* The name of an action for logs and status ("start standby"). */
 const char *act_name(enum act_kind kind);

@@ -2,6 +2,7 @@
 #ifndef RAFTMGR_CORE_PG_STATUS_H
 #define RAFTMGR_CORE_PG_STATUS_H
 
+#include "core/copy_status.h"
 #include "core/history.h"
 #include "core/module_status.h"
 #include "core/wal_status.h"
@@ -46,6 +47,7 @@ struct pg_conf {
     struct token token;           /* the token under which the file was written: noted and read back as well */
     bool agent_only;              /* only raftmgrd itself can connect (after a start in place: R22) */
     uint32_t apply_delay_ms;      /* recovery_min_apply_delay */
+    uint64_t cloned_for;          /* this data was cloned for the reinit with this `at`: noted, read back; 0: none */
 };
 
 /* How many replication slots and walsenders other programs leave for the cluster's standbys. */
@@ -109,6 +111,7 @@ struct pg_status {
     struct standby_room room; /* STANDBY */
     struct wal_status wal;
     struct module_status module;
+    struct copy_status copy;
 
     bool conf_present;                  /* raftmgr's own settings file is there and readable */
     struct pg_conf conf;                /* what it says; upstream_conninfo and name are not read back */

@@ -88,6 +88,7 @@ struct report {
     struct trait_report traits;
     struct value_check check;
     bool restarts;            /* format 3: its server is down, because an operator restarts it */
+    struct copy_status copy;  /* format 3 */
     struct problems problems; /* the last field: see report_size() */
 };
 

@@ -13,6 +13,8 @@
 #define CONNINFO_SIZE 1024
 #define PATH_SIZE 1024
 #define TEXT_SIZE 256
+/* In a text about one node. Status puts the node's name in the place of NODE. */
+#define RUN_REINIT "run \"rmctl node reinit NODE\""
 #define HISTORY_MAX 32 /* timelines of a server's history that are compared; older ones are common by construction */
 
 /* A position in the write-ahead log (PostgreSQL: pg_lsn). 0 means unknown. */

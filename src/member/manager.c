@@ -476,6 +476,22 @@ static void note_override(struct manager *manager, const struct pg_status *seen)
     manager->as_written_us = seen->at_us;
 }
 
+/* Logs the base backups that one status has, and the other has not. */
+static void note_backups(struct manager *manager, enum event event, const struct copy_status *with,
+                         const struct copy_status *without)
+{
+    char name[NAME_SIZE * 2];
+
+    for (uint32_t i = 0; i < with->backup_count; i++) {
+        bool both = false;
+        for (uint32_t j = 0; j < without->backup_count; j++)
+            both = both || without->backups[j].pid == with->backups[i].pid;
+        if (!both)
+            manager_event(manager, event, "node=%d name=%s address=%s", manager->node.node_id,
+                          log_quoted(name, sizeof name, with->backups[i].name), with->backups[i].address);
+    }
+}
+
 void manager_pg_status(struct manager *manager, const struct pg_status *seen, int64_t now_us)
 {
     bool foreign_before = manager->node.foreign_walsender_again;
@@ -483,6 +499,8 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
     note_state(manager, seen);
     note_config_error(manager, seen);
     note_override(manager, seen);
+    note_backups(manager, EVENT_BACKUP_END, &manager->node.pg.copy, &seen->copy);
+    note_backups(manager, EVENT_BACKUP_BEGIN, &seen->copy, &manager->node.pg.copy);
     node_observe_status(&manager->node, &manager->cluster, seen, now_us);
     if (manager->node.foreign_walsender_again && !foreign_before)
         note_foreign_walsender(manager);
@@ -502,14 +520,14 @@ void manager_acted(struct manager *manager, const struct pg_result *result, int6
     if (result->code == 0) {
         manager_event(manager, EVENT_PG_DONE, "node=%d action=\"%s\" ms=%" PRId64, node->node_id,
                       act_name(result->kind), (now_us - node->acting_since_us) / 1000);
-        manager_problem(manager, SOURCE_ACTION, "");
-        manager->failed_action.code = 0;
     } else if (!node->acting_cancelled) {
         manager_event(manager, EVENT_PG_FAILED, "node=%d action=\"%s\" ms=%" PRId64 " error=%s", node->node_id,
                       act_name(result->kind), (now_us - node->acting_since_us) / 1000,
                       log_quoted(text, sizeof text, result->text));
-        (void)snprintf(text, sizeof text, "%s: %.200s", act_name(result->kind), result->text);
-        manager_problem(manager, SOURCE_ACTION, text);
+    }
+    if (!act_is_errand(result->kind) && (result->code == 0 || !node->acting_cancelled)) {
+        (void)snprintf(text, sizeof text, "%s: %s", act_name(result->kind), result->text);
+        manager_problem(manager, SOURCE_ACTION, result->code == 0 ? "" : text);
         manager->failed_action = *result;
     }
     manager->ports.query_status(manager->ports.ctx);

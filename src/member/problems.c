@@ -237,8 +237,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     if (pg->no_wal_reason[0])
         problems_add(problems, PROBLEM_OTHER, "receives no WAL: %s", pg->no_wal_reason);
     if (!pg->wal_gone && wal_report_shows_gone(&manager->node, pg))
-        problems_add(problems, PROBLEM_OTHER,
-                     "needs WAL that the primary no longer has: stop raftmgrd, and run 'rmctl standby clone --force'");
+        problems_add(problems, PROBLEM_OTHER, "needs WAL that the primary no longer has: " RUN_REINIT);
     bool unheard = problems_of_listening(&manager->node, problems);
     if (pg->login_refused && !unheard)
         problems_add(problems, problems_is_of_files(pg->problem) ? PROBLEM_FILES : PROBLEM_LOGIN,

@@ -311,6 +311,19 @@ static void report_postgres(struct manager *manager, struct report *report)
     report_walsenders(manager, report);
 }
 
+/* A rewind or clone is shown before it begins too, since it may wait for long. */
+static void report_copy(const struct manager *manager, struct copy_status *copy)
+{
+    const struct node_view *node = &manager->node;
+    enum why why = manager->node_plan.why;
+
+    *copy = node->pg.copy;
+    if (node->acting != ACT_CLONE && node->acting != ACT_REWIND)
+        copy->progress = (struct copy_progress){ 0 };
+    copy->clones = node->acting == ACT_CLONE || (node->acting != ACT_REWIND && why == WHY_STANDBY_CLONE);
+    copy->rewinds = node->acting == ACT_REWIND || (node->acting != ACT_CLONE && why == WHY_STANDBY_REWIND);
+}
+
 void manager_build_report(struct manager *manager, int64_t now_us)
 {
     const struct node_view *node = &manager->node;
@@ -345,6 +358,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
         report->primary_seen_us = now_us > manager->lead.primary_seen_us ? now_us - manager->lead.primary_seen_us : 0;
     report->fence = node->fence;
     report->acting = node->acting;
+    report_copy(manager, &report->copy);
     (void)text_copy(report->waiting, sizeof report->waiting,
                     manager->node_plan.waiting[0] ? manager->node_plan.waiting : why_text(manager->node_plan.why));
     manager_list_problems(manager, &report->problems);
@@ -366,6 +380,7 @@ static void report_copy_essence(const struct report *report, struct report *ret_
     ret_essence->replay_lag_us = 0;
     ret_essence->reach = (struct reach){ 0 };
     wal_report_keep_essence(&ret_essence->wal);
+    memset(&ret_essence->copy, 0, sizeof ret_essence->copy);
     ret_essence->pg_needs_wal = false; /* only people wait for it */
     if (report->pg_state == PG_PRIMARY || report->receiver_streaming) {
         ret_essence->end = (struct lsn){ 0 };

@@ -86,6 +86,9 @@ static void pg_have_status(void *ctx, const struct pg_status *status)
     struct pg *pg = ctx;
 
     upkeep_follow_status(&pg->probe);
+    assert(status == &pg->probe.status);
+    action_progress(&pg->action, &pg->probe.status.copy.progress);
+    pg->probe.status.copy.source = status->copy.progress.step[0] ? pg->action.what.source_id : 0;
     if (pg->callbacks.status)
         pg->callbacks.status(pg->callbacks.ctx, status);
 }

@@ -24,3 +24,14 @@ const char *notes_next(const struct notes *notes, const char *last)
 
     return next < notes->bytes + notes->used ? next : NULL;
 }
+
+const char *notes_name_node(const char *text, const char *name, char *ret)
+{
+    const char *command = strstr(text, "rmctl ");
+    const char *at = command ? strstr(command, " NODE") : NULL;
+
+    if (!at)
+        return text;
+    (void)snprintf(ret, NOTE_SIZE, "%.*s %s%s", (int)(at - text), text, name, at + strlen(" NODE"));
+    return ret;
+}

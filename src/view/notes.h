@@ -19,6 +19,9 @@ struct notes {
 /* Appends a text. A long one is cut. A list that is full stays as it is. */
 void notes_add(struct notes *notes, const char *format, ...) PRINTF_LIKE(2, 3);
 
+/* Copies a member's text into ret (size NOTE_SIZE), with its name for NODE in the commands that it names. */
+const char *notes_name_node(const char *text, const char *name, char *ret);
+
 /* The text after `last`, or the first one if `last` is NULL. NULL: there is none. */
 const char *notes_next(const struct notes *notes, const char *last);
 

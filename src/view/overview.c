@@ -341,6 +341,7 @@ static void overview_add_notes(struct overview *overview)
 {
     const struct record *failure = jobs_find_failure(overview->cluster, overview->facts->wall_us);
     char when[MOMENT_TEXT_SIZE];
+    char named[NOTE_SIZE];
 
     if (failure)
         notes_add(&overview->notes, "%s: %s", moment_text(failure->wall_us, when), failure->text);
@@ -349,7 +350,8 @@ static void overview_add_notes(struct overview *overview)
         uint32_t count = row->last && status_fresh(overview->facts, row->member) ? row->last->problems.count : 0;
         for (uint32_t at = 0; at < count; at++)
             if (row->last->problems.list[at].kind == PROBLEM_NOTE)
-                notes_add(&overview->notes, "%s: %s", row->member->name, row->last->problems.list[at].text);
+                notes_add(&overview->notes, "%s: %s", row->member->name,
+                          notes_name_node(row->last->problems.list[at].text, row->member->name, named));
     }
 }
 

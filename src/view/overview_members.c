@@ -119,6 +119,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
     const struct cluster *cluster = status_cluster(facts);
     bool primary = member->node_id == cluster->primary.node_id;
     char age[48];
+    char named[NOTE_SIZE];
 
     if (!report) {
         notes_add(list, "no sign of its daemon since the local daemon started");
@@ -132,7 +133,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
         notes_add(list, "%s", trouble_text(report->trouble));
     for (uint32_t i = 0; i < report->problems.count; i++)
         if (report->problems.list[i].kind != PROBLEM_NOTE)
-            notes_add(list, "%s", report->problems.list[i].text);
+            notes_add(list, "%s", notes_name_node(report->problems.list[i].text, member->name, named));
     if (report->problems.unlisted > 0)
         notes_add(list, "%" PRIu32 " further problems are shown when these are repaired", report->problems.unlisted);
     if (!report->hello)
@@ -145,7 +146,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
     if (member->kind == NODE_WITNESS || cluster->operation.kind != OPERATION_NONE)
         return;
     if (!primary && !(report->pg_state == PG_STANDBY && report->following && report_receives(report)))
-        notes_add(list, "does not stream from the primary: %s", report->waiting);
+        notes_add(list, "does not stream from the primary: %s", notes_name_node(report->waiting, member->name, named));
     else if (!primary && report->upstream == cluster->primary.node_id &&
              manager_snapshot(facts->manager).members->members[member - cluster->members].unseen_us >
                  assess_current_us(cluster))

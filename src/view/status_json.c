@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "core/control_protocol.h"
+#include "view/copies_json.h"
 #include "view/json_put.h"
 #include "view/overview.h"
 #include "view/schedule_json.h"
@@ -237,6 +238,7 @@ static json_t *json_member(const struct overview_member *row)
     json_put_text(part, "restart", restart_name(row->report));
     json_put_text(part, "fence_module", module_name(row->report));
     json_put_text(part, "action", row->action);
+    json_put(part, "order", copies_json_order(row->member));
     json_put(part, "cannot_stream_from", json_refusals(row->report));
     put_notes(part, "problems", &row->problems);
     return part;
@@ -410,6 +412,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "schedule",
              schedule_json(overview.cluster, overview.cluster->schedule.jobs, overview.cluster->schedule.count,
                            facts->wall_us));
+    json_put(status, "copies", copies_json(&overview));
     json_put(status, "candidates", json_candidates(&overview));
     json_put(status, "survivable", overview.takes_part ? json_survivable(&overview) : NULL);
     json_put(status, "history", json_history(&overview));

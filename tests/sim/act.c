@@ -2,6 +2,7 @@
  * act.c - what the adapter does to the fake PostgreSQL: one action at a time, in steps. Any step may be the last one
  * (deadline, cancel, crash). The server continues what was begun in it where it would with pg_ctl.
  */
+#include "reinit.h"
 #include "world.h"
 
 #define POLL_US (8 * MS)
@@ -360,6 +361,7 @@ static int64_t step_copy(struct host *host)
         return act_work_time(host, 20 * MS, 100 * MS); /* the tail is saved */
     }
     if (act->step == 1) {
+        reinit_check_clone(host);
         server->incomplete = true;
         server->rewound_in = rewind ? host->boot : 0;
         server->end_read = false;
@@ -493,6 +495,12 @@ static int64_t act_next_step(struct host *host)
     case ACT_REWIND:
     case ACT_CLONE:
         return step_copy(host);
+    case ACT_CHECK_CLONE:
+        if (!source_answers(host, source_of(host)))
+            return act_fail(host, ERR_DB_CONN, "the source cannot be reached");
+        return !host->world->story && world_permille(host->world, 100) ? act_fail(host, ERR_NO_SPACE, "no room") : DONE;
+    case ACT_REMOVE_OLD:
+        return host->act.step++ == 0 ? act_work_time(host, 20 * MS, 2 * SEC) : DONE;
     case ACT_SLOTS:
         return step_slots(host);
     case ACT_CHECKPOINT:

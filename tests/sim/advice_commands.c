@@ -2,6 +2,7 @@
 #include "advice.h"
 
 #include "core/member_settings.h"
+#include "reinit.h"
 #include "world.h"
 
 #define WORDS 3
@@ -152,6 +153,17 @@ static bool run_standby_clone(const struct advised *advised, const struct argume
     return true;
 }
 
+static bool run_node_reinit(const struct advised *advised, const struct arguments *arguments)
+{
+    const struct member *member = advised_member(advised, arguments->words[0]);
+    const struct host *node = member ? world_host(advised->host->world, member->node_id) : advised->about;
+
+    if (advised->host->manager.cluster.format < 3)
+        return run_standby_clone(advised, arguments); /* as its refusal says */
+    return !(member && reinit_clones(&member->reinit)) &&
+           reinit_order(advised->host, node, (struct reinit){ 0 }, false);
+}
+
 /* Without a function: the simulator has an operator who does this anyway, or its condition is never true here. */
 static const struct {
     const char *words;
@@ -167,6 +179,7 @@ static const struct {
     { "restart", run_restart },
     { "standby promote", run_standby_promote },
     { "standby clone", run_standby_clone },
+    { "node reinit", run_node_reinit },
     { "standby register", NULL }, /* removal.c, operator.c */
     { "witness register", NULL },
     { "primary register", NULL },

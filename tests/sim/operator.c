@@ -3,6 +3,7 @@
  * members.
  */
 #include "core/settings.h"
+#include "reinit.h"
 #include "world.h"
 
 #define RESTART_US (400 * MS)
@@ -266,6 +267,7 @@ void operator_moment(struct world *world)
         end_pause(world);
         override_moment(world);
         removal_moment(world);
+        reinit_moment(world);
         replication_moment(world);
         sites_moment(world);
         anew_moment(world);

@@ -1,5 +1,6 @@
 /* story_happen.c - what may happen in a story: one row a sentence, one function each. */
 #include "core/node/memory.h"
+#include "reinit.h"
 #include "story.h"
 
 #define FOR_EVER (INT64_MAX / 2)
@@ -257,6 +258,13 @@ static bool happen_scheduled(struct story *story, struct host *node)
     return planned_schedule(node, 0, 10 * SEC);
 }
 
+static bool happen_reinit(struct story *story, struct host *node)
+{
+    struct host *through = operator_through(story->world, true);
+
+    return through && reinit_order(through, node, (struct reinit){ 0 }, false);
+}
+
 static bool happen_shut_down(struct story *story, struct host *node)
 {
     (void)story;
@@ -391,6 +399,7 @@ static const struct {
     { "the operator restarts PostgreSQL on NODE", happen_restarted },
     { "the operator shuts the host of NODE down", happen_shut_down },
     { "the operator runs restart --all on NODE", happen_all_restarted },
+    { "the operator has NODE cloned anew", happen_reinit },
     { "the operator switches over to NODE", happen_switchover },
     { "the operator schedules a switchover to NODE, in 10 s", happen_scheduled_to },
     { "the operator schedules a switchover on NODE, in 10 s", happen_scheduled },

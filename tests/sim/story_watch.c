@@ -11,29 +11,14 @@
 
 /* The reasons of plans that a story prints. The others are housekeeping, or follow from the rest of the output. */
 static const bool watch_matters[WHY_COUNT] = {
-    [WHY_FENCED_DETACH] = true,
-    [WHY_FENCED_COPY_WAL] = true,
-    [WHY_PRIMARY_GIVE_UP] = true,
-    [WHY_FENCED_RECEIVES] = true,
-    [WHY_PRIMARY_NO_LEASE] = true,
-    [WHY_UNPERMITTED_PRIMARY] = true,
-    [WHY_STANDBY_REWIND] = true,
-    [WHY_STANDBY_CLONE] = true,
-    [WHY_SUSPECT_SILENT] = true,
-    [WHY_SUSPECT_REPORT] = true,
-    [WHY_NO_STANDBY_READY] = true,
-    [WHY_RESTART_IN_PLACE] = true,
-    [WHY_WRITER_LIVE] = true,
-    [WHY_REQUIREMENTS_UNMET] = true,
-    [WHY_LESS_THAN_AGREED] = true,
-    [WHY_NO_CANDIDATE] = true,
-    [WHY_COPY_WAL_FIRST] = true,
-    [WHY_WINNER_FAILED] = true,
-    [WHY_SWITCHOVER_STOPPING] = true,
-    [WHY_SWITCHOVER_RECEIVING] = true,
-    [WHY_SWITCHOVER_BACK] = true,
-    [WHY_SWITCHOVER_SILENT] = true,
-    [WHY_ALONE] = true,
+    [WHY_FENCED_DETACH] = true,    [WHY_FENCED_COPY_WAL] = true,     [WHY_PRIMARY_GIVE_UP] = true,
+    [WHY_FENCED_RECEIVES] = true,  [WHY_PRIMARY_NO_LEASE] = true,    [WHY_UNPERMITTED_PRIMARY] = true,
+    [WHY_STANDBY_REWIND] = true,   [WHY_STANDBY_CLONE] = true,       [WHY_REINIT] = true,
+    [WHY_SUSPECT_SILENT] = true,   [WHY_SUSPECT_REPORT] = true,      [WHY_NO_STANDBY_READY] = true,
+    [WHY_RESTART_IN_PLACE] = true, [WHY_WRITER_LIVE] = true,         [WHY_REQUIREMENTS_UNMET] = true,
+    [WHY_LESS_THAN_AGREED] = true, [WHY_NO_CANDIDATE] = true,        [WHY_COPY_WAL_FIRST] = true,
+    [WHY_WINNER_FAILED] = true,    [WHY_SWITCHOVER_STOPPING] = true, [WHY_SWITCHOVER_RECEIVING] = true,
+    [WHY_SWITCHOVER_BACK] = true,  [WHY_SWITCHOVER_SILENT] = true,   [WHY_ALONE] = true,
 };
 
 /* Prints one line: time, place, event. */

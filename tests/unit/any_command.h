@@ -74,6 +74,12 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return any_permit(chance, cluster);
     case COMMAND_SCHEDULE:
         return any_schedule(chance, cluster, on);
+    case COMMAND_REINIT: {
+        const struct member *node = cluster_member(cluster, on);
+        const struct reinit order = { .at = node ? node->reinit.at : 0,
+                                      .step = (enum reinit_step)(1 + cluster->version % 4) };
+        return (struct command){ .kind = kind, .reinit = { on, node ? node->raft_id : 0, order } };
+    }
     case COMMAND_FORMAT:
     case COMMAND_DETACH:
         return (struct command){ .kind = kind };

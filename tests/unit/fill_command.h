@@ -38,6 +38,14 @@ static inline void fill_change(struct command *command)
         fill_job(&command->schedule.job);
         fill_text(command->schedule.text, sizeof command->schedule.text);
         break;
+    case COMMAND_REINIT:
+        FILL2(&command->reinit, node_id, raft_id);
+        FILL(&command->reinit.order, at);
+        command->reinit.order.task = (enum reinit_task)number_to(REINIT_CLEANUP);
+        command->reinit.order.step = (enum reinit_step)number_to(REINIT_FAILED);
+        command->reinit.order.permits = number_to(REINIT_PERMITS);
+        fill_text(command->reinit.order.failure, sizeof command->reinit.order.failure);
+        break;
     case COMMAND_REMOVE:
         FILL2(&command->remove, node_id, raft_id);
         command->remove.finish = number_to(1);

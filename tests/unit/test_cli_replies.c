@@ -91,6 +91,12 @@ static void the_daemon_writes_each_key(void)
             (struct wal_report){ .slot_count = 1, .slots = { { .name = "two", .logical = true } } };
     (void)text_copy(cluster->members[1].location, NAME_SIZE, "south");
     cluster->schedule = (struct schedule){ .count = 1, .jobs = { { .at_us = 1 } } };
+    cluster->members[1].reinit = (struct reinit){ .at = 1, .step = REINIT_ORDERED };
+    cluster->members[2].reinit = (struct reinit){ .at = 1, .step = REINIT_FAILED, .failure = "no room" };
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        served.manager.peers[i].report.copy =
+            (struct copy_status){ .clones = true, .source = A, .progress = { COPY_WAITS_SOURCE, "copying", 1, 2, 3 } };
+    ask("{\"command\":\"status\"}\n", status_note);
     ask("{\"command\":\"unschedule\",\"work\":\"switchover\",\"dry_run\":true}\n", schedule_reply_note);
     ask("{\"command\":\"node_status\"}\n", node_reply_note);
     ACCEPTED(cluster, agreed_fence(cluster));

@@ -155,6 +155,12 @@ static void fill_report(struct report *report, uint32_t format)
     if (format >= 2)
         fill_report_of_2(report);
     report->restarts = format >= 3 && number_to(1);
+    if (format < 3)
+        return;
+    report->copy =
+        (struct copy_status){ .clones = number_to(1), .rewinds = number_to(1), .source = 2, .backup_count = 1 };
+    report->copy.progress = (struct copy_progress){ COPY_WAITS_SOURCE, "copying", 1, 2, 3 };
+    report->copy.backups[0] = (struct sent_backup){ 0, "a name", "an address", report->copy.progress };
 }
 
 static void fill_message(struct message *message, enum message_kind kind)
@@ -513,13 +519,13 @@ static void fullest_values_fit(void)
 static void no_field_is_new(void)
 {
     CU_ASSERT_EQUAL(sizeof(struct policy), 64);
-    CU_ASSERT_EQUAL(sizeof(struct member), 2528);
+    CU_ASSERT_EQUAL(sizeof(struct member), 2808);
     CU_ASSERT_EQUAL(offsetof(struct member, name), 48); /* behind the flags: one more may hide in the padding */
     CU_ASSERT_EQUAL(sizeof(struct requirement), 280);
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 60560);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 65040);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 6592);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
@@ -548,7 +554,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 6632);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 24432); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 25472); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

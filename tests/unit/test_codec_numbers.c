@@ -93,6 +93,8 @@ NUMBER(ACT_CLONE, 10);
 NUMBER(ACT_SLOTS, 11);
 NUMBER(ACT_CHECKPOINT, 12);
 NUMBER(ACT_RECEIVE, 13);
+NUMBER(ACT_CHECK_CLONE, 14);
+NUMBER(ACT_REMOVE_OLD, 15);
 
 /* The first bytes of every command are fixed, so that any version can at least recognise the log of another version. */
 static void commands_begin_alike(void)

@@ -116,7 +116,8 @@ static const struct {
                  "asking the source for its size\n"
                  "asking the source for its addresses\n"
                  "making room for the copy\n"
-                 "removing the copy that was cut short last\n"
+                 "removing the data that is not kept\n"
+                 "marking the copy as unfinished\n"
                  "copying\n"
                  "making a standby of the copy\n" },
     { ACT_SLOTS, "noting shared slots and archived WAL\n"
@@ -146,6 +147,9 @@ static const struct {
     { ACT_RECEIVE, "finding the end of the WAL on disk\n"
                    "choosing where to begin\n"
                    "receiving WAL\n" },
+    { ACT_CHECK_CLONE, "preparing the copy\n"
+                       "asking the source for its size\n" },
+    { ACT_REMOVE_OLD, "removing old data\n" },
 };
 
 static void the_steps_come_in_this_order(void)

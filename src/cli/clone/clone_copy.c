@@ -100,6 +100,8 @@ static void clone_copy_show_line(void *context, const char *line)
     struct clone_output *output = context;
     char text[CLONE_PROGRESS_SIZE];
 
+    if (strcmp(line, CLONE_WAITS_LINE) == 0 && !output->call->options.fast_checkpoint)
+        say(SAY_NOTICE, "waits for a checkpoint of the source, which may take minutes; with -c the copy begins sooner");
     if (output->call->cli->options.verbose) {
         fprintf(stderr, "%s\n", line);
         return;

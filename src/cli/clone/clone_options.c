@@ -158,5 +158,7 @@ int clone_call_read_options(struct clone_call *call, struct err *err)
     if (failed)
         return failed;
     clone_places_init(&call->places, config->data_directory, options->how.waldir);
+    call->places.moves_foreign = call->cli->options.set_aside_foreign;
+    call->places.forgets_mounts = call->cli->options.forget_mounts;
     return call->offline ? 0 : clone_options_make_source(call, err);
 }

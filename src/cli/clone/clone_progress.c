@@ -2,6 +2,7 @@
 #include "cli/clone/clone_progress.h"
 
 #include "core/units.h"
+#include "pg/clone/clone.h"
 
 #define BAR_WIDTH 20
 #define PAUSE_US 10000000 /* between two lines, where there is no terminal */
@@ -40,9 +41,8 @@ bool clone_progress_take(struct clone_progress *progress, const char *line, int6
     char speed[32];
     char left[48] = "";
 
-    if (sscanf(line, " %" SCNu64 "/%" SCNu64 " kB", &copied_kb, &total_kb) != 2 || total_kb == 0)
+    if (!clone_read_progress(line, &copied_kb, &total_kb))
         return false;
-    copied_kb = copied_kb < total_kb ? copied_kb : total_kb; /* the total is an estimate */
     unsigned done = (unsigned)(copied_kb * 100 / total_kb);
     if (!clone_progress_is_due(progress, done, now_us))
         return false;

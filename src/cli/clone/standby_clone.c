@@ -11,6 +11,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "cli/await.h"
 #include "cli/clone/clone_call.h"
 #include "cli/host/system.h"
@@ -20,7 +21,14 @@
 static void standby_clone_tell_next(const struct clone_call *call)
 {
     char start[SYSTEM_START_SIZE];
+    char member[PATH_SIZE + 16];
 
+    (void)snprintf(member, sizeof member, "%s/member", call->config.state_directory);
+    if (call->facts.has_node && file_exists(member)) {
+        say(SAY_HINT, "this node is registered. After the clone, start raftmgrd, which starts PostgreSQL: %s",
+            system_start_command(call->cli->config_path, start));
+        return;
+    }
     if (call->register_starts) {
         say(SAY_HINT, "after the clone, \"rmctl standby register\" starts raftmgrd and PostgreSQL");
         return;
@@ -53,7 +61,9 @@ static int standby_clone_keep_daemon_away(const struct clone_call *call, struct 
     int failed = await_lock(call->cli, 0, err);
 
     if (failed == -(int)ERR_REFUSED)
-        (void)snprintf(call->cli->hint, sizeof call->cli->hint, "stop raftmgrd, clone, and start it again");
+        (void)snprintf(call->cli->hint, sizeof call->cli->hint,
+                       "run \"rmctl node reinit %s\"; or stop raftmgrd, clone, and start it again",
+                       call->config.node_name);
     return failed;
 }
 

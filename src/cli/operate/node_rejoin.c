@@ -11,6 +11,8 @@ struct rejoin_wait {
     int64_t wanted;           /* the node that it should stream from; 0: any */
     bool primary;             /* this node is the primary */
     bool attached;            /* it streams */
+    bool clones;              /* raftmgrd clones it by itself, if need be */
+    bool hopeless;            /* status asks for a clone, and none will begin */
     int64_t upstream;         /* from this node */
     char name[NAME_SIZE];     /* its name */
     char shown[ERR_TEXT_MAX]; /* what was printed last */
@@ -39,6 +41,13 @@ static bool rejoin_is_done(const struct status *status, void *ctx)
     (void)text_copy(wait->name, sizeof wait->name, status_member_by_id(status, wait->upstream)->node_name);
     if (wait->primary || (wait->attached && (wait->wanted == 0 || wait->wanted == wait->upstream)))
         return true;
+    EACH (problem, row->problems) {
+        wait->hopeless = !wait->clones && !row->order.is_open && !*row->action && strstr(*problem, "rmctl node reinit");
+        if (!wait->hopeless)
+            continue;
+        (void)text_copy(wait->shown, sizeof wait->shown, *problem);
+        return true;
+    }
     if (*progress && strncmp(progress, wait->shown, sizeof wait->shown - 1) != 0) {
         (void)text_copy(wait->shown, sizeof wait->shown, progress);
         say(SAY_INFO, "%s", progress);
@@ -50,9 +59,12 @@ static bool rejoin_is_done(const struct status *status, void *ctx)
 static int rejoin_wait(struct cli *cli, int32_t wait_s, enum err_code code, struct rejoin_wait *ret_wait,
                        struct err *err)
 {
+    ret_wait->clones = cli->settings.rejoin == REJOIN_CLONE;
     bool over = await_status(cli, wait_s, rejoin_is_done, ret_wait);
     if (ret_wait->primary)
         return err_set(err, code == ERR_FOLLOW ? ERR_REFUSED : code, "this node is the primary");
+    if (ret_wait->hopeless)
+        return err_set(err, code, "this node does not rejoin by itself: %s", ret_wait->shown);
     if (over)
         return 0;
     (void)text_copy(cli->hint, sizeof cli->hint, "raftmgrd goes on by itself: \"rmctl status\" shows the progress");

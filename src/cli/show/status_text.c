@@ -160,6 +160,18 @@ static void print_schedule(const struct status *status, const struct page *page)
     }
 }
 
+static void print_copies(const struct status *status, const struct page *page)
+{
+    char age[48];
+
+    EACH (copy, status->copies) {
+        duration_text(copy->since_ms, age, sizeof age);
+        page_put(page, PAGE_PLAIN, "In progress: ", "%s %s %s%s%s: %s%s%s", copy->kind,
+                 strcmp(copy->kind, "base backup") == 0 ? "to" : "of", copy->to, copy->has_source ? " from " : "",
+                 copy->source, copy->text, copy->has_since_ms ? "; running for " : "", copy->has_since_ms ? age : "");
+    }
+}
+
 static void print_lost_slot(const struct page *page, const char *name, bool logical, const char *missing_on)
 {
     if (missing_on[0])
@@ -389,6 +401,7 @@ void status_text(const struct status *status, bool verbose, const struct page *p
     if (status->cluster.given) {
         print_operation(status, page);
         print_schedule(status, page);
+        print_copies(status, page);
         print_outlook(status, page);
         print_members(status, page);
         print_synchronous(status, page);

@@ -99,6 +99,8 @@ static bool ranking_goes_first(const struct order *order, uint32_t left, uint32_
 
     if (a_avoid != b_avoid)
         return b_avoid;
+    if (reinit_clones(&a->reinit) != reinit_clones(&b->reinit))
+        return reinit_clones(&b->reinit);
     if ((a->node_id == order->preferred) != (b->node_id == order->preferred))
         return a->node_id == order->preferred;
     if (a_near != b_near)

@@ -69,6 +69,7 @@ enum sync_rank {
     SYNC_CASCADED, /* it streams from the primary while S names it (node/upstream.c) */
     SYNC_UNFIT,    /* if the primary were lost, a failover could wait for its report for ever */
     SYNC_EXCLUDED, /* nosync, or delayed: named with durability = strict only */
+    SYNC_LEAVING,  /* it is about to be cloned anew: likewise */
 };
 
 static enum sync_rank sync_set_rank(const struct cluster *cluster, const struct assessed *row)
@@ -77,6 +78,8 @@ static enum sync_rank sync_set_rank(const struct cluster *cluster, const struct 
     bool named = newest && requirement_names(newest, row->member->directory);
     int32_t upstream = row->member->replication.upstream;
 
+    if (row->member->reinit.step == REINIT_CHECKED)
+        return SYNC_LEAVING;
     if (!member_may_confirm(row->member))
         return SYNC_EXCLUDED;
     if (!assess_is_fit(row->report) && (!named || row->unfit_us > UNFIT_MAX_US))
@@ -153,7 +156,7 @@ static void sync_set_choose(const struct cluster *cluster, const struct assessme
                             struct requirement *requirement)
 {
     bool strict = cluster->policy.durability == DURABILITY_STRICT;
-    enum sync_rank last = strict ? SYNC_EXCLUDED : SYNC_UNFIT;
+    enum sync_rank last = strict ? SYNC_LEAVING : SYNC_UNFIT;
     uint32_t enough = strict ? requirement->k : 1;
     uint32_t confirming = 0;
 

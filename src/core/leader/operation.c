@@ -60,7 +60,7 @@ static uint32_t operation_list_followers(const struct leader_turn *turn, const s
         const struct member *member = &cluster->members[i];
         const struct report *report = turn->plan->members.members[i].report;
         if (report && member->kind == NODE_DATA && member->node_id != ranking->winner && !member->written_off &&
-            !member->being_removed && member_may_confirm(member) &&
+            !member->being_removed && member->reinit.step != REINIT_CHECKED && member_may_confirm(member) &&
             directory_is(report->directory, member->directory) &&
             operation_shares_history(turn, report, ranking, token))
             ret_directories[count++] = member->directory;

@@ -188,6 +188,29 @@ static void walk_check(struct walk *walk, struct value_check *check)
     walk_text(walk, check->refusal, sizeof check->refusal);
 }
 
+static void walk_progress(struct walk *walk, struct copy_progress *progress)
+{
+    WALK_ENUM(walk, &progress->wait, COPY_WAITS_SOURCE);
+    walk_text(walk, progress->step, sizeof progress->step);
+    walk_u64(walk, &progress->done_bytes);
+    walk_u64(walk, &progress->total_bytes);
+    walk_i64(walk, &progress->since_us);
+}
+
+static void walk_copy(struct walk *walk, struct copy_status *copy)
+{
+    walk_bool(walk, &copy->clones);
+    walk_bool(walk, &copy->rewinds);
+    walk_i32(walk, &copy->source);
+    walk_progress(walk, &copy->progress);
+    walk_small(walk, &copy->backup_count, BACKUPS_MAX);
+    for (uint32_t i = 0; i < copy->backup_count; i++) {
+        walk_text(walk, copy->backups[i].name, sizeof copy->backups[i].name);
+        walk_text(walk, copy->backups[i].address, sizeof copy->backups[i].address);
+        walk_progress(walk, &copy->backups[i].progress);
+    }
+}
+
 static void walk_report(struct walk *walk, struct report *report)
 {
     walk_i32(walk, &report->node_id);
@@ -211,7 +234,7 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_fence(walk, &report->fence);
     WALK_ENUM(walk, &report->restart_need, RESTART_IN_PLACE);
     walk_i64(walk, &report->server_started_us);
-    WALK_ENUM(walk, &report->acting, ACT_RECEIVE);
+    WALK_ENUM(walk, &report->acting, walk->format >= 3 ? ACT_REMOVE_OLD : ACT_RECEIVE);
     walk_text(walk, report->waiting, sizeof report->waiting);
     walk_problems(walk, &report->problems);
     walk_i32(walk, &report->daemon_pid);
@@ -229,6 +252,7 @@ static void walk_report(struct walk *walk, struct report *report)
     if (walk->format < 3)
         return;
     walk_bool(walk, &report->restarts);
+    walk_copy(walk, &report->copy);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

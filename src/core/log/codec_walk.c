@@ -227,6 +227,15 @@ static void walk_member_flags(struct walk *walk, struct member *member)
     member->nominated = bits & NOMINATED;
 }
 
+void walk_reinit(struct walk *walk, struct reinit *order)
+{
+    walk_u64(walk, &order->at);
+    WALK_ENUM(walk, &order->task, REINIT_CLEANUP);
+    WALK_ENUM(walk, &order->step, REINIT_FAILED);
+    walk_small(walk, &order->permits, REINIT_PERMITS);
+    walk_text(walk, order->failure, sizeof order->failure);
+}
+
 void walk_member(struct walk *walk, struct member *member)
 {
     walk_i32(walk, &member->node_id);
@@ -254,6 +263,8 @@ void walk_member(struct walk *walk, struct member *member)
     walk_key(walk, &member->keys.key);
     walk_key(walk, &member->keys.secret);
     walk_bool(walk, &member->keys.named);
+    if (walk->format >= 3)
+        walk_reinit(walk, &member->reinit);
 }
 
 static void walk_key_bytes(struct walk *walk, uint8_t *bytes)

@@ -70,6 +70,7 @@ void walk_policy(struct walk *walk, struct policy *policy);
 /* failover=manual, and how the node replicates. */
 void walk_replication(struct walk *walk, bool *manual, struct replication *replication);
 void walk_profile(struct walk *walk, struct node_profile *profile);
+void walk_reinit(struct walk *walk, struct reinit *order);
 void walk_member(struct walk *walk, struct member *member);
 void walk_requirement(struct walk *walk, struct requirement *requirement);
 void walk_job(struct walk *walk, struct job *job);

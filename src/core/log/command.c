@@ -43,6 +43,8 @@ int32_t command_about(const struct command *command)
         return command->remove.node_id;
     case COMMAND_RESTART_ORDER:
         return command->restart_order.node_id;
+    case COMMAND_REINIT:
+        return command->reinit.node_id;
     case COMMAND_MEMBER_SET:
         return command->member_set.node_id;
     case COMMAND_SCHEDULE:

@@ -141,6 +141,7 @@ struct command {
         struct command_key key;
         struct command_permit permit;
         struct command_schedule schedule;
+        struct command_reinit reinit;
     };
     uint32_t format; /* in which it is written. FOUND and FORMAT: also the cluster's from now on */
 };

@@ -42,4 +42,11 @@ struct command_parameter {
     uint64_t version; /* of the parameters that it changes */
 };
 
+/* Gives a member an order, or says how far it has come. order.at names the member's newest order so far. */
+struct command_reinit {
+    int32_t node_id;
+    uint64_t raft_id;
+    struct reinit order;
+};
+
 #endif

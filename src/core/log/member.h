@@ -3,6 +3,7 @@
 #define RAFTMGR_CORE_LOG_MEMBER_H
 
 #include "core/log/keys.h"
+#include "core/log/reinit.h"
 
 #define APPLY_DELAY_MAX_MS INT32_MAX /* PostgreSQL's limit */
 
@@ -67,6 +68,7 @@ struct member {
     uint32_t set_by_operator;      /* enum member_setting, combined: the file does not change these */
     uint64_t set_version;          /* of the last MEMBER_SET; 0: none */
     struct member_keys keys;
+    struct reinit reinit;
 };
 
 /* A data node that was removed from the cluster. Its replication slot is dropped. */

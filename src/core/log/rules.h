@@ -70,6 +70,10 @@ void rules_leave_key_behind(struct cluster *cluster, const struct command *comma
 /* The node is removed: nothing that was given out for it admits any more. */
 void rules_withdraw_permits(struct cluster *cluster, int32_t node_id);
 
+/* rules_reinit.c: ends the member's open order. failure: why it was not carried out; NULL: it was. */
+void rules_end_reinit(struct cluster *cluster, const struct command *command, struct member *member,
+                      const char *failure);
+
 /* rules_override.c: this member's daemon has started (HELLO). So its host is not off, and a HOST_OFF for it ends. */
 void rules_overrides_hello(struct cluster *cluster, int32_t node_id);
 

@@ -56,6 +56,7 @@ static void keep_proposer(struct cluster *cluster, const struct command *command
     }
     self.voter = true;
     self.written_off = self.being_removed = false;
+    self.reinit = (struct reinit){ 0 };
     self.directory = command->begin_anew.directory;
     memset(cluster->members, 0, cluster->member_count * sizeof cluster->members[0]);
     cluster->members[0] = self;

@@ -277,7 +277,8 @@ enum apply_result rules_directory(struct cluster *cluster, const struct command 
     if (!proposer || proposer->kind != NODE_DATA)
         return rules_refuse(reason, "only a data node names its data directory");
     if (directory_is_unpermitted(directory))
-        return rules_refuse(reason, "the server of node %d was a primary without permission: rewind or clone it",
+        return rules_refuse(reason,
+                            "the server of node %d was a primary without permission: it needs a rewind or clone",
                             proposer->node_id);
     if (directory_is(proposer->directory, directory))
         return APPLY_NOTHING;

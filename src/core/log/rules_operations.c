@@ -114,7 +114,10 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
         .since_us = command->wall_us,
     };
     /* A failover needs this node, so it stays. */
-    rules_member(cluster, elect->node_id)->being_removed = false;
+    struct member *winner = rules_member(cluster, elect->node_id);
+    winner->being_removed = false;
+    if (reinit_is_open(&winner->reinit) && winner->reinit.task != REINIT_CLEANUP)
+        rules_end_reinit(cluster, command, winner, "a failover has needed its data, and has made it the primary");
     cluster->requirement_count = 1;
     cluster->requirements[0] = elect->requirement;
     cluster->requirements[0].version = ++cluster->requirement_version;
@@ -234,6 +237,8 @@ enum apply_result rules_switchover(struct cluster *cluster, const struct command
     if (!target || target->kind != NODE_DATA || !target->registered || target->written_off || target->being_removed ||
         target->directory.no == 0 || target->node_id == cluster->primary.node_id)
         return rules_refuse(reason, "node %d cannot become primary", wanted->node_id);
+    if (reinit_clones(&target->reinit))
+        return rules_refuse(reason, "node \"%s\" is being cloned anew", target->name);
     cluster->operation = (struct operation){
         .kind = OPERATION_SWITCHOVER,
         .from = cluster->primary.node_id,

@@ -55,6 +55,11 @@ enum apply_result rules_add(struct cluster *cluster, const struct command *comma
 
     if (!token_is(token, cluster->token) || !token_is(token, cluster->primary.token))
         return rules_refuse(reason, "the primary with token %" PRIu64 " is being replaced, or was replaced", token.no);
+    for (uint32_t i = 0; i < cluster->member_count && cluster->policy.durability != DURABILITY_STRICT; i++) {
+        const struct member *member = &cluster->members[i];
+        if (member->reinit.step == REINIT_CHECKED && requirement_names(requirement, member->directory))
+            return rules_refuse(reason, "node %d is about to give its data up", member->node_id);
+    }
     const struct requirement older = cluster->requirements[cluster->requirement_count - 1];
     if (cluster->requirement_count == REQUIREMENTS_MAX)
         rules_merge_requirements(cluster);

@@ -55,6 +55,8 @@ void node_conf_detached(const struct node_turn *turn, struct pg_conf *conf)
 {
     *conf = (struct pg_conf){ .token = turn->cluster->token };
     sync_set_conf(turn->cluster, turn->view->node_id, conf);
+    if (reinit_is_open(&turn->self->reinit))
+        conf->cloned_for = turn->view->pg.conf.cloned_for;
     /* A replaced primary may be elected again, and then its recovery must not wait. */
     if (turn->cluster->primary.node_id != turn->view->node_id)
         conf->apply_delay_ms = turn->self->replication.apply_delay_ms;
@@ -320,6 +322,7 @@ static void decide_server(struct node_turn *turn)
         return;
     }
     decide_role(turn);
+    node_follow_order(turn);
     node_keep_listening(turn);
     if (turn->view->host_stops)
         decide_host_stop(turn);

@@ -282,6 +282,7 @@ void node_observe_start(struct node_view *view, const struct cluster *cluster, c
     view->acting_cancelled = false;
     view->acting_since_us = now_us;
     view->acting_why = plan->why;
+    view->acting_order = plan->action.order;
     view->acting_token = plan->action.token;
     view->acting_in = cluster->operation.at;
     view->acting_slots = node_slots(cluster, view->node_id);
@@ -410,12 +411,15 @@ static enum identity_change observe_effect(struct node_view *view, const struct 
 enum identity_change node_observe_result(struct node_view *view, const struct cluster *cluster,
                                          const struct pg_result *result, int64_t now_us)
 {
+    view->acted_at_us = now_us;
+    node_observe_order(view, result, now_us);
+    if (act_is_errand(result->kind))
+        return IDENTITY_KEEP;
     repair_note(&view->repair, result, view->acting_token);
     enum identity_change change = observe_effect(view, cluster, result, now_us);
     if (result->code == 0)
         view->failed_at_us = view->failed_count = 0;
     else if (!view->acting_cancelled)
         observe_failure(view, result, now_us);
-    view->acted_at_us = now_us;
     return change;
 }

@@ -72,6 +72,18 @@ bool node_keep_slots(struct node_turn *turn, enum why why);
 /* Stops a standby that cannot replay with its present settings: the next start raises them. False: it can replay. */
 bool node_restart_for_parameters(struct node_turn *turn);
 
+/* The primary's own report, if it is about the token and timeline that the log names; otherwise NULL. */
+const struct report *node_primary_report(const struct node_turn *turn);
+/* Plans a rewind or clone, or says what it waits for. Both give the directory a new identity. */
+void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why why);
+
+/* Puts the operator's order for this node before the plan of its role (reinit.c). */
+void node_follow_order(struct node_turn *turn);
+/* The action that runs must end: the order that it was begun for has, or it is in the way of one. */
+bool node_order_cancels(const struct node_turn *turn);
+/* Part of node_observe_result(). */
+void node_observe_order(struct node_view *view, const struct pg_result *result, int64_t now_us);
+
 /* Why the running server should be replaced, if it should. */
 enum trouble node_trouble(const struct node_turn *turn);
 

@@ -42,8 +42,9 @@ void node_pace_action(struct node_turn *turn)
         /* A checkpoint may take minutes. It is cancelled for other actions, since commits may wait for new settings. */
         bool patient = view->acting == ACT_CHECKPOINT && action->kind != ACT_NONE && action->kind != ACT_SLOTS;
         patient = patient || view->acting == ACT_RECEIVE; /* it would go on for a while, wanted or not */
-        turn->plan->cancel =
-            (pace_is_urgent(action->kind) || patient) && !same && !over_stop && !view->acting_cancelled;
+        patient = patient || (act_is_errand(view->acting) && action->kind != ACT_NONE);
+        turn->plan->cancel = (((pace_is_urgent(action->kind) || patient) && !same) || node_order_cancels(turn)) &&
+                             !over_stop && !view->acting_cancelled;
         action->kind = ACT_NONE;
         return;
     }

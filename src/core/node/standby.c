@@ -47,8 +47,7 @@ static bool compared_by_election(const struct node_turn *turn)
            lsn_cmp(report->end, primary->position) <= 0 && lsn_cmp(report->end, turn->view->pg.end) == 0;
 }
 
-/* The primary's own report, if it is about the token and timeline that the log names; otherwise NULL. */
-static const struct report *primary_report(const struct node_turn *turn)
+const struct report *node_primary_report(const struct node_turn *turn)
 {
     const struct report *report = turn->view->primary;
     const struct primary *primary = &turn->cluster->primary;
@@ -73,7 +72,7 @@ static struct fork standby_fork_from(const struct pg_status *pg, const struct re
 static bool standby_may_be_twin(const struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
-    const struct report *primary = primary_report(turn);
+    const struct report *primary = node_primary_report(turn);
 
     if (!primary || pg->needs_wal)
         return false;
@@ -83,7 +82,7 @@ static bool standby_may_be_twin(const struct node_turn *turn)
 static enum comparison standby_compare_wal(const struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
-    const struct report *primary = primary_report(turn);
+    const struct report *primary = node_primary_report(turn);
     /* While the settings name an upstream, a WAL receiver may start at any moment and move the end of WAL. */
     bool held = pg->state != PG_STANDBY || (pg->conf_present && pg->conf.upstream == 0 && pg->conf_loaded);
     /* After a rewind, `end` is no end of WAL. It says to which history the data belongs. */
@@ -127,16 +126,15 @@ static bool standby_fork_is_hidden(const struct node_turn *turn)
     return standby_may_be_twin(turn) || (directory_is_unpermitted(view->directory) && !shown);
 }
 
-/* Rewind or clone, while the primary is active; both give the directory a new identity. */
-static void standby_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why why)
+void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why why)
 {
     const struct member *primary = cluster_member(turn->cluster, turn->cluster->primary.node_id);
-    const struct report *report = primary_report(turn);
+    const struct report *report = node_primary_report(turn);
     struct pg_conf conf;
 
     if (kind == ACT_REWIND && standby_fork_is_hidden(turn)) {
         if (turn->view->rejoin != REJOIN_CLONE) {
-            node_because(turn, WHY_STANDBY_DIVERGED, "pg_rewind cannot remove what it wrote as a primary: clone it");
+            node_because(turn, WHY_STANDBY_DIVERGED, "pg_rewind cannot remove what it wrote as a primary: " RUN_REINIT);
             return;
         }
         kind = ACT_CLONE;
@@ -150,13 +148,14 @@ static void standby_rewind_or_clone(struct node_turn *turn, enum act_kind kind, 
         return;
     }
     if (kind == ACT_REWIND && !report->checkpointed) {
-        node_because(turn, why, "the primary has no checkpoint on its timeline yet");
+        node_because(turn, why, "waits for the first checkpoint of the new primary");
         return;
     }
     node_conf_follow(turn, &conf);
     struct pg_action *action = node_want(turn, kind, REPLAY_TIMEOUT_US, &conf);
     const struct member *near = kind == ACT_CLONE ? node_find_near_source(turn, primary) : NULL;
     action->from_standby = near != NULL;
+    action->source_id = (near ? near : primary)->node_id;
     action->source_history = report->history;
     (void)text_copy(action->source_conninfo, sizeof action->source_conninfo, (near ? near : primary)->conninfo);
     turn->plan->forget_directory = turn->view->acting == ACT_NONE;
@@ -165,7 +164,7 @@ static void standby_rewind_or_clone(struct node_turn *turn, enum act_kind kind, 
 
 static void clone_absent(struct node_turn *turn)
 {
-    standby_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_CLONE);
+    node_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_CLONE);
     turn->plan->action.strange = turn->other_system;
     if (turn->plan->why == WHY_STANDBY_CLONE)
         node_because(turn, WHY_STANDBY_CLONE,
@@ -181,7 +180,7 @@ static void standby_rejoin_absent(struct node_turn *turn)
     bool rewind_fails = view->failed_kind == ACT_REWIND && view->failed_count >= 2;
 
     if (view->pg.can_rewind_again && view->rejoin != REJOIN_FOLLOW && !(view->rejoin == REJOIN_CLONE && rewind_fails))
-        standby_rewind_or_clone(turn, ACT_REWIND, WHY_STANDBY_REWIND);
+        node_rewind_or_clone(turn, ACT_REWIND, WHY_STANDBY_REWIND);
     else if (view->rejoin == REJOIN_CLONE)
         clone_absent(turn);
     else
@@ -196,7 +195,7 @@ static struct lsn standby_find_fork(const struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
     const struct pg_status *pg = &view->pg;
-    const struct report *primary = primary_report(turn);
+    const struct report *primary = node_primary_report(turn);
 
     if (token_is(view->diverged_under, turn->cluster->primary.token))
         return view->diverged_at;
@@ -210,7 +209,7 @@ static struct lsn standby_find_fork(const struct node_turn *turn)
 static void standby_name_twin(const struct node_turn *turn, struct pg_action *action)
 {
     const struct pg_status *pg = &turn->view->pg;
-    const struct report *primary = primary_report(turn);
+    const struct report *primary = node_primary_report(turn);
     const struct history_row *last = cluster_leaves_wal_at(turn->cluster, &pg->history, pg->timeline);
 
     if (action->kind != ACT_REWIND || !last)
@@ -234,17 +233,16 @@ static void standby_rejoin_diverged(struct node_turn *turn)
     turn->plan->diverged_under = turn->cluster->primary.token;
     if (view->rejoin == REJOIN_FOLLOW) {
         node_because(turn, WHY_STANDBY_DIVERGED,
-                     "its WAL differs from the primary's, and rejoin=follow allows no repair");
+                     "its WAL differs from the primary's, and rejoin=follow allows no repair: " RUN_REINIT);
         return;
     }
     if (view->rejoin == REJOIN_REWIND && in_vain) {
-        node_because(turn, WHY_STANDBY_DIVERGED, "a rewind did not help: clone it");
+        node_because(turn, WHY_STANDBY_DIVERGED, "a rewind did not help: " RUN_REINIT);
         return;
     }
     if (view->rejoin == REJOIN_REWIND && !view->pg.can_rewind) {
         node_because(turn, WHY_STANDBY_DIVERGED,
-                     "pg_rewind needs data checksums or wal_log_hints, and the server ran without them: stop raftmgrd, "
-                     "and run 'rmctl standby clone --force'");
+                     "pg_rewind needs data checksums or wal_log_hints, and the server ran without them: " RUN_REINIT);
         return;
     }
     if (node_pg_runs(&view->pg)) {
@@ -257,9 +255,9 @@ static void standby_rejoin_diverged(struct node_turn *turn)
     }
     if (view->rejoin == REJOIN_CLONE &&
         (rewind_fails || in_vain || view->failed_kind == ACT_CLONE || !view->pg.can_rewind))
-        standby_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_CLONE);
+        node_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_CLONE);
     else
-        standby_rewind_or_clone(turn, ACT_REWIND, WHY_STANDBY_REWIND);
+        node_rewind_or_clone(turn, ACT_REWIND, WHY_STANDBY_REWIND);
     turn->plan->action.fork = turn->plan->diverged_at;
     standby_name_twin(turn, &turn->plan->action);
 }
@@ -270,18 +268,23 @@ static const char *standby_advise_repair(const struct node_view *view)
     if (view->repair.tried == ACT_CLONE)
         return "its recovery fails at each start, even after a clone: see the server's log";
     if (view->rejoin == REJOIN_FOLLOW)
-        return "its recovery fails at each start: see the server's log, or clone this node (rejoin=follow allows no "
-               "repair)";
-    return "its recovery fails at each start: see the server's log, or clone this node (rejoin=rewind allows no "
-           "automatic clone)";
+        return "its recovery fails at each start, and rejoin=follow allows no repair: see the server's log, "
+               "or " RUN_REINIT;
+    return "its recovery fails at each start, and rejoin=rewind allows no automatic clone: see the server's log, "
+           "or " RUN_REINIT;
 }
 
 static void standby_explain_start(struct node_turn *turn)
 {
     bool broken = repair_due(&turn->view->repair);
 
-    node_because(turn, broken ? WHY_STANDBY_BROKEN : WHY_STANDBY_START,
-                 broken ? standby_advise_repair(turn->view) : NULL);
+    if (broken)
+        node_because(turn, WHY_STANDBY_BROKEN, standby_advise_repair(turn->view));
+    else if (turn->view->failed_kind == ACT_START_STANDBY && turn->view->failed_count > REPAIR_TRIES)
+        node_because(turn, WHY_STANDBY_START,
+                     "its server does not start: correct the cause. If its data is damaged, " RUN_REINIT);
+    else
+        node_because(turn, WHY_STANDBY_START, NULL);
 }
 
 /*
@@ -295,7 +298,7 @@ static bool standby_repair_recovery(struct node_turn *turn)
 
     if (!repair_due(&view->repair) || kind == ACT_NONE)
         return false;
-    standby_rewind_or_clone(turn, kind, WHY_STANDBY_REPAIR);
+    node_rewind_or_clone(turn, kind, WHY_STANDBY_REPAIR);
     turn->plan->action.once = true;
     return true;
 }
@@ -307,7 +310,7 @@ static bool standby_repair_recovery(struct node_turn *turn)
  */
 static bool standby_awaits_identity(struct node_turn *turn)
 {
-    const struct report *primary = primary_report(turn);
+    const struct report *primary = node_primary_report(turn);
     uint64_t known_at = turn->view->directory_at;
 
     /* A directory that is marked as an unpermitted primary's is never announced, and never attached. */
@@ -425,7 +428,7 @@ static bool standby_needs_receiver(const struct node_turn *turn)
     if (turn->view->acting == ACT_RECEIVE)
         return !pg->replay_starved;
     return standby_waits_for_delay(turn) && turn->self->replication.apply_delay_ms >= RECEIVE_DELAY_MIN_MS &&
-           primary_report(turn);
+           node_primary_report(turn);
 }
 
 /*
@@ -442,7 +445,7 @@ static bool standby_read_closed(struct node_turn *turn)
         view->stopped_at >= turn->cluster->primary.permitted_at && node_follows(turn->cluster, &view->pg))
         return false;
     return view->pg.from_files && !view->pg.receiver_streaming && view->failed_kind == ACT_CONFIGURE &&
-           view->failed_count >= CONFIGURES_IN_VAIN && primary_report(turn) &&
+           view->failed_count >= CONFIGURES_IN_VAIN && node_primary_report(turn) &&
            !token_is(view->wal_gone_under, turn->cluster->primary.token) &&
            !node_read_stopped(turn, WHY_STANDBY_COMPARE);
 }
@@ -497,14 +500,14 @@ static bool standby_replace_data(struct node_turn *turn)
     const struct node_view *view = turn->view;
 
     if (!token_is(view->wal_gone_under, turn->cluster->primary.token) || view->rejoin != REJOIN_CLONE ||
-        view->pg.state == PG_ABSENT || view->pg.state == PG_ORPHANS || !primary_report(turn))
+        view->pg.state == PG_ABSENT || view->pg.state == PG_ORPHANS || !node_primary_report(turn))
         return false;
     if (node_pg_runs(&view->pg)) {
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = 10000000;
         node_because(turn, WHY_STANDBY_WAL_GONE, "its server is being stopped, and a clone follows");
         return true;
     }
-    standby_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_WAL_GONE);
+    node_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_WAL_GONE);
     turn->plan->action.once = true;
     return true;
 }
@@ -540,11 +543,10 @@ void node_standby(struct node_turn *turn)
         return;
     }
     if (node_timeline_unknown(turn->cluster, &view->pg)) {
-        node_because(
-            turn, WHY_TIMELINE_UNKNOWN,
-            cluster_may_reserve(turn->cluster, view->pg.timeline)
-                ? NULL
-                : "its timeline does not belong to the cluster: stop raftmgrd, and run 'rmctl standby clone --force'");
+        node_because(turn, WHY_TIMELINE_UNKNOWN,
+                     cluster_may_reserve(turn->cluster, view->pg.timeline)
+                         ? NULL
+                         : "its timeline does not belong to the cluster: " RUN_REINIT);
         return;
     }
     if (standby_replace_data(turn))

@@ -24,10 +24,10 @@ static bool upstream_may_feed(const struct node_turn *turn, const struct member 
     const struct report *report = turn->view->reports[wanted - turn->cluster->members];
 
     return wanted->kind == NODE_DATA && wanted->registered && !wanted->being_removed && !wanted->written_off &&
-           wanted->replication.upstream == 0 && report && token_is(report->token, turn->cluster->token) &&
-           directory_is(report->directory, wanted->directory) && report->pg_state == PG_STANDBY &&
-           !report->timeline_unknown && report->following && report->upstream == turn->cluster->primary.node_id &&
-           report->receiver_streaming;
+           !reinit_clones(&wanted->reinit) && wanted->replication.upstream == 0 && report &&
+           token_is(report->token, turn->cluster->token) && directory_is(report->directory, wanted->directory) &&
+           report->pg_state == PG_STANDBY && !report->timeline_unknown && report->following &&
+           report->upstream == turn->cluster->primary.node_id && report->receiver_streaming;
 }
 
 /*

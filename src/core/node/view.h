@@ -40,6 +40,16 @@ enum restart_step {
     RESTART_START, /* the server has stopped for this, and does not run yet: that is no failure */
 };
 
+/* How the newest action for an operator's order (log/reinit.h) has ended. */
+struct order_memory {
+    uint64_t at;       /* of that order; 0: none */
+    bool done;         /* its errand has succeeded */
+    bool hopeless;     /* another try would not help */
+    uint32_t failures; /* of its errand */
+    int64_t failed_at_us;
+    char failure[TEXT_SIZE];
+};
+
 /* What one member sees and remembers: node/memory.h has the events that change it. node_decide() only reads it. */
 struct node_view {
     int32_t node_id;
@@ -72,7 +82,9 @@ struct node_view {
     struct pg_conf acting_conf;
     bool acting_cancelled;
     int64_t acting_since_us;
-    enum why acting_why;        /* why it was begun */
+    enum why acting_why;   /* why it was begun */
+    uint64_t acting_order; /* for which order of an operator; 0: none */
+    struct order_memory order;
     struct token acting_token;  /* under which it was begun, */
     uint64_t acting_in;         /* and in which operation: its `at` */
     int64_t operation_since_us; /* when this node first saw the open operation, */

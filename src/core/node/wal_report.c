@@ -225,8 +225,8 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
         wal_report_stranded(&view->pg, slot, problems);
     if (member && primary && idle && (slot->lost || slot->from.at == 0))
         problems_add(problems, PROBLEM_OTHER,
-                     "has given up the WAL for %s: without an archive, that node needs \"rmctl standby clone --force\"",
-                     member->name);
+                     "has given up the WAL for %s: without an archive, that node needs \"rmctl node reinit %s\"",
+                     member->name, member->name);
     else if (foreign && slot->lost && (primary || !(slot->shared || slot->synced)))
         problems_add(problems, PROBLEM_OTHER,
                      "PostgreSQL has invalidated the slot %s: drop it, and set its client up anew", slot->name);

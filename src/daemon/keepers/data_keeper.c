@@ -2,6 +2,7 @@
 #include "daemon/keepers/data_keeper.h"
 
 #include "base/text.h"
+#include "pg/clone/old_data.h"
 #include "pg/connections/environment.h"
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/own_files.h"
@@ -49,6 +50,22 @@ static void data_keeper_tell_history(const struct data_keeper *keeper, const str
     data_keeper_tell(keeper, SOURCE_HISTORY, "no node could follow it, or be rewound or cloned from it", text);
 }
 
+static void data_keeper_tell_old_data(const struct data_keeper *keeper, const struct pg_config *config)
+{
+    struct old_data old;
+    char text[TEXT_SIZE] = "";
+    char more[48] = "";
+
+    old_data_find(config, false, &old);
+    if (old.large > 1)
+        (void)text_print(more, sizeof more, " and %u more", old.large - 1);
+    if (old.large > 0)
+        (void)text_print(text, sizeof text,
+                         "data from before a clone takes room in '%.130s'%s: \"rmctl node cleanup NODE\" removes it",
+                         old.paths[0], more);
+    manager_problem(keeper->manager, SOURCE_OLD_DATA, text);
+}
+
 static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
 {
     struct pg_config config = { 0 };
@@ -64,8 +81,9 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
         own_files_find(&config, &files);
         data_directory_adapt_modes(config.data_directory);
     }
-    if (keeper->ran && !wal.code)
-        (void)volumes_note(&config, NULL); /* tried again at the next look */
+    if (keeper->ran && !wal.code && volumes_note(&config, NULL) == 0) /* tried again at the next look */
+        (void)volumes_note_links(&config, NULL);
+    data_keeper_tell_old_data(keeper, &config);
     settings_file_environment_path(&config, path, sizeof path);
     (void)environment_check_file(path, &environment);
     data_keeper_tell(keeper, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
@@ -95,12 +113,16 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
     const struct node_view *node = manager_snapshot(keeper->manager).node;
     bool own = !node_other_system(manager_snapshot(keeper->manager).cluster, &node->pg);
     bool runs = own && (node->pg.state == PG_PRIMARY || node->pg.state == PG_STANDBY);
-    bool busy = node->acting == ACT_REWIND || node->acting == ACT_CLONE || node->acting == ACT_PROMOTE;
+    bool busy = node->acting == ACT_REWIND || node->acting == ACT_PROMOTE;
 
     /* The problem ends as soon as the command has run. */
     if (manager_problem_text(keeper->manager, SOURCE_UNIT)[0] && now_us - keeper->unit_at_us >= UNIT_EVERY_US) {
         keeper->unit_at_us = now_us;
         data_keeper_look_at_unit(keeper, runs);
+    }
+    if (node->acting == ACT_REMOVE_OLD || node->acting == ACT_CLONE) {
+        keeper->next_at_us = 0;
+        return;
     }
     if (busy || node->pg.state == PG_UNKNOWN || (now_us < keeper->next_at_us && (keeper->ran || !runs)))
         return;

@@ -13,7 +13,8 @@ static bool sharer_may_write(const struct sharer *sharer)
 {
     const struct manager *manager = sharer->manager;
     const struct node_view *node = manager_snapshot(manager).node;
-    bool leaves_files = node->acting == ACT_NONE || node->acting == ACT_CHECKPOINT || node->acting == ACT_RECEIVE;
+    bool leaves_files = node->acting == ACT_NONE || node->acting == ACT_CHECKPOINT || node->acting == ACT_RECEIVE ||
+                        act_is_errand(node->acting);
 
     return node->hello && !node->removed && leaves_files && node->pg.conf_present && node->pg.state != PG_ABSENT &&
            node->pg.state != PG_UNKNOWN && !node_other_system(manager_snapshot(manager).cluster, &node->pg);

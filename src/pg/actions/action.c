@@ -80,6 +80,7 @@ static const struct step *action_next_step(struct action *action)
         action->on_timer = NULL; /* a step may end while its timer runs */
         action->tries = 0;
         action->loads = 0;
+        action->copy_wait = COPY_GOES_ON;
         action->waits[0] = '\0';
         action->step_begun_us = clock_boot_us();
         if (action->began_step)
@@ -180,6 +181,7 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     action->result = (struct pg_result){ .id = what->id, .kind = what->kind };
     action->procedure = procedure;
     action->step = 0;
+    action->begun_us = clock_boot_us();
     action_note_progress(action, clock_boot_us());
     action->replayed = action->probe->status.replayed;
     action->waits[0] = '\0';

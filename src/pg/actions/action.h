@@ -56,6 +56,8 @@ struct action {
     int64_t counts_from_us; /* the time limit counts from here: the beginning, or the last sign of progress */
     int64_t ends_us;        /* when the time is up */
     int64_t step_begun_us;
+    int64_t begun_us;
+    enum copy_wait copy_wait; /* what this step of a rewind or clone waits for */
     uv_timer_t deadline;
     uv_timer_t timer;
     step_fn on_timer;
@@ -83,6 +85,9 @@ void action_close(struct action *action);
 void action_begin(struct action *action, const struct pg_action *what, const struct procedure *procedure);
 /* Ends the running action soon, with -ERR_CANCELED. */
 void action_cancel(struct action *action);
+
+/* action_progress.c: how far the running rewind or clone has come. All zero without one. */
+void action_progress(const struct action *action, struct copy_progress *ret);
 
 /* --- for steps: each of these returns STEP_WAITS --- */
 

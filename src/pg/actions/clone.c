@@ -1,12 +1,14 @@
 /*
  * clone.c - ACT_CLONE: copies another node into the data directory, without blocking the loop.
  *
- * An existing data directory is renamed, never deleted, and only when the source has answered and there is room for the
- * copy. Before that, the action writes a mark into the state directory.
- * Until the copy is finished and the mark is gone, the node counts as having no data. Only an unfinished copy that
- * raftmgr made is removed (unfinished.h), so that failed attempts do not pile up.
+ * An existing data directory is renamed, or deleted if an operator has said so, and only when the source has answered
+ * and there is room for the copy. Before that, the action writes a mark into the state directory. Until the copy is
+ * finished and the mark is gone, the node counts as having no data. Only an unfinished copy that raftmgr made is
+ * removed (unfinished.h), so that failed attempts do not pile up.
  */
 #include "pg/clone/clone.h"
+
+#include <stdlib.h>
 
 #include "base/file.h"
 #include "pg/actions/procedures.h"
@@ -19,6 +21,11 @@
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/unfinished.h"
+#include "pg/files/volumes.h"
+
+#define ASK_LIMIT_US (600 * INT64_C(1000000)) /* the source reads the size of each file */
+/* The rows of CLONE_SIZES_SQL, and "=OID DIRECTORY" for each tablespace. */
+#define OIDS_SQL CLONE_SIZES_SQL " UNION ALL SELECT '=' || oid || ' ' || pg_tablespace_location(oid) FROM pg_tablespace"
 
 struct clone {
     struct clone_options options;
@@ -30,12 +37,51 @@ struct clone {
     char password[CONNINFO_ENV_SIZE];
     char remains[CLONE_REMAINS_MAX][PATH_SIZE]; /* an unfinished copy is moved here before it is removed */
     struct token saved_confs;
+    char links[SETTING_TEXT_SIZE]; /* see volumes_read_links() */
 };
 
 static void clone_release(void *state)
 {
     struct clone *clone = state;
     buf_release(&clone->source);
+}
+
+/* The WAL and the tablespaces stay where this node has them, unless a setting says otherwise. */
+static int clone_recall_links(struct action *action, struct err *err)
+{
+    struct clone *clone = action->state;
+    const struct pg_config *config = action->config;
+    char what[UNFINISHED_WHAT_SIZE];
+    struct token token;
+
+    if (clone_is_restore(&config->clone))
+        return 0;
+    bool unmoved = !action->what.strange && !unfinished_read(config, what, &token);
+    int failed = unmoved ? volumes_note_links(config, err) : 0;
+    volumes_read_links(config, clone->links);
+    if (!config->clone.waldir[0])
+        (void)volumes_find_link(clone->links, 0, clone->options.how.waldir);
+    return failed;
+}
+
+/* Takes the rows that name an OID, or the others. */
+static int clone_take_rows(struct clone *clone, const char *rows, bool oids, struct err *err)
+{
+    char *mapping = clone->options.how.tablespace_mapping;
+    char row[PATH_SIZE + 32];
+    char own[PATH_SIZE];
+    char *path;
+    int failed = 0;
+
+    for (const char *at = rows; *at && !failed; at += strcspn(at, "\n"), at += *at == '\n') {
+        (void)snprintf(row, sizeof row, "%.*s", (int)strcspn(at, "\n"), at);
+        if (!oids && row[0] != '=')
+            failed = clone_places_add(&clone->places, row, mapping, err);
+        else if (oids && row[0] == '=' && volumes_find_link(clone->links, strtoul(row + 1, &path, 10), own) &&
+                 path[0] && path[1] == '/')
+            failed = clone_places_keep(mapping, path + 1, own, err);
+    }
+    return failed;
 }
 
 static int clone_prepare(struct action *action, struct err *err)
@@ -50,11 +96,15 @@ static int clone_prepare(struct action *action, struct err *err)
     if (!action->what.from_standby) /* the slot on a standby is moved by its raftmgrd, which needs it to be unused */
         (void)text_copy(options->slot, sizeof options->slot, action->what.conf.slot);
     options->fast_checkpoint = true;
-    clone_places_init(&clone->places, config->data_directory, config->clone.waldir);
     buf_init(&clone->source, SETTINGS_CONNINFO_MAX);
-    int failed =
-        conninfo_for_program(options->source_conninfo, "", config->passfile, &clone->source, clone->password, err);
-    return failed ? failed : clone_command_make(&clone->command, options, err);
+    int failed = clone_recall_links(action, err);
+    clone_places_init(&clone->places, config->data_directory, options->how.waldir);
+    clone->places.discard = action->what.discard;
+    clone->places.moves_foreign = action->what.moves_foreign;
+    clone->places.forgets_mounts = action->what.forgets_mounts;
+    return failed ? failed
+                  : conninfo_for_program(options->source_conninfo, "", config->passfile, &clone->source,
+                                         clone->password, err);
 }
 
 static int clone_ask_source(struct action *action, const char *sql,
@@ -73,6 +123,8 @@ static int clone_ask_source(struct action *action, const char *sql,
                                  (const char *)clone->source.bytes,
                                  NULL };
 
+    action->copy_wait = COPY_WAITS_SOURCE;
+    action->run_limit_us = ASK_LIMIT_US;
     return action_run(action, argv, clone->password[0] ? clone->password : NULL, then);
 }
 
@@ -91,7 +143,6 @@ static int clone_use_walsender(struct clone *clone, struct err *err)
 static int clone_have_sizes(struct action *action, const struct child_end *end, struct err *err)
 {
     struct clone *clone = action->state;
-    char row[PATH_SIZE + 32];
     int failed = 0;
 
     if (end->problem[0] && clone->refusal.code)
@@ -101,12 +152,13 @@ static int clone_have_sizes(struct action *action, const struct child_end *end, 
         if (!refusal_is_of_server(end->errors))
             return err_set(err, clone->refusal.code, "%s", clone->refusal.text);
         failed = clone_use_walsender(clone, err);
-        return failed ? failed : clone_ask_source(action, CLONE_SIZES_SQL, clone_have_sizes);
+        return failed ? failed : clone_ask_source(action, OIDS_SQL, clone_have_sizes);
     }
-    for (const char *at = end->output; *at && !failed; at += strcspn(at, "\n"), at += *at == '\n') {
-        (void)snprintf(row, sizeof row, "%.*s", (int)strcspn(at, "\n"), at);
-        failed = clone_places_add(&clone->places, row, action->config->clone.tablespace_mapping, err);
-    }
+    failed = clone_take_rows(clone, end->output, true, err);
+    if (!failed)
+        failed = clone_take_rows(clone, end->output, false, err);
+    if (!failed)
+        failed = clone_command_make(&clone->command, &clone->options, err);
     clone_places_recall(&clone->places, action->config);
     return failed ? failed : clone_places_check(&clone->places, action->config, err);
 }
@@ -115,7 +167,7 @@ static int clone_have_sizes(struct action *action, const struct child_end *end, 
 static int clone_ask_sizes(struct action *action, struct err *err)
 {
     (void)err;
-    return clone_ask_source(action, CLONE_SIZES_SQL, clone_have_sizes);
+    return clone_ask_source(action, OIDS_SQL, clone_have_sizes);
 }
 
 static int clone_have_addresses(struct action *action, const struct child_end *end, struct err *err)
@@ -169,8 +221,8 @@ static int clone_refuse_again(const struct action *action, const char *suffix, s
 
     if (!clone_paths_aside(action->config->data_directory, suffix, aside) || !file_exists(aside))
         return 0;
-    return err_set(err, ERR_REJOIN, "'%s' is there from a clone under the same token; remove it to have another made",
-                   aside);
+    return err_set(err, ERR_REJOIN,
+                   "a clone from this primary has not helped (see '%.100s'): for another one, " RUN_REINIT, aside);
 }
 
 static int clone_check_directory(const struct action *action, enum clone_directory found, bool marked, struct err *err)
@@ -179,8 +231,10 @@ static int clone_check_directory(const struct action *action, enum clone_directo
 
     if (found == CLONE_DIRECTORY_RUNNING)
         return err_set(err, ERR_REFUSED, "PostgreSQL processes are left in '%s'", data_directory);
-    if (found == CLONE_DIRECTORY_OTHER && !marked)
-        return err_set(err, ERR_REFUSED, "'%s' is not empty and no data directory", data_directory);
+    /* An operator who orders a clone may know that the directory is damaged. */
+    if (found == CLONE_DIRECTORY_OTHER && !marked && action->what.order == 0)
+        return err_set(err, ERR_REFUSED, "'%.100s' is not empty and no data directory: to set it aside, " RUN_REINIT,
+                       data_directory);
     return 0;
 }
 
@@ -210,9 +264,19 @@ static int clone_make_room(struct action *action, struct err *err)
     if (!failed && unfinished_is_our_clone(config))
         failed = clone_places_discard(&clone->places, config, err);
     /* A command of the user's own goes on with what its last attempt has left. */
-    if (!failed && !(clone_is_restore(&config->clone) && unfinished_has_place(config)))
-        failed = clone_places_set_aside(&clone->places, suffix, aside, err);
-    return failed ? failed : clone_places_begin(&clone->places, config, clone->saved_confs, err);
+    if (failed || (clone_is_restore(&config->clone) && unfinished_has_place(config)))
+        return failed;
+    if (action->what.discard)
+        failed = clone_places_give_up(&clone->places, err);
+    return failed ? failed : clone_places_set_aside(&clone->places, suffix, aside, err);
+}
+
+/* The directories that could not be renamed are empty only now. */
+static int clone_begin(struct action *action, struct err *err)
+{
+    const struct clone *clone = action->state;
+
+    return clone_places_begin(&clone->places, action->config, clone->saved_confs, err);
 }
 
 /* --- the copy --- */
@@ -277,9 +341,18 @@ static const struct step clone_steps[] = {
     { "asking the source for its size", clone_ask_sizes, ALWAYS },
     { "asking the source for its addresses", clone_ask_addresses, ALWAYS },
     { "making room for the copy", clone_make_room, ALWAYS },
-    { "removing the copy that was cut short last", clone_remove_remains, ALWAYS },
+    { "removing the data that is not kept", clone_remove_remains, ALWAYS },
+    { "marking the copy as unfinished", clone_begin, ALWAYS },
     { "copying", clone_copy, ALWAYS },
     { "making a standby of the copy", clone_make_standby, ALWAYS },
 };
 
 const struct procedure clone_procedure = { clone_steps, ARRAY_LEN(clone_steps), sizeof(struct clone), clone_release };
+
+static const struct step check_clone_steps[] = {
+    { "preparing the copy", clone_prepare, ALWAYS },
+    { "asking the source for its size", clone_ask_sizes, ALWAYS },
+};
+
+const struct procedure check_clone_procedure = { check_clone_steps, ARRAY_LEN(check_clone_steps), sizeof(struct clone),
+                                                 clone_release };

@@ -33,7 +33,7 @@ int step_read_stopped(const struct action *action, bool unfinished_too, struct c
     if (left > 0)
         return err_set(err, ERR_REFUSED, "%d PostgreSQL processes are left in '%s'", left, config->data_directory);
     if (!unfinished_too && unfinished_read(config, what, &token))
-        return err_set(err, ERR_REFUSED, "an earlier %s was not finished: clone this node", what);
+        return err_set(err, ERR_REFUSED, "an earlier %s was not finished: " RUN_REINIT, what);
     int failed = control_read(config->data_directory, ret, err);
     return failed ? failed : data_directory_check_wal(config->data_directory, err);
 }

@@ -17,6 +17,8 @@ extern const struct procedure clone_procedure;
 extern const struct procedure slots_procedure;
 extern const struct procedure checkpoint_procedure;
 extern const struct procedure receive_procedure;
+extern const struct procedure check_clone_procedure;
+extern const struct procedure remove_old_procedure;
 
 const struct procedure *procedure_of(enum act_kind kind);
 

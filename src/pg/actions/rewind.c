@@ -62,10 +62,8 @@ static int rewind_check_directory(struct action *action, struct err *err)
 
     if (clone_paths_has_old(config->data_directory))
         return err_set(err, ERR_REJOIN,
-                       "'%s/" CLONE_OLD
-                       "' holds data from before a clone, which pg_rewind would delete: look at it, then "
-                       "remove it or move it away",
-                       config->data_directory);
+                       CLONE_OLD " in its data directory holds data from before a clone, which pg_rewind would delete: "
+                                 "look at it, then run \"rmctl node cleanup NODE --force\"");
     rewind->interrupted = can_repeat && unfinished_read(config, what, &token) && strcmp(what, "rewind") == 0;
     int failed = step_read_stopped(action, rewind->interrupted, &control, err);
     if (failed)
@@ -73,8 +71,7 @@ static int rewind_check_directory(struct action *action, struct err *err)
     bool needs_wal = rewound_lacks_wal(config, &control);
     if (needs_wal && !can_repeat)
         return err_set(err, ERR_REJOIN,
-                       "it lacks WAL since an earlier rewind, and the primary has other WAL there: "
-                       "clone this node");
+                       "it lacks WAL since an earlier rewind, and the primary has other WAL there: " RUN_REINIT);
     rewind->again = rewind->interrupted || needs_wal;
     if (!rewind->again && action->what.twin == TWIN_NO && rewind_is_unapplied(action->what.fork, &control)) {
         rewind->fork = REWIND_FORK_UNAPPLIED;
@@ -147,6 +144,7 @@ static int rewind_recover(struct action *action, struct err *err)
                             NULL };
 
     action->replayed.at = 0; /* a primary's old position is its end */
+    action->copy_wait = COPY_WAITS_RECOVERY;
     (void)snprintf(sockets, sizeof sockets, "unix_socket_directories=%s", action->config->runtime_directory);
     int failed = server_start(action, extra, err);
     return failed ? failed : rewind_await_recovery(action, err);
@@ -247,8 +245,8 @@ static int rewind_describe_failure(const struct child_end *end, struct err *err)
         return err_set(err, ERR_DB_CONN,
                        "the primary has no free connection for pg_rewind, which is tried again. End sessions there, or "
                        "set rejoin = clone on this node. From PostgreSQL 16 on, reserved_connections prevents this");
-    return err_set(err, ERR_REJOIN, "%s%s", end->problem,
-                   gone ? " (the WAL that it needs was removed: clone this node)" : "");
+    return err_set(err, ERR_REJOIN, "%s%s", gone ? "the WAL that it needs was removed: " RUN_REINIT ". " : "",
+                   end->problem);
 }
 
 static int rewind_wrote_checkpoint(struct action *action, const struct child_end *end, struct err *err)
@@ -288,6 +286,7 @@ int rewind_run_alone(struct action *action, const char *const *options)
     while (*options && used + 2 < ARRAY_LEN(argv))
         argv[used++] = *options++;
     argv[used] = "template1";
+    action->copy_wait = COPY_WAITS_RECOVERY;
     return action_run(action, argv, NULL, rewind_wrote_checkpoint);
 }
 
@@ -369,7 +368,7 @@ static int rewind_not_required(struct action *action, struct err *err)
     /* The recovery in single-user mode has written WAL that no other server has. After an undone rewind, files are
      * missing. */
     if (rewind->wrote_checkpoint || rewind->again)
-        return err_set(err, ERR_REJOIN, "pg_rewind cannot tell this server's WAL from the primary's");
+        return err_set(err, ERR_REJOIN, "pg_rewind cannot tell this server's WAL from the primary's: " RUN_REINIT);
     int failed = control_read(action->config->data_directory, &control, err);
     if (!failed && rewind_is_unapplied(rewind->fork_at, &control))
         rewind->fork = REWIND_FORK_UNAPPLIED;
@@ -391,9 +390,9 @@ static int rewind_have_fork(struct action *action, const struct child_end *end, 
     rewind->shared_timeline.no = (uint32_t)rewind_number_behind(end->errors, " on timeline ");
     if (history_leaves_before(&action->what.source_history, rewind->shared_timeline, rewind->fork_at) ||
         history_leaves_before(&action->probe->status.history, rewind->shared_timeline, rewind->fork_at))
-        return err_set(err, ERR_REJOIN,
-                       "a restore to a point in time has parted the servers earlier than pg_rewind can see: clone this "
-                       "node");
+        return err_set(
+            err, ERR_REJOIN,
+            "a restore to a point in time has parted the servers earlier than pg_rewind can see: " RUN_REINIT);
     if (strstr(end->errors, "no rewind required") || strstr(end->output, "no rewind required"))
         return rewind_not_required(action, err);
     rewind->checkpoint_at = rewind_position_behind(end, "rewinding from last common checkpoint at ");

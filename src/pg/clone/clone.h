@@ -26,6 +26,7 @@ struct clone_options {
     char data_directory[PATH_SIZE];       /* the target */
     char environment_file[PATH_SIZE];     /* more variables for the program that copies; empty: none */
     char own_host[ADDRESS_SIZE];          /* of this node, for Barman */
+    char node_name[NAME_SIZE];            /* by which the source knows the copy */
     char slot[NAME_SIZE];                 /* empty: no slot */
     bool fast_checkpoint;
     char mark[PROGRAM_MARK_SIZE]; /* lets the next raftmgrd end a pg_basebackup that is left over; empty: no mark */
@@ -34,6 +35,11 @@ struct clone_options {
 
 /* Takes what this node's configuration says. */
 void clone_options_take(struct clone_options *options, const struct pg_config *config);
+
+/* The line of pg_basebackup until the source has written its checkpoint. */
+#define CLONE_WAITS_LINE "waiting for checkpoint"
+/* Reads a line of progress of pg_basebackup or pg_rewind. False: it is another line. */
+bool clone_read_progress(const char *line, uint64_t *ret_done_kb, uint64_t *ret_total_kb);
 
 struct clone_facts {
     char database[NAME_SIZE]; /* the database of this connection */

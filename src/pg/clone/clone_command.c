@@ -18,11 +18,19 @@
 static int clone_command_add_connection(struct clone_command *command, const struct clone_options *options,
                                         struct err *err)
 {
+    char name[2 * NAME_SIZE];
+    AUTO(buf) nameless;
     AUTO(buf) conninfo;
 
+    buf_init(&nameless, SETTINGS_CONNINFO_MAX);
     buf_init(&conninfo, SETTINGS_CONNINFO_MAX);
-    int failed = conninfo_for_program(options->source_conninfo, options->replication_user, options->passfile, &conninfo,
+    (void)snprintf(name, sizeof name, CLONE_NAME_PREFIX "%s", options->node_name);
+    int failed = conninfo_for_program(options->source_conninfo, options->replication_user, options->passfile, &nameless,
                                       command->environment, err);
+    if (!failed)
+        failed = conninfo_change((const char *)nameless.bytes, &(struct conninfo_pair){ "application_name", name }, 1,
+                                 &conninfo, err);
+    buf_put_u8(&conninfo, 0);
     if (!failed)
         failed = words_add(&command->words, "-d", err);
     return failed ? failed : words_add(&command->words, (const char *)conninfo.bytes, err);
@@ -49,6 +57,7 @@ void clone_options_take(struct clone_options *options, const struct pg_config *c
 
     (void)conninfo_read(config->conninfo, &own, NULL);
     (void)text_copy(options->own_host, sizeof options->own_host, own.host[0] ? own.host : own.hostaddr);
+    (void)text_copy(options->node_name, sizeof options->node_name, config->node_name);
     (void)text_copy(options->data_directory, sizeof options->data_directory, config->data_directory);
     (void)text_copy(options->bindir, sizeof options->bindir, config->bindir);
     (void)text_copy(options->passfile, sizeof options->passfile, config->passfile);

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -19,7 +18,6 @@
 #include "pg/files/volumes.h"
 
 #define ASIDE_TRIES 100
-#define SPARE_BYTES (64 * UINT64_C(1048576)) /* for the WAL that is written meanwhile */
 #define NOTE_BYTES_MAX (CLONE_OUTSIDE_MAX * PATH_SIZE + 1)
 #define LINK_SIZE (FILE_PATH_SIZE + 256)
 #define MOVING CLONE_OLD "/" CLONE_OLD_PREFIX "moving"
@@ -27,6 +25,7 @@
 void clone_places_init(struct clone_places *places, const char *data_directory, const char *waldir)
 {
     places->data_bytes = 0;
+    places->discard = places->moves_foreign = places->forgets_mounts = false;
     places->outside_count = waldir[0] ? 1 : 0;
     (void)text_copy(places->data_directory, PATH_SIZE, data_directory);
     (void)text_copy(places->outside[0].path, PATH_SIZE, waldir);
@@ -63,6 +62,26 @@ static void clone_places_map(const char *directory, const char *mapping, char *r
             (void)snprintf(ret_path, PATH_SIZE, "%.*s", (int)strcspn(at, "\n"), at);
     }
     data_directory_follow_links(ret_path);
+}
+
+int clone_places_keep(char *mapping, const char *old, const char *new, struct err *err)
+{
+    char mapped[PATH_SIZE];
+    size_t used = strlen(mapping);
+
+    for (const char *at = mapping; *at; at += strcspn(at, "\n"), at += *at == '\n') {
+        at = clone_places_take_old(at, mapped);
+        if (strcmp(mapped, old) == 0)
+            return 0;
+    }
+    if (strcmp(old, new) == 0)
+        return 0;
+    const char *between = used > 0 && mapping[used - 1] != '\n' ? "\n" : "";
+    bool fits = snprintf(mapping + used, SETTING_TEXT_SIZE - used, "%s%s=%s", between, old, new) <
+                (int)(SETTING_TEXT_SIZE - used);
+    return fits && !strchr(old, '=') && !strchr(new, '=')
+               ? 0
+               : err_set(err, ERR_REFUSED, "set tablespace_mapping for '%s'", old);
 }
 
 int clone_places_add(struct clone_places *places, const char *row, const char *mapping, struct err *err)
@@ -171,52 +190,6 @@ static bool clone_places_find_link(const char *data_directory, const char *path,
     return found;
 }
 
-/* The file system of the nearest directory that exists. */
-static bool clone_places_find_room(const char *path, char *ret_existing, struct statvfs *ret_room)
-{
-    (void)text_copy(ret_existing, PATH_SIZE, path);
-    while (statvfs(ret_existing, ret_room) < 0) {
-        char *slash = strrchr(ret_existing, '/');
-        if (!slash || slash == ret_existing)
-            return statvfs("/", ret_room) == 0;
-        *slash = '\0';
-    }
-    return true;
-}
-
-/* Sums up what the copy needs on the file system of this place. */
-static uint64_t clone_places_needed(const struct clone_places *places, unsigned long file_system)
-{
-    char path[PATH_SIZE];
-    struct statvfs room;
-    uint64_t bytes = SPARE_BYTES;
-
-    if (clone_places_find_room(places->data_directory, path, &room) && room.f_fsid == file_system)
-        bytes += places->data_bytes;
-    for (unsigned i = 0; i < places->outside_count; i++) {
-        if (clone_places_find_room(places->outside[i].path, path, &room) && room.f_fsid == file_system)
-            bytes += places->outside[i].bytes;
-    }
-    return bytes;
-}
-
-static int clone_places_check_room(const struct clone_places *places, const char *directory, struct err *err)
-{
-    char path[PATH_SIZE];
-    struct statvfs room;
-
-    if (!clone_places_find_room(directory, path, &room))
-        return 0; /* the copy will say what is wrong */
-    uint64_t needed = clone_places_needed(places, room.f_fsid);
-    uint64_t free_bytes = (uint64_t)room.f_bavail * room.f_frsize;
-    if (free_bytes >= needed)
-        return 0;
-    return err_set(err, ERR_NO_SPACE,
-                   "a copy of the primary needs %" PRIu64 " MB in '%s', where %" PRIu64
-                   " MB are free: make room there (the present data is kept)",
-                   needed >> 20, path, free_bytes >> 20);
-}
-
 /* Base backups of this node would fail at a directory that PostgreSQL may not read. */
 static int clone_places_check_lost_found(const char *data_directory, struct err *err)
 {
@@ -259,8 +232,8 @@ static int clone_places_check_entries(const char *data_directory, struct err *er
         (void)snprintf(path, sizeof path, "%s/%s", data_directory, entry->d_name);
         if (entry->d_name[0] != '.' && !clone_paths_is_foreign(entry->d_name) && clone_paths_is_fixed(path))
             failed = err_set(err, ERR_REFUSED,
-                             "'%s' cannot be moved, and '%s' cannot be renamed: move the data away yourself (the "
-                             "setting waldir keeps the WAL outside)",
+                             "'%s' cannot be moved, and '%s' cannot be renamed: mount it outside (the settings waldir "
+                             "and tablespace_mapping say where)",
                              path, data_directory);
     }
     if (directory)
@@ -278,16 +251,19 @@ static int clone_places_check_outside(const struct clone_places *places, const s
 
     if (entries <= 0 || clone_places_is_noted(note, path))
         return entries < 0 ? entries : 0;
-    if (!outside->own && !clone_places_find_link(places->data_directory, path, link))
+    bool own = outside->own || clone_places_find_link(places->data_directory, path, link);
+    bool fixed = clone_paths_is_fixed(path);
+    if (!own && !places->moves_foreign && !fixed)
         return err_set(err, ERR_REFUSED,
-                       "directory '%s' is not empty, and its files are not this node's: move them away, or put the "
-                       "tablespace or WAL elsewhere (tablespace_mapping or -T, waldir)",
+                       "directory '%.80s' is not empty, and its files are not this node's: set tablespace_mapping or "
+                       "waldir, or let the clone rename it, by --set-aside-foreign",
                        path);
-    return clone_paths_is_fixed(path)
-               ? err_set(err, ERR_REFUSED,
-                         "directory '%s' must be empty before a clone, and cannot be renamed: move its files away",
-                         path)
-               : 0;
+    (void)snprintf(link, sizeof link, "%s/lost+found", path);
+    if (!fixed || (own && places->discard && !file_exists(link)))
+        return 0;
+    return err_set(err, ERR_REFUSED, "directory '%.80s' must be empty before a clone, and cannot be renamed: %s", path,
+                   own && !file_exists(link) ? "run " DISCARD_COMMAND
+                                             : "set tablespace_mapping or waldir to another one");
 }
 
 int clone_places_check(const struct clone_places *places, const struct pg_config *config, struct err *err)
@@ -304,9 +280,9 @@ int clone_places_check(const struct clone_places *places, const struct pg_config
     if (!failed)
         failed = unfinished_check(config, err);
     if (!failed)
-        failed = volumes_check_mounted(config, places->data_directory, err);
+        failed = volumes_check_mounted(places->forgets_mounts ? NULL : config, places->data_directory, err);
     for (unsigned i = 0; i < places->outside_count && !failed; i++)
-        failed = volumes_check_mounted(config, places->outside[i].path, err);
+        failed = volumes_check_mounted(places->forgets_mounts ? NULL : config, places->outside[i].path, err);
     if (!failed)
         failed = clone_places_check_lost_found(places->data_directory, err);
     if (!failed)
@@ -402,9 +378,11 @@ static int clone_places_set_outside_aside(const struct clone_places *places, con
     int entries = clone_places_has_entries(path, err);
 
     bool linked = entries > 0 && clone_places_find_link(places->data_directory, path, link);
-    if (entries <= 0 || (!linked && !outside->own))
+    bool foreign = !linked && !outside->own;
+    if (entries <= 0 || (foreign && !places->moves_foreign))
         return entries < 0 ? entries : 0; /* what is not this node's stays, and pg_basebackup refuses it */
-    int failed = clone_places_name_aside(path, suffix, aside, err);
+    (void)snprintf(new, sizeof new, "%s%s", foreign ? "foreign-" : "", suffix); /* no cleanup removes these */
+    int failed = clone_places_name_aside(path, new, aside, err);
     if (!failed)
         failed = clone_places_rename(path, aside, err);
     if (failed || !linked)
@@ -475,17 +453,28 @@ int clone_places_end(const struct pg_config *config, struct err *err)
     return failed ? failed : file_remove(path, err);
 }
 
-static int clone_places_discard_outside(const char *path, const char *note, struct err *err)
+static int clone_places_discard_one(const char *path, struct err *err)
 {
     char remains[PATH_SIZE];
     int entries = clone_places_has_entries(path, err);
 
-    if (entries <= 0 || !clone_places_is_noted(note, path) || !clone_paths_remains(path, remains))
+    if (entries <= 0 || !clone_paths_remains(path, remains))
         return entries < 0 ? entries : 0;
     if (!clone_paths_is_fixed(path))
         return clone_places_rename(path, remains, err);
     int failed = file_make_directory(remains, 0700, err);
     return failed ? failed : clone_places_move_entries(path, remains, err);
+}
+
+int clone_places_give_up(const struct clone_places *places, struct err *err)
+{
+    char link[LINK_SIZE];
+    int failed = 0;
+
+    for (unsigned i = 0; i < places->outside_count && !failed; i++)
+        if (places->outside[i].own || clone_places_find_link(places->data_directory, places->outside[i].path, link))
+            failed = clone_places_discard_one(places->outside[i].path, err);
+    return failed ? failed : clone_places_discard_one(places->data_directory, err);
 }
 
 int clone_places_discard(const struct clone_places *places, const struct pg_config *config, struct err *err)
@@ -500,7 +489,8 @@ int clone_places_discard(const struct clone_places *places, const struct pg_conf
     if (failed == -ERR_NOT_FOUND)
         failed = 0;
     for (unsigned i = 0; i < places->outside_count && !failed && note.length > 0; i++)
-        failed = clone_places_discard_outside(places->outside[i].path, (const char *)note.bytes, err);
+        if (clone_places_is_noted((const char *)note.bytes, places->outside[i].path))
+            failed = clone_places_discard_one(places->outside[i].path, err);
     if (failed)
         return failed;
     if (!clone_paths_copy(places->data_directory, copy) || !clone_paths_remains(places->data_directory, remains))

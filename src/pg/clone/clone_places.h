@@ -2,13 +2,15 @@
  * clone_places.h - the directories that a clone fills: the data directory, the WAL's own directory, the tablespaces.
  *
  * Each of them must be empty for the copy. What is there is kept under another name, and the links of the old data
- * directory follow it, so the old data stays whole. Only an unfinished copy that raftmgr made is removed.
+ * directory follow it, so the old data stays whole. Only an unfinished copy that raftmgr made is removed, and data
+ * that an operator has given up.
  */
 #ifndef RAFTMGR_PG_ACTIONS_CLONE_PLACES_H
 #define RAFTMGR_PG_ACTIONS_CLONE_PLACES_H
 
 #include "pg/files/config.h"
 
+#define DISCARD_COMMAND "\"rmctl node reinit NODE --discard-old-data\""
 #define CLONE_OUTSIDE_MAX 32
 #define CLONE_REMAINS_MAX (CLONE_OUTSIDE_MAX + 1)
 
@@ -38,6 +40,9 @@ struct clone_places {
         bool own;                 /* this node has used it, although its data directory may be lost */
     } outside[CLONE_OUTSIDE_MAX]; /* the directories that links of the copy will lead to */
     unsigned outside_count;
+    bool discard;        /* this node's present data is deleted, and not set aside */
+    bool moves_foreign;  /* files of others are set aside too */
+    bool forgets_mounts; /* only /etc/fstab says which file systems must be mounted */
 };
 
 /* Begins with the data directory, and the WAL's own directory if there is one. */
@@ -47,6 +52,9 @@ void clone_places_init(struct clone_places *places, const char *data_directory, 
  * there are too many tablespaces. */
 int clone_places_add(struct clone_places *places, const char *row, const char *mapping, struct err *err);
 
+/* Adds OLD=NEW to the mapping (size SETTING_TEXT_SIZE), unless it has a line for OLD. ERR_TOO_BIG. */
+int clone_places_keep(char *mapping, const char *old, const char *new, struct err *err);
+
 /* Finds the directories outside that this node has used (volumes.h). */
 void clone_places_recall(struct clone_places *places, const struct pg_config *config);
 
@@ -55,9 +63,15 @@ void clone_places_recall(struct clone_places *places, const struct pg_config *co
  * ERR_REFUSED, ERR_NO_SPACE, ERR_SYSTEM. */
 int clone_places_check(const struct clone_places *places, const struct pg_config *config, struct err *err);
 
+/* clone_room.c: the part of that check for the file system of this directory. */
+int clone_places_check_room(const struct clone_places *places, const char *directory, struct err *err);
+
 /* Keeps all that is there under other names, which end in the suffix. *ret_aside (size PATH_SIZE) is that of the data
  * directory; empty: it had no data. ERR_REFUSED when PostgreSQL processes run in it; ERR_SYSTEM. */
 int clone_places_set_aside(const struct clone_places *places, const char *suffix, char *ret_aside, struct err *err);
+
+/* Gives this node's present data the names of clone_places_remains(). */
+int clone_places_give_up(const struct clone_places *places, struct err *err);
 
 /* Begins a copy: makes the mark of an unfinished clone, and notes the directories outside that are empty. If a restore
  * goes on, those that it has noted before stay noted. */

@@ -41,6 +41,15 @@ static void clone_run_read_output(int fd, char *last, void (*line)(void *ctx, co
         (void)close(fd);
 }
 
+bool clone_read_progress(const char *line, uint64_t *ret_done_kb, uint64_t *ret_total_kb)
+{
+    if (sscanf(line, " %" SCNu64 "/%" SCNu64 " kB", ret_done_kb, ret_total_kb) != 2 || *ret_total_kb == 0)
+        return false;
+    if (*ret_done_kb > *ret_total_kb) /* the total is an estimate */
+        *ret_done_kb = *ret_total_kb;
+    return true;
+}
+
 /* Sets "NAME=value" in the environment of this process, which is a command line program. pair may be empty. */
 static void clone_run_set_environment(const char *pair)
 {

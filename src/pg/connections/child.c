@@ -292,6 +292,14 @@ pid_t child_pid(const struct child *child)
     return child->spawned ? child->process.pid : 0;
 }
 
+const char *child_last_error_line(const struct child *child)
+{
+    const char *text = child->errors.text;
+    const char *end = child->errors.used > 0 ? memrchr(text, '\n', child->errors.used - 1) : NULL;
+
+    return end ? end + 1 : text;
+}
+
 static uint64_t child_free_bytes(const struct child *child)
 {
     struct statvfs room;

@@ -44,6 +44,9 @@ bool child_names_error(const char *line, size_t length);
 /* Its process number; 0: it could not be started. */
 pid_t child_pid(const struct child *child);
 
+/* The last line that it has written to standard error so far; "": none. Borrowed until the next turn of the loop. */
+const char *child_last_error_line(const struct child *child);
+
 /* How long the program has written nothing. */
 int64_t child_silent_us(struct child *child);
 /* From now on, output is also that the file system of this directory gets fuller. The path is borrowed. */

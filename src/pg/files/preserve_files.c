@@ -155,7 +155,8 @@ int preserve_files_save(const struct pg_config *config, struct token token, stru
     AUTO(buf) list;
 
     buf_init(&list, LIST_BYTES_MAX);
-    if (unfinished_read(config, what, &marked) || programs_major(config->data_directory) == 0)
+    settings_file_path(config, path);
+    if (unfinished_read(config, what, &marked) || (programs_major(config->data_directory) == 0 && !file_exists(path)))
         return 0;
     own_files_find(config, &files);
     preserve_files_directory(config, token, path);

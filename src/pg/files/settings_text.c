@@ -94,10 +94,12 @@ static void settings_text_put_note(struct buf *text, const struct pg_conf *conf,
 
     (void)snprintf(line, sizeof line,
                    NOTE "upstream=%" PRId32 " version=%" PRIu64 " token=%" PRIu64 " agent_only=%d"
-                        " written=%" PRIu64 " source=%" PRIx64 " cascaded=%d copy_slots=%d\n",
+                        " written=%" PRIu64 " source=%" PRIx64 " cascaded=%d copy_slots=%d",
                    conf->upstream, conf->requirement_version, conf->token.no, conf->agent_only, written, conf->source,
                    conf->cascaded, conf->copy_slots);
     settings_text_put(text, line);
+    (void)snprintf(line, sizeof line, " cloned_for=%" PRIu64 "\n", conf->cloned_for);
+    settings_text_put(text, conf->cloned_for != 0 ? line : "\n");
     settings_text_put(text, STATE_FILE_VERSION_LINE);
 }
 
@@ -318,9 +320,9 @@ static bool settings_text_parse_note(const char *line, struct pg_conf *conf, uin
     int copy_slots = 0;
     bool good = sscanf(line,
                        NOTE "upstream=%" SCNd32 " version=%" SCNu64 " token=%" SCNu64 " agent_only=%d written=%" SCNu64
-                            " source=%" SCNx64 " cascaded=%d copy_slots=%d",
+                            " source=%" SCNx64 " cascaded=%d copy_slots=%d cloned_for=%" SCNu64,
                        &conf->upstream, &conf->requirement_version, &conf->token.no, &agent_only, written,
-                       &conf->source, &cascaded, &copy_slots) >= 5;
+                       &conf->source, &cascaded, &copy_slots, &conf->cloned_for) >= 5;
 
     conf->agent_only = agent_only != 0;
     conf->cascaded = cascaded != 0;

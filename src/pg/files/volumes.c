@@ -6,8 +6,10 @@
 #include <mntent.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/state_file.h"
+#include "base/text.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
 
@@ -98,6 +100,63 @@ int volumes_note(const struct pg_config *config, struct err *err)
     return state_file_write(path, (const char *)note.bytes, "mount outer", err);
 }
 
+static void volumes_put_link(const struct pg_config *config, const char *link, const char *oid, char *text)
+{
+    char target[PATH_MAX] = "";
+    size_t length = strlen(config->data_directory);
+
+    if (readlink(link, target, sizeof target - 1) < 0 || (target[0] != '/' && !realpath(link, target)))
+        return;
+    if (strncmp(target, config->data_directory, length) != 0 || target[length] != '/')
+        (void)text_print(text + strlen(text), SETTING_TEXT_SIZE - strlen(text), "%s %s\n", oid, target);
+}
+
+int volumes_note_links(const struct pg_config *config, struct err *err)
+{
+    char path[FILE_PATH_SIZE];
+    char text[SETTING_TEXT_SIZE] = "";
+    char old[SETTING_TEXT_SIZE];
+    glob_t spaces = { 0 };
+    struct stat found;
+
+    (void)snprintf(path, sizeof path, "%s/pg_wal", config->data_directory);
+    if (lstat(path, &found) < 0)
+        return 0; /* the directory is lost or damaged: the last note stays */
+    volumes_put_link(config, path, "0", text);
+    (void)snprintf(path, sizeof path, "%s/pg_tblspc/[1-9]*", config->data_directory);
+    if (glob(path, GLOB_NOESCAPE, NULL, &spaces) == 0)
+        for (size_t i = 0; i < spaces.gl_pathc; i++)
+            volumes_put_link(config, spaces.gl_pathv[i], strrchr(spaces.gl_pathv[i], '/') + 1, text);
+    globfree(&spaces);
+    if (strlen(text) + sizeof STATE_FILE_VERSION_LINE >= sizeof text)
+        return err_set(err, ERR_TOO_BIG, "the paths of this node's tablespaces are too long");
+    volumes_read_links(config, old);
+    (void)snprintf(path, sizeof path, "%s/links", config->state_directory);
+    return strcmp(old, text) == 0 ? 0 : state_file_write(path, text, NULL, err);
+}
+
+void volumes_read_links(const struct pg_config *config, char ret_text[SETTING_TEXT_SIZE])
+{
+    char path[FILE_PATH_SIZE];
+    AUTO(buf) note = { 0 };
+
+    (void)snprintf(path, sizeof path, "%s/links", config->state_directory);
+    (void)text_copy(ret_text, SETTING_TEXT_SIZE, state_file_read(path, &note, NULL) == 0 ? (char *)note.bytes : "");
+    char *version = strstr(ret_text, STATE_FILE_VERSION_LINE);
+    if (version)
+        *version = '\0';
+}
+
+bool volumes_find_link(const char *links, unsigned long oid, char *ret_path)
+{
+    for (const char *at = links; *at; at += strcspn(at, "\n"), at += *at == '\n') {
+        char *path;
+        if (strtoul(at, &path, 10) == oid && path != at && *path == ' ')
+            return text_print(ret_path, PATH_SIZE, "%.*s", (int)strcspn(path + 1, "\n"), path + 1) > 0;
+    }
+    return false;
+}
+
 bool volumes_had(const struct pg_config *config, const char *directory)
 {
     char path[FILE_PATH_SIZE];
@@ -117,10 +176,9 @@ static bool volumes_is_missing_above(const char *mount, const char *real)
            !volumes_is_mounted(mount);
 }
 
-static int volumes_refuse(const char *mount, const char *file, struct err *err)
+static int volumes_refuse(const char *mount, const char *other_way, struct err *err)
 {
-    return err_set(err, ERR_REFUSED, "no file system is mounted at '%s': mount it, or remove its line from '%s'", mount,
-                   file);
+    return err_set(err, ERR_REFUSED, "no file system is mounted at '%s': mount it, or %s", mount, other_way);
 }
 
 static int volumes_check_fstab(const char *real, struct err *err)
@@ -133,7 +191,7 @@ static int volumes_check_fstab(const char *real, struct err *err)
         return 0;
     while (!failed && (entry = getmntent(table)) != NULL)
         if (volumes_is_missing_above(entry->mnt_dir, real))
-            failed = volumes_refuse(entry->mnt_dir, _PATH_MNTTAB, err);
+            failed = volumes_refuse(entry->mnt_dir, "remove its line from '" _PATH_MNTTAB "'", err);
     (void)endmntent(table);
     return failed;
 }
@@ -147,10 +205,12 @@ int volumes_check_mounted(const struct pg_config *config, const char *directory,
 
     if (!data_directory_resolve(directory, real))
         return 0;
+    if (!config)
+        return volumes_check_fstab(real, err);
     volumes_path(config, path);
     char *line = state_file_read(path, &note, NULL) == 0 ? strtok_r((char *)note.bytes, "\n", &rest) : NULL;
     for (; line; line = strtok_r(NULL, "\n", &rest))
         if (strncmp(line, MOUNT, strlen(MOUNT)) == 0 && volumes_is_missing_above(line + strlen(MOUNT), real))
-            return volumes_refuse(line + strlen(MOUNT), path, err);
+            return volumes_refuse(line + strlen(MOUNT), "run \"rmctl node reinit NODE --forget-mounts\"", err);
     return volumes_check_fstab(real, err);
 }

@@ -103,6 +103,7 @@ void pg_status_report(struct probe *probe)
     pg_status_check_module(probe);
     wal_watch_files(&probe->wal_watch, probe->config, status);
     pg_status_find_reason_without_wal(probe);
+    status->copy = probe->conn ? probe->answer.copy : (struct copy_status){ 0 };
     status->at_us = probe->status_at_us;
     status->resting = probe->rest.resting;
     status->conf_loaded =

@@ -66,6 +66,13 @@
     "CASE WHEN current_setting('" FENCE_STATE_SETTING "', true) = '" FENCE_ON "' || pg_backend_pid()"                  \
     " THEN current_setting('" FENCE_REFUSED_SETTING "') END"                                                           \
     ", current_setting('" FENCE_OUTPUT_SETTING "', true)"
+/* The base backups that the server sends. The parameters are phase, total and sent bytes. */
+#define STATUS_BACKUPS                                                                                                 \
+    "(SELECT string_agg(concat_ws(E'\\t', pid, param1, greatest(param2, 0), param3"                                    \
+    ", greatest((extract(epoch FROM clock_timestamp() - backend_start) " US ", 0), coalesce(host(client_addr), '')"    \
+    ", application_name), E'\\n' ORDER BY pid) FROM pg_stat_get_progress_info('BASEBACKUP')"                           \
+    " JOIN pg_stat_get_activity(NULL) USING (pid) WHERE param1 IS NOT NULL)"
+#define BACKUP_PHASE_CHECKPOINT 1
 #define STATUS_XID "pg_snapshot_xmax(pg_current_snapshot())"
 /* hba_file and the parameters may be on raftmgrd's command line. Then they differ from the files, which is no reason
  * for a restart (hba.h, parameters.h). */
@@ -96,6 +103,7 @@ enum {
     COLUMN_MODULE,
     COLUMN_MODULE_OUTPUT,
     COLUMN_XID,
+    COLUMN_BACKUPS,
     COLUMN_PENDING,
     COLUMN_WAL,
 };
@@ -111,7 +119,8 @@ void status_query_write(const struct daemon_name *name, bool full, char ret_sql[
                           "SET lock_timeout = '500ms'; SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s%s%s",
                           getpid(), name->node_id, name->upstream, name->paused ? " paused" : "",
                           full ? "" : "DEALLOCATE ALL; PREPARE " STATUS_NAME " AS ",
-                          STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", " STATUS_MODULE ", " STATUS_XID,
+                          STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", " STATUS_MODULE ", " STATUS_XID
+                                     ", " STATUS_BACKUPS,
                           full ? ", (" STATUS_PENDING ")" : ", NULL",
                           ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r", full ? "" : "; EXECUTE " STATUS_NAME);
     assert(length < STATUS_QUERY_SIZE);
@@ -196,6 +205,24 @@ uint32_t status_query_parse_walsenders(const char *text, struct walsender_status
     return count;
 }
 
+static void status_query_parse_backups(const char *text, struct copy_status *copy)
+{
+    while (*text && copy->backup_count < BACKUPS_MAX) {
+        struct sent_backup *backup = &copy->backups[copy->backup_count++];
+        backup->pid = (int32_t)status_query_next_number(&text);
+        if (status_query_next_number(&text) <= BACKUP_PHASE_CHECKPOINT)
+            backup->progress.wait = COPY_WAITS_CHECKPOINT;
+        (void)text_copy(backup->progress.step, sizeof backup->progress.step, "copying");
+        backup->progress.total_bytes = status_query_next_number(&text);
+        backup->progress.done_bytes = status_query_next_number(&text);
+        backup->progress.since_us = (int64_t)status_query_next_number(&text);
+        (void)status_query_next_field(&text, backup->address, sizeof backup->address);
+        (void)status_query_next_field(&text, backup->name, sizeof backup->name);
+        text += strcspn(text, "\n");
+        text += *text == '\n';
+    }
+}
+
 /* Parses "pid wait_event" of the startup process. Without the right to see it, the wait event is missing. */
 static void status_query_parse_startup(const char *text, struct status_answer *answer)
 {
@@ -259,6 +286,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.wal.room.segment_bytes = answer.segment_bytes;
     answer.walsender_count =
         status_query_parse_walsenders(status_query_text(rows, COLUMN_WALSENDERS), answer.walsenders, MEMBERS_MAX);
+    status_query_parse_backups(status_query_text(rows, COLUMN_BACKUPS), &answer.copy);
     *ret = answer;
     return true;
 }

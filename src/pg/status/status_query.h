@@ -55,6 +55,7 @@ struct status_answer {
     enum module_output module_output;
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
+    struct copy_status copy; /* only its backups */
 };
 
 /* Writes the statement, which with a name also sets the session up and renames it. A full one also asks for the

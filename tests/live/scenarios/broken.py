@@ -153,7 +153,7 @@ def wal_gone(trial):
     lose_slot(trial, node)
     node.boot()
     wait_for(f"{node.name} to say how it is cloned",
-             lambda: "rmctl standby clone --force" in str(member(node, node.name)), SAY_S)
+             lambda: "rmctl node reinit" in str(member(node, node.name)), SAY_S)
     trial.writes_again()
     trial.note("said with rejoin=rewind")
     allow_clone(trial, node)

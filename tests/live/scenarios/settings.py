@@ -209,7 +209,7 @@ def no_checksums(stage, note):
         node.host.heal()
         node.boot()
         wait_for(f"{node.name} to name the command",
-                 lambda: "rmctl standby clone --force" in node.status_text(), SETTLE_S, 0.2)
+                 lambda: "rmctl node reinit" in node.status_text(), SETTLE_S, 0.2)
         note("named with rejoin=rewind")
         node.stop_daemon()
         node.configure(rejoin="clone")

@@ -78,7 +78,7 @@ def standby_lost_for_long(stage, note):
         third.boot()
         cluster.wait_control(third)
         refused = third.rmctl("standby", "register", "--force", check=False, timeout_s=90)
-        if refused.returncode == 0 or "standby clone --force" not in refused.stderr:
+        if refused.returncode == 0 or "node reinit" not in refused.stderr:
             raise Failure(f"a node that cannot stream is registered: {refused}")
 
 

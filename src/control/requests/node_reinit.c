@@ -1,0 +1,181 @@
+/*
+ * node_reinit.c - gives a member an order about its data (core/log/reinit.h), or calls one off.
+ *
+ * The request ends when the order is in the log. The status shows what becomes of it.
+ */
+#include "base/text.h"
+#include "control/request.h"
+#include "core/operate/reinit.h"
+
+struct node_reinit {
+    char node_name[NAME_SIZE];
+    bool dry_run, force, cancel, discard, set_aside_foreign, forget_mounts, all;
+    struct command command; /* kind 0: not made yet */
+};
+
+static const struct argument node_reinit_arguments[] = {
+    { ARGUMENT(node_reinit, node_name, TEXT), .needed = true },
+    { ARGUMENT(node_reinit, dry_run, FLAG) },
+    { ARGUMENT(node_reinit, force, FLAG) },
+    { ARGUMENT(node_reinit, cancel, FLAG) },
+    { ARGUMENT(node_reinit, discard, FLAG) },
+    { ARGUMENT(node_reinit, set_aside_foreign, FLAG) },
+    { ARGUMENT(node_reinit, forget_mounts, FLAG) },
+    { .name = NULL },
+};
+
+static const struct argument node_cleanup_arguments[] = {
+    { ARGUMENT(node_reinit, node_name, TEXT), .needed = true },
+    { ARGUMENT(node_reinit, dry_run, FLAG) },
+    { ARGUMENT(node_reinit, force, FLAG) },
+    { ARGUMENT(node_reinit, all, FLAG) },
+    { .name = NULL },
+};
+
+static const struct {
+    const char *text, *hint;
+} refusals[] = {
+    [REINIT_IS_WITNESS] = { "is a witness, and has no data", NULL },
+    [REINIT_IS_PRIMARY] = { "is the primary", "run \"rmctl switchover\" first" },
+    [REINIT_NO_PRIMARY] = { "may hold the only copy of acknowledged commits, because no primary serves now",
+                            "wait until \"rmctl status\" shows a primary, and no failover or switchover" },
+    [REINIT_IS_SILENT] = { "does not answer", "start raftmgrd there" },
+    [REINIT_STOPS_COMMITS] = { "is needed for durability = strict: all commits would wait until it is cloned",
+                               "add a standby, or run \"rmctl config set durability quorum\" for that time. With "
+                               "--force, commits wait" },
+    [REINIT_DELETES_WAL] = { "may have commits that the primary lacks, and their only copy would be deleted",
+                             "leave out --discard-old-data, or add --force" },
+    [REINIT_LACKS_DATA] = { "does not stream, so its old data may still be needed", "--force removes it all the same" },
+};
+
+static void reinit_answer(struct request *request, const struct member *member, bool ordered)
+{
+    request_answer(request, json_pack("{s:o, s:I}", "node", request_node_json(request, member->node_id), "order",
+                                      (json_int_t)(ordered ? member->reinit.at : 0)));
+}
+
+static void reinit_warn(struct request *request, const struct sight *sight, const struct member *member)
+{
+    const struct node_reinit *task = request->task;
+    const struct cluster *cluster = sight->cluster;
+    const struct report *primary = sight_recent(sight, cluster_member(cluster, cluster->primary.node_id));
+    const struct requirement *newest = cluster_requirement(cluster);
+
+    if (reinit_clones(&member->reinit))
+        request_tell(request, "NOTICE", "node \"%s\" is being cloned anew already", member->name);
+    else if (task->discard)
+        request_tell(request, "WARNING", "the present data of node \"%s\" is deleted before the copy begins",
+                     member->name);
+    else
+        request_tell(request, "INFO",
+                     "the present data of node \"%s\" is kept beside the copy, until \"rmctl node cleanup %s\"",
+                     member->name, member->name);
+    if (reinit_has_own_wal(cluster, sight_recent(sight, member), primary))
+        request_tell(request, "WARNING", "that data may have commits that the primary lacks");
+    if (task->command.reinit.order.permits & REINIT_COMMITS_WAIT)
+        request_tell(request, "WARNING", "durability is strict, so commits wait until the copy streams");
+    else if (newest->count == 1 && requirement_names(newest, member->directory))
+        request_tell(request, "WARNING",
+                     "it is the only synchronous standby: meanwhile, commits may be on the primary alone");
+    if (member->replication.apply_delay_ms != 0)
+        request_tell(request, "WARNING", "it is a delayed standby, and the copy has the present data");
+}
+
+/* Makes the command. False: the request has ended. */
+static bool reinit_make_command(struct request *request, const struct member *member, enum reinit_task kind)
+{
+    struct node_reinit *task = request->task;
+    struct reinit order = { .task = kind,
+                            .permits = (task->discard ? REINIT_DISCARD : 0) | (task->all ? REINIT_DIVERGED : 0) |
+                                       (task->set_aside_foreign ? REINIT_FOREIGN : 0) |
+                                       (task->forget_mounts ? REINIT_UNMOUNTED : 0) };
+    struct status_facts facts;
+
+    if (task->cancel && !reinit_is_open(&member->reinit)) {
+        request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" is not being cloned anew", member->name);
+        return false;
+    }
+    if (task->cancel) {
+        order = (struct reinit){ .at = member->reinit.at,
+                                 .step = REINIT_FAILED,
+                                 .failure = "an operator has called it off" };
+        task->command =
+            (struct command){ .kind = COMMAND_REINIT, .reinit = { member->node_id, member->raft_id, order } };
+        return true;
+    }
+    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct sight sight = status_sight(&facts);
+    enum reinit_obstacle obstacle = reinit_prepare(&sight, member, order, task->force, &task->command);
+    if (obstacle != REINIT_MAY_BEGIN)
+        request_refuse(request, ERR_REFUSED, refusals[obstacle].hint, "node \"%s\" %s", member->name,
+                       refusals[obstacle].text);
+    else if (kind != REINIT_CLEANUP)
+        reinit_warn(request, &sight, member);
+    return request->open;
+}
+
+/* The order is in the log, or another operator's that does the same. */
+static bool reinit_is_logged(const struct reinit *wanted, const struct reinit *order)
+{
+    if (wanted->step == REINIT_FAILED)
+        return order->at != wanted->at || !reinit_is_open(order);
+    return order->task == wanted->task && (order->at != wanted->at || reinit_clones(order)) &&
+           (order->permits & wanted->permits) == wanted->permits;
+}
+
+static void reinit_step(struct request *request, enum reinit_task kind)
+{
+    struct node_reinit *task = request->task;
+
+    if (!request_knows_cluster(request))
+        return;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    const struct member *member = task->command.kind ? cluster_member(cluster, task->command.reinit.node_id)
+                                                     : request_find_node(request, task->node_name);
+    if (!member) {
+        request_refuse(request, ERR_NOT_FOUND, "\"rmctl status\" lists the nodes", "there is no node '%s'",
+                       task->node_name);
+        return;
+    }
+    if (cluster->format < command_since(COMMAND_REINIT)) {
+        request_refuse(request, ERR_REFUSED,
+                       kind == REINIT_CLEANUP ? "run \"rmctl node cleanup --force\" on that node"
+                                              : "finish the upgrade. Or stop raftmgrd on that node, run \"rmctl "
+                                                "standby clone --force -c -h PRIMARY\" there, and start it",
+                       "this needs format 3, and the cluster still has format %" PRIu32, cluster->format);
+        return;
+    }
+    if (!task->command.kind && !reinit_make_command(request, member, kind))
+        return;
+    const struct report *report = request_report(request, member->node_id);
+    bool busy =
+        reinit_is_open(&member->reinit) || (report && (report->acting == ACT_CLONE || report->acting == ACT_REWIND));
+    if (task->dry_run && request->proposed_us == 0 && (kind != REINIT_DRY_RUN || busy || task->cancel)) {
+        reinit_answer(request, member, false);
+    } else if (reinit_is_logged(&task->command.reinit.order, &member->reinit)) {
+        reinit_answer(request, member, true);
+    } else {
+        request_wait(request, "the order to be committed");
+        (void)request_propose(request, &task->command);
+    }
+}
+
+static void node_reinit_step(struct request *request)
+{
+    const struct node_reinit *task = request->task;
+
+    reinit_step(request, task->dry_run ? REINIT_DRY_RUN : REINIT_CLONE);
+}
+
+static void node_cleanup_step(struct request *request)
+{
+    reinit_step(request, REINIT_CLEANUP);
+}
+
+#define NODE_ORDER .timeout_ms = REQUEST_QUICK_MS, .task_size = sizeof(struct node_reinit)
+
+const struct request_kind requests_node_reinit[] = {
+    { .name = "node_reinit", NODE_ORDER, .arguments = node_reinit_arguments, .step = node_reinit_step },
+    { .name = "node_cleanup", NODE_ORDER, .arguments = node_cleanup_arguments, .step = node_cleanup_step },
+    { .name = NULL },
+};

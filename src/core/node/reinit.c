@@ -1,0 +1,192 @@
+/*
+ * reinit.c - carries out the operator's order for this node (log/reinit.h).
+ *
+ * The checks of a clone come first, while the server still runs: an order that cannot succeed changes nothing. Then the
+ * node waits until no durability requirement names its data, stops its server, and is cloned. The settings file of the
+ * copy names the order, so no later daemon makes a second one. The order ends when the copy receives WAL.
+ */
+#include "core/node/node.h"
+
+#define ERRAND_AGAIN_US INT64_C(5000000)
+#define ERRAND_TRIES 6 /* while the source does not answer: a failover takes less time */
+#define ORDER_STOP_FAST_US INT64_C(10000000)
+#define COPY_STARTS_MAX 5
+
+void node_observe_order(struct node_view *view, const struct pg_result *result, int64_t now_us)
+{
+    struct order_memory *memory = &view->order;
+    bool refused = result->code == -(int)ERR_NO_SPACE || result->code == -(int)ERR_REFUSED;
+
+    if (view->acting_order == 0 || result->code == -(int)ERR_CANCELED)
+        return;
+    if (memory->at != view->acting_order)
+        *memory = (struct order_memory){ .at = view->acting_order };
+    (void)text_copy(memory->failure, sizeof memory->failure, result->text);
+    if (!act_is_errand(result->kind)) {
+        /* A clone is tried again and again, unless the node can go on with the data that it has. */
+        memory->hopeless = refused && result->unchanged && view->reworked.no != 0;
+    } else if (result->code == 0) {
+        memory->done = true;
+    } else {
+        memory->failed_at_us = now_us;
+        memory->hopeless = ++memory->failures >= ERRAND_TRIES || result->code != -(int)ERR_DB_CONN;
+    }
+}
+
+bool node_order_cancels(const struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    const struct reinit *order = turn->self ? &turn->self->reinit : NULL;
+    bool lasts = view->acting == ACT_REWIND || view->acting == ACT_CLONE || view->acting == ACT_START_STANDBY;
+
+    if (!order || view->acted_at_us != 0)
+        return false;
+    if (view->acting_order != 0)
+        return view->acting_order != order->at || !reinit_is_open(order);
+    return lasts && reinit_clones(order) && turn->plan->action.kind != ACT_NONE && turn->plan->action.order != 0;
+}
+
+static void order_report(struct node_turn *turn, enum reinit_step step, const char *failure)
+{
+    struct command_reinit *command = &node_propose(turn, COMMAND_REINIT)->reinit;
+
+    *command = (struct command_reinit){ turn->self->node_id,
+                                        turn->self->raft_id,
+                                        { .at = turn->self->reinit.at, .step = step } };
+    (void)text_copy(command->order.failure, sizeof command->order.failure, failure);
+}
+
+static void order_drop_action(struct node_turn *turn)
+{
+    turn->plan->action.kind = ACT_NONE;
+    turn->plan->forget_directory = false;
+}
+
+/* A primary serves, and this node has applied all that the primary has: the order may have been called off (R26). */
+static bool order_has_source(const struct node_turn *turn)
+{
+    const struct report *primary = node_primary_report(turn);
+
+    return primary && turn->cluster->operation.kind == OPERATION_NONE && primary->applied <= turn->cluster->version;
+}
+
+/* Plans ACT_CLONE or ACT_CHECK_CLONE. */
+static void order_want_clone(struct node_turn *turn, enum act_kind kind, bool discard)
+{
+    const struct reinit *order = &turn->self->reinit;
+    struct pg_action *action = &turn->plan->action;
+
+    order_drop_action(turn);
+    node_rewind_or_clone(turn, ACT_CLONE, kind == ACT_CLONE ? WHY_REINIT : turn->plan->why);
+    if (action->kind == ACT_NONE) {
+        order_report(turn, REINIT_FAILED, why_text(turn->plan->why));
+        return;
+    }
+    action->kind = kind;
+    action->order = action->conf.cloned_for = order->at;
+    action->strange = turn->other_system;
+    action->discard = (discard || order->permits & REINIT_DISCARD) && !turn->other_system;
+    action->moves_foreign = order->permits & REINIT_FOREIGN;
+    action->forgets_mounts = order->permits & REINIT_UNMOUNTED;
+    turn->plan->forget_directory = turn->plan->forget_directory && kind == ACT_CLONE;
+}
+
+/* The checks of a clone, or a cleanup. Only a real clone goes before the work of the node's role. */
+static void order_run_errand(struct node_turn *turn, const struct order_memory *memory)
+{
+    const struct reinit *order = &turn->self->reinit;
+    const struct node_view *view = turn->view;
+    enum act_kind planned = turn->plan->action.kind;
+    bool fails = view->failed_at_us != 0 && view->failed_kind == planned;
+    bool idle = planned == ACT_NONE || planned == ACT_RECEIVE || fails;
+
+    if (memory->done) {
+        order_report(turn, order->task == REINIT_CLONE ? REINIT_CHECKED : REINIT_DONE, "");
+        return;
+    }
+    if ((!idle && order->task != REINIT_CLONE) ||
+        (memory->failures > 0 && turn->now_us < memory->failed_at_us + ERRAND_AGAIN_US))
+        return;
+    if (order->task != REINIT_CLEANUP) {
+        if (order_has_source(turn))
+            order_want_clone(turn, ACT_CHECK_CLONE, false);
+    } else if (turn->cluster->operation.kind == OPERATION_NONE) {
+        order_drop_action(turn);
+        struct pg_action *action = node_want(turn, ACT_REMOVE_OLD, REPLAY_TIMEOUT_US, NULL);
+        action->order = order->at;
+        action->with_diverged = order->permits & REINIT_DIVERGED;
+    }
+}
+
+/* A failover could need this node's data. With strict and too few other standbys, that lasts until the clone. */
+static bool order_is_required(const struct node_turn *turn)
+{
+    const struct cluster *cluster = turn->cluster;
+    bool accepted = cluster->policy.durability == DURABILITY_STRICT &&
+                    turn->self->reinit.permits & REINIT_COMMITS_WAIT &&
+                    requirement_names(cluster_requirement(cluster), turn->self->directory);
+
+    return turn->view->pg.state != PG_ABSENT && cluster_requires(cluster, turn->self) && !accepted;
+}
+
+static void order_replace_data(struct node_turn *turn, bool discard)
+{
+    if (!order_has_source(turn))
+        return;
+    if (order_is_required(turn)) {
+        node_because(turn, WHY_REINIT, "waits until commits do not depend on it any more");
+    } else if (node_pg_runs(&turn->view->pg) && !node_acts(turn->view, ACT_CLONE)) {
+        order_drop_action(turn);
+        node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = ORDER_STOP_FAST_US;
+        node_because(turn, WHY_REINIT, "its server is being stopped");
+    } else {
+        order_want_clone(turn, ACT_CLONE, discard);
+    }
+}
+
+/* The role starts the copy. That of a primary which was replaced meanwhile may be of no use, and is made again. */
+static void order_await_stream(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    struct token token = turn->cluster->primary.token;
+    bool useless = turn->plan->diverged_under.no != 0 || token_is(view->wal_gone_under, token);
+
+    if (useless && !token_is(view->rewound_under, token))
+        order_replace_data(turn, true);
+    else if (useless)
+        order_report(turn, REINIT_FAILED, "the primary lacks WAL that the new copy needs");
+    else if (view->failed_kind == ACT_START_STANDBY &&
+             (view->failed_count >= COPY_STARTS_MAX || repair_due(&view->repair)))
+        order_report(turn, REINIT_FAILED,
+                     "the copy is complete, but its server does not start: \"rmctl status\" says why");
+    else if (view->pg.state == PG_STANDBY && node_follows(turn->cluster, &view->pg) &&
+             (view->pg.receiver_streaming || view->acting == ACT_RECEIVE))
+        order_report(turn, REINIT_DONE, "");
+}
+
+void node_follow_order(struct node_turn *turn)
+{
+    static const struct order_memory nothing;
+    const struct node_view *view = turn->view;
+    const struct reinit *order = &turn->self->reinit;
+    const struct order_memory *memory = view->order.at == order->at ? &view->order : &nothing;
+    enum act_kind planned = turn->plan->action.kind;
+    bool copied = view->pg.state != PG_ABSENT && view->pg.conf_present && view->pg.conf.cloned_for == order->at;
+
+    if (!reinit_is_open(order) || view->pg.state == PG_UNKNOWN || planned == ACT_KILL)
+        return;
+    if (reinit_clones(order) && (planned == ACT_REWIND || planned == ACT_CLONE))
+        order_drop_action(turn);
+    if (node_acts(view, ACT_CLONE) && view->acting_order == order->at) {
+        order_drop_action(turn); /* the newest status may still show the old data */
+        node_because(turn, WHY_REINIT, NULL);
+    } else if (memory->hopeless) {
+        order_report(turn, REINIT_FAILED, memory->failure);
+    } else if (order->step == REINIT_ORDERED) {
+        order_run_errand(turn, memory);
+    } else if (copied) {
+        order_await_stream(turn);
+    } else {
+        order_replace_data(turn, false);
+    }
+}

@@ -1,0 +1,65 @@
+/* reinit.c - see reinit.h. */
+#include "core/operate/reinit.h"
+
+static bool reinit_streams(const struct report *report)
+{
+    return report && report->pg_state == PG_STANDBY && report->following && report_receives(report);
+}
+
+bool reinit_has_own_wal(const struct cluster *cluster, const struct report *own, const struct report *primary)
+{
+    if (reinit_streams(own) || own->timeline.no == 0 || own->pg_state == PG_ABSENT)
+        return false;
+    return own->pg_was_primary || directory_is_unpermitted(own->directory) ||
+           !cluster_owns_wal(cluster, &own->history, own->timeline) ||
+           history_fork((struct lineage){ &own->history, own->timeline, own->end },
+                        (struct lineage){ &primary->history, primary->timeline, primary->end })
+               .diverged;
+}
+
+/* Without this member, commits would wait. */
+static bool reinit_is_needed(const struct sight *sight, const struct member *member)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    uint32_t others = 0;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *other = &cluster->members[i];
+        others += other != member && other->registered && !other->being_removed && !reinit_clones(&other->reinit) &&
+                  reinit_streams(sight_recent(sight, other)) && sync_set_strict_counts(cluster, primary, other);
+    }
+    return cluster->policy.durability == DURABILITY_STRICT && others < cluster_requirement(cluster)->k;
+}
+
+enum reinit_obstacle reinit_prepare(const struct sight *sight, const struct member *member, struct reinit order,
+                                    bool force, struct command *ret_command)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct report *primary = sight_recent(sight, cluster_member(cluster, cluster->primary.node_id));
+    const struct report *own = sight_recent(sight, member);
+    bool is_primary = member->node_id == cluster->primary.node_id;
+    bool clones = order.task != REINIT_CLEANUP;
+
+    if (member->kind == NODE_WITNESS)
+        return REINIT_IS_WITNESS;
+    if (clones && is_primary)
+        return REINIT_IS_PRIMARY;
+    if (!primary || primary->pg_state != PG_PRIMARY || cluster->operation.kind != OPERATION_NONE)
+        return REINIT_NO_PRIMARY;
+    if (!own)
+        return REINIT_IS_SILENT;
+    bool needed = clones && reinit_is_needed(sight, member);
+    if (!force && needed && reinit_streams(own) &&
+        !(member->reinit.permits & REINIT_COMMITS_WAIT && reinit_clones(&member->reinit)))
+        return REINIT_STOPS_COMMITS;
+    if (!force && order.permits & REINIT_DISCARD && reinit_has_own_wal(cluster, own, primary))
+        return REINIT_DELETES_WAL;
+    if (!force && !clones && !is_primary && !reinit_streams(own))
+        return REINIT_LACKS_DATA;
+    order.at = member->reinit.at;
+    order.step = REINIT_ORDERED;
+    order.permits |= needed ? REINIT_COMMITS_WAIT : 0;
+    *ret_command = (struct command){ .kind = COMMAND_REINIT, .reinit = { member->node_id, member->raft_id, order } };
+    return REINIT_MAY_BEGIN;
+}

@@ -1,0 +1,21 @@
+/* old_data.h - finds what clones and rewinds have kept, and what `rmctl node cleanup` removes. */
+#ifndef RAFTMGR_PG_CLONE_OLD_DATA_H
+#define RAFTMGR_PG_CLONE_OLD_DATA_H
+
+#include "base/err.h"
+#include "pg/files/config.h"
+
+#define OLD_DATA_MAX 32 /* of one search: the next one finds the rest */
+
+struct old_data {
+    unsigned count;
+    unsigned large; /* the first ones are data directories, tablespaces and WAL; the rest is in the state directory */
+    char paths[OLD_DATA_MAX][PATH_SIZE];
+};
+
+/* with_diverged: also the WAL that rewinds have saved. */
+void old_data_find(const struct pg_config *config, bool with_diverged, struct old_data *ret);
+/* ERR_REFUSED if somebody runs a server in one of these directories. */
+int old_data_check_unused(const struct old_data *old, struct err *err);
+
+#endif
