@@ -1,12 +1,14 @@
 /* holder.c - see holder.h. */
 #include "address/holder.h"
 
+#include <net/if.h>
 #include <poll.h>
 #include <unistd.h>
 
 #include "address/announce.h"
 #include "address/refusal.h"
 #include "address/server.h"
+#include "base/link.h"
 #include "base/log.h"
 #include "core/node/address.h"
 
@@ -101,6 +103,18 @@ static int holder_keep(struct holder *holder, const struct ip *ip, int64_t now_u
     return now_us >= holder->announce_at_us ? announce(&interface, ip, err) : 0;
 }
 
+/* The kernel takes an address on a card without a link, and reports no error for its announcement. */
+static int holder_check_link(const struct ip *ip, struct err *err)
+{
+    struct interface interface;
+    char name[IF_NAMESIZE];
+
+    if (interface_find(ip, &interface, NULL) < 0 || !if_indextoname(interface.index, name) || !link_is_lost(name))
+        return 0;
+    return err_set(err, ERR_SYSTEM, "%s, the card of %s, has no link: check cable and switch (\"ip link\")", name,
+                   ip->text);
+}
+
 static void holder_look(struct holder *holder, bool wanted, int64_t now_us)
 {
     struct err problem = { 0 };
@@ -118,7 +132,8 @@ static void holder_look(struct holder *holder, bool wanted, int64_t now_us)
         holder_end_refusals(holder);
     holder->held = wanted && !problem.text[0];
     for (size_t i = 0; i < holder->addresses.count && !problem.text[0]; i++)
-        (void)server_check_listening(holder->data_directory, &holder->addresses.at[i], &problem);
+        if (holder_check_link(&holder->addresses.at[i], &problem) == 0)
+            (void)server_check_listening(holder->data_directory, &holder->addresses.at[i], &problem);
     if (problem.text[0] && strcmp(problem.text, holder->problem.text) != 0)
         log_line(LOG_WARN, "address.failed", "error=%s", log_quoted(quoted, sizeof quoted, problem.text));
     holder->problem = problem;

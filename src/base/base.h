@@ -19,7 +19,10 @@
 #define ARRAY_LEN(array) (sizeof(array) / sizeof((array)[0]))
 #define PRINTF_LIKE(fmt, args) __attribute__((format(printf, fmt, args)))
 
-/* Copies text into storage of the given size, always terminated. Returns false where it had to be cut. */
+/*
+ * Copies text into storage of the given size, always terminated. Returns false where it had to be cut. A text of
+ * several words is then cut after a word, and ends in "...".
+ */
 static inline bool text_copy(char *to, size_t size, const char *from)
 {
     size_t length = strlen(from);
@@ -28,6 +31,11 @@ static inline bool text_copy(char *to, size_t size, const char *from)
     assert(size > 0);
     memcpy(to, from, take);
     to[take] = '\0';
+    for (size_t end = take; take < length && end > 0; end--)
+        if (from[end] == ' ' && end + sizeof "..." <= size) {
+            memcpy(to + end, "...", sizeof "...");
+            break;
+        }
     return take == length;
 }
 

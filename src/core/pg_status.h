@@ -24,6 +24,18 @@ enum listening {
     LISTENING_YES,
     LISTENING_NOT,        /* this host has the address, and nothing answers there */
     LISTENING_NO_ADDRESS, /* this host does not have the address, and nothing answers there */
+    LISTENING_NO_LINK,    /* the card that has the address has no link */
+};
+
+/* How a new login of raftmgrd ends, by what that means for clients. */
+enum login {
+    LOGIN_WORKS = 0,
+    LOGIN_OWN,     /* it fails for a reason that concerns raftmgr alone, such as its password */
+    LOGIN_NO_RULE, /* pg_hba.conf does not admit raftmgr */
+    LOGIN_FULL,    /* all connections are taken */
+    LOGIN_HANGS,
+    LOGIN_BROKEN, /* it fails for a fault of the server's host */
+    LOGIN_FAILS,  /* for any other reason */
 };
 
 /* The content of raftmgr's own settings file in the data directory. A durable rename replaces the whole file. */
@@ -70,12 +82,16 @@ struct pg_status {
     bool read_only;          /* PRIMARY: default_transaction_read_only is on for all clients */
     int32_t archive_hangs;   /* PRIMARY: the process of an archive_command that does not return; 0: none */
     bool no_xids;            /* PRIMARY: the same check found that no transaction IDs are left */
-    int64_t full_since_us;   /* the data directory has been full since (CLOCK_BOOTTIME); 0: not full, or unknown */
+    bool commit_refused;     /* PRIMARY: it failed, and not only for a lock, a cancel or a right of raftmgr's role */
+    bool commits_stand;      /* PRIMARY: a commit waits for a standby, and none has ended since the query before */
+    bool full;               /* PRIMARY: only reserved connections are left */
     char problem[TEXT_SIZE]; /* why not answering or not writable, for people */
     bool login_refused;      /* the server has refused the newest connection, and `problem` says why */
     bool resting;            /* nobody has written for a while (pg/status/rest.h) */
     bool from_files;         /* STANDBY, PRIMARY: no session answers, so positions and walsenders are out of date */
 
+    enum login login;
+    char login_error[TEXT_SIZE]; /* in the words of the server or of libpq */
     enum listening listening;
     char listening_at[NAME_SIZE + 16]; /* "192.0.2.11 port 5432", for people */
 

@@ -28,9 +28,9 @@ enum problem_kind {
     PROBLEM_ROOM = 12,    /* standby: as the primary it would have too few slots or walsenders for the others */
     /* Format 2. Older members see these as PROBLEM_OTHER. */
     PROBLEM_UNARCHIVED = 13, /* standby: it lacks WAL that the primary has not archived */
-    PROBLEM_READ_ONLY = 14,  /* primary: it is read-only by default, or its fence is closed. No failover follows */
+    PROBLEM_READ_ONLY = 14,  /* primary: no client can commit for another reason. No failover follows */
     PROBLEM_HBA = 15,        /* applications might be refused after a change of the primary (logins.h) */
-    PROBLEM_UNHEARD = 16,    /* PostgreSQL does not listen at the address of `conninfo` (node/listening.h) */
+    PROBLEM_UNHEARD = 16,    /* a fault of its host keeps all new clients from committing (hindrance.h) */
     PROBLEM_UNLIKE = 17,     /* a change of the primary would damage data or backups (traits.h) */
     PROBLEM_NOTE = 18,       /* it would change something that may be meant so. Status ends with 0 nevertheless */
     PROBLEM_KINDS

@@ -9,6 +9,7 @@
 #ifndef RAFTMGR_REPORT_H
 #define RAFTMGR_REPORT_H
 
+#include "core/hindrance.h"
 #include "core/instance.h"
 #include "core/logins.h"
 #include "core/reach.h"
@@ -87,9 +88,10 @@ struct report {
     enum module_state module;
     struct trait_report traits;
     struct value_check check;
-    bool restarts;            /* format 3: its server is down, because an operator restarts it */
-    struct copy_status copy;  /* format 3 */
-    struct problems problems; /* the last field: see report_size() */
+    bool restarts;                 /* format 3: its server is down, because an operator restarts it */
+    struct copy_status copy;       /* format 3 */
+    struct service_report service; /* format 3 */
+    struct problems problems;      /* the last field: see report_size() */
 };
 
 /* How many bytes of a report are in use. Most of the list of problems is not, and is neither cleared nor copied. */

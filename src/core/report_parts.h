@@ -26,7 +26,7 @@ enum trouble {
     TROUBLE_FAILED = 6,    /* winner: the promotion failed */
     TROUBLE_NO_SPACE = 7,  /* primary, standby: no room in the data directory */
     TROUBLE_NO_XIDS = 8,   /* primary: it refuses writes until VACUUM has set transaction IDs free */
-    TROUBLE_UNHEARD = 9,   /* primary: no client can connect, and no restart helps. In format 1: READ_ONLY */
+    TROUBLE_UNHEARD = 9,   /* primary: it asks for a failover (node/service.h). In format 1: READ_ONLY */
 };
 
 /* Whether parameters of PostgreSQL wait for a restart. */

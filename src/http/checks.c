@@ -50,7 +50,7 @@ void check_node_make(const struct status_facts *facts, struct check_node *ret_no
     }
     ret_node->readiness_lag_max = overview.cluster->policy.maximum_lag_on_failover_bytes;
     const struct sight sight = status_sight(facts);
-    ret_node->read_only = overview.writes != WRITES_YES;
+    ret_node->read_only = !overview.verdict.serves;
     ret_node->primary = sight_shows_writes(&sight) &&
                         (manager_serves_writes(facts->manager, facts->now_us) || status_goes_on_paused(facts->manager));
 }

@@ -77,6 +77,7 @@ static void page_put_verdict(FILE *out, const struct overview *overview)
 {
     const struct operation *operation = overview->operation.agreed;
     enum writes writes = overview->writes;
+    const char *hindrance = overview->verdict.hindrance ? overview->verdict.hindrance->verdict : "";
 
     if (!overview->founded) {
         (void)fputs("<header class=\"warn\"><h1>This node is not part of a cluster yet.</h1>\n", out);
@@ -86,13 +87,15 @@ static void page_put_verdict(FILE *out, const struct overview *overview)
         (void)fputs("<header class=\"warn\"><h1>This node does not know whether the cluster accepts writes.</h1>\n"
                     "<p>Other nodes may know more.</p>\n",
                     out);
+    } else if (writes == WRITES_YES && hindrance[0]) {
+        (void)fprintf(out, "<header class=\"bad\"><h1>Clients still commit on the primary%s.</h1>\n", hindrance);
     } else if (writes == WRITES_YES) {
         (void)fputs("<header class=\"good\"><h1>The cluster accepts writes on ", out);
         page_put(out, overview->primary.name);
         (void)fputs(".</h1>\n", out);
     } else {
         (void)fprintf(out, "<header class=\"bad\"><h1>The cluster accepts no writes%s.</h1>\n",
-                      !operation                                ? ""
+                      !operation                                ? hindrance
                       : operation->kind == OPERATION_SWITCHOVER ? ": a switchover is in progress"
                                                                 : ": a failover is in progress");
     }

@@ -269,6 +269,8 @@ static void decide_node(struct manager *manager, int64_t now_us)
 
     node->grants_end_us = lease_voter_over_at(&manager->voter, &manager->cluster);
     node->holder_guard_us = lease_voter_guard_at(&manager->voter, &manager->cluster);
+    if (node->kind == NODE_DATA)
+        service_observe(node, &manager->cluster, now_us);
     node_decide(&manager->cluster, node, now_us, &manager->node_plan);
     unguarded_decide(manager_known_cluster(manager), node, manager->started_us, now_us, &manager->node_plan);
     if (manager->node_plan.why != before)

@@ -62,6 +62,10 @@ struct manager_snapshot manager_snapshot(const struct manager *manager);
  */
 void manager_problem(struct manager *manager, enum problem_source source, const char *text);
 const char *manager_problem_text(const struct manager *manager, enum problem_source source);
+/* Likewise what keeps clients from committing here: see service_tell(). */
+void manager_hindrance(struct manager *manager, enum hindrance kind, const char *text);
+/* Whether virtual_address is in force for this node. */
+void manager_has_address(struct manager *manager, bool has);
 /* Where this node's rules of pg_hba.conf and pg_ident.conf are. They are borrowed, and read in each turn. */
 void manager_logins(struct manager *manager, const struct login_rules *rules);
 /* Likewise the traits of its server. */

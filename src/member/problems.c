@@ -20,9 +20,24 @@ const char *manager_problem_text(const struct manager *manager, enum problem_sou
     return manager->problems[source];
 }
 
+void manager_hindrance(struct manager *manager, enum hindrance kind, const char *text)
+{
+    service_tell(&manager->node.service, kind, text);
+}
+
+void manager_has_address(struct manager *manager, bool has)
+{
+    manager->node.service.report.has_address = has;
+}
+
 void manager_logins(struct manager *manager, const struct login_rules *rules)
 {
     manager->logins = rules;
+    manager_hindrance(manager, HINDRANCE_RULES,
+                      rules && rules->shut
+                          ? "its pg_hba.conf admits no client of another host: correct the file and reload "
+                            "PostgreSQL, or run \"rmctl hba add\""
+                          : "");
 }
 
 void manager_traits(struct manager *manager, const struct traits *traits)
@@ -67,6 +82,13 @@ static void problems_of_differences(const struct manager *manager, struct proble
     }
 }
 
+/* A hindrance is the cause of the server's last error, and of the actions that fail meanwhile. */
+static bool problems_are_explained(const struct manager *manager)
+{
+    return manager->node.service.report.hindered & (HINDERED(DISK) | HINDERED(NETWORK) | HINDERED(SESSION) |
+                                                    HINDERED(RULES) | HINDERED(LOGIN) | HINDERED(CERTIFICATE));
+}
+
 static void problems_of_sources(const struct manager *manager, struct problems *problems)
 {
     static const enum problem_kind kinds[SOURCE_COUNT] = {
@@ -76,7 +98,9 @@ static void problems_of_sources(const struct manager *manager, struct problems *
     };
 
     for (uint32_t source = 0; source < SOURCE_COUNT; source++)
-        if (manager->problems[source][0] && (kinds[source] != PROBLEM_NOTE || manager->cluster.format >= 2))
+        if (manager->problems[source][0] && (kinds[source] != PROBLEM_NOTE || manager->cluster.format >= 2) &&
+            !(source == SOURCE_ACTION && problems_are_explained(manager)) &&
+            !(source == SOURCE_POOLER && manager->node.service.report.hindered & HINDERED(POOLER)))
             problems_add(problems, kinds[source], "%s", manager->problems[source]);
 }
 
@@ -87,11 +111,6 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
     bool hints_only = strcmp(pg->pending_restart, "wal_log_hints") == 0 && !pg->pending_parameters[0];
     bool known = (pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->from_files;
 
-    if (pg->state == PG_PRIMARY && pg->read_only)
-        problems_add(
-            problems, PROBLEM_READ_ONLY,
-            "default_transaction_read_only is on, so clients cannot write: turn it off, for example by \"ALTER "
-            "SYSTEM RESET default_transaction_read_only\", and reload PostgreSQL");
     if (pg->config_error[0] && pg->config_kept)
         problems_add(problems, PROBLEM_SETTINGS_KEPT,
                      "PostgreSQL keeps its earlier configuration until you correct an error: %s", pg->config_error);
@@ -198,31 +217,6 @@ static void problems_of_membership(const struct manager *manager, struct problem
                      manager->config.self.name);
 }
 
-/* False: clients reach the server, for all that this node knows. */
-static bool problems_of_listening(const struct node_view *node, struct problems *problems)
-{
-    enum listening fault = listening_fault(&node->listening);
-
-    if (fault == LISTENING_NO_ADDRESS)
-        problems_add(problems, PROBLEM_UNHEARD,
-                     "no client can connect to %s, because this host does not have that address: bring the address "
-                     "back, or correct conninfo",
-                     node->pg.listening_at);
-    else if (fault == LISTENING_NOT)
-        problems_add(problems, PROBLEM_UNHEARD,
-                     "no client can connect to %s, because PostgreSQL does not listen there%s: check listen_addresses "
-                     "and port, and run \"rmctl restart\" on that node",
-                     node->pg.listening_at, node->listening.restarted ? ", even after a restart" : "");
-    return fault != LISTENING_UNKNOWN;
-}
-
-/* A file that each session needs cannot be read. So clients could not connect either, if this node became the primary.
- */
-static bool problems_is_of_files(const char *problem)
-{
-    return strstr(problem, "could not open file") || strstr(problem, "could not read file");
-}
-
 void manager_list_problems(const struct manager *manager, struct problems *ret_problems)
 {
     const struct pg_status *pg = &manager->node.pg;
@@ -238,11 +232,10 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         problems_add(problems, PROBLEM_OTHER, "receives no WAL: %s", pg->no_wal_reason);
     if (!pg->wal_gone && wal_report_shows_gone(&manager->node, pg))
         problems_add(problems, PROBLEM_OTHER, "needs WAL that the primary no longer has: " RUN_REINIT);
-    bool unheard = problems_of_listening(&manager->node, problems);
-    if (pg->login_refused && !unheard)
-        problems_add(problems, problems_is_of_files(pg->problem) ? PROBLEM_FILES : PROBLEM_LOGIN,
-                     "PostgreSQL refuses new connections of raftmgrd: %s", pg->problem);
-    else if (pg->problem[0] && !unheard)
+    service_list_problems(&manager->node, problems);
+    if (pg->login_refused && !problems_are_explained(manager))
+        problems_add(problems, PROBLEM_LOGIN, "PostgreSQL refuses new connections of raftmgrd: %s", pg->problem);
+    else if (pg->problem[0] && !pg->commit_refused && !problems_are_explained(manager))
         problems_add(problems, PROBLEM_OTHER, "%s", pg->problem);
     problems_of_sources(manager, problems);
     problems_of_timelines(manager, problems);

@@ -345,6 +345,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->want_primary_data = report->leads && manager->leader_plan.want_primary_data;
     report_postgres(manager, report);
     report->trouble = manager->node_plan.trouble;
+    report->service = node->service.report;
     report->lease_valid = lease_valid(&node->lease, &manager->cluster, now_us);
     report->lease_left_us = report->lease_valid ? node->lease.end_us - now_us : 0;
     report->guard_armed = node->guard_alive && node->guard_mode == WISH_PRIMARY && node->guard_kill_at_us > now_us;

@@ -137,7 +137,7 @@ static void dial_take_refusal(struct conn *conn, struct err *why)
     if (why->code == ERR_NOT_FOUND) {
         why->code = ERR_REFUSED;
         if (conn->kind != NET_REQUEST && member)
-            (void)snprintf(net->distrust, sizeof net->distrust, "%.*s", NET_REASON_MAX - 1, why->text);
+            (void)text_copy(net->distrust, sizeof net->distrust, why->text);
         else if (conn->kind != NET_REQUEST)
             net->refused = true;
     }

@@ -27,6 +27,7 @@
 
 #define CONNECT_MS 2000
 #define ANSWER_MS 2000
+#define SHOW_STATE_VERSION 11900
 #define COMMANDS_MAX 16
 #define SETTLED "0.0625" /* seconds; no file has these values */
 #define PAUSING "0.03125"
@@ -56,6 +57,7 @@ struct pgbouncer {
     bool awaits_pause;      /* the PAUSE of an earlier mark may still arrive */
     bool awaits_kill;       /* that mark is a KILL's: a database may be paused, now or later */
     bool killing;           /* server_login_retry is KILLING */
+    const char *blocked;    /* see struct pgbouncer_end */
     bool resumed;
     bool shared;             /* so_reuseport, over TCP */
     bool hurried;            /* server_login_retry is SETTLED */
@@ -91,6 +93,7 @@ static void pgbouncer_end(struct pgbouncer *bouncer)
         .shared = bouncer->shared,
         .hurried = bouncer->hurried && bouncer->own_retry[0],
         .resumed = bouncer->resumed,
+        .blocked = bouncer->blocked,
     };
 
     if (bouncer->databases.spared[0])
@@ -217,8 +220,13 @@ static void pgbouncer_plan(struct pgbouncer *bouncer)
         pgbouncer_add(bouncer, "PAUSE");
     } else if (bouncer->task == POOLER_RESTORE && bouncer->hurried) {
         pgbouncer_plan_restore(bouncer);
-    } else if (bouncer->task == POOLER_CHECK && bouncer->databases.spared[0]) {
-        pgbouncer_add(bouncer, "SHOW SERVERS");
+    } else if (bouncer->task == POOLER_CHECK) {
+        if (bouncer->databases.spared[0])
+            pgbouncer_add(bouncer, "SHOW SERVERS");
+        pgbouncer_add(bouncer, "SHOW DATABASES");
+        pgbouncer_add(bouncer, "SHOW POOLS");
+        if (conn_version(bouncer->conn) >= SHOW_STATE_VERSION)
+            pgbouncer_add(bouncer, "SHOW STATE");
     }
 }
 
@@ -253,6 +261,10 @@ static void pgbouncer_take(struct pgbouncer *bouncer, const char *command, const
 {
     bool resume = strcmp(command, "RESUME") == 0;
 
+    if (bouncer->task == POOLER_CHECK && strcmp(command, "SHOW CONFIG") != 0 && strcmp(command, "SHOW SERVERS") != 0) {
+        bouncer->blocked = bouncer->blocked ? bouncer->blocked : pgbouncer_rows_block(command, rows);
+        return;
+    }
     if (pgbouncer_take_databases(bouncer, command, rows, needless))
         return;
     if (strcmp(command, "SHOW CONFIG") == 0) {
@@ -343,6 +355,7 @@ static void pgbouncer_begin(struct pgbouncer *bouncer, enum pooler_task task)
     bouncer->task = task;
     bouncer->count = bouncer->next = 0;
     bouncer->resumed = false;
+    bouncer->blocked = NULL;
     bouncer->problem[0] = bouncer->config[0] = '\0';
 }
 
@@ -395,6 +408,8 @@ static void pgbouncer_opened(void *ctx, const struct conn_answer *answer)
     if (conn_is_idle(bouncer->conn))
         (void)setsockopt(PQsocket(conn_pq(bouncer->conn)), SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
     (void)text_copy(bouncer->problem, sizeof bouncer->problem, answer->problem);
+    if (answer->login == LOGIN_HANGS || strstr(answer->problem, "Connection refused"))
+        bouncer->blocked = "it takes no connections: start or restart it";
     pgbouncer_end(bouncer);
 }
 

@@ -21,6 +21,7 @@ struct pgbouncer_end {
     enum pooler_mark mark; /* with config: the mark that the task has left */
     bool shared;           /* with config: other processes may listen on its port */
     bool hurried;          /* with config: pgbouncer_restore() has something to do */
+    const char *blocked;   /* after a check or a connect: why none of its clients gets through; otherwise NULL */
     bool resumed;          /* the task has ended a pause */
 };
 

@@ -5,6 +5,8 @@
 
 #include "base/text.h"
 
+#define STUCK_S 2
+
 enum database_state {
     DATABASE_WELL,
     DATABASE_MOVED,  /* the RELOAD has changed its server */
@@ -51,6 +53,34 @@ bool pgbouncer_servers_cancel(const PGresult *rows, const char *database)
 {
     return pgbouncer_rows_have(rows, "database", database, "state", "active_cancel") ||
            pgbouncer_rows_have(rows, "database", database, "state", "being_canceled");
+}
+
+static long number_of(const PGresult *rows, int row, const char *column)
+{
+    return strtol(value_of(rows, row, column), NULL, 10);
+}
+
+/* A pool that is only busy has connections to its server. A paused one, or one that cannot log in, has none. */
+const char *pgbouncer_rows_block(const char *command, const PGresult *rows)
+{
+    bool pools = strcmp(command, "SHOW POOLS") == 0;
+    bool stuck = false;
+
+    if (strcmp(command, "SHOW STATE") == 0)
+        return pgbouncer_rows_have(rows, "key", "active", "value", "no") ? "it is paused: run RESUME in its console"
+                                                                         : NULL;
+    for (int row = 0; row < PQntuples(rows); row++) {
+        if (has(rows, row, pools ? "database" : "name", "pgbouncer"))
+            continue;
+        if (pools ? number_of(rows, row, "sv_active") + number_of(rows, row, "sv_idle") > 0
+                  : !is_set(rows, row, "paused") && !is_set(rows, row, "disabled"))
+            return NULL;
+        stuck = stuck || !pools || number_of(rows, row, "maxwait") >= STUCK_S;
+    }
+    if (!stuck)
+        return NULL;
+    return pools ? "its clients wait, and it has no connection to a server: run RESUME in its console, or see its log"
+                 : "each database is paused or disabled: run RESUME or ENABLE for them in its console";
 }
 
 static struct pgbouncer_database *database_named(const struct pgbouncer_databases *databases, const char *name)

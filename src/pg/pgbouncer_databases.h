@@ -43,6 +43,8 @@ void pgbouncer_database_command(const char *verb, const char *database, char *re
 /* A row of this answer has both values. */
 bool pgbouncer_rows_have(const PGresult *rows, const char *column, const char *value, const char *other_column,
                          const char *other_value);
+/* By the answer to SHOW STATE, DATABASES or POOLS: why no client gets through, with the remedy; NULL: some may. */
+const char *pgbouncer_rows_block(const char *command, const PGresult *rows);
 /* SHOW SERVERS has a cancel request of the database that is on its way. */
 bool pgbouncer_servers_cancel(const PGresult *rows, const char *database);
 

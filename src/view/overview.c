@@ -231,43 +231,6 @@ static uint32_t overview_count_wanted(const struct cluster *cluster)
     return wanted < cluster->policy.synchronous_count ? wanted : cluster->policy.synchronous_count;
 }
 
-/* With durability = strict, commits wait for ever if too few standbys are there. */
-static void overview_add_waiting_commits(struct overview *overview, const struct leader_plan *plan)
-{
-    const struct cluster *cluster = overview->cluster;
-    const struct requirement *requirement = cluster_requirement(cluster);
-    uint32_t confirming = 0;
-
-    if (cluster->policy.durability != DURABILITY_STRICT || !requirement || cluster->operation.kind != OPERATION_NONE ||
-        !assessment_report(&plan->members, cluster->primary.node_id))
-        return;
-    for (uint32_t i = 0; i < plan->members.count; i++)
-        confirming += plan->members.members[i].streams && requirement_names(requirement, cluster->members[i].directory);
-    if (confirming < requirement->k)
-        notes_add(&overview->problems,
-                  "commits wait: with durability = strict, %" PRIu32
-                  " synchronous standbys must confirm them, and only %" PRIu32
-                  " can. Bring a standby back, or run \"rmctl config set durability quorum\"",
-                  requirement->k, confirming);
-}
-
-/* The founder's former synchronous standbys are no members, so only its own daemon sees them. */
-static void overview_add_inherited(struct overview *overview)
-{
-    const struct pg_status *pg = &manager_snapshot(overview->facts->manager).node->pg;
-    uint32_t confirming = 0;
-
-    if (!sync_set_is_inherited(overview->cluster) || pg->state != PG_PRIMARY || !pg->answering)
-        return;
-    for (uint32_t i = 0; i < pg->walsender_count; i++)
-        confirming += pg->walsenders[i].synchronous;
-    if (confirming < pg->conf.sync_count)
-        notes_add(
-            &overview->problems,
-            "commits wait for the standbys that this server had before raftmgr, and too few of them stream. Bring "
-            "them back, or register a standby. To go on without one, run \"rmctl config set durability async\"");
-}
-
 /* What an operator has chosen or done, and what may cost data later. */
 static void overview_add_risks(struct overview *overview)
 {
@@ -302,8 +265,9 @@ static void overview_add_problems(struct overview *overview, const struct leader
     const struct requirement *requirement = cluster_requirement(cluster);
     uint32_t wanted = overview_count_wanted(cluster);
     struct notes *problems = &overview->problems;
+    uint32_t hindered = manager_snapshot(facts->manager).report->service.hindered;
 
-    if (facts->raft_problem[0])
+    if (facts->raft_problem[0] && (facts->down || !(hindered & HINDERED(OWN_FILES))))
         notes_add(problems, "Raft on this node: %s", facts->raft_problem);
     if (facts->member && manager_snapshot(facts->manager).raft->leader_id == 0)
         notes_add(problems, "this node knows no Raft leader: until there is one, no failover is possible");
@@ -318,8 +282,6 @@ static void overview_add_problems(struct overview *overview, const struct leader
         notes_add(problems,
                   "too few standbys at other locations confirm commits, so the loss of the primary's location "
                   "could lose data");
-    overview_add_waiting_commits(overview, plan);
-    overview_add_inherited(overview);
     if (cluster->pause == PAUSE_ENDING)
         notes_add(problems, "the pause ends as soon as the primary reports that its guard is armed");
     const struct sight sight = status_sight(facts);
@@ -371,7 +333,10 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     overview_add_raft(ret);
     if (!ret->founded)
         return;
+    const struct sight sight = status_sight(facts);
     ret->writes = status_writes(facts);
+    if (ret->writes != WRITES_UNKNOWN)
+        ret->verdict = verdict_on_writes(&sight);
     ret->cut_off_ms = status_cut_off_us(facts) != 0 ? status_cut_off_us(facts) / 1000 : NOT_KNOWN;
     overview_add_guard(ret);
     overview_add_primary(ret);

@@ -146,6 +146,7 @@ struct overview {
     char waiting_text[NOTE_SIZE];
     bool founded; /* without it, only this node's own parts are filled in */
     enum writes writes;
+    struct write_verdict verdict;
     int64_t cut_off_ms;    /* how long it has known no Raft leader; NOT_KNOWN: it takes part */
     struct notes problems; /* of the cluster as a whole */
     struct notes notes;    /* what a change of the primary would change, and may be meant so */

@@ -129,7 +129,11 @@ static void member_problems(const struct status_facts *facts, const struct membe
         notes_add(list, "no sign of its daemon for %s", status_duration(age_us, age, sizeof age));
         return;
     }
-    if (trouble_text(report->trouble))
+    /* The problem of a hindrance says more. */
+    bool explained = assess_is_unheard(report) || problems_find(&report->problems, PROBLEM_READ_ONLY);
+    bool vague = report->trouble == TROUBLE_READ_ONLY || report->trouble == TROUBLE_NO_SPACE ||
+                 report->trouble == TROUBLE_NO_XIDS;
+    if (trouble_text(report->trouble) && !(explained && vague))
         notes_add(list, "%s", trouble_text(report->trouble));
     for (uint32_t i = 0; i < report->problems.count; i++)
         if (report->problems.list[i].kind != PROBLEM_NOTE)
@@ -143,7 +147,11 @@ static void member_problems(const struct status_facts *facts, const struct membe
     else if (!cluster_owns_wal(cluster, &report->history, report->timeline))
         notes_add(list, "was promoted by hand to timeline %" PRIu32 ": raftmgrd repairs it if 'rejoin' allows that",
                   report->timeline.no);
-    if (member->kind == NODE_WITNESS || cluster->operation.kind != OPERATION_NONE)
+    /* No standby can connect to a primary that takes no client. */
+    const struct report *above = status_fresh(facts, cluster_member(cluster, cluster->primary.node_id));
+    if (member->kind == NODE_WITNESS || cluster->operation.kind != OPERATION_NONE ||
+        (!primary && (report->service.hindered & HINDERED(DISK) ||
+                      (above && above->service.hindered & (HINDERED(NETWORK) | HINDERED(SESSION))))))
         return;
     if (!primary && !(report->pg_state == PG_STANDBY && report->following && report_receives(report)))
         notes_add(list, "does not stream from the primary: %s", notes_name_node(report->waiting, member->name, named));
@@ -154,7 +162,8 @@ static void member_problems(const struct status_facts *facts, const struct membe
                   "the primary does not see it stream: its disk or its WAL receiver hangs, or it is catching up. If "
                   "this lasts, repair the disk, or run: rmctl restart %s",
                   member->name);
-    if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !assess_is_unheard(report))
+    if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !explained &&
+        !(report->service.hindered & HINDERED(LOGIN)))
         notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");
     if (primary && member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
         status_refuses_clients(facts->manager) && !assess_is_unheard(report))

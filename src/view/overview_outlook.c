@@ -167,7 +167,7 @@ static const char *outlook_find_obstacle(const struct assessed *row)
     if (row->verdict != VERDICT_READY)
         return verdict_text(row->verdict);
     if (!assess_is_fit(row->report))
-        return "has no disk space left in its data directory";
+        return "its disk takes no more writes";
     if (assess_is_unheard(row->report))
         return "no client can connect to it";
     return row->streams ? NULL : "does not stream from the primary";

@@ -116,11 +116,8 @@ enum writes status_writes(const struct status_facts *facts)
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
     const struct sight sight = status_sight(facts);
 
-    if (sight_shows_writes(&sight)) {
-        const struct report *report = sight_recent(&sight, primary);
-        return problems_find(&report->problems, PROBLEM_READ_ONLY) || assess_is_unheard(report) ? WRITES_NO
-                                                                                                : WRITES_YES;
-    }
+    if (sight_shows_writes(&sight))
+        return verdict_on_writes(&sight).writes ? WRITES_YES : WRITES_NO;
     if (status_cut_off_us(facts) != 0 || !manager_snapshot(facts->manager).node->hello)
         return WRITES_UNKNOWN;
     if (cluster_fenced(cluster) && cluster->pause != PAUSE_OFF && !cluster->operation.overrides.host_off &&

@@ -7,6 +7,7 @@
 #ifndef RAFTMGR_VIEW_STATUS_H
 #define RAFTMGR_VIEW_STATUS_H
 
+#include "core/operate/verdict.h"
 #include "member/sight.h"
 
 struct status_facts {

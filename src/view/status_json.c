@@ -391,6 +391,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put_text(status, "waiting_for", overview.waiting_for);
     json_put(status, "writable",
              overview.writes == WRITES_UNKNOWN ? NULL : json_boolean(overview.writes == WRITES_YES));
+    json_put_text(status, "hindrance", overview.verdict.hindrance ? overview.verdict.hindrance->name : NULL);
     json_put_number(status, "cut_off_ms", founded ? overview.cut_off_ms : NOT_KNOWN);
     json_put_flag(status, "paused", founded && overview.cluster->pause == PAUSE_ON);
     json_put_flag(status, "pause_ending", founded && overview.cluster->pause == PAUSE_ENDING);

@@ -304,6 +304,29 @@ static void disturb_processes(struct host *host, enum fault fault)
     }
 }
 
+/* A fault with which the server goes on answering: of this host, or of all. */
+static void hinder_hosts(struct host *host)
+{
+    struct world *world = host->world;
+    int64_t until_us = fault_draw_end(world, 3 * SEC, 25 * SEC);
+    uint64_t kind = rand_below(&world->rand, 4);
+    bool all = world_permille(world, 300);
+
+    for (uint32_t i = 0; i < world->profile.data; i++) {
+        struct server *server = &world->hosts[i].server;
+        if (!all && i != host->index)
+            continue;
+        if (kind == 0)
+            server->memory_broken = true;
+        else if (kind == 1)
+            server->no_library_until_us = until_us;
+        else if (kind == 2)
+            server->no_link_until_us = until_us;
+        else
+            server->no_announce_until_us = until_us;
+    }
+}
+
 static void disturb_server(struct host *host, enum fault fault)
 {
     struct world *world = host->world;
@@ -318,7 +341,10 @@ static void disturb_server(struct host *host, enum fault fault)
         server->hang = (enum hang)rand_below(&world->rand, HANG_COUNT);
         break;
     case FAULT_READ_ONLY:
-        server->read_only_until_us = fault_draw_end(world, 200 * MS, 6 * SEC);
+        if (world->seed % 2 == 1)
+            hinder_hosts(host);
+        else
+            server->read_only_until_us = fault_draw_end(world, 200 * MS, 6 * SEC);
         break;
     case FAULT_SLOW_WAL:
         server->slow_until_us = fault_draw_end(world, 500 * MS, 8 * SEC);

@@ -73,7 +73,7 @@ static void look_at_primary(const struct host *host, struct pg_status *seen)
 
     seen->end.at = server->wal.end;
     seen->replayed.at = server->wal.end;
-    seen->write_failed = host->world->now_us < server->read_only_until_us;
+    seen->write_failed = seen->commit_refused = host->world->now_us < server->read_only_until_us;
     if (seen->write_failed)
         (void)text_copy(seen->problem, sizeof seen->problem, "the simulated disk is read-only");
     look_at_senders(host, seen);
@@ -167,6 +167,7 @@ void server_look(struct host *host, struct pg_status *ret_seen)
         return;
     }
     ret_seen->listening = server_listening(host);
+    ret_seen->login = server_fails_sessions(host) ? LOGIN_BROKEN : LOGIN_WORKS;
     if (server_mute(host)) {
         look_at_files(host, ret_seen);
         return;

@@ -17,11 +17,25 @@ enum listening server_listening(const struct host *host)
     return host->server.deaf ? LISTENING_NOT : LISTENING_YES;
 }
 
+bool server_fails_sessions(const struct host *host)
+{
+    return host->server.memory_broken || host->world->now_us < host->server.no_library_until_us;
+}
+
+const char *server_address_problem(const struct host *host)
+{
+    if (host->world->now_us < host->server.no_link_until_us)
+        return "its card has no link";
+    return host->server.state == SERVER_PRIMARY && host->world->now_us < host->server.no_announce_until_us
+               ? "it cannot be added"
+               : "";
+}
+
 bool server_mute(const struct host *host)
 {
     const struct server *server = &host->server;
     bool repaired = server->state == SERVER_PRIMARY && host->world->now_us >= server->closed_until_us;
-    bool closed = server->closed && !server->session && !repaired;
+    bool closed = ((server->closed && !repaired) || server_fails_sessions(host)) && !server->session;
 
     return (closed || server_listening(host) != LISTENING_YES) &&
            (server->state == SERVER_STANDBY || server->state == SERVER_PRIMARY);
@@ -167,7 +181,7 @@ void server_start(struct host *host, bool as_primary)
     server->promoting = server->bridged = false;
     server->by_hand = server->system != SYSTEM_OWN; /* another database system: our clients do not write there */
     server->orphans = false;
-    server->session = server->end_read = false;
+    server->session = server->end_read = server->memory_broken = false;
     server->deaf = server->localhost_only || world->now_us < server->no_address_until_us;
     server->started_us = clock_of(host);
     server->received = false;
@@ -428,7 +442,7 @@ void server_client(struct host *host, const struct moment *moment)
         return;
     bool refused = server->agent_only || server_hangs(host, HANG_DISK) || server_hangs(host, HANG_WHOLLY) ||
                    world->now_us < server->read_only_until_us || server_listening(host) != LISTENING_YES ||
-                   module_is_closed(host);
+                   module_is_closed(host) || server_fails_sessions(host) || server_address_problem(host)[0];
     if (!module_is_closed(host))
         module_check_answer(host);
     if (client->waits_for != 0 && world->now_us - client->since_us > CLIENT_PATIENCE_US)

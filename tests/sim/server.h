@@ -136,8 +136,13 @@ struct server {
     bool closed_database;        /* as a primary too: raftmgrd's database is gone. A lock ends with a promotion */
     int64_t closed_until_us;     /* then the operator repairs it on the primary, and standbys receive that */
     int64_t no_address_until_us; /* the host lacks the address of its conninfo */
-    bool localhost_only;         /* listen_addresses does not name that address */
-    bool deaf;                   /* for one of these reasons, the running server has no socket there */
+    /* Faults of the host (core/hindrance.h). */
+    bool memory_broken;           /* each new session of this run fails */
+    int64_t no_library_until_us;  /* likewise, and no restart helps */
+    int64_t no_link_until_us;     /* of the card for the virtual address */
+    int64_t no_announce_until_us; /* the host cannot add that address, which only a primary finds out */
+    bool localhost_only;          /* listen_addresses does not name that address */
+    bool deaf;                    /* for one of these reasons, the running server has no socket there */
     int64_t hung_until_us, read_only_until_us, replay_stuck_until_us, slow_until_us;
 };
 
@@ -170,6 +175,9 @@ void server_write_conf(struct host *host, const struct pg_conf *conf);
 bool server_runs(const struct server *server);
 /* No session can tell anything about this running server. */
 bool server_mute(const struct host *host);
+bool server_fails_sessions(const struct host *host);
+/* Why the host cannot have the virtual address; "": it can. */
+const char *server_address_problem(const struct host *host);
 enum listening server_listening(const struct host *host);
 bool server_writable(const struct host *host);
 bool server_hangs(const struct host *host, enum hang hang);

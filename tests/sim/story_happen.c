@@ -203,6 +203,41 @@ static bool happen_localhost_only(struct story *story, struct host *node)
     return true;
 }
 
+static bool happen_memory_broken(struct story *story, struct host *node)
+{
+    (void)story;
+    node->server.memory_broken = true;
+    return true;
+}
+
+static bool happen_no_library(struct story *story, struct host *node)
+{
+    (void)story;
+    node->server.no_library_until_us = FOR_EVER;
+    return true;
+}
+
+static bool happen_no_link(struct story *story, struct host *node)
+{
+    (void)story;
+    node->server.no_link_until_us = FOR_EVER;
+    return true;
+}
+
+static bool happen_no_announce(struct story *story, struct host *node)
+{
+    (void)story;
+    node->server.no_announce_until_us = FOR_EVER;
+    return true;
+}
+
+static bool happen_host_repaired(struct story *story, struct host *node)
+{
+    (void)story;
+    node->server.no_library_until_us = node->server.no_link_until_us = node->server.no_announce_until_us = 0;
+    return true;
+}
+
 static bool happen_disks_lost(struct story *story, struct host *node)
 {
     (void)story;
@@ -394,6 +429,11 @@ static const struct {
     { "NODE gets the address of its conninfo", happen_address },
     { "the operator sets listen_addresses on NODE to localhost", happen_localhost_only },
     { "the operator corrects listen_addresses on NODE", happen_localhost_only },
+    { "the shared memory of NODE is removed", happen_memory_broken },
+    { "NODE loses a library that each session needs", happen_no_library },
+    { "the card for the virtual address on NODE loses its link", happen_no_link },
+    { "NODE will fail to add the virtual address", happen_no_announce },
+    { "the operator repairs the host of NODE", happen_host_repaired },
     { "the operator installs the fence module", happen_module },
     { "the operator stops PostgreSQL on NODE", happen_stopped },
     { "the operator restarts PostgreSQL on NODE", happen_restarted },

@@ -161,6 +161,10 @@ static void fill_report(struct report *report, uint32_t format)
         (struct copy_status){ .clones = number_to(1), .rewinds = number_to(1), .source = 2, .backup_count = 1 };
     report->copy.progress = (struct copy_progress){ COPY_WAITS_SOURCE, "copying", 1, 2, 3 };
     report->copy.backups[0] = (struct sent_backup){ 0, "a name", "an address", report->copy.progress };
+    FILL(report, service.hindered);
+    FILL(report, service.asks);
+    report->service.unsure = number_to(1);
+    report->service.has_address = number_to(1);
 }
 
 static void fill_message(struct message *message, enum message_kind kind)
@@ -554,7 +558,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 6632);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 25472); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 25488); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

@@ -170,6 +170,7 @@ static void decide_unheard(const struct cluster *cluster, struct node_view *view
 
     seen.listening = listening;
     node_observe_status(view, cluster, &seen, NOW - 60 * SECOND);
+    service_observe(view, cluster, NOW);
     node_decide(cluster, view, NOW, plan);
 }
 
@@ -198,7 +199,7 @@ static void only_a_lasting_silence_has_effects(void)
     cluster.pause = PAUSE_OFF;
     decide_unheard(&cluster, &view, LISTENING_NO_ADDRESS, &plan);
     CU_ASSERT(!plan.restart && plan.trouble == TROUBLE_UNHEARD && plan.healthy);
-    view.listening.asked_under.no = cluster.token.no + 1; /* another failover has chosen this node again */
+    view.service.spent = HINDERED(NETWORK); /* another failover has chosen this node again */
     node_decide(&cluster, &view, NOW, &plan);
     CU_ASSERT_EQUAL(plan.trouble, TROUBLE_NONE);
 }

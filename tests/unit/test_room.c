@@ -116,11 +116,14 @@ static enum trouble reported_trouble(int64_t full_since_us)
                                .directory = self->directory,
                                .lease = { .token = bench.cluster.token, .end_us = NOW + 4 * SECOND },
                                .primary_since_us = NOW - 100 * SECOND };
-    view.pg = (struct pg_status){ .state = PG_PRIMARY,
-                                  .timeline = bench.cluster.primary.timeline,
-                                  .answering = true,
-                                  .answered_at_us = NOW,
-                                  .full_since_us = full_since_us };
+    view.pg = (struct pg_status){
+        .state = PG_PRIMARY, .timeline = bench.cluster.primary.timeline, .answering = true, .answered_at_us = NOW
+    };
+    if (full_since_us != 0) {
+        service_tell(&view.service, HINDRANCE_DISK, "no disk space is left");
+        service_observe(&view, &bench.cluster, full_since_us);
+    }
+    service_observe(&view, &bench.cluster, NOW);
     node_decide(&bench.cluster, &view, NOW, &plan);
     return plan.trouble;
 }
@@ -132,7 +135,7 @@ static void a_moment_without_room_is_none(void)
     CU_ASSERT_EQUAL(reported_trouble(0), TROUBLE_NONE);
     CU_ASSERT_EQUAL(reported_trouble(NOW), TROUBLE_NONE);
     CU_ASSERT_EQUAL(reported_trouble(NOW - patience_us), TROUBLE_NONE);
-    CU_ASSERT_EQUAL(reported_trouble(NOW - patience_us - 1), TROUBLE_NO_SPACE);
+    CU_ASSERT_EQUAL(reported_trouble(NOW - patience_us - 4 * SECOND), TROUBLE_NO_SPACE);
 }
 
 static const struct unit_test tests[] = {

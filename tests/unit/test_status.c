@@ -368,29 +368,15 @@ static void tells_that_no_other_location_confirms(void)
     }
 }
 
-static bool says_that_commits_wait(void)
-{
-    world_link(&world);
-    json_t *status = status_json(&world.facts);
-    char *problems = json_dumps(at(status, "problems"), 0);
-    bool waits = strstr(problems, "commits wait: ") != NULL;
-
-    free(problems);
-    json_decref(status);
-    return waits;
-}
-
-/* One of B and C must confirm each commit. */
 static void tells_that_commits_wait(void)
 {
     world_make(&world);
-    world.manager.cluster.policy.durability = DURABILITY_STRICT;
-    (void)world_hear(&world, B, 9000000);
-    CU_ASSERT(!says_that_commits_wait());
-    world_hear(&world, C, 0)->receiver_streaming = false;
-    CU_ASSERT(says_that_commits_wait());
-    (void)world_hear(&world, A, 9000000); /* there may be no primary either */
-    CU_ASSERT(!says_that_commits_wait());
+    world_hear(&world, A, 0)->service.hindered = HINDERED(WAITING) | HINDERED(POOLER);
+    world_link(&world);
+    json_t *status = status_json(&world.facts);
+    CU_ASSERT(json_is_false(json_object_get(status, "writable")));
+    CU_ASSERT_STRING_EQUAL(json_string_value(json_object_get(status, "hindrance")), "waiting");
+    json_decref(status);
 }
 
 static void tells_where_a_node_stands(void)

@@ -1,13 +1,15 @@
 /*
  * status_nagios.c - the whole cluster as one line for Nagios. See status_nagios.h.
  *
- * CRITICAL: the cluster accepts no writes, or this daemon cannot say. WARNING: it does, but the next failure may end
- * that, or something needs repair. A daemon that does not answer is CRITICAL, since its host has no part in a failover.
+ * CRITICAL: the cluster accepts no writes, its primary's daemon cannot write its files, or this daemon cannot say.
+ * WARNING: it does, but the next failure may end that, or something needs repair. A daemon that does not answer is
+ * CRITICAL, since its host has no part in a failover.
  */
 #include "cli/show/status_nagios.h"
 
 #include "base/text.h"
 #include "cli/control.h"
+#include "core/hindrance.h"
 
 /* The first problem that the status names, with its node; "": there is none. */
 static void first_problem(const struct status *status, char *text, size_t size)
@@ -27,10 +29,14 @@ static enum check_status nagios_judge_status(const struct status *status, char *
         (void)text_print(text, size, "this node is not part of a cluster (%s)", status->state);
         return CHECK_CRITICAL;
     }
-    if (!status->writable) {
-        (void)text_print(text, size, "%s",
-                         status->has_writable ? "the cluster accepts no writes"
-                                              : "this node does not know whether the cluster accepts writes");
+    if (!status->has_writable) {
+        (void)text_copy(text, size, "this node does not know whether the cluster accepts writes");
+        return CHECK_CRITICAL;
+    }
+    if (!status->writable || status->hindrance[0]) {
+        (void)text_print(text, size, "%s%s%s",
+                         status->writable ? "clients still commit on " : "the cluster accepts no writes",
+                         status->writable ? primary : "", hindrance_verdict(status->hindrance));
         return CHECK_CRITICAL;
     }
     (void)text_print(text, size, "the cluster accepts writes on %s", primary);

@@ -9,6 +9,7 @@
 #include "cli/control.h"
 #include "cli/show/status_parts.h"
 #include "cli/table.h"
+#include "core/hindrance.h"
 #include "core/units.h"
 
 const char *status_node_name(const struct status *status, int64_t node_id, char *text)
@@ -86,13 +87,16 @@ static void print_verdict(const struct status *status, const struct page *page)
         page_put(page, PAGE_BAD, "", "This node does not take part in the cluster (%s).", status->state);
     else if (!status->has_writable)
         print_unknown(status, page);
+    else if (status->writable && status->hindrance[0])
+        page_put(page, PAGE_BAD, "", "Clients still commit on %s%s.", status_node_name(status, primary->node_id, name),
+                 hindrance_verdict(status->hindrance));
     else if (status->writable)
         page_put(page, PAGE_GOOD, "", "The cluster accepts writes on %s.",
                  status_node_name(status, primary->node_id, name));
     else if (status->operation.given)
         page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: a %s is in progress.", operation->kind);
     else
-        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES.");
+        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES%s.", hindrance_verdict(status->hindrance));
     if (status->paused)
         page_put(page, PAGE_WARNING, "", "FAILOVER IS PAUSED. \"rmctl unpause\" ends the pause.");
 }

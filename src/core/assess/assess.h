@@ -73,7 +73,7 @@ const struct report *assess_current(const struct cluster *cluster, const struct 
  * settings that detach its server. `current`: its current report, or NULL.
  */
 bool assess_is_fit(const struct report *current);
-/* No client reaches this member's server (node/listening.h). Its data counts all the same. */
+/* No new client could commit on this member's server (hindrance.h). Its data counts all the same. */
 bool assess_is_unheard(const struct report *current);
 /* All such members, as bits by index. */
 uint32_t assessment_unheard(const struct assessment *assessment);

@@ -78,8 +78,14 @@ static uint64_t ranking_replay_steps(const struct report *report)
     return report && report->pg_state == PG_STANDBY ? assess_unreplayed(report) / REPLAY_STEP_BYTES : UINT64_MAX;
 }
 
+static uint32_t ranking_weigh(const struct report *report)
+{
+    return report ? hindrances_weigh(report->service.hindered) : 0;
+}
+
 /*
- * Of two members with the same WAL, the left one is preferred. The old primary's location comes before the priority:
+ * Of two members with the same WAL, the left one is preferred. One with a fault of its host would only hand over again.
+ * The old primary's location comes before the priority:
  * its clients are near, and priorities then order the standbys of each location. So a standby elsewhere wins only if it
  * has more WAL, if an operator wants it, or if no standby at that location can be elected or the one there has just
  * failed. Where the settings prefer neither, the one with less WAL to replay is promoted sooner.
@@ -96,6 +102,8 @@ static bool ranking_goes_first(const struct order *order, uint32_t left, uint32_
     bool b_avoid = order->avoid >> right & 1;
     uint64_t a_steps = ranking_replay_steps(order->assessment->members[left].report);
     uint64_t b_steps = ranking_replay_steps(order->assessment->members[right].report);
+    uint32_t a_faults = ranking_weigh(order->assessment->members[left].report);
+    uint32_t b_faults = ranking_weigh(order->assessment->members[right].report);
 
     if (a_avoid != b_avoid)
         return b_avoid;
@@ -103,6 +111,8 @@ static bool ranking_goes_first(const struct order *order, uint32_t left, uint32_
         return reinit_clones(&b->reinit);
     if ((a->node_id == order->preferred) != (b->node_id == order->preferred))
         return a->node_id == order->preferred;
+    if (a_faults != b_faults)
+        return a_faults < b_faults;
     if (a_near != b_near)
         return a_near;
     if (a->priority != b->priority)

@@ -52,7 +52,7 @@ static bool sync_set_wants_member(const struct cluster *cluster, const struct as
      * standby's connection ends too. So the standby stays in S until the primary has outlived that by a while: with an
      * empty S, no failover could do without the old primary. And no commit waits on a primary that nobody reaches.
      */
-    if (primary->pg_from_files)
+    if (primary->pg_from_files || primary->service.hindered & HINDERED(NETWORK))
         return newest && requirement_names(newest, member->directory) &&
                (!sync_set_is_silent(cluster, row) || assess_is_unheard(primary));
     if (row->last &&

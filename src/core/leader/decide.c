@@ -88,17 +88,11 @@ static bool primary_is_replaceable(const struct leader_turn *turn)
     return electable && (cluster_is_async(turn->cluster) || requirements_met(turn->cluster, reachable, count));
 }
 
-/*
- * A standby that can be elected has free disk space, and clients reach it. Otherwise two nodes with the same fault
- * would replace each other for ever.
- */
-static bool standby_is_better(const struct leader_turn *turn)
+/* Otherwise two nodes with the same fault would replace each other for ever. */
+static bool standby_is_better(const struct leader_turn *turn, const struct report *primary)
 {
-    const struct assessment *members = &turn->plan->members;
-
-    for (uint32_t i = 0; i < members->count; i++)
-        if (members->members[i].verdict == VERDICT_READY && assess_is_fit(members->members[i].report) &&
-            !assess_is_unheard(members->members[i].report))
+    for (uint32_t i = 0; i < turn->plan->members.count; i++)
+        if (leader_finds_better(primary, &turn->plan->members.members[i]))
             return true;
     return false;
 }
@@ -113,9 +107,9 @@ static const char *trouble_text(enum trouble trouble)
         [TROUBLE_READ_ONLY] = "its PostgreSQL cannot write",
         [TROUBLE_GIVING_UP] = "no majority renews its lease",
         [TROUBLE_FAILED] = "its promotion failed",
-        [TROUBLE_NO_SPACE] = "no disk space is left in its data directory",
+        [TROUBLE_NO_SPACE] = "its disk takes no more writes",
         [TROUBLE_NO_XIDS] = "its transaction IDs are used up",
-        [TROUBLE_UNHEARD] = "no client can connect to its PostgreSQL",
+        [TROUBLE_UNHEARD] = "a fault of its host keeps clients from committing",
     };
 
     assert((size_t)trouble < ARRAY_LEN(texts));
@@ -181,7 +175,7 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
         return true;
     }
     bool works = report->trouble == TROUBLE_NO_SPACE || report->trouble == TROUBLE_UNHEARD;
-    if (primary_is_replaceable(turn) && (!works || standby_is_better(turn))) {
+    if (primary_is_replaceable(turn) && (!works || standby_is_better(turn, report))) {
         leader_fence(turn, WHY_SUSPECT_REPORT, trouble_text(report->trouble));
         return true;
     }
@@ -237,7 +231,7 @@ static bool watch_primary(struct leader_turn *turn)
     const struct leader_view *view = turn->view;
     const struct report *report = leader_report(turn, turn->cluster->primary.node_id);
 
-    if (report && primary_in_trouble(turn, report))
+    if (report && (primary_in_trouble(turn, report) || leader_hand_over(turn, report)))
         return true;
     int64_t sign_us = sign_age_us(turn);
     if (sign_us >= leader_failure_us(turn)) {

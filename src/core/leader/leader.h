@@ -32,6 +32,11 @@ bool leader_remove_members(struct leader_turn *turn);
 /* Only the last step, which a failover or switchover does not stop. */
 bool leader_finish_removals(struct leader_turn *turn);
 
+/* handover.c: this standby may be elected, and lacks the fault for which the primary asks to be replaced. */
+bool leader_finds_better(const struct report *primary, const struct assessed *row);
+/* Proposes a switchover if the primary asks for one, and such a standby is ready. True when this decides the turn. */
+bool leader_hand_over(struct leader_turn *turn, const struct report *primary);
+
 void leader_failover(struct leader_turn *turn);
 void leader_switchover(struct leader_turn *turn);
 

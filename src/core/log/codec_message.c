@@ -211,6 +211,14 @@ static void walk_copy(struct walk *walk, struct copy_status *copy)
     }
 }
 
+static void walk_service(struct walk *walk, struct service_report *service)
+{
+    walk_u32(walk, &service->hindered);
+    walk_u32(walk, &service->asks);
+    walk_bool(walk, &service->unsure);
+    walk_bool(walk, &service->has_address);
+}
+
 static void walk_report(struct walk *walk, struct report *report)
 {
     walk_i32(walk, &report->node_id);
@@ -253,6 +261,7 @@ static void walk_report(struct walk *walk, struct report *report)
         return;
     walk_bool(walk, &report->restarts);
     walk_copy(walk, &report->copy);
+    walk_service(walk, &report->service);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

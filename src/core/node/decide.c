@@ -285,7 +285,10 @@ static void decide_restart(struct node_turn *turn)
             plan->trouble = TROUBLE_NONE;
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = RESTART_FAST_US;
     }
-    node_because(turn, view->listening.last == LISTENING_NOT ? WHY_NOT_LISTENING : WHY_SERVER_RESTARTS, NULL);
+    if (view->listening.last == LISTENING_NOT)
+        node_because(turn, WHY_NOT_LISTENING, NULL);
+    else
+        node_because(turn, view->service.restarted ? WHY_NO_SESSIONS : WHY_SERVER_RESTARTS, NULL);
 }
 
 /*
@@ -323,7 +326,7 @@ static void decide_server(struct node_turn *turn)
     }
     decide_role(turn);
     node_follow_order(turn);
-    node_keep_listening(turn);
+    node_keep_serving(turn);
     if (turn->view->host_stops)
         decide_host_stop(turn);
     else if (turn->view->restart == RESTART_CHECKPOINT || turn->view->restart == RESTART_STOP)

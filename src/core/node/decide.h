@@ -20,6 +20,7 @@ struct node_plan {
     bool cancel;             /* cancel the running action first */
     bool prepare_stop;       /* the server stops for a switchover as soon as node_observe_prepared() is called */
     bool restart;            /* restart the server, as if an operator had ordered it */
+    uint32_t asks;           /* to hand over, for these hindrances (service.h) */
     bool lease;              /* keep a lease */
     int64_t lease_us;        /* of this length; 0: lease_ttl */
     bool healthy; /* its PostgreSQL serves as primary, or will in a moment: lease renewals are its signs of life */

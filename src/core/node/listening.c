@@ -3,6 +3,7 @@
 
 /* An address that comes late after a boot is no reason for a failover. */
 #define ADDRESS_PATIENCE_US INT64_C(10000000)
+#define LINK_PATIENCE_US INT64_C(3000000) /* a card negotiates its link for so long */
 
 /* Standbys use the same `conninfo`. If one of them comes in, the address only means something else on this host. */
 static bool listening_is_heard(const struct node_view *view)
@@ -24,7 +25,8 @@ void listening_observe(struct node_view *view, const struct pg_status *seen, boo
         memory->restarted = memory->last == LISTENING_NOT;
     if (seen->listening == LISTENING_YES) {
         *memory = (struct listening_memory){ .last = LISTENING_YES };
-    } else if (!serves || seen->listening == LISTENING_UNKNOWN || listening_is_heard(view)) {
+    } else if (!serves || seen->listening == LISTENING_UNKNOWN ||
+               (listening_is_heard(view) && seen->listening != LISTENING_NO_LINK)) {
         memory->since_us = 0;
     } else if (memory->since_us == 0 || memory->last != seen->listening) {
         memory->since_us = now_us;
@@ -38,24 +40,21 @@ enum listening listening_fault(const struct listening_memory *memory)
     return memory->since_us != 0 ? memory->last : LISTENING_UNKNOWN;
 }
 
-void node_keep_listening(struct node_turn *turn)
+static bool listening_lasts(const struct listening_memory *memory, const struct cluster *cluster, int64_t now_us)
 {
-    const struct cluster *cluster = turn->cluster;
-    const struct node_view *view = turn->view;
-    const struct listening_memory *memory = &view->listening;
-    enum listening fault = listening_fault(memory);
-    int64_t patience_us =
-        (int64_t)cluster->policy.failure_timeout_ms * 1000 + (fault == LISTENING_NO_ADDRESS ? ADDRESS_PATIENCE_US : 0);
-    bool settled = cluster->operation.kind == OPERATION_NONE && cluster->primary.phase == PRIMARY_ACTIVE &&
-                   cluster->pause == PAUSE_OFF;
-    bool restarts = view->restart != RESTART_NONE && turn->now_us < view->restart_until_us;
+    int64_t patience_us = assess_current_us(cluster) +
+                          (memory->last == LISTENING_NO_ADDRESS ? ADDRESS_PATIENCE_US : 0) +
+                          (memory->last == LISTENING_NO_LINK ? LINK_PATIENCE_US : 0);
 
-    if (fault == LISTENING_UNKNOWN || turn->now_us - memory->since_us < patience_us || !settled || restarts ||
-        view->host_stops || turn->plan->trouble != TROUBLE_NONE || node_acts(view, ACT_REWIND))
-        return;
-    if (fault == LISTENING_NOT && !memory->restarted)
-        turn->plan->restart = true;
-    else if (cluster_is_primary(cluster, view->node_id) &&
-             (memory->asked_under.no == 0 || token_is(memory->asked_under, cluster->token)))
-        turn->plan->trouble = TROUBLE_UNHEARD;
+    return memory->since_us != 0 && now_us - memory->since_us >= patience_us;
+}
+
+bool listening_needs_restart(const struct listening_memory *memory, const struct cluster *cluster, int64_t now_us)
+{
+    return listening_lasts(memory, cluster, now_us) && memory->last == LISTENING_NOT && !memory->restarted;
+}
+
+bool listening_is_beyond_help(const struct listening_memory *memory, const struct cluster *cluster, int64_t now_us)
+{
+    return listening_lasts(memory, cluster, now_us) && !listening_needs_restart(memory, cluster, now_us);
 }

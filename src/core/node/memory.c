@@ -219,13 +219,15 @@ void node_observe_prepared(struct node_view *view, const struct cluster *cluster
 }
 
 /* Without a session there is no checkpoint, and there are no clients to prepare. */
-static void observe_remedy(struct node_view *view, const struct cluster *cluster, const struct node_plan *plan,
-                           int64_t now_us)
+static void observe_remedy(struct node_view *view, const struct node_plan *plan, int64_t now_us)
 {
-    if (plan->trouble == TROUBLE_UNHEARD)
-        view->listening.asked_under = cluster->token;
+    view->service.report.asks = plan->asks;
     if (!plan->restart)
         return;
+    if (view->service.report.hindered & HINDERED(SESSION)) {
+        view->service.restarted = true;
+        view->service.restarted_us = now_us;
+    }
     view->restart = view->pg.state == PG_PRIMARY ? RESTART_STOP : RESTART_CHECKPOINT;
     view->restart_until_us = now_us + RESTART_PATIENCE_US;
 }
@@ -238,7 +240,7 @@ void node_observe_plan(struct node_view *view, const struct cluster *cluster, co
     if (view->operation_seen != cluster->operation.at)
         view->operation_since_us = now_us;
     view->operation_seen = cluster->operation.at;
-    observe_remedy(view, cluster, plan, now_us);
+    observe_remedy(view, plan, now_us);
     if (node_guard_is_due(view, cluster, now_us))
         view->guard_due_us = now_us;
     if (plan->prepare_stop && view->preparing_for != cluster->operation.at) {

@@ -87,8 +87,8 @@ void node_observe_order(struct node_view *view, const struct pg_result *result, 
 /* Why the running server should be replaced, if it should. */
 enum trouble node_trouble(const struct node_turn *turn);
 
-/* Has a server restarted or replaced that no client reaches (listening.h). */
-void node_keep_listening(struct node_turn *turn);
+/* Has a server restarted or replaced for a fault of its host (service.h). */
+void node_keep_serving(struct node_turn *turn);
 
 /* How long after the guard's deadline the running primary may live on, silent; 0: it has no fence module (module.c). */
 int64_t node_module_grace_us(const struct node_view *view);

@@ -256,7 +256,7 @@ static bool conf_current(const struct pg_status *pg, const struct pg_conf *conf)
            memcmp(pg->conf.sync_names, conf->sync_names, sizeof conf->sync_names) == 0;
 }
 
-/* A login that fails makes no trouble: the server may still work for every open session (pg/status/probe.c). */
+/* The faults with which a server still answers are in service.c. */
 enum trouble node_trouble(const struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
@@ -268,9 +268,6 @@ enum trouble node_trouble(const struct node_turn *turn)
         return TROUBLE_READ_ONLY;
     if (pg->hung && turn->now_us - since_us > patience_us)
         return TROUBLE_HUNG;
-    /* A query's temporary files may fill the disk for a moment; then they are gone. */
-    if (pg->full_since_us != 0 && turn->now_us - pg->full_since_us > patience_us)
-        return TROUBLE_NO_SPACE;
     return pg->no_xids ? TROUBLE_NO_XIDS : TROUBLE_NONE;
 }
 

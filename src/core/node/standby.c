@@ -532,7 +532,7 @@ void node_standby(struct node_turn *turn)
         return;
     }
     turn->plan->guard = WISH_STANDBY;
-    if (view->pg.full_since_us != 0)
+    if (view->service.report.hindered & HINDERED(DISK))
         turn->plan->trouble = TROUBLE_NO_SPACE;
     if (rewinding && node_pg_runs(&view->pg)) {
         /*

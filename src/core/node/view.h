@@ -8,6 +8,7 @@
 #include "core/node/leave.h"
 #include "core/node/listening.h"
 #include "core/node/repair.h"
+#include "core/node/service.h"
 #include "core/report.h"
 #include "core/settings.h"
 #include "core/why.h"
@@ -104,6 +105,7 @@ struct node_view {
     struct timeline taken;       /* the archive has this timeline of another server, so no promotion may take it */
     struct token closed_under;   /* no session has confirmed the server's settings in time under this token */
     struct listening_memory listening;
+    struct service service;
     struct sync_progress sync;
     struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */
     bool foreign_walsender_again;           /* the status query before showed it too */

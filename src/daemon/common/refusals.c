@@ -19,6 +19,6 @@ void refusals_note(struct refusals *refusals, uint64_t raft_id, const char *reas
     if (!free_row)
         return;
     *free_row = (struct refusal){ .told_at_us = now_us, .raft_id = raft_id };
-    (void)snprintf(free_row->reason, sizeof free_row->reason, "%.*s", TEXT_SIZE - 1, reason);
+    (void)text_copy(free_row->reason, sizeof free_row->reason, reason);
     event_log(EVENT_PEER_REFUSED, "raft_id=%" PRIu64 " reason=%s", raft_id, log_quoted(quoted, sizeof quoted, reason));
 }

@@ -19,6 +19,7 @@ struct poolers_entry {
     struct pooler memory;
     int64_t begun_us; /* of the task that runs */
     char problem[TEXT_SIZE];
+    const char *blocked; /* why none of its clients gets through; NULL: some may */
 };
 
 struct poolers {
@@ -68,6 +69,8 @@ static void poolers_task_ended(void *context, const struct pgbouncer_end *end)
         pooler_observe_config(&entry->memory, &poolers->role, end->config, end->mark, now_us);
         pooler_observe_settings(&entry->memory, end->shared, end->hurried);
     }
+    if (task != POOLER_CONNECT || !done)
+        entry->blocked = end->blocked;
     if (done)
         poolers_log_success(entry, task, end->resumed, now_us);
     /* A new connection does not prove that the command which failed before works now. */
@@ -171,17 +174,23 @@ static void poolers_begin_task(struct poolers_entry *entry, enum pooler_task tas
         pgbouncer_lead(entry->bouncer, poolers->role.config, poolers_primary(poolers), poolers->role.all_mark);
 }
 
+/* Clients have no way in if no PgBouncer lets them through. During a planned stop, that is meant. */
 static void poolers_tell_problem(struct poolers *poolers)
 {
+    bool shut = poolers->role.own && poolers->count > 0;
     char told[TEXT_SIZE] = "";
 
-    for (uint32_t i = 0; i < poolers->count && !told[0]; i++) {
+    for (uint32_t i = 0; i < poolers->count; i++) {
         const struct poolers_entry *entry = &poolers->entries[i];
-        if (entry->problem[0])
-            (void)text_print(told, TEXT_SIZE, "PgBouncer %s: %s",
-                             entry->bouncer ? pgbouncer_name(entry->bouncer) : "(setting pgbouncer)", entry->problem);
+        const char *blocked = poolers->role.own && entry->blocked ? entry->blocked : "";
+        shut = shut && blocked[0];
+        if (!told[0] && (entry->problem[0] || blocked[0]))
+            (void)text_print(told, TEXT_SIZE, "PgBouncer %s: %s%s%s",
+                             entry->bouncer ? pgbouncer_name(entry->bouncer) : "(setting pgbouncer)", blocked,
+                             blocked[0] && entry->problem[0] ? ". " : "", entry->problem);
     }
     manager_problem(poolers->manager, SOURCE_POOLER, told);
+    manager_hindrance(poolers->manager, HINDRANCE_POOLER, shut ? told : "");
 }
 
 bool poolers_turn(struct poolers *poolers, uint64_t pause_for, int64_t now_us)
@@ -191,7 +200,7 @@ bool poolers_turn(struct poolers *poolers, uint64_t pause_for, int64_t now_us)
 
     poolers_take_setting(poolers);
     if (poolers->count == 0) {
-        manager_problem(manager, SOURCE_POOLER, "");
+        poolers_tell_problem(poolers);
         return true;
     }
     pooler_find_role(manager_snapshot(manager).cluster, manager_snapshot(manager).node->node_id, pause_for,

@@ -10,6 +10,7 @@
 #define AGAIN_US 500000     /* a raftmgr-address that has just started needs an order before the addresses run out */
 #define PATIENCE_US 3000000 /* it may only restart */
 #define SILENT_TEXT "raftmgr-address does not answer: as root, run 'systemctl restart raftmgr-address'"
+#define IDLE_TEXT "raftmgr-address does not add it: as root, run 'systemctl restart raftmgr-address'"
 
 /* The kernel gives the socket a name, so that it can get answers. */
 static bool address_keeper_open(struct address_keeper *keeper)
@@ -54,7 +55,7 @@ void address_keeper_order(struct address_keeper *keeper, int64_t now_us)
     address_keeper_send(keeper);
 }
 
-static void address_keeper_listen(struct address_keeper *keeper)
+static void address_keeper_listen(struct address_keeper *keeper, int64_t now_us)
 {
     char text[ORDER_SIZE];
     ssize_t length;
@@ -63,6 +64,12 @@ static void address_keeper_listen(struct address_keeper *keeper)
         text[length] = '\0';
         keeper->waiting_since_us = 0;
         (void)text_print(keeper->problem, sizeof keeper->problem, "%s", text + 2);
+        if (text[0] == '1' || keeper->until_us <= now_us)
+            keeper->missing_since_us = 0;
+        else if (keeper->missing_since_us == 0)
+            keeper->missing_since_us = now_us;
+        else if (!keeper->problem[0] && now_us - keeper->missing_since_us >= PATIENCE_US)
+            (void)text_copy(keeper->problem, sizeof keeper->problem, IDLE_TEXT);
     }
 }
 
@@ -83,11 +90,12 @@ void address_keeper_turn(struct address_keeper *keeper, int64_t now_us)
 
     if (!keeper->settings->virtual_address[0])
         address_keeper_end(keeper);
-    address_keeper_listen(keeper);
+    address_keeper_listen(keeper, now_us);
     bool silent = keeper->waiting_since_us != 0 && now_us - keeper->waiting_since_us >= PATIENCE_US;
     if (silent || keeper->problem[0])
         (void)text_print(text, sizeof text, "cannot have the virtual address: %s",
                          silent ? SILENT_TEXT : keeper->problem);
-    manager_problem(keeper->manager, SOURCE_ADDRESS, text);
+    manager_hindrance(keeper->manager, HINDRANCE_ADDRESS, text);
+    manager_has_address(keeper->manager, keeper->settings->virtual_address[0] != '\0');
     address_keeper_order(keeper, now_us);
 }

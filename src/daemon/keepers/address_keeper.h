@@ -16,6 +16,7 @@ struct address_keeper {
     int64_t until_us;         /* of the last order */
     int64_t sent_at_us;       /* when it was sent */
     int64_t waiting_since_us; /* for an answer; 0: the last order has one */
+    int64_t missing_since_us; /* the host lacks an address that was ordered; 0: it does not */
     char problem[TEXT_SIZE];  /* of the last answer */
 };
 

@@ -120,11 +120,14 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
         keeper->unit_at_us = now_us;
         data_keeper_look_at_unit(keeper, runs);
     }
-    if (node->acting == ACT_REMOVE_OLD || node->acting == ACT_CLONE) {
+    if (node->acting == ACT_REMOVE_OLD || node->acting == ACT_CLONE)
         keeper->next_at_us = 0;
+    bool has_data = own && node->pg.state != PG_ABSENT && node->acting != ACT_REWIND && node->acting != ACT_CLONE;
+    /* The daemon itself looks only at file systems that have just answered. */
+    if (node->pg.state == PG_UNKNOWN ||
+        !disk_trial_turn(&keeper->disks, keeper->settings, keeper->manager, has_data, now_us))
         return;
-    }
-    if (busy || node->pg.state == PG_UNKNOWN || (now_us < keeper->next_at_us && (keeper->ran || !runs)))
+    if (busy || node->acting == ACT_REMOVE_OLD || (now_us < keeper->next_at_us && (keeper->ran || !runs)))
         return;
     keeper->next_at_us = now_us + LOOK_EVERY_US;
     keeper->ran = runs;

@@ -6,11 +6,13 @@
 #define RAFTMGR_DAEMON_DATA_KEEPER_H
 
 #include "core/settings.h"
+#include "daemon/keepers/disk_trial.h"
 #include "member/manager.h"
 
 struct data_keeper {
     struct manager *manager;
     const struct settings *settings;
+    struct disk_trial disks;
     int64_t unit_at_us; /* when a unit that status names was looked at last */
     int64_t next_at_us;
     bool ran; /* the server, at the last look */

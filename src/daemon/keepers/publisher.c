@@ -20,7 +20,7 @@ static bool publisher_owes_progress(struct publisher *publisher, int64_t now_us)
     const struct pg_status *pg = &manager_snapshot(publisher->manager).node->pg;
 
     if (!publisher->settings->monitoring_history || now_us < publisher->progress_at_us || !pg->answering ||
-        pg->write_failed || pg->no_xids || pg->full_since_us != 0)
+        pg->commit_refused || manager_snapshot(publisher->manager).report->service.hindered & HINDERED(DISK))
         return false;
     publisher->progress_at_us = now_us + publisher->settings->monitor_interval_secs * INT64_C(1000000);
     return true;

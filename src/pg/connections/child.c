@@ -87,7 +87,7 @@ static const char *child_find_telling_line(const char *text, char *line, size_t 
     while (*text) {
         size_t length = strcspn(text, "\r\n");
         if (length > 0 && text[0] != '\t' && text[0] != ' ' && !named)
-            (void)snprintf(line, size, "%.*s", (int)length, text);
+            (void)text_print(line, size, "%.*s", (int)length, text);
         named = named || child_names_error(text, length);
         text += length;
         text += strspn(text, "\r\n");

@@ -31,6 +31,8 @@ struct conn {
     uv_timer_t timer;
     enum conn_state state;
     bool dropped;
+    bool reached; /* the server has accepted the socket */
+    enum login login;
     bool sending; /* output is not flushed yet */
     conn_answer_fn answer;
     void *ctx;
@@ -64,19 +66,19 @@ static void conn_poll_drop(struct conn *conn)
 /* libpq's messages have several lines and end with one: make it one line. */
 static void conn_keep_problem(struct conn *conn, const char *text)
 {
+    char line[2 * PROBLEM_SIZE];
     size_t used = 0;
 
-    for (const char *at = text; *at && used + 1 < sizeof conn->problem; at++) {
+    for (const char *at = text; *at && used + 1 < sizeof line; at++) {
         char c = *at == '\n' || *at == '\t' ? ' ' : *at;
-        if (c == ' ' && (used == 0 || conn->problem[used - 1] == ' '))
+        if (c == ' ' && (used == 0 || line[used - 1] == ' '))
             continue;
-        conn->problem[used++] = c;
+        line[used++] = c;
     }
-    while (used > 0 && conn->problem[used - 1] == ' ')
+    while (used > 0 && line[used - 1] == ' ')
         used--;
-    conn->problem[used] = '\0';
-    if (used == 0)
-        (void)text_copy(conn->problem, sizeof conn->problem, "connection lost");
+    line[used] = '\0';
+    (void)text_copy(conn->problem, sizeof conn->problem, used > 0 ? line : "connection lost");
 }
 
 /* Hands the answer over. The callback may drop the connection or ask again. */
@@ -89,6 +91,7 @@ static void conn_hand_over(struct conn *conn, enum conn_state next, bool timed_o
         .problem = conn->problem,
         .sqlstate = conn->sqlstate,
         .timed_out = timed_out,
+        .login = timed_out && conn->reached ? LOGIN_HANGS : conn->login,
     };
 
     (void)uv_timer_stop(&conn->timer);
@@ -186,6 +189,7 @@ static void conn_continue_connecting(struct conn *conn)
     if (conn->poll)
         (void)uv_poll_stop(conn->poll);
     PostgresPollingStatusType status = PQconnectPoll(conn->pq);
+    conn->reached = conn->reached || status == PGRES_POLLING_READING;
     if (status == PGRES_POLLING_OK) {
         (void)PQsetErrorVerbosity(conn->pq, PQERRORS_DEFAULT);
         if (PQsetnonblocking(conn->pq, 1) == 0 && conn_poll_for(conn, UV_READABLE))
@@ -199,6 +203,7 @@ static void conn_continue_connecting(struct conn *conn)
         char text[PROBLEM_SIZE];
         refusal_text(PQerrorMessage(conn->pq), PQuser(conn->pq), PQdb(conn->pq), text, sizeof text);
         conn_keep_problem(conn, text);
+        conn->login = conn->reached ? refusal_judge(PQerrorMessage(conn->pq)) : LOGIN_OWN;
         conn_lost(conn);
     }
 }

@@ -15,7 +15,7 @@
 
 #include <libpq-fe.h>
 
-#include "core/types.h"
+#include "core/pg_status.h"
 #include "pg/connections/pool.h"
 
 /* Keeps a superuser's session out of the server's log. */
@@ -42,6 +42,7 @@ struct conn_answer {
     const char *problem;  /* why, one line; empty on success */
     const char *sqlstate; /* of a failed query, else empty */
     bool timed_out;
+    enum login login; /* of a failed attempt to connect: what it means for clients */
 };
 
 typedef void (*conn_answer_fn)(void *ctx, const struct conn_answer *answer);

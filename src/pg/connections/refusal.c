@@ -53,6 +53,50 @@ bool refusal_is_of_full_server(const char *verbose)
     return code && (strstr(code, LOCATION "InitPostgres,") || strstr(code, LOCATION "InitProcess,"));
 }
 
+/* Only a refusal that is known to be about raftmgr's role, database or options says nothing about clients. */
+enum login refusal_judge(const char *verbose)
+{
+    static const struct {
+        const char *code;  /* its beginning; NULL: the message has none, and is libpq's */
+        const char *words; /* in the message */
+        enum login login;
+    } rows[] = {
+        { "28000", LOCATION "ClientAuthentication,", LOGIN_NO_RULE },
+        { "28", "", LOGIN_OWN },
+        { "3D000", "", LOGIN_OWN },
+        { "53300", "", LOGIN_OWN },
+        { "55000", "", LOGIN_OWN },
+        { "08P01", LOCATION "auth_failed,", LOGIN_OWN },
+        { "22023", LOCATION "CheckMyDatabase,", LOGIN_BROKEN }, /* a locale is missing */
+        { "42501", LOCATION "CheckMyDatabase,", LOGIN_OWN },
+        { "42501", LOCATION "InitPostgres,", LOGIN_OWN },
+        { "", LOCATION "set_config_", LOGIN_OWN },
+        { "42501", "", LOGIN_BROKEN }, /* the rights of a file */
+        { "53", "", LOGIN_BROKEN },
+        { "58", "", LOGIN_BROKEN },
+        { "XX", "", LOGIN_BROKEN },
+        { NULL, "could not fork", LOGIN_BROKEN },
+        { NULL, "error response during SSL exchange", LOGIN_BROKEN }, /* the same, before the handshake */
+        { NULL, "closed the connection unexpectedly", LOGIN_BROKEN },
+        { NULL, "SSL SYSCALL", LOGIN_BROKEN },
+        { NULL, "password", LOGIN_OWN },
+        { NULL, "authenticat", LOGIN_OWN },
+        { NULL, "certificate", LOGIN_OWN },
+        { NULL, "key file", LOGIN_OWN },
+        { NULL, "channel binding", LOGIN_OWN },
+        { NULL, "alert", LOGIN_OWN }, /* of TLS: about the client's certificate */
+    };
+    const char *code = refusal_code(verbose, verbose + strlen(verbose));
+
+    if (refusal_is_of_full_server(verbose))
+        return LOGIN_FULL;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        if ((code && rows[i].code ? strncmp(code, rows[i].code, strlen(rows[i].code)) == 0 : code == rows[i].code) &&
+            strstr(verbose, rows[i].words))
+            return rows[i].login;
+    return LOGIN_FAILS;
+}
+
 bool refusal_is_of_server(const char *message)
 {
     return strstr(message, AFTER_SEVERITY) != NULL;

@@ -2,8 +2,7 @@
 #ifndef RAFTMGR_PG_CONNECTIONS_REFUSAL_H
 #define RAFTMGR_PG_CONNECTIONS_REFUSAL_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "core/pg_status.h"
 
 /* Turns libpq's message about a failed connection, taken with PQERRORS_VERBOSE, into the ordinary one. A refusal for
  * which login_explain() knows a remedy gets PostgreSQL's English words. user, database: those of the connection. */
@@ -11,6 +10,8 @@ void refusal_text(const char *verbose, const char *user, const char *database, c
 
 /* By the same message: no ordinary connection is left, or only reserved ones. A walsender has a place of its own. */
 bool refusal_is_of_full_server(const char *verbose);
+/* By the same message, of a server that was reached: whom else the refusal concerns. */
+enum login refusal_judge(const char *verbose);
 /* By a message of any verbosity: the server was reached, and has refused the login. */
 bool refusal_is_of_server(const char *message);
 

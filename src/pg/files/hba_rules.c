@@ -215,6 +215,36 @@ static bool hba_rules_is_internal(const struct hba_owner *owner, const struct ru
            (!hba_rules_has(rule->users, ",") && hba_lists(rule->users, owner->user, false));
 }
 
+static bool hba_rules_is_for_all(const char *text, const struct rule *rule)
+{
+    struct hba_span line = { rule->users.end, text + strlen(text) };
+    struct hba_span address;
+
+    return hba_is(rule->kind, "host") && hba_is(rule->databases, "all") && hba_is(rule->users, "all") &&
+           hba_next_field(&line, &address) && (hba_is(address, "all") || hba_is(address, "0.0.0.0/0"));
+}
+
+enum hba_entry hba_rules_find_entry(const struct hba_owner *owner, const char *text)
+{
+    enum hba_entry entry = HBA_NOBODY;
+    bool barred = false;
+    struct rule rule;
+    AUTO(buf) line;
+
+    buf_init(&line, SETTINGS_BYTES_MAX);
+    while (hba_next_line(&text, owner->continues, &line)) {
+        if (!hba_rules_parse((const char *)line.bytes, &rule) || hba_rules_is_internal(owner, &rule))
+            continue;
+        if (rule.rejects)
+            barred = barred || hba_rules_is_for_all((const char *)line.bytes, &rule);
+        else if (rule.remote)
+            return barred ? HBA_BARRED : HBA_OPEN;
+        else
+            entry = HBA_LOCAL;
+    }
+    return entry;
+}
+
 uint32_t hba_rules_digest_of(const char *rule)
 {
     struct login_rule described = { 0 };

@@ -44,4 +44,13 @@ void hba_rules_list(const struct hba_owner *owner, const char *text, enum hba_li
 /* The digest that this rule of pg_hba.conf has in such a list. */
 uint32_t hba_rules_digest_of(const char *rule);
 
+/* Whom a file admits, beside raftmgr and replication. */
+enum hba_entry {
+    HBA_OPEN,   /* some clients of other hosts */
+    HBA_BARRED, /* it has rules for them, but behind one that rejects everybody */
+    HBA_LOCAL,  /* only clients of its own host, as after an installation */
+    HBA_NOBODY,
+};
+enum hba_entry hba_rules_find_entry(const struct hba_owner *owner, const char *text);
+
 #endif

@@ -78,6 +78,10 @@ void health_judge_commit(struct pg_status *status, const char *sqlstate)
     for (size_t i = 0; i < ARRAY_LEN(faults); i++)
         status->write_failed = status->write_failed || strncmp(sqlstate, faults[i], strlen(faults[i])) == 0;
     status->no_xids = strcmp(sqlstate, LIMIT_EXCEEDED) == 0;
+    /* Class 42 is about rights and names, 57 about a cancel, and 40 about a deadlock. */
+    status->commit_refused = sqlstate[0] && strcmp(sqlstate, LOCK_NOT_AVAILABLE) != 0 &&
+                             strncmp(sqlstate, "42", 2) != 0 && strncmp(sqlstate, "57", 2) != 0 &&
+                             strncmp(sqlstate, "40", 2) != 0;
 }
 
 static void health_committed(void *ctx, const struct conn_answer *answer)
@@ -92,7 +96,7 @@ static void health_committed(void *ctx, const struct conn_answer *answer)
     probe->commit_since_us = 0;
     if (answer->problem[0])
         (void)text_copy(status->problem, sizeof status->problem, answer->problem);
-    else if (status->write_failed || status->no_xids)
+    else if (status->commit_refused)
         status->problem[0] = '\0';
     health_judge_commit(status, answer->sqlstate);
     if (!probe->greeting_failed)

@@ -19,9 +19,9 @@ bool health_standby_is_silent(const struct pg_status *before, const struct statu
 /* Sets status.hung by the last tests. */
 void health_judge(struct probe *probe);
 /*
- * Sets status.write_failed and status.no_xids by the SQLSTATE of the tested commit, "" if it worked. Only a fault of
- * this host counts as a failure. Another host would refuse the commit for any other reason too, or the reason has gone
- * already, as when an operator cancels all queries.
+ * Sets status.commit_refused, write_failed and no_xids by the SQLSTATE of the tested commit, "" if it worked. Only a
+ * fault of this host counts as a failure. Another host would refuse the commit for any other reason too, or the reason
+ * has gone already, as when an operator cancels all queries.
  */
 void health_judge_commit(struct pg_status *status, const char *sqlstate);
 /* The server has ended. */

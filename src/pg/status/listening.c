@@ -7,6 +7,7 @@
  */
 #include "pg/status/listening.h"
 
+#include "base/link.h"
 #include "base/text.h"
 #include "pg/connections/postmaster.h"
 #include "pg/status/status.h"
@@ -26,6 +27,12 @@ void listening_forget(struct probe *probe)
     probe->knocked_at_us = 0;
 }
 
+static void listening_name_place(struct probe *probe)
+{
+    (void)text_print(probe->status.listening_at, sizeof probe->status.listening_at, "%s port %u",
+                     probe->address.target.hostaddr, (unsigned)probe->address.port);
+}
+
 static void listening_knocked(void *ctx, bool answered)
 {
     struct probe *probe = ctx;
@@ -34,8 +41,7 @@ static void listening_knocked(void *ctx, bool answered)
 
     listening_stop_knocking(probe);
     status->listening = answered ? LISTENING_YES : server_address_find_listener(&probe->address);
-    (void)text_print(status->listening_at, sizeof status->listening_at, "%s port %u", probe->address.target.hostaddr,
-                     (unsigned)probe->address.port);
+    listening_name_place(probe);
     if (status->listening != before)
         pg_status_report(probe);
 }
@@ -53,6 +59,13 @@ void listening_watch(struct probe *probe, int64_t now_us)
 {
     struct postmaster_file file;
 
+    /* The host's own connections do not pass the card. */
+    if (link_is_lost_at(probe->address.target.hostaddr)) {
+        listening_stop_knocking(probe);
+        listening_name_place(probe);
+        probe->status.listening = LISTENING_NO_LINK;
+        return;
+    }
     if (listening_has_session(probe)) {
         listening_stop_knocking(probe);
         probe->status.listening = LISTENING_YES;

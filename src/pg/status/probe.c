@@ -38,7 +38,7 @@
 #define ORPHANS_MS 5         /* between checks while processes without a postmaster are left */
 #define SILENT_STANDBY_MS 50 /* between queries while a synchronous standby does not reply */
 #define PATIENCE_MS_MIN 500
-#define RENEW_US (20 * INT64_C(1000000))
+#define RENEW_US (5 * INT64_C(1000000))
 #define ARCHIVE_HANGS_US (30 * INT64_C(1000000)) /* so long archive_command may take */
 #define LOGGER_US (1 * INT64_C(1000000))         /* so long the logging collector may outlive its postmaster */
 #define DEFER_MS 1 /* the delay of a requested query, so that several requests count as one */
@@ -340,6 +340,19 @@ void probe_report_files(struct probe *probe)
     pg_status_report(probe);
 }
 
+/* Only a primary's second failure in a row counts: a server that ends, or is busy for a moment, makes one. */
+static void probe_note_login(struct probe *probe, const struct conn_answer *answer)
+{
+    struct pg_status *status = &probe->status;
+    const char *words = strstr(answer->problem, " failed: ");
+
+    if (probe->new_is_walsender || (status->state != PG_STANDBY && probe->refused == 0 && !status->login))
+        return;
+    status->login = status->state == PG_STARTING ? LOGIN_WORKS : answer->login;
+    (void)text_copy(status->login_error, sizeof status->login_error,
+                    words ? words + strlen(" failed: ") : answer->problem);
+}
+
 static void probe_new_failed(struct probe *probe, const struct conn_answer *answer)
 {
     struct pg_status *status = &probe->status;
@@ -356,6 +369,7 @@ static void probe_new_failed(struct probe *probe, const struct conn_answer *answ
     /* 57P03 and similar codes: the server is starting or stopping. */
     status->login_refused =
         !answer->timed_out && status->state != PG_STARTING && strncmp(answer->sqlstate, "57P", 3) != 0;
+    probe_note_login(probe, answer);
     probe->refused++;
     server_address_renew(&probe->address);
     probe->query_soon = probe->query_soon || probe->query_again;
@@ -374,9 +388,11 @@ static void probe_new_succeeded(struct probe *probe)
     probe->refused = 0;
     probe->stall = STALL_NONE;
     probe->status.login_refused = false;
+    if (!probe->new_is_walsender)
+        probe->status.login = LOGIN_WORKS;
     probe->status.answering = true;
     probe->asked_at_us = probe->renewed_at_us = clock_boot_us();
-    if (!probe->status.write_failed)
+    if (!probe->status.commit_refused)
         probe->status.problem[0] = '\0';
     probe->query_soon = probe->query_soon || probe->query_again;
     probe->query_again = false;
@@ -403,7 +419,7 @@ static void probe_new_answered(void *ctx, const struct conn_answer *answer)
     pg_status_from_answer(probe, &row, true);
     wal_end_find(probe, &row);
     if (row.in_recovery)
-        probe->status.write_failed = probe->status.no_xids = false;
+        probe->status.write_failed = probe->status.no_xids = probe->status.commit_refused = false;
     probe_new_succeeded(probe);
 }
 
@@ -442,7 +458,7 @@ static int64_t probe_retry_us(const struct probe *probe)
 static bool probe_new_is_due(const struct probe *probe, int64_t now_us)
 {
     bool renew = !probe->conn || !probe->status.answering || probe->status.write_failed ||
-                 now_us - probe->renewed_at_us >= RENEW_US;
+                 probe->status.login != LOGIN_WORKS || now_us - probe->renewed_at_us >= RENEW_US;
     bool hurry = !probe->conn && (!probe->postmaster.role_known || probe->query_soon);
     int64_t every_us = hurry ? probe_retry_us(probe) : (probe->knock_ms - DEFER_MS) * MS;
 
@@ -458,7 +474,7 @@ static void probe_open_new(struct probe *probe, int64_t now_us)
     struct conn_target target = probe->address.target;
 
     target.as_client = target.lasting = true;
-    target.walsender = !probe->conn && probe->refused % 2 == 1;
+    target.walsender = probe->new_is_walsender = !probe->conn && probe->refused % 2 == 1;
     probe->tried_at_us = now_us;
     probe->new_conn = conn_open(probe->pool, &target, probe_attempt_ms(probe), probe_new_opened, probe);
     probe->logs_in(probe->config, PQuser(conn_pq(probe->new_conn)));

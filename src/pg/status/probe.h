@@ -91,6 +91,7 @@ struct probe {
     struct conn *new_conn;      /* being tried: it replaces conn */
     int64_t tried_at_us;        /* when the last new connection was begun */
     int64_t new_asked_at_us;    /* when the query over the new connection began */
+    bool new_is_walsender;      /* new_conn is one, so it does not show what clients meet */
     unsigned refused;           /* new connections in a row that failed */
     bool commit_owed;           /* the postmaster answered while conn was busy: the test of a commit follows */
     int64_t commit_since_us;    /* since when a commit is under way over conn; 0: none is */
@@ -119,7 +120,6 @@ struct probe {
     char conninfo[SETTINGS_CONNINFO_MAX]; /* primary_conninfo in the settings file */
     struct timespec settings_mtime;
     struct timespec control_mtime;
-    int64_t room_checked_at_us; /* when free space was checked */
     int64_t check_log_at_us;    /* when to search the log for the reason why no WAL comes; 0: WAL comes */
     off_t check_log_from;       /* the collector's log, as long as it was when WAL ceased to come */
     struct lsn replayed_before; /* in the last status */

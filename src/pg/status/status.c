@@ -13,7 +13,6 @@
 
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -33,27 +32,6 @@
 
 #define NO_WAL_US 10000000      /* after so long without WAL the reason is searched in the log, */
 #define NO_WAL_EVERY_US 5000000 /* and again after so long */
-#define ROOM_EVERY_US 1000000
-#define ROOM_BYTES 1048576 /* for an unprivileged user: a table grows by up to half of it at once */
-
-/* When the tables' disk is full, PostgreSQL fails each statement and goes on. It panics only when there is no room for
- * WAL. */
-static void pg_status_check_room(struct probe *probe)
-{
-    struct pg_status *status = &probe->status;
-    struct statvfs room;
-    int64_t now_us = clock_boot_us();
-
-    if (now_us - probe->room_checked_at_us < ROOM_EVERY_US)
-        return;
-    probe->room_checked_at_us = now_us;
-    bool full = statvfs(probe->config->data_directory, &room) == 0 && room.f_blocks > 0 &&
-                (uint64_t)room.f_bavail * room.f_frsize < ROOM_BYTES;
-    if (!full)
-        status->full_since_us = 0;
-    else if (status->full_since_us == 0)
-        status->full_since_us = now_us;
-}
 
 /* If a standby gets no WAL from its upstream, only its log shows the reason. */
 static void pg_status_find_reason_without_wal(struct probe *probe)
@@ -99,7 +77,6 @@ void pg_status_report(struct probe *probe)
     struct pg_status *status = &probe->status;
 
     health_judge(probe);
-    pg_status_check_room(probe);
     pg_status_check_module(probe);
     wal_watch_files(&probe->wal_watch, probe->config, status);
     pg_status_find_reason_without_wal(probe);
@@ -269,6 +246,7 @@ void pg_status_from_files(struct probe *probe)
     probe->status_at_us = clock_boot_us();
     status->state = PG_STARTING;
     status->from_files = true;
+    status->full = false;
     status->clean = false;
     if (control_read(probe->config->data_directory, &control, NULL) < 0)
         return;
@@ -292,9 +270,10 @@ static void pg_status_clear_running(struct pg_status *status)
 {
     status->answering = false;
     status->login_refused = false;
+    status->login = LOGIN_WORKS;
     status->from_files = false;
     status->stopping = false;
-    status->write_failed = status->no_xids = false;
+    status->write_failed = status->no_xids = status->commit_refused = false;
     status->archive_hangs = 0;
     status->end_final = false;
     status->stored = (struct stored_wal){ 0 };
@@ -501,6 +480,8 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->receiver_streaming = answer->receiver_streaming;
     status->can_rewind = answer->can_rewind;
     status->read_only = answer->read_only;
+    status->full = answer->full;
+    status->commits_stand = answer->commit_waits && probe->rest.since_us < probe->status_at_us;
     status->room = answer->room;
     pg_status_find_system(probe);
     probe->came_to_end = !answer->in_recovery || answer->receiver_streaming;

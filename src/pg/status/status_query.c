@@ -73,6 +73,14 @@
     ", application_name), E'\\n' ORDER BY pid) FROM pg_stat_get_progress_info('BASEBACKUP')"                           \
     " JOIN pg_stat_get_activity(NULL) USING (pid) WHERE param1 IS NOT NULL)"
 #define BACKUP_PHASE_CHECKPOINT 1
+/* Two columns: only reserved connections are left, and a commit waits for a standby. */
+#define STATUS_CLIENTS                                                                                                 \
+    "CASE WHEN NOT r THEN (SELECT count(*) >= current_setting('max_connections')::int"                                 \
+    " - current_setting('superuser_reserved_connections')::int"                                                        \
+    " - coalesce(current_setting('reserved_connections', true)::int, 0)"                                               \
+    " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend') END"                                      \
+    ", NOT r AND EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep')"
+#define STATUS_LOADED "extract(epoch FROM pg_conf_load_time())::bigint"
 #define STATUS_XID "pg_snapshot_xmax(pg_current_snapshot())"
 /* hba_file and the parameters may be on raftmgrd's command line. Then they differ from the files, which is no reason
  * for a restart (hba.h, parameters.h). */
@@ -104,6 +112,9 @@ enum {
     COLUMN_MODULE_OUTPUT,
     COLUMN_XID,
     COLUMN_BACKUPS,
+    COLUMN_FULL,
+    COLUMN_COMMIT_WAITS,
+    COLUMN_LOADED,
     COLUMN_PENDING,
     COLUMN_WAL,
 };
@@ -120,7 +131,7 @@ void status_query_write(const struct daemon_name *name, bool full, char ret_sql[
                           getpid(), name->node_id, name->upstream, name->paused ? " paused" : "",
                           full ? "" : "DEALLOCATE ALL; PREPARE " STATUS_NAME " AS ",
                           STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", " STATUS_MODULE ", " STATUS_XID
-                                     ", " STATUS_BACKUPS,
+                                     ", " STATUS_BACKUPS ", " STATUS_CLIENTS ", " STATUS_LOADED,
                           full ? ", (" STATUS_PENDING ")" : ", NULL",
                           ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r", full ? "" : "; EXECUTE " STATUS_NAME);
     assert(length < STATUS_QUERY_SIZE);
@@ -270,6 +281,9 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.segment_bytes = status_query_number(rows, COLUMN_SEGMENT);
     answer.next_xid = status_query_number(rows, COLUMN_XID);
     answer.read_only = status_query_truth(rows, COLUMN_READ_ONLY);
+    answer.full = status_query_truth(rows, COLUMN_FULL);
+    answer.commit_waits = status_query_truth(rows, COLUMN_COMMIT_WAITS);
+    answer.loaded_s = (int64_t)status_query_number(rows, COLUMN_LOADED);
     answer.module_on = !PQgetisnull(rows, 0, COLUMN_MODULE);
     fence_module_parse_refused(status_query_text(rows, COLUMN_MODULE), &answer.refused);
     answer.module_output = fence_module_parse_output(status_query_text(rows, COLUMN_MODULE_OUTPUT));

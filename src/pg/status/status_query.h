@@ -41,7 +41,10 @@ struct status_answer {
     uint64_t segment_bytes;
     uint64_t next_xid; /* behind the newest transaction that has ended */
     bool can_rewind;
-    bool read_only; /* primary: by default, for clients */
+    bool read_only;    /* primary: by default, for clients */
+    bool full;         /* primary: only reserved connections are left */
+    bool commit_waits; /* primary: for a standby */
+    int64_t loaded_s;  /* when the server has loaded its configuration, by the wall clock */
     struct standby_room room;
     uint64_t conf_written; /* raftmgr.written as this session has it */
     char sync_names[1024]; /* synchronous_standby_names as this session has it */

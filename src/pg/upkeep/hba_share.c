@@ -206,6 +206,28 @@ static bool hba_share_list(struct hba_share *share, const char *path, enum hba_l
     return !text.failed;
 }
 
+/*
+ * A file with rules for its own host alone is no sign by itself: a new cluster has one. It is if it has replaced one
+ * that let clients in, or if it refuses raftmgr too. What the server has not loaded yet changes nothing.
+ */
+static void hba_share_judge(struct probe *probe)
+{
+    struct hba_share *share = &probe->upkeep->hba_share;
+    bool refused = probe->status.login == LOGIN_NO_RULE;
+    struct stat file;
+    AUTO(buf) text;
+
+    buf_init(&text, SETTINGS_BYTES_MAX);
+    if (stat(probe->hba.operators_file, &file) < 0 || hba_read(probe->hba.operators_file, &text, NULL) < 0)
+        return;
+    buf_put_u8(&text, 0);
+    enum hba_entry entry = text.failed ? HBA_OPEN : hba_rules_find_entry(&share->owner, (const char *)text.bytes);
+    if (!refused && probe->conn && file.st_mtime > probe->answer.loaded_s)
+        return;
+    share->was_open = share->was_open || entry == HBA_OPEN;
+    share->rules.shut = entry != HBA_OPEN && (entry != HBA_LOCAL || refused || share->was_open);
+}
+
 void hba_share_look(struct probe *probe)
 {
     struct hba_share *share = &probe->upkeep->hba_share;
@@ -214,9 +236,12 @@ void hba_share_look(struct probe *probe)
         hba_share_end_trial(probe, "PostgreSQL has not checked the rule in time: try again, or on another node");
     if (probe->upkeep->config_check.refused && hba_share_has_rules(&share->agreed))
         hba_share_note(share, NO_PRIVILEGE);
-    if (share->written.length > 0 || !share->owner.cluster_id || !share->ident_file[0] || !probe->status.answering)
+    if (share->written.length > 0 || !share->owner.cluster_id)
         return;
     share->owner.continues = hba_continues(probe->config);
+    hba_share_judge(probe);
+    if (!share->ident_file[0] || !probe->status.answering)
+        return;
     share->rules.count = 0;
     share->rules.known = hba_share_list(share, probe->hba.operators_file, HBA_CLIENTS);
     (void)hba_share_list(share, share->ident_file, HBA_IDENT); /* a server runs without it */

@@ -18,6 +18,7 @@ struct hba_share {
     struct shared_parameters agreed;
     char ident_file[2 * PATH_SIZE];
     struct login_rules rules;
+    bool was_open;       /* the file has admitted clients of other hosts since the start of raftmgrd */
     bool reloaded;       /* since the start of raftmgrd, whose predecessor may have ended before a reload */
     int64_t retry_at_us; /* after a failure */
 

@@ -19,7 +19,8 @@ PAUSE_MS = 200
 SILENT_US = 12_000_000
 DENIED_US = 4_000_000       # so long status may say that there are no writes, while the client writes
 ACCEPTS = re.compile(r"The cluster accepts writes on (\S+?)\.( |$)")
-DENIES = "THE CLUSTER ACCEPTS NO WRITES"
+# A line that names a route, or new clients, says nothing about the writer's open session.
+DENIES = ("THE CLUSTER ACCEPTS NO WRITES.", "THE CLUSTER ACCEPTS NO WRITES:")
 
 
 def first_line(node):

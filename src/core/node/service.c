@@ -1,0 +1,320 @@
+/* service.c - see service.h. */
+#include "core/node/node.h"
+
+#include "base/text.h"
+
+#define SECOND_US INT64_C(1000000)
+#define STANDBYS_LOOK_US (4 * SECOND_US) /* by then a standby has found a fault that it shares */
+#define STEADY_US (5 * SECOND_US)
+#define FLICKER_US (2 * SECOND_US)
+#define RESTART_AFTER_US (5 * SECOND_US) /* after a primary has asked to hand over */
+#define RESTART_EVERY_US (60 * SECOND_US)
+#define NEW_ADDRESS_US (60 * SECOND_US) /* an operator sets it up on one host after the other */
+#define HANDOVERS_KEPT_US (3600 * SECOND_US)
+
+void service_tell(struct service *service, enum hindrance kind, const char *text)
+{
+    service->told = (service->told & ~(1U << kind)) | (uint32_t)(text[0] != '\0') << kind;
+    if (text[0])
+        (void)text_copy(service->findings[kind].text, TEXT_SIZE, text);
+}
+
+/* -- findings ----------------------------------------------------------------------------------------------------- */
+
+static uint32_t service_find(struct service *service, enum hindrance kind, const char *text, const char *quoted)
+{
+    (void)text_print(service->findings[kind].text, TEXT_SIZE, "%s%s", text, quoted);
+    return 1U << kind;
+}
+
+static uint32_t service_find_network(struct service *service, const struct node_view *view)
+{
+    enum listening fault = listening_fault(&view->listening);
+    char *text = service->findings[HINDRANCE_NETWORK].text;
+
+    if (fault == LISTENING_UNKNOWN)
+        return 0;
+    if (fault == LISTENING_NOT)
+        (void)text_print(text, TEXT_SIZE,
+                         "no client can connect to %s, because PostgreSQL does not listen there%s: check "
+                         "listen_addresses and port, and run \"rmctl restart\" on that node",
+                         view->pg.listening_at, view->listening.restarted ? ", even after a restart" : "");
+    else
+        (void)text_print(text, TEXT_SIZE, "no client can connect to %s, because %s", view->pg.listening_at,
+                         fault == LISTENING_NO_LINK
+                             ? "its network card has no link: check cable and switch (\"ip link\")"
+                             : "this host does not have that address: bring the address back, or correct conninfo");
+    return HINDERED(NETWORK);
+}
+
+static uint32_t service_find_login(struct service *service, const struct pg_status *pg)
+{
+    if (pg->login == LOGIN_BROKEN)
+        return service_find(service, HINDRANCE_SESSION,
+                            "no new session can begin: repair this host, and run \"rmctl restart\" there. ",
+                            pg->login_error);
+    if (pg->state != PG_PRIMARY)
+        return 0;
+    if (pg->full || pg->login == LOGIN_FULL)
+        return service_find(service, HINDRANCE_LOGIN,
+                            "all connections are taken: end sessions with pg_terminate_backend(), or raise the limit "
+                            "with \"rmctl config set --postgresql max_connections\"",
+                            "");
+    if (pg->login == LOGIN_HANGS)
+        return service_find(service, HINDRANCE_LOGIN,
+                            "new logins get no answer in time: end a session that has locked a system catalog, such as "
+                            "pg_authid, or lower the load",
+                            "");
+    if (pg->login == LOGIN_FAILS)
+        return service_find(service, HINDRANCE_LOGIN, "new logins fail, see the server's log: ", pg->login_error);
+    return 0;
+}
+
+static uint32_t service_find_commit(struct service *service, const struct pg_status *pg)
+{
+    if (pg->no_xids)
+        return service_find(service, HINDRANCE_COMMIT,
+                            "PostgreSQL refuses to write, because its transaction IDs are used up: end old "
+                            "transactions, and run \"vacuumdb --all\"",
+                            "");
+    if (pg->read_only)
+        return service_find(service, HINDRANCE_COMMIT,
+                            "default_transaction_read_only is on, so clients cannot write: turn it off, for example by "
+                            "\"ALTER SYSTEM RESET default_transaction_read_only\", and reload PostgreSQL",
+                            "");
+    return pg->commit_refused ? service_find(service, HINDRANCE_COMMIT, "PostgreSQL cannot write: ", pg->problem) : 0;
+}
+
+/* Up to where enough synchronous standbys have confirmed the WAL; 0: too few of them stream. */
+static struct lsn service_find_confirmed(const struct pg_status *pg)
+{
+    struct lsn confirmed = { 0 };
+
+    for (uint32_t i = 0; i < pg->walsender_count; i++) {
+        uint32_t count = 0;
+        for (uint32_t j = 0; j < pg->walsender_count; j++)
+            count += pg->walsenders[j].synchronous && pg->walsenders[j].streaming &&
+                     pg->walsenders[j].flushed.at >= pg->walsenders[i].flushed.at;
+        if (count >= pg->conf.sync_count)
+            confirmed = lsn_max(confirmed, pg->walsenders[i].flushed);
+    }
+    return confirmed;
+}
+
+/* Each test commit gives the standbys something to confirm. Without a session, only their own reports tell. */
+static bool service_commits_wait(struct service *service, const struct node_view *view)
+{
+    const struct pg_status *pg = &view->pg;
+    struct lsn before = service->confirmed;
+    uint32_t streaming = 0;
+
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        streaming +=
+            view->reports[i] && view->reports[i]->upstream == view->node_id && report_receives(view->reports[i]);
+    if (pg->from_files)
+        return streaming < pg->conf.sync_count;
+    service->confirmed = service_find_confirmed(pg);
+    return pg->conf.sync_count > 0 && !view->in_place &&
+           (pg->commits_stand || (service->confirmed.at < pg->end.at && service->confirmed.at <= before.at));
+}
+
+static uint32_t service_find_waiting(struct service *service, const struct node_view *view,
+                                     const struct cluster *cluster)
+{
+    const char *remedy = ": their synchronous standbys do not confirm them. Repair or restart these, or run \"rmctl "
+                         "config set durability async\"";
+
+    if (!service_commits_wait(service, view))
+        return 0;
+    if (sync_set_is_inherited(cluster))
+        remedy = " for the standbys that this server had before raftmgr, and too few of them stream. Bring them back, "
+                 "or register a standby. To go on without one, run \"rmctl config set durability async\"";
+    else if (cluster->policy.durability == DURABILITY_STRICT && service->confirmed.at < view->pg.end.at)
+        remedy = ": with durability = strict, synchronous standbys must confirm them, and too few do. Bring a standby "
+                 "back, or run \"rmctl config set durability quorum\"";
+    return service_find(service, HINDRANCE_WAITING, "commits wait", remedy);
+}
+
+/* Another member has a virtual address, and this one has none. That member names it (traits.h). */
+static uint32_t service_find_address(struct service *service, const struct node_view *view,
+                                     const struct cluster *cluster, int64_t now_us)
+{
+    bool offered = service->report.has_address;
+    bool all_heard = true;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        offered = offered || (view->reports[i] && view->reports[i]->service.has_address);
+        all_heard = all_heard && (view->reports[i] || cluster->members[i].node_id == view->node_id);
+    }
+    if (!offered && all_heard && view->pg.state == PG_PRIMARY)
+        service->no_address_us = now_us;
+    return offered && !service->report.has_address ? service_find(service, HINDRANCE_ADDRESS, "", "") : 0;
+}
+
+static uint32_t service_find_all(struct node_view *view, const struct cluster *cluster, int64_t now_us)
+{
+    struct service *service = &view->service;
+    const struct pg_status *pg = &view->pg;
+    uint32_t found = service->told | service_find_address(service, view, cluster, now_us);
+
+    found |= service_find_network(service, view);
+    if ((pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->stopping && !(found & HINDERED(NETWORK)))
+        found |= service_find_login(service, pg);
+    if (pg->state != PG_PRIMARY)
+        return found & ~hindrances_with_remedy(REMEDY_NONE);
+    return found | service_find_commit(service, pg) | service_find_waiting(service, view, cluster);
+}
+
+/* For so long a primary keeps a finding to itself. Temporary files fill a disk for a moment, and so do clients a
+ * server. A standby that hangs leaves the synchronous set after failure_timeout. */
+static int64_t service_patience_us(const struct cluster *cluster, enum hindrance kind)
+{
+    bool passes = kind == HINDRANCE_DISK || kind == HINDRANCE_TABLESPACE || kind == HINDRANCE_OWN_FILES ||
+                  kind == HINDRANCE_LOGIN || kind == HINDRANCE_WAITING;
+
+    return passes ? assess_current_us(cluster) + SECOND_US : 0;
+}
+
+/* Notes what has become of the wish to hand over. */
+static void service_observe_handover(struct node_view *view, const struct cluster *cluster, uint32_t found,
+                                     int64_t now_us)
+{
+    struct service *service = &view->service;
+    uint32_t begun = cluster->operation.kind != OPERATION_NONE ? service->report.asks : 0;
+    bool primary = cluster->primary.node_id == view->node_id;
+
+    for (uint32_t i = 0; i < HINDRANCE_COUNT; i++) {
+        struct finding *finding = &service->findings[i];
+        if ((begun & ~service->tried) >> i & 1) {
+            finding->handovers++;
+            finding->handed_us = now_us;
+        } else if (now_us - finding->handed_us > HANDOVERS_KEPT_US) {
+            finding->handovers = 0;
+        }
+    }
+    service->tried |= begun;
+    if (cluster->operation.kind == OPERATION_FAILOVER || !primary)
+        service->spent = service->tried;
+    if (!service->report.unsure) {
+        service->tried &= primary ? found : ~found;
+        service->spent &= service->tried;
+    }
+}
+
+void service_observe(struct node_view *view, const struct cluster *cluster, int64_t now_us)
+{
+    struct service *service = &view->service;
+    const struct pg_status *pg = &view->pg;
+    uint32_t found = service_find_all(view, cluster, now_us);
+    bool primary = pg->state == PG_PRIMARY;
+
+    service->report.hindered = 0;
+    for (uint32_t i = 0; i < HINDRANCE_COUNT; i++) {
+        struct finding *finding = &service->findings[i];
+        /* A standby without a session takes each attempt of its WAL receiver for a stream. */
+        bool flickers = i == HINDRANCE_WAITING && primary && pg->from_files && now_us - finding->seen_us < FLICKER_US;
+        bool is = found >> i & 1 || (flickers && finding->since_us != 0);
+        if (found >> i & 1)
+            finding->seen_us = now_us;
+        if (is != (finding->since_us != 0)) {
+            finding->since_us = is ? now_us : 0;
+            service->steady_since_us = hindrances_weigh(1U << i) ? now_us : service->steady_since_us;
+        }
+        if (is && (!primary || now_us - finding->since_us >= service_patience_us(cluster, i)))
+            service->report.hindered |= 1U << i;
+    }
+    if ((!primary && pg->state != PG_STANDBY) || cluster->operation.kind != OPERATION_NONE || !view->hello)
+        service->steady_since_us = now_us;
+    service->report.unsure = now_us - service->steady_since_us < STEADY_US;
+    service->restarted = service->restarted && (service->report.unsure || found & HINDERED(SESSION));
+    service_observe_handover(view, cluster, found, now_us);
+}
+
+void service_list_problems(const struct node_view *view, struct problems *problems)
+{
+    uint32_t shown = view->service.report.hindered;
+
+    if (shown & HINDERED(DISK))
+        shown &= ~(HINDERED(SESSION) | HINDERED(COMMIT) | HINDERED(TABLESPACE) | HINDERED(OWN_FILES));
+    if (shown & (HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(RULES)))
+        shown &= ~(HINDERED(WAITING) | HINDERED(LOGIN) | HINDERED(POOLER));
+    for (uint32_t i = 0; i < HINDRANCE_COUNT; i++) {
+        const struct hindrance_row *row = hindrance_first(shown & 1U << i);
+        enum problem_kind kind = i == HINDRANCE_POOLER ? PROBLEM_POOLER : PROBLEM_OTHER;
+        if (!row || !view->service.findings[i].text[0])
+            continue;
+        /* Members that cannot read a service_report go by these kinds. */
+        if (row->harm == HARM_ALL)
+            kind = row->remedy == REMEDY_NONE ? PROBLEM_READ_ONLY : PROBLEM_UNHEARD;
+        problems_add(problems, kind, "%s", view->service.findings[i].text);
+    }
+}
+
+/* -- remedies ----------------------------------------------------------------------------------------------------- */
+
+/* The faults of its host for which this primary may ask to hand over. */
+static uint32_t service_list_due(const struct node_turn *turn, int64_t patience_us)
+{
+    const struct service *service = &turn->view->service;
+    uint32_t due = service->report.hindered & ~hindrances_with_remedy(REMEDY_NONE) & ~service->spent;
+
+    for (uint32_t i = 0; i < HINDRANCE_COUNT; i++) {
+        const struct finding *finding = &service->findings[i];
+        bool ripe = i == HINDRANCE_NETWORK
+                        ? listening_is_beyond_help(&turn->view->listening, turn->cluster, turn->now_us)
+                        : turn->now_us - finding->since_us >= patience_us;
+        if (!ripe || (finding->handovers >= HANDOVERS_MAX && !(service->tried >> i & 1)))
+            due &= ~(1U << i);
+    }
+    if (service->no_address_us != 0 && turn->now_us - service->no_address_us < NEW_ADDRESS_US)
+        due &= ~HINDERED(ADDRESS);
+    return due;
+}
+
+/* A restart ends the sessions that still work. It is in vain if a standby has kept the fault through its own,
+ * and needless if one can take over in a moment. */
+static bool service_needs_restart(const struct node_turn *turn, int64_t patience_us)
+{
+    const struct service *service = &turn->view->service;
+    int64_t lasts_us = turn->now_us - service->findings[HINDRANCE_SESSION].since_us;
+
+    if ((service->report.hindered & (HINDERED(SESSION) | HINDERED(DISK))) != HINDERED(SESSION) || service->restarted ||
+        (service->restarted_us != 0 && turn->now_us - service->restarted_us < RESTART_EVERY_US))
+        return false;
+    if (turn->view->pg.state != PG_PRIMARY)
+        return lasts_us >= assess_current_us(turn->cluster) + FLICKER_US;
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+        const struct report *other = turn->view->reports[i];
+        bool runs = other && other->pg_state == PG_STANDBY;
+        bool soon = other && other->service.unsure && (runs || (other->acting && lasts_us < RESTART_EVERY_US));
+        if (soon || (runs && other->service.hindered & HINDERED(SESSION)))
+            return false;
+    }
+    return lasts_us >= patience_us + RESTART_AFTER_US;
+}
+
+void node_keep_serving(struct node_turn *turn)
+{
+    const struct cluster *cluster = turn->cluster;
+    const struct node_view *view = turn->view;
+    const struct service *service = &view->service;
+    int64_t patience_us = assess_current_us(cluster) + STANDBYS_LOOK_US;
+    bool settled = cluster->operation.kind == OPERATION_NONE && cluster->primary.phase == PRIMARY_ACTIVE &&
+                   cluster->pause == PAUSE_OFF;
+    bool restarts = view->restart != RESTART_NONE && turn->now_us < view->restart_until_us;
+
+    if (!settled || restarts || view->host_stops || turn->plan->trouble != TROUBLE_NONE || node_acts(view, ACT_REWIND))
+        return;
+    turn->plan->restart =
+        listening_needs_restart(&view->listening, cluster, turn->now_us) || service_needs_restart(turn, patience_us);
+    if (turn->plan->restart || !cluster_is_primary(cluster, view->node_id) || view->pg.state != PG_PRIMARY)
+        return;
+    uint32_t forced = hindrances_with_remedy(REMEDY_FAILOVER) | service->tried;
+    if (service->restarted || cluster->format < 3)
+        forced |= HINDERED(SESSION);
+    turn->plan->asks = service_list_due(turn, patience_us);
+    /* A failover may lose data, and ends the sessions of clients that can commit. */
+    turn->plan->asks &= ~(service->tried & hindrances_with_harm(HARM_NONE));
+    if (turn->plan->asks & forced)
+        turn->plan->trouble = turn->plan->asks & HINDERED(DISK) ? TROUBLE_NO_SPACE : TROUBLE_UNHEARD;
+}

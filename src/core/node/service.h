@@ -1,0 +1,49 @@
+/*
+ * service.h - a node's own hindrances (core/hindrance.h), and what it does about the faults of its host.
+ *
+ * A primary asks to hand over. If a switchover has left it the primary, it asks for a failover, once. A server whose
+ * sessions fail is restarted: a standby at once, a primary if no standby takes over and none has the same fault.
+ *
+ * The leader hands over only to a standby without the fault, so a fault that standbys can see makes no circle. One that
+ * only a primary shows would. So a node asks again only after it has seen the fault as a standby, or has served without
+ * it, and not more often than HANDOVERS_MAX times in a row.
+ */
+#ifndef RAFTMGR_CORE_NODE_SERVICE_H
+#define RAFTMGR_CORE_NODE_SERVICE_H
+
+#include "core/hindrance.h"
+#include "core/log/cluster.h"
+#include "core/problems.h"
+
+#define HANDOVERS_MAX 3
+
+struct node_view;
+
+struct finding {
+    char text[TEXT_SIZE]; /* the problem, with its remedy */
+    int64_t since_us;     /* 0: it is not found */
+    int64_t seen_us;      /* when it was found last */
+    uint32_t handovers;   /* for which it was the reason, each within an hour of the one before */
+    int64_t handed_us;    /* the last of them */
+};
+
+struct service {
+    struct finding findings[HINDRANCE_COUNT];
+    uint32_t told;                /* by service_tell() */
+    struct service_report report; /* `asks` is that of the last plan */
+    int64_t steady_since_us;      /* since when role and findings are the same, and no operation is open */
+    uint32_t tried, spent;        /* a switchover has begun for these; it has succeeded, or a failover has begun */
+    int64_t no_address_us;        /* when this primary saw last that no member has a virtual address */
+    bool restarted;               /* for failing sessions, and no login has worked since */
+    int64_t restarted_us;
+    struct lsn confirmed; /* by enough synchronous standbys, in the turn before */
+};
+
+/* A part of the daemon has tried something that the server's status does not show. text "": it has worked. */
+void service_tell(struct service *service, enum hindrance kind, const char *text);
+/* Brings the findings up to date. Call it before each node_decide(). */
+void service_observe(struct node_view *view, const struct cluster *cluster, int64_t now_us);
+/* One problem for each hindrance that no other one explains. */
+void service_list_problems(const struct node_view *view, struct problems *problems);
+
+#endif

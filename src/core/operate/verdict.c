@@ -1,0 +1,19 @@
+/* verdict.c - see verdict.h. */
+#include "core/operate/verdict.h"
+
+struct write_verdict verdict_on_writes(const struct sight *sight)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct report *report = sight_recent(sight, cluster_member(cluster, cluster->primary.node_id));
+    struct write_verdict verdict = { 0 };
+
+    if (!report || report->pg_state != PG_PRIMARY || cluster_fenced(cluster))
+        return verdict;
+    uint32_t hindered = report->service.hindered;
+    /* The problems also tell of a closed fence, and of a primary whose format has no service_report. */
+    verdict.serves = sight_shows_writes(sight) && !(hindered & hindrances_with_harm(HARM_ALL)) &&
+                     !problems_find(&report->problems, PROBLEM_READ_ONLY) && !assess_is_unheard(report);
+    verdict.writes = verdict.serves && !(hindered & ~hindrances_with_harm(HARM_NONE));
+    verdict.hindrance = hindrance_first(verdict.serves ? hindered : hindered & hindrances_with_harm(HARM_ALL));
+    return verdict;
+}

@@ -1,0 +1,26 @@
+/*
+ * disk_trial.h - tries every few seconds whether each file system of this node takes a new file and more bytes.
+ *
+ * A child process does it, so a mount that hangs holds up nothing else. The results are hindrances (core/hindrance.h).
+ */
+#ifndef RAFTMGR_DAEMON_KEEPERS_DISK_TRIAL_H
+#define RAFTMGR_DAEMON_KEEPERS_DISK_TRIAL_H
+
+#include <sys/types.h>
+
+#include "core/settings.h"
+#include "member/manager.h"
+
+struct disk_results;
+
+struct disk_trial {
+    struct disk_results *results; /* memory that is shared with the child */
+    pid_t child;                  /* 0: none runs */
+    int64_t begun_us;             /* of the last trial */
+};
+
+/* True in the turn in which a trial has ended, or could not begin. with_data: the data directory may be touched. */
+bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, struct manager *manager, bool with_data,
+                     int64_t now_us);
+
+#endif

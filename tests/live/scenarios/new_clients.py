@@ -1,0 +1,164 @@
+"""The server runs, and a new client cannot commit. Status, Nagios and /primary say so, and nothing moves."""
+
+import os
+import signal
+
+from scenarios.poolers import PORT, PROGRAM, Pooler
+from scenarios.sick import Session, take_connections
+from shell import Failure, now_us, stays, wait_for, write_file
+from trial import scenario
+
+HTTP = {"http_listen": "0.0.0.0:8008"}
+SHOWN_S = 30
+STAYS_S = 10    # longer than it takes to begin a handover
+NO_WRITES = "THE CLUSTER ACCEPTS NO WRITES"
+CRITICAL = 2
+OUTAGE = "no client can work for a long time"
+
+
+def primary_check(node):
+    """The status code of /primary."""
+    return node.cluster.client.run(["curl", "-s", "-o", os.devnull, "-w", "%{http_code}",
+                                    f"http://{node.host.address}:8008/primary"]).stdout
+
+
+def problems_of(cluster):
+    status = cluster.witnesses[0].status()
+    return status["problems"] + [f"{member['node_name']}: {text}" for member in status["members"]
+                                 for text in member["problems"]]
+
+
+def denied(trial, words, check, problems=1, first=NO_WRITES):
+    """Waits until the witness promises no writes, and names the cause in these words, among so many problems."""
+    witness = trial.cluster.witnesses[0]
+
+    def told():
+        shown, listed = witness.status_text(), problems_of(trial.cluster)
+        if not shown.startswith(first) or words not in shown or (problems and len(listed) != problems):
+            raise Failure(shown)
+        return shown
+    wait_for(f"status to say '{words}'", told, SHOWN_S, 0.3)
+    nagios = witness.rmctl("status", "--nagios", check=False)
+    if nagios.returncode != CRITICAL or primary_check(trial.primary) != check:
+        raise Failure(f"/primary is {primary_check(trial.primary)}, and Nagios gets: {nagios.stdout}")
+
+
+def promised(trial):
+    """Waits until status and /primary promise writes again."""
+    def told():
+        shown = trial.cluster.witnesses[0].status_text()
+        if not shown.startswith(f"The cluster accepts writes on {trial.primary.name}."):
+            raise Failure(shown)
+        return primary_check(trial.primary) == "200"
+    wait_for("status to promise writes", told, SHOWN_S, 0.3)
+
+
+def nothing_moves(trial):
+    postmaster = trial.primary.postmaster()
+    stays("the primary's server", lambda: trial.primary.postmaster() == postmaster, STAYS_S, 0.2)
+
+
+def ends_in_place(trial):
+    promised(trial)
+    trial.cluster.wait_settled()
+    trial.begin_load()
+    trial.fault(now_us())
+    trial.no_failover()
+
+
+def set_parameter(node, assignment):
+    """Needs no login."""
+    with open(os.path.join(node.data, "postgresql.auto.conf"), "a", encoding="utf-8") as file:
+        file.write(assignment + "\n")
+    node.host.signal(node.postmaster(), signal.SIGHUP)
+
+
+@scenario(root=True, fresh=True, bare=OUTAGE, **HTTP)
+def all_commits_wait(trial):
+    """strict with a standby that hangs or cannot log in, and remote_apply with paused replay: no writes are promised"""
+    cluster, primary, standby = trial.cluster, trial.primary, trial.standbys[0]
+    set_parameter(primary, "synchronous_commit = remote_apply")
+    standby.sql("SELECT pg_wal_replay_pause()")
+    denied(trial, "commits wait", "503", problems=2)
+    standby.sql("SELECT pg_wal_replay_resume()")
+    set_parameter(primary, "synchronous_commit = on")
+    promised(trial)
+    trial.load.stop()
+
+    cluster.config_set("durability", "strict")
+    receiver = int(standby.value("SELECT pid FROM pg_stat_wal_receiver"))
+    standby.host.signal(receiver, signal.SIGSTOP)
+    denied(trial, "rmctl config set durability quorum", "503", problems=None)
+    standby.host.signal(receiver, signal.SIGCONT)
+    promised(trial)
+
+    primary.sql("ALTER ROLE repmgr VALID UNTIL '2000-01-01'")
+    wait_for("status to name the login", lambda: "password" in primary.status_text(), SHOWN_S, 0.3)
+    promised(trial)
+    standby.host.kill()
+    standby.boot()
+    denied(trial, "commits wait", "503", problems=None)
+    primary.stop_daemon()   # the next one has no session
+    primary.start_daemon()
+    denied(trial, "commits wait", "503", problems=None)
+    primary.sql("SET synchronous_commit = local; ALTER ROLE repmgr VALID UNTIL 'infinity'")
+    ends_in_place(trial)
+
+
+@scenario(root=True, fresh=True, bare=OUTAGE, **HTTP)
+def no_new_client(trial):
+    """all connections are taken, logins hang, pg_hba.conf admits nobody: each is one problem, and nothing moves"""
+    primary = trial.primary
+    trial.load.stop()
+    sessions = take_connections(primary)
+    denied(trial, "all connections are taken", "200")
+    nothing_moves(trial)
+    for session in sessions:
+        session.close()
+    promised(trial)
+
+    session = Session(primary)
+    session.run("BEGIN; LOCK TABLE pg_authid IN ACCESS EXCLUSIVE MODE")
+    denied(trial, "new logins get no answer", "200", problems=None)
+    session.close()
+    promised(trial)
+
+    path = os.path.join(primary.data, "pg_hba.conf")
+    with open(path, encoding="utf-8") as file:
+        rules = file.read()
+    for wrong in ("local all all trust\nhost all all 127.0.0.1/32 trust\n", "host all all all reject\n" + rules):
+        write_file(path, wrong, 0o600, trial.cluster.place.owner)
+        primary.host.signal(primary.postmaster(), signal.SIGHUP)
+        denied(trial, "admits no client", "503", problems=None)
+        write_file(path, rules, 0o600, trial.cluster.place.owner)
+        primary.host.signal(primary.postmaster(), signal.SIGHUP)
+        promised(trial)
+    ends_in_place(trial)
+
+
+@scenario(root=True, fresh=True, program=PROGRAM, bare=OUTAGE, **HTTP)
+def pooler_lets_nobody_through(trial):
+    """the only PgBouncer is left paused, its database is disabled, or it has ended: status names it and the remedy"""
+    cluster = trial.cluster
+    pooler = Pooler(cluster)
+    psql = os.path.join(cluster.pg, "psql")
+
+    def console(command):
+        cluster.client.run([psql, "-Xc", command, f"{pooler.console} dbname=pgbouncer"])
+    pooler.wait_led(trial.primary)
+    console("PAUSE")
+    client = cluster.client.start([psql, "-Xc", "SELECT 1", pooler.conninfo], "paused.log")
+    denied(trial, "run RESUME", "200", first=f"{NO_WRITES} through PgBouncer")
+    console("RESUME")
+    client.wait(SHOWN_S)
+    promised(trial)
+    console("DISABLE app")
+    denied(trial, "ENABLE", "200")
+    console("ENABLE app")
+    promised(trial)
+    pooler.process.kill()
+    denied(trial, f":{PORT}: it takes no connections", "200", problems=2)
+    pooler.close()
+    promised(trial)
+    trial.fault(now_us())
+    trial.no_failover()

@@ -1,0 +1,121 @@
+/* test_hindrance.c - which refusals concern clients, when a handover gains something, and what a load balancer sees. */
+#include "core/hindrance.h"
+#include "pg/connections/refusal.h"
+#include "pg/files/hba_rules.h"
+#include "status_world.h"
+
+#define FATAL(code, place) "failed: FATAL:  " code ": text\nLOCATION:  " place ", file.c:1\n"
+
+static void only_known_refusals_concern_raftmgr_alone(void)
+{
+    static const struct {
+        const char *message;
+        enum login login;
+    } rows[] = {
+        { FATAL("28P01", "auth_failed"), LOGIN_OWN },
+        { FATAL("28000", "InitializeSessionUserId"), LOGIN_OWN },
+        { FATAL("28000", "ClientAuthentication"), LOGIN_NO_RULE },
+        { FATAL("3D000", "InitPostgres"), LOGIN_OWN },
+        { FATAL("53300", "InitializeSessionUserId"), LOGIN_OWN },
+        { FATAL("53300", "InitProcess"), LOGIN_FULL },
+        { FATAL("42501", "CheckMyDatabase"), LOGIN_OWN },
+        { FATAL("42501", "read_relmap_file"), LOGIN_BROKEN },
+        { FATAL("58P01", "dsm_impl_posix"), LOGIN_BROKEN },
+        { FATAL("53000", "BasicOpenFile"), LOGIN_BROKEN },
+        { FATAL("P0001", "exec_stmt_raise"), LOGIN_FAILS },
+        { "failed: could not fork new process for connection: Resource temporarily unavailable\n", LOGIN_BROKEN },
+        { "failed: fe_sendauth: no password supplied\n", LOGIN_OWN },
+        { "failed: words that nobody has thought of\n", LOGIN_FAILS },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        CU_ASSERT_EQUAL(refusal_judge(rows[i].message), rows[i].login);
+}
+
+static bool would_end(uint32_t primary, uint32_t standby)
+{
+    uint32_t asks = primary & ~hindrances_with_remedy(REMEDY_NONE);
+
+    return hindrances_would_end(&(struct service_report){ .hindered = primary, .asks = asks },
+                                &(struct service_report){ .hindered = standby });
+}
+
+/* Each handover leads to a lower weight, so none leads back. */
+static void handovers_have_no_circle(void)
+{
+    uint32_t of_hosts = ~hindrances_with_remedy(REMEDY_NONE);
+    uint32_t circles = 0;
+
+    for (uint32_t primary = 0; primary < 1U << HINDRANCE_COUNT; primary++)
+        for (uint32_t standby = 0; !(primary & ~of_hosts) && standby < 1U << HINDRANCE_COUNT; standby++)
+            circles += !(standby & ~of_hosts) && would_end(primary, standby) &&
+                       hindrances_weigh(standby) >= hindrances_weigh(primary);
+    CU_ASSERT_EQUAL(circles, 0);
+    CU_ASSERT(would_end(HINDERED(SESSION), HINDERED(ADDRESS)));
+    CU_ASSERT(would_end(HINDERED(TABLESPACE) | HINDERED(ADDRESS), HINDERED(ADDRESS)));
+    CU_ASSERT_FALSE(would_end(HINDERED(ADDRESS), HINDERED(TABLESPACE)));
+    CU_ASSERT_FALSE(would_end(HINDERED(LOGIN), 0));
+}
+
+static void a_primary_that_serves_some_stays_in_the_balancer(void)
+{
+    static const struct {
+        uint32_t hindered;
+        bool writes, serves;
+    } rows[] = {
+        { 0, true, true },
+        { HINDERED(OWN_FILES), true, true },
+        { HINDERED(LOGIN), false, true },
+        { HINDERED(ADDRESS), false, true },
+        { HINDERED(WAITING), false, false },
+        { HINDERED(SESSION) | HINDERED(ADDRESS), false, false },
+        { 1U << 31, false, true }, /* of a later release */
+    };
+    static struct world world;
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        world_make(&world);
+        world_hear(&world, A, 0)->service.hindered = rows[i].hindered;
+        world_link(&world);
+        const struct sight sight = status_sight(&world.facts);
+        CU_ASSERT_EQUAL(verdict_on_writes(&sight).writes, rows[i].writes);
+        CU_ASSERT_EQUAL(verdict_on_writes(&sight).serves, rows[i].serves);
+    }
+}
+
+static void finds_whom_the_rules_admit(void)
+{
+    static const struct hba_owner owner = { .user = "repmgr" };
+    static const struct {
+        const char *text;
+        enum hba_entry entry;
+    } rows[] = {
+        { "host all repmgr all trust\n", HBA_NOBODY },
+        { "local all all peer\nhost all all 127.0.0.1/32 md5\nhost replication all all md5\n", HBA_LOCAL },
+        { "host all all all reject\nhost app app all md5\n", HBA_BARRED },
+        { "hostnossl all all all reject\nhost app app all md5\nhost all all all reject\n", HBA_OPEN },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        CU_ASSERT_EQUAL(hba_rules_find_entry(&owner, rows[i].text), rows[i].entry);
+}
+
+static void a_copy_is_cut_after_a_word(void)
+{
+    char text[20];
+
+    CU_ASSERT_FALSE(text_copy(text, sizeof text, "password retrieved from a file"));
+    CU_ASSERT_STRING_EQUAL(text, "password...");
+    CU_ASSERT_FALSE(text_copy(text, sizeof text, "/one/long/path/of/a/file"));
+    CU_ASSERT_STRING_EQUAL(text, "/one/long/path/of/a");
+}
+
+static const struct unit_test tests[] = {
+    { "only known refusals concern raftmgr alone", only_known_refusals_concern_raftmgr_alone },
+    { "handovers have no circle", handovers_have_no_circle },
+    { "a primary that serves some clients stays in the balancer", a_primary_that_serves_some_stays_in_the_balancer },
+    { "it finds whom the rules of pg_hba.conf admit", finds_whom_the_rules_admit },
+    { "a copy is cut after a word", a_copy_is_cut_after_a_word },
+};
+
+const struct unit_suite suite_hindrance = UNIT_SUITE("hindrance", tests);
