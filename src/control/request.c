@@ -63,6 +63,29 @@ void request_tell_passed(struct request *request, const char *text)
                  json_pack("{s:o, s:s, s:b}", "progress", request_text_json(text), "level", "INFO", "passed", 1));
 }
 
+bool request_tell_held_stop(struct request *request, int32_t node_id, uint64_t *told_no)
+{
+    const struct member *member = cluster_member(manager_snapshot(request->control->manager).cluster, node_id);
+    const struct report *report = request_report(request, node_id);
+
+    if (!member || !report || report->held_stop.no == 0 || report->held_stop.no == *told_no)
+        return false;
+    *told_no = report->held_stop.no;
+    request_tell(request, "WARNING", "node \"%s\" was held up: %s", member->name, report->held_stop.by);
+    return report->held_stop.crashed;
+}
+
+bool request_saw_failover(const struct request *request, uint64_t record_count)
+{
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    struct records records = records_since(cluster, record_count);
+
+    for (const struct record *record; (record = records_take_oldest(&records));)
+        if (record->kind == RECORD_FENCE)
+            return true;
+    return cluster->operation.kind == OPERATION_FAILOVER;
+}
+
 void request_warn_no_rewind(struct request *request)
 {
     if (!manager_snapshot(request->control->manager).node->pg.can_rewind)

@@ -66,6 +66,11 @@ json_t *request_text_json(const char *text);
 
 /* Warns if pg_rewind could not repair this node after a failure, as PostgreSQL runs now. */
 void request_warn_no_rewind(struct request *request);
+/* Tells what has held up a stop of this node, unless that is *told_no. True: it is new, and the shutdown was not clean.
+ */
+bool request_tell_held_stop(struct request *request, int32_t node_id, uint64_t *told_no);
+/* A failover has begun since the cluster had so many records. */
+bool request_saw_failover(const struct request *request, uint64_t record_count);
 /* One line of progress. level: "INFO", "NOTICE", "WARNING" or "ERROR". */
 void request_tell(struct request *request, const char *level, const char *format, ...) PRINTF_LIKE(3, 4);
 /* A check that has passed. rmctl prints it only for --verbose and --dry-run. */

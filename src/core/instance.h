@@ -7,6 +7,7 @@
 #ifndef RAFTMGR_INSTANCE_H
 #define RAFTMGR_INSTANCE_H
 
+#include "core/holders.h"
 #include "core/pg_status.h"
 
 enum act_kind {
@@ -37,7 +38,9 @@ struct pg_action {
     int64_t stop_fast_us; /* STOP: how long a fast shutdown may take */
     bool rest_archiver;   /* CHECKPOINT, STOP: the archiver begins no further file; its backlog is for the next start */
     bool hands_over;      /* CHECKPOINT, STOP: for a switchover. source_conninfo and slots[0] are the target's */
-    bool read_end;        /* STOP: then find the end of WAL on disk */
+    bool planned;         /* CHECKPOINT, STOP: for an operator. What holds it up is ended (holders.h), */
+    bool clients_wait;    /* and no standby but the target is waited for */
+    bool read_end;        /* STOP: then find the end of WAL on disk; with hands_over, unless the stop was clean */
     bool stopped;         /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
     struct timeline timeline;            /* PROMOTE: the reserved number. START_STANDBY, REWIND: the primary's */
     struct timeline seen;                /* the server's own, in the status that the action was decided on */
@@ -74,6 +77,7 @@ struct pg_result {
     bool unchanged;         /* REWIND, CLONE: it failed early, or had nothing to do: the data has not changed */
     struct timeline taken;  /* nothing was done: the archive (PROMOTE) or a promotion by hand (START) has this one */
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */
+    char held_by[HOLDERS_TEXT_SIZE]; /* CHECKPOINT, STOP, PROMOTE: what has held it up, and what became of that */
 };
 
 /* An errand for an operator. It leaves the server alone, so its failure is no problem of the node. */

@@ -138,6 +138,8 @@ struct pg_status {
     char pending_restart[TEXT_SIZE];    /* names of settings that wait for a restart, blank separated */
     char pending_parameters[TEXT_SIZE]; /* likewise: those of pg/files/parameters.h that the command line sets now */
     bool lowered;                       /* PRIMARY: one of these is lower in the files than in effect */
+    char inherited[TEXT_SIZE];          /* PRIMARY: "name value" of one that only the command line keeps so high */
+    bool has_end_command;               /* recovery_end_command is set */
     bool can_rewind;                    /* wal_log_hints or data checksums are on */
     bool failover_slots;                /* PRIMARY: it has logical slots that standbys can copy (PostgreSQL 17) */
     char lost_slot[NAME_SIZE];          /* PRIMARY: a logical slot that no standby copies; "": none */

@@ -24,8 +24,8 @@ enum problem_kind {
     PROBLEM_UPSTREAM = 8,      /* it could not stream from another node, if that became the primary */
     PROBLEM_POOLER = 9,        /* it cannot pause the clients of a PgBouncer, or lead them to the primary */
     PROBLEM_FILES = 10,        /* PostgreSQL cannot read a file that each new connection needs */
-    PROBLEM_ARCHIVE = 11, /* primary: archive_command does not return, so PostgreSQL could not stop in good order */
-    PROBLEM_ROOM = 12,    /* standby: as the primary it would have too few slots or walsenders for the others */
+    PROBLEM_ARCHIVE = 11,      /* primary: archive_command does not return */
+    PROBLEM_ROOM = 12,         /* standby: as the primary it would have too few slots or walsenders for the others */
     /* Format 2. Older members see these as PROBLEM_OTHER. */
     PROBLEM_UNARCHIVED = 13, /* standby: it lacks WAL that the primary has not archived */
     PROBLEM_READ_ONLY = 14,  /* primary: no client can commit for another reason. No failover follows */

@@ -91,6 +91,7 @@ struct report {
     bool restarts;                 /* format 3: its server is down, because an operator restarts it */
     struct copy_status copy;       /* format 3 */
     struct service_report service; /* format 3 */
+    struct held_stop held_stop;    /* format 3 */
     struct problems problems;      /* the last field: see report_size() */
 };
 

@@ -16,14 +16,15 @@ struct walsender_status {
     int32_t pid;
     int64_t started_us; /* backend_start, microseconds of the server's clock: tells a new connection from an old one */
     bool streaming;
-    bool synchronous;    /* sync_priority > 0 */
-    struct lsn flushed;  /* flush_lsn */
-    struct lsn replayed; /* replay_lsn */
-    int64_t replied_us;  /* reply_time, the standby's clock: only compared for change */
-    int64_t lag_us;      /* replay_lag, 0 when unknown or none */
-    int32_t slot_node;   /* the node whose slot it holds; -1: not a node's slot, 0: unknown */
-    uint64_t slot_no;    /* the number after the node id in the slot's name, 0: none (member_slot()) */
-    char address[48];    /* client_addr; "": a Unix socket, or unknown */
+    bool synchronous;     /* sync_priority > 0 */
+    struct lsn flushed;   /* flush_lsn */
+    struct lsn replayed;  /* replay_lsn */
+    int64_t replied_us;   /* reply_time, the standby's clock: only compared for change */
+    int64_t lag_us;       /* replay_lag, 0 when unknown or none */
+    int32_t slot_node;    /* the node whose slot it holds; -1: not a node's slot, 0: unknown */
+    uint64_t slot_no;     /* the number after the node id in the slot's name, 0: none (member_slot()) */
+    char slot[NAME_SIZE]; /* "": none */
+    char address[48];     /* client_addr; "": a Unix socket, or unknown */
 };
 
 #endif

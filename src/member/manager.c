@@ -511,6 +511,20 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
         manager->ports.query_status(manager->ports.ctx);
 }
 
+static void note_held_stop(struct manager *manager, const struct pg_result *result, int64_t now_us)
+{
+    struct held_stop *held = &manager->held_stop;
+    bool crashed = result->kind == ACT_STOP && result->code != -(int)ERR_CANCELED && !result->clean;
+    char text[HOLDERS_TEXT_SIZE * 2];
+
+    if (!result->held_by[0] && !(crashed && manager->node.restart != RESTART_NONE))
+        return;
+    *held = (struct held_stop){ .no = (uint64_t)now_us, .crashed = crashed };
+    (void)text_copy(held->by, sizeof held->by, result->held_by[0] ? result->held_by : "its time was up");
+    manager_event(manager, EVENT_PG_HELD_UP, "node=%d action=\"%s\" by=%s", manager->node.node_id,
+                  act_name(result->kind), log_quoted(text, sizeof text, held->by));
+}
+
 void manager_acted(struct manager *manager, const struct pg_result *result, int64_t now_us)
 {
     struct node_view *node = &manager->node;
@@ -518,6 +532,7 @@ void manager_acted(struct manager *manager, const struct pg_result *result, int6
 
     if (result->id != manager->action_id || node->acted_at_us != 0)
         return;
+    note_held_stop(manager, result, now_us);
     manager_change_identity(manager, node_observe_result(node, &manager->cluster, result, now_us));
     if (result->code == 0) {
         manager_event(manager, EVENT_PG_DONE, "node=%d action=\"%s\" ms=%" PRId64, node->node_id,

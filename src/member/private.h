@@ -48,7 +48,8 @@ struct manager {
     char overridden[NAME_SIZE];             /* the setting that another program has changed; "": none */
     int64_t as_written_us;                  /* when a status query last showed the settings as raftmgr wrote them */
     char problems[SOURCE_COUNT][TEXT_SIZE]; /* by source; "": none */
-    struct pg_result failed_action;         /* the newest one, until an action succeeds; then its code is 0 */
+    struct held_stop held_stop;
+    struct pg_result failed_action; /* the newest one, until an action succeeds; then its code is 0 */
     struct upstream_trials upstreams;
     const struct login_rules *logins; /* NULL: not known */
     const struct traits *traits;      /* likewise */

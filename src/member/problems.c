@@ -127,18 +127,21 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
         problems_add(problems, PROBLEM_REPLAY_PAUSED,
                      "replay is paused: run \"SELECT pg_wal_replay_resume()\" on this server");
     if (pg->archive_hangs)
-        problems_add(
-            problems, PROBLEM_ARCHIVE,
-            "archive_command (process %" PRId32
-            ") does not return, and PostgreSQL would wait for it when it stops: repair the archive, or end the "
-            "process",
-            pg->archive_hangs);
+        problems_add(problems, PROBLEM_ARCHIVE,
+                     "archive_command (process %" PRId32 ") does not return: repair the archive, or end the process",
+                     pg->archive_hangs);
     if (pg->module.state == MODULE_FAILED)
         problems_add(problems, PROBLEM_OTHER, "%s", pg->module.problem);
     if (known && !pg->can_rewind)
         problems_add(problems, PROBLEM_NO_REWIND,
                      "could not be rewound after a failure: it has no data checksums, and wal_log_hints takes effect "
                      "with a restart: run \"rmctl restart\" on that node");
+    if (pg->inherited[0] && pg->state == PG_PRIMARY)
+        problems_add(
+            problems, PROBLEM_OTHER,
+            "its files have a lower %.*s than it runs with, so a restart would lower that. To keep the value, run "
+            "\"rmctl config set --postgresql %s\"",
+            (int)strcspn(pg->inherited, " "), pg->inherited, pg->inherited);
     if ((pg->pending_restart[0] || pg->pending_parameters[0]) && !hints_only)
         problems_add(problems, PROBLEM_RESTART, "needs a restart of PostgreSQL (\"rmctl restart\"): %s%s%s",
                      pg->pending_restart, pg->pending_restart[0] && pg->pending_parameters[0] ? " " : "",

@@ -297,6 +297,7 @@ static void report_postgres(struct manager *manager, struct report *report)
     report->checkpointed = token_is(manager->node.checkpointed_under, cluster->token);
     report->restart_need = report_restart_need(pg);
     report->restarts = manager->node.restart >= RESTART_STOP && manager->node.listening.last != LISTENING_NOT;
+    report->held_stop = manager->held_stop;
     report->module = pg->module.state;
     report->server_started_us = pg->postmaster_started_us;
     if (pg->state == PG_PRIMARY) {

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "pg/adapter.h"
+#include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
 #include "pg/files/data_directory.h"
 
@@ -85,7 +86,14 @@ static const char unlogged_script[] =
     "SELECT set_config('lc_time', l, true) FROM (SELECT DISTINCT unnest(ARRAY[datcollate::text, datctype::text]) AS l" \
     " FROM pg_database WHERE datallowconn) AS d"
 
-enum answer_use { USE_NONE, USE_TRAIT, USE_UNCONFIRMED, USE_SUBSCRIPTION, USE_ANALYZED, USE_LOCALE };
+/* The checkpointer has told the walsender of a lost slot to end. That hangs in its last message, if the client takes
+ * nothing, and no timeout of PostgreSQL counts there. A second SIGTERM ends it. */
+#define STUCK_SENDER_SQL                                                                                               \
+    "SELECT active_pid FROM pg_get_replication_slots() JOIN pg_stat_get_activity(NULL) ON pid = active_pid"            \
+    " WHERE wal_status IN ('unreserved', 'lost') AND wait_event = 'ClientWrite' AND EXISTS (SELECT"                    \
+    " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'checkpointer' AND wait_event = 'ReplicationSlotDrop')"
+
+enum answer_use { USE_NONE, USE_STUCK_SENDER, USE_TRAIT, USE_UNCONFIRMED, USE_SUBSCRIPTION, USE_ANALYZED, USE_LOCALE };
 
 /* The list of traits may fill up, so the important ones come first. */
 static const struct question {
@@ -96,6 +104,7 @@ static const struct question {
 } questions[] = {
     { .sql = CONN_QUIET_SQL },
     { .sql = "SET lock_timeout = '1s'" },
+    { .sql = STUCK_SENDER_SQL, .use = USE_STUCK_SENDER },
     { .sql = ARCHIVER_SQL, .use = USE_TRAIT, .kind = TRAIT_ARCHIVER },
     { .sql = LOGICAL_SQL, .use = USE_TRAIT, .kind = TRAIT_LOGICAL },
     { .sql = COLLATION_SQL, .use = USE_TRAIT, .kind = TRAIT_COLLATION, .old_sql = OLD_COLLATION_SQL },
@@ -173,6 +182,8 @@ static void survey_take_row(struct pg *pg, const struct question *question, cons
 
     if (question->use == USE_TRAIT)
         traits_add(found, question->kind, first[0] ? first : "-", PQgetvalue(rows, row, 1));
+    else if (question->use == USE_STUCK_SENDER)
+        postmaster_end_child(pg->probe.postmaster.pid, (pid_t)strtol(first, NULL, 10));
     else if (question->use == USE_UNCONFIRMED)
         traits_add_name(found->unconfirmed, first);
     else if (question->use == USE_SUBSCRIPTION)

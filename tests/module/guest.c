@@ -27,6 +27,7 @@ PG_FUNCTION_INFO_V1(guest_take_log);
 PG_FUNCTION_INFO_V1(guest_start_worker);
 PG_FUNCTION_INFO_V1(guest_end_worker);
 PG_FUNCTION_INFO_V1(guest_outlive_postmaster);
+PG_FUNCTION_INFO_V1(guest_hang);
 PGDLLEXPORT void guest_work(Datum database);
 
 static BackgroundWorkerHandle *worker_handle;
@@ -69,6 +70,14 @@ Datum guest_outlive_postmaster(PG_FUNCTION_ARGS)
     while (getppid() == PostmasterPid)
         pg_usleep(NAP_US);
     pg_usleep(AFTER_DEATH_US);
+    PG_RETURN_VOID();
+}
+
+/* Never looks for an interrupt. */
+Datum guest_hang(PG_FUNCTION_ARGS)
+{
+    for (;;)
+        pg_usleep(NAP_US);
     PG_RETURN_VOID();
 }
 

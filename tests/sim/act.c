@@ -115,7 +115,7 @@ static int64_t step_stop(struct host *host)
     }
     act->result.clean = server->clean;
     act->result.end.at = server->clean ? server->wal.end : 0;
-    if (!act->action.read_end)
+    if (!act->action.read_end || (act->action.hands_over && server->clean))
         return DONE;
     if (!act_directory_usable(host))
         return act_fail(host, ERR_REFUSED, "the data directory is not consistent");

@@ -71,8 +71,10 @@ static void restarts_all_again(void)
                            "NOTICE: PostgreSQL on node \"node1\" was restarted, and was away for 0 ms\n"
                            "NOTICE: the restarts begin again: another node has become primary\n"
                            "NOTICE: PostgreSQL on node \"node2\" was restarted, and was away for 0 ms\n"
-                           "NOTICE: PostgreSQL on node \"node1\" was restarted, and was away for 0 ms\n");
-    CU_ASSERT_EQUAL(run.status, 0);
+                           "NOTICE: PostgreSQL on node \"node1\" was restarted, and was away for 0 ms\n"
+                           "ERROR: all nodes are restarted, but a failover or another command has changed the primary\n"
+                           "HINT: \"rmctl why\" says what has happened\n");
+    CU_ASSERT_EQUAL(run.status, 5);
 }
 
 /* The standby that was restarted before the interruption is left out, and a failure names what is left to do. */

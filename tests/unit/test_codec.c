@@ -157,6 +157,9 @@ static void fill_report(struct report *report, uint32_t format)
     report->restarts = format >= 3 && number_to(1);
     if (format < 3)
         return;
+    report->held_stop.no = rand_next(&chance);
+    report->held_stop.crashed = number_to(1);
+    fill_text(report->held_stop.by, sizeof report->held_stop.by);
     report->copy =
         (struct copy_status){ .clones = number_to(1), .rewinds = number_to(1), .source = 2, .backup_count = 1 };
     report->copy.progress = (struct copy_progress){ COPY_WAITS_SOURCE, "copying", 1, 2, 3 };
@@ -558,7 +561,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 6632);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 25488); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 25904); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

@@ -345,7 +345,8 @@ static void a_switchover_keeps_the_promise(void)
 {
     static struct bench bench;
 
-    for (int back = 0; back < 2; back++) {
+    for (int round = 0; round < 3; round++) {
+        bool back = round == 2; /* the stop was not clean, and the target lacks WAL that is on the old primary's disk */
         switching(&bench.cluster);
         choose_view(0, &bench);
         struct report *old = report(&bench, A), *target = report(&bench, B), *other = report(&bench, C);
@@ -354,8 +355,8 @@ static void a_switchover_keeps_the_promise(void)
         has_data(old, &bench.cluster, HELD);
         old->fence.token.no++;
         old->fence.stopped = true;
-        old->fence.clean = !back;
-        target->end.at = other->end.at = HELD;
+        old->fence.clean = round == 0;
+        target->end.at = other->end.at = HELD - back;
         leader_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
         CU_ASSERT_FATAL(bench.plan.command_count == 1 && bench.plan.commands[0].kind == COMMAND_ELECT);
         CU_ASSERT(bench.plan.commands[0].elect.node_id == (back ? A : B));

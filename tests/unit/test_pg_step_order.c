@@ -76,6 +76,7 @@ static const struct {
                    "asking the archive for the timeline\n"
                    "bridging skipped timelines\n"
                    "reserving the timeline\n"
+                   "limiting recovery_end_command\n"
                    "waking the startup process\n"
                    "ordering the promotion\n"
                    "waiting for the end of recovery\n"

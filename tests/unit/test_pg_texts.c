@@ -258,7 +258,8 @@ static void upstream_conninfo_is_made_for_replication(void)
     CU_ASSERT_EQUAL(conninfo_for_upstream("host=b dbname=repmgr", "b", "", "", 17, &newer, &err), 0);
     buf_put_u8(&newer, 0);
     CU_ASSERT_PTR_NOT_NULL(strstr((const char *)newer.bytes, "dbname=repmgr")); /* for sync_replication_slots */
-    CU_ASSERT_PTR_NOT_NULL(strstr((const char *)newer.bytes, "options='-c wal_sender_timeout=10s'"));
+    CU_ASSERT_PTR_NOT_NULL(
+        strstr((const char *)newer.bytes, "options='-c wal_sender_timeout=10s -c tcp_user_timeout=10s'"));
     AUTO(buf) newest;
     buf_init(&newest, 8192);
     CU_ASSERT_EQUAL(conninfo_for_upstream("host=b", "b", "", "", 19, &newest, &err), 0);

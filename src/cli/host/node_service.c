@@ -11,9 +11,9 @@
 #include "cli/await.h"
 #include "cli/host/daemon_service.h"
 #include "cli/say.h"
+#include "pg/actions/hurry.h"
 #include "pg/connections/server_signal.h"
-
-#define STOP_LOOK_MS 100
+#include "pg/files/wal.h"
 
 /* -- start and stop ----------------------------------------------------------------------------------------------- */
 
@@ -50,18 +50,30 @@ static bool is_other_primary(const struct status *status, void *ctx)
 /* Ends the server by a fast shutdown, and waits for its end. No raftmgrd may run, or start meanwhile. */
 static int server_stop(struct cli *cli, struct err *err)
 {
+    static const struct pg_action stop = { .kind = ACT_STOP, .planned = true };
     const char *data_directory = cli->settings.data_directory;
-    const struct timespec pause = { .tv_nsec = STOP_LOOK_MS * 1000000L };
+    const struct timespec pause = { .tv_nsec = HURRY_EVERY_MS * 1000000L };
+    char held_by[HOLDERS_TEXT_SIZE] = "";
+    struct control control;
+    struct hurry hurry;
 
     int left = await_lock(cli, cli->options.wait_s, err);
     if (left == 0)
         left = server_signal(data_directory, SIGINT, err);
-    for (int waited_ms = 0; left > 0; waited_ms += STOP_LOOK_MS) {
-        if (waited_ms >= cli->options.timeout_s * 1000)
-            return err_set(err, ERR_COMMAND, "PostgreSQL has not stopped after %d s", (int)cli->options.timeout_s);
+    hurry_begin(&hurry, data_directory, &stop, NULL);
+    for (int waited_ms = 0; left > 0 && waited_ms < cli->options.timeout_s * 1000; waited_ms += HURRY_EVERY_MS) {
         (void)nanosleep(&pause, NULL);
-        left = server_signal(data_directory, 0, err);
+        left = server_signal(data_directory,
+                             hurry_turn(&hurry, server_postmaster(data_directory), held_by) ? 0 : SIGQUIT, err);
     }
+    if (held_by[0])
+        say(SAY_WARNING, "the stop was held up: %s", held_by);
+    if (left > 0)
+        return err_set(err, ERR_COMMAND, "PostgreSQL has not stopped after %d s", (int)cli->options.timeout_s);
+    if (left == 0 && hurry.hopeless && control_read(data_directory, &control, NULL) == 0 &&
+        control.state == CONTROL_IN_PRODUCTION)
+        return err_set(err, ERR_COMMAND,
+                       "PostgreSQL is stopped, but not cleanly: its next start empties the unlogged tables");
     return left;
 }
 

@@ -8,6 +8,23 @@
 #include "core/operate/rolling.h"
 #include "core/units.h"
 
+/* The server runs again, but a script must not go on as if nothing else had happened. */
+static int restart_check_result(struct cli *cli, json_t *result, struct err *err)
+{
+    const char *primary = result_text(json_object_get(result, "primary"), "node_name");
+
+    if (result_true(result, "failover") || result_true(result, "moved")) {
+        (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl why\" says what has happened");
+        return err_set(err, ERR_COMMAND, "the restart has ended in a %s: node \"%s\" is the primary now",
+                       result_true(result, "failover") ? "failover" : "change of the primary",
+                       primary[0] ? primary : "?");
+    }
+    if (result_true(result, "crashed") && strcmp(result_text(result, "role"), "primary") == 0)
+        return err_set(err, ERR_COMMAND,
+                       "the primary runs again, but has recovered as from a crash: its unlogged tables are empty");
+    return 0;
+}
+
 /* node_name "": this node. */
 static int restart_node(struct cli *cli, const char *node_name, struct err *err)
 {
@@ -28,10 +45,9 @@ static int restart_node(struct cli *cli, const char *node_name, struct err *err)
         say(SAY_INFO, "PostgreSQL on node \"%s\" can be restarted; it is a %s", name, result_text(result, "role"));
     else
         say(SAY_NOTICE, "PostgreSQL on node \"%s\" was restarted, and was away for %s", name, outage);
-    if (result_true(result, "moved"))
-        say(SAY_WARNING, "another node has become primary meanwhile");
+    failed = restart_check_result(cli, result, err);
     json_decref(result);
-    return 0;
+    return failed;
 }
 
 #define RESTART_SETTLE_S 5 /* a changed parameter shows on all nodes within this time */
@@ -72,6 +88,7 @@ struct interval {
     struct rolling rolling;
     const struct status *first; /* of this pass: it has the names */
     const char *again;          /* why the restarts have to begin again in another order; NULL: they do not */
+    bool moved;                 /* the primary has changed, and not by this command */
 };
 
 static const char *interval_name(const struct interval *interval, int32_t node_id)
@@ -85,6 +102,7 @@ static bool interval_is_over(const struct status *status, void *ctx)
     const struct rolling_view view = restart_view(status);
     enum rolling_step step = rolling_decide(&interval->rolling, &view);
 
+    interval->moved = interval->moved || step == ROLLING_AGAIN_MOVED;
     if (step == ROLLING_AGAIN_MOVED)
         interval->again = "another node has become primary";
     else if (step == ROLLING_AGAIN_LOWERED)
@@ -169,7 +187,7 @@ static int restart_in_order(struct cli *cli, const struct status *status, struct
     return 0;
 }
 
-static int restart_check_omitted(struct cli *cli, const struct interval *interval, struct err *err)
+static int restart_check_end(struct cli *cli, const struct interval *interval, struct err *err)
 {
     for (uint32_t i = 0; i < interval->rolling.omitted_count; i++) {
         if (interval->rolling.omitted[i].why != ROLLING_SILENT)
@@ -180,7 +198,11 @@ static int restart_check_omitted(struct cli *cli, const struct interval *interva
         return err_set(err, ERR_NODE_STATUS, "PostgreSQL on node \"%s\" %s: it does not answer", name,
                        cli->options.dry_run ? "would not be restarted" : "was not restarted");
     }
-    return 0;
+    if (!interval->moved)
+        return 0;
+    (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl why\" says what has happened");
+    return err_set(err, ERR_COMMAND,
+                   "all nodes are restarted, but a failover or another command has changed the primary");
 }
 
 static int restart_all(struct cli *cli, struct err *err)
@@ -206,7 +228,7 @@ static int restart_all(struct cli *cli, struct err *err)
         if (failed)
             interrupted_tell();
         if (failed || !interval.again)
-            return failed ? failed : restart_check_omitted(cli, &interval, err);
+            return failed ? failed : restart_check_end(cli, &interval, err);
     }
     (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" names the nodes that wait for a restart");
     return err_set(err, ERR_REFUSED, "not all nodes are restarted: %s", interval.again);

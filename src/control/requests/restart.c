@@ -10,7 +10,11 @@ struct restart {
     char node_name[NAME_SIZE]; /* name or number; "": this node */
     bool dry_run;
     bool begun;
-    bool primary; /* its role at the beginning */
+    bool primary;            /* its role at the beginning */
+    bool failover;           /* one has begun since */
+    bool crashed;            /* the shutdown was not clean */
+    char failure[TEXT_SIZE]; /* of a start: the last one that was told */
+    uint64_t held_no;
     int32_t node_id;
     int64_t started_us; /* the start of the server at the beginning */
     int64_t down_us;    /* when it was first seen down */
@@ -26,9 +30,13 @@ static const struct argument restart_arguments[] = {
 static void restart_answer(struct request *request, bool primary)
 {
     const struct restart *restart = request->task;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     json_t *result = json_pack("{s:o, s:s, s:b}", "node", request_node_json(request, restart->node_id), "role",
                                primary ? "primary" : "standby", "moved", restart->primary != primary);
 
+    (void)json_object_set_new(result, "failover", json_boolean(restart->failover));
+    (void)json_object_set_new(result, "crashed", json_boolean(restart->crashed));
+    (void)json_object_set_new(result, "primary", request_node_json(request, cluster->primary.node_id));
     if (restart->down_us != 0)
         (void)json_object_set_new(result, "outage_ms", json_integer((request->now_us - restart->down_us) / 1000));
     request_answer(request, result);
@@ -110,6 +118,7 @@ static void restart_begin(struct request *request)
         return;
     }
     restart->primary = report->pg_state == PG_PRIMARY;
+    restart->held_no = report->held_stop.no;
     restart->started_us = report->server_started_us;
     if (restart->dry_run) {
         restart_foretell(request, report);
@@ -153,6 +162,26 @@ static bool restart_order(struct request *request)
            request_propose(request, &command);
 }
 
+/* Tells what goes wrong as it happens, since the time limit may end the request before the server is back. */
+static void restart_watch(struct request *request, const struct report *report)
+{
+    struct restart *restart = request->task;
+
+    if (request_tell_held_stop(request, restart->node_id, &restart->held_no))
+        restart->crashed = true;
+    for (uint32_t i = 0; report && i < report->problems.count; i++) {
+        const char *text = report->problems.list[i].text;
+        if (strncmp(text, "start ", strlen("start ")) != 0 || strcmp(text, restart->failure) == 0)
+            continue;
+        (void)text_copy(restart->failure, sizeof restart->failure, text);
+        request_tell(request, "WARNING", "PostgreSQL has failed to %s", text);
+    }
+    if (!restart->failover && request_saw_failover(request, restart->order.record_count)) {
+        restart->failover = true;
+        request_tell(request, "WARNING", "a failover has begun: \"rmctl why\" says why");
+    }
+}
+
 static void restart_await(struct request *request)
 {
     struct restart *restart = request->task;
@@ -160,6 +189,7 @@ static void restart_await(struct request *request)
     const struct report *report = request_report(request, restart->node_id);
     bool runs = report && (report->pg_state == PG_PRIMARY || report->pg_state == PG_STANDBY);
 
+    restart_watch(request, report);
     if (restart->down_us == 0 && report && (!runs || report->server_started_us != restart->started_us))
         restart->down_us = request->now_us;
     if (restart->down_us == 0) {
@@ -176,7 +206,8 @@ static void restart_await(struct request *request)
         request_refuse(request, ERR_CONFIG, NULL, "PostgreSQL was restarted, but %s", unheard->text);
         return;
     }
-    if (!runs || !restart_serves(request, report, primary))
+    if (!runs || !restart_serves(request, report, primary) ||
+        manager_snapshot(manager).cluster->operation.kind == OPERATION_FAILOVER)
         return;
     const struct problem *kept = problems_find(&report->problems, PROBLEM_SETTINGS_KEPT);
     if (kept)

@@ -30,6 +30,8 @@ struct switchover {
     uint64_t record_count; /* the records of that time: later ones tell what became of the switchover */
     enum switchover_shown shown;
     bool failover; /* a failover has taken over */
+    bool crashed;  /* the old primary has not shut down cleanly */
+    uint64_t held_no, target_held_no;
     int64_t stopped_us;
     int64_t promoted_us;
 };
@@ -222,6 +224,8 @@ static void switchover_check(struct request *request)
                        conditions.failed);
         return;
     }
+    switchover->held_no = request_report(request, from->node_id)->held_stop.no;
+    switchover->target_held_no = request_report(request, to->node_id)->held_stop.no;
     switchover->from_id = from->node_id;
     switchover->to_id = to->node_id;
     switchover->token = cluster->token;
@@ -289,6 +293,8 @@ static void switchover_watch(struct request *request)
         request_tell(request, "NOTICE", "node \"%s\" writes a checkpoint and stops", from ? from->name : "");
         request_wait(request, "the old primary to stop and the target to receive its last record");
     }
+    if (request_tell_held_stop(request, switchover->from_id, &switchover->held_no))
+        switchover->crashed = true;
     if (switchover->shown < SHOWN_STOPPED && old && (old->acting == ACT_STOP || old->pg_state != PG_PRIMARY)) {
         switchover->shown = SHOWN_STOPPED;
         switchover->stopped_us = request->now_us;
@@ -299,7 +305,7 @@ static void switchover_watch(struct request *request)
                      to ? to->name : "", cluster->primary.token.no);
         request_wait(request, "the promotion");
     }
-    switchover->failover = switchover->failover || cluster->operation.kind == OPERATION_FAILOVER;
+    switchover->failover = switchover->failover || request_saw_failover(request, switchover->record_count);
 }
 
 static void switchover_run(struct request *request)
@@ -323,8 +329,10 @@ static void switchover_run(struct request *request)
                        refused->text);
     } else if (primary->node_id != switchover->to_id) {
         request_refuse(request, ERR_SWITCHOVER, "look at \"rmctl cluster event\" and at the daemons' logs",
-                       "the target did not take over in time, so node \"%s\" stays primary (token %" PRIu64 ")", name,
-                       primary->token.no);
+                       "%s, so node \"%s\" stays primary (token %" PRIu64 ")",
+                       switchover->crashed ? "the shutdown was not clean, and the target lacks some of its WAL"
+                                           : "the target did not take over in time",
+                       name, primary->token.no);
     } else {
         switchover->promoted_us = request->now_us;
         switchover->step = SWITCHOVER_FOLLOW;
@@ -335,10 +343,16 @@ static void switchover_run(struct request *request)
 /* The target is primary. Waits until the old primary streams from it. */
 static void switchover_follow(struct request *request)
 {
-    const struct switchover *switchover = request->task;
+    struct switchover *switchover = request->task;
     const struct primary *primary = &manager_snapshot(request->control->manager).cluster->primary;
     const struct report *old = request_report(request, switchover->from_id);
 
+    if (request_saw_failover(request, switchover->record_count)) {
+        switchover->step = SWITCHOVER_RUN;
+        request_wait(request, "the end of a failover: the new primary has failed");
+        return;
+    }
+    (void)request_tell_held_stop(request, switchover->to_id, &switchover->target_held_no);
     if (old && old->pg_state == PG_STANDBY && old->following && old->receiver_streaming) {
         json_t *result = json_pack("{s:o, s:o, s:I, s:I}", "from", request_node_json(request, switchover->from_id),
                                    "to", request_node_json(request, switchover->to_id), "token",

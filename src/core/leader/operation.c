@@ -461,15 +461,15 @@ void leader_switchover(struct leader_turn *turn)
         leader_because(turn, WHY_SWITCHOVER_STOPPING, old->waiting);
         return;
     }
-    if (!old->fence.clean || !old->fence.data) {
-        elect_back(turn, old, "the old primary did not stop cleanly");
-    } else if (target && to && target->pg_state == PG_STANDBY && !target->timeline_unknown &&
-               directory_is(target->directory, to->directory) && target->timeline.no == old->fence.timeline.no &&
-               lsn_cmp(target->end, old->fence.end) >= 0) {
+    if (old->fence.data && target && to && target->pg_state == PG_STANDBY && !target->timeline_unknown &&
+        directory_is(target->directory, to->directory) && target->timeline.no == old->fence.timeline.no &&
+        lsn_cmp(target->end, old->fence.end) >= 0) {
         struct ranking ranking = { .winner = operation->to,
                                    .timeline = old->fence.timeline,
                                    .position = old->fence.end };
         operation_propose_elect(turn, &ranking, reserved, old->start_no, WHY_ELECT);
+    } else if (!old->fence.clean || !old->fence.data) {
+        elect_back(turn, old, "the old primary did not stop cleanly");
     } else if (waited_us > timeout_us || (!target && waited_us > leader_failure_us(turn))) {
         elect_back(turn, old, "the target did not receive the shutdown checkpoint in time");
     } else {

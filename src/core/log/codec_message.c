@@ -262,6 +262,9 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_bool(walk, &report->restarts);
     walk_copy(walk, &report->copy);
     walk_service(walk, &report->service);
+    walk_u64(walk, &report->held_stop.no);
+    walk_bool(walk, &report->held_stop.crashed);
+    walk_text(walk, report->held_stop.by, sizeof report->held_stop.by);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

@@ -248,6 +248,7 @@ static void decide_host_stop(struct node_turn *turn)
     turn->plan->action.kind = ACT_NONE;
     if (node_pg_runs(&turn->view->pg))
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = HOST_STOP_FAST_US;
+    turn->plan->action.planned = true;
     node_because(turn, WHY_HOST_STOPS, NULL);
 }
 
@@ -284,7 +285,9 @@ static void decide_restart(struct node_turn *turn)
         if (plan->trouble != TROUBLE_HUNG)
             plan->trouble = TROUBLE_NONE;
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = RESTART_FAST_US;
+        plan->action.rest_archiver = true;
     }
+    plan->action.planned = plan->action.clients_wait = true;
     if (view->listening.last == LISTENING_NOT)
         node_because(turn, WHY_NOT_LISTENING, NULL);
     else

@@ -243,8 +243,8 @@ static void report_stop(struct node_turn *turn, struct token reserved)
     bool whole = view->pg.state == PG_STOPPED;
 
     report->token = reserved;
-    if (whole && view->pg.clean && view->pg.end_final) {
-        report->clean = true;
+    if (whole && view->pg.end_final && (view->pg.clean || view->pg.was_primary)) {
+        report->clean = view->pg.clean;
         report_data(turn);
     } else if (whole && token_is(before->token, reserved) && before->clean && before->data &&
                directory_is(before->directory, view->directory)) {
@@ -314,7 +314,8 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
 
     action->stop_fast_us = kind == ACT_STOP ? fast_us : 0;
     action->rest_archiver = wal_report_takes_archive(turn->cluster, turn->view, operation->to);
-    action->hands_over = target != NULL;
+    action->hands_over = action->read_end = target != NULL;
+    action->planned = action->clients_wait = true;
     if (target) {
         (void)text_copy(action->source_conninfo, sizeof action->source_conninfo, target->conninfo);
         member_slot(target, action->slots[action->slot_count++]);
@@ -324,8 +325,8 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
 
 /*
  * During a switchover the old primary keeps its lease while it writes a checkpoint and shuts down. It reports the stop
- * under the reserved token. If the stop was not clean, the report says so, and the leader elects the old primary again
- * (R21, R27).
+ * under the reserved token. If the stop was not clean, the end of its WAL is read from disk. Unless the target has all
+ * of that, the leader elects the old primary again (R21, R27).
  */
 void node_switchover_primary(struct node_turn *turn)
 {

@@ -438,6 +438,10 @@ void node_primary(struct node_turn *turn)
         primary_running(turn);
         break;
     case PG_ORPHANS:
+        if (view->acting == ACT_START_PRIMARY && view->acted_at_us == 0) {
+            node_because(turn, WHY_PRIMARY_RESTART, NULL); /* a try has failed, and the action may have another one */
+            break;
+        }
         /* The last processes of a server that stops for a restart end a moment later. That is no crash. */
         turn->plan->trouble = view->restart == RESTART_START ? TROUBLE_NONE : TROUBLE_STOPPED;
         node_kill(turn, WHY_PRIMARY_DOWN);

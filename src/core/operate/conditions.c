@@ -62,7 +62,8 @@ static void checks_primary(struct checks *checks, bool ends_pause)
         return;
     checks_add(checks, CONDITION_WRITES,
                report->pg_state == PG_PRIMARY && report->pg_answering && report->trouble == TROUBLE_NONE);
-    checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_ARCHIVE));
+    if (cluster->format < 3) /* an older program would not end that command */
+        checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_ARCHIVE));
     if (ends_pause)
         return; /* the primary gets a lease and an armed guard when the pause ends */
     checks_add(checks, CONDITION_LEASE,

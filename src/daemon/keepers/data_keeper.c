@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "pg/clone/old_data.h"
 #include "pg/connections/environment.h"
+#include "pg/files/aside.h"
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/own_files.h"
 #include "pg/files/package.h"
@@ -12,6 +13,7 @@
 #include "pg/files/wal.h"
 
 #define LOOK_EVERY_US (10 * INT64_C(1000000))
+#define ASIDE_US (3 * INT64_C(1000000)) /* after the last report of a rewind or clone */
 #define UNIT_EVERY_US INT64_C(500000)
 
 static void data_keeper_tell(const struct data_keeper *keeper, enum problem_source source, const char *effect,
@@ -76,6 +78,8 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
 
     pg_config_take(&config, keeper->settings);
     data_directory_follow_links(config.data_directory);
+    if (has_data && keeper->aside_until_us == 0)
+        aside_put_back(config.data_directory); /* what an earlier daemon has left */
     if (has_data) {
         (void)data_directory_check_wal(config.data_directory, &wal);
         own_files_find(&config, &files);
@@ -89,7 +93,7 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
     data_keeper_tell(keeper, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
     data_keeper_tell(keeper, SOURCE_REWIND, "could not be rewound after a failure", files.obstacle);
     data_keeper_tell(keeper, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);
-    data_keeper_tell(keeper, SOURCE_SPECIAL, "no node could be rewound from it", files.special);
+    data_keeper_tell(keeper, SOURCE_NO_BACKUP, "a base backup of it would fail", files.no_backup);
     data_keeper_tell_timeline(keeper, &config);
     data_keeper_tell_history(keeper, &config);
     data_keeper_tell(keeper, SOURCE_ENVIRONMENT, "PostgreSQL would start without some variables", environment.text);
@@ -108,6 +112,39 @@ static void data_keeper_look_at_unit(const struct data_keeper *keeper, bool mana
     manager_problem(keeper->manager, SOURCE_UNIT, text);
 }
 
+static bool data_keeper_sees_action(const struct data_keeper *keeper, enum act_kind kind)
+{
+    const struct manager_snapshot seen = manager_snapshot(keeper->manager);
+
+    for (uint32_t i = 0; i < seen.cluster->member_count; i++)
+        if (seen.node->reports[i] && seen.node->reports[i]->acting == kind)
+            return true;
+    return false;
+}
+
+/* A rewind has several steps before pg_rewind lists the source's files, so the report of it comes in time. */
+static void data_keeper_clear_way(struct data_keeper *keeper, bool runs, int64_t now_us)
+{
+    bool primary = manager_snapshot(keeper->manager).node->pg.state == PG_PRIMARY;
+    bool rewind = runs && primary && data_keeper_sees_action(keeper, ACT_REWIND);
+    bool wanted = rewind || (runs && data_keeper_sees_action(keeper, ACT_CLONE));
+
+    if (wanted && (keeper->aside_until_us == 0 || (rewind && !keeper->aside_for_rewind))) {
+        struct pg_config config = { 0 };
+        struct own_files files;
+        pg_config_take(&config, keeper->settings);
+        own_files_find(&config, &files);
+        aside_move(config.data_directory, &files, rewind);
+        keeper->aside_for_rewind = rewind;
+    }
+    if (wanted) {
+        keeper->aside_until_us = now_us + ASIDE_US;
+    } else if (keeper->aside_until_us != 0 && (!runs || now_us >= keeper->aside_until_us)) {
+        keeper->aside_until_us = 0;
+        aside_put_back(keeper->settings->data_directory);
+    }
+}
+
 void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
 {
     const struct node_view *node = manager_snapshot(keeper->manager).node;
@@ -115,6 +152,7 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
     bool runs = own && (node->pg.state == PG_PRIMARY || node->pg.state == PG_STANDBY);
     bool busy = node->acting == ACT_REWIND || node->acting == ACT_PROMOTE;
 
+    data_keeper_clear_way(keeper, runs, now_us);
     /* The problem ends as soon as the command has run. */
     if (manager_problem_text(keeper->manager, SOURCE_UNIT)[0] && now_us - keeper->unit_at_us >= UNIT_EVERY_US) {
         keeper->unit_at_us = now_us;

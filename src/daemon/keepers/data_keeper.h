@@ -1,6 +1,7 @@
 /*
  * data_keeper.h - looks at the data directory now and then, and names what a start, a rewind or a clone would fail at.
- * It also notes the volumes of the data, and lets raftmgr's files there follow the directory's mode.
+ * While another node is rewound or cloned, it keeps such files out of the way. It also notes the volumes of the data,
+ * and lets raftmgr's files there follow the directory's mode.
  */
 #ifndef RAFTMGR_DAEMON_DATA_KEEPER_H
 #define RAFTMGR_DAEMON_DATA_KEEPER_H
@@ -15,6 +16,8 @@ struct data_keeper {
     struct disk_trial disks;
     int64_t unit_at_us; /* when a unit that status names was looked at last */
     int64_t next_at_us;
+    int64_t aside_until_us; /* files are kept out of the way until then; 0: none is */
+    bool aside_for_rewind;
     bool ran; /* the server, at the last look */
 };
 

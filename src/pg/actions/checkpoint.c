@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "pg/actions/common_steps.h"
+#include "pg/actions/hurry.h"
 #include "pg/actions/procedures.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
@@ -18,6 +19,7 @@
 
 #define ARCHIVER_US INT64_C(10000000)
 #define ARCHIVER_EVERY_MS 50
+#define LOOK_EVERY_MS 1000
 #define SHORT_US INT64_C(100000) /* another checkpoint would not be worth it */
 #define REPLAY_EVERY_MS 20
 #define REPLAY_NEAR_BYTES (1 << 20)
@@ -29,6 +31,7 @@ struct checkpoint {
     int64_t before_us;   /* the one before it; 0: there was none */
     int64_t least_bytes; /* the target's smallest lag in this step, */
     int64_t least_at_us; /* and when it was seen, within the step */
+    struct hurry hurry;
 };
 
 static int64_t checkpoint_left_us(const struct action *action)
@@ -45,17 +48,30 @@ static int checkpoint_answered(struct action *action, const struct conn_answer *
     return answer->problem[0] ? err_set(err, ERR_DB_QUERY, "%s", answer->problem) : 0;
 }
 
+static int checkpoint_look(struct action *action, struct err *err)
+{
+    struct checkpoint *checkpoint = action->state;
+
+    (void)err;
+    (void)hurry_turn(&checkpoint->hurry, action->probe->postmaster.pid, action->result.held_by);
+    return action_later(action, LOOK_EVERY_MS, checkpoint_look);
+}
+
 static int checkpoint_send(struct action *action, answer_fn fn)
 {
     struct checkpoint *checkpoint = action->state;
 
     checkpoint->begun_us = clock_boot_us();
+    (void)action_later(action, LOOK_EVERY_MS, checkpoint_look);
     return action_query_patiently(action, rights_checkpoint_sql(action->conn), fn);
 }
 
 static int checkpoint_run(struct action *action, struct err *err)
 {
+    struct checkpoint *checkpoint = action->state;
+
     (void)err;
+    hurry_begin(&checkpoint->hurry, action->config->data_directory, &action->what, &action->probe->status);
     return checkpoint_send(action, checkpoint_answered);
 }
 
@@ -154,7 +170,8 @@ static bool checkpoint_rests_archiver(const struct action *action)
 /* The shutdown would wait for the present file. Now clients still write. */
 static int checkpoint_await_archiver(struct action *action, struct err *err)
 {
-    bool runs = postmaster_find_archive_command(action->probe->postmaster.pid) != 0;
+    bool runs =
+        postmaster_find_archive_command(action->probe->postmaster.pid) != 0 && !action->probe->status.archive_hangs;
 
     (void)err;
     return runs && action_step_us(action) < ARCHIVER_US && action_step_us(action) < checkpoint_left_us(action)

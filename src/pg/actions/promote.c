@@ -12,10 +12,12 @@
  */
 #include "pg/actions/promote.h"
 
+#include "base/text.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/end_command.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/signal_files.h"
 #include "pg/status/server_log.h"
@@ -88,6 +90,33 @@ static int promote_reserve_timeline(struct action *action, struct err *err)
     return history_reserve(action->config->data_directory, probe_timeline(action->probe), action->what.timeline, err);
 }
 
+static bool promote_may_have_end_command(const struct action *action)
+{
+    const struct pg_status *status = &action->probe->status;
+
+    return promote_goes_on(action) && (status->has_end_command || status->from_files || action->what.stopped);
+}
+
+/* The promotion goes on without the limit, if that cannot be written. */
+static int promote_have_end_command(struct action *action, const struct child_end *end, struct err *err)
+{
+    char command[END_COMMAND_SIZE];
+    size_t length = end->problem[0] ? 0 : strlen(end->output);
+
+    (void)err;
+    if (length > 1 && length <= sizeof command &&
+        snprintf(command, sizeof command, "%.*s", (int)length - 1, end->output) > 0)
+        (void)end_command_limit(action->config, command, NULL);
+    return 0;
+}
+
+static int promote_limit_end_command(struct action *action, struct err *err)
+{
+    (void)err;
+    (void)end_command_limit(action->config, "", NULL);
+    return action_read_setting(action, "recovery_end_command", promote_have_end_command);
+}
+
 static int promote_ordered(struct action *action, const struct child_end *end, struct err *err)
 {
     if (!end->problem[0])
@@ -121,7 +150,7 @@ static int promote_server_ended(struct action *action, struct err *err)
 
 /* The startup process asks the archive when the old primary is lost. If the archive was on the same host,
  * restore_command may hang for minutes. After the new timeline has begun, the program is recovery_end_command, which
- * may take its time. */
+ * has a limit of its own (end_command.h). */
 static bool promote_waits_for_archive(const struct action *action)
 {
     struct history history;
@@ -141,6 +170,12 @@ static int promote_free_startup(struct action *action, struct err *err)
     if (step_us < HELD_US || step_us - promote->unblocked_us < HELD_EVERY_US)
         return 0;
     promote->unblocked_us = step_us;
+    if (!postmaster_startup_runs_program(action->probe->postmaster.pid))
+        promote->program_since_us = step_us;
+    if (step_us - promote->program_since_us >= END_COMMAND_S * INT64_C(1000000) - 2 * HELD_EVERY_US)
+        (void)text_print(action->result.held_by, sizeof action->result.held_by,
+                         "recovery_end_command has used up its %d s. Give long work to the setting post_promote",
+                         END_COMMAND_S);
     (void)postmaster_end_blockers(action->probe->postmaster.pid);
     return step_us >= ARCHIVE_US && promote_waits_for_archive(action)
                ? err_set(err, ERR_PROMOTE, "restore_command does not return")
@@ -171,6 +206,8 @@ static int promote_check_timeline(struct action *action, struct err *err)
 {
     struct history history;
 
+    if (promote_may_have_end_command(action))
+        (void)end_command_limit(action->config, "", NULL);
     if (history_read(action->config->data_directory, action->what.timeline, &history, NULL) < 0 || history.count == 0)
         return err_set(err, ERR_PROMOTE, "the server did not take the reserved timeline %" PRIu32,
                        action->what.timeline.no);
@@ -190,6 +227,7 @@ static const struct step promote_steps[] = {
     { "asking the archive for the timeline", promote_check_number, promote_is_consecutive },
     { "bridging skipped timelines", promote_bridge, promote_may_bridge },
     { "reserving the timeline", promote_reserve_timeline, promote_goes_on },
+    { "limiting recovery_end_command", promote_limit_end_command, promote_may_have_end_command },
     { "waking the startup process", step_load_settings, promote_goes_on },
     { "ordering the promotion", promote_order, promote_goes_on },
     { "waiting for the end of recovery", promote_await_end, promote_goes_on },

@@ -7,8 +7,9 @@
 #include "pg/files/bridge.h"
 
 struct promote {
-    struct start start;   /* of a server that begins stopped */
-    int64_t unblocked_us; /* when the startup process was last freed, after the step's begin */
+    struct start start;       /* of a server that begins stopped */
+    int64_t program_since_us; /* within the step: the startup process has run a program since */
+    int64_t unblocked_us;     /* when the startup process was last freed, after the step's begin */
     struct archive_reader archive;
     struct bridge bridge;
     struct timeline asked; /* the skipped timeline that the archive was asked for last */

@@ -20,6 +20,7 @@
 #include "pg/actions/server.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/aside.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/own_files.h"
 #include "pg/files/received.h"
@@ -466,6 +467,7 @@ static int rewind_save_own_files(struct action *action, struct err *err)
 {
     struct own_files files;
 
+    aside_put_back(action->config->data_directory); /* pg_rewind would remove them there */
     own_files_find(action->config, &files);
     if (files.obstacle[0])
         return err_set(err, ERR_REJOIN, "%s", files.obstacle);

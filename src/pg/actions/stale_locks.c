@@ -32,7 +32,7 @@ int stale_locks_remove_pid_file(struct action *action, struct err *err)
 }
 
 /* The message may be in any language, but the path begins behind a quote or a blank. */
-static bool stale_locks_find_socket(const char *reason, struct sockaddr_un *ret)
+static bool stale_locks_find_socket(const char *data_directory, const char *reason, struct sockaddr_un *ret)
 {
     const char *name = strstr(reason, SOCKET_NAME);
     const char *begin = name;
@@ -42,10 +42,13 @@ static bool stale_locks_find_socket(const char *reason, struct sockaddr_un *ret)
     const char *end = name + strlen(SOCKET_NAME) + strspn(name + strlen(SOCKET_NAME), "0123456789");
     while (begin > reason && begin[-1] != '"' && begin[-1] != ' ')
         begin--;
-    begin = strchr(begin, '/');
+    while (*begin & 0x80)
+        begin++;
+    bool relative = *begin != '/';
     *ret = (struct sockaddr_un){ .sun_family = AF_UNIX };
-    return begin && strncmp(end, LOCK_ENDING, strlen(LOCK_ENDING)) == 0 &&
-           snprintf(ret->sun_path, sizeof ret->sun_path, "%.*s", (int)(end - begin), begin) < (int)sizeof ret->sun_path;
+    return strncmp(end, LOCK_ENDING, strlen(LOCK_ENDING)) == 0 &&
+           snprintf(ret->sun_path, sizeof ret->sun_path, "%s%s%.*s", relative ? data_directory : "",
+                    relative ? "/" : "", (int)(end - begin), begin) < (int)sizeof ret->sun_path;
 }
 
 static bool stale_locks_is_deaf(const struct sockaddr_un *address)
@@ -82,8 +85,10 @@ bool stale_locks_remove_named(const char *data_directory, const char *reason)
     struct sockaddr_un address;
     char lock[sizeof address.sun_path + sizeof LOCK_ENDING];
 
-    if (!stale_locks_find_socket(reason, &address))
+    if (!stale_locks_find_socket(data_directory, reason, &address))
         return false;
     (void)snprintf(lock, sizeof lock, "%s" LOCK_ENDING, address.sun_path);
-    return stale_locks_is_ours(lock, data_directory) && stale_locks_is_deaf(&address) && unlink(lock) == 0;
+    /* A rewind or clone has brought the lock file of its source. */
+    bool inside = strncmp(lock, data_directory, strlen(data_directory)) == 0 && lock[strlen(data_directory)] == '/';
+    return (inside || stale_locks_is_ours(lock, data_directory)) && stale_locks_is_deaf(&address) && unlink(lock) == 0;
 }

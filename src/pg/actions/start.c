@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "pg/actions/await_package.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
@@ -27,6 +28,7 @@
 #include "pg/files/start_file.h"
 #include "pg/status/server_log.h"
 #include "pg/upkeep/config_check.h"
+#include "pg/upkeep/upkeep.h"
 
 #define CHECK_EVERY_MS 5
 #define LOCKS_MAX 8 /* a server has one for each directory of sockets */
@@ -163,7 +165,7 @@ static int start_have_parameters(struct action *action, const struct child_end *
         start_file_read_parameters(action->config, &own);
     parameters_from_control(end->output, &required);
     parameters_fill_args(&own, &required, &start->parameters);
-    return start->raised ? start_again(action, err) : 0;
+    return start->launched ? start_again(action, err) : 0;
 }
 
 int start_read_parameters(struct action *action, struct err *err)
@@ -299,12 +301,28 @@ static bool start_failed_by_module(const struct action *action, const char *reas
     return start->libraries[0] && (crashed || (start_ended_early(action) && fence_module_is_named(reason)));
 }
 
+/* Prepared transactions need the room that they had. An operator who has asked for less learns that it is not in
+ * effect.
+ */
+static int start_keep_parameters(struct action *action, const char *setting, const char *reason, struct err *err)
+{
+    struct start *start = action->state;
+
+    if (strstr(action->probe->upkeep->config_check.pending, setting))
+        config_check_note_start(action->probe, reason);
+    start->raised = start->kept;
+    start->kept = true;
+    return start_read_parameters(action, err);
+}
+
 static int start_server_ended(struct action *action, struct err *err)
 {
     struct start *start = action->state;
     char reason[TEXT_SIZE];
+    const char *low = server_log_find_low_setting(action->probe);
+    size_t used = low ? text_print(reason, sizeof reason, "%s is too low for the data: ", low) : 0;
 
-    server_log_explain(action->probe, reason, sizeof reason);
+    server_log_explain(action->probe, reason + used, sizeof reason - used);
     if (start_ended_early(action) && start->locks_removed < LOCKS_MAX &&
         stale_locks_remove_named(action->config->data_directory, reason)) {
         start->locks_removed++;
@@ -315,7 +333,9 @@ static int start_server_ended(struct action *action, struct err *err)
         fence_module_note_error(action->config, server_status(action) < 0 ? "the server crashed with it" : reason);
         return start_find_module(action, err);
     }
-    if (start_ended_early(action) && start_use_accepted(action, reason))
+    if (low && strstr(PARAMETERS_SQL, low) && !start->raised)
+        return start_keep_parameters(action, low, reason, err);
+    if ((low || start_ended_early(action)) && start_use_accepted(action, reason))
         return start_find_module(action, err);
     if (!start->raised && action->what.kind != ACT_START_PRIMARY && server_log_names_parameter(action->probe)) {
         start->raised = true;
@@ -328,8 +348,11 @@ static int start_server_ended(struct action *action, struct err *err)
         return failed ? failed : start_again(action, err);
     }
     start_file_bring_back_alter_system(action->config);
-    action->result.ended_in_recovery = start_ended_in_recovery(action);
+    action->result.ended_in_recovery = !low && start_ended_in_recovery(action);
     config_check_note_start(action->probe, ""); /* no earlier configuration is in effect */
+    if (low)
+        return err_set(err, ERR_COMMAND, "%s is too low for the data: raise it in postgresql.conf on this node (%s)",
+                       low, reason + used);
     return err_set(err, ERR_COMMAND, "the server ended: %s", reason);
 }
 

@@ -11,9 +11,10 @@ struct start {
     bool accepted;    /* the last accepted configuration is used instead of the operator's files */
     bool last_resort; /* it has been replaced by that of the last start */
     unsigned locks_removed;
-    bool raised;                                /* the server ended for low parameters, and has got the primary's */
-    struct hba_args hba;                        /* more arguments for the server; none without agent_only */
-    struct parameters_args parameters;          /* likewise; none for a primary */
+    bool raised;                       /* the server ended for low parameters, and has got the primary's */
+    bool kept;                         /* a primary has ended for a low one, and has got those of its last run */
+    struct hba_args hba;               /* more arguments for the server; none without agent_only */
+    struct parameters_args parameters; /* likewise */
     char libraries[FENCE_MODULE_ARGUMENT_SIZE]; /* likewise, with the fence module; "": the server starts without it */
     bool module_failed;                         /* the server has not started with it */
     int64_t control_changed_us;                 /* as it was before the start */

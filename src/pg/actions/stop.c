@@ -6,13 +6,12 @@
  */
 #include <signal.h>
 
+#include "pg/actions/hurry.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/read_end.h"
 #include "pg/connections/postmaster.h"
-#include "pg/files/settings_file.h"
 
 #define CHECK_EVERY_MS 3
-#define SENDERS_US INT64_C(1000000)         /* STOP: then a silent replication client is given up sooner */
 #define LOGINS_US (200 * INT64_C(1000))     /* STOP: between two looks for silent logins */
 #define IMMEDIATE_US (2 * INT64_C(1000000)) /* STOP: from SIGQUIT to SIGKILL */
 #define KILL_GRACE_US (100 * INT64_C(1000)) /* KILL: from SIGQUIT to SIGKILL */
@@ -20,9 +19,10 @@
 struct stop {
     int64_t logins_at_us; /* when silent logins were last looked for, within the step */
     bool ended;           /* no process is left */
-    bool hurried;         /* the walsenders have got a short timeout */
+    bool ran;             /* the control file did not say "shut down" at the beginning */
     bool orderly;         /* after the fast shutdown */
     bool hands_over;      /* for a switchover, and the server was a running primary */
+    struct hurry hurry;
 };
 
 static bool stop_has_processes(const struct action *action)
@@ -51,20 +51,6 @@ static bool stop_control_says(const struct action *action, enum control_state st
     struct control control;
 
     return control_read(action->config->data_directory, &control, NULL) == 0 && control.state == state;
-}
-
-/* A shutdown waits for each replication client, up to the operator's wal_sender_timeout. The postmaster passes no
- * reload on any more. */
-static void stop_hurry_senders(struct action *action)
-{
-    struct stop *stop = action->state;
-    pid_t postmaster = action->probe->postmaster.pid;
-
-    if (stop->hurried || !postmaster || action_step_us(action) < SENDERS_US)
-        return;
-    stop->hurried = true;
-    if (postmaster_signal_senders(postmaster, 0) > 0 && settings_file_limit_senders(action->config, NULL) == 0)
-        (void)postmaster_signal_senders(postmaster, SIGHUP);
 }
 
 /* Before PostgreSQL 18, a client that connects during the shutdown and then says nothing keeps the postmaster alive for
@@ -97,7 +83,8 @@ static int stop_await_shutdown(struct action *action, struct err *err)
     bool out_of_time = action_step_us(action) >= action->what.stop_fast_us;
 
     (void)err;
-    stop_hurry_senders(action);
+    if (!hurry_turn(&stop->hurry, action->probe->postmaster.pid, action->result.held_by))
+        out_of_time = true;
     stop_end_silent_logins(action);
     if (stop_postmaster_lives(action) && stop_is_as_good_as_done(action)) {
         probe_let_server_end(action->probe);
@@ -114,7 +101,9 @@ static int stop_shut_down(struct action *action, struct err *err)
 {
     struct stop *stop = action->state;
 
+    stop->ran = stop_control_says(action, CONTROL_IN_PRODUCTION) || stop_control_says(action, CONTROL_ARCHIVE_RECOVERY);
     stop->hands_over = action->what.hands_over && stop_control_says(action, CONTROL_IN_PRODUCTION);
+    hurry_begin(&stop->hurry, action->config->data_directory, &action->what, &action->probe->status);
     if (probe_find_postmaster(action->probe) && action->what.rest_archiver)
         postmaster_rest_archiver(action->probe->postmaster.pid);
     (void)probe_signal_postmaster(action->probe, SIGINT);
@@ -153,8 +142,9 @@ static int stop_read_end(struct action *action, struct err *err)
     (void)err;
     if (control_read(data_directory, &control, NULL) < 0)
         return 0;
-    result->clean =
-        stop->orderly && (control.state == CONTROL_SHUT_DOWN || control.state == CONTROL_SHUT_DOWN_IN_RECOVERY);
+    /* A server that was stopped at once after its shutdown checkpoint needs no recovery. */
+    result->clean = (stop->orderly || stop->ran) &&
+                    (control.state == CONTROL_SHUT_DOWN || control.state == CONTROL_SHUT_DOWN_IN_RECOVERY);
     if (result->clean && control.state == CONTROL_SHUT_DOWN)
         (void)control_end(data_directory, &control, &result->end, NULL); /* 0: unknown */
     return 0;
@@ -162,7 +152,7 @@ static int stop_read_end(struct action *action, struct err *err)
 
 static bool stop_is_asked_for_end(const struct action *action)
 {
-    return action->what.read_end;
+    return action->what.read_end && !(action->what.hands_over && action->result.clean);
 }
 
 static const struct step stop_steps[] = {

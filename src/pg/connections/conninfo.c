@@ -5,8 +5,10 @@
 #include <libpq-fe.h>
 #include <unistd.h>
 
-/* The upstream lets a silent node go, which frees its slot. Other clients keep the operator's value. */
+/* The upstream lets a silent node go, which frees its slot. Other clients keep the operator's value. The timeout
+ * of a walsender does not count for its last message, on which a checkpoint may wait. */
 #define SENDER_TIMEOUT "-c wal_sender_timeout=" CONNINFO_SILENCE
+#define STREAM_TIMEOUTS SENDER_TIMEOUT " -c tcp_user_timeout=" CONNINFO_SILENCE
 
 static PQconninfoOption *conninfo_parse(const char *conninfo, struct err *err)
 {
@@ -188,7 +190,7 @@ int conninfo_for_upstream(const char *conninfo, const char *node_name, const cha
         { "dbname", major >= CONNINFO_DBNAME_MAJOR ? facts.dbname : NULL },
         { "fallback_application_name", NULL },
         { "options",
-          major >= SHUTDOWN_TIMEOUT_MAJOR ? SENDER_TIMEOUT " -c wal_sender_shutdown_timeout=-1" : SENDER_TIMEOUT },
+          major >= SHUTDOWN_TIMEOUT_MAJOR ? STREAM_TIMEOUTS " -c wal_sender_shutdown_timeout=-1" : STREAM_TIMEOUTS },
         { "target_session_attrs", NULL },
         { "user", replication_user[0] ? replication_user : facts.user },
         { "application_name", node_name },

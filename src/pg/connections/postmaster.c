@@ -91,11 +91,6 @@ static bool postmaster_title_is_receiver(const char *title)
     return strstr(title, ": walreceiver") != NULL;
 }
 
-static bool postmaster_title_is_sender(const char *title)
-{
-    return strstr(title, ": walsender ") != NULL;
-}
-
 static bool postmaster_title_is_startup(const char *title)
 {
     return strstr(title, ": startup") != NULL;
@@ -208,14 +203,6 @@ int postmaster_signal_receivers(pid_t postmaster, int signal)
     int count;
 
     (void)postmaster_find_children(postmaster, postmaster_title_is_receiver, signal, &count);
-    return count;
-}
-
-int postmaster_signal_senders(pid_t postmaster, int signal)
-{
-    int count;
-
-    (void)postmaster_find_children(postmaster, postmaster_title_is_sender, signal, &count);
     return count;
 }
 

@@ -17,3 +17,10 @@ int server_signal(const char *data_directory, int signal, struct err *err)
                        data_directory);
     return result;
 }
+
+pid_t server_postmaster(const char *data_directory)
+{
+    AUTO(instance) instance = { 0 };
+
+    return instance_open(&instance, data_directory, NULL) == 0 ? instance_postmaster_pid(&instance) : 0;
+}

@@ -2,6 +2,8 @@
 #ifndef RAFTMGR_PG_CONNECTIONS_SERVER_SIGNAL_H
 #define RAFTMGR_PG_CONNECTIONS_SERVER_SIGNAL_H
 
+#include <sys/types.h>
+
 #include "base/err.h"
 
 /*
@@ -10,5 +12,7 @@
  * code.
  */
 int server_signal(const char *data_directory, int signal, struct err *err);
+/* 0: there is none. */
+pid_t server_postmaster(const char *data_directory);
 
 #endif

@@ -2,6 +2,7 @@
 #include "pg/files/own_files.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -14,6 +15,7 @@
 #include "pg/files/file_tree.h"
 #include "pg/files/named_paths.h"
 
+#define UNREADABLE "may not be read by PostgreSQL's user: allow that, or move it out"
 #define ENTRIES_MAX 20000 /* that are looked at: the loop waits meanwhile */
 #define IN_PLACE_MAJOR 17 /* from this version on pg_rewind knows tablespaces in the data directory */
 
@@ -99,7 +101,8 @@ bool own_files_can_copy(const char *path)
     struct stat found;
 
     return lstat(path, &found) == 0 &&
-           (S_ISLNK(found.st_mode) || (found.st_size < FILE_TREE_BYTES_MAX && access(path, R_OK) == 0));
+           (S_ISLNK(found.st_mode) || ((S_ISREG(found.st_mode) || S_ISDIR(found.st_mode)) &&
+                                       found.st_size < FILE_TREE_BYTES_MAX && access(path, R_OK) == 0));
 }
 
 static void own_files_note(char *text, const char *path, const char *what)
@@ -122,6 +125,28 @@ static void own_files_look_at_directory(struct search *search, const char *path,
                        "may not be changed by PostgreSQL's user: give it to that user, or move it out");
 }
 
+static void own_files_look_at_file(struct search *search, const char *path, const struct stat *found)
+{
+    struct own_files *files = search->files;
+    struct stat end;
+
+    bool leads_on = stat(path, &end) == 0;
+    bool special = leads_on ? !S_ISREG(end.st_mode) && !S_ISDIR(end.st_mode) : errno != ENOENT;
+    bool unreadable = S_ISREG(found->st_mode) && access(path, R_OK) < 0;
+    bool locked = S_ISREG(found->st_mode) && (found->st_uid != geteuid() || !(found->st_mode & S_IWUSR));
+    if (unreadable)
+        own_files_note(files->no_backup, path, UNREADABLE);
+    if (!special && !unreadable && !locked && !S_ISLNK(found->st_mode))
+        return;
+    struct own_file *file = own_files_add(files, path + strlen(search->data) + 1, OWN_HINDRANCE);
+    if (file) {
+        file->special = special || (S_ISLNK(found->st_mode) && leads_on && access(path, R_OK) < 0);
+        file->unreadable = unreadable;
+    }
+    if (locked && !own_files_can_copy(path) && clone_paths_is_fixed(search->data))
+        own_files_note(files->obstacle, path, "can neither be written nor set aside by PostgreSQL's user: move it out");
+}
+
 static void own_files_look_at(struct search *search, const char *path)
 {
     struct own_files *files = search->files;
@@ -135,22 +160,12 @@ static void own_files_look_at(struct search *search, const char *path)
             own_files_note(files->obstacle, path, "is a link: put its target in its place");
         return;
     }
-    if ((S_ISREG(found.st_mode) || S_ISDIR(found.st_mode)) && access(path, R_OK) < 0)
-        own_files_note(files->unreadable, path, "may not be read by PostgreSQL's user: allow that, or move it out");
-    if (strcmp(name, search->log_directory) == 0 && !S_ISLNK(found.st_mode))
-        return;
-    if (S_ISSOCK(found.st_mode) || S_ISFIFO(found.st_mode))
-        own_files_note(
-            files->special, path,
-            "is a socket or a pipe, which pg_rewind cannot copy: move it out, or see unix_socket_directories");
-    if (S_ISDIR(found.st_mode))
+    if (S_ISDIR(found.st_mode) && access(path, R_OK) < 0)
+        own_files_note(files->unreadable, path, UNREADABLE);
+    if (!S_ISDIR(found.st_mode))
+        own_files_look_at_file(search, path, &found);
+    else if (strcmp(name, search->log_directory) != 0)
         own_files_look_at_directory(search, path, &found);
-    bool locked = S_ISREG(found.st_mode) && (found.st_uid != geteuid() || !(found.st_mode & S_IWUSR));
-    if (!locked && !S_ISLNK(found.st_mode))
-        return;
-    (void)own_files_add(files, name, OWN_HINDRANCE);
-    if (!own_files_can_copy(path) && clone_paths_is_fixed(search->data))
-        own_files_note(files->obstacle, path, "can neither be written nor set aside by PostgreSQL's user: move it out");
 }
 
 static void own_files_scan(struct search *search, const char *path)
@@ -203,7 +218,7 @@ void own_files_find(const struct pg_config *config, struct own_files *ret)
     char path[FILE_PATH_SIZE + OWN_NAME_SIZE];
 
     ret->count = 0;
-    ret->obstacle[0] = ret->unreadable[0] = ret->special[0] = '\0';
+    ret->obstacle[0] = ret->unreadable[0] = ret->no_backup[0] = '\0';
     if (!realpath(config->data_directory, search.data))
         return;
     named_paths_visit(config, own_files_named, &search);

@@ -14,7 +14,7 @@
 
 enum own_kind {
     OWN_NAMED,     /* by the configuration; it need not exist */
-    OWN_HINDRANCE, /* a link, or a file that this user may not write */
+    OWN_HINDRANCE, /* a link, a socket, a pipe, or a file that this user may not write */
     OWN_LOG,
 };
 
@@ -22,12 +22,13 @@ struct own_files {
     struct own_file {
         char name[OWN_NAME_SIZE]; /* relative to the data directory, and through no link */
         enum own_kind kind;
-        char setting[NAME_SIZE]; /* that has this file as its value in effect; empty: none has */
+        char setting[NAME_SIZE];  /* that has this file as its value in effect; empty: none has */
+        bool special, unreadable; /* OWN_HINDRANCE: it, or the end of this link, is no plain file, or may not be read */
     } list[OWN_FILES_MAX];
     unsigned count;
     char obstacle[TEXT_SIZE];   /* what keeps this node from being rewound, and the remedy; empty: nothing */
     char unreadable[TEXT_SIZE]; /* likewise: what keeps other nodes from being rewound or cloned from this one */
-    char special[TEXT_SIZE];    /* likewise: what keeps them from being rewound only */
+    char no_backup[TEXT_SIZE];  /* likewise: what only raftmgrd keeps out of the way (aside.h) */
 };
 
 void own_files_find(const struct pg_config *config, struct own_files *ret);

@@ -12,6 +12,7 @@
 #include "base/rand.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
+#include "pg/files/end_command.h"
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/settings_text.h"
 
@@ -202,28 +203,18 @@ int settings_file_write_for_rewind(const struct pg_config *config, const struct 
     return settings_file_write_as(config, &detached, true, ret_written, err);
 }
 
-static int settings_file_append(const struct pg_config *config, const char *line, int flags, struct err *err)
+int settings_file_cut_off(const struct pg_config *config, struct err *err)
 {
+    static const char lines[] = "primary_conninfo = ''\nrestore_command = ''\n";
     char path[FILE_PATH_SIZE];
 
     settings_file_path(config, path);
-    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC | flags);
-    bool written = fd >= 0 && write(fd, line, strlen(line)) == (ssize_t)strlen(line);
+    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC | O_SYNC);
+    bool written = fd >= 0 && write(fd, lines, strlen(lines)) == (ssize_t)strlen(lines);
     int failed = written ? 0 : err_set_errno(err, errno, "could not write file '%s'", path);
     if (fd >= 0)
         (void)close(fd);
     return failed;
-}
-
-/* Not synced: the server may be stopped because its disk hangs, and each start writes the file anew. */
-int settings_file_limit_senders(const struct pg_config *config, struct err *err)
-{
-    return settings_file_append(config, "wal_sender_timeout = '" CONNINFO_SILENCE "'\n", 0, err);
-}
-
-int settings_file_cut_off(const struct pg_config *config, struct err *err)
-{
-    return settings_file_append(config, "primary_conninfo = ''\nrestore_command = ''\n", O_SYNC, err);
 }
 
 int settings_file_read(const struct pg_config *config, struct pg_conf *ret_conf, uint64_t *ret_written, struct err *err)
@@ -274,5 +265,6 @@ int settings_file_strip_auto_conf(const struct pg_config *config, struct err *er
 {
     bool changed = false;
 
+    (void)end_command_limit(config, "", NULL);
     return settings_file_edit_auto_conf(config, settings_text_owns_any, NULL, &changed, err);
 }

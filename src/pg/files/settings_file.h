@@ -21,9 +21,6 @@ int settings_file_write(const struct pg_config *config, const struct pg_conf *co
 int settings_file_write_for_rewind(const struct pg_config *config, const struct pg_conf *conf, uint64_t *ret_written,
                                    struct err *err);
 
-/* For a shutdown: limits wal_sender_timeout for all clients, until the file is written again. */
-int settings_file_limit_senders(const struct pg_config *config, struct err *err);
-
 /* The server gets no WAL, until the file is written again. The file still says which upstream it had. */
 int settings_file_cut_off(const struct pg_config *config, struct err *err);
 

@@ -39,6 +39,11 @@ static const struct {
     { LOG_MEANS_OUTER_CAUSE, true, "signal 9" },
     { LOG_MEANS_OUTER_CAUSE, true, "Killed" },
     { LOG_MEANS_OUTER_CAUSE, false, "could not map" },
+    { LOG_MEANS_PREPARED, true, "maximum number of prepared transactions reached" },
+    { LOG_MEANS_LOCKS, true, "out of shared memory" },
+    { LOG_MEANS_SLOTS, true, "too many replication slots active before shutdown" },
+    { LOG_MEANS_ORIGINS, false, "could not find free replication state, increase" },
+    { LOG_MEANS_WAL_LEVEL, false, "logical replication slot \"%s\" exists, but" },
 };
 
 struct catalog {

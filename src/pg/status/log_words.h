@@ -10,10 +10,16 @@
 #include "base/buf.h"
 
 enum log_meaning {
-    LOG_MEANS_END = 1,    /* the severities FATAL and PANIC, with their colon */
-    LOG_MEANS_NO_REASON,  /* a client was turned away, or the WAL receiver was told to end */
-    LOG_MEANS_PARAMETER,  /* a setting is lower than on the primary */
-    LOG_MEANS_OUTER_CAUSE /* the host lacks room, memory or rights */
+    LOG_MEANS_END = 1,     /* the severities FATAL and PANIC, with their colon */
+    LOG_MEANS_NO_REASON,   /* a client was turned away, or the WAL receiver was told to end */
+    LOG_MEANS_PARAMETER,   /* a setting is lower than on the primary */
+    LOG_MEANS_OUTER_CAUSE, /* the host lacks room, memory or rights */
+    /* The data has more than a setting allows: */
+    LOG_MEANS_PREPARED,
+    LOG_MEANS_LOCKS,
+    LOG_MEANS_SLOTS,
+    LOG_MEANS_ORIGINS,
+    LOG_MEANS_WAL_LEVEL,
 };
 
 struct log_words {

@@ -253,7 +253,6 @@ static void probe_guest_answered(void *ctx, const struct conn_answer *answer)
     pg_status_report(probe);
 }
 
-/* PostgreSQL does not stop before archive_command has returned. So a switchover would end in vain (problems.c). */
 static void probe_watch_archive(struct probe *probe, int64_t now_us)
 {
     pid_t command = probe->status.state == PG_PRIMARY ? postmaster_find_archive_command(probe->postmaster.pid) : 0;

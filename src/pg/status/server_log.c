@@ -7,6 +7,7 @@
  * read. So a full disk is also detected on the disk itself.
  */
 #include "pg/status/server_log.h"
+#include "pg/connections/programs.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -23,6 +24,7 @@
 #define PROGRAM_PREFIX "postgres: "
 #define SEGMENT_DIGITS 24
 #define TIMELINE_DIGITS 8
+#define ORIGINS_MAJOR 18                    /* from this version on replication origins have a limit of their own */
 #define ROOM_BYTES (64 * UINT64_C(1048576)) /* recovery needs at least this */
 
 void server_log_path(const struct probe *probe, char *path)
@@ -199,6 +201,26 @@ bool server_log_names_parameter(const struct probe *probe)
 
     server_log_read(probe, 0, &log);
     return log.reason && log_words_find(&log.words, LOG_MEANS_PARAMETER, log.reason, strlen(log.reason));
+}
+
+const char *server_log_find_low_setting(const struct probe *probe)
+{
+    static const char *const settings[] = {
+        [LOG_MEANS_PREPARED] = "max_prepared_transactions",
+        [LOG_MEANS_LOCKS] = "max_locks_per_transaction",
+        [LOG_MEANS_SLOTS] = "max_replication_slots",
+        [LOG_MEANS_ORIGINS] = "max_replication_slots",
+        [LOG_MEANS_WAL_LEVEL] = "wal_level",
+    };
+    AUTO(server_log) log = { 0 };
+
+    server_log_read(probe, 0, &log);
+    for (enum log_meaning meaning = LOG_MEANS_PREPARED; log.reason && meaning <= LOG_MEANS_WAL_LEVEL; meaning++)
+        if (log_words_find(&log.words, meaning, log.reason, strlen(log.reason)))
+            return meaning == LOG_MEANS_ORIGINS && programs_major(probe->config->data_directory) >= ORIGINS_MAJOR
+                       ? "max_active_replication_origins"
+                       : settings[meaning];
+    return NULL;
 }
 
 static bool server_log_has_room(const char *directory)

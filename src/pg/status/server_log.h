@@ -22,5 +22,7 @@ bool server_log_has_outer_cause(const struct probe *probe);
 
 /* The server ended because a setting is lower than on the primary (parameters.h). */
 bool server_log_names_parameter(const struct probe *probe);
+/* The setting that was too low for the data when the server ended; NULL: it ended for another reason. */
+const char *server_log_find_low_setting(const struct probe *probe);
 
 #endif

@@ -288,6 +288,7 @@ static void pg_status_clear_running(struct pg_status *status)
     status->pending_restart[0] = '\0';
     status->pending_parameters[0] = '\0';
     status->lowered = false;
+    status->inherited[0] = '\0';
     status->problem[0] = '\0';
 }
 
@@ -479,6 +480,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->receiver = answer->receiver;
     status->receiver_streaming = answer->receiver_streaming;
     status->can_rewind = answer->can_rewind;
+    status->has_end_command = answer->has_end_command;
     status->read_only = answer->read_only;
     status->full = answer->full;
     status->commits_stand = answer->commit_waits && probe->rest.since_us < probe->status_at_us;

@@ -40,6 +40,7 @@
     ", (SELECT concat_ws(' ', pid, coalesce(received_tli, 0), status) FROM pg_stat_wal_receiver)"                      \
     ", pg_size_bytes(current_setting('wal_segment_size'))"                                                             \
     ", current_setting('data_checksums') = 'on' OR current_setting('wal_log_hints') = 'on'"                            \
+    ", current_setting('recovery_end_command') <> ''"                                                                  \
     ", current_setting('raftmgr.written', true), current_setting('synchronous_standby_names')"                         \
     ", CASE WHEN pg_has_role('pg_read_all_settings', 'usage') THEN current_setting('primary_conninfo') END"            \
     ", current_setting('primary_slot_name')"                                                                           \
@@ -101,6 +102,7 @@ enum {
     COLUMN_RECEIVER,
     COLUMN_SEGMENT,
     COLUMN_REWIND,
+    COLUMN_END_COMMAND,
     COLUMN_WRITTEN,
     COLUMN_SYNC,
     COLUMN_CONNINFO,
@@ -174,14 +176,13 @@ static uint64_t status_query_next_number(const char **at)
 
 /* The node of a slot: "repmgr_slot_<node id>", or with another number after it. -1: not the slot of a node; "-" means
  * no slot. */
-static int32_t status_query_slot_node(const char **at, uint64_t *ret_no)
+static int32_t status_query_slot_node(const char **at, char slot[NAME_SIZE], uint64_t *ret_no)
 {
-    char slot[NAME_SIZE];
     int32_t node_id;
     int length = 0;
 
     *ret_no = 0;
-    if (!status_query_next_field(at, slot, sizeof slot))
+    if (!status_query_next_field(at, slot, NAME_SIZE))
         return 0;
     if (sscanf(slot, "repmgr_slot_%" SCNd32 "%n", &node_id, &length) != 1)
         return -1;
@@ -208,7 +209,9 @@ uint32_t status_query_parse_walsenders(const char *text, struct walsender_status
         walsender->replayed.at = status_query_next_number(&text);
         walsender->replied_us = (int64_t)status_query_next_number(&text);
         walsender->lag_us = (int64_t)status_query_next_number(&text);
-        walsender->slot_node = status_query_slot_node(&text, &walsender->slot_no);
+        walsender->slot_node = status_query_slot_node(&text, walsender->slot, &walsender->slot_no);
+        if (strcmp(walsender->slot, "-") == 0)
+            walsender->slot[0] = '\0';
         (void)status_query_next_field(&text, walsender->address, sizeof walsender->address);
         text += strcspn(text, "\n");
         text += *text == '\n';
@@ -287,6 +290,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.module_on = !PQgetisnull(rows, 0, COLUMN_MODULE);
     fence_module_parse_refused(status_query_text(rows, COLUMN_MODULE), &answer.refused);
     answer.module_output = fence_module_parse_output(status_query_text(rows, COLUMN_MODULE_OUTPUT));
+    answer.has_end_command = status_query_truth(rows, COLUMN_END_COMMAND);
     answer.can_rewind = status_query_truth(rows, COLUMN_REWIND);
     answer.room.known = sscanf(status_query_text(rows, COLUMN_ROOM), "%" SCNd32 " %" SCNd32, &answer.room.slots,
                                &answer.room.walsenders) == 2;

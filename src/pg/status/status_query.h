@@ -41,6 +41,7 @@ struct status_answer {
     uint64_t segment_bytes;
     uint64_t next_xid; /* behind the newest transaction that has ended */
     bool can_rewind;
+    bool has_end_command;
     bool read_only;    /* primary: by default, for clients */
     bool full;         /* primary: only reserved connections are left */
     bool commit_waits; /* primary: for a standby */

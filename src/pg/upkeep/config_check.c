@@ -34,6 +34,8 @@
  *
  * The command line may set the five parameters of parameters.h. PostgreSQL does not show then that the files have other
  * values. A restart gives a standby a higher value only, because it keeps that of its primary.
+ * A primary may still have the higher value from its time as a standby. Unless the lower one was set for all nodes,
+ * nobody has asked for the restart that would lower it.
  *
  * A rule of pg_hba.conf that has a type is loaded. Its error is only a remark: hostssl while TLS is off.
  */
@@ -51,7 +53,9 @@
     "  OR (" LIBRARIES_OF_FILES " AND setting <> ''))"                                                                 \
     "  AND lower(name) NOT IN (SELECT lower(name) FROM f WHERE name IS NOT NULL))"                                     \
     ", five AS (SELECT name, source, setting::numeric AS now, CASE WHEN value ~ '^[0-9]+$' THEN value::numeric END"    \
-    "  AS own FROM (SELECT s.*, coalesce((SELECT setting FROM f WHERE lower(f.name) = s.name ORDER BY seqno DESC"      \
+    "  AS own, source = 'command line' AND name NOT IN (SELECT lower(name) FROM f"                                     \
+    "   WHERE sourcefile LIKE '%/" SHARED_FILE "') AS inherited"                                                       \
+    "  FROM (SELECT s.*, coalesce((SELECT setting FROM f WHERE lower(f.name) = s.name ORDER BY seqno DESC"             \
     "  LIMIT 1), boot_val) AS value FROM pg_settings AS s WHERE name IN " PARAMETERS_SQL ") AS s)"                     \
     " SELECT current_setting('config_file')"                                                                           \
     ", (SELECT concat(CASE error WHEN 'setting could not be applied' THEN 'invalid value for parameter' ELSE error "   \
@@ -69,9 +73,9 @@
     ", (SELECT concat_ws(' ', line_number, error) FROM pg_hba_file_rules WHERE error IS NOT NULL"                      \
     "  AND type IS NULL ORDER BY line_number LIMIT 1)"                                                                 \
     ", (SELECT string_agg(name, ' ' ORDER BY name) FROM (SELECT name FROM five WHERE source = 'command line'"          \
-    "  AND (own > now OR (own < now AND NOT pg_is_in_recovery()))"                                                     \
+    "  AND (own > now OR (own < now AND NOT inherited AND NOT pg_is_in_recovery()))"                                   \
     "  UNION SELECT name FROM removed AS s WHERE " LIBRARIES_OF_FILES ") AS p)"                                        \
-    ", (SELECT bool_or(own < now) FROM five) AND NOT pg_is_in_recovery()"                                              \
+    ", (SELECT bool_or(own < now AND NOT inherited) FROM five) AND NOT pg_is_in_recovery()"                            \
     ", (SELECT string_agg(name, ' ' ORDER BY name) FROM pg_settings AS s WHERE pending_restart"                        \
     "  AND (" LIBRARIES_OF_FILES " OR source <> 'command "                                                             \
     "line'))"                                                                                                          \
@@ -84,7 +88,9 @@
     "  SELECT string_agg(name, E'\\n' ORDER BY name) FROM (SELECT '+' || pg_get_userbyid(id) FROM g"                   \
     "  UNION SELECT u FROM me, pg_hba_file_rules, unnest(user_name) AS u WHERE CASE WHEN u LIKE '/%'"                  \
     "  AND current_setting('server_version_num')::int >= 160000 THEN pg_get_userbyid(id) ~ substr(u, 2) END)"          \
-    "  AS n(name))"
+    "  AS n(name))"                                                                                                    \
+    ", (SELECT name || ' ' || now FROM five WHERE own < now AND inherited AND NOT pg_is_in_recovery()"                 \
+    "  ORDER BY name <> 'max_prepared_transactions' LIMIT 1)"
 
 enum {
     COLUMN_CONFIG_FILE,
@@ -100,6 +106,7 @@ enum {
     COLUMN_STARTED,
     COLUMN_IDENT_FILE,
     COLUMN_GROUPS,
+    COLUMN_INHERITED,
 };
 
 const char *config_check_sql(void)
@@ -170,7 +177,7 @@ static void config_check_start_error(struct probe *probe)
     if (!error[0])
         return;
     (void)snprintf(suspects, sizeof suspects, "%s%s", probe->upkeep->config_check.pending, tls ? " " TLS_SETTINGS : "");
-    if (suspects[0])
+    if (suspects[0] || probe->status.inherited[0])
         config_check_note_with_remedy(probe, error, suspects);
     else
         last_start_note_error(probe->config, "");
@@ -303,6 +310,7 @@ void config_check_answered(struct probe *probe, const struct conn_answer *answer
         return;
     (void)text_copy(probe->status.pending_parameters, sizeof probe->status.pending_parameters,
                     PQgetvalue(rows, 0, COLUMN_PARAMETERS));
+    (void)text_copy(probe->status.inherited, sizeof probe->status.inherited, PQgetvalue(rows, 0, COLUMN_INHERITED));
     probe->status.lowered = PQgetvalue(rows, 0, COLUMN_LOWERED)[0] == 't';
     start_file_path(probe->config, start_file);
     bool ours = strcmp(PQgetvalue(rows, 0, COLUMN_CONFIG_FILE), start_file) == 0;

@@ -13,7 +13,7 @@ from shell import Failure, wait_for
 from trial import scenario
 
 FUNCTIONS = ("take_cancel()", "borrow_terminate()", "take_log()", "start_worker(text, text)", "end_worker()",
-             "outlive_postmaster()")
+             "outlive_postmaster()", "hang()")
 
 
 def install_guest(stage, node):

@@ -49,17 +49,70 @@ def expect(node, query, wanted, database="app"):
         raise Failure(f"{query} gives {found} on {node.name}, not {wanted}")
 
 
+def put_odd_files(node):
+    """Returns their paths. Only this node has the folder."""
+    owner = node.cluster.place.owner
+    folder = node.host.mkdir(f"data/of-{node.name}")
+    paths = [os.path.join(node.data, "pipe"), os.path.join(folder, "pipe")]
+    for path in paths:
+        os.mkfifo(path)
+        os.chown(path, *owner)
+    paths += [os.path.join(node.data, name) for name in ("pg_hba.conf.bak", "loop", "elsewhere", f".s.PGSQL.{node.pg_port}")]
+    write_file(paths[2], node.name, 0o600)
+    os.symlink("loop", paths[3])
+    os.symlink(node.host.path("sockets", f".s.PGSQL.{node.pg_port}"), paths[4])
+    return paths
+
+
+@scenario(durability=(), bare=BARE, root=True)
+def sockets_in_data_directory(stage, _note):
+    """both data directories have sockets, pipes, odd links and a file of root: the old primary rejoins, and all are back"""
+    cluster = new_cluster(stage)
+    first, second = cluster.data_nodes
+    cluster.found()
+    for node in (second, first):
+        node.write_local_conf(f"unix_socket_directories = '.,{node.host.path('sockets')}'\n")
+        node.rmctl("restart", timeout_s=WAIT_S)
+        cluster.wait_settled()
+    paths = put_odd_files(first) + put_odd_files(second)
+    diverge(cluster, first)
+    come_back_rewound(cluster, first)
+    wait_for("all files to be back", lambda: all(map(os.path.lexists, paths)), WAIT_S, 0.2)
+    second.host.run([*second.psql("app"), "-h", second.data, "-c", "SELECT 1"])
+    if not all(node.host.count_in(node.name, "data", "pg_hba.conf.bak") for node in (first, second)):
+        raise Failure("a node has lost its file of root")
+
+
+@scenario(durability=(), bare=BARE, root=True)
+def sequence_after_failover(stage, note):
+    """a number of a sequence is safe after a commit that has written something; one that was only read can come again"""
+    cluster = new_cluster(stage)
+    first, second = cluster.data_nodes
+    cluster.found()
+    wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], WAIT_S, 0.2)
+    first.sql("CREATE SEQUENCE stored; CREATE SEQUENCE only_read; CREATE TABLE invoices (n bigint)")
+    stored = max(int(first.value("INSERT INTO invoices VALUES (nextval('stored')) RETURNING n")) for _ in range(3))
+    sender = first.value("SELECT pid FROM pg_stat_replication")
+    waits = f"{' '.join(first.psql('repmgr'))} -c \"SELECT nextval('only_read')\" >/dev/null 2>&1 &"
+    read = first.host.run([*first.psql("repmgr"), "-Atq", "-c", f"\\! kill -STOP {sender}; {waits}", "-c",
+                           "DO $$ BEGIN WHILE NOT (SELECT is_called FROM only_read) LOOP END LOOP; END $$",
+                           "-c", "SELECT nextval('only_read')"]).stdout.strip()
+    first.host.kill()
+    cluster.wait_primary(not_node=first, deadline_s=WAIT_S)
+    again = [second.value("SELECT nextval('only_read')", timeout_s=WAIT_S) for _ in range(2)]
+    note(f"the client has read {read}, and the next primary gives out {again}")
+    if read not in again or int(second.value("SELECT nextval('stored')")) <= stored:
+        raise Failure("sequences do not behave as the guarantees say")
+    come_back_rewound(cluster, first)
+
+
 @scenario(durability=(), bare=BARE, root=True)
 def odd_data_directory(stage, note):
-    """a socket or tablespace in the data directory is named; a prepared transaction and ALTER SYSTEM outlive each change"""
+    """a tablespace in the data directory is named; a prepared transaction and ALTER SYSTEM outlive each change"""
     cluster = new_cluster(stage, "max_prepared_transactions = 2\nallow_in_place_tablespaces = on\n"
                                  "track_commit_timestamp = on\nexternal_pid_file = 'other.pid'\n")
     first, second = cluster.data_nodes
     cluster.found()
-    second.write_local_conf(f"unix_socket_directories = '{second.host.path('sockets')},{second.data}'\n")
-    second.rmctl("restart", timeout_s=WAIT_S)
-    named(cluster, second, "no node could be rewound from it", ".s.PGSQL", deadline_s=WAIT_S)
-    second.write_local_conf()
     for node in cluster.data_nodes:
         node.sql(f"ALTER SYSTEM SET work_mem = '1{node.number}MB'")
     first.sql("CREATE TABLESPACE inside LOCATION ''")

@@ -113,7 +113,7 @@ def operators_settings(trial):
     trial.fault(now_us())
     new.rmctl("propose-switchover", "--to", new.name, timeout_s=RESTART_S)
     receiver.kill()
-    hold("the client was given up", has_text(old.host.path("log", "postgresql.log"), "due to replication timeout"))
+    hold("the client was given up", old.host.count_in("pg_receivewal", "daemon.log"))
     trial.primary = cluster.wait_settled()
     for node in cluster.data_nodes:
         node.write_local_conf()

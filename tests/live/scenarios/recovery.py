@@ -115,7 +115,7 @@ def elected_after_a_long_wait(trial):
 
 
 def set_end_command(node, command):
-    node.sql(f"ALTER SYSTEM SET recovery_end_command = '{command}'")
+    node.sql(f"ALTER SYSTEM SET recovery_end_command = $q${command}$q$")
     node.sql("SELECT pg_reload_conf()")
     wait_for("the setting", lambda: node.value("SHOW recovery_end_command") == command, FAILOVER_S)
 
@@ -124,7 +124,8 @@ def hang_first_promotion(trial):
     """Kills the primary's host. Each promotion of the first winner hangs. Returns that node."""
     first = os.path.join(trial.standbys[0].host.path("sockets"), "first")  # only one of the nodes can make this
     for node in trial.standbys:
-        set_end_command(node, f"if mkdir {first}; then touch hangs; fi; if test -e hangs; then sleep 1000; fi")
+        set_end_command(node, f"if mkdir {first}; then touch hangs; fi; "
+                              "if test -e hangs; then kill -STOP $(ps -o sid= -p $$); fi")
     trial.fault(trial.primary.host.kill())
     wait_for("recovery_end_command to run", lambda: os.path.exists(first), FAILOVER_S)
     return wait_for("the winner", lambda: trial.cluster.primary() is not trial.primary and trial.cluster.primary(),
@@ -133,10 +134,10 @@ def hang_first_promotion(trial):
 
 @scenario(long=True, fresh=True, data=3, witnesses=2)
 def promotion_hangs(trial):
-    """recovery_end_command never returns on the first winner: it is stopped, and another node is promoted"""
+    """the startup process of the first winner freezes: it is stopped, and another node is promoted"""
     winner = hang_first_promotion(trial)
     if trial.failover(2 * HUNG_S) is winner:
-        raise Failure(f"{winner.name} was promoted, although its recovery_end_command hangs")
+        raise Failure(f"{winner.name} was promoted, although its startup process is frozen")
     with contextlib.suppress(FileNotFoundError):  # a rewind removes it too
         os.unlink(os.path.join(winner.data, "hangs"))
 

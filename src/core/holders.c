@@ -1,0 +1,74 @@
+/* holders.c - see holders.h. */
+#include "core/holders.h"
+
+#define NEVER INT64_MAX
+#define AHEAD_US INT64_C(2000000)
+#define STANDBY_US INT64_C(2000000)
+#define UNEXPLAINED_US INT64_C(3000000) /* no walsender is seen to be the cause, so each may be */
+#define ARCHIVER_US INT64_C(5000000)    /* for its backlog, and for one archive_command */
+#define ASLEEP_US INT64_C(2500000)      /* from the first SIGTERM until the clean shutdown is given up */
+#define BUSY_US INT64_C(5000000)        /* the same for a process that computes: it may be on its way out */
+
+static int64_t holder_sender_patience_us(const struct stop_holder *holder, enum stop_phase phase)
+{
+    int64_t usual_us = holder->kind == HOLDER_STANDBY ? STANDBY_US : HOLDERS_PATIENCE_US;
+
+    if (phase == STOP_SENDERS)
+        return holder->kind == HOLDER_DECODER || holder->congested ? usual_us : UNEXPLAINED_US;
+    return phase == STOP_LAST ? usual_us : NEVER;
+}
+
+/* For how long the phase waits for the process. */
+static int64_t holder_patience_us(const struct stop_holder *holder, const struct stop_progress *stop)
+{
+    switch (holder->kind) {
+    case HOLDER_SESSION:
+        return stop->planned && stop->phase == STOP_SESSIONS ? HOLDERS_PATIENCE_US : NEVER;
+    case HOLDER_ARCHIVER:
+        if (!stop->planned || stop->phase != STOP_LAST)
+            return NEVER;
+        return holder->program_us >= ARCHIVER_US ? HOLDERS_PATIENCE_US : ARCHIVER_US;
+    case HOLDER_STANDBY:
+        /* A failover may follow, and needs what this standby still takes. */
+        if (!stop->clients_wait && holder->still_us < UNEXPLAINED_US)
+            return NEVER;
+        return holder_sender_patience_us(holder, stop->phase);
+    case HOLDER_DECODER:
+    case HOLDER_CLIENT:
+        return holder_sender_patience_us(holder, stop->phase);
+    default:
+        return NEVER;
+    }
+}
+
+/* No signal reaches a process that waits for a disk. An archive_command is given its time, and is ended then. */
+static bool holder_is_hopeless(const struct stop_holder *holder, const struct stop_progress *stop, int64_t patience_us)
+{
+    int64_t limit_us = holder->state == 'R' ? BUSY_US : ASLEEP_US;
+    bool archives = holder->kind == HOLDER_ARCHIVER && holder->program_us > 0;
+
+    if (!stop->planned || holder->state == 'D' || (archives && holder->program_us < ARCHIVER_US + limit_us))
+        return false;
+    if (holder->kind == HOLDER_STANDBY && holder->still_us < UNEXPLAINED_US + limit_us)
+        return false;
+    return stop->phase_us - patience_us >= limit_us && stop->quiet_us >= limit_us;
+}
+
+enum holder_remedy holder_decide(const struct stop_holder *holder, const struct stop_progress *stop)
+{
+    int64_t patience_us = holder_patience_us(holder, stop);
+
+    if (stop->phase_us < (stop->phase == STOP_AHEAD ? AHEAD_US : HOLDERS_PATIENCE_US))
+        return REMEDY_WAIT;
+    if (holder->state == 'T' && stop->planned)
+        return REMEDY_CONTINUE;
+    /* archive_cleanup_command, which may be left from the time as a standby */
+    if (holder->kind == HOLDER_CHECKPOINTER && holder->program_us >= AHEAD_US)
+        return REMEDY_END_PROGRAMS;
+    if (stop->phase_us < patience_us)
+        return REMEDY_WAIT;
+    if (holder_is_hopeless(holder, stop, patience_us))
+        return REMEDY_GIVE_UP;
+    bool spared = holder->kind == HOLDER_ARCHIVER && holder->program_us < ARCHIVER_US;
+    return holder->program_us > 0 && !spared ? REMEDY_END_BOTH : REMEDY_END;
+}

@@ -1,0 +1,42 @@
+/* hurry.h - finds the processes that hold up a shutdown, does to them what core/holders.h decides, and names them. */
+#ifndef RAFTMGR_PG_ACTIONS_HURRY_H
+#define RAFTMGR_PG_ACTIONS_HURRY_H
+
+#include <sys/types.h>
+
+#include "core/instance.h"
+
+#define HURRY_EVERY_MS 50
+#define HURRY_KNOWN_MAX 64
+#define HURRY_NAME_SIZE 224
+
+struct hurry {
+    const char *data_directory; /* borrowed */
+    bool ahead;                 /* a checkpoint, and no shutdown yet */
+    bool hopeless;
+    struct stop_progress stop;
+    uint32_t sender_count; /* as the last status has shown them */
+    struct walsender_status senders[MEMBERS_MAX];
+    enum holder_kind sender_kinds[MEMBERS_MAX];
+    enum holder_kind other_senders;
+    int64_t look_at_us, phase_at_us, ended_at_us;
+    size_t process_count;
+    size_t known_count;
+    struct hurry_known {
+        pid_t pid;
+        uint32_t title; /* a hash */
+        int64_t changed_at_us;
+        enum holder_remedy remedy;
+        unsigned programs_told;
+        char name[HURRY_NAME_SIZE];
+    } known[HURRY_KNOWN_MAX];
+};
+
+/* what: an ACT_STOP or ACT_CHECKPOINT. status: the server's newest; NULL: there is none. */
+void hurry_begin(struct hurry *hurry, const char *data_directory, const struct pg_action *what,
+                 const struct pg_status *status);
+/* Call it often: it keeps its own pace. ret_names gets all processes that it has touched so far. False: the
+ * shutdown will not end cleanly, and should become an immediate one. */
+bool hurry_turn(struct hurry *hurry, pid_t postmaster, char ret_names[HOLDERS_TEXT_SIZE]);
+
+#endif

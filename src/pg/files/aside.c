@@ -1,0 +1,68 @@
+/* aside.c - see aside.h. */
+#include "pg/files/aside.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+
+#define FOLDER "pg_stat_tmp"
+#define PREFIX "raftmgr-aside."
+#define SLASH '\n' /* own_files_find() lists no name with it */
+
+static void aside_replace(char *text, char from, char to)
+{
+    for (char *at = strchr(text, from); at; at = strchr(at + 1, from))
+        *at = to;
+}
+
+void aside_move(const char *data_directory, const struct own_files *files, bool rewind)
+{
+    char path[PATH_MAX];
+    char aside[PATH_MAX];
+    struct stat found;
+
+    for (unsigned i = 0; i < files->count; i++) {
+        const struct own_file *file = &files->list[i];
+        if (!file->unreadable && !(file->special && rewind))
+            continue;
+        (void)text_print(path, sizeof path, "%s/%s", data_directory, file->name);
+        size_t length = text_print(aside, sizeof aside, "%s/" FOLDER "/" PREFIX "%s", data_directory, file->name);
+        aside_replace(aside + length - strlen(file->name), '/', SLASH);
+        if (lstat(aside, &found) < 0 || S_ISSOCK(found.st_mode))
+            (void)rename(path, aside);
+    }
+}
+
+/* If its place is taken, a socket is out of use. Any other file gets a name beside it. */
+static void aside_put_back_one(const char *data_directory, const char *entry)
+{
+    char path[PATH_MAX];
+    char aside[PATH_MAX];
+    struct stat found;
+
+    (void)text_print(aside, sizeof aside, "%s/" FOLDER "/%s", data_directory, entry);
+    (void)text_print(path, sizeof path, "%s/%s", data_directory, entry + strlen(PREFIX));
+    aside_replace(path + strlen(data_directory), SLASH, '/');
+    bool taken = lstat(path, &found) == 0;
+    if (taken && lstat(aside, &found) == 0 && S_ISSOCK(found.st_mode))
+        (void)unlink(aside);
+    else if (!taken || (text_append(path, sizeof path, ".earlier") && lstat(path, &found) < 0))
+        (void)rename(aside, path);
+}
+
+void aside_put_back(const char *data_directory)
+{
+    char path[PATH_MAX];
+
+    (void)text_print(path, sizeof path, "%s/" FOLDER, data_directory);
+    DIR *directory = opendir(path);
+    if (!directory)
+        return;
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
+        if (strncmp(entry->d_name, PREFIX, strlen(PREFIX)) == 0)
+            aside_put_back_one(data_directory, entry->d_name);
+    (void)closedir(directory);
+}

@@ -1,0 +1,81 @@
+"""Restarts after which PostgreSQL cannot start as it is configured, and what the commands say then."""
+
+import os
+
+from scenarios.held_stops import WAIT_S, order, switch
+from shell import Failure, wait_for
+from trial import scenario
+from wal import is_well, new_cluster, says
+
+BARE = "it has settings of its own"
+MANY_LOCKS = "BEGIN; SELECT count(pg_advisory_xact_lock(n)) FROM generate_series(1, 30000) AS n; PREPARE TRANSACTION 'locks'"
+
+
+def set_in_file(node, **settings):
+    """As an operator does on one node: the last line of postgresql.conf before raftmgr's own."""
+    node.write_local_conf("".join(f"{name} = {value}\n" for name, value in settings.items()))
+    node.sql("SELECT pg_reload_conf()")
+
+
+def stays_primary(cluster, primary, setting, value):
+    if cluster.wait_settled() is not primary or primary.value(f"SHOW {setting}") != value:
+        raise Failure(f"{primary.name} should be the primary, with {setting} = {value}")
+
+
+@scenario(durability=(), bare=BARE, root=True)
+def restart_with_too_little(stage, _note):
+    """prepared transactions and slots need more than the files allow: the primary starts with what it had, and says so"""
+    cluster = new_cluster(stage)
+    first, second = cluster.data_nodes
+    cluster.found()
+    set_in_file(first, max_prepared_transactions=10)
+    order(first, "restart")
+    first.sql("BEGIN; CREATE TABLE prepared (); PREPARE TRANSACTION 'open'")
+    wait_for("the standby to get the value", lambda: second.value("SHOW max_prepared_transactions") == "10", WAIT_S, 0.2)
+    switch(cluster)
+    says(second, 'run "rmctl config set --postgresql max_prepared_transactions 10"')
+    if "needs a restart" in second.status_text():
+        raise Failure(f"status asks for the restart that lowers the value: {second.status_text()}")
+    order(second, "restart")
+    stays_primary(cluster, second, "max_prepared_transactions", "10")
+    order(second, "config", "set", "--postgresql", "max_prepared_transactions", "10")
+    is_well(second)
+
+    set_in_file(second, max_locks_per_transaction=1000, wal_level="logical")
+    order(second, "restart")
+    second.sql(MANY_LOCKS, timeout_s=WAIT_S)
+    second.sql("ROLLBACK PREPARED 'open'")
+    set_in_file(second, wal_level="logical")
+    says(second, "needs a restart", "max_locks_per_transaction")
+    order(second, "restart", status=1, names=["not in effect", "max_locks_per_transaction is too low"])
+    stays_primary(cluster, second, "max_locks_per_transaction", "1000")
+    second.sql("COMMIT PREPARED 'locks'")
+
+    second.sql("SELECT pg_create_logical_replication_slot('kept', 'pgoutput')", timeout_s=WAIT_S)
+    for name, value, kept in (("wal_level", "replica", "logical"), ("max_replication_slots", 1, "10")):
+        set_in_file(second, **{"max_locks_per_transaction": 1000, "wal_level": "logical", name: value})
+        order(second, "restart", status=1, names=["not in effect", f"{name} is too low"])
+        stays_primary(cluster, second, name, kept)
+
+
+@scenario(durability=(), bare=BARE, root=True)
+def restart_ends_in_failover(stage, _note):
+    """the primary cannot start again, and another node takes over: the command says both, and does not end with 0"""
+    cluster = new_cluster(stage)
+    first, second = cluster.data_nodes
+    cluster.found()
+    damaged = os.path.join(first.data, "pg_replslot", "damaged")
+    first.sql("SELECT pg_create_physical_replication_slot('damaged')")
+    with open(os.path.join(damaged, "state"), "r+b") as file:
+        file.write(b"nonsense")
+    command = first.host.start([cluster.program("rmctl"), "-f", first.conf, "node", "service", "--action=restart"], "order",
+                               group="clients")
+    cluster.wait_primary(not_node=first, deadline_s=WAIT_S)
+    os.unlink(os.path.join(damaged, "state"))
+    os.rmdir(damaged)
+    status = command.wait(WAIT_S)
+    for text in ("has failed to start", "wrong magic number", f'ended in a failover: node "{second.name}"'):
+        if status != 5 or not first.host.count_in(text, "order"):
+            with open(first.host.path("order"), encoding="utf-8") as file:
+                raise Failure(f"the restart has ended with {status}, and should say '{text}': {file.read()}")
+    cluster.wait_settled(WAIT_S)

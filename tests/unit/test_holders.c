@@ -1,0 +1,56 @@
+/* test_holders.c - a process is ended only while a stop waits for it, and a crash comes last. */
+#include "core/holders.h"
+
+#include "unit.h"
+
+#define MS INT64_C(1000)
+
+static void each_process_gets_its_remedy(void)
+{
+    static const struct {
+        struct stop_holder holder;
+        enum stop_phase phase;
+        int64_t ms;
+        enum holder_remedy planned, unplanned;
+    } rows[] = {
+        { { .kind = HOLDER_DECODER, .state = 'S' }, STOP_SENDERS, 500, REMEDY_WAIT, REMEDY_WAIT },
+        { { .kind = HOLDER_DECODER, .state = 'R' }, STOP_SENDERS, 700, REMEDY_END, REMEDY_END },
+        { { .kind = HOLDER_DECODER, .state = 'S' }, STOP_SESSIONS, 2000, REMEDY_WAIT, REMEDY_WAIT },
+        { { .kind = HOLDER_CLIENT, .state = 'S' }, STOP_SENDERS, 2000, REMEDY_WAIT, REMEDY_WAIT },
+        { { .kind = HOLDER_CLIENT, .state = 'S', .congested = true }, STOP_SENDERS, 700, REMEDY_END, REMEDY_END },
+        { { .kind = HOLDER_CLIENT, .state = 'S' }, STOP_CHECKPOINT, 60000, REMEDY_WAIT, REMEDY_WAIT },
+        { { .kind = HOLDER_CLIENT, .state = 'S' }, STOP_LAST, 700, REMEDY_END, REMEDY_END },
+        { { .kind = HOLDER_STANDBY, .state = 'S' }, STOP_LAST, 2100, REMEDY_END, REMEDY_WAIT },
+        { { .kind = HOLDER_TARGET, .state = 'S', .congested = true }, STOP_LAST, 60000, REMEDY_WAIT, REMEDY_WAIT },
+        { { .kind = HOLDER_TARGET, .state = 'T' }, STOP_LAST, 700, REMEDY_CONTINUE, REMEDY_WAIT },
+        { { .kind = HOLDER_SESSION, .state = 'S', .program_us = 1 }, STOP_SESSIONS, 700, REMEDY_END_BOTH, REMEDY_WAIT },
+        { { .kind = HOLDER_SESSION, .state = 'S' }, STOP_SESSIONS, 3200, REMEDY_GIVE_UP, REMEDY_WAIT },
+        { { .kind = HOLDER_SESSION, .state = 'R' }, STOP_SESSIONS, 3200, REMEDY_END, REMEDY_WAIT },
+        { { .kind = HOLDER_SESSION, .state = 'D' }, STOP_SESSIONS, 60000, REMEDY_END, REMEDY_WAIT },
+        { { .kind = HOLDER_SESSION, .state = 'S' }, STOP_AHEAD, 60000, REMEDY_WAIT, REMEDY_WAIT },
+        { { .kind = HOLDER_ARCHIVER, .state = 'S', .program_us = MS }, STOP_LAST, 5100, REMEDY_END, REMEDY_WAIT },
+        { { .kind = HOLDER_ARCHIVER, .state = 'S', .program_us = 6000 * MS },
+          STOP_LAST,
+          700,
+          REMEDY_END_BOTH,
+          REMEDY_WAIT },
+        { { .kind = HOLDER_CHECKPOINTER, .state = 'S', .program_us = 6000 * MS },
+          STOP_AHEAD,
+          2100,
+          REMEDY_END_PROGRAMS,
+          REMEDY_END_PROGRAMS },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct stop_progress stop = { true, true, rows[i].phase, rows[i].ms * MS, rows[i].ms * MS };
+        CU_ASSERT_EQUAL(holder_decide(&rows[i].holder, &stop), rows[i].planned);
+        stop.planned = stop.clients_wait = false;
+        CU_ASSERT_EQUAL(holder_decide(&rows[i].holder, &stop), rows[i].unplanned);
+    }
+}
+
+static const struct unit_test tests[] = {
+    { "each process gets its remedy", each_process_gets_its_remedy },
+};
+
+const struct unit_suite suite_holders = UNIT_SUITE("holders", tests);
