@@ -39,10 +39,10 @@ __extension__ typedef unsigned __int128 option_set;
 
 /* Options that repmgr does not have. */
 #define TAKES_NEW                                                                                                      \
-    (TAKES(DISCARD) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS) | TAKES(WALDIR) | TAKES(TABLESPACE) | TAKES(JOIN) |      \
-     TAKES(WITNESS) | TAKES(ADDRESS) | TAKES(TO) | TAKES(TO_LOCATION) | TAKES(CONFIRM) | TAKES(TIMEOUT) |              \
-     TAKES(WATCH) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(EXPIRES) | TAKES(ONCE) | TAKES(REPLACE) | TAKES(JDBC) |      \
-     TAKES(POSTGRESQL) | TAKES(AT) | TAKES(CANCEL) | TAKES(JSON))
+    (TAKES(TAKE_OUT) | TAKES(RESUME) | TAKES(DISCARD) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS) | TAKES(WALDIR) |      \
+     TAKES(TABLESPACE) | TAKES(JOIN) | TAKES(WITNESS) | TAKES(ADDRESS) | TAKES(TO) | TAKES(TO_LOCATION) |              \
+     TAKES(CONFIRM) | TAKES(TIMEOUT) | TAKES(WATCH) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(EXPIRES) | TAKES(ONCE) |   \
+     TAKES(REPLACE) | TAKES(JDBC) | TAKES(POSTGRESQL) | TAKES(AT) | TAKES(CANCEL) | TAKES(JSON))
 
 #define OPTION_FIELD_FLAG(field) bool field;
 #define OPTION_FIELD_TEXT(field) const char *field;

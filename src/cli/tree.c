@@ -84,9 +84,10 @@ static const struct command failover_commands[] = {
               "If PostgreSQL still runs on that host, there will be two primaries.",
       .run = run_host_off },
     { .name = "start-alone",
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN),
+      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN),
       .brief = "confirm that the other data node was not promoted, so that this one starts as the primary",
-      .more = "It counts for this start only. If the other node was promoted, there will be two primaries.",
+      .more = "It counts for this start only. If the other node was promoted, there will be two primaries.\n"
+              "At a terminal it first prints a code for --confirm.",
       .run = run_start_alone },
     END,
 };
@@ -105,11 +106,13 @@ static const struct command archive_commands[] = {
     { .name = "repair",
       .args = "[[[USER@]HOST:]DIRECTORY]",
       .args_max = 1,
-      .takes = TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(FORCE),
-      .brief = "fill the skipped timeline numbers into the archive of pg_receivewal or Barman",
+      .takes = TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(FORCE) | TAKES(TAKE_OUT) | TAKES(RESUME),
+      .brief = "repair a WAL archive, as status says",
       .more = "A restore stops at the first number without a history file. DIRECTORY is that of pg_receivewal, or\n"
               "Barman's for this server. Another host is reached by ssh, and needs no raftmgr.\n"
-              "--force without DIRECTORY only ends the warning of \"rmctl status\".",
+              "--force without DIRECTORY only ends the warning of \"rmctl status\".\n"
+              "--take-out and --resume keep the files in DIRECTORY.raftmgr-aside. Unless status names them, they need "
+              "--force.",
       .run = run_archive_repair },
     END,
 };

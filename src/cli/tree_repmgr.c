@@ -213,6 +213,13 @@ const struct command node_commands[] = {
       .more = "--all also removes the WAL that rewinds have saved: the only copy of commits that a failover lost.\n"
               "--force removes it from a node that does not stream; without NODE it then needs no raftmgrd.",
       .run = run_node_cleanup },
+    { .name = "forget",
+      .topic = TOPIC_REPAIR,
+      .takes = TAKES(CONFIG_FILE) | TAKES(FORCE),
+      .brief = "set this node's state aside, so that it can join or found a cluster",
+      .more = "raftmgrd must be stopped. The data stays. The node loses its vote and its key, and needs an invitation\n"
+              "or the secret to join. --force goes on after an unfinished clone or rewind.",
+      .run = run_node_forget },
     { .name = "rejoin",
       .takes =
           TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(NO_WAIT) | TAKES(FORCE_REWIND) | TAKES(CONFIG_FILES),

@@ -90,6 +90,7 @@ bool consensus_exists(const char *directory);
  * the log was lost. */
 bool consensus_holds(const char *directory);
 
+#define CONSENSUS_LOST "so this node must join again" /* in each such error */
 /*
  * Sets ERR_CORRUPT: what was lost, and how the node joins again. directory: of the Raft log, in the state directory.
  * The other files stay in the state directory: diverged/ has the only copy of lost commits, and "unfinished" marks data

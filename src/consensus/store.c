@@ -129,9 +129,9 @@ int consensus_set_lost(struct err *err, const char *directory, const char *forma
     (void)text_vprint(what, sizeof what, format, args);
     va_end(args);
     return err_set(err, ERR_CORRUPT,
-                   "%s, so this node must join again: move %s, member and start out of '%.*s', start raftmgrd and run "
-                   "'rmctl standby register --force' (a witness: 'rmctl witness register --force')",
-                   what, name + 1, (int)(name - directory), directory);
+                   "%s, " CONSENSUS_LOST ": run 'rmctl standby register --force' (a witness: 'rmctl witness register "
+                   "--force'). It sets the state in '%.*s' aside",
+                   what, (int)(name - directory), directory);
 }
 
 int store_check(const char *directory, struct err *err)

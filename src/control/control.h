@@ -40,6 +40,9 @@ struct control {
     /* Adds `inviter` (may be "") and the members that this node has known to `join`, and asks them for admission.
      * force: even if they know this node already. */
     void (*join)(void *ctx, const char *inviter, bool force);
+    /* This member finds no Raft leader. It asks for a new admission while this is called, and then sets its log aside.
+     * old_copy: of its state directory, which is set aside at once. Either way the daemon executes itself again. */
+    int (*join_anew)(void *ctx, const char *inviter, bool old_copy, struct err *err);
     /* Makes a new key for this node, unless its present one is still on its way into the log, which has `recorded`. */
     int (*renew_key)(void *ctx, const struct key *recorded, struct key *ret_key, struct err *err);
     /* Begins the cluster anew on this node alone (R18). The daemon executes itself again after the answer. */

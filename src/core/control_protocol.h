@@ -14,4 +14,7 @@
  */
 #define CONTROL_REVISION 3
 
+/* In the state directory: `register --force` has found no daemon. One that finds its state damaged sets that aside. */
+#define JOIN_ANEW_FILE "join-anew"
+
 #endif

@@ -74,6 +74,7 @@ struct pg_status {
     bool stopping;           /* STARTING, STANDBY, PRIMARY: it shuts down, and may wait for its sessions to end */
     bool clean;              /* STOPPED: pg_control says "shut down" or "shut down in recovery" */
     bool was_primary;        /* it runs as a primary, or pg_control says that it did ("shut down", "in production") */
+    bool signal_replaced;    /* it may have run as a primary while no daemon watched (pg/files/signal_files.h) */
     bool unstarted_copy;     /* a backup that has not run yet: its pg_control is that of the server it was taken from */
     bool answering;          /* a new connection and a trivial query worked when last tried (STANDBY, PRIMARY) */
     bool hung;               /* the postmaster does not answer, or a commit in an open session does not return */
@@ -108,7 +109,7 @@ struct pg_status {
                                  disk. STOPPED: likewise, after a clean shutdown of a primary or a STOP with read_end */
     bool needs_wal;           /* STARTING, STOPPED: a rewound or restored server needs WAL to become consistent */
     bool can_rewind_again;    /* ABSENT: a rewind was interrupted, and another one can follow */
-    struct stored_wal stored; /* STOPPED, unless was_primary or needs_wal */
+    struct stored_wal stored; /* STOPPED, unless was_primary or needs_wal; STANDBY, unless it knows its end */
     struct lsn replayed;
     bool replay_paused;
     bool replay_delayed; /* STANDBY: startup waits for recovery_min_apply_delay, */

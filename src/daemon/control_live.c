@@ -1,9 +1,13 @@
 /* control_live.c - the daemon's functions for the requests of operators (control/control.h). */
 #include "daemon/daemon.h"
 #include "daemon/membership/new_epoch.h"
+#include "daemon/membership/state_aside.h"
 
+#include "base/clock.h"
 #include "control/request.h"
 #include "pg/files/hba_rules.h"
+
+#define MEMBER_ASKS_US INT64_C(2000000) /* after the last step of the request that wants it */
 
 static void control_wake(void *ctx)
 {
@@ -75,6 +79,23 @@ static void control_join(void *ctx, const char *inviter, bool force)
         join_start(&daemon->join, force);
 }
 
+/* A log that never held the cluster's state has no vote that counts, and an old copy has forgotten its votes. */
+static int control_join_anew(void *ctx, const char *inviter, bool old_copy, struct err *err)
+{
+    struct daemon *daemon = ctx;
+    bool worthless = old_copy || (!daemon->identity.begun && !daemon->identity.founder);
+    int failed = worthless ? state_aside_ask(daemon->settings.state_directory, true, err) : 0;
+
+    daemon->joins_anew = !failed && (worthless || daemon->join.stopped);
+    if (failed || daemon->joins_anew)
+        return failed;
+    bool first = clock_boot_us() > daemon->join.until_us;
+    daemon->join.until_us = clock_boot_us() + MEMBER_ASKS_US;
+    if (first)
+        control_join(ctx, inviter, true);
+    return 0;
+}
+
 static int control_renew_key(void *ctx, const struct key *recorded, struct key *ret_key, struct err *err)
 {
     struct daemon *daemon = ctx;
@@ -132,6 +153,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .replaced = control_replaced,
         .found = control_found,
         .join = control_join,
+        .join_anew = control_join_anew,
         .renew_key = control_renew_key,
         .begin_anew = control_begin_anew,
         .write_schema = control_write_schema,

@@ -1,5 +1,6 @@
 /* daemon.c - opens the parts of raftmgrd, and turns the crank before the loop sleeps. See daemon.h. */
 #include "daemon/daemon.h"
+#include "daemon/membership/state_aside.h"
 
 #include "base/clock.h"
 #include "base/rand.h"
@@ -13,9 +14,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define REMOVED_TEXT                                                                                                   \
-    "this node was removed from the cluster, and its PostgreSQL is stopped: to let it join again, run 'rmctl standby " \
-    "register --force' (a witness: 'rmctl witness register --force')"
+#define REMOVED_TEXT(stopped, role)                                                                                    \
+    "this node was removed from the cluster" stopped ": to let it join again, run 'rmctl " role                        \
+    " register --force --join' with an invitation of 'rmctl member invite --expires 1h'. With the cluster's secret, "  \
+    "or after a forced promotion, leave out --join"
 
 /* -- the crank ---------------------------------------------------------------------------------------------------- */
 
@@ -172,7 +174,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
     certificate_keeper_turn(&daemon->certificate_keeper, daemon->net, now_us);
     http_keeper_turn(&daemon->http_keeper, now_us);
     leave_cluster(daemon, now_us);
-    if (daemon->identity.alone)
+    if (daemon->identity.alone || daemon->joins_anew)
         execute_again(daemon);
     if (daemon->closing)
         return;
@@ -264,9 +266,16 @@ static void take_admission(void *ctx, const struct identity *identity)
     bool other_cluster = daemon->identity.cluster_id != identity->cluster_id;
     struct err err = { 0 };
 
-    int failed = identity_save(&daemon->identity, identity, &err);
+    /* A member that has lost its cluster keeps its log and its vote up to here. */
+    int failed = daemon->consensus ? state_aside_ask(daemon->settings.state_directory, false, &err) : 0;
+    if (!failed)
+        failed = identity_save(&daemon->identity, identity, &err);
     if (!failed && other_cluster)
         addresses_forget(&daemon->addresses);
+    if (!failed && daemon->consensus) {
+        execute_again(daemon);
+        return;
+    }
     if (!failed)
         failed = daemon_become_member(daemon, &err);
     if (failed) {
@@ -429,7 +438,9 @@ int daemon_open(struct daemon *daemon, struct err *err)
     if (daemon->identity.raft_id == 0 && settings->join[0])
         join_start(&daemon->join, false);
     if (daemon->identity.removed)
-        join_refuse(&daemon->join, REMOVED_TEXT);
+        join_refuse(&daemon->join, settings->node_kind == NODE_WITNESS
+                                       ? REMOVED_TEXT("", "witness")
+                                       : REMOVED_TEXT(", and its PostgreSQL is stopped", "standby"));
     daemon_wake(daemon);
     uv_prepare_start(&daemon->prepare, daemon_turn_parts);
     uv_timer_start(&daemon->timer, timer_fired, 0, 0);

@@ -66,6 +66,7 @@ struct daemon {
     unsigned restart_count; /* failed starts in a row before this one (restart.h) */
     int64_t begun_us;       /* time of this start */
     bool again;             /* the daemon executes itself again at its end (restart.h) */
+    bool joins_anew;        /* it starts again after this turn, for `register --force` */
     struct control control;
     struct control_socket *control_socket;
     struct control_socket *status_socket; /* NULL: only the owner may read the status */

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "daemon/common/event_log.h"
 #include "daemon/disk_calls.h"
+#include "daemon/membership/state_aside.h"
 #include "daemon/notify.h"
 #include "daemon/priority.h"
 #include "daemon/restart.h"
@@ -198,9 +199,12 @@ static int main_run_daemon(struct daemon *daemon, char *const *argv)
     control_live(daemon, &daemon->control);
     disk_calls_begin(daemon);
     if (daemon_open(daemon, &err) < 0) {
-        daemon->again = restart_after_start(daemon->restart_count, err.code);
+        bool lost = err.code == ERR_CORRUPT && strstr(err.text, CONSENSUS_LOST);
+        daemon->again = restart_after_start(daemon->restart_count, err.code) ||
+                        (lost && state_aside_after_start(daemon->settings.state_directory, true));
         daemon_fail(daemon, &err);
     } else {
+        (void)state_aside_after_start(daemon->settings.state_directory, false);
         (void)notify_ready();
     }
     uv_run(&daemon->loop, UV_RUN_DEFAULT);

@@ -212,8 +212,8 @@ static void problems_of_membership(const struct manager *manager, struct problem
                      node->foreign_last.name);
     if (self && self->start_no > node->start_no)
         problems_add(problems, PROBLEM_OTHER,
-                     "its state directory is an old copy: stop raftmgrd, move raft, member and start out of it, and "
-                     "register again with --force");
+                     "its state directory is an old copy: run \"rmctl %s register --force\" there",
+                     node->kind == NODE_WITNESS ? "witness" : "standby");
     if (self && strcmp(self->name, manager->config.self.name) != 0)
         problems_add(problems, PROBLEM_OTHER,
                      "node_name '%s' in its file is ignored: a node keeps the name with which it has joined",

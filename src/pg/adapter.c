@@ -81,11 +81,24 @@ static int pg_find_programs(struct pg *pg, const struct pg_config *config, struc
 
 /* --- reports of the parts --- */
 
+static void pg_watch_signal(struct pg *pg)
+{
+    struct pg_status *status = &pg->probe.status;
+    uint64_t written = status->conf_present && status->conf.upstream != 0 ? pg->probe.settings_written : 0;
+
+    status->signal_replaced = written != 0 && written == pg->replaced_for && !status->unstarted_copy;
+    if (written == 0 || written == pg->signed_for || status->signal_replaced || !status->receiver_streaming)
+        return;
+    pg->signed_for = written;
+    (void)signal_files_sign(&pg->config, written, NULL); /* without it, only this one sign is missing */
+}
+
 static void pg_have_status(void *ctx, const struct pg_status *status)
 {
     struct pg *pg = ctx;
 
     upkeep_follow_status(&pg->probe);
+    pg_watch_signal(pg);
     assert(status == &pg->probe.status);
     action_progress(&pg->action, &pg->probe.status.copy.progress);
     pg->probe.status.copy.source = status->copy.progress.step[0] ? pg->action.what.source_id : 0;
@@ -171,6 +184,7 @@ int pg_open(struct pg **ret, uv_loop_t *loop, const struct pg_config *config, co
         free(pg);
         return failed;
     }
+    pg->replaced_for = signal_files_find_replaced(&pg->config);
     pg->pool.empty = pg_all_closed;
     probe_begin(&pg->probe);
     action_open(&pg->action);

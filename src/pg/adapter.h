@@ -46,6 +46,7 @@ struct pg {
     struct probe probe;
     struct upkeep upkeep;
     struct action action;
+    uint64_t signed_for, replaced_for; /* numbers of the settings file: see signal_files_sign() */
     struct schema_run schema;
     struct details_run details;
     struct archiver_run archiver;

@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "core/assess/sync_set.h"
 
+#define LOST_CLUSTER_US INT64_C(60000000)
+
 /* -- this node ---------------------------------------------------------------------------------------------------- */
 
 static enum standing overview_standing(const struct status_facts *facts)
@@ -102,7 +104,11 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
                    : "the upgrade from format 0, but failover was not paused: run \"rmctl pause\" on a host with the "
                      "older raftmgr, then install this version on all hosts";
     if (standing == STANDING_JOINING || standing == STANDING_REMOVED)
-        return facts->join_problem[0] ? facts->join_problem : "its admission by the members";
+        return facts->join_problem[0]          ? facts->join_problem
+               : status_cut_off_us(facts) == 0 ? "its admission by the members"
+               : facts->settings->node_kind == NODE_WITNESS
+                   ? "its admission by the members. If this lasts, run \"rmctl witness register --force\""
+                   : "its admission by the members. If this lasts, run \"rmctl standby register --force\"";
     if (manager_snapshot(facts->manager).node->hello && status_cut_off_us(facts) == 0)
         return NULL;
     const struct member *self =
@@ -271,6 +277,10 @@ static void overview_add_problems(struct overview *overview, const struct leader
         notes_add(problems, "Raft on this node: %s", facts->raft_problem);
     if (facts->member && manager_snapshot(facts->manager).raft->leader_id == 0)
         notes_add(problems, "this node knows no Raft leader: until there is one, no failover is possible");
+    if (facts->member && status_cut_off_us(facts) > LOST_CLUSTER_US)
+        notes_add(&overview->notes,
+                  "if the cluster has gone on without this node, run \"rmctl %s register --force --join\" here",
+                  facts->settings->node_kind == NODE_WITNESS ? "witness" : "standby");
     if (cluster->cluster_id == 0)
         return;
     if (cluster->policy.durability != DURABILITY_ASYNC && requirement && requirement->k < wanted &&

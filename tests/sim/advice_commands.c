@@ -183,6 +183,7 @@ static const struct {
     { "standby register", NULL }, /* removal.c, operator.c */
     { "witness register", NULL },
     { "primary register", NULL },
+    { "switchover", NULL }, /* planned.c */
     { "detach", NULL },
 };
 

@@ -132,7 +132,7 @@ static void archives_mend_pushed(struct host *primary)
     if (failing && world->now_us >= world->archives.down_until_us &&
         wal_file_timeline(failing).no == primary->manager.node.pg.timeline.no)
         archives_move_out(primary, failing);
-    if (archives_read(primary, "Move that file out of the archive") && world->plant != PLANT_CLONE_IS_BACKUP)
+    if (archives_read(primary, "--take-out ") && world->plant != PLANT_CLONE_IS_BACKUP)
         archives_move_out(primary, archives_read(primary, "the archive refuses "));
     else if (confirm)
         archives_confirm(primary, confirm);
@@ -143,8 +143,8 @@ static void archives_mend_streamed(struct host *primary)
     struct world *world = primary->world;
     struct streamer *streamer = &world->archives.streamer;
     struct folder *folder = &world->archives.folders[STREAMED];
-    const char *from = archives_read(primary, "replace its files from ");
-    const char *empty = archives_read(primary, " on by an empty ");
+    const char *from = archives_read(primary, "--resume ");
+    const char *empty = from ? strchr(from, ':') + 1 : NULL;
     char name[WAL_NAME_SIZE];
     struct lsn at = { 0 };
 

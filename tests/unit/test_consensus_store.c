@@ -89,8 +89,8 @@ static void damage_is_refused_with_advice(void)
     close_consensus(&members[0]);
     flip_byte(members[0].directory, "0000000000000001-0000000000000001", 30);
     CU_ASSERT_EQUAL(open_consensus(&members[0], &err), -ERR_CORRUPT);
-    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "join again: move"));
-    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, ", member and start out of"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "must join again"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "register --force"));
     (void)uv_run(&loop, UV_RUN_NOWAIT);
     RUN_UNTIL(open_consensus(&members[0], &err) != -ERR_REFUSED); /* unlocked once the failed opening is gone */
     flip_byte(members[0].directory, "0000000000000001-0000000000000001", 30);

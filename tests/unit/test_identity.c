@@ -125,7 +125,7 @@ static void a_lost_counter_is_no_new_beginning(void)
     become_member();
     remove_file("start");
     CU_ASSERT_EQUAL(start_node("counter", &err), -(int)ERR_CORRUPT);
-    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "move raft, member and start out of"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "register --force"));
     for (size_t i = 0; i < ARRAY_LEN(damaged); i++) {
         write_file("start", damaged[i]);
         CU_ASSERT_EQUAL(start_node("counter", &err), -(int)ERR_CORRUPT);
@@ -176,7 +176,7 @@ static void a_lost_member_file_beside_a_log_is_reported(void)
     CU_ASSERT_EQUAL(start_node("lost", &err), 0); /* nor does one that a member made and never wrote to */
     write_file("raft/open-1", "12345678");
     CU_ASSERT_EQUAL(start_node("lost", &err), -(int)ERR_CORRUPT);
-    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "move raft, member and start out of"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "register --force"));
     end_node();
 }
 

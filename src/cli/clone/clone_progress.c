@@ -1,6 +1,7 @@
 /* clone_progress.c - the progress of a copy, for people. See clone_progress.h. */
 #include "cli/clone/clone_progress.h"
 
+#include "base/text.h"
 #include "core/units.h"
 #include "pg/clone/clone.h"
 
@@ -53,8 +54,8 @@ bool clone_progress_take(struct clone_progress *progress, const char *line, int6
     bytes_text((int64_t)(copied_kb * 1024 * 1000 / spent_ms), speed, sizeof speed);
     if (copied_kb > 0 && done < 100)
         duration_text((int64_t)((total_kb - copied_kb) * spent_ms / copied_kb), left, sizeof left);
-    (void)snprintf(text, CLONE_PROGRESS_SIZE, "%s%u%%, %s of %s, %s/s%s%s", bar, done, copied, total, speed,
-                   left[0] ? ", left: " : "", left);
+    (void)text_print(text, CLONE_PROGRESS_SIZE, "%s%u%%, %s of %s, %s/s%s%s", bar, done, copied, total, speed,
+                     left[0] ? ", left: " : "", left);
     progress->shown_us = now_us;
     progress->shown_done = done;
     return true;

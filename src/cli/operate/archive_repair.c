@@ -1,6 +1,6 @@
 /*
  * archive_repair.c - rmctl archive repair: gives a streamed archive a history file for each timeline number that it
- * lacks (core/skipped.h).
+ * lacks (core/skipped.h). With --take-out or --resume, it sets files aside that keep an archive from going on.
  *
  * The archive is usually on a host without raftmgr. So a shell script does the work, there by ssh or here, and needs
  * nothing but the archive's own files.
@@ -16,6 +16,8 @@
 #include "cli/say.h"
 
 #define COMMAND_BYTES_LIMIT 65536
+#define SEGMENT_DIGITS 24
+#define TIMELINE_DIGITS 8
 
 /*
  * Its arguments: the directory, the number after which the archive must have a timeline, and "yes" to write. A file for
@@ -42,6 +44,47 @@ static const char script[] =
     "[ $last -gt \"$2\" ] || { echo \"$PWD ends at timeline $last: let its receiver catch up\" >&2; exit 1; }\n"
     "[ $to = . ] || [ \"$3\" != yes ] || echo 'the next run of \"barman cron\" takes new files in' >&2\n";
 
+/* The next two get the directory, the option's value, "yes" to write, and the primary's history. */
+#define SET_ASIDE                                                                                                      \
+    "cd -- \"$1\" || exit 1\n"                                                                                         \
+    "writes=$3 top=$PWD\n"                                                                                             \
+    "aside() {\n"                                                                                                      \
+    "    echo \"$PWD/${1#./} goes to $top.raftmgr-aside\" >&2\n"                                                       \
+    "    [ $writes = yes ] || return 0\n"                                                                              \
+    "    to=$top.raftmgr-aside\n"                                                                                      \
+    "    mkdir -p \"$to\" 2>/dev/null || { to=$top/raftmgr-aside; mkdir -p \"$to\"; echo \"it is in $to\" >&2; }\n"    \
+    "    mv -- \"$1\" \"$to/$(date +%s)-${1##*/}\" && sync \"$to\" \"${1%/*}\" || exit 1\n"                            \
+    "}\n"
+
+/* A placeholder takes the place of a history file, unless that was the newest: a restore would stop at the gap. */
+static const char take_out_script[] = SET_ASIDE
+    "files=$(find . -type f -name \"$2*\" ! -name '*.backup*' ! -path '*/raftmgr-aside/*')\n"
+    "[ -n \"$files\" ] || { echo \"there is no file $2 in $PWD\" >&2; exit 1; }\n"
+    "IFS='\n'\n"
+    "for file in $files; do\n"
+    "    newest=$(LC_ALL=C ls \"${file%/*}\" | grep '^[0-9A-F]*[.]history$' | tail -n 1)\n"
+    "    aside \"$file\"\n"
+    "    [ $writes = yes ] && [ \"${file##*/}\" = \"$2.history\" ] && [ \"$newest\" != \"$2.history\" ] || continue\n"
+    "    printf '1\\t0/28\\treserved\\n' >\"$file\" && sync \"$file\" || exit 1\n"
+    "done\n";
+
+/* pg_receivewal begins at its newest file, and fetches only the history of that timeline and of later ones. */
+static const char resume_script[] =
+    SET_ASIDE "[ -d streaming ] && [ -d wals ] && cd streaming && top=$PWD\n"
+              "from=${2%:*} at=${2#*:}\n"
+              "for file in $(LC_ALL=C ls | LC_ALL=C awk -v from=\"x$from\" '/^[0-9A-F]+([.]|$)/ && !/history/ && \"x\" "
+              "$0 >= from'); do\n"
+              "    aside \"./$file\"\n"
+              "done\n"
+              "[ $writes = yes ] || exit 0\n"
+              "for number in $(printf %s \"$4\" | cut -f 1 | tail -n +2); do\n"
+              "    name=$(printf %08X.history \"$number\")\n"
+              "    [ -e \"$name\" ] || [ -e \"../wals/$name\" ] || [ \"$number\" -ge $((0x${at%????????????????})) ] "
+              "&& continue\n"
+              "    printf %s \"$4\" | awk -v last=\"$number\" '$1 < last' >\"$name\" && sync \"$name\" || exit 1\n"
+              "done\n"
+              ": >\"$at.partial\" && sync .\n";
+
 static void put_quoted(struct buf *command, const char *word)
 {
     buf_put(command, " '", 2);
@@ -64,25 +107,25 @@ static int run_there(const char *place, size_t host_length, const char *const *w
     return system_run((const char *const[]){ "ssh", "--", host, (const char *)command.bytes, NULL }, err);
 }
 
-static int fill_archive(const char *place, json_int_t skipped, bool writes, struct err *err)
+static int run_script(const char *text, const char *place, const char *value, const char *history, bool writes,
+                      struct err *err)
 {
     size_t length = strcspn(place, ":/");
     bool remote = length > 0 && place[length] == ':';
-    char number[24];
     struct stat directory;
 
-    (void)snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, skipped);
     const char *words[] = { "runuser",
                             "-u",
                             NULL,
                             "--",
                             "sh",
                             "-c",
-                            script,
+                            text,
                             "sh",
                             remote ? place + length + 1 : place,
-                            number,
+                            value,
                             writes ? "yes" : "no",
+                            history,
                             NULL };
     if (remote)
         return run_there(place, length, words + 4, err);
@@ -104,19 +147,65 @@ static int ask_cluster(struct cli *cli, json_int_t repaired, json_int_t *ret_ski
     return failed;
 }
 
+/* Names of WAL files, a history file or a timeline, as status prints them. */
+static bool is_advice(const char *value, bool resumes)
+{
+    static const char digits[] = "0123456789ABCDEF";
+    size_t length = strspn(value, digits);
+
+    if (resumes)
+        return length == SEGMENT_DIGITS && value[length] == ':' && strspn(value + length + 1, digits) == length &&
+               !value[2 * length + 1];
+    return (length == SEGMENT_DIGITS && (!value[length] || strcmp(value + length, ".partial") == 0)) ||
+           (length == TIMELINE_DIGITS && (!value[length] || strcmp(value + length, ".history") == 0));
+}
+
+/* Done twice, or with a wrong name, this would take good WAL out of the archive. So the cluster must still ask for it.
+ */
+static int follow_advice(struct cli *cli, const char *place, struct err *err)
+{
+    const struct options *options = &cli->options;
+    const char *value = options->resume ? options->resume : options->take_out;
+    char advice[TEXT_SIZE];
+    json_t *result = NULL;
+
+    if (!place || (options->resume && options->take_out) || !is_advice(value, options->resume))
+        return err_set(err, ERR_USAGE, "name the archive's directory, and one option as \"rmctl status\" prints it");
+    (void)text_print(advice, sizeof advice, "--%s %s\"", options->resume ? "resume" : "take-out", value);
+    int failed =
+        control_command(cli, "archive_repair", json_pack("{s:s}", "advice", advice), CONTROL_WAIT_MS, &result, err);
+    if (!failed && !result_true(result, "named"))
+        failed = err_set(err, ERR_REFUSED, "\"rmctl status\" does not ask for this repair");
+    (void)text_copy(cli->hint, sizeof cli->hint,
+                    failed && !options->force ? "with --force, the cluster need not agree" : "");
+    if (!failed || options->force)
+        failed = run_script(options->resume ? resume_script : take_out_script, place, value,
+                            result_text(result, "history"), !options->dry_run, err);
+    json_decref(result);
+    if (!failed && !options->dry_run)
+        say(SAY_NOTICE, "%s",
+            options->resume ? "start the program if it does not run, and take a base backup"
+                            : "the files are out of the archive");
+    return failed;
+}
+
 int run_archive_repair(struct cli *cli, struct err *err)
 {
     const char *place = cli->options.argument_count > 0 ? cli->options.arguments[0] : NULL;
     json_int_t skipped = 0;
     struct err unasked = { 0 };
 
+    if (cli->options.take_out || cli->options.resume)
+        return follow_advice(cli, place, err);
     if (!place && !cli->options.force)
         return err_set(err, ERR_USAGE, "name the archive's directory, or give --force if no archive needs the repair");
     bool asked = ask_cluster(cli, 0, &skipped, place ? &unasked : err) == 0;
     if (!place && !asked)
         return err->code;
     cli->hint[0] = '\0';
-    int failed = place ? fill_archive(place, skipped, !cli->options.dry_run, err) : 0;
+    char number[24];
+    (void)snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, skipped);
+    int failed = place ? run_script(script, place, number, "", !cli->options.dry_run, err) : 0;
     if (failed || cli->options.dry_run)
         return failed ? err_wrap(err, "the archive is not repaired") : 0;
     if (place)

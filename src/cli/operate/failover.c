@@ -1,4 +1,6 @@
 /* failover.c - rmctl failover: status, accept-loss, write-off, host-off, start-alone. */
+#include <unistd.h>
+
 #include "cli/control.h"
 #include "cli/say.h"
 #include "pg/other_server.h"
@@ -110,23 +112,34 @@ int run_host_off(struct cli *cli, struct err *err)
     return run_override(cli, "host_off", "confirmed: the host is off, and the failover does not wait for it", err);
 }
 
+/* A person at a terminal has to confirm it by a code. A script has none, and goes on at once. */
 int run_start_alone(struct cli *cli, struct err *err)
 {
+    const struct options *options = &cli->options;
+    bool asks = !options->code && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
     json_t *result = NULL;
     int failed = failover_ask_servers(cli, false, OTHER_SERVER_WRITES, err);
 
+    if (!failed && options->code && !options->code[0])
+        failed = err_set(err, ERR_USAGE, "--confirm needs the code");
     if (!failed)
-        failed = control_command(cli, "start_alone", json_pack("{s:b}", "dry_run", cli->options.dry_run),
-                                 CONTROL_WAIT_MS, &result, err);
+        failed = control_command(
+            cli, "start_alone", json_pack("{s:b, s:s*}", "dry_run", options->dry_run || asks, "confirm", options->code),
+            CONTROL_WAIT_MS, &result, err);
     if (failed)
         return failed;
     const char *name = result_text(json_object_get(result, "without"), "node_name");
+    const char *code = result_has(result, "confirm") ? result_text(result, "confirm") : "yes"; /* an older daemon's */
     if (result_true(result, "begun")) {
         say(SAY_NOTICE, "this node goes on without node \"%s\"; after its next boot it waits again", name);
         say(SAY_HINT, "\"rmctl status --watch\" shows the progress");
-    } else {
+    } else if (options->dry_run) {
         say(SAY_INFO, "this node would go on without node \"%s\"", name);
+        say(SAY_HINT, "to confirm, run: rmctl failover start-alone --confirm=%s", code);
+    } else {
+        failed = err_set(err, ERR_REFUSED,
+                         "nothing was changed. To confirm, run: rmctl failover start-alone --confirm=%s", code);
     }
     json_decref(result);
-    return 0;
+    return failed;
 }

@@ -14,8 +14,10 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "cli/control.h"
+#include "cli/await.h"
+#include "cli/host/system.h"
 #include "cli/say.h"
+#include "pg/files/unfinished.h"
 
 #define ASIDE "detached-" /* and the time */
 #define CGROUP_BYTES_MAX 16384
@@ -103,4 +105,27 @@ void detach_set_config_aside(const char *config_path)
         say(SAY_NOTICE, "'%s' is renamed to '%s'", config_path, aside);
     else
         say(SAY_HINT, "remove '%s' before this node moves to raftmgr again", config_path);
+}
+
+int run_node_forget(struct cli *cli, struct err *err)
+{
+    struct pg_config config = { 0 };
+    int failed = cli_load_settings(cli, err);
+
+    if (!failed && geteuid() == 0)
+        failed = system_become_owner(cli->settings.state_directory, err);
+    if (!failed)
+        failed = await_lock(cli, 0, err);
+    if (failed)
+        return failed;
+    pg_config_take(&config, &cli->settings);
+    data_directory_follow_links(config.data_directory);
+    char what[UNFINISHED_WHAT_SIZE];
+    struct token token;
+    if (!cli->options.force && unfinished_read(&config, what, &token))
+        return err_set(
+            err, ERR_REFUSED,
+            "only the state knows of an unfinished %s: clone first, or give --force if you have replaced the data",
+            what);
+    return detach_forget_cluster(cli->settings.state_directory, err);
 }

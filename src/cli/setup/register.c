@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "cli/await.h"
 #include "cli/clone/clone_settings.h"
 #include "cli/control.h"
 #include "cli/host/debian.h"
@@ -14,6 +15,9 @@
 #include "cli/setup/invitation.h"
 #include "cli/setup/register.h"
 #include "cli/setup/role.h"
+
+#define RESTARTS_MAX 2
+#define RESTART_S 30
 
 static int register_load_settings(struct cli *cli, enum repmgr_role role, struct err *err)
 {
@@ -47,12 +51,37 @@ static void register_name_start(struct cli *cli)
                          start);
 }
 
+/* The daemon may refuse to start, because its state is damaged. This file lets it set that state aside. */
+static void register_leave_wish(const char *directory)
+{
+    char path[PATH_SIZE + sizeof JOIN_ANEW_FILE];
+    struct system_user owner;
+    bool root = geteuid() == 0;
+
+    (void)snprintf(path, sizeof path, "%s/" JOIN_ANEW_FILE, directory);
+    if (!root || (system_find_owner(directory, &owner, NULL) == 0 && system_act_as(&owner, NULL) == 0))
+        (void)(file_exists(path) || file_replace(path, "", 0, 0600, NULL));
+    if (root)
+        system_act_as_root();
+}
+
 /* On a new host the daemon does not run yet. Root's command starts it. */
 static int register_ask(struct cli *cli, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
                         struct err *err)
 {
+    bool anew = cli->options.force && !cli->options.dry_run && strcmp(name, "primary_register") != 0;
+    bool ran = anew && await_status(cli, 0, await_answers, NULL);
     int failed = control_command(cli, name, json_incref(arguments), wait_ms, ret_result, err);
 
+    /* A daemon that sets its state aside starts itself again. */
+    for (int i = 0;
+         ran && i < RESTARTS_MAX && failed == -(int)ERR_DAEMON && await_status(cli, RESTART_S, await_answers, NULL);
+         i++) {
+        cli->hint[0] = '\0';
+        failed = control_command(cli, name, json_incref(arguments), wait_ms, ret_result, err);
+    }
+    if (anew && failed == -(int)ERR_DAEMON)
+        register_leave_wish(cli->settings.state_directory);
     if (failed == -(int)ERR_DAEMON && !cli->options.dry_run && system_start_daemon(cli->config_path))
         failed = control_command(cli, name, json_incref(arguments), wait_ms, ret_result, err);
     json_decref(arguments);

@@ -4,11 +4,13 @@
 #include "core/skipped.h"
 
 struct archive_repair {
-    int32_t repaired; /* up to this number; 0: nothing changes */
+    int32_t repaired;           /* up to this number; 0: nothing changes */
+    char advice[NAME_SIZE * 2]; /* options of the command; "": it asks about skipped timelines */
 };
 
 static const struct argument archive_repair_arguments[] = {
     { ARGUMENT(archive_repair, repaired, NUMBER) },
+    { ARGUMENT(archive_repair, advice, TEXT) },
     { .name = NULL },
 };
 
@@ -24,6 +26,27 @@ static void archive_repair_propose(struct request *request, const struct cluster
     (void)request_propose(request, &command);
 }
 
+/* Whether a member's problem names these options, and the history of the primary as its files have it. */
+static void archive_repair_check_advice(struct request *request, const struct cluster *cluster, const char *advice)
+{
+    const struct report *primary = request_report(request, cluster->primary.node_id);
+    char history[HISTORY_MAX * 48] = "";
+    size_t used = 0;
+    bool named = false;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = request_report(request, cluster->members[i].node_id);
+        for (uint32_t j = 0; report && j < report->problems.count; j++)
+            named = named || strstr(report->problems.list[j].text, advice);
+    }
+    for (uint32_t i = 0; primary && i < primary->history.count; i++) {
+        const struct history_row *row = &primary->history.rows[i];
+        used += text_print(history + used, sizeof history - used, "%" PRIu32 "\t%" PRIX64 "/%" PRIX64 "\trepaired\n",
+                           row->timeline.no, row->end.at >> 32, row->end.at & UINT32_MAX);
+    }
+    request_answer(request, json_pack("{s:b, s:s}", "named", named, "history", history));
+}
+
 static void archive_repair_step(struct request *request)
 {
     const struct archive_repair *repair = request->task;
@@ -33,7 +56,9 @@ static void archive_repair_step(struct request *request)
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct node_view *node = manager_snapshot(request->control->manager).node;
     bool own = cluster->primary.node_id == node->node_id;
-    if (repair->repaired < 0 || (uint32_t)repair->repaired >= cluster->primary.timeline.no) {
+    if (repair->advice[0]) {
+        archive_repair_check_advice(request, cluster, repair->advice);
+    } else if (repair->repaired < 0 || (uint32_t)repair->repaired >= cluster->primary.timeline.no) {
         request_refuse(request, ERR_REFUSED, NULL, "the cluster has not skipped timeline %" PRId32, repair->repaired);
     } else if ((uint32_t)repair->repaired > skipped_repaired(cluster).no) {
         archive_repair_propose(request, cluster, repair->repaired);

@@ -247,10 +247,42 @@ static void member_register_vote(struct request *request)
                  self->registered ? "the leader to give this node a vote" : "the registration to be committed");
 }
 
+/*
+ * With --force, a member that has lost its cluster joins it anew. Its log stays until a leader has admitted it: the
+ * majority may only be down. False: this node takes part, or is about to.
+ */
+static bool member_register_anew(struct request *request)
+{
+    const struct member_register *task = request->task;
+    const struct control *control = request->control;
+    const struct manager_snapshot seen = manager_snapshot(control->manager);
+    const struct member *self = member_register_self(request);
+    bool old_copy = self && self->start_no > seen.node->start_no;
+    struct status_facts facts;
+    struct err err = { 0 };
+
+    if (!task->force || task->dry_run || task->asked || task->step > MEMBER_REGISTER_BEGIN || !control->join_anew ||
+        !request_is_of_member(request) || (seen.raft->leader_id != 0 && !old_copy))
+        return false;
+    if ((old_copy || request->now_us - request->begun_us >= PATIENCE_US) &&
+        control->join_anew(control->ctx, task->join, old_copy, &err) < 0) {
+        request_fail(request, &err, NULL);
+        return true;
+    }
+    control->facts(control->ctx, request->now_us, &facts);
+    request_wait(request, "a Raft leader, or a member that admits this node anew%s%s",
+                 facts.join_problem[0] ? ": " : "", facts.join_problem);
+    (void)text_copy(request->helps, sizeof request->helps,
+                    "if the members that this node knew are lost, give --join an invitation of one that runs");
+    return true;
+}
+
 static void member_register_next(struct request *request)
 {
     const struct member_register *task = request->task;
 
+    if (member_register_anew(request))
+        return;
     if (task->step == MEMBER_REGISTER_ADMISSION)
         member_register_admission(request);
     if (request->open && task->step == MEMBER_REGISTER_BEGIN)

@@ -118,6 +118,9 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
     if (obstacle == SURVIVOR_READING) {
         request_wait(request, "node \"%s\" to find the end of its WAL",
                      (survivor->other ? survivor->other : survivor->self)->name);
+        (void)text_copy(request->helps, sizeof request->helps,
+                        "it is delayed or still replays, and may have the most data: run this command again later. To "
+                        "go on without the other node's data, stop its raftmgrd");
         return false;
     }
     const char *text = refusals[obstacle].text;
@@ -136,7 +139,7 @@ static void promote_tell_present(struct request *request, const struct member *m
     if (member->kind == NODE_DATA && survivor_shows_too_little(report))
         request_tell(request, "WARNING",
                      "node \"%s\" (ID: %d) may have more data than this node: it cannot tell where its WAL ends. "
-                     "If its PostgreSQL is starting, wait for that, and run this command again",
+                     "Repair what \"rmctl status\" names there, and run this command again",
                      member->name, member->node_id);
 }
 
@@ -187,9 +190,10 @@ static void promote_tell(struct request *request, const struct status_facts *fac
     request_tell(request, "INFO",
                  "keep raftmgrd off on a host that comes back until it can reach this node: \"systemctl disable "
                  "raftmgrd\"; then run \"rmctl standby register --force\" there");
-    request_tell(request, "INFO",
-                 "if you have promoted a missing node before, empty its state directory before its raftmgrd starts. "
-                 "Otherwise it may replace this node, and what this node has written is lost");
+    request_tell(
+        request, "INFO",
+        "if you have promoted a missing node before, run \"rmctl node forget\" there before its raftmgrd starts. "
+        "Otherwise it may replace this node, and what this node has written is lost");
     promote_tell_risks(request, &cluster->policy);
     if (survivor->wal.timeline.no == 0)
         request_tell(request, "WARNING",

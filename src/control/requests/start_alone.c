@@ -4,14 +4,17 @@
  * The operator says that the other node was not promoted. That is a statement about this moment, so nothing stores it
  * (core/leader/alone.h).
  */
+#include "control/confirm.h"
 #include "control/request.h"
 
 struct alone_start {
     bool dry_run;
+    char confirm[NAME_SIZE]; /* "": the caller needs no code */
 };
 
 static const struct argument start_alone_arguments[] = {
     { ARGUMENT(alone_start, dry_run, FLAG) },
+    { ARGUMENT(alone_start, confirm, TEXT) },
     { .name = NULL },
 };
 
@@ -27,6 +30,16 @@ static void start_alone_step(struct request *request)
                        "this node does not wait for another data node before its start");
         return;
     }
+    const struct manager_snapshot seen = manager_snapshot(request->control->manager);
+    char code[CONFIRM_SIZE];
+    confirm_text(confirm_add(confirm_add(confirm_add(CONFIRM_BEGIN, seen.cluster->cluster_id), seen.node->start_no),
+                             awaited->raft_id),
+                 code);
+    if (task->confirm[0] && strcmp(task->confirm, code) != 0) {
+        request_refuse(request, ERR_STALE, "run it with --dry-run, and read what it says now",
+                       "the situation has changed: the confirmation code '%s' belongs to another one", task->confirm);
+        return;
+    }
     request_tell(request, "WARNING",
                  "if node \"%s\" was promoted after all, there will be two primaries, and what this node acknowledges "
                  "from now on is lost",
@@ -35,7 +48,7 @@ static void start_alone_step(struct request *request)
         manager_start_alone(request->control->manager, request->now_us);
         request->control->wake(request->control->ctx);
     }
-    request_answer(request, json_pack("{s:b, s:o}", "begun", !task->dry_run, "without",
+    request_answer(request, json_pack("{s:b, s:s, s:o}", "begun", !task->dry_run, "confirm", code, "without",
                                       request_node_json(request, awaited->node_id)));
 }
 

@@ -174,6 +174,9 @@ static bool unpermitted_primary(const struct node_turn *turn)
     bool was_standby =
         pg->conf_present && pg->conf.upstream != 0 && !cluster_known_timeline(turn->cluster, pg->timeline);
 
+    if (pg->signal_replaced && turn->view->directory.no != 0 && !directory_is_unpermitted(turn->view->directory) &&
+        turn->cluster->primary.node_id != turn->view->node_id)
+        return true;
     return (pg->state == PG_PRIMARY || ended_as_twin(turn)) && pg->timeline.no != 0 &&
            !cluster_is_primary(turn->cluster, turn->view->node_id) &&
            !cluster_adopts_wal_of(turn->cluster, turn->view->node_id) &&

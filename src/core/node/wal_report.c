@@ -208,8 +208,8 @@ static void wal_report_stranded(const struct pg_status *pg, const struct slot_st
     wal_file_name(row < history->count ? history->rows[row].timeline : pg->timeline, from, pg->wal.room.segment_bytes,
                   names[1]);
     problems_add(problems, PROBLEM_OTHER,
-                 "no program has used the slot %s since the promotion. If pg_receivewal or Barman fails, replace its "
-                 "files from %s on by an empty %s.partial, and take a base backup",
+                 "no program has used the slot %s since the promotion. If pg_receivewal or Barman fails, run "
+                 "\"rmctl archive repair DIRECTORY --resume %s:%s\", and take a base backup",
                  slot->name, names[0], names[1]);
 }
 
@@ -270,10 +270,14 @@ static void wal_report_damage(const struct archive_mark *mark, struct problems *
                      "the archive has a gap: WAL between %s and %s was lost with an earlier primary, and a restore "
                      "ends there. Take %s",
                      lsn_to_text(mark->gap_from, texts[1]), lsn_to_text(mark->gap_to, texts[2]), backup);
-    if (mark->doubted[0])
+    if (mark->doubted[0] && mark->doubter.no == mark->timeline.no)
         problems_add(problems, PROBLEM_OTHER,
-                     "the archive refuses %s, and may have it damaged: a restore ends there. %s %s", mark->doubted,
-                     mark->doubter.no == mark->timeline.no ? "Move that file out of the archive, or take" : "Take",
+                     "the archive refuses %s, so a restore may end there. Run \"rmctl archive repair DIRECTORY "
+                     "--take-out %s\", or take %s",
+                     mark->doubted, mark->doubted, backup);
+    else if (mark->doubted[0])
+        problems_add(problems, PROBLEM_OTHER,
+                     "the archive refuses %s, and may have it damaged: a restore ends there. Take %s", mark->doubted,
                      backup);
 }
 
@@ -288,8 +292,8 @@ static void wal_report_archive(const struct node_view *view, struct problems *pr
         wal_report_damage(mark, problems);
     if (pg->state == PG_STANDBY && mark->doubted[0] && mark->doubter.no != mark->timeline.no && archive->has_spare)
         problems_add(problems, PROBLEM_OTHER,
-                     "has a whole copy of %s, which the primary lacks: copy the files of the folder \"doubted\" in its "
-                     "state directory into the primary's pg_wal",
+                     "has a whole copy of %s, which the primary lacks: run \"rmctl switchover NODE\", so that it can "
+                     "archive that",
                      mark->doubted);
     if (pg->state != PG_STANDBY || mark->wal.at == 0)
         return;

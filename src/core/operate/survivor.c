@@ -48,8 +48,8 @@ static bool survivor_sees_writer(const struct report *report)
            (report->pg_state == PG_ORPHANS && report->pg_was_primary);
 }
 
-/* Compares this node with the members that answer. */
-static enum survivor_obstacle survivor_compare(const struct sight *sight, struct survivor *survivor)
+/* Compares this node with the members that answer. reading: its own end of WAL is not known yet. */
+static enum survivor_obstacle survivor_compare(const struct sight *sight, bool reading, struct survivor *survivor)
 {
     const struct cluster *cluster = survivor->cluster;
 
@@ -58,8 +58,9 @@ static enum survivor_obstacle survivor_compare(const struct sight *sight, struct
         const struct report *report = member == survivor->self ? NULL : sight_recent(sight, member);
         if (!report || member->kind != NODE_DATA)
             continue;
-        survivor->other = member;
-        if (report->stored.reading)
+        survivor->other = reading ? NULL : member;
+        bool replays = report->pg_state == PG_STARTING && !report->pg_was_primary && !report->pg_needs_wal;
+        if (reading || report->stored.reading || replays)
             return SURVIVOR_READING;
         if (survivor_has_less(survivor, member, report))
             return SURVIVOR_MORE_DATA;
@@ -95,5 +96,6 @@ enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_
         return SURVIVOR_UNFINISHED;
     if (pg->receiver_streaming || sight->node->acting == ACT_RECEIVE)
         return SURVIVOR_RECEIVES;
-    return pg->stored.reading ? SURVIVOR_READING : survivor_compare(sight, ret);
+    return pg->stored.reading && pg->state == PG_STOPPED ? SURVIVOR_READING
+                                                         : survivor_compare(sight, pg->stored.reading, ret);
 }

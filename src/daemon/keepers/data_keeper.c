@@ -34,8 +34,8 @@ static void data_keeper_tell_timeline(const struct data_keeper *keeper, const st
     if (foreign.no != 0)
         (void)text_print(text, sizeof text,
                          "%08" PRIX32 ".history in the archive is not this cluster's, and would mislead a restore too. "
-                         "Move the files of that timeline out of the archive, and run \"rmctl restart\" on that node",
-                         foreign.no);
+                         "Run \"rmctl archive repair DIRECTORY --take-out %08" PRIX32 "\", then \"rmctl restart NODE\"",
+                         foreign.no, foreign.no);
     data_keeper_tell(keeper, SOURCE_TIMELINE, "does not use restore_command", text);
 }
 
@@ -46,9 +46,10 @@ static void data_keeper_tell_history(const struct data_keeper *keeper, const str
     char text[TEXT_SIZE] = "";
 
     if (keeper->ran && timeline.no > 1 && history_read(config->data_directory, timeline, &history, NULL) < 0)
-        (void)text_print(text, sizeof text,
-                         "pg_wal/%08" PRIX32 ".history is missing or damaged. Copy it from another node or the archive",
-                         timeline.no);
+        (void)text_print(text, sizeof text, "pg_wal/%08" PRIX32 ".history is missing or damaged: %s", timeline.no,
+                         manager_snapshot(keeper->manager).node->pg.state == PG_PRIMARY
+                             ? "run \"rmctl switchover\", then \"rmctl node reinit NODE\""
+                             : RUN_REINIT);
     data_keeper_tell(keeper, SOURCE_HISTORY, "no node could follow it, or be rewound or cloned from it", text);
 }
 

@@ -10,6 +10,7 @@
 #include "base/state_file.h"
 #include "consensus/consensus.h"
 #include "daemon/common/event_log.h"
+#include "daemon/membership/state_aside.h"
 #include "pg/files/data_directory.h"
 
 #include <dirent.h>
@@ -184,6 +185,8 @@ int identity_open(struct identity *identity, struct err *err)
 
     if (!failed)
         failed = check_versions(identity->settings, err);
+    if (!failed)
+        failed = state_aside_carry_out(identity->settings->state_directory, err);
     if (!failed)
         failed = read_member(identity, err);
     if (!failed)

@@ -1,6 +1,7 @@
 /* join.c - asks for admission to a cluster. See join.h; admission.c answers on the other side. */
 #include "daemon/membership/join.h"
 
+#include "base/clock.h"
 #include "base/rand.h"
 #include "base/text.h"
 #include "daemon/common/event_log.h"
@@ -108,7 +109,7 @@ static void join_ask_member(uv_timer_t *timer)
     struct member self;
     char address[ADDRESS_SIZE];
 
-    if (join->asking)
+    if (join->asking || (join->until_us != 0 && clock_boot_us() > join->until_us))
         return;
     const char *reason = join_find_obstacle(join);
     if (reason) {
@@ -152,8 +153,9 @@ void join_start(struct join *join, bool force)
         join->timer.data = join;
         uv_timer_start(&join->timer, join_ask_member, 0, ASK_EVERY_MS);
     }
+    if (join->until_us == 0)
+        join->problem[0] = '\0';
     join->force = join->force || force;
-    join->problem[0] = '\0';
 }
 
 void join_stop(struct join *join)

@@ -29,6 +29,7 @@ struct join {
     bool started, stopped;
     bool asking;
     bool force;
+    int64_t until_us;                  /* a member asks only until then; 0: this node is none */
     uint64_t asker;                    /* a random number of this daemon */
     const char *next;                  /* in settings->join */
     char leader[ADDRESS_SIZE];         /* the next address to ask, if a member named it */

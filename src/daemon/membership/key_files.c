@@ -71,8 +71,7 @@ int key_files_read_own(const struct settings *settings, struct own_key *ret_own,
     explicit_bzero(text.bytes, text.length);
     if (!whole)
         return err_set(err, ERR_CORRUPT,
-                       "this node's key in '%s' is damaged: restore the file, or remove it and see \"rmctl status\"",
-                       path);
+                       "this node's key in '%s' is damaged: run \"rmctl node forget\", and join again", path);
     return 0;
 }
 

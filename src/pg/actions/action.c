@@ -59,6 +59,8 @@ static void action_finish(struct action *action, int code, const struct err *err
     /* PostgreSQL goes on with a checkpoint for which nobody waits any more. */
     if (action_writes_all_pages(action))
         action->probe->busy_disk_until_us = code != 0 ? clock_boot_us() + CHECKPOINT_REST_US : 0;
+    if (action->what.kind == ACT_RECEIVE)
+        action->probe->wal_grew_us = clock_boot_us();
     action->result.unchanged = !action->changed;
     action->result.code = code;
     if (code != 0)
@@ -174,6 +176,8 @@ void action_begin(struct action *action, const struct pg_action *what, const str
         action->what.timeout_us *= crowd_factor(&action->probe->crowd);
     if (action_writes_all_pages(action))
         action->probe->busy_disk_until_us = INT64_MAX;
+    if (what->kind == ACT_RECEIVE)
+        action->probe->wal_grew_us = INT64_MAX;
     if (what->kind != ACT_SLOTS)
         rest_end(&action->probe->rest);
     conninfo_take_own_files(action->what.source_conninfo, action->config->conninfo);

@@ -30,7 +30,7 @@ void clone_places_init(struct clone_places *places, const char *data_directory, 
     (void)text_copy(places->data_directory, PATH_SIZE, data_directory);
     (void)text_copy(places->outside[0].path, PATH_SIZE, waldir);
     places->outside[0].bytes = 0;
-    places->outside[0].own = false;
+    places->outside[0].own = places->outside[0].nested = false;
     data_directory_follow_links(places->outside[0].path);
 }
 
@@ -101,6 +101,9 @@ int clone_places_add(struct clone_places *places, const char *row, const char *m
     outside->bytes = bytes;
     outside->own = false;
     clone_places_map(directory, mapping, outside->path);
+    size_t length = strlen(places->data_directory);
+    outside->nested = strncmp(outside->path, places->data_directory, length) == 0 && outside->path[length] == '/' &&
+                      strcmp(strrchr(outside->path, '/'), strrchr(directory, '/')) == 0;
     return 0;
 }
 
@@ -283,6 +286,12 @@ int clone_places_check(const struct clone_places *places, const struct pg_config
         failed = volumes_check_mounted(places->forgets_mounts ? NULL : config, places->data_directory, err);
     for (unsigned i = 0; i < places->outside_count && !failed; i++)
         failed = volumes_check_mounted(places->forgets_mounts ? NULL : config, places->outside[i].path, err);
+    for (unsigned i = 0; i < places->outside_count && !failed; i++)
+        if (places->outside[i].nested && !clone_is_restore(&config->clone))
+            failed = err_set(err, ERR_REFUSED,
+                             "pg_basebackup cannot put a tablespace into the data directory: set tablespace_mapping, "
+                             "so that '%.100s' lies outside",
+                             places->outside[i].path);
     if (!failed)
         failed = clone_places_check_lost_found(places->data_directory, err);
     if (!failed)

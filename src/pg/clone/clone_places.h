@@ -38,6 +38,7 @@ struct clone_places {
         char path[PATH_SIZE];
         uint64_t bytes;
         bool own;                 /* this node has used it, although its data directory may be lost */
+        bool nested;              /* inside of the data directory, under the name that the source has */
     } outside[CLONE_OUTSIDE_MAX]; /* the directories that links of the copy will lead to */
     unsigned outside_count;
     bool discard;        /* this node's present data is deleted, and not set aside */

@@ -1,9 +1,14 @@
 /* signal_files.c - standby.signal, recovery.signal and promote. See signal_files.h. */
 #include "pg/files/signal_files.h"
 
+#include <sys/stat.h>
+
 #include "base/file.h"
+#include "base/state_file.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/wal.h"
+
+#define SIGNATURE "# raftmgr keeps this file\n" /* PostgreSQL does not read it */
 
 static int signal_files_remove(const char *data_directory, const char *name, struct err *err)
 {
@@ -27,7 +32,7 @@ int signal_files_make_standby(const char *data_directory, struct err *err)
 
     (void)snprintf(path, sizeof path, "%s/standby.signal", data_directory);
     if (!file_exists(path)) {
-        int failed = data_directory_write(data_directory, path, "", 0, err);
+        int failed = data_directory_write(data_directory, path, SIGNATURE, strlen(SIGNATURE), err);
         if (failed)
             return failed;
     }
@@ -64,4 +69,37 @@ int signal_files_make_recovery(const char *data_directory, struct err *err)
 int signal_files_remove_promote(const char *data_directory, struct err *err)
 {
     return signal_files_remove(data_directory, "promote", err);
+}
+
+static bool signal_files_is_empty(const struct pg_config *config, char *ret_path)
+{
+    struct stat found;
+
+    (void)snprintf(ret_path, FILE_PATH_SIZE, "%s/standby.signal", config->data_directory);
+    return stat(ret_path, &found) == 0 && found.st_size == 0;
+}
+
+int signal_files_sign(const struct pg_config *config, uint64_t written, struct err *err)
+{
+    char path[FILE_PATH_SIZE];
+    char line[48];
+    int failed = signal_files_is_empty(config, path)
+                     ? data_directory_write(config->data_directory, path, SIGNATURE, strlen(SIGNATURE), err)
+                     : 0;
+
+    (void)snprintf(path, sizeof path, "%s/signed", config->state_directory);
+    (void)snprintf(line, sizeof line, "written %" PRIx64 "\n", written);
+    return failed ? failed : state_file_write(path, line, NULL, err);
+}
+
+uint64_t signal_files_find_replaced(const struct pg_config *config)
+{
+    char path[FILE_PATH_SIZE];
+    uint64_t written = 0;
+    AUTO(buf) note = { 0 };
+
+    if (!signal_files_is_empty(config, path))
+        return 0;
+    (void)snprintf(path, sizeof path, "%s/signed", config->state_directory);
+    return state_file_read(path, &note, NULL) == 0 && state_file_number(&note, "written", &written) ? written : 0;
 }

@@ -26,4 +26,14 @@ int signal_files_make_recovery(const char *data_directory, struct err *err);
  */
 int signal_files_remove_promote(const char *data_directory, struct err *err);
 
+/*
+ * A standby becomes a primary only without standby.signal. If it is made a standby again before raftmgrd has seen that,
+ * its WAL may look like the cluster's. But a person makes an empty file, and raftmgr's has a line.
+ *
+ * The first function sees to that line, and notes under which number of the settings file it did. The second returns
+ * that number if the file is empty now, and otherwise 0.
+ */
+int signal_files_sign(const struct pg_config *config, uint64_t written, struct err *err);
+uint64_t signal_files_find_replaced(const struct pg_config *config);
+
 #endif

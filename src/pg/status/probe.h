@@ -106,6 +106,7 @@ struct probe {
     bool standby_silent;        /* by the last two queries: see health_standby_is_silent() */
     enum stall stall;
     int64_t busy_disk_until_us; /* raftmgrd has ordered a checkpoint or a shutdown: the disk is busy, and not broken */
+    int64_t wal_grew_us;        /* when a receiver may last have added WAL; INT64_MAX: ACT_RECEIVE runs */
     bool greeting_failed;       /* the postmaster did not answer the last time */
 
     struct postmaster_process postmaster;

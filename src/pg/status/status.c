@@ -379,6 +379,7 @@ static void pg_status_of_standby(struct probe *probe, const struct status_answer
     }
     status->end = end;
     pg_status_set_timeline(probe, pg_status_newest_timeline(probe, answer, end));
+    wal_end_find_unreplayed(probe, status);
 }
 
 /* The name of a setting that differs from the settings file; "": none does. */
@@ -493,6 +494,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
         pg_status_of_standby(probe, answer);
     } else {
         status->end = answer->flushed;
+        status->stored = (struct stored_wal){ 0 };
         status->end_final = false;
         pg_status_set_timeline(probe, answer->inserting);
     }

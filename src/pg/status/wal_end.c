@@ -14,8 +14,11 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "base/clock.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
+
+#define QUIET_US INT64_C(3000000) /* most standbys have a receiver again by then */
 
 bool wal_end_parse(const char *errors, struct lsn *ret_record)
 {
@@ -216,6 +219,25 @@ void wal_end_find_stored(struct probe *probe, const struct control *control)
     if (!wal_end_is_current(probe, &probe->stored_end))
         wal_end_begin(probe, &probe->stored_end, replayed ? control->minimum_timeline : control->timeline,
                       replayed ? control->minimum : control->redo);
+}
+
+void wal_end_find_unreplayed(struct probe *probe, struct pg_status *status)
+{
+    struct wal_end *run = &probe->stored_end;
+    int64_t now_us = clock_boot_us();
+    bool known = status->receiver || status->end_final;
+
+    if ((known || probe->wal_grew_us == 0) && probe->wal_grew_us < now_us)
+        probe->wal_grew_us = now_us;
+    if (now_us - QUIET_US < probe->wal_grew_us)
+        wal_end_forget(run);
+    else if (!run->probe)
+        wal_end_begin(probe, run, status->timeline, status->replayed);
+    status->stored = (struct stored_wal){ .reading = !known && (run->waldump || run->end.at == 0) };
+    if (known || status->stored.reading)
+        return;
+    status->stored.end = lsn_max(run->end, status->end);
+    status->stored.timeline = run->timeline.no > status->timeline.no ? run->timeline : status->timeline;
 }
 
 void wal_end_find(struct probe *probe, const struct status_answer *answer)

@@ -3,7 +3,6 @@
 Both find the primary by themselves. Their operator looks after them only when a scenario is over.
 """
 
-import glob
 import os
 import re
 import signal
@@ -79,17 +78,11 @@ class WalReceiver:
 
     def follow_remedy(self, primary):
         """What the manual says for a program that has more WAL than the new primary, if status names the slot."""
-        found = re.search(rf"has used the slot {self.SLOT} .*? files from (\w{{24}}) on by an empty (\w{{24}}\.partial)",
-                          primary.status_text())
+        found = re.search(rf"has used the slot {self.SLOT} .*? --resume (\w{{24}}:\w{{24}})", primary.status_text())
         if not found:
             raise Failure("status names no remedy")
         self.stop()
-        for path in glob.glob(os.path.join(self.directory, "?" * 24 + "*")):
-            if os.path.basename(path) >= found.group(1):
-                os.unlink(path)
-        self.host.run(["touch", os.path.join(self.directory, found.group(2))])
-        if histories := glob.glob(os.path.join(primary.data, "pg_wal", "*.history")):
-            self.host.run(["cp", "--no-clobber", *histories, self.directory], check=False)
+        primary.rmctl("archive", "repair", self.directory, "--resume", found.group(1))
         self.start(primary)
         self.remedies += 1
         return True

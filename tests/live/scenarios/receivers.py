@@ -141,13 +141,12 @@ def strand(cluster, receiver, lose):
 def follow_remedy(receiver, primary):
     says(primary, f"no program has used the slot {SLOT}")
     status = " ".join(primary.status_text().split())
-    first, empty = re.search(r"files from (\w{24}) on by an empty (\S+\.partial)", status).groups()
-    for path in glob.glob(os.path.join(receiver.folder, "?" * 24 + "*")):
-        if os.path.basename(path) >= first:
-            os.unlink(path)
-    receiver.host.run(["touch", os.path.join(receiver.folder, empty)])
+    repair = ["archive", "repair", receiver.folder, "--resume", re.search(r"--resume (\w{24}:\w{24})", status).group(1)]
+    primary.rmctl(*repair)
     receiver.lead_to(primary)
     is_well(primary)
+    if primary.rmctl(*repair, check=False).returncode == 0:
+        raise Failure("a second repair would take good WAL out of the archive")
 
 
 def strand_twice(stage, note, kind):

@@ -262,13 +262,12 @@ def wiped(trial, node):
 
 @scenario()
 def damaged_log(trial):
-    """a standby whose Raft log is damaged names the files to move away; then it joins again, and saved WAL is still there"""
+    """a standby whose Raft log is damaged names the command by which it joins again, and saved WAL is still there"""
     node = trial.standbys[0]
     trial.fault(node.host.kill())
     node.host.run(["sh", "-c", "rm state/raft/metadata*; mkdir -p state/diverged/1; touch state/diverged/1/saved"])
-    start_refused(node, "move raft, member and start out of", "register --force")
-    node.host.mkdir("moved")
-    node.host.run(["mv", "state/raft", "state/member", "state/start", "moved"])
+    start_refused(node, "must join again", "register --force")
+    node.rmctl("standby", "register", "--force", check=False)  # no systemd starts the daemon here
     admit_again(trial, node)
     if not os.path.exists(node.host.path("state/diverged/1/saved")):
         raise Failure("the WAL that was saved is gone")
@@ -289,8 +288,7 @@ def old_state_restored(trial):
     node.boot()
     wait_for("status to name the old copy",
              lambda: "is an old copy" in " ".join(node.rmctl("status", check=False).stdout.split()), REFUSE_S)
-    node.host.kill()
-    readmit(trial, node)
+    node.rmctl("standby", "register", "--force", timeout_s=90)
     trial.no_failover()
 
 

@@ -112,10 +112,10 @@ def archive_doubt_lasts(stage, note):
     remove_unheld_wal(first, [second])
     if os.path.exists(os.path.join(second.data, "pg_wal", half)):
         raise Failure("the standby's pg_wal was to lose the segment")
-    says(first, f"the archive refuses {half}", f"has a whole copy of {half}")
+    says(first, f"the archive refuses {half}", f"has a whole copy of {half}", f'"rmctl switchover {second.name}"')
     switch_to(cluster, second)
-    says(second, "Move that file out of the archive")
-    os.unlink(os.path.join(archive.folder, half))
+    says(second, f'"rmctl archive repair DIRECTORY --take-out {half}"')
+    second.rmctl("archive", "repair", archive.folder, "--take-out", half)
     is_well(second)
     archive.check_restore(second)
     wait_for("the spare copy to go", lambda: not os.listdir(second.host.path("state", "doubted")), ARCHIVE_S, 0.5)

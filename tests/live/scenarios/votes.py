@@ -1,5 +1,7 @@
 """Which members vote: clusters that lose more hosts than their first voters allow, and clusters of two data nodes."""
 
+import re
+import shlex
 import signal
 
 from shell import Failure, ms, now_us, wait_for
@@ -108,5 +110,13 @@ def two_nodes_power_cut(trial):
     wait_for("a status that names the way out", lambda: "rmctl failover start-alone" in old.status_text(), MOVES_S)
     if old.in_recovery() is False:
         raise Failure(f"{old.name} has started as primary, though the other node may have been promoted")
-    old.rmctl("failover", "start-alone")
+    typed = shlex.join([trial.cluster.program("rmctl"), "-f", old.conf, "failover", "start-alone"])
+    asked = old.host.run(["script", "--quiet", "--return", "--command", typed, "/dev/null"], check=False)
+    code = re.search(r"--confirm=(\w+)", asked.stdout)
+    if asked.returncode == 0 or not code or "start-alone" not in old.status_text():
+        raise Failure(f"at a terminal, the command should only print a code: {asked.stdout}")
+    if old.rmctl("failover", "start-alone", "--confirm=wrong", check=False).returncode == 0:
+        raise Failure("a wrong code was accepted")
+    old.rmctl("failover", "start-alone", "--dry-run", f"--confirm={code.group(1)}")
+    old.rmctl("failover", "start-alone")  # as a script does
     trial.writes_again()
