@@ -8,6 +8,7 @@
 #ifndef RAFTMGR_CORE_TRAITS_H
 #define RAFTMGR_CORE_TRAITS_H
 
+#include "core/ends.h"
 #include "core/problems.h"
 
 #define TRAITS_MAX 200
@@ -56,6 +57,7 @@ struct traits {
     char locale_error[TRAITS_NAMES_SIZE];  /* why the locale of a database cannot be loaded */
     bool unanalyzed;                       /* primary: no ANALYZE has run since its promotion */
     struct lacking_rights rights;
+    struct ends ends;
 };
 
 /* What it tells the others. */

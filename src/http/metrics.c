@@ -172,6 +172,36 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
     metrics_put_last_failover(metrics, overview->cluster);
 }
 
+/* Those of the server, and those of the connections between the members. */
+static void metrics_put_ends(const struct metrics *metrics, const struct status_facts *facts)
+{
+    static const char expiry[] = "raftmgr_expiry_timestamp_seconds";
+    static const char ids[] = "raftmgr_ids_left";
+    const struct traits *traits = manager_snapshot(facts->manager).traits;
+    const struct ends *both[] = { traits ? &traits->ends : NULL, facts->member_ends };
+    unsigned rows = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(both) * END_KINDS; i++) {
+        const struct ends *ends = both[i / END_KINDS];
+        enum end_kind kind = (enum end_kind)(i % END_KINDS);
+        if (!ends || ends->list[kind].ends_s == 0)
+            continue;
+        if (rows++ == 0)
+            metrics_describe(
+                metrics, expiry,
+                "Time at which a certificate, a revocation list or a password expires, in seconds since 1970.");
+        (void)fprintf(metrics->out, "%s{%s,what=\"%s\"} %" PRId64 "\n", expiry, metrics->labels, end_label(kind),
+                      ends->list[kind].ends_s);
+    }
+    if (!traits || !traits->ends.ids[ID_TRANSACTION].known)
+        return;
+    metrics_describe(metrics, ids, "Number of IDs that can be used before PostgreSQL refuses to write.");
+    for (enum id_kind kind = ID_TRANSACTION; kind < ID_KINDS; kind++)
+        if (traits->ends.ids[kind].known)
+            (void)fprintf(metrics->out, "%s{%s,kind=\"%s\"} %" PRId64 "\n", ids, metrics->labels, id_label(kind),
+                          ids_left(kind, &traits->ends.ids[kind]));
+}
+
 static void metrics_put_self(const struct metrics *metrics, const struct overview *overview,
                              const struct overview_member *self)
 {
@@ -181,6 +211,7 @@ static void metrics_put_self(const struct metrics *metrics, const struct overvie
     for (const char *text = notes_next(&self->problems, NULL); text; text = notes_next(&self->problems, text))
         problems++;
     metrics_put(metrics, "raftmgr_problems", problems, "Number of problems of this node that rmctl status shows.");
+    metrics_put_ends(metrics, overview->facts);
     if (self->member->kind != NODE_DATA)
         return;
     check_node_make(overview->facts, &node);

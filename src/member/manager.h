@@ -41,6 +41,7 @@ struct manager_snapshot {
     const struct releases *releases;
     const struct report *report;           /* the newest own report */
     const struct pg_result *failed_action; /* the newest one, until an action succeeds; NULL: none */
+    const struct traits *traits;           /* of its server; NULL: it has none */
     int64_t started_us;
     int64_t leaderless_since_us; /* 0: a Raft leader is known */
     bool prepare_stop;           /* a switchover waits for manager_prepared() */

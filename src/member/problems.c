@@ -61,6 +61,8 @@ static void problems_of_differences(const struct manager *manager, struct proble
 
     if (!manager->logins || !self)
         return;
+    if (manager->traits && manager->traits->known)
+        ends_list_problems(&manager->traits->ends, primary, problems);
     if (primary && manager->traits) /* the standbys have the same roles */
         traits_list_rights(manager->traits, traits != NULL, problems);
     if (traits)

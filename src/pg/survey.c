@@ -16,6 +16,7 @@
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
 #include "pg/files/data_directory.h"
+#include "pg/survey_ends.h"
 
 #define EVERY_US INT64_C(15000000)
 #define FIRST_US INT64_C(3000000) /* a server that was just started or promoted has more urgent work */
@@ -93,7 +94,16 @@ static const char unlogged_script[] =
     " WHERE wal_status IN ('unreserved', 'lost') AND wait_event = 'ClientWrite' AND EXISTS (SELECT"                    \
     " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'checkpointer' AND wait_event = 'ReplicationSlotDrop')"
 
-enum answer_use { USE_NONE, USE_STUCK_SENDER, USE_TRAIT, USE_UNCONFIRMED, USE_SUBSCRIPTION, USE_ANALYZED, USE_LOCALE };
+enum answer_use {
+    USE_NONE,
+    USE_STUCK_SENDER,
+    USE_ENDS,
+    USE_TRAIT,
+    USE_UNCONFIRMED,
+    USE_SUBSCRIPTION,
+    USE_ANALYZED,
+    USE_LOCALE
+};
 
 /* The list of traits may fill up, so the important ones come first. */
 static const struct question {
@@ -114,6 +124,11 @@ static const struct question {
     { .sql = ROLE_COMMIT_SQL, .use = USE_UNCONFIRMED },
     { .sql = SUBSCRIPTIONS_SQL, .use = USE_SUBSCRIPTION },
     { .sql = ANALYZED_SQL, .use = USE_ANALYZED },
+    { .sql = ENDS_TLS_SQL, .use = USE_ENDS },
+    { .sql = ENDS_ROLES_SQL, .use = USE_ENDS },
+    { .sql = ENDS_IDS_SQL, .use = USE_ENDS },
+    { .sql = ENDS_MEMBERS_SQL, .use = USE_ENDS },
+    { .sql = ENDS_HOLDER_SQL, .use = USE_ENDS },
     { .sql = LOCALES_SQL, .use = USE_LOCALE },
 };
 
@@ -184,6 +199,8 @@ static void survey_take_row(struct pg *pg, const struct question *question, cons
         traits_add(found, question->kind, first[0] ? first : "-", PQgetvalue(rows, row, 1));
     else if (question->use == USE_STUCK_SENDER)
         postmaster_end_child(pg->probe.postmaster.pid, (pid_t)strtol(first, NULL, 10));
+    else if (question->use == USE_ENDS)
+        survey_ends_take(&pg->config, &pg->survey.traits.ends, rows, row, &found->ends);
     else if (question->use == USE_UNCONFIRMED)
         traits_add_name(found->unconfirmed, first);
     else if (question->use == USE_SUBSCRIPTION)

@@ -21,6 +21,7 @@ struct status_facts {
     uint64_t term, commit_index, applied_index;
     const char *raft_problem; /* borrowed; "" where there is none */
     const char *join_problem;
+    const struct ends *member_ends; /* of the certificates between the members; may be NULL */
     bool guard_attached, guard_armed;
     int32_t guard_pid;
     int64_t now_us;

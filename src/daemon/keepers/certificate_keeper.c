@@ -1,18 +1,36 @@
 /* certificate_keeper.c - see certificate_keeper.h. */
 #include "daemon/keepers/certificate_keeper.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "daemon/common/event_log.h"
 #include "net/net_trust.h"
+#include "net/pem_end.h"
 
 #define EVERY_US (3600 * 1000000LL)
+
+static void certificate_keeper_read_ends(struct certificate_keeper *keeper)
+{
+    const struct net_config *config = &keeper->config;
+    const char *const files[] = { config->cert_file, config->ca_file,
+                                  config->crl_file ? config->crl_file : config->ca_file };
+    const struct pem_life lives[] = { pem_end_of_chain(files[0]), pem_end_of_authorities(files[1], files[0]),
+                                      pem_end_of_lists(files[2]) };
+
+    keeper->ends.now_s = clock_wall_us() / 1000000;
+    for (size_t i = 0; i < ARRAY_LEN(files); i++)
+        end_note(&keeper->ends.list[END_MEMBER_CERTIFICATE + i], files[i], lives[i].begins_s, lives[i].ends_s);
+}
 
 static void certificate_keeper_load(struct certificate_keeper *keeper, struct net *net)
 {
     struct err err = { 0 };
     char text[TEXT_SIZE] = "";
     char quoted[2 * TEXT_SIZE];
+    struct problems near = { 0 };
 
+    certificate_keeper_read_ends(keeper);
+    ends_list_problems(&keeper->ends, false, &near);
     if (net_load_certificate(net, &keeper->config, &err) < 0)
         (void)text_print(text, sizeof text,
                          "%s. The earlier TLS certificate stays in use until you correct this and run 'systemctl "
@@ -25,6 +43,8 @@ static void certificate_keeper_load(struct certificate_keeper *keeper, struct ne
         (void)text_copy(
             text, sizeof text,
             "a revocation list is out of date: put a new one in its place, and run 'systemctl reload raftmgrd'");
+    else if (near.count > 0)
+        (void)text_copy(text, sizeof text, near.list[0].text);
     if (text[0] && strcmp(text, keeper->problem) != 0)
         event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(quoted, sizeof quoted, text));
     (void)text_copy(keeper->problem, sizeof keeper->problem, text);

@@ -13,6 +13,7 @@ struct certificate_keeper {
     struct net_config config;
     struct manager *manager;
     int64_t loaded_at_us; /* 0: load the files in the next turn */
+    struct ends ends;
     char problem[TEXT_SIZE];
 };
 

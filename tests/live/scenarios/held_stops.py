@@ -42,8 +42,8 @@ def stream(node, name, program, *arguments):
     return process
 
 
-def capture_and_lag(node, name):
-    """A change-capture client that answers each keepalive, and has confirmed nothing. It ends with its connection."""
+def capture_and_lag(node, name, logical=True):
+    """A replication client that answers each keepalive, and has confirmed nothing. It ends with its connection."""
     def send(kind, body):
         connection.sendall(kind + struct.pack("!I", len(body) + 4) + body)
 
@@ -53,14 +53,16 @@ def capture_and_lag(node, name):
                 kind, length = struct.unpack("!cI", messages.read(5))
                 body = messages.read(length - 4)
                 if kind == b"Z":
-                    send(b"Q", f"START_REPLICATION SLOT {name}_slot LOGICAL 0/0\0".encode())
+                    send(b"Q", f"START_REPLICATION SLOT {name}_slot {start}\0".encode())
                 elif kind == b"d" and body[:1] == b"k" and body[-1]:
                     send(b"d", b"r" + struct.pack("!QQQQ?", 1, 1, 1, 0, False))
 
-    node.sql(f"SELECT pg_create_logical_replication_slot('{name}_slot', 'test_decoding')", database="app", timeout_s=WAIT_S)
+    make = "logical_replication_slot('{}_slot', 'test_decoding')" if logical else "physical_replication_slot('{}_slot', true)"
+    position = node.value(f"SELECT lsn FROM pg_create_{make.format(name)}", database="app", timeout_s=WAIT_S)
+    start, mode = ("LOGICAL 0/0", "database") if logical else (position, "true")
     connection = socket.socket(socket.AF_UNIX)
     connection.connect(node.host.path("sockets", f".s.PGSQL.{node.pg_port}"))
-    send(b"", b"\0\3\0\0" + f"user\0postgres\0database\0app\0replication\0database\0application_name\0{name}\0\0".encode())
+    send(b"", b"\0\3\0\0" + f"user\0postgres\0database\0app\0replication\0{mode}\0application_name\0{name}\0\0".encode())
     threading.Thread(target=serve, daemon=True).start()
     wait_served(node, name)
 
@@ -158,8 +160,9 @@ def clients_hold_up_stop(stage, note):
         raise Failure("the healthy pg_receivewal lacks the shutdown checkpoint")
 
     capture_and_lag(primary, "third")
+    capture_and_lag(primary, "segments", logical=False)
     primary.stop_daemon(signal.SIGPWR)
-    check_logged(primary, ["third_slot"])
+    check_logged(primary, ["third_slot", "segments_slot"])
     if primary.host.count_in("command=fence", "daemon.log") or cluster.wait_primary(not_node=primary) is primary:
         raise Failure("the host's shutdown has not handed over")
     primary.boot()

@@ -14,10 +14,10 @@ XIDS_LEFT = 100_000                     # for the founding of the cluster and it
 XIDS_PER_FILE = 32 * 8192 * 4           # of pg_xact
 
 
-def use_up_transaction_ids(node):
+def use_up_transaction_ids(node, left=XIDS_LEFT):
     """Sets a stopped server shortly before the end of its transaction IDs, as if VACUUM had been hindered."""
     oldest = int(control_value(node, "Latest checkpoint's oldestXID"))
-    following = oldest + STOPS_BEFORE - XIDS_LEFT
+    following = oldest + STOPS_BEFORE - left
     file = node.host.path("data", "pg_xact", f"{following // XIDS_PER_FILE:04X}")
     write_file(file, "\0" * (XIDS_PER_FILE // 4), 0o600, node.host.place.owner)
     node.host.run([os.path.join(node.cluster.pg, "pg_resetwal"), "-x", str(following), node.data])
