@@ -7,6 +7,7 @@
 
 #include "address/announce.h"
 #include "address/refusal.h"
+#include "address/router.h"
 #include "address/server.h"
 #include "base/link.h"
 #include "base/log.h"
@@ -115,6 +116,19 @@ static int holder_check_link(const struct ip *ip, struct err *err)
                    ip->text);
 }
 
+static int holder_check_told(const struct ip *ip, struct err *err)
+{
+    struct interface interface;
+
+    int failed = interface_find(ip, &interface, err);
+    if (!failed && (!interface.in_network || router_has(ip)))
+        failed = err_set(
+            err, ERR_REFUSED,
+            "%s %s: correct it by \"rmctl config set\". Only this node's raftmgr.conf may name such an address",
+            ip->text, interface.in_network ? "is a router of this host" : "is not inside a network of this host");
+    return failed;
+}
+
 static void holder_look(struct holder *holder, bool wanted, int64_t now_us)
 {
     struct err problem = { 0 };
@@ -124,7 +138,8 @@ static void holder_look(struct holder *holder, bool wanted, int64_t now_us)
         holder->announce_at_us = holder->announce_pause_us = 0; /* the address may be left from before */
     for (size_t i = 0; i < holder->addresses.count; i++) {
         const struct ip *ip = &holder->addresses.at[i];
-        (void)(wanted ? holder_keep(holder, ip, now_us, &problem) : holder_remove(ip, &holder->refusals[i], &problem));
+        bool keeps = (!holder->told || holder_check_told(ip, &problem) == 0) && wanted;
+        (void)(keeps ? holder_keep(holder, ip, now_us, &problem) : holder_remove(ip, &holder->refusals[i], &problem));
     }
     if (holder->held)
         holder->refuse_until_us = now_us + REFUSE_US;

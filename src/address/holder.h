@@ -11,6 +11,9 @@
 
 struct holder {
     struct ip_list addresses;
+    /* They are not from this host's file. Another host may have chosen them, so each must be inside a network of this
+     * host, and no router's. */
+    bool told;
     const char *data_directory;
     bool ordered;       /* before the first order, addresses that an earlier process has left stay */
     int64_t until_us;   /* the order in force */

@@ -31,6 +31,7 @@ struct search {
     struct interface found;
     int network_prefix; /* of the narrowest network of the host that has the address; -1: none */
     bool is_own;
+    unsigned named_index; /* of the interface that the address names; 0: none */
 };
 
 static uint8_t family_of(const struct ip *ip)
@@ -105,6 +106,8 @@ static void search_take(struct search *search, const struct present *present)
         found->prefix = body->ifa_prefixlen;
         return;
     }
+    if (is_own && body->ifa_prefixlen <= ip->prefix && (!ip->interface[0] || search->named_index == body->ifa_index))
+        found->in_network = true;
     if (is_own && body->ifa_prefixlen <= ip->prefix && present->life.ifa_valid > found->network_life_s)
         found->network_life_s = present->life.ifa_valid;
     if (!found->has_address && body->ifa_prefixlen > search->network_prefix) {
@@ -159,6 +162,7 @@ int interface_find(const struct ip *ip, struct interface *ret, struct err *err)
     struct ifaddrmsg body = { .ifa_family = family_of(ip) };
     struct request request;
 
+    search.named_index = ip->interface[0] ? if_nametoindex(ip->interface) : 0;
     request_begin(&request, RTM_GETADDR, NLM_F_DUMP, &body, sizeof body);
     int result = request_ask(&request, &search);
     if (result < 0)
@@ -167,7 +171,7 @@ int interface_find(const struct ip *ip, struct interface *ret, struct err *err)
         return err_set(err, ERR_CONFIG, "%s is an address of this host itself: choose one that no host has", ip->text);
     *ret = search.found;
     if (!ret->has_address && ip->interface[0])
-        ret->index = if_nametoindex(ip->interface);
+        ret->index = search.named_index;
     if (ret->index == 0 && ip->interface[0])
         return err_set(err, ERR_CONFIG, "this host has no network interface '%s'", ip->interface);
     if (ret->index == 0)

@@ -16,7 +16,8 @@
 struct interface {
     unsigned index;
     bool has_address;
-    uint8_t prefix; /* with which it has the address */
+    bool in_network; /* it has an own address in a network that contains the address with its prefix */
+    uint8_t prefix;  /* with which it has the address */
     uint32_t
         network_life_s; /* for so long the host is in the network of the setting's prefix by itself; 0: it is not */
 };

@@ -1,8 +1,9 @@
 /*
  * main.c - raftmgr-address: gives the host the addresses of the setting virtual_address while raftmgrd orders it.
  *
- * It is a process of its own because it needs CAP_NET_ADMIN and CAP_NET_RAW, which no other one should have. It takes
- * the addresses from the configuration file alone. So whoever cannot write that file can only turn them on and off.
+ * It is a process of its own because it needs CAP_NET_ADMIN and CAP_NET_RAW, which no other one should have. If the
+ * configuration file names the setting, raftmgrd can only turn those addresses on and off. Otherwise it tells those of
+ * the cluster, which are trusted less (holder.h).
  */
 #include <errno.h>
 #include <grp.h>
@@ -26,8 +27,13 @@
 static struct settings settings;
 static struct holder holder = { .postmaster = -1, .data_directory = settings.data_directory };
 
-/* A mistake in another setting does not matter here. */
-static int read_addresses(const char *path, struct err *err)
+static bool file_decides(const struct settings *file)
+{
+    return settings_in_file(file, settings_find("virtual_address"));
+}
+
+/* told: the addresses of raftmgrd. A mistake in another setting does not matter here. */
+static int read_addresses(const char *path, const char *told, struct err *err)
 {
     static struct settings_reader reader;
     static struct settings fresh;
@@ -35,14 +41,18 @@ static int read_addresses(const char *path, struct err *err)
 
     settings_begin(&reader, &fresh);
     int failed = ini_load(path, settings_accept, &reader, err);
-    if (!failed)
-        failed = ip_list_read(fresh.virtual_address, &addresses, err);
+    if (failed)
+        return failed;
+    if (!file_decides(&fresh))
+        (void)text_copy(fresh.virtual_address, sizeof fresh.virtual_address, told);
+    failed = ip_list_read(fresh.virtual_address, &addresses, err);
     if (failed)
         return failed;
     if (!settings.runtime_directory[0])
         settings = fresh;
     (void)text_copy(settings.virtual_address, sizeof settings.virtual_address, fresh.virtual_address);
     holder_change(&holder, &addresses);
+    holder.told = !file_decides(&fresh);
     return 0;
 }
 
@@ -80,7 +90,7 @@ static int open_socket(struct err *err)
     return fd;
 }
 
-/* A daemon with other addresses has loaded the file again. */
+/* A daemon with other addresses may have loaded the file again. So may an operator who has read a problem. */
 static void take_order(int fd, const char *path)
 {
     struct sockaddr_un from;
@@ -96,7 +106,8 @@ static void take_order(int fd, const char *path)
     int64_t until_us = strtoll(text, &rest, 10);
     if (*rest++ != ' ')
         return;
-    if (strcmp(rest, settings.virtual_address) != 0 && read_addresses(path, &err) == 0 &&
+    bool doubts = holder.told && holder.problem.code == ERR_REFUSED;
+    if ((doubts || strcmp(rest, settings.virtual_address) != 0) && read_addresses(path, rest, &err) == 0 &&
         strcmp(rest, settings.virtual_address) != 0)
         (void)err_set(&err, ERR_CONFIG, "'%s' names other addresses than raftmgrd has: reload raftmgrd", path);
     holder_order(&holder, until_us);
@@ -105,9 +116,9 @@ static void take_order(int fd, const char *path)
     (void)sendto(fd, text, used, 0, (struct sockaddr *)&from, from_length);
 }
 
-static void serve(int fd, const char *path)
+static _Noreturn void serve(int fd, const char *path)
 {
-    while (holder.addresses.count > 0) {
+    for (;;) {
         int64_t now_us = clock_boot_us();
         int64_t wait_ms = (holder_turn(&holder, now_us) - now_us) / 1000 + 1;
         struct pollfd watched[2 + IP_LIST_MAX] = { { .fd = fd, .events = POLLIN },
@@ -129,8 +140,9 @@ int main(int argc, char **argv)
         (void)fputs("usage: raftmgr-address -f FILE\n", stderr);
         return err_exit_status(ERR_USAGE);
     }
-    int result = read_addresses(argv[2], &err);
-    if (result == 0 && holder.addresses.count == 0)
+    int result = read_addresses(argv[2], "", &err);
+    bool idle = result == 0 && holder.addresses.count == 0;
+    if (idle && settings.node_kind == NODE_WITNESS)
         return 0;
     if (result == 0)
         result = drop_rights(&err);
@@ -138,8 +150,7 @@ int main(int argc, char **argv)
         result = open_socket(&err);
     if (result < 0) {
         (void)fprintf(stderr, "raftmgr-address: %s\n", err.text);
-        return err_exit_status(err.code);
+        return idle ? 0 : err_exit_status(err.code); /* a host without the capabilities need not try again */
     }
     serve(result, argv[2]);
-    return 0;
 }

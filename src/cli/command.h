@@ -10,7 +10,7 @@
 
 #include "core/settings.h"
 
-#define ARGUMENTS_MAX 4
+#define ARGUMENTS_MAX 17 /* a name, and sixteen poolers */
 #define HINT_SIZE 512
 #define SWITCHOVER_TIMEOUT_S 60
 #define EVENTS_SHOWN 20
@@ -42,7 +42,7 @@ __extension__ typedef unsigned __int128 option_set;
     (TAKES(TAKE_OUT) | TAKES(RESUME) | TAKES(DISCARD) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS) | TAKES(WALDIR) |      \
      TAKES(TABLESPACE) | TAKES(JOIN) | TAKES(WITNESS) | TAKES(ADDRESS) | TAKES(TO) | TAKES(TO_LOCATION) |              \
      TAKES(CONFIRM) | TAKES(TIMEOUT) | TAKES(WATCH) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(EXPIRES) | TAKES(ONCE) |   \
-     TAKES(REPLACE) | TAKES(JDBC) | TAKES(POSTGRESQL) | TAKES(AT) | TAKES(CANCEL) | TAKES(JSON))
+     TAKES(REPLACE) | TAKES(JDBC) | TAKES(POSTGRESQL) | TAKES(AT) | TAKES(CANCEL) | TAKES(VALID_UNTIL) | TAKES(JSON))
 
 #define OPTION_FIELD_FLAG(field) bool field;
 #define OPTION_FIELD_TEXT(field) const char *field;

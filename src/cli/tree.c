@@ -35,7 +35,7 @@ static const struct command member_commands[] = {
       .brief = "remove a node from the cluster, whether it is up, down or lost for good",
       .more = "Refused for the primary: switch over first. A removed node that runs, or returns later, stops its "
               "PostgreSQL\n"
-              "and keeps its data. To let it join again, run \"rmctl standby register --force\" on it.",
+              "and keeps its data. To let it join again, run \"rmctl standby register --force --join\" on it.",
       .run = run_member_remove },
     { .name = "set",
       .args = "NODE NAME VALUE",
@@ -134,21 +134,38 @@ static const struct command config_commands[] = {
     { .name = "set",
       .args = "NAME VALUE",
       .args_min = 2,
-      .args_max = 2,
+      .args_max = ARGUMENTS_MAX,
       .takes = TAKES_CONFIG | TAKES(POSTGRESQL),
       .brief = "change a setting of the cluster, on all nodes at once",
-      .more = "To change a setting of a node, edit its raftmgr.conf. With --postgresql, NAME is a parameter of "
-              "PostgreSQL,\n"
-              "which checks the value first. A change that needs a restart waits for \"rmctl restart\".",
+      .more = "It also sets virtual_address, http_listen (a port), pgbouncer (a VALUE for each), pgbouncer_config and\n"
+              "pgbouncer_pause_timeout, for each node whose raftmgr.conf does not name them. For other settings of a\n"
+              "node, edit that file. With --postgresql, NAME is a parameter of PostgreSQL, which checks the value\n"
+              "first. A change that needs a restart waits for \"rmctl restart\".",
       .run = run_config_set },
     { .name = "reset",
       .args = "NAME",
       .args_min = 1,
       .args_max = 1,
       .takes = TAKES_CONFIG | TAKES(POSTGRESQL),
-      .brief = "remove a parameter that \"config set --postgresql\" has set",
-      .more = "Each node then uses the value of its own postgresql.conf.",
+      .brief = "remove what \"config set\" has set",
+      .more = "A setting gets its default. For a parameter, each node uses the value of its own postgresql.conf.",
       .run = run_config_reset },
+    { .name = "export",
+      .takes = TAKES_CONFIG,
+      .brief = "print all that operators have set, as a file for version control",
+      .more =
+          "It has the cluster's settings, the values of \"member set\", the parameters of PostgreSQL and the rules\n"
+          "of pg_hba.conf, with any secret that you have put into them.",
+      .run = run_config_export },
+    { .name = "import",
+      .args = "FILE",
+      .args_min = 1,
+      .args_max = 1,
+      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .brief = "make the cluster's settings equal to a file of \"config export\"",
+      .more = "It checks each value, prints the difference, and applies all of it or nothing. What the file does not\n"
+              "have is removed. With - as FILE, it reads standard input.",
+      .run = run_config_import },
     END,
 };
 
@@ -174,6 +191,19 @@ static const struct command hba_commands[] = {
     END,
 };
 
+static const struct command role_commands[] = {
+    { .name = "password",
+      .args = "[FILE]",
+      .args_max = 1,
+      .takes = TAKES_CONFIG | TAKES(USERNAME) | TAKES(SUPERUSER) | TAKES(VALID_UNTIL) | TAKES(FORCE) | TAKES(DRY_RUN) |
+               TAKES(TIMEOUT),
+      .brief = "give raftmgr's role a new password, in PostgreSQL and in all password files",
+      .more = "It makes one, or takes the one in FILE; - is standard input. Failovers work meanwhile. -U names the\n"
+              "replication user, if that is another role. --force goes on although a node is away.",
+      .run = run_role_password },
+    END,
+};
+
 static const struct command secret_commands[] = {
     { .name = "create",
       .args = "[FILE]",
@@ -187,7 +217,7 @@ static const struct command secret_commands[] = {
       .args = "[FILE]",
       .args_max = 1,
       .takes = TAKES(CONFIG_FILE),
-      .brief = "give the cluster a new secret; the former one admits no node any more",
+      .brief = "give the cluster a new secret; the former one and open invitations admit no node any more",
       .more =
           "It makes the secret in secret_file of this host, or takes the one in FILE. The members use their own keys,\n"
           "so no other host has to change.",
@@ -337,6 +367,10 @@ static const struct command top_commands[] = {
           "for\n"
           "example after a restore. Never use that for the data directory of a node that still has a cluster.",
       .run = run_detach },
+    { .name = "role",
+      .topic = TOPIC_KEYS,
+      .brief = "change the password of raftmgr's role",
+      .children = role_commands },
     { .name = "secret",
       .topic = TOPIC_KEYS,
       .brief = "make and change the cluster's secret",

@@ -45,6 +45,10 @@ struct control {
     int (*join_anew)(void *ctx, const char *inviter, bool old_copy, struct err *err);
     /* Makes a new key for this node, unless its present one is still on its way into the log, which has `recorded`. */
     int (*renew_key)(void *ctx, const struct key *recorded, struct key *ret_key, struct err *err);
+    /* The other members may fetch this password for the change that the log has on offer. */
+    void (*offer_password)(void *ctx, const char *user, const char *password);
+    /* The user of a connection string, of size NAME_SIZE. */
+    void (*user_of)(const char *conninfo, char *ret_user);
     /* Begins the cluster anew on this node alone (R18). The daemon executes itself again after the answer. */
     int (*begin_anew)(void *ctx, struct err *err);
     /* Writes the repmgr schema again, soon. */

@@ -21,6 +21,28 @@ static void inherited_tell_settings(struct request *request, const struct inheri
                      (int)strcspn(at, "\n"), at);
 }
 
+/* The earlier cluster may still run, with the same clients. */
+static void inherited_tell_common(struct request *request, const struct common_settings *common)
+{
+    for (enum common_setting which = 0; which < COMMON_COUNT; which++) {
+        const char *name = common_name(which);
+        if (!common_get(common, which)[0])
+            continue;
+        if (common_of_file(request->control->settings).named >> which & 1)
+            request_tell(request, "WARNING",
+                         "not taken over, because of this node's raftmgr.conf: rmctl config set %s '%s'", name,
+                         common_get(common, which));
+        else if (which == COMMON_ADDRESS || which == COMMON_POOLERS)
+            request_tell(request, "WARNING",
+                         "taken over from an earlier cluster: the setting %s = %s. It leads that cluster's clients to "
+                         "this one. For a copy, run \"rmctl config reset %s\"",
+                         name, common_get(common, which), name);
+        else
+            request_tell(request, "NOTICE", "taken over from an earlier cluster: the setting %s = %s", name,
+                         common_get(common, which));
+    }
+}
+
 void inherited_tell_taken(struct request *request, const struct inheritance *found)
 {
     struct shared_parameter row;
@@ -38,6 +60,7 @@ void inherited_tell_taken(struct request *request, const struct inheritance *fou
                      "set --postgresql\" sets it on all nodes",
                      row.name, row.value);
     inherited_tell_settings(request, found);
+    inherited_tell_common(request, &found->common);
 }
 
 void inherited_tell_replaced(struct request *request, const struct inheritance *found)

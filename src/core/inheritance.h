@@ -5,6 +5,7 @@
 #ifndef RAFTMGR_CORE_INHERITANCE_H
 #define RAFTMGR_CORE_INHERITANCE_H
 
+#include "core/common_settings.h"
 #include "core/policy.h"
 #include "core/shared_parameters.h"
 
@@ -14,13 +15,14 @@ struct inheritance {
     struct shared_parameters shared;      /* parameters of all nodes, and rules of pg_hba.conf */
     struct shared_parameters overridden;  /* such parameters for which a later line of this host has another value */
     struct shared_parameters settings;    /* of the cluster, where they were not the defaults */
+    struct common_settings common;        /* likewise */
     char members[INHERITED_MEMBERS_SIZE]; /* the arguments of `rmctl member set`, a line for each command */
     struct policy policy;                 /* of a founding: the founder's file, and `settings` where that is silent */
 };
 
 struct cluster;
 
-/* The `settings` and `members` that this cluster would leave. */
+/* The `settings`, `common` and `members` that this cluster would leave. */
 void inheritance_of_settings(const struct cluster *cluster, struct inheritance *ret);
 /* Adds a line to `members`, if it has room. */
 void inheritance_add_member(struct inheritance *inheritance, const char *arguments);

@@ -74,6 +74,18 @@ bool member_settings_set(const struct member *member, const char *name, char *re
     return set;
 }
 
+struct member_values member_settings_of_file(const struct settings *file)
+{
+    struct member_values values = {
+        .priority = file->priority,
+        .manual = file->failover == FAILOVER_MANUAL,
+        .replication = { file->nosync, file->recovery_min_apply_delay, file->upstream_node_id, file->vote },
+    };
+
+    (void)text_copy(values.location, sizeof values.location, file->location);
+    return values;
+}
+
 bool member_settings_diff(const struct member *member, const struct settings *file, char *ret_text, size_t size)
 {
     char agreed[SETTING_TEXT_SIZE], own[SETTING_TEXT_SIZE];

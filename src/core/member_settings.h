@@ -15,6 +15,7 @@ int member_settings_read(const char *name, const char *value, struct command_mem
 void member_settings_get(const struct member *member, const char *name, char *ret_text, size_t size);
 /* The same if an operator has set the value; else false. */
 bool member_settings_set(const struct member *member, const char *name, char *ret_text, size_t size);
+struct member_values member_settings_of_file(const struct settings *file);
 /* "priority is 7 in the cluster and 100 in the file, ..."; false and "": an operator has set nothing else. */
 bool member_settings_diff(const struct member *member, const struct settings *file, char *ret_text, size_t size);
 

@@ -9,9 +9,11 @@
 #ifndef RAFTMGR_REPORT_H
 #define RAFTMGR_REPORT_H
 
+#include "core/common_settings.h"
 #include "core/hindrance.h"
 #include "core/instance.h"
 #include "core/logins.h"
+#include "core/password.h"
 #include "core/reach.h"
 #include "core/releases.h"
 #include "core/report_parts.h"
@@ -88,11 +90,13 @@ struct report {
     enum module_state module;
     struct trait_report traits;
     struct value_check check;
-    bool restarts;                 /* format 3: its server is down, because an operator restarts it */
-    struct copy_status copy;       /* format 3 */
-    struct service_report service; /* format 3 */
-    struct held_stop held_stop;    /* format 3 */
-    struct problems problems;      /* the last field: see report_size() */
+    bool restarts;                   /* format 3: its server is down, because an operator restarts it */
+    struct copy_status copy;         /* format 3 */
+    struct service_report service;   /* format 3 */
+    struct held_stop held_stop;      /* format 3 */
+    struct common_report common;     /* format 3 */
+    struct password_report password; /* format 3 */
+    struct problems problems;        /* the last field: see report_size() */
 };
 
 /* How many bytes of a report are in use. Most of the list of problems is not, and is neither cleared nor copied. */
@@ -143,7 +147,7 @@ struct message {
         struct lease_reply reply;
         struct {
             uint32_t length; /* an encoded command, to be proposed by the leader as it is */
-            uint8_t bytes[8192];
+            uint8_t bytes[12288];
         } forward;
         struct {
             uint64_t start_no;

@@ -55,6 +55,8 @@ static const struct setting rows[] = {
 #include "core/settings.def"
 };
 
+_Static_assert(ARRAY_LEN(rows) <= SETTINGS_ROWS_MAX, "each row has a place in in_file");
+
 /* FIRST_<tag>: index of the first row below that heading. */
 enum {
 #define SECTION(tag, heading) FIRST_##tag, BEFORE_##tag = FIRST_##tag - 1,
@@ -525,6 +527,8 @@ int settings_accept(void *context, const struct ini_entry *entry, struct err *er
     else if (settings_put(reader->settings, row, entry->value, &problem) < 0 ||
              (!reader->literal && settings_doubt(row, entry->value, &problem) < 0))
         settings_add_note(reader, NOTE_ERROR, "%s:%u: %s", entry->file, entry->line, problem.text);
+    if (row)
+        settings_in_file(reader->settings, row) = true;
     return 0;
 }
 

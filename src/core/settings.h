@@ -22,6 +22,7 @@
 #define PEER_PORT_DEFAULT 7654
 #define HTTP_PORT_DEFAULT 8008 /* Patroni's */
 #define SETTINGS_NOTES_MAX 96
+#define SETTINGS_ROWS_MAX 128
 #define SETTING_TEXT_SIZE 4096 /* any value as text fits */
 
 enum status_access { STATUS_OWNER, STATUS_EVERYONE };
@@ -47,6 +48,7 @@ struct settings {
 #define CHOICE(name, fallback, words, reload, text) uint32_t name;
 #include "core/settings.def"
     struct policy policy;
+    bool in_file[SETTINGS_ROWS_MAX]; /* by row: the file names it */
 };
 
 enum setting_type {
@@ -132,6 +134,8 @@ bool name_is_plain(const char *name);
 #define NAME_RULE "must be ASCII without blanks, quotes, backslashes, commas, parentheses or '*'"
 /* The text has no line breaks or escape characters. */
 bool text_is_line(const char *text);
+/* The connection string has a password, in any spelling. */
+bool settings_has_password(const char *conninfo);
 
 /* Checks the settings of a node against each other. ERR_CONFIG with the reason and the remedy. */
 int settings_check(const struct settings *settings, struct err *err);
@@ -158,6 +162,7 @@ bool settings_need_restart(const struct settings *running, const struct settings
 /* All rows, in the order of the file, then NULL. */
 const struct setting *settings_row(size_t index);
 const struct setting *settings_find(const char *name);
+#define settings_in_file(settings, row) ((settings)->in_file[(row)-settings_row(0)])
 /* The heading directly above the row with this index; NULL: there is none. */
 const char *settings_heading(size_t index);
 /* A setting's value as text, as it could stand in the file, without quotes. */

@@ -76,7 +76,7 @@ bool text_is_line(const char *text)
 }
 
 /* password= in any spelling (sslpassword too), or user:password@ of a URI. */
-static bool has_password(const char *conninfo)
+bool settings_has_password(const char *conninfo)
 {
     const char *user = strstr(conninfo, "://");
     const char *colon = user ? strchr(user + 3, ':') : NULL;
@@ -156,7 +156,7 @@ static int check_data(const struct settings *settings, struct err *err)
         return err_set(err, ERR_CONFIG, "data_directory is not set");
     if (has_several_hosts(settings->conninfo))
         return err_set(err, ERR_CONFIG, "conninfo names several hosts: it must name this node's PostgreSQL alone");
-    if (has_password(settings->conninfo))
+    if (settings_has_password(settings->conninfo))
         return err_set(err, ERR_CONFIG,
                        "conninfo contains a password, which every node and repmgr.nodes would show: "
                        "put it into a password file (passfile)");
@@ -386,9 +386,12 @@ void settings_reload(struct settings *running, const struct settings *file)
 {
     const struct setting *row;
 
-    for (size_t i = 0; (row = settings_row(i)); i++)
-        if (row->scope == SCOPE_NODE && row->reload)
-            memcpy((char *)running + row->offset, (const char *)file + row->offset, row->size);
+    for (size_t i = 0; (row = settings_row(i)); i++) {
+        if (row->scope != SCOPE_NODE || !row->reload)
+            continue;
+        memcpy((char *)running + row->offset, (const char *)file + row->offset, row->size);
+        running->in_file[i] = file->in_file[i];
+    }
 }
 
 bool settings_need_restart(const struct settings *running, const struct settings *file, char *ret_names, size_t size)

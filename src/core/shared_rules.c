@@ -4,6 +4,7 @@
 #include "base/text.h"
 
 #define PREFIX "raftmgr.hba_"
+#define DIGITS 10 /* of its number, which is hexadecimal */
 
 bool shared_is_rule(const char *name)
 {
@@ -18,18 +19,30 @@ const char *shared_next_rule(const char *at, struct shared_parameter *ret)
     return at;
 }
 
+static uint64_t shared_rule_number(const char *name)
+{
+    uint64_t number = 0;
+
+    for (const char *at = name + strlen(PREFIX); *at && at < name + strlen(PREFIX) + DIGITS; at++)
+        number = number * 16 + (uint64_t)(*at <= '9' ? *at - '0' : *at - 'a' + 10) % 16;
+    return number;
+}
+
 bool shared_find_rule(const struct shared_parameters *shared, struct shared_parameter *row)
 {
     struct shared_parameter kept;
+    uint64_t number = shared->version;
 
     for (const char *at = shared_next_rule(shared->text, &kept); at; at = shared_next_rule(at, &kept)) {
         if (strcmp(kept.value, row->value) == 0) {
             *row = kept;
             return true;
         }
+        /* An import may bring more rules than the cluster has had versions. */
+        uint64_t behind = shared_rule_number(kept.name) + 1;
+        number = behind > number ? behind : number;
     }
-    /* Each change raises the version. */
-    (void)text_print(row->name, sizeof row->name, PREFIX "%010" PRIx64, shared->version);
+    (void)text_print(row->name, sizeof row->name, PREFIX "%010" PRIx64, number);
     return false;
 }
 

@@ -10,6 +10,8 @@
 #include "core/shared_parameters.h"
 
 #define SHARED_RULES_FORMAT 2u
+/* For a trial alone. Its value has a digit for each rule of the cluster: 1 if it stays, and 0 if it is removed. */
+#define SHARED_RULES_STAYING "raftmgr.hba_staying"
 
 bool shared_is_rule(const char *name);
 /* As shared_next(), for the rules alone. */

@@ -110,10 +110,11 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
                      other);
         break;
     case TRAIT_ADDRESS:
-        problems_add(problems, PROBLEM_UNLIKE,
-                     "%s lacks the virtual address %s, so its clients are cut off while that node is the primary: set "
-                     "virtual_address there, and reload raftmgrd",
-                     other, names);
+        problems_add(
+            problems, PROBLEM_UNLIKE,
+            "%s lacks the virtual address %s, so its clients are cut off while that node is the primary: \"rmctl "
+            "config set virtual_address\" gives it to all nodes whose raftmgr.conf has none",
+            other, names);
         break;
     case TRAIT_LOGICAL:
         problems_add(problems, PROBLEM_UNLIKE,

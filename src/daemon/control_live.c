@@ -106,6 +106,13 @@ static int control_renew_key(void *ctx, const struct key *recorded, struct key *
     return failed;
 }
 
+static void control_offer_password(void *ctx, const char *user, const char *password)
+{
+    struct daemon *daemon = ctx;
+
+    password_keeper_offer(&daemon->password_keeper, user, password);
+}
+
 static int control_begin_anew(void *ctx, struct err *err)
 {
     struct daemon *daemon = ctx;
@@ -155,6 +162,8 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .join = control_join,
         .join_anew = control_join_anew,
         .renew_key = control_renew_key,
+        .offer_password = control_offer_password,
+        .user_of = role_logins_user_of,
         .begin_anew = control_begin_anew,
         .write_schema = control_write_schema,
         .schema_written = control_schema_written,

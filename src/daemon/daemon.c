@@ -138,6 +138,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             return;
     }
     if (daemon_is_managed(daemon)) {
+        settings_keeper_turn(&daemon->settings_keeper, now_us);
         departure_turn(&daemon->departure, now_us);
         if (daemon->stopping)
             return;
@@ -156,6 +157,8 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         founding_turn(&daemon->founding, now_us);
         publisher_turn(&daemon->publisher, now_us);
         sharer_turn(&daemon->sharer, now_us);
+        int64_t password_at_us = password_keeper_turn(&daemon->password_keeper, now_us);
+        wake_at_us = password_at_us < wake_at_us ? password_at_us : wake_at_us;
         hook_turn(daemon->hook, manager_snapshot(daemon->manager).raft->leader);
         if (daemon->departure.step == DEPARTURE_NONE)
             job_runner_turn(&daemon->job_runner, now_us);
@@ -297,9 +300,11 @@ static int open_pg(struct daemon *daemon, struct err *err)
     pg_config_take(config, settings);
     int failed = pg_open(&daemon->pg, &daemon->loop, config, &callbacks, err);
     free(config);
-    if (!failed)
-        daemon_pace(daemon, settings->policy.failure_timeout_ms);
-    return failed;
+    if (failed)
+        return failed;
+    daemon_pace(daemon, settings->policy.failure_timeout_ms);
+    pg_use_passwords(daemon->pg, &daemon->password_keeper.store.passwords);
+    return 0;
 }
 
 void daemon_pace(struct daemon *daemon, unsigned failure_timeout_ms)
@@ -349,6 +354,14 @@ void daemon_connect(struct daemon *daemon)
                                             .refusals = &daemon->refusals,
                                             .manager = daemon->manager,
                                             .consensus = &daemon->consensus };
+    daemon->settings_keeper = (struct settings_keeper){ .settings = &daemon->settings, .manager = daemon->manager };
+    daemon->password_keeper = (struct password_keeper){ .loop = &daemon->loop,
+                                                        .settings = &daemon->settings,
+                                                        .manager = daemon->manager,
+                                                        .crank = &daemon->crank,
+                                                        .net = &daemon->net,
+                                                        .ring = &daemon->keys.ring,
+                                                        .checks = &keys_checks };
     daemon->address_keeper = (struct address_keeper){ .settings = &daemon->settings, .manager = daemon->manager };
     daemon->http_keeper =
         (struct http_keeper){ .loop = &daemon->loop, .control = &daemon->control, .manager = daemon->manager };
@@ -394,6 +407,7 @@ int daemon_open(struct daemon *daemon, struct err *err)
     uv_timer_init(&daemon->loop, &daemon->timer);
     daemon->prepare.data = daemon->timer.data = daemon;
     daemon_connect(daemon);
+    password_keeper_open(&daemon->password_keeper);
     daemon->certificate_keeper = (struct certificate_keeper){ .config = net, .manager = daemon->manager };
     daemon->hook = hook_new(&daemon->loop, settings, manager_snapshot(daemon->manager).cluster, &daemon->crank);
     int failed = identity_make_directory(settings->runtime_directory, 0711, "runtime_directory", err);

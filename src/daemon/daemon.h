@@ -27,7 +27,9 @@
 #include "daemon/keepers/guard_keeper.h"
 #include "daemon/keepers/http_keeper.h"
 #include "daemon/keepers/inspector.h"
+#include "daemon/keepers/password_keeper.h"
 #include "daemon/keepers/publisher.h"
+#include "daemon/keepers/settings_keeper.h"
 #include "daemon/keepers/sharer.h"
 #include "daemon/membership/addresses.h"
 #include "daemon/membership/admission.h"
@@ -70,6 +72,8 @@ struct daemon {
     struct control control;
     struct control_socket *control_socket;
     struct control_socket *status_socket; /* NULL: only the owner may read the status */
+    struct settings_keeper settings_keeper;
+    struct password_keeper password_keeper;
     struct address_keeper address_keeper;
     struct http_keeper http_keeper;
     struct hook *hook;

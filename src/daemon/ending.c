@@ -109,6 +109,7 @@ void daemon_close(struct daemon *daemon)
     control_socket_close(daemon->status_socket);
     daemon->control_socket = daemon->status_socket = NULL;
     http_keeper_close(&daemon->http_keeper);
+    password_keeper_close(&daemon->password_keeper);
     hook_close(daemon->hook);
     daemon->hook = NULL;
     job_runner_close(&daemon->job_runner);

@@ -140,6 +140,7 @@ static void main_reload_settings(struct daemon *daemon)
     if (settings_need_restart(&daemon->settings, fresh, names, sizeof names))
         event_log(EVENT_CONFIG_NOTICE, "text=\"these settings need a restart of raftmgrd: %s\"", names);
     settings_reload(&daemon->settings, fresh);
+    settings_keeper_turn(&daemon->settings_keeper, clock_boot_us());
     note_exposed(daemon);
     if (daemon->pg)
         pg_set_module(daemon->pg, &daemon->settings);

@@ -134,7 +134,8 @@ static void live_take_request(void *ctx, struct net_reply *reply, const uint8_t 
 {
     struct daemon *daemon = ctx;
 
-    admission_request(&daemon->admission, reply, bytes, length);
+    if (!password_keeper_answer(&daemon->password_keeper, reply, cursor_of(bytes, length)))
+        admission_request(&daemon->admission, reply, bytes, length);
 }
 
 static void peer_reached(void *ctx, const char *address, const char *number)

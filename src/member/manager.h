@@ -73,6 +73,9 @@ void manager_logins(struct manager *manager, const struct login_rules *rules);
 void manager_traits(struct manager *manager, const struct traits *traits);
 /* What this member's report asks and answers from now on. */
 void manager_check(struct manager *manager, const struct value_check *check);
+/* What it says of this node's file, and of the role's password. */
+void manager_common(struct manager *manager, struct common_report common);
+void manager_password(struct manager *manager, const struct password_report *password);
 
 /*
  * Applies the next agreed command, or a whole state from a snapshot (also at start). Returns -ERR_STALE, and changes

@@ -32,6 +32,16 @@ void manager_plan_as_leader(const struct manager *manager, int64_t now_us, struc
     leader_decide(&manager->cluster, &view, now_us, ret_plan);
 }
 
+void manager_common(struct manager *manager, struct common_report common)
+{
+    manager->common = common;
+}
+
+void manager_password(struct manager *manager, const struct password_report *password)
+{
+    manager->password = *password;
+}
+
 void manager_peer_up(struct manager *manager)
 {
     manager->reported_at_us = 0;

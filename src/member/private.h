@@ -54,6 +54,8 @@ struct manager {
     const struct login_rules *logins; /* NULL: not known */
     const struct traits *traits;      /* likewise */
     struct value_check check;
+    struct common_report common;
+    struct password_report password;
     uint64_t action_id;
     int64_t refusal_at_us;            /* last event about a command that may not be proposed; 0: never */
     int64_t hello_at_us;              /* when HELLO was last proposed */

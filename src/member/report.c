@@ -365,6 +365,8 @@ void manager_build_report(struct manager *manager, int64_t now_us)
                     manager->node_plan.waiting[0] ? manager->node_plan.waiting : why_text(manager->node_plan.why));
     manager_list_problems(manager, &report->problems);
     report->check = manager->check;
+    report->common = manager->common;
+    report->password = manager->password;
     report->daemon_pid = manager->config.daemon_pid;
     report->trials_wanted = manager->upstreams.wanted;
     report->trials_done = manager->upstreams.done;

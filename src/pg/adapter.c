@@ -247,6 +247,11 @@ void pg_set_paused(struct pg *pg, bool paused)
     pg->probe.paused = paused;
 }
 
+void pg_use_passwords(struct pg *pg, const struct passwords *passwords)
+{
+    pg->pool.passwords = passwords;
+}
+
 void pg_act(struct pg *pg, const struct pg_action *action)
 {
     action_begin(&pg->action, action, procedure_of(action->kind));

@@ -27,6 +27,7 @@
 #define PG_KNOCK_MS 2000
 #define PG_PATIENCE_MS 2000
 
+struct passwords;
 struct pg;
 
 struct pg_callbacks {
@@ -71,6 +72,9 @@ void pg_set_pace(struct pg *pg, unsigned query_ms, unsigned knock_ms, unsigned p
 
 /* Whether failover is paused. The server's users see it soon (status_query.h). */
 void pg_set_paused(struct pg *pg, bool paused);
+
+/* A connection whose password is refused tries these. They are borrowed. */
+void pg_use_passwords(struct pg *pg, const struct passwords *passwords);
 
 /* Takes the settings of the fence module after a reload. */
 void pg_set_module(struct pg *pg, const struct settings *settings);

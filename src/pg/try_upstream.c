@@ -4,10 +4,12 @@
  * libpq would look a host name up while the loop waits. So psql makes the connection, which comes with pg_basebackup.
  */
 #include "base/text.h"
+#include "core/password.h"
 #include "pg/adapter.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
 #include "pg/files/settings_text.h"
+#include "pg/status/login.h"
 
 #define TRY_MS 10000
 #define PSQL_NO_CONNECTION 2 /* exit status */
@@ -26,10 +28,17 @@ static void try_upstream_ended(void *ctx, const struct child_end *end)
 {
     struct pg *pg = ctx;
     char reason[TEXT_SIZE] = "";
+    char role[NAME_SIZE];
 
     pg->upstream_trial = NULL;
     if (end->status == PSQL_NO_CONNECTION)
         try_upstream_reason(end->errors, reason, sizeof reason);
+    /* The second text is libpq's, for a server that speaks another language. */
+    if (reason[0] && (strstr(reason, PASSWORD_FAILED) || strstr(end->errors, "password retrieved from file"))) {
+        conninfo_value(pg->config.conninfo, "user", role, sizeof role);
+        login_explain_password(role, strcmp(role, pg->config.replication_user) != 0 ? pg->config.replication_user : "",
+                               pg->config.passfile, reason, sizeof reason);
+    }
     pg->callbacks.tried_upstream(pg->callbacks.ctx, reason);
 }
 

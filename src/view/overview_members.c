@@ -113,6 +113,26 @@ static const char *trouble_text(enum trouble trouble)
     return NULL;
 }
 
+/* A refused password shows in each connection of a node, and is one problem. Returns it, or NULL. */
+static const char *members_find_refused_password(const struct problems *problems)
+{
+    const char *found = NULL;
+
+    for (const struct problem *problem = problems->list; problem < problems->list + problems->count; problem++) {
+        const char *words = problem->kind != PROBLEM_POOLER ? strstr(problem->text, PASSWORD_FAILED) : NULL;
+        if (words && strstr(words, "rmctl role password"))
+            found = found ? strstr(found, PASSWORD_FAILED) : problem->text;
+    }
+    return found;
+}
+
+/* It says that a connection fails, and no more than the refused password does. */
+static bool members_follows_from_password(const struct problem *problem)
+{
+    return problem->kind != PROBLEM_POOLER && (strstr(problem->text, "password authentication") ||
+                                               strstr(problem->text, "receives no WAL: ") == problem->text);
+}
+
 static void member_problems(const struct status_facts *facts, const struct member *member, const struct report *report,
                             int64_t age_us, struct notes *list)
 {
@@ -135,8 +155,12 @@ static void member_problems(const struct status_facts *facts, const struct membe
                  report->trouble == TROUBLE_NO_XIDS;
     if (trouble_text(report->trouble) && !(explained && vague))
         notes_add(list, "%s", trouble_text(report->trouble));
+    const char *password = members_find_refused_password(&report->problems);
+    if (password)
+        notes_add(list, "%s", password);
     for (uint32_t i = 0; i < report->problems.count; i++)
-        if (report->problems.list[i].kind != PROBLEM_NOTE)
+        if (report->problems.list[i].kind != PROBLEM_NOTE &&
+            !(password && members_follows_from_password(&report->problems.list[i])))
             notes_add(list, "%s", notes_name_node(report->problems.list[i].text, member->name, named));
     if (report->problems.unlisted > 0)
         notes_add(list, "%" PRIu32 " further problems are shown when these are repaired", report->problems.unlisted);
@@ -149,7 +173,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
                   report->timeline.no);
     /* No standby can connect to a primary that takes no client. */
     const struct report *above = status_fresh(facts, cluster_member(cluster, cluster->primary.node_id));
-    if (member->kind == NODE_WITNESS || cluster->operation.kind != OPERATION_NONE ||
+    if (member->kind == NODE_WITNESS || cluster->operation.kind != OPERATION_NONE || password ||
         (!primary && (report->service.hindered & HINDERED(DISK) ||
                       (above && above->service.hindered & (HINDERED(NETWORK) | HINDERED(SESSION))))))
         return;

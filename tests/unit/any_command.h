@@ -80,6 +80,12 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
                                       .step = (enum reinit_step)(1 + cluster->version % 4) };
         return (struct command){ .kind = kind, .reinit = { on, node ? node->raft_id : 0, order } };
     }
+    case COMMAND_SETTINGS:
+        return any_settings(chance, cluster);
+    case COMMAND_PASSWORD:
+        return any_password(chance, cluster);
+    case COMMAND_FILE_VALUES:
+        return (struct command){ .kind = kind, .file_values.priority = 100 };
     case COMMAND_FORMAT:
     case COMMAND_DETACH:
         return (struct command){ .kind = kind };

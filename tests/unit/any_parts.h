@@ -6,6 +6,7 @@
 #include "agreed_settings.h"
 #include "base/rand.h"
 #include "core/log/coverage.h"
+#include "core/manifest.h"
 
 /* The primary is not its own synchronous standby. */
 static inline struct requirement any_requirement(struct rand *chance, const struct cluster *cluster)
@@ -79,6 +80,28 @@ static inline struct command any_schedule(struct rand *chance, const struct clus
                                          .at_us = 1 + (int64_t)rand_below(chance, 9),
                                          .node_id = on,
                                          .timeout_s = 60 };
+    return command;
+}
+
+/* It sets a value of some members, and gives the others back. */
+static inline struct command any_settings(struct rand *chance, const struct cluster *cluster)
+{
+    struct command command = { .kind = COMMAND_SETTINGS };
+
+    manifest_keep_all(cluster, &command.settings);
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        command.settings.members[i].which = rand_below(chance, 2) ? MEMBER_SET_VOTE : 0;
+    return command;
+}
+
+static inline struct command any_password(struct rand *chance, const struct cluster *cluster)
+{
+    struct command command = { .kind = COMMAND_PASSWORD, .password.change.id = cluster->password.offered.id };
+
+    command.password.step = (enum password_step)rand_below(chance, 3);
+    command.password.former = command.password.change.id;
+    command.password.change.id += command.password.step == PASSWORD_OFFER;
+    command.password.token = cluster->primary.token;
     return command;
 }
 

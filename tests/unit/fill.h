@@ -87,6 +87,13 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     cluster->shared.version = rand_next(&chance);
     fill_text(cluster->shared.text, sizeof cluster->shared.text);
     cluster->inherited_rules = cluster->format >= 3 && number_to(1);
+    if (cluster->format >= 3) {
+        fill_text(cluster->common.pgbouncer, sizeof cluster->common.pgbouncer);
+        FILL2(&cluster->password, offered.id, current.id);
+        FILL(&cluster->password, done_under);
+        for (uint32_t i = 0; i < cluster->member_count; i++)
+            cluster->members[i].given_back = number_to(MEMBER_SET_LASTING);
+    }
     cluster->schedule.version = cluster->format >= 3 ? rand_next(&chance) : 0;
     cluster->schedule.count = cluster->format >= 3 ? number_to(members_max < JOBS_MAX ? members_max : JOBS_MAX) : 0;
     for (uint32_t i = 0; i < cluster->schedule.count; i++)

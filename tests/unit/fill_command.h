@@ -73,6 +73,15 @@ static inline void fill_change(struct command *command)
     case COMMAND_RESTART_ORDER:
         FILL4(&command->restart_order, node_id, raft_id, token, record_count);
         break;
+    case COMMAND_SETTINGS:
+        fill_settings(&command->settings);
+        break;
+    case COMMAND_FILE_VALUES:
+        fill_values(&command->file_values);
+        break;
+    case COMMAND_PASSWORD:
+        fill_password(&command->password);
+        break;
     case COMMAND_PAUSE:
         FILL2(&command->pause, pause_version, token);
         command->pause.state = (enum pause_state)number_to(PAUSE_ENDING);

@@ -4,6 +4,46 @@
 
 #include "fill.h"
 
+static inline void fill_common(struct common_settings *common)
+{
+    for (enum common_setting which = 0; which < COMMON_COUNT; which++) {
+        size_t size;
+        char *field = common_field(common, which, &size);
+        fill_text(field, size);
+    }
+}
+
+static inline void fill_values(struct member_values *values)
+{
+    FILL2(values, raft_id, priority);
+    values->which = number_to(MEMBER_SET_LASTING);
+    values->manual = number_to(1);
+    fill_replication(&values->replication);
+    fill_text(values->location, sizeof values->location);
+}
+
+static inline void fill_settings(struct command_settings *settings)
+{
+    FILL(settings, based_on);
+    fill_policy(&settings->policy);
+    fill_common(&settings->common);
+    fill_text(settings->shared, sizeof settings->shared);
+    settings->member_count = number_to(MEMBERS_MAX);
+    for (uint32_t i = 0; i < settings->member_count; i++)
+        fill_values(&settings->members[i]);
+    fill_text(settings->change, sizeof settings->change);
+}
+
+static inline void fill_password(struct command_password *password)
+{
+    FILL2(password, former, token);
+    FILL(password, change.id);
+    password->step = (enum password_step)number_to(PASSWORD_DONE);
+    password->change.replication = number_to(1);
+    fill_text(password->change.superuser, NAME_SIZE);
+    fill_text(password->change.valid_until, NAME_SIZE);
+}
+
 static inline void fill_found(struct command_found *found, uint32_t format)
 {
     FILL4(found, cluster_id, system_identifier, timeline, directory);
@@ -12,6 +52,8 @@ static inline void fill_found(struct command_found *found, uint32_t format)
     fill_text(found->name, sizeof found->name);
     fill_profile(&found->profile);
     fill_text(found->shared, format >= 3 ? sizeof found->shared : 1);
+    if (format >= 3)
+        fill_common(&found->common);
 }
 
 static inline void fill_join(struct command_join *join)

@@ -112,7 +112,7 @@ static void wrong_use(void)
     expect_refusal("standby register --upstream-node-id=0", "--upstream-node-id takes a whole number from 1");
     expect_refusal("status now", "too many arguments");
     expect_refusal("config set lease_ttl", "too few arguments for \"set\": it takes NAME VALUE");
-    expect_refusal("config set a b c", "too many arguments");
+    expect_refusal("config reset a b", "too many arguments");
     expect_refusal("standby clone -h a b", "too many arguments");
 }
 

@@ -256,12 +256,12 @@ static void configuration(void)
     expect_request("{\"command\":\"config_set\",\"protocol\":1,\"name\":\"lease_ttl\",\"value\":\"6s\"}");
     CU_ASSERT_STRING_EQUAL(run.errors, "NOTICE: lease_ttl is 6s on all nodes (was 4s)\n");
     RMCTL("{\"ok\":true,\"result\":{\"cluster\":{\"lease_ttl\":\"6s\"},\"file\":{\"lease_ttl\":\"4s\"},"
-          "\"node\":{\"priority\":\"100\"}}}\n",
+          "\"node\":{\"priority\":\"100\"},\"sources\":{\"lease_ttl\":\"default\",\"priority\":\"member\"}}}\n",
           "config", "show");
-    CU_ASSERT_STRING_EQUAL(run.out, " Setting   | Scope   | Value | This node's file\n"
-                                    "-----------+---------+-------+------------------\n"
-                                    " lease_ttl | cluster | 6s    | 4s\n"
-                                    " priority  | node    | 100   |\n");
+    CU_ASSERT_STRING_EQUAL(run.out, " Setting   | Scope   | Value | This node's file | From\n"
+                                    "-----------+---------+-------+------------------+------------\n"
+                                    " priority  | node    | 100   |                  | member set\n"
+                                    " lease_ttl | cluster | 6s    | 4s               | default\n");
     RMCTL("{\"ok\":true,\"result\":{\"paused\":true,\"changed\":true}}\n", "pause");
     expect_request("{\"command\":\"pause\",\"protocol\":1}");
     SAYS("NOTICE: failover is paused");

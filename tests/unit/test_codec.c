@@ -155,6 +155,14 @@ static void fill_report(struct report *report, uint32_t format)
     if (format >= 2)
         fill_report_of_2(report);
     report->restarts = format >= 3 && number_to(1);
+    if (format >= 3) {
+        FILL2(&report->common, named, with_value);
+        FILL2(&report->password, offered, current);
+        FILL(&report->password, behind);
+        report->password.checked = number_to(1);
+        report->password.refused = number_to(1);
+        fill_text(report->password.said, sizeof report->password.said);
+    }
     if (format < 3)
         return;
     report->held_stop.no = rand_next(&chance);
@@ -532,9 +540,9 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 65040);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 66904);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
-    CU_ASSERT_EQUAL(sizeof(struct command_found), 6592);
+    CU_ASSERT_EQUAL(sizeof(struct command_found), 8160);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_key), 129);
     CU_ASSERT_EQUAL(sizeof(struct command_permit), 136);
@@ -559,9 +567,9 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_call_off), 264);
     CU_ASSERT_EQUAL(sizeof(struct command_connection), 16);
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
-    CU_ASSERT_EQUAL(sizeof(struct command), 6632);
+    CU_ASSERT_EQUAL(sizeof(struct command), 8200);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 25904); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 26192); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

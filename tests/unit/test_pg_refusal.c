@@ -20,7 +20,7 @@ static void refusals_become_ordinary_messages(void)
           "FATAL:  role \"u\" does not exist\n" },
         { "FATAL:  28P01: Passwort falsch\nLOCATION:  auth_failed, auth:334\n"
           "FATAL:  28000: kein pg_hba.conf-Eintrag\nLOCATION:  ClientAuthentication, auth:550\n",
-          "FATAL:  Passwort falsch\nFATAL:  kein pg_hba.conf-Eintrag\n" },
+          "FATAL:  password authentication failed for user \"u\"\nFATAL:  kein pg_hba.conf-Eintrag\n" },
         { "failed: Connection refused\n\tIs the server running?",
           "failed: Connection refused\n\tIs the server running?\n" },
         { "FATAL:  28000", "FATAL:  28000\n" },

@@ -1,23 +1,40 @@
 /* config.c - rmctl config show, config set and member set. */
+#include "cli/operate/config.h"
+
+#include "base/text.h"
 #include "cli/control.h"
 #include "cli/say.h"
 #include "cli/table.h"
+#include "core/common_settings.h"
+#include "core/log/format.h"
+#include "pg/connections/conninfo.h"
 
-/* One row for each setting. file: the values of this node's file that differ. */
-static void put_settings(json_t *values, const char *scope, const json_t *file, struct table *table)
+/* One row for each setting of this scope whose value comes from there. A parameter always comes from the cluster. */
+static void put_settings(json_t *result, const char *scope, const char *source, struct table *table)
 {
+    json_t *values = json_object_get(result, scope);
+    bool parameters = strcmp(scope, "postgresql") == 0;
+
     for (void *at = json_object_iter(values); at; at = json_object_iter_next(values, at)) {
         const char *name = json_object_iter_key(at);
+        const char *from = parameters ? "cluster" : result_text(json_object_get(result, "sources"), name);
+        if (strcmp(from, source) != 0)
+            continue;
         table_put(table, "%s", name);
         table_put(table, "%s", scope);
         table_put(table, "%s", result_text(values, name));
-        table_put(table, "%s", result_text(file, name));
+        table_put(table, "%s", parameters ? "" : result_text(json_object_get(result, "file"), name));
+        if (!parameters && strcmp(from, "file") == 0 && result_has(json_object_get(result, "all_nodes"), name))
+            table_put(table, "file, in place of the cluster's");
+        else
+            table_put(table, "%s", strcmp(from, "member") == 0 ? "member set" : from);
     }
 }
 
 int run_config_show(struct cli *cli, struct err *err)
 {
-    static const char *const headings[] = { "Setting", "Scope", "Value", "This node's file", NULL };
+    static const char *const headings[] = { "Setting", "Scope", "Value", "This node's file", "From", NULL };
+    static const char *const sources[] = { "cluster", "member", "file", "default", "" /* an older daemon */ };
     AUTO(table) table;
     json_t *result = NULL;
 
@@ -25,9 +42,11 @@ int run_config_show(struct cli *cli, struct err *err)
     int failed = control_command(cli, "config_show", NULL, CONTROL_WAIT_MS, &result, err);
     if (failed)
         return failed;
-    put_settings(json_object_get(result, "cluster"), "cluster", json_object_get(result, "file"), &table);
-    put_settings(json_object_get(result, "node"), "node", json_object_get(result, "file"), &table);
-    put_settings(json_object_get(result, "postgresql"), "postgresql", NULL, &table);
+    for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
+        put_settings(result, "cluster", sources[i], &table);
+        put_settings(result, "node", sources[i], &table);
+        put_settings(result, "postgresql", sources[i], &table);
+    }
     if (!cli->options.json)
         table_draw(&table, TABLE_TRIMMED, stdout);
     json_decref(result);
@@ -73,25 +92,70 @@ static int set_parameter(struct cli *cli, const char *value, struct err *err)
     return 0;
 }
 
-int run_config_reset(struct cli *cli, struct err *err)
+int config_check_value(const char *name, const char *value, struct err *err)
 {
-    return set_parameter(cli, NULL, err);
+    struct conninfo_facts facts = { 0 };
+
+    if (common_find(name) == COMMON_POOLERS && conninfo_read(value, &facts, err) < 0)
+        return err_wrap(err, "%s", name);
+    return facts.several ? err_set(err, ERR_CONFIG, "%s names several hosts: give each PgBouncer its own value", name)
+                         : 0;
 }
 
-int run_config_set(struct cli *cli, struct err *err)
+static int set_setting(struct cli *cli, const char *value, struct err *err)
 {
-    if (cli->options.postgresql)
-        return set_parameter(cli, cli->options.arguments[1], err);
+    const char *name = cli->options.arguments[0];
     json_t *result = NULL;
-    json_t *arguments = json_pack("{s:s, s:s}", "name", cli->options.arguments[0], "value", cli->options.arguments[1]);
+    json_t *arguments = json_pack("{s:s, s:s}", "name", name, "value", value);
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
     int failed = control_command(cli, "config_set", arguments, CONTROL_WAIT_MS, &result, err);
     if (failed)
         return failed;
-    say(SAY_NOTICE, "%s is %s on all nodes (was %s)", result_text(result, "name"), result_text(result, "value"),
-        result_text(result, "old"));
+    const char *now = result_text(result, "value");
+    const char *old = result_text(result, "old");
+    const char *unset =
+        settings_find(name) && settings_find(name)->fallback[0] ? settings_find(name)->fallback : "not set";
+    say(SAY_NOTICE, "%s is %s on all %snodes (was %s)", result_text(result, "name"), now[0] ? now : unset,
+        result_number(result, "nodes_with_own_value", 0) > 0 ? "other " : "", old[0] ? old : unset);
+    if (now[0] && common_find(name) != COMMON_COUNT)
+        say(SAY_HINT, "\"rmctl status\" names a node that cannot use it");
     json_decref(result);
     return 0;
+}
+
+int run_config_reset(struct cli *cli, struct err *err)
+{
+    const char *name = cli->options.arguments[0];
+    const struct setting *row = cli->options.postgresql ? NULL : settings_find(name);
+
+    if (!cli->options.postgresql && text_is_same(name, FORMAT_MAX_SETTING))
+        return set_setting(cli, "none", err);
+    if (row && (row->scope == SCOPE_CLUSTER || common_find(name) != COMMON_COUNT))
+        return set_setting(cli, row->fallback, err);
+    return set_parameter(cli, NULL, err);
+}
+
+int run_config_set(struct cli *cli, struct err *err)
+{
+    const struct options *options = &cli->options;
+    char lines[SETTING_TEXT_SIZE] = "";
+
+    if (options->argument_count > 2 && (options->postgresql || common_find(options->arguments[0]) != COMMON_POOLERS))
+        return err_set(err, ERR_USAGE,
+                       "too many arguments: put a value with blanks in quotes. Only pgbouncer takes several");
+    if (options->postgresql)
+        return set_parameter(cli, options->arguments[1], err);
+    for (int i = 1; i < options->argument_count; i++) {
+        if (config_check_value(options->arguments[0], options->arguments[i], err) < 0)
+            return -(int)ERR_CONFIG;
+        if (i > 1 && !strstr(options->arguments[i], "host") && !strstr(options->arguments[i], "://"))
+            return err_set(err, ERR_USAGE, "'%s' names no host: put each connection string in quotes",
+                           options->arguments[i]);
+        if (!text_append(lines, sizeof lines, i > 1 ? "\n" : "") ||
+            !text_append(lines, sizeof lines, options->arguments[i]))
+            return err_set(err, ERR_USAGE, "the value is too long");
+    }
+    return set_setting(cli, lines, err);
 }

@@ -214,7 +214,9 @@ static int detach_server(const struct settings *settings, const char *note, bool
         detach_print_inheritance(settings);
         detach_print_witnesses(settings);
     }
-    if (!standby && settings->virtual_address[0]) {
+    struct inheritance left = { 0 };
+    (void)cluster_file_read(settings->data_directory, &left, NULL);
+    if (!standby && (settings->virtual_address[0] || left.common.virtual_address[0])) {
         say(SAY_WARNING, "the virtual address stays on this host until PostgreSQL stops, and then no host has it");
         say(SAY_HINT, "give the clients another way; before another program moves the primary or the address, run "
                       "\"systemctl disable --now raftmgr-address\"");

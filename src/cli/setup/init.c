@@ -236,8 +236,9 @@ static int init_write_secrets(const struct init *init, struct err *err)
         return invitation_leaves_secret(SECRET_FILE, false)
                    ? 0
                    : init_tell_file(secret_create(SECRET_FILE, err), "the cluster's secret", SECRET_FILE);
-    int failed = init_tell_file(file_replace(SECRET_FILE, invitation->secret, strlen(invitation->secret), 0600, err),
-                                "the cluster's secret", SECRET_FILE);
+    int failed =
+        init_tell_file(file_replace(SECRET_FILE, invitation->secret, strlen(invitation->secret), 0600, err),
+                       invitation_ends(invitation->secret) ? "the invitation" : "the cluster's secret", SECRET_FILE);
     if (!failed && !init->cli->options.witness && invitation->passfile[0])
         failed = init_tell_file(file_replace(PASSFILE, invitation->passfile, strlen(invitation->passfile), 0600, err),
                                 "the password", PASSFILE);
@@ -370,6 +371,7 @@ static void init_say_next(const struct init *init)
 {
     const struct options *options = &init->cli->options;
     char command[INVITED_COMMAND_SIZE];
+    const char *force = init->invitation.replaces ? " --force" : "";
     struct err absent = { 0 };
 
     system_act_as_root();
@@ -385,10 +387,10 @@ static void init_say_next(const struct init *init)
     say(SAY_NOTICE, "this host is ready as node \"%s\" (ID: %d), at the address %s", init->node_name,
         (int)init->node_id, init->address);
     if (options->witness)
-        say(SAY_HINT, "next: \"rmctl witness register\"");
+        say(SAY_HINT, "next: \"rmctl witness register%s\"", force);
     else if (options->join)
-        say(SAY_HINT, "next: \"%s\", then \"rmctl standby register\"",
-            invitation_clone_command(&init->invitation, command));
+        say(SAY_HINT, "next: \"%s\", then \"rmctl standby register%s\"",
+            invitation_clone_command(&init->invitation, command), force);
     else
         say(SAY_HINT, "next: \"rmctl primary register\"");
 }

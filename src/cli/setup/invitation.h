@@ -21,6 +21,7 @@ struct invitation {
     char dbname[NAME_SIZE];
     char secret[SECRET_TEXT_MAX];
     char passfile[PASSFILE_SIZE]; /* the text of the password file; empty: the cluster uses another one */
+    bool replaces;                /* after invitation_redeem(): the node takes the place of a member */
 };
 
 /* Reads an invitation from standard input; on a terminal, asks for it first. ERR_USAGE. */

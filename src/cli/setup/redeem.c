@@ -29,6 +29,7 @@ static int redeem_read_answer(struct invitation *invitation, const uint8_t *byte
 
     if (error || !passfile || !text_copy(invitation->passfile, sizeof invitation->passfile, passfile))
         failed = err_set(err, ERR_REFUSED, "%s", error ? error : "its answer cannot be read");
+    invitation->replaces = json_is_true(json_object_get(answer, "replaces"));
     json_decref(answer);
     return failed;
 }

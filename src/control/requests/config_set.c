@@ -2,7 +2,9 @@
 #include "control/request.h"
 
 #include "base/text.h"
+#include "control/common_values.h"
 #include "control/format_max.h"
+#include "core/manifest.h"
 
 struct config_set {
     char name[NAME_SIZE];
@@ -11,6 +13,7 @@ struct config_set {
     uint64_t policy_version; /* the version that the change is based on */
     struct policy policy;    /* the settings after the change */
     char old[SETTING_TEXT_SIZE];
+    struct command common; /* for a setting that the cluster holds for its nodes */
 };
 
 static const struct argument config_set_arguments[] = {
@@ -70,6 +73,47 @@ static void config_set_propose(struct request *request)
     (void)request_propose(request, &command);
 }
 
+static bool config_set_begin_common(struct request *request, enum common_setting which)
+{
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    struct config_set *set = request->task;
+    struct command_settings *settings = &set->common.settings;
+    struct err err = { 0 };
+
+    set->begun = true;
+    set->common.kind = COMMAND_SETTINGS;
+    manifest_keep_all(cluster, settings);
+    if (common_set(&settings->common, which, set->value, &err) < 0 ||
+        common_values_check(request, &settings->common, which, &err) < 0) {
+        request_fail(request, &err, NULL);
+        return false;
+    }
+    const char *value = common_get(&settings->common, which);
+    (void)text_copy(set->old, sizeof set->old, common_get(&cluster->common, which));
+    (void)text_print(settings->change, sizeof settings->change, "%s: %s -> %s", set->name,
+                     set->old[0] ? set->old : "(not set)", value[0] ? value : "(not set)");
+    for (char *at = strchr(settings->change, '\n'); at; at = strchr(at, '\n'))
+        *at = ',';
+    return common_values_have_format(request);
+}
+
+static void config_set_common(struct request *request, enum common_setting which)
+{
+    struct config_set *set = request->task;
+    const char *value = common_get(&manager_snapshot(request->control->manager).cluster->common, which);
+
+    if (!set->begun && !config_set_begin_common(request, which))
+        return;
+    request_wait(request, "the change to be committed");
+    if (strcmp(value, common_get(&set->common.settings.common, which)) != 0) {
+        (void)request_propose(request, &set->common);
+        return;
+    }
+    int others = common_values_tell_files(request, which);
+    request_answer(request, json_pack("{s:s, s:s, s:s, s:i}", "name", set->name, "value", value, "old", set->old,
+                                      "nodes_with_own_value", others));
+}
+
 static void config_set_step(struct request *request)
 {
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
@@ -80,6 +124,10 @@ static void config_set_step(struct request *request)
         return;
     if (text_is_same(set->name, FORMAT_MAX_SETTING)) {
         format_max_step(request, set->value, set->old[0] ? set->old : format_max_text(cluster, set->old));
+        return;
+    }
+    if (common_find(set->name) != COMMON_COUNT) {
+        config_set_common(request, common_find(set->name));
         return;
     }
     if (!set->begun && !config_set_begin(request))

@@ -2,6 +2,7 @@
 #include "control/request.h"
 
 #include "control/format_max.h"
+#include "core/leader/upgrade.h"
 #include "core/member_settings.h"
 #include "core/shared_rules.h"
 #include "core/skipped.h"
@@ -42,6 +43,44 @@ static json_t *config_show_shared(const struct shared_parameters *shared)
     return object;
 }
 
+/* Where each value in force comes from: "cluster", "member", "file" or "default". */
+static json_t *config_show_sources(const struct settings *settings, const struct cluster *cluster)
+{
+    const struct member *self = cluster_member(cluster, settings->node_id);
+    json_t *object = json_pack("{s:s}", FORMAT_MAX_SETTING, upgrade_held_at(cluster) ? "cluster" : "default");
+    struct policy defaults;
+    char text[SETTING_TEXT_SIZE];
+    char other[SETTING_TEXT_SIZE];
+    const struct setting *row;
+
+    settings_policy_init(&defaults);
+    for (size_t i = 0; (row = settings_row(i)); i++) {
+        enum common_setting which = common_find(row->name);
+        const char *source = settings_in_file(settings, row) ? "file" : "default";
+        if (cluster->cluster_id != 0 && settings_policy_get(&cluster->policy, row->name, text, sizeof text) == 0) {
+            (void)settings_policy_get(&defaults, row->name, other, sizeof other);
+            source = strcmp(text, other) != 0 ? "cluster" : "default";
+        } else if (self && member_settings_set(self, row->name, text, sizeof text)) {
+            source = "member";
+        } else if (which != COMMON_COUNT && !settings_in_file(settings, row) &&
+                   common_get(&cluster->common, which)[0]) {
+            source = "cluster";
+        }
+        (void)json_object_set_new(object, row->name, json_string(source));
+    }
+    return object;
+}
+
+static json_t *config_show_common(const struct common_settings *common)
+{
+    json_t *object = json_object();
+
+    for (enum common_setting which = 0; which < COMMON_COUNT; which++)
+        if (common_get(common, which)[0])
+            (void)json_object_set_new(object, common_name(which), request_text_json(common_get(common, which)));
+    return object;
+}
+
 static void config_show_step(struct request *request)
 {
     const struct settings *settings = request->control->settings;
@@ -64,8 +103,10 @@ static void config_show_step(struct request *request)
     }
     (void)json_object_set_new(agreed, FORMAT_MAX_SETTING, json_string(format_max_text(cluster, text)));
     json_t *node = config_show_node(settings, cluster_member(cluster, settings->node_id), differs);
-    request_answer(request, json_pack("{s:o, s:o, s:o, s:o}", "cluster", agreed, "file", differs, "node", node,
-                                      "postgresql", config_show_shared(&cluster->shared)));
+    request_answer(request,
+                   json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "cluster", agreed, "file", differs, "node", node,
+                             "postgresql", config_show_shared(&cluster->shared), "all_nodes",
+                             config_show_common(&cluster->common), "sources", config_show_sources(settings, cluster)));
 }
 
 const struct request_kind requests_config_show[] = {

@@ -18,7 +18,9 @@ struct keys_task {
     bool begun;
     struct command_permit wanted;
     struct key new_key;
-    int32_t count; /* of the invitations that are withdrawn */
+    int32_t count;        /* of the invitations that are withdrawn */
+    struct key withdrawn; /* the last of them */
+    bool found;
 };
 
 static const struct cluster *keys_cluster(const struct request *request)
@@ -98,7 +100,11 @@ static void member_keys_step(struct request *request)
         bool keyed = !certificates && key_is_set(&member->keys.key);
         bool holds = key_is_set(secret) && key_is(&member->keys.secret, secret);
         const char *proof = !certificates ? (keyed ? "key" : "secret") : member->keys.named ? "name" : "certificate";
-        (void)json_array_append_new(members,
+        size_t place = 0;
+        while (place < json_array_size(members) &&
+               json_integer_value(json_object_get(json_array_get(members, place), "node_id")) < member->node_id)
+            place++;
+        (void)json_array_insert_new(members, place,
                                     json_pack("{s:I, s:i, s:s, s:s, s:s?, s:b}", "raft_id", (json_int_t)member->raft_id,
                                               "node_id", (int)member->node_id, "node_name", member->name, "proof",
                                               proof, "key", keyed ? key_id(&member->keys.key, id) : NULL, "has_secret",
@@ -146,33 +152,45 @@ static void member_invite_step(struct request *request)
         keys_propose(request);
 }
 
-/* One command for each invitation. */
-static void member_withdraw_step(struct request *request)
+/*
+ * One command for each invitation. True: none is left. The key of a node that was left behind still counts for that
+ * node's epoch. The time does not count: the clock of a Raft leader may be behind this one.
+ */
+static bool keys_withdraw(struct request *request, bool left_behind_too)
 {
     struct keys_task *task = request->task;
     const struct admissions *admissions = &keys_cluster(request)->admissions;
-    bool found = task->all;
     char id[KEY_ID_SIZE];
 
-    if (!request_knows_cluster(request))
-        return;
     for (const struct permit *permit = admissions->permits; permit < admissions->permits + admissions->permit_count;
          permit++) {
         bool meant = task->all || strcmp(task->id, key_id(&permit->pass.key, id)) == 0;
-        found = found || meant;
-        /* The key of a node that was left behind still counts for that node's epoch. The time does not count:
-         * the clock of a Raft leader may be behind this one. */
-        if (!meant || permit->state == PERMIT_WITHDRAWN || (permit->state == PERMIT_USED && !permit->left_behind))
+        bool counts =
+            permit->left_behind ? left_behind_too && permit->state != PERMIT_WITHDRAWN : permit->state == PERMIT_OPEN;
+        task->found = task->found || meant;
+        if (!meant || !counts)
             continue;
-        if (!key_is(&task->wanted.permit.pass.key, &permit->pass.key)) {
-            task->wanted = (struct command_permit){ .change = PERMIT_WITHDRAW, .permit.pass.key = permit->pass.key };
-            task->count++;
+        if (!key_is(&task->withdrawn, &permit->pass.key)) {
+            task->withdrawn = permit->pass.key;
+            task->count += left_behind_too || permit_admits(permit, clock_wall_us());
             request->proposed_us = 0;
         }
-        keys_propose(request);
-        return;
+        struct command command = { .kind = COMMAND_PERMIT,
+                                   .permit = { .change = PERMIT_WITHDRAW, .permit.pass.key = permit->pass.key } };
+        request_wait(request, "the change to be committed");
+        (void)request_propose(request, &command);
+        return false;
     }
-    if (found)
+    return true;
+}
+
+static void member_withdraw_step(struct request *request)
+{
+    const struct keys_task *task = request->task;
+
+    if (!request_knows_cluster(request) || !keys_withdraw(request, true))
+        return;
+    if (task->found || task->all)
         request_answer(request, json_pack("{s:i}", "withdrawn", (int)task->count));
     else
         request_refuse(request, ERR_REFUSED, "\"rmctl member keys\" lists them", "there is no invitation \"%s\"",
@@ -204,7 +222,8 @@ static void member_new_key_step(struct request *request)
 static void secret_rotate_step(struct request *request)
 {
     struct keys_task *task = request->task;
-    const struct key *secret = &keys_cluster(request)->admissions.secret.key;
+    const struct admissions *admissions = &keys_cluster(request)->admissions;
+    const struct key *secret = &admissions->secret.key;
     char id[KEY_ID_SIZE];
 
     if (!keys_are_used(request) || !keys_read_pass(request, &task->wanted.permit.pass))
@@ -215,10 +234,20 @@ static void secret_rotate_step(struct request *request)
     task->wanted.change = PERMIT_NEW_SECRET;
     if (task->dry_run && !request_try(request, &(struct command){ .kind = COMMAND_PERMIT, .permit = task->wanted }))
         return;
-    if (task->dry_run || key_is(secret, &task->wanted.permit.pass.key))
-        request_answer(request, json_pack("{s:s}", "secret", key_id(secret, id)));
-    else
+    task->all = true;
+    if (!task->dry_run && !keys_withdraw(request, false))
+        return;
+    if (!task->dry_run && !key_is(secret, &task->wanted.permit.pass.key)) {
         keys_propose(request);
+        return;
+    }
+    for (uint32_t i = 0; i < admissions->permit_count && !task->dry_run; i++)
+        if (permit_admits(&admissions->permits[i], clock_wall_us()))
+            request_tell(request, "WARNING",
+                         "node %d was left behind, and its former key still admits it. To end that: rmctl member "
+                         "withdraw %s",
+                         admissions->permits[i].node_id, key_id(&admissions->permits[i].pass.key, id));
+    request_answer(request, json_pack("{s:s, s:i}", "secret", key_id(secret, id), "withdrawn", (int)task->count));
 }
 
 static const struct argument invite_arguments[] = {

@@ -8,6 +8,7 @@
 #include "control/request.h"
 
 #include "base/text.h"
+#include "control/common_values.h"
 #include "control/inherited.h"
 #include "core/assess/outlook.h"
 
@@ -229,8 +230,10 @@ static void member_register_vote(struct request *request)
         if (!member_register_is_written(request))
             return;
         int32_t upstream = self->replication.upstream ? self->replication.upstream : cluster->primary.node_id;
-        if (!witness)
+        if (!witness) {
             request_warn_no_rewind(request);
+            common_values_tell_lacking(request);
+        }
         if (!witness && !task->updated)
             inherited_tell_replaced(request, request->control->replaced(request->control->ctx));
         if (outlook_is_pair(cluster) && !task->members_follow)

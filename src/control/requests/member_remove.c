@@ -6,6 +6,8 @@
  */
 #include "control/request.h"
 
+#include "base/clock.h"
+
 #include "base/text.h"
 
 struct member_remove {
@@ -15,6 +17,7 @@ struct member_remove {
     bool dry_run;
     bool spare_readers; /* refuse a standby that accepts connections: it would be stopped */
     bool begun;         /* the removal was proposed */
+    struct key secret;  /* that the node has */
     bool seen;          /* the state shows it */
     uint64_t raft_id;
     int32_t node_id;
@@ -28,10 +31,31 @@ static const struct argument member_remove_arguments[] = {
     { ARGUMENT(member_remove, spare_readers, FLAG) }, { .name = NULL },
 };
 
+/* The host may still have the invitation by which it joined. Other hosts may need it too, so it is only named. */
+static void member_remove_tell_ways_back(struct request *request)
+{
+    const struct member_remove *task = request->task;
+    const struct admissions *admissions = &manager_snapshot(request->control->manager).cluster->admissions;
+    char id[KEY_ID_SIZE];
+
+    for (const struct permit *permit = admissions->permits; permit < admissions->permits + admissions->permit_count;
+         permit++)
+        if (permit->node_id == 0 && permit_admits(permit, clock_wall_us()))
+            request_tell(request, "WARNING",
+                         "an open invitation would admit node \"%s\" again. To end it: rmctl member withdraw %s",
+                         task->name, key_id(&permit->pass.key, id));
+    if (key_is_set(&task->secret) && key_is(&task->secret, &admissions->secret.key))
+        request_tell(
+            request, "WARNING",
+            "node \"%s\" has the cluster's secret, which would admit it again. To end that: rmctl secret rotate",
+            task->name);
+}
+
 static void member_remove_answer(struct request *request)
 {
     const struct member_remove *task = request->task;
 
+    member_remove_tell_ways_back(request);
     request_answer(request, json_pack("{s:i, s:s, s:s, s:b}", "node_id", (int)task->node_id, "node_name", task->name,
                                       "kind", task->witness ? "witness" : "data", "removed", !task->dry_run));
 }
@@ -99,6 +123,7 @@ static void member_remove_begin(struct request *request)
     }
     task->node_id = member->node_id;
     task->raft_id = member->raft_id;
+    task->secret = member->keys.secret;
     task->witness = member->kind == NODE_WITNESS;
     (void)text_copy(task->name, sizeof task->name, member->name);
     const struct command command = member_remove_command(task);

@@ -1,12 +1,9 @@
 /* parameter_set.c - sets a parameter of PostgreSQL on all nodes, or removes it. */
 #include "control/request.h"
 
-#include <stdlib.h>
-
 #include "base/text.h"
+#include "control/parameter_room.h"
 #include "core/shared_rules.h"
-
-#define OTHER_SENDERS 2 /* a clone and a backup */
 
 struct parameter_set {
     char name[NAME_SIZE];
@@ -27,27 +24,12 @@ static const struct argument parameter_set_arguments[] = {
     { .name = NULL },
 };
 
-/* Each standby needs a walsender and a slot. The server would start with fewer, and standbys could not connect. */
-static bool parameter_leaves_room(struct request *request, const struct shared_parameter *row)
-{
-    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
-    uint32_t needed = OTHER_SENDERS;
-
-    if (strcmp(row->name, "max_wal_senders") != 0 && strcmp(row->name, "max_replication_slots") != 0)
-        return true;
-    for (uint32_t i = 0; i < cluster->member_count; i++)
-        needed += cluster->members[i].kind == NODE_DATA;
-    if (strtoul(row->value, NULL, 0) >= needed)
-        return true;
-    request_refuse(request, ERR_REFUSED, NULL, "%s must be at least %" PRIu32 " in this cluster", row->name, needed);
-    return false;
-}
-
 static bool parameter_begin(struct request *request)
 {
     struct parameter_set *set = request->task;
     const struct shared_parameters *shared = &manager_snapshot(request->control->manager).cluster->shared;
     struct shared_parameter *row = &set->row;
+    struct err err = { 0 };
 
     for (size_t i = 0; set->name[i]; i++)
         row->name[i] = text_lower_letter(set->name[i]);
@@ -65,7 +47,9 @@ static bool parameter_begin(struct request *request)
     }
     set->version = shared->version;
     set->begun = true;
-    return set->reset || parameter_leaves_room(request, row);
+    if (!set->reset && parameter_room_check(manager_snapshot(request->control->manager).cluster, row, &err) < 0)
+        request_fail(request, &err, NULL);
+    return request->open;
 }
 
 /* False: the request waits for PostgreSQL's answer, or has been refused. */

@@ -220,8 +220,8 @@ static void switchover_check(struct request *request)
     }
     if (conditions.failed || !to) {
         request_refuse(request, ERR_REFUSED, "solve the problems above, then try again",
-                       "the switchover was not started, because %" PRIu32 " of its conditions are not met",
-                       conditions.failed);
+                       "the switchover was not started, because %" PRIu32 " of its conditions %s not met",
+                       conditions.failed, conditions.failed == 1 ? "is" : "are");
         return;
     }
     switchover->held_no = request_report(request, from->node_id)->held_stop.no;

@@ -6,6 +6,7 @@
 #ifndef RAFTMGR_CORE_LOG_CLUSTER_H
 #define RAFTMGR_CORE_LOG_CLUSTER_H
 
+#include "core/common_settings.h"
 #include "core/log/format.h"
 #include "core/log/member.h"
 #include "core/log/override.h"
@@ -13,6 +14,7 @@
 #include "core/log/requirement.h"
 #include "core/log/schedule.h"
 #include "core/log/timelines.h"
+#include "core/password.h"
 #include "core/policy.h"
 #include "core/shared_parameters.h"
 
@@ -86,6 +88,8 @@ struct cluster {
     uint64_t pause_version; /* of its last change: a command about an earlier pause is refused */
     struct shared_parameters shared;
     bool inherited_rules; /* format 3: its founding has taken over the rules of earlier clusters, so no others count */
+    struct common_settings common;  /* format 3; a change raises policy_version */
+    struct password_state password; /* format 3 */
     struct admissions admissions;
     struct schedule schedule;
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */

@@ -16,7 +16,7 @@
 #include "core/log/command.h"
 #include "core/report.h"
 
-#define COMMAND_BYTES_MAX 8192
+#define COMMAND_BYTES_MAX 12288
 #define SNAPSHOT_BYTES_MAX (256 * 1024)
 #define MESSAGE_BYTES_MAX 65536
 

@@ -152,6 +152,10 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     walk_small(walk, &cluster->schedule.count, JOBS_MAX);
     for (uint32_t i = 0; i < cluster->schedule.count; i++)
         walk_job(walk, &cluster->schedule.jobs[i]);
+    walk_common(walk, &cluster->common);
+    walk_password_change(walk, &cluster->password.offered);
+    walk_password_change(walk, &cluster->password.current);
+    walk_token(walk, &cluster->password.done_under);
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)

@@ -219,6 +219,18 @@ static void walk_service(struct walk *walk, struct service_report *service)
     walk_bool(walk, &service->has_address);
 }
 
+static void walk_kept_settings(struct walk *walk, struct report *report)
+{
+    walk_u32(walk, &report->common.named);
+    walk_u32(walk, &report->common.with_value);
+    walk_u64(walk, &report->password.offered);
+    walk_u64(walk, &report->password.current);
+    walk_bool(walk, &report->password.checked);
+    walk_bool(walk, &report->password.refused);
+    walk_u32(walk, &report->password.behind);
+    walk_text(walk, report->password.said, sizeof report->password.said);
+}
+
 static void walk_report(struct walk *walk, struct report *report)
 {
     walk_i32(walk, &report->node_id);
@@ -265,6 +277,7 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_u64(walk, &report->held_stop.no);
     walk_bool(walk, &report->held_stop.crashed);
     walk_text(walk, report->held_stop.by, sizeof report->held_stop.by);
+    walk_kept_settings(walk, report);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

@@ -265,6 +265,8 @@ void walk_member(struct walk *walk, struct member *member)
     walk_bool(walk, &member->keys.named);
     if (walk->format >= 3)
         walk_reinit(walk, &member->reinit);
+    if (walk->format >= 3)
+        walk_small(walk, &member->given_back, MEMBER_SET_LASTING);
 }
 
 static void walk_key_bytes(struct walk *walk, uint8_t *bytes)

@@ -67,6 +67,8 @@ void walk_key(struct walk *walk, struct key *key);
 void walk_pass(struct walk *walk, struct pass *pass);
 void walk_permit(struct walk *walk, struct permit *permit);
 void walk_policy(struct walk *walk, struct policy *policy);
+void walk_common(struct walk *walk, struct common_settings *common);
+void walk_password_change(struct walk *walk, struct password_change *change);
 /* failover=manual, and how the node replicates. */
 void walk_replication(struct walk *walk, bool *manual, struct replication *replication);
 void walk_profile(struct walk *walk, struct node_profile *profile);

@@ -142,6 +142,9 @@ struct command {
         struct command_permit permit;
         struct command_schedule schedule;
         struct command_reinit reinit;
+        struct command_settings settings;
+        struct member_values file_values; /* of the proposer's file; `which` does not count */
+        struct command_password password;
     };
     uint32_t format; /* in which it is written. FOUND and FORMAT: also the cluster's from now on */
 };

@@ -16,6 +16,7 @@ struct command_found {
     char name[NAME_SIZE];
     struct node_profile profile;
     char shared[SHARED_BYTES_MAX]; /* format 3: the text of the shared parameters that it takes over */
+    struct common_settings common; /* format 3: likewise */
 };
 
 /* A daemon has started. Its start number is the one of this command from now on. */
@@ -75,6 +76,9 @@ struct command_member_set {
     char address[ADDRESS_SIZE];
     char change[TEXT_SIZE]; /* for people */
 };
+
+/* Gives the member the values that `which` names. */
+void member_take_set(struct member *member, const struct command_member_set *set);
 
 /* A standby has lost its replication connection, or has it again. */
 struct command_connection {

@@ -40,6 +40,18 @@ enum member_setting {
     MEMBER_SET_VOTE = 64,
     MEMBER_SET_ADDRESS = 128,
     MEMBER_SET_ALL = 255,
+    MEMBER_SET_LASTING = MEMBER_SET_ALL & ~MEMBER_SET_ADDRESS,
+    MEMBER_SET_OF_WITNESS = MEMBER_SET_LOCATION | MEMBER_SET_VOTE | MEMBER_SET_ADDRESS,
+};
+
+/* The lasting ones of these settings. */
+struct member_values {
+    uint64_t raft_id;
+    uint32_t which; /* enum member_setting, combined; the other values do not count */
+    int32_t priority;
+    bool manual;
+    struct replication replication;
+    char location[NAME_SIZE];
 };
 
 struct member {
@@ -67,9 +79,14 @@ struct member {
     uint64_t slot_no;              /* a part of its slot's name: see member_slot(); 0: none */
     uint32_t set_by_operator;      /* enum member_setting, combined: the file does not change these */
     uint64_t set_version;          /* of the last MEMBER_SET; 0: none */
+    uint32_t given_back;           /* format 3: settings that wait for the values of its file (rules_settings.c) */
     struct member_keys keys;
     struct reinit reinit;
 };
+
+/* All its values, with `which` for those that an operator has set. */
+struct member_values member_values_of(const struct member *member);
+void member_take_values(struct member *member, const struct member_values *values);
 
 /* A data node that was removed from the cluster. Its replication slot is dropped. */
 struct removed_member {

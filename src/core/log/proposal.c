@@ -46,6 +46,22 @@ static int check_requirement(const struct requirement *requirement, struct err *
     return 0;
 }
 
+static int check_values(const struct member_values *values, struct err *err)
+{
+    if (values->priority < 0 || !text_is_line(values->location))
+        return err_set(err, ERR_REFUSED, "a setting of raft id %" PRIu64 " is not valid", values->raft_id);
+    return 0;
+}
+
+static int check_settings(const struct command_settings *settings, struct err *err)
+{
+    int failed = settings_policy_check(&settings->policy, err);
+
+    for (uint32_t i = 0; i < settings->member_count && !failed; i++)
+        failed = check_values(&settings->members[i], err);
+    return failed ? failed : common_check(&settings->common, err);
+}
+
 /* The limits of a command's numbers and names. The command's rule decides whether it fits the agreed state. */
 static int check_bounds(const struct command *command, struct err *err)
 {
@@ -72,6 +88,10 @@ static int check_bounds(const struct command *command, struct err *err)
         return 0;
     case COMMAND_POLICY:
         return settings_policy_check(&command->policy.policy, err);
+    case COMMAND_SETTINGS:
+        return check_settings(&command->settings, err);
+    case COMMAND_FILE_VALUES:
+        return check_values(&command->file_values, err);
     case COMMAND_ELECT:
         return check_requirement(&command->elect.requirement, err);
     case COMMAND_ADD:

@@ -59,6 +59,9 @@ void rules_take_back_timelines(struct cluster *cluster);
 /* rules_requirements.c: merges the two requirements into one, {union of S, least k}. */
 void rules_merge_requirements(struct cluster *cluster);
 
+/* rules_members.c: the cluster has this policy from now on, if it may change so now. */
+enum apply_result rules_take_policy(struct cluster *cluster, const struct policy *next, char *reason);
+
 /* rules_member_set.c: takes the settings of the member's file over, except those that an operator has set. */
 void rules_take_file(struct member *member, const struct node_profile *file);
 

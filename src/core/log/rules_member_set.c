@@ -25,7 +25,7 @@ void fields_member_set(struct walk *walk, struct command *command)
         walk_text(walk, set->address, sizeof set->address);
 }
 
-static void member_set_copy(struct member *member, const struct command_member_set *set)
+void member_take_set(struct member *member, const struct command_member_set *set)
 {
     if (set->which & MEMBER_SET_PRIORITY)
         member->priority = set->priority;
@@ -43,6 +43,29 @@ static void member_set_copy(struct member *member, const struct command_member_s
         member->replication.vote = set->replication.vote;
     if (set->which & MEMBER_SET_ADDRESS)
         (void)text_copy(member->address, sizeof member->address, set->address);
+}
+
+struct member_values member_values_of(const struct member *member)
+{
+    struct member_values values = { .raft_id = member->raft_id,
+                                    .which = member->set_by_operator & MEMBER_SET_LASTING,
+                                    .priority = member->priority,
+                                    .manual = member->manual,
+                                    .replication = member->replication };
+
+    (void)text_copy(values.location, sizeof values.location, member->location);
+    return values;
+}
+
+void member_take_values(struct member *member, const struct member_values *values)
+{
+    struct command_member_set set = { .which = values->which & MEMBER_SET_LASTING,
+                                      .priority = values->priority,
+                                      .manual = values->manual,
+                                      .replication = values->replication };
+
+    (void)text_copy(set.location, sizeof set.location, values->location);
+    member_take_set(member, &set);
 }
 
 void rules_take_file(struct member *member, const struct node_profile *file)
@@ -68,9 +91,10 @@ void rules_take_file(struct member *member, const struct node_profile *file)
     if (file->replication.vote != kept.replication.vote)
         differ |= MEMBER_SET_VOTE;
     member->set_by_operator &= differ;
+    member->given_back = 0;
     kept.which = member->set_by_operator;
     member_take_profile(member, file);
-    member_set_copy(member, &kept);
+    member_take_set(member, &kept);
 }
 
 enum apply_result rules_member_set(struct cluster *cluster, const struct command *command, char *reason)
@@ -83,10 +107,9 @@ enum apply_result rules_member_set(struct cluster *cluster, const struct command
     if (member->set_version != set->set_version)
         return rules_refuse(reason, "another operator has changed node %d at the same time: check it, and try again",
                             set->node_id);
-    if (member->kind == NODE_WITNESS &&
-        (set->which & ~(uint32_t)(MEMBER_SET_LOCATION | MEMBER_SET_VOTE | MEMBER_SET_ADDRESS)))
+    if (member->kind == NODE_WITNESS && (set->which & ~(uint32_t)MEMBER_SET_OF_WITNESS))
         return rules_refuse(reason, "node %d is a witness, which never becomes primary", set->node_id);
-    member_set_copy(member, set);
+    member_take_set(member, set);
     member->set_by_operator |= set->which;
     member->set_version = cluster->version;
     rules_record(cluster, command, member->node_id, RECORD_MEMBER_SET, "%s", set->change);

@@ -19,8 +19,10 @@ void fields_found(struct walk *walk, struct command *command)
     walk_i32(walk, &found->node_id);
     walk_text(walk, found->name, sizeof found->name);
     walk_profile(walk, &found->profile);
-    if (walk->format >= 3)
-        walk_text(walk, found->shared, sizeof found->shared);
+    if (walk->format < 3)
+        return;
+    walk_text(walk, found->shared, sizeof found->shared);
+    walk_common(walk, &found->common);
 }
 
 static void rules_add_founder(struct cluster *cluster, const struct command *command)
@@ -71,6 +73,7 @@ enum apply_result rules_found(struct cluster *cluster, const struct command *com
     rules_add_founder(cluster, command);
     if (cluster->format >= 3) {
         cluster->inherited_rules = true;
+        cluster->common = found->common;
         cluster->shared.version = found->shared[0] ? version : 0;
         (void)text_copy(cluster->shared.text, sizeof cluster->shared.text, found->shared);
     }
@@ -300,16 +303,12 @@ void fields_policy(struct walk *walk, struct command *command)
     walk_text(walk, command->policy.change, sizeof command->policy.change);
 }
 
-enum apply_result rules_policy(struct cluster *cluster, const struct command *command, char *reason)
+enum apply_result rules_take_policy(struct cluster *cluster, const struct policy *next, char *reason)
 {
     const struct policy *now = &cluster->policy;
-    const struct policy *next = &command->policy.policy;
     const struct member *leaving = rules_find_stuck_removal(cluster, next);
     bool open = cluster->operation.kind != OPERATION_NONE;
 
-    if (command->policy.policy_version != cluster->policy_version)
-        return rules_refuse(reason,
-                            "another operator has changed the settings at the same time: check them, and try again");
     if (open && (next->lease_ttl_ms != now->lease_ttl_ms || next->durability != now->durability ||
                  next->fence_wait != now->fence_wait || next->guard_kill_time_ms != now->guard_kill_time_ms))
         return rules_refuse(
@@ -324,6 +323,16 @@ enum apply_result rules_policy(struct cluster *cluster, const struct command *co
     cluster->policy_version = cluster->version;
     if (next->lease_ttl_ms > cluster->lease_max_ms)
         cluster->lease_max_ms = next->lease_ttl_ms;
+    return APPLY_OK;
+}
+
+enum apply_result rules_policy(struct cluster *cluster, const struct command *command, char *reason)
+{
+    if (command->policy.policy_version != cluster->policy_version)
+        return rules_refuse(reason,
+                            "another operator has changed the settings at the same time: check them, and try again");
+    if (rules_take_policy(cluster, &command->policy.policy, reason) != APPLY_OK)
+        return APPLY_REFUSED;
     rules_record(cluster, command, 0, RECORD_CONFIG, "%s", command->policy.change);
     return APPLY_OK;
 }

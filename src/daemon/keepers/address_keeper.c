@@ -73,7 +73,7 @@ static void address_keeper_listen(struct address_keeper *keeper, int64_t now_us)
     }
 }
 
-/* A reload has removed the setting. The last order says so. */
+/* The setting is removed. The last order says so. */
 static void address_keeper_end(struct address_keeper *keeper)
 {
     if (keeper->socket > 0) {

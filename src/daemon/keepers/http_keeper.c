@@ -8,17 +8,27 @@
 #define AGAIN_US 5000000
 
 /* To look up a host name may block the loop, which renews the lease. So that is done only at the start. */
-static bool http_keeper_may_try(const struct http_keeper *keeper, int64_t now_us)
+static bool http_keeper_has_name(const struct http_keeper *keeper)
 {
     struct sockaddr_storage socket;
     struct address address;
     socklen_t length;
 
-    if (keeper->tried_at_us == 0)
-        return true;
-    return now_us - keeper->tried_at_us >= AGAIN_US &&
-           address_parse(&address, keeper->control->settings->http_listen, NULL) == 0 &&
-           address_literal(&address, &socket, &length);
+    return address_parse(&address, keeper->listen, NULL) == 0 && strcmp(address.host, "*") != 0 &&
+           !address_literal(&address, &socket, &length);
+}
+
+static void http_keeper_take_setting(struct http_keeper *keeper, int64_t now_us)
+{
+    http_server_close(keeper->server);
+    keeper->server = NULL;
+    keeper->problem[0] = '\0';
+    keeper->tried_at_us = now_us - AGAIN_US;
+    (void)text_copy(keeper->listen, sizeof keeper->listen, keeper->control->settings->http_listen);
+    if (keeper->begun && keeper->listen[0] && http_keeper_has_name(keeper))
+        (void)text_print(keeper->problem, sizeof keeper->problem,
+                         "load balancers cannot ask this node over HTTP: restart raftmgrd, since http_listen has a new "
+                         "host name");
 }
 
 static void http_keeper_open(struct http_keeper *keeper, int64_t now_us)
@@ -40,8 +50,14 @@ static void http_keeper_open(struct http_keeper *keeper, int64_t now_us)
 
 void http_keeper_turn(struct http_keeper *keeper, int64_t now_us)
 {
-    if (!keeper->server && keeper->control->settings->http_listen[0] && http_keeper_may_try(keeper, now_us))
+    if (keeper->closed)
+        return;
+    if (strcmp(keeper->listen, keeper->control->settings->http_listen) != 0)
+        http_keeper_take_setting(keeper, now_us);
+    if (!keeper->server && keeper->listen[0] && now_us - keeper->tried_at_us >= AGAIN_US &&
+        (!keeper->begun || !http_keeper_has_name(keeper)))
         http_keeper_open(keeper, now_us);
+    keeper->begun = true;
     manager_problem(keeper->manager, SOURCE_HTTP, keeper->problem);
     http_server_turn(keeper->server);
 }
@@ -50,5 +66,5 @@ void http_keeper_close(struct http_keeper *keeper)
 {
     http_server_close(keeper->server);
     keeper->server = NULL;
-    keeper->tried_at_us = INT64_MAX; /* the turn that closes the daemon may go on */
+    keeper->closed = true; /* the turn that closes the daemon may go on */
 }

@@ -14,8 +14,10 @@ struct http_keeper {
     const struct control *control;
     struct manager *manager;
     struct http_server *server; /* NULL: none is open */
-    int64_t tried_at_us;        /* 0: never */
-    char problem[TEXT_SIZE];    /* why none is open */
+    char listen[ADDRESS_SIZE];  /* the setting that it has taken */
+    int64_t tried_at_us;
+    bool begun, closed;
+    char problem[TEXT_SIZE]; /* why none is open */
 };
 
 /* Call after every turn of the manager: opens the server if it is due, and answers requests. */

@@ -124,7 +124,7 @@ static bool admission_is_entitled(const struct admission *admission, const struc
     if (right == RIGHT_PLACE_TAKEN || (right == RIGHT_ONLY_NEW && (stranger || papers.place_taken)))
         invited_explain_holder(same, wanted->name, papers.place_taken, reason);
     else if (right == RIGHT_EXPIRED)
-        invited_explain_end(admission->identity->settings, cluster_permit(cluster, &proof->pass), papers.wall_us,
+        invited_explain_end(admission->identity->settings, cluster_permit(cluster, &proof->pass), papers.wall_us, true,
                             reason);
     else
         join_right_explain(right, reason, TEXT_SIZE);

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #define TIME_SIZE 48
+#define MINUTE_US 60000000
 
 /* Otherwise its state may be one from before a withdrawal. */
 static bool invited_is_in_touch(const struct manager *manager)
@@ -22,19 +23,19 @@ static bool invited_is_in_touch(const struct manager *manager)
     return seen.node->hello && (seen.raft->leader || (report && report->leads));
 }
 
-/* Only minutes: a refusal whose text changes is logged again, and "register" waits until it stays the same. */
-void invited_explain_end(const struct settings *settings, const struct permit *permit, int64_t wall_us,
+void invited_explain_end(const struct settings *settings, const struct permit *permit, int64_t wall_us, bool repeated,
                          char ret_text[TEXT_SIZE])
 {
     char end[TIME_SIZE];
     char now[TIME_SIZE];
 
     clock_wall_text(permit->until_us, end, sizeof end);
-    clock_wall_text(wall_us, now, sizeof now);
+    clock_wall_text(repeated ? wall_us + MINUTE_US : wall_us, now, sizeof now);
     (void)text_print(ret_text, TEXT_SIZE,
-                     "%s: its end is %.16s UTC, and node '%s' has %.16s. If that clock is right, get a new one by "
+                     "%s: its end is %.19s UTC, and node '%s' has %s%.*s. If that clock is right, get a new one by "
                      "'rmctl member invite --expires 1h'",
-                     join_right_reason(RIGHT_EXPIRED), end, settings->node_name, now);
+                     join_right_reason(RIGHT_EXPIRED), end, settings->node_name, repeated ? "almost " : "",
+                     repeated ? 16 : 19, now);
 }
 
 void invited_explain_holder(const struct member *holder, const char *name, bool runs, char ret_text[TEXT_SIZE])
@@ -61,7 +62,7 @@ static int invited_check(const struct settings *settings, const struct manager *
     if (!invited_is_in_touch(manager))
         return err_set(err, ERR_REFUSED, "the member that has invited is not in touch with its cluster: try again");
     if (permit && right == RIGHT_EXPIRED)
-        invited_explain_end(settings, permit, wall_us, reason);
+        invited_explain_end(settings, permit, wall_us, false, reason);
     else if (!permit || right != RIGHT_GRANTED)
         (void)text_copy(reason, sizeof reason, join_right_reason(right));
     else if (permit->witness && json_is_true(json_object_get(question, "password")))
@@ -82,6 +83,7 @@ bool invited_answer(const struct settings *settings, const struct manager *manag
     bool meant = what && strcmp(what, "redeem") == 0;
     bool wants_password = json_is_true(json_object_get(question, "password"));
     const struct key *pass = &net_reply_proof(reply)->pass;
+    const struct permit *permit = cluster_permit(manager_snapshot(manager).cluster, pass);
     char passwords[PASSFILE_SIZE] = "";
     char id[KEY_ID_SIZE];
     struct err err = { 0 };
@@ -96,7 +98,9 @@ bool invited_answer(const struct settings *settings, const struct manager *manag
         refusals_note(refusals, 0, err.text, clock_boot_us());
     else
         event_log(EVENT_JOIN_INVITED, "invitation=%s password=%s", key_id(pass, id), passwords[0] ? "yes" : "no");
-    json_t *answer = failed ? json_pack("{s:s}", "error", err.text) : json_pack("{s:s}", "passfile", passwords);
+    json_t *answer = failed
+                         ? json_pack("{s:s}", "error", err.text)
+                         : json_pack("{s:s, s:b}", "passfile", passwords, "replaces", permit && permit->node_id != 0);
     char *text = json_dumps(answer, JSON_COMPACT);
     net_reply_send(reply, (const uint8_t *)(text ? text : "{}"), text ? strlen(text) : 2);
     explicit_bzero(passwords, sizeof passwords);

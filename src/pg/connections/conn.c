@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "core/password.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/refusal.h"
 
@@ -39,6 +40,9 @@ struct conn {
     PGresult *rows;
     char problem[PROBLEM_SIZE];
     char sqlstate[6];
+    char password[PASSWORD_SIZE]; /* "": that of the password file */
+    char refused[PASSWORD_SIZE];  /* which that one was, after it was refused */
+    size_t passwords_tried;
     size_t message_count;
     struct conn_message messages[CONN_MESSAGES_MAX];
 };
@@ -174,12 +178,32 @@ static bool conn_may_use_walsender(const struct conn *conn)
     return !conn->target.walsender && !conn->target.lasting && refusal_is_of_full_server(PQerrorMessage(conn->pq));
 }
 
+/* During a change of the password, a server may have replayed it a moment ago. True: there is another one to try. */
+static bool conn_take_next_password(struct conn *conn)
+{
+    const struct passwords *passwords = conn->pool->passwords;
+    const char *user = PQuser(conn->pq);
+
+    if (!passwords || !user ||
+        (!refusal_is_of_password(PQerrorMessage(conn->pq)) && !PQconnectionNeedsPassword(conn->pq)) ||
+        (strcmp(user, passwords->users[PASSWORD_ROLE]) != 0 &&
+         strcmp(user, passwords->users[PASSWORD_REPLICATION]) != 0))
+        return false;
+    if (conn->passwords_tried == 0)
+        (void)text_copy(conn->refused, sizeof conn->refused, PQpass(conn->pq));
+    while (conn->passwords_tried < PASSWORDS_MAX) {
+        const char *next = passwords->list[conn->passwords_tried++];
+        if (next[0] && strcmp(next, conn->refused) != 0 && strcmp(next, conn->password) != 0)
+            return text_copy(conn->password, sizeof conn->password, next);
+    }
+    return false;
+}
+
 /* The deadline stays. */
-static void conn_start_walsender(struct conn *conn)
+static void conn_start_again(struct conn *conn)
 {
     conn_poll_drop(conn);
     PQfinish(conn->pq);
-    conn->target.walsender = true;
     if (!conn_start(conn, &conn->target))
         conn_lost(conn);
 }
@@ -197,7 +221,10 @@ static void conn_continue_connecting(struct conn *conn)
         else
             conn_lost(conn);
     } else if (status == PGRES_POLLING_FAILED && conn_may_use_walsender(conn)) {
-        conn_start_walsender(conn);
+        conn->target.walsender = true;
+        conn_start_again(conn);
+    } else if (status == PGRES_POLLING_FAILED && conn_take_next_password(conn)) {
+        conn_start_again(conn);
     } else if (status == PGRES_POLLING_FAILED ||
                !conn_poll_for(conn, status == PGRES_POLLING_READING ? UV_READABLE : UV_WRITABLE)) {
         char text[PROBLEM_SIZE];
@@ -334,9 +361,13 @@ static bool conn_start(struct conn *conn, const struct conn_target *target)
         keys[used] = "passfile";
         values[used++] = target->passfile;
     }
-    if (target->walsender) {
+    if (target->walsender || target->physical) {
         keys[used] = "replication";
-        values[used++] = "database";
+        values[used++] = target->physical ? "true" : "database";
+    }
+    if (conn->password[0]) {
+        keys[used] = "password";
+        values[used++] = conn->password;
     }
     conn->pq = PQconnectStartParams(keys, values, 1);
     if (!conn->pq || PQstatus(conn->pq) == CONNECTION_BAD)

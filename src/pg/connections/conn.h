@@ -31,6 +31,7 @@ struct conn_target {
     char host[PATH_SIZE];        /* a socket directory to be used instead; empty: as conninfo says */
     char passfile[PATH_SIZE];    /* empty: libpq's default */
     bool walsender;              /* a walsender, which runs SQL as well: for a server whose connections are all taken */
+    bool physical;               /* a walsender for a standby, which runs no SQL */
     bool lasting;                /* it stays open for long, so it does not become a walsender by itself */
     bool as_client;              /* it keeps the server's default_transaction_read_only, so that it can ask for it */
     bool pgbouncer;              /* the admin console of a PgBouncer, which is no PostgreSQL server */

@@ -6,8 +6,11 @@
 
 #include "base/base.h"
 
+struct passwords;
+
 struct pool {
     uv_loop_t *loop;
+    const struct passwords *passwords; /* for connections whose password is refused; may be NULL */
     unsigned alive;
     void (*empty)(struct pool *pool); /* called whenever nothing is open any more; may be NULL */
 };

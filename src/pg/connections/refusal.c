@@ -97,6 +97,16 @@ enum login refusal_judge(const char *verbose)
     return LOGIN_FAILS;
 }
 
+bool refusal_is_of_password(const char *verbose)
+{
+    return strstr(verbose, AFTER_SEVERITY "28P01: ") != NULL;
+}
+
+bool refusal_is_of_rule(const char *verbose)
+{
+    return strstr(verbose, AFTER_SEVERITY "28000: ") && !refusal_is_of_password(verbose);
+}
+
 bool refusal_is_of_server(const char *message)
 {
     return strstr(message, AFTER_SEVERITY) != NULL;
@@ -116,6 +126,9 @@ void refusal_text(const char *verbose, const char *user, const char *database, c
         if (code && refusal_is_no_login(code))
             (void)text_print(text + used, size - used, "%.*srole \"%s\" is not permitted to log in\n", head, line,
                              user);
+        else if (code && strncmp(code, "28P01", CODE_LENGTH) == 0)
+            (void)text_print(text + used, size - used, "%.*spassword authentication failed for user \"%s\"\n", head,
+                             line, user);
         else if (code && refusal_is_no_database(code, end))
             (void)text_print(text + used, size - used, "%.*sdatabase \"%s\" does not exist\n", head, line, database);
         else

@@ -12,6 +12,9 @@ void refusal_text(const char *verbose, const char *user, const char *database, c
 bool refusal_is_of_full_server(const char *verbose);
 /* By the same message, of a server that was reached: whom else the refusal concerns. */
 enum login refusal_judge(const char *verbose);
+/* By the same message: the password is wrong or has expired; pg_hba.conf or the role permits no such login. */
+bool refusal_is_of_password(const char *verbose);
+bool refusal_is_of_rule(const char *verbose);
 /* By a message of any verbosity: the server was reached, and has refused the login. */
 bool refusal_is_of_server(const char *message);
 

@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "core/manifest.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
 
@@ -28,6 +29,7 @@ int cluster_file_write(const char *data_directory, const struct inheritance *lef
     buf_put(&text, HEAD, strlen(HEAD));
     for (const char *at = shared_next(left->settings.text, &row); at; at = shared_next(at, &row))
         cluster_file_put(&text, row.name, row.value);
+    manifest_write_common(&left->common, &text);
     for (const char *at = left->members; *at; at += strcspn(at, "\n") + 1) {
         (void)text_print(row.value, sizeof row.value, "%.*s", (int)strcspn(at, "\n"), at);
         cluster_file_put(&text, MEMBER, row.value);
@@ -47,6 +49,10 @@ static int cluster_file_take(void *ctx, const char *name, const char *value, str
     struct inheritance *found = ctx;
 
     (void)err;
+    if (common_find(name) != COMMON_COUNT) {
+        (void)common_add(&found->common, common_find(name), value, NULL);
+        return 0;
+    }
     if (!shared_name_is_valid(name) || !shared_value_is_valid(value))
         return 0;
     if (strcmp(name, MEMBER) != 0)

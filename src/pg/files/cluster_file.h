@@ -12,10 +12,11 @@
 
 #define CLUSTER_FILE "raftmgr.cluster-settings"
 
-/* Writes `settings` and `members`, if they have changed. A cluster with nothing but defaults does without the file. */
+/* Writes `settings`, `common` and `members`, if they have changed. A cluster with nothing but defaults does without the
+ * file. */
 int cluster_file_write(const char *data_directory, const struct inheritance *left, struct err *err);
 
-/* Fills `settings` and `members` from the file in this directory, if there is one. */
+/* Fills `settings`, `common` and `members` from the file in this directory, if there is one. */
 int cluster_file_read(const char *directory, struct inheritance *ret, struct err *err);
 
 #endif

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/text.h"
+#include "core/password.h"
 
 static const struct {
     const char *before; /* a name in PostgreSQL's message stands between these texts */
@@ -23,8 +24,23 @@ static bool login_ignores_passfile(const char *problem, const char *passfile)
     return strstr(problem, "no password supplied") && stat(passfile, &file) == 0 && (file.st_mode & 077) != 0;
 }
 
+void login_explain_password(const char *role, const char *user, const char *passfile, char *text, size_t size)
+{
+    (void)text_print(text, size, PASSWORD_FAILED "%s\": the password in %s is refused. Run: rmctl role password%s%s",
+                     user[0] ? user : role, passfile[0] ? passfile : "~/.pgpass", user[0] ? " -U " : "", user);
+}
+
 void login_explain(const char *problem, const char *passfile, char *text, size_t size)
 {
+    const char *failed = strstr(problem, PASSWORD_FAILED);
+    char role[NAME_SIZE];
+
+    if (failed) {
+        failed += strlen(PASSWORD_FAILED);
+        (void)text_print(role, sizeof role, "%.*s", (int)strcspn(failed, "\""), failed);
+        login_explain_password(role, "", passfile, text, size);
+        return;
+    }
     if (login_ignores_passfile(problem, passfile)) {
         (void)text_print(text, size,
                          "no password: libpq ignores the passfile, because other users have access to it. "

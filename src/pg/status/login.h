@@ -8,4 +8,7 @@
  * passfile: of the connection; "" if there is none. */
 void login_explain(const char *problem, const char *passfile, char *text, size_t size);
 
+/* The text for a password that is refused. user: "" for raftmgr's role, or a replication user that is another one. */
+void login_explain_password(const char *role, const char *user, const char *passfile, char *text, size_t size);
+
 #endif

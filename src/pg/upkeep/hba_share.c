@@ -54,7 +54,7 @@ int hba_share_try(struct probe *probe, const struct shared_parameter *row, struc
         return err_set(err, ERR_REFUSED, NO_PRIVILEGE);
     if (!probe->status.answering)
         return err_set(err, ERR_REFUSED, "PostgreSQL does not answer here: run the command on another node");
-    if (hba_rules_locks_out(&share->owner, row->value))
+    if (strcmp(row->name, SHARED_RULES_STAYING) != 0 && hba_rules_locks_out(&share->owner, row->value))
         return err_set(err, ERR_REFUSED, "the rule could lock out raftmgr or a standby: name the users to reject");
     share->trial = *row;
     share->trial_until_us = clock_boot_us() + TRIAL_US;
@@ -148,6 +148,22 @@ static void hba_share_fail(struct probe *probe, const char *reason)
     share->retry_at_us = clock_boot_us() + RETRY_US;
 }
 
+/* Whether there is room is the question of the log: an import removes other rows at the same time. */
+static void hba_share_put_trial(const struct hba_share *share, struct shared_parameters *wanted)
+{
+    const char *value = share->trial.value;
+    struct shared_parameter row;
+
+    if (strcmp(share->trial.name, SHARED_RULES_STAYING) != 0) {
+        while (!shared_set(wanted, share->trial.name, value[0] ? value : NULL) && shared_next(wanted->text, &row))
+            (void)shared_set(wanted, row.name, NULL);
+        return;
+    }
+    for (const char *at = shared_next_rule(share->agreed.text, &row); at && *value; at = shared_next_rule(at, &row))
+        if (*value++ == '0')
+            (void)shared_set(wanted, row.name, NULL);
+}
+
 void hba_share_begin(struct probe *probe)
 {
     struct hba_share *share = &probe->upkeep->hba_share;
@@ -161,9 +177,9 @@ void hba_share_begin(struct probe *probe)
         return;
     share->checks = trial ? SHARE_TRIAL : SHARE_AGREED;
     share->version = wanted.version;
-    if (trial && !shared_set(&wanted, share->trial.name, share->trial.value[0] ? share->trial.value : NULL))
-        hba_share_fail(probe, "the rules and parameters of all nodes have no room left: remove one first");
-    else if (hba_share_change(probe, &wanted, &err) < 0)
+    if (trial)
+        hba_share_put_trial(share, &wanted);
+    if (hba_share_change(probe, &wanted, &err) < 0)
         hba_share_fail(probe, err.text);
 }
 

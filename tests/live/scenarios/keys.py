@@ -290,7 +290,7 @@ def name_the_clock(cluster, node):
     """The node that finds an invitation expired names itself, and both times."""
     line = invite(node, "--expires", "1s")
     wait_for("its end", lambda: keys_of(node)["invitations"][-1]["state"] == "expired", TOLD_S)
-    end = f"its end is {json.loads(line)['expires'][:16]} UTC"
+    end = f"its end is {json.loads(line)['expires'][:19]} UTC"
     late = start_stranger(cluster, 8)
     said = register(late, line, check=False).stderr
     give_secret(late, json.loads(line)["secret"])
@@ -298,7 +298,7 @@ def name_the_clock(cluster, node):
     logged = late.log_tail(2000)
     cluster.place.remove(late.host)
     expect(said, end, f"node '{node.name}' has 2")
-    expect(logged, end, f"node '{cluster.leader().name}' has 2")
+    expect(logged, end, f"node '{cluster.leader().name}' has almost 2")
 
 
 def rotate_as_root(node):
@@ -360,7 +360,7 @@ def invited_hosts(stage, note):
     line = invite(first, "--expires", "1h")
     expect(init_joining(standby, invite(first, "--witness")).stderr, "the invitation is for a witness")
     for node, words in ((standby, ()), (witness, ("--witness",))):
-        expect(init_joining(node, line, *words).stderr, "this host is ready")
+        expect(init_joining(node, line, *words).stderr, "wrote the invitation", "this host is ready")
         written = {name: read(node, f"root/etc/raftmgr/{name}") for name in os.listdir(node.host.path("root/etc/raftmgr"))}
         if written.get("pgpass") != (read(first, "passfile") if node.is_data else None):
             raise Failure(f"{node.name} has the password file {written.get('pgpass')}")

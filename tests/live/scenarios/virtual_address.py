@@ -130,7 +130,9 @@ def address_hindered(trial):
     reload_with(standby, standby.host.address)
     says(standby, f"{cannot} {standby.host.address} is an address of this host itself")
     reload_with(standby, None)
-    wait_for("raftmgr-address to end", lambda: holder.poll() == 0, MOVE_S)
+    wait_for("the problem to end", lambda: cannot not in standby.status_text(), MOVE_S, 0.3)
+    holder.terminate()
+    holder.wait(MOVE_S)
 
     holders, applications = prepare(trial)
     wait_for("status to have no problem", lambda: "virtual address" not in primary.status_text(), MOVE_S, 0.3)

@@ -1,0 +1,85 @@
+/* role_password.c - rmctl role password. */
+#include <errno.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "cli/control.h"
+#include "cli/say.h"
+#include "core/password.h"
+
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define TEXT_BYTES ((size_t)2 * PASSWORD_SIZE)
+
+/* A terminal gives one line, and does not show it. */
+static size_t password_ask(char text[TEXT_BYTES])
+{
+    struct termios before = { 0 };
+
+    (void)tcgetattr(STDIN_FILENO, &before);
+    struct termios hidden = before;
+    hidden.c_lflag = (hidden.c_lflag & ~(tcflag_t)ECHO) | ECHONL;
+    (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
+    (void)fputs("New password: ", stderr);
+    size_t length = fgets(text, TEXT_BYTES, stdin) ? strlen(text) : 0;
+    (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
+    return length;
+}
+
+/* The path is not quoted in an error: somebody may have typed the password in its place. */
+static int password_read(const char *path, char text[TEXT_BYTES], struct err *err)
+{
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+
+    if (!file)
+        return err_set(err, ERR_USAGE, "could not open the file with the password: %s", strerror(errno));
+    size_t length = file == stdin && isatty(STDIN_FILENO) ? password_ask(text) : fread(text, 1, TEXT_BYTES - 1, file);
+    if (file != stdin)
+        (void)fclose(file);
+    text[length] = '\0';
+    if (strlen(text) != length)
+        return err_set(err, ERR_USAGE, "the password is no text, or is in UTF-16: save it as UTF-8");
+    while (length > 0 && strchr("\r\n", text[length - 1]))
+        text[--length] = '\0';
+    if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
+        memmove(text, text + strlen(BYTE_ORDER_MARK), length + 1 - strlen(BYTE_ORDER_MARK));
+    if (!text[0] || strlen(text) >= PASSWORD_SIZE || strpbrk(text, "\r\n"))
+        return err_set(err, ERR_USAGE, "the password must be one line of 1 to %d bytes", PASSWORD_SIZE - 1);
+    return 0;
+}
+
+static void password_tell(const json_t *result)
+{
+    const char *user = result_text(result, "user");
+
+    if (!result_true(result, "changed")) {
+        say(SAY_INFO, "would change the password of role \"%s\"", user);
+        return;
+    }
+    say(SAY_NOTICE, "role \"%s\" has a new password, which is in the password files of the nodes", user);
+    if (result_has(result, "replication_user"))
+        say(SAY_HINT, "the replication user keeps its password. To change it: rmctl role password -U %s",
+            result_text(result, "replication_user"));
+    say(SAY_HINT, "other programs that log in as this role need it too");
+}
+
+int run_role_password(struct cli *cli, struct err *err)
+{
+    const struct options *options = &cli->options;
+    char password[TEXT_BYTES] = "";
+    json_t *result = NULL;
+
+    int failed = options->arguments[0] ? password_read(options->arguments[0], password, err) : 0;
+    json_t *arguments =
+        failed ? NULL
+               : json_pack("{s:s, s:s*, s:s*, s:s*, s:b, s:b, s:i}", "password", password, "user", options->username,
+                           "superuser", options->superuser, "valid_until", options->valid_until, "force",
+                           options->force, "dry_run", options->dry_run, "timeout_ms", options->timeout_s * 1000);
+    explicit_bzero(password, sizeof password);
+    if (!arguments)
+        return failed ? failed : err_set(err, ERR_USAGE, "the password or an option is not valid text (UTF-8)");
+    failed = control_command(cli, "role_password", arguments, CONTROL_WAIT_MS, &result, err);
+    if (!failed)
+        password_tell(result);
+    json_decref(result);
+    return failed;
+}

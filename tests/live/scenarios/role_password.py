@@ -1,0 +1,157 @@
+"""The password of raftmgr's role changes, and no failover fails by it."""
+
+import os
+import signal
+
+from cluster import Cluster, server_major
+from scenarios.cluster_settings import has, refused, same
+from shell import Failure, now_us, wait_for, write_file
+from trial import scenario
+from wal import PATIENT, switch_to
+
+WAIT_S = 60
+ODD = "n:e\\w 'pä#ss'"
+OTHERS = "app1:6432:pgbouncer:repmgr:pool\n*:*:*:backrest:rest\nelsewhere:5432:*:repmgr:live\n"
+
+
+def passfile(node):
+    with open(node.host.path("passfile"), encoding="utf-8") as file:
+        return file.read()
+
+
+def give_passfile(node, text):
+    write_file(node.host.path("passfile"), text, 0o600, node.cluster.place.owner)
+
+
+def change(node, *options, **kwargs):
+    return node.rmctl("role", "password", *options, timeout_s=2 * WAIT_S, **kwargs).stderr
+
+
+def all_log_in(nodes, replication_user="repmgr"):
+    """Each host logs in at each server by its password file, as raftmgr's role and for replication."""
+    def works():
+        for node, server in ((node, server) for node in nodes for server in nodes):
+            for more, query in (("", "SELECT 1"), (f"replication=true dbname=replication user={replication_user}", "IDENTIFY_SYSTEM")):
+                node.host.run([os.path.join(node.cluster.pg, "psql"), "-Xw", "-c", query,
+                               f"{server.conninfo} passfile={node.host.path('passfile')} {more}"])
+        return True
+    wait_for("all logins to work", works, WAIT_S, 0.3)
+
+
+def is_finished(nodes, former):
+    """All files are the same, and have neither the former password nor a line for a single server."""
+    wait_for("the files to be the same", lambda: len({passfile(node) for node in nodes}) == 1 and
+             passfile(nodes[0]) != former and "#" not in passfile(nodes[0]).replace("pä#ss", ""), WAIT_S, 0.2)
+    all_log_in(nodes)
+
+
+def check_nowhere(cluster, text):
+    for node in cluster.nodes:
+        found = node.host.run(["grep", "-rlsF", text, "state", "log", "daemon.log"], check=False).stdout
+        if found:
+            raise Failure(f"{node.name} has the password in {found}")
+
+
+@scenario(fresh=True, root=True, data=3, witnesses=2, bare="the other programs of the installation know the role's password",
+          failure_timeout="3s", lease_ttl="6s")
+def password_changes(trial):
+    """a new password reaches a standby that replays late and a node that was away; the primary dies in the middle"""
+    cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
+    nodes, late = cluster.data_nodes, trial.standbys[1]
+    for node in nodes:
+        give_passfile(node, OTHERS + passfile(node))
+    primary.rmctl("config", "set", "--postgresql", "log_statement", "all")
+    former = passfile(primary)
+    trial.fault(now_us())
+    late.sql("SELECT pg_wal_replay_pause()")
+    has(change(witness, "-", input=f"\ufeff{ODD}\r\n"), f'node "{late.name}" accepts the former password')
+    all_log_in(nodes)
+    late.sql("SELECT pg_wal_replay_resume()")
+    is_finished(nodes, former)
+    same(passfile(late), OTHERS + "*:*:*:repmgr:n\\:e\\\\w 'pä#ss'\n")
+    wait_for("the nodes to forget it", lambda: check_nowhere(cluster, "pä#ss") is None, WAIT_S, 0.5)
+    trial.no_failover()
+    trial.note("a standby that replays late")
+
+    former = passfile(primary)
+    late.host.kill()
+    wait_for("the refusal", lambda: refused(witness, ["role", "password", "--dry-run"], "is away", "--force") is None, WAIT_S, 0.5)
+    change(primary, "--force")
+    late.boot()
+    is_finished(nodes, former)
+    cluster.wait_settled()
+    trial.note("a node that was away")
+
+    former = passfile(primary)
+    witness.host.start([cluster.program("rmctl"), "-f", witness.conf, "role", "password"], "password.log")
+    wait_for("the change to begin", lambda: "raftmgr_password" in witness.log_tail(5) or passfile(primary) != former, WAIT_S, 0.002)
+    trial.fault(primary.host.kill())
+    witness.stop_daemon(signal.SIGKILL)
+    witness.start_daemon()
+    trial.failover()
+    trial.writes_again()
+    primary.boot()
+    is_finished(nodes, former)
+    cluster.password = passfile(primary).strip().rsplit(":", 1)[1]
+
+
+def problems_of(asked, node):
+    return next(member["problems"] for member in asked.status()["members"] if member["node_id"] == node.number)
+
+
+@scenario(durability=(), bare="it makes its own replication user, and shuts the superuser out")
+def password_repairs(stage, note):
+    """a refused password is one problem for each node, and the command repairs it, an expired one too"""
+    cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    first, second, witness = cluster.nodes
+    nodes = cluster.data_nodes
+    cluster.found()
+    former = passfile(first)
+    first.sql("ALTER ROLE repmgr PASSWORD 'by hand' VALID UNTIL '2020-01-01'")
+    second.rmctl("restart", "--timeout", "1", check=False)
+    first.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'repmgr'")
+    for node in nodes:
+        def named_once(node=node):
+            same(len(problems_of(witness, node)), 1)
+            has(problems_of(witness, node)[0], node.host.path("passfile"), "rmctl role password")
+            return True
+        wait_for(f"one problem of {node.name}", named_once, WAIT_S, 0.5)
+    refused(witness, ["role", "password", "--valid-until", "2021-01-01"], "has passed", "nothing has changed")
+    refused(witness, ["role", "password", "-"], "one line", input="")
+    refused(witness, ["role", "password", "-U", "writer"], "neither")
+    same(passfile(first), former)
+    has(change(witness), "valid until 2020-01-01")
+    is_finished(nodes, former)
+    cluster.wait_settled()
+    note("expired and wrong everywhere")
+
+    former = passfile(second)
+    give_passfile(first, "*:*:*:repmgr:wrong\n")
+    first.sql("ALTER ROLE repmgr VALID UNTIL '2999-01-01'")
+    refused(first, ["role", "password", "--superuser", "nobody"], "can log in", "nothing has changed")
+    if server_major() < 16:
+        refused(second, ["role", "password", "--superuser", "nobody"], "must be superuser", "--superuser", "nothing has changed")
+        first.sql("ALTER ROLE repmgr SUPERUSER")
+    has(change(second, "--superuser", "nobody"), "2999-01-01")
+    is_finished(nodes, former)
+    note("without a superuser")
+
+    first.sql("CREATE ROLE streamer REPLICATION LOGIN PASSWORD 'stream'")
+    kept = passfile(first)
+    for node in nodes:
+        with open(os.path.join(node.data, "pg_hba.conf"), "a", encoding="utf-8") as file:
+            file.write("host replication streamer samenet scram-sha-256\n")
+        node.sql("SELECT pg_reload_conf()")
+        node.configure(replication_user="streamer")
+        give_passfile(node, kept + "*:*:replication:streamer:stream\n")
+        node.stop_daemon()
+        node.start_daemon()
+        cluster.wait_control(node)
+        cluster.wait_settled()
+    has(change(first), "-U streamer")
+    has(passfile(second), ":streamer:stream\n")
+    change(second, "-U", "streamer", "--valid-until", "2999-01-01")
+    same(("streamer:stream\n" in passfile(first), first.value("SELECT rolvaliduntil::date FROM pg_roles WHERE rolname = 'streamer'")),
+         (False, "2999-01-01"))
+    all_log_in(nodes, "streamer")
+    switch_to(cluster, second)
