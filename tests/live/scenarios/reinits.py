@@ -201,7 +201,8 @@ def copy_progress(trial):
     new = cluster.stranger(7, "db7")
     new.configure(join=[primary])
     primary.sql("CREATE TABLE dirty AS SELECT generate_series(1, 200000)", timeout_s=30)
-    clone = new.host.start([cluster.program("rmctl"), "-f", new.conf, "-h", primary.host.address, "standby", "clone"], "clone.log")
+    clone = new.host.start([cluster.program("rmctl"), "-f", new.conf, "-h", primary.host.address, "standby", "clone"],
+                           "clone.log")
     for asked in cluster.nodes:
         wait_for("the clone in status", lambda asked=asked: copy_of(asked, new).get("waiting_for") == "checkpoint", 30, 0.2)
     hold("the text says so", f"waits for a checkpoint of {primary.name}" in witness.status_text())

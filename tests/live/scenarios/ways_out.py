@@ -68,7 +68,8 @@ def promote_sees_unreplayed(trial):
         return said if "--confirm" in said or "has more data" in said else None
     said = wait_for("a final answer", answer, COPY_S, 1)
     hold(f"the better node is named: {said}", "has more data" in said and delayed.name in said)
-    wait_for("a code on that node", lambda: "--confirm" in delayed.rmctl("standby", "promote", "--dry-run", check=False).stderr, 30, 1)
+    wait_for("a code on that node", lambda: "--confirm" in delayed.rmctl(
+        "standby", "promote", "--dry-run", check=False).stderr, 30, 1)
     trial.heal()
     wait_for("the end of the delay", lambda: behind.rmctl(
         "member", "set", delayed.name, "recovery_min_apply_delay", "0", check=False).returncode == 0, COPY_S, 1)
