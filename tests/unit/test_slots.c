@@ -332,9 +332,9 @@ static void status_names_a_slot_that_is_unused_since_the_promotion(void)
     slot->idle_since_us = NOW - SLOT_IDLE_US;
     CU_ASSERT_FALSE(says(""));
     view.primary_since_us = NOW - SLOT_IDLE_US;
-    CU_ASSERT(says("from 0000000100000000000003E2 on by an empty 0000000100000000000003E2.partial"));
+    CU_ASSERT(says("--resume 0000000100000000000003E2:0000000100000000000003E2"));
     slot->from.at = 995 * MB; /* the old timeline has ended with a segment */
-    CU_ASSERT(says("from 0000000100000000000003E3 on by an empty 0000000300000000000003E3.partial"));
+    CU_ASSERT(says("--resume 0000000100000000000003E3:0000000300000000000003E3"));
     slot->from.at++;
     CU_ASSERT_FALSE(says(""));
 }
