@@ -41,13 +41,13 @@ static int64_t holder_patience_us(const struct stop_holder *holder, const struct
     }
 }
 
-/* No signal reaches a process that waits for a disk. An archive_command is given its time, and is ended then. */
+/* An archive_command is given its time, and is ended then. */
 static bool holder_is_hopeless(const struct stop_holder *holder, const struct stop_progress *stop, int64_t patience_us)
 {
     int64_t limit_us = holder->state == 'R' ? BUSY_US : ASLEEP_US;
     bool archives = holder->kind == HOLDER_ARCHIVER && holder->program_us > 0;
 
-    if (!stop->planned || holder->state == 'D' || (archives && holder->program_us < ARCHIVER_US + limit_us))
+    if (!stop->planned || (archives && holder->program_us < ARCHIVER_US + limit_us))
         return false;
     if (holder->kind == HOLDER_STANDBY && holder->still_us < UNEXPLAINED_US + limit_us)
         return false;
@@ -59,6 +59,8 @@ enum holder_remedy holder_decide(const struct stop_holder *holder, const struct 
     int64_t patience_us = holder_patience_us(holder, stop);
 
     if (stop->phase_us < (stop->phase == STOP_AHEAD ? AHEAD_US : HOLDERS_PATIENCE_US))
+        return REMEDY_WAIT;
+    if (holder->state == 'D') /* no signal reaches a process that waits for a disk */
         return REMEDY_WAIT;
     if (holder->state == 'T' && stop->planned)
         return REMEDY_CONTINUE;

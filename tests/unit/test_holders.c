@@ -26,7 +26,7 @@ static void each_process_gets_its_remedy(void)
         { { .kind = HOLDER_SESSION, .state = 'S', .program_us = 1 }, STOP_SESSIONS, 700, REMEDY_END_BOTH, REMEDY_WAIT },
         { { .kind = HOLDER_SESSION, .state = 'S' }, STOP_SESSIONS, 3200, REMEDY_GIVE_UP, REMEDY_WAIT },
         { { .kind = HOLDER_SESSION, .state = 'R' }, STOP_SESSIONS, 3200, REMEDY_END, REMEDY_WAIT },
-        { { .kind = HOLDER_SESSION, .state = 'D' }, STOP_SESSIONS, 60000, REMEDY_END, REMEDY_WAIT },
+        { { .kind = HOLDER_SESSION, .state = 'D' }, STOP_SESSIONS, 60000, REMEDY_WAIT, REMEDY_WAIT },
         { { .kind = HOLDER_SESSION, .state = 'S' }, STOP_AHEAD, 60000, REMEDY_WAIT, REMEDY_WAIT },
         { { .kind = HOLDER_ARCHIVER, .state = 'S', .program_us = MS }, STOP_LAST, 5100, REMEDY_END, REMEDY_WAIT },
         { { .kind = HOLDER_ARCHIVER, .state = 'S', .program_us = 6000 * MS },

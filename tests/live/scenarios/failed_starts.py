@@ -53,7 +53,9 @@ def restart_with_too_little(stage, _note):
 
     second.sql("SELECT pg_create_logical_replication_slot('kept', 'pgoutput')", timeout_s=WAIT_S)
     for name, value, kept in (("wal_level", "replica", "logical"), ("max_replication_slots", 1, "10")):
-        set_in_file(second, **{"max_locks_per_transaction": 1000, "wal_level": "logical", name: value})
+        settings = {"max_locks_per_transaction": 1000, "wal_level": "logical"}
+        settings[name] = value
+        set_in_file(second, **settings)
         order(second, "restart", status=1, names=["not in effect", f"{name} is too low"])
         stays_primary(cluster, second, name, kept)
 
