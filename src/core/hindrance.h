@@ -43,6 +43,7 @@ struct service_report {
     uint32_t hindered; /* as it sees itself, in its present role */
     uint32_t asks;     /* primary: of these, the ones for which it wants to hand over */
     bool unsure;       /* it has not been as it is for long enough to have tried everything */
+    bool shut_out;     /* standby: its last trial connection has not reached the primary's server */
     bool has_address;  /* virtual_address is set for it */
 };
 

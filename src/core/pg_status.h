@@ -25,12 +25,14 @@ enum listening {
     LISTENING_NOT,        /* this host has the address, and nothing answers there */
     LISTENING_NO_ADDRESS, /* this host does not have the address, and nothing answers there */
     LISTENING_NO_LINK,    /* the card that has the address has no link */
+    LISTENING_BLOCKED, /* it listens, but neither its own host nor a standby gets through. Only the core finds this */
 };
 
 /* How a new login of raftmgrd ends, by what that means for clients. */
 enum login {
     LOGIN_WORKS = 0,
     LOGIN_OWN,     /* it fails for a reason that concerns raftmgr alone, such as its password */
+    LOGIN_UNREACHED, /* the server was not reached, which may concern this host's own connections alone */
     LOGIN_NO_RULE, /* pg_hba.conf does not admit raftmgr */
     LOGIN_FULL,    /* all connections are taken */
     LOGIN_HANGS,

@@ -14,7 +14,8 @@
 #include "core/assess/assess.h"
 
 #define TRY_EVERY_US 10000000
-#define TRY_OWN_US 60000000
+#define TRY_OWN_US 20000000
+#define NO_ANSWER_US 9000000 /* a trial is given up a moment later */
 #define TRY_AGAIN_US 2000000
 #define TRY_SOON_US 500000 /* the same while a switchover waits */
 #define FAILURES_TOLD 2    /* a server that has just been started again may refuse one connection */
@@ -61,6 +62,8 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
 {
     struct upstream_trials *trials = &manager->upstreams;
 
+    if (manager->cluster.operation.kind != OPERATION_NONE || (manager->node.pg.receiver_streaming && trials->own_at_us == 0))
+        manager->node.service.report.shut_out = false;
     if (!manager->node.pg.receiver_streaming)
         trials->own_at_us = 0;
     else if (trials->own_at_us == 0)
@@ -88,14 +91,25 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
     manager->ports.try_upstream(manager->ports.ctx, member->conninfo);
 }
 
+/* psql speaks English. A trial that has got no answer gives no reason. */
+static bool upstream_was_unreached(const struct upstream_trials *trials, const char *reason, int64_t now_us)
+{
+    if (!reason[0])
+        return now_us - (trials->next_at_us - TRY_EVERY_US) >= NO_ANSWER_US;
+    return strstr(reason, "Connection refused") || strstr(reason, "No route to host") || strstr(reason, "timeout expired");
+}
+
 void manager_tried_upstream(struct manager *manager, const char *reason, int64_t now_us)
 {
     struct upstream_trials *trials = &manager->upstreams;
     struct upstream_failure *failure = &trials->failures[trials->index];
+    bool unreached = upstream_was_unreached(trials, reason, now_us);
 
     trials->trying = false;
+    if (cluster_is_primary(&manager->cluster, failure->node_id))
+        manager->node.service.report.shut_out = unreached;
     /* The present connection has its walsender, and would give it back. */
-    if (upstream_is_own(manager, failure->node_id) && (!reason[0] || strstr(reason, "max_wal_senders"))) {
+    if (upstream_is_own(manager, failure->node_id) && !unreached && (!reason[0] || strstr(reason, "max_wal_senders"))) {
         reason = "";
         trials->own_at_us = now_us + TRY_OWN_US;
     }

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 #include <time.h>
@@ -240,4 +241,19 @@ bool certificate_has_name(void *certificate, const char *name)
     return name[0] != '.' &&
            X509_check_host(certificate, name, 0, X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS,
                            NULL) == 1;
+}
+
+int64_t certificate_file_end_s(const char *file, bool *ret_self_signed)
+{
+    struct tm end = { 0 };
+
+    (void)ERR_set_mark();
+    BIO *input = BIO_new_file(file, "r");
+    X509 *certificate = input ? PEM_read_bio_X509(input, NULL, NULL, NULL) : NULL;
+    bool known = certificate && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1;
+    *ret_self_signed = known && X509_NAME_cmp(X509_get_issuer_name(certificate), X509_get_subject_name(certificate)) == 0;
+    X509_free(certificate);
+    BIO_free(input);
+    (void)ERR_pop_to_mark();
+    return known ? timegm(&end) : 0;
 }

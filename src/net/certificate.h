@@ -25,5 +25,7 @@ bool certificate_is_revoked(SSL_CTX *ctx, SSL *ssl);
 bool certificate_revocations_are_old(SSL_CTX *ctx);
 /* The name is its common name or one of its DNS names. Wildcards do not count. */
 bool certificate_has_name(void *certificate, const char *name);
+/* When the first certificate of this file ends, in seconds since 1970; 0: it has none. */
+int64_t certificate_file_end_s(const char *file, bool *ret_self_signed);
 
 #endif

@@ -38,6 +38,12 @@ struct archiver_run {
     struct archiver_counts counts;
 };
 
+struct served_certificate {
+    int64_t end_s; /* of the one that the server has loaded; 0: it has none */
+    bool self_signed;
+    int64_t next_at_us;
+};
+
 struct pg {
     struct pool pool;
     struct pg_config config;
@@ -52,6 +58,7 @@ struct pg {
     struct archiver_run archiver;
     struct proof_run proof;
     struct survey survey;
+    struct served_certificate certificate;
     struct child *upstream_trial;  /* try_upstream.c */
     struct child *parameter_trial; /* shared.c */
     bool parameters_shared;        /* since the start of raftmgrd: shared.c */

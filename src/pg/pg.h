@@ -126,6 +126,8 @@ int pg_read_inheritance(struct pg *pg, uint64_t cluster_id, struct inheritance *
 int pg_keep_inheritance(struct pg *pg, const struct inheritance *found, struct err *err);
 /* Reads this server's rules again. They are valid until pg_close(). Call it every second. */
 const struct login_rules *pg_read_rules(struct pg *pg);
+/* Why clients that verify the server's certificate cannot connect; "": they can. */
+const char *pg_check_certificate(struct pg *pg);
 /* Reads this server's traits now and then, soon if its settings have changed, and at once for a new round of trials.
  * They are valid until pg_close(). Call it in every turn. */
 const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed);

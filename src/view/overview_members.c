@@ -175,7 +175,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
     const struct report *above = status_fresh(facts, cluster_member(cluster, cluster->primary.node_id));
     if (member->kind == NODE_WITNESS || cluster->operation.kind != OPERATION_NONE || password ||
         (!primary && (report->service.hindered & HINDERED(DISK) ||
-                      (above && above->service.hindered & (HINDERED(NETWORK) | HINDERED(SESSION))))))
+                      (above && above->service.hindered & (HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(RULES))))))
         return;
     if (!primary && !(report->pg_state == PG_STANDBY && report->following && report_receives(report)))
         notes_add(list, "does not stream from the primary: %s", notes_name_node(report->waiting, member->name, named));

@@ -175,6 +175,7 @@ static void fill_report(struct report *report, uint32_t format)
     FILL(report, service.hindered);
     FILL(report, service.asks);
     report->service.unsure = number_to(1);
+    report->service.shut_out = number_to(1);
     report->service.has_address = number_to(1);
 }
 

@@ -216,6 +216,7 @@ static void walk_service(struct walk *walk, struct service_report *service)
     walk_u32(walk, &service->hindered);
     walk_u32(walk, &service->asks);
     walk_bool(walk, &service->unsure);
+    walk_bool(walk, &service->shut_out);
     walk_bool(walk, &service->has_address);
 }
 

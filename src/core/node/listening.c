@@ -16,22 +16,35 @@ static bool listening_is_heard(const struct node_view *view)
     return false;
 }
 
+/* A standby runs and wants this server's WAL. */
+static bool listening_is_sought(const struct node_view *view)
+{
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+        const struct report *report = view->reports[i];
+        if (report && report->upstream == view->node_id && report->pg_state == PG_STANDBY && !report->pg_from_files)
+            return true;
+    }
+    return false;
+}
+
 void listening_observe(struct node_view *view, const struct pg_status *seen, bool ended, int64_t now_us)
 {
     struct listening_memory *memory = &view->listening;
     bool serves = seen->state == PG_PRIMARY || seen->state == PG_STANDBY;
+    bool blocked = seen->listening == LISTENING_YES && seen->login == LOGIN_UNREACHED && listening_is_sought(view);
+    enum listening found = blocked ? LISTENING_BLOCKED : seen->listening;
 
     if (ended)
         memory->restarted = memory->last == LISTENING_NOT;
-    if (seen->listening == LISTENING_YES) {
+    if (found == LISTENING_YES) {
         *memory = (struct listening_memory){ .last = LISTENING_YES };
-    } else if (!serves || seen->listening == LISTENING_UNKNOWN ||
-               (listening_is_heard(view) && seen->listening != LISTENING_NO_LINK)) {
+    } else if (!serves || found == LISTENING_UNKNOWN ||
+               (listening_is_heard(view) && found != LISTENING_NO_LINK)) {
         memory->since_us = 0;
-    } else if (memory->since_us == 0 || memory->last != seen->listening) {
+    } else if (memory->since_us == 0 || memory->last != found) {
         memory->since_us = now_us;
-        memory->last = seen->listening;
-        memory->restarted = memory->restarted && seen->listening == LISTENING_NOT;
+        memory->last = found;
+        memory->restarted = memory->restarted && found == LISTENING_NOT;
     }
 }
 

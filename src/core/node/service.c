@@ -41,6 +41,7 @@ static uint32_t service_find_network(struct service *service, const struct node_
                          view->pg.listening_at, view->listening.restarted ? ", even after a restart" : "");
     else
         (void)text_print(text, TEXT_SIZE, "no client can connect to %s, because %s", view->pg.listening_at,
+                         fault == LISTENING_BLOCKED ? "something blocks it: check the firewall (\"nft list ruleset\")" :
                          fault == LISTENING_NO_LINK
                              ? "its network card has no link: check cable and switch (\"ip link\")"
                              : "this host does not have that address: bring the address back, or correct conninfo");
@@ -68,6 +69,25 @@ static uint32_t service_find_login(struct service *service, const struct pg_stat
     if (pg->login == LOGIN_FAILS)
         return service_find(service, HINDRANCE_LOGIN, "new logins fail, see the server's log: ", pg->login_error);
     return 0;
+}
+
+/* A firewall that spares the host's own connections. One standby alone may be cut off by itself while clients write. */
+static uint32_t service_find_blocked(struct service *service, const struct node_view *view)
+{
+    uint32_t standbys = 0;
+
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+        const struct report *other = view->reports[i];
+        if (other && other->pg_state == PG_STANDBY && !other->service.shut_out)
+            return 0;
+        standbys += other && other->pg_state == PG_STANDBY;
+    }
+    if (standbys < (view->pg.resting ? 1 : 2))
+        return 0;
+    return service_find(service, HINDRANCE_LOGIN,
+                        "no other node can connect to its PostgreSQL: check its firewall (\"nft list ruleset\") and "
+                        "the network, at ",
+                        view->pg.listening_at);
 }
 
 static uint32_t service_find_commit(struct service *service, const struct pg_status *pg)
@@ -162,6 +182,8 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
         found |= service_find_login(service, pg);
     if (pg->state != PG_PRIMARY)
         return found & ~hindrances_with_remedy(REMEDY_NONE);
+    if (!(found & HINDERED(LOGIN)))
+        found |= service_find_blocked(service, view);
     return found | service_find_commit(service, pg) | service_find_waiting(service, view, cluster);
 }
 

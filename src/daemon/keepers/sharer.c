@@ -30,6 +30,7 @@ static void sharer_read_rules(struct sharer *sharer, int64_t now_us)
     sharer->read_at_us = now_us + CHECK_EVERY_US;
     sharer->trials = trials;
     manager_logins(sharer->manager, pg_read_rules(sharer->pg));
+    manager_hindrance(sharer->manager, HINDRANCE_CERTIFICATE, pg_check_certificate(sharer->pg));
 }
 
 static void sharer_end_question(struct sharer *sharer, const char *refusal)

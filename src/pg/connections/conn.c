@@ -95,7 +95,7 @@ static void conn_hand_over(struct conn *conn, enum conn_state next, bool timed_o
         .problem = conn->problem,
         .sqlstate = conn->sqlstate,
         .timed_out = timed_out,
-        .login = timed_out && conn->reached ? LOGIN_HANGS : conn->login,
+        .login = !timed_out ? conn->login : conn->reached ? LOGIN_HANGS : LOGIN_UNREACHED,
     };
 
     (void)uv_timer_stop(&conn->timer);
@@ -230,7 +230,7 @@ static void conn_continue_connecting(struct conn *conn)
         char text[PROBLEM_SIZE];
         refusal_text(PQerrorMessage(conn->pq), PQuser(conn->pq), PQdb(conn->pq), text, sizeof text);
         conn_keep_problem(conn, text);
-        conn->login = conn->reached ? refusal_judge(PQerrorMessage(conn->pq)) : LOGIN_OWN;
+        conn->login = conn->reached ? refusal_judge(PQerrorMessage(conn->pq)) : LOGIN_UNREACHED;
         conn_lost(conn);
     }
 }

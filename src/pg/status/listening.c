@@ -41,7 +41,6 @@ static void listening_knocked(void *ctx, bool answered)
 
     listening_stop_knocking(probe);
     status->listening = answered ? LISTENING_YES : server_address_find_listener(&probe->address);
-    listening_name_place(probe);
     if (status->listening != before)
         pg_status_report(probe);
 }
@@ -59,10 +58,10 @@ void listening_watch(struct probe *probe, int64_t now_us)
 {
     struct postmaster_file file;
 
+    listening_name_place(probe);
     /* The host's own connections do not pass the card. */
     if (link_is_lost_at(probe->address.target.hostaddr)) {
         listening_stop_knocking(probe);
-        listening_name_place(probe);
         probe->status.listening = LISTENING_NO_LINK;
         return;
     }

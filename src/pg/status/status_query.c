@@ -81,7 +81,7 @@
     " - coalesce(current_setting('reserved_connections', true)::int, 0)"                                               \
     " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend') END"                                      \
     ", NOT r AND EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep')"
-#define STATUS_LOADED "extract(epoch FROM pg_conf_load_time())::bigint"
+#define STATUS_LOADED "extract(epoch FROM pg_conf_load_time())::bigint, current_setting('ssl')::boolean"
 #define STATUS_XID "pg_snapshot_xmax(pg_current_snapshot())"
 /* hba_file and the parameters may be on raftmgrd's command line. Then they differ from the files, which is no reason
  * for a restart (hba.h, parameters.h). */
@@ -117,6 +117,7 @@ enum {
     COLUMN_FULL,
     COLUMN_COMMIT_WAITS,
     COLUMN_LOADED,
+    COLUMN_SSL,
     COLUMN_PENDING,
     COLUMN_WAL,
 };
@@ -287,6 +288,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.full = status_query_truth(rows, COLUMN_FULL);
     answer.commit_waits = status_query_truth(rows, COLUMN_COMMIT_WAITS);
     answer.loaded_s = (int64_t)status_query_number(rows, COLUMN_LOADED);
+    answer.ssl = status_query_truth(rows, COLUMN_SSL);
     answer.module_on = !PQgetisnull(rows, 0, COLUMN_MODULE);
     fence_module_parse_refused(status_query_text(rows, COLUMN_MODULE), &answer.refused);
     answer.module_output = fence_module_parse_output(status_query_text(rows, COLUMN_MODULE_OUTPUT));

@@ -46,6 +46,7 @@ struct status_answer {
     bool full;         /* primary: only reserved connections are left */
     bool commit_waits; /* primary: for a standby */
     int64_t loaded_s;  /* when the server has loaded its configuration, by the wall clock */
+    bool ssl;
     struct standby_room room;
     uint64_t conf_written; /* raftmgr.written as this session has it */
     char sync_names[1024]; /* synchronous_standby_names as this session has it */

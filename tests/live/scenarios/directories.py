@@ -142,12 +142,12 @@ def state_disk_full(stage, note):
     with trial_on(cluster, note, disks) as trial:
         trial.fault(now_us())
         witness, standby = cluster.witnesses[0], trial.standbys[0]
-        for harm, node in ((fill_and_work, witness), (fill_and_work, standby), (fill_and_work, trial.primary),
-                           (fill_and_fall_behind, witness), (fill_and_fall_behind, standby)):
+        for harm, node in ((fill_and_work, witness), (fill_and_work, standby), (fill_and_fall_behind, witness),
+                           (fill_and_fall_behind, standby), (fill_and_work, trial.primary)):
+            trial.no_failover()     # only the primary's own may make it hand over
             note(f"{node.name}{' (the leader)' if node is cluster.leader() else ''}")
             harm(trial, node)
             cluster.wait_settled(60)
-        trial.no_failover()
         trial.finish()
 
 

@@ -5,6 +5,7 @@ import os
 from contextlib import suppress
 
 from cluster import Cluster
+from lived.certificates import Authority
 from scenarios.directories import DATA_MB, SmallDisks, fill, trial_on
 from scenarios.new_clients import (HTTP, NO_WRITES, OUTAGE, SHOWN_S, denied, nothing_moves, problems_of, promised,
                                    set_parameter)
@@ -187,6 +188,52 @@ def conninfo_without_link(trial):
     denied(trial, "its network card has no link", "503")
     moves(trial, other_one(trial), orderly=False)
     plug(old, "up")
+
+
+def block_port(node, which):
+    node.host.inside(["nft", "-f", "-"], input="table ip live {\nchain in { type filter hook input priority 0; "
+                     f"{which} tcp dport 5432 reject with tcp reset; }}\n}}\n")
+
+
+@scenario(root=True, fresh=True, bare=OUTAGE, **HTTP)
+def firewall_blocks_the_port(trial):
+    """a firewall refuses the primary's port: to all, and a standby takes over; to other hosts, and status says so"""
+    old = trial.primary
+    trial.load.stop()
+    block_port(old, "")
+    moves(trial, other_one(trial), orderly=False)
+    old.host.heal()
+    trial.cluster.wait_settled()
+    block_port(trial.primary, "iif eth0")
+    denied(trial, "check its firewall", "200", problems=None)
+    trial.primary.host.heal()
+    promised(trial)
+    begin_anew(trial)
+
+
+def serve_certificate(node, authority, days):
+    """openssl takes a negative number of days only for a request."""
+    key, request, certificate = (node.host.path(f"server.{ending}") for ending in ("key", "csr", "crt"))
+    node.host.run(["openssl", "req", "-new", "-newkey", "rsa:2048", "-nodes", "-subj", f"/CN={node.host.address}",
+                   "-keyout", key, "-out", request])
+    run(["openssl", "x509", "-req", "-in", request, "-CA", authority.certificate, "-CAkey", authority.key, "-days",
+         str(days), "-out", certificate])
+    set_parameter(node, f"ssl = on\nssl_cert_file = '{certificate}'\nssl_key_file = '{key}'")
+
+
+@scenario(root=True, fresh=True, bare="it gives the servers its own certificates", **HTTP)
+def server_certificate_expired(trial):
+    """the certificates of both servers have expired: status says so, and the first one with a new one takes over"""
+    authority = Authority(trial.cluster.place)
+    for node in trial.cluster.data_nodes:
+        serve_certificate(node, authority, -1)
+    denied(trial, "certificate has expired", "200", problems=2)
+    nothing_moves(trial)
+    old = trial.primary
+    trial.fault(now_us())
+    serve_certificate(other_one(trial), authority, 90)
+    moves(trial, other_one(trial))
+    serve_certificate(old, authority, 90)
 
 
 def remount(path, options):

@@ -1,0 +1,56 @@
+/*
+ * served_certificate.c - has the certificate ended that the server shows to its clients?
+ *
+ * Nobody can see whether clients verify it. One that an authority has issued is meant for that. A self-signed one, as
+ * Debian's default, counts only if raftmgr's own `conninfo` verifies it.
+ */
+#include <sys/stat.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "net/certificate.h"
+#include "pg/adapter.h"
+#include "pg/files/named_paths.h"
+
+#define EVERY_US INT64_C(3000000)
+
+static void served_certificate_note(void *context, const char *setting, const char *path)
+{
+    if (strcmp(setting, "ssl_cert_file") == 0)
+        (void)text_copy(context, FILE_PATH_SIZE, path);
+}
+
+/* A file that is newer than the last reload is not in use yet. */
+static void served_certificate_read(struct pg *pg)
+{
+    struct served_certificate *served = &pg->certificate;
+    const struct probe *probe = &pg->probe;
+    char path[FILE_PATH_SIZE] = "";
+    struct stat file;
+
+    if (probe->answer.ssl || !probe->conn)
+        named_paths_visit(&pg->config, served_certificate_note, path);
+    if (!path[0] || stat(path, &file) < 0)
+        served->end_s = 0;
+    else if (!probe->conn || file.st_ctime <= probe->answer.loaded_s)
+        served->end_s = certificate_file_end_s(path, &served->self_signed);
+}
+
+const char *pg_check_certificate(struct pg *pg)
+{
+    struct served_certificate *served = &pg->certificate;
+    const struct pg_status *status = &pg->probe.status;
+    bool refused = status->login != LOGIN_WORKS && strstr(status->login_error, "certificate verify failed");
+
+    if (status->state != PG_PRIMARY && status->state != PG_STANDBY)
+        return "";
+    if (clock_boot_us() >= served->next_at_us) {
+        served->next_at_us = clock_boot_us() + EVERY_US;
+        served_certificate_read(pg);
+    }
+    bool verified = refused || (!served->self_signed && pg->probe.conn);
+    if (served->end_s == 0 || served->end_s > clock_wall_us() / 1000000 || !verified)
+        return "";
+    return "PostgreSQL's certificate has expired, so clients that verify it cannot connect: renew the file of "
+           "ssl_cert_file, and reload PostgreSQL";
+}
