@@ -31,12 +31,13 @@ enum listening {
 /* How a new login of raftmgrd ends, by what that means for clients. */
 enum login {
     LOGIN_WORKS = 0,
-    LOGIN_OWN,     /* it fails for a reason that concerns raftmgr alone, such as its password */
+    LOGIN_OWN,       /* it fails for a reason that concerns raftmgr alone, such as its password */
     LOGIN_UNREACHED, /* the server was not reached, which may concern this host's own connections alone */
-    LOGIN_NO_RULE, /* pg_hba.conf does not admit raftmgr */
-    LOGIN_FULL,    /* all connections are taken */
+    LOGIN_NO_RULE,   /* pg_hba.conf does not admit raftmgr */
+    LOGIN_FULL,      /* all connections are taken */
     LOGIN_HANGS,
     LOGIN_BROKEN, /* it fails for a fault of the server's host */
+    LOGIN_LACKS, /* likewise, and no restart would help: a file of the installation is missing */
     LOGIN_FAILS,  /* for any other reason */
 };
 

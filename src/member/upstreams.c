@@ -32,6 +32,7 @@ static bool upstream_can_be_tried(const struct manager *manager, const struct me
     const struct report *report = manager_recent_report(manager, member, now_us);
 
     return member->kind == NODE_DATA && member->registered && member->node_id != node->node_id && report &&
+           !(report->service.hindered & (HINDERED(NETWORK) | HINDERED(SESSION))) &&
            report->pg_answering && (report->pg_state == PG_STANDBY || report->pg_state == PG_PRIMARY) &&
            (!upstream_is_own(manager, member->node_id) || now_us >= manager->upstreams.own_at_us);
 }
@@ -62,7 +63,8 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
 {
     struct upstream_trials *trials = &manager->upstreams;
 
-    if (manager->cluster.operation.kind != OPERATION_NONE || (manager->node.pg.receiver_streaming && trials->own_at_us == 0))
+    if (manager->cluster.operation.kind != OPERATION_NONE ||
+        (manager->node.pg.receiver_streaming && trials->own_at_us == 0))
         manager->node.service.report.shut_out = false;
     if (!manager->node.pg.receiver_streaming)
         trials->own_at_us = 0;
@@ -96,7 +98,8 @@ static bool upstream_was_unreached(const struct upstream_trials *trials, const c
 {
     if (!reason[0])
         return now_us - (trials->next_at_us - TRY_EVERY_US) >= NO_ANSWER_US;
-    return strstr(reason, "Connection refused") || strstr(reason, "No route to host") || strstr(reason, "timeout expired");
+    return strstr(reason, "Connection refused") || strstr(reason, "No route to host") ||
+           strstr(reason, "timeout expired");
 }
 
 void manager_tried_upstream(struct manager *manager, const char *reason, int64_t now_us)

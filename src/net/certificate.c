@@ -251,7 +251,8 @@ int64_t certificate_file_end_s(const char *file, bool *ret_self_signed)
     BIO *input = BIO_new_file(file, "r");
     X509 *certificate = input ? PEM_read_bio_X509(input, NULL, NULL, NULL) : NULL;
     bool known = certificate && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1;
-    *ret_self_signed = known && X509_NAME_cmp(X509_get_issuer_name(certificate), X509_get_subject_name(certificate)) == 0;
+    *ret_self_signed =
+        known && X509_NAME_cmp(X509_get_issuer_name(certificate), X509_get_subject_name(certificate)) == 0;
     X509_free(certificate);
     BIO_free(input);
     (void)ERR_pop_to_mark();

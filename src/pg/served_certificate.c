@@ -4,6 +4,7 @@
  * Nobody can see whether clients verify it. One that an authority has issued is meant for that. A self-signed one, as
  * Debian's default, counts only if raftmgr's own `conninfo` verifies it.
  */
+#include <limits.h>
 #include <sys/stat.h>
 
 #include "base/clock.h"
@@ -17,7 +18,7 @@
 static void served_certificate_note(void *context, const char *setting, const char *path)
 {
     if (strcmp(setting, "ssl_cert_file") == 0)
-        (void)text_copy(context, FILE_PATH_SIZE, path);
+        (void)text_copy(context, PATH_MAX, path);
 }
 
 /* A file that is newer than the last reload is not in use yet. */
@@ -25,7 +26,7 @@ static void served_certificate_read(struct pg *pg)
 {
     struct served_certificate *served = &pg->certificate;
     const struct probe *probe = &pg->probe;
-    char path[FILE_PATH_SIZE] = "";
+    char path[PATH_MAX] = "";
     struct stat file;
 
     if (probe->answer.ssl || !probe->conn)

@@ -167,7 +167,7 @@ void server_look(struct host *host, struct pg_status *ret_seen)
         return;
     }
     ret_seen->listening = server_listening(host);
-    ret_seen->login = server_fails_sessions(host) ? LOGIN_BROKEN : LOGIN_WORKS;
+    ret_seen->login = server->memory_broken ? LOGIN_BROKEN : server_fails_sessions(host) ? LOGIN_LACKS : LOGIN_WORKS;
     if (server_mute(host)) {
         look_at_files(host, ret_seen);
         return;

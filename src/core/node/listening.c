@@ -38,8 +38,7 @@ void listening_observe(struct node_view *view, const struct pg_status *seen, boo
         memory->restarted = memory->last == LISTENING_NOT;
     if (found == LISTENING_YES) {
         *memory = (struct listening_memory){ .last = LISTENING_YES };
-    } else if (!serves || found == LISTENING_UNKNOWN ||
-               (listening_is_heard(view) && found != LISTENING_NO_LINK)) {
+    } else if (!serves || found == LISTENING_UNKNOWN || (listening_is_heard(view) && found != LISTENING_NO_LINK)) {
         memory->since_us = 0;
     } else if (memory->since_us == 0 || memory->last != found) {
         memory->since_us = now_us;

@@ -41,8 +41,8 @@ static uint32_t service_find_network(struct service *service, const struct node_
                          view->pg.listening_at, view->listening.restarted ? ", even after a restart" : "");
     else
         (void)text_print(text, TEXT_SIZE, "no client can connect to %s, because %s", view->pg.listening_at,
-                         fault == LISTENING_BLOCKED ? "something blocks it: check the firewall (\"nft list ruleset\")" :
-                         fault == LISTENING_NO_LINK
+                         fault == LISTENING_BLOCKED ? "something blocks it: check the firewall (\"nft list ruleset\")"
+                         : fault == LISTENING_NO_LINK
                              ? "its network card has no link: check cable and switch (\"ip link\")"
                              : "this host does not have that address: bring the address back, or correct conninfo");
     return HINDERED(NETWORK);
@@ -53,6 +53,9 @@ static uint32_t service_find_login(struct service *service, const struct pg_stat
     if (pg->login == LOGIN_BROKEN)
         return service_find(service, HINDRANCE_SESSION,
                             "no new session can begin: repair this host, and run \"rmctl restart\" there. ",
+                            pg->login_error);
+    if (pg->login == LOGIN_LACKS)
+        return service_find(service, HINDRANCE_SESSION, "no new session can begin: install or repair what it needs. ",
                             pg->login_error);
     if (pg->state != PG_PRIMARY)
         return 0;
@@ -301,6 +304,7 @@ static bool service_needs_restart(const struct node_turn *turn, int64_t patience
     int64_t lasts_us = turn->now_us - service->findings[HINDRANCE_SESSION].since_us;
 
     if ((service->report.hindered & (HINDERED(SESSION) | HINDERED(DISK))) != HINDERED(SESSION) || service->restarted ||
+        turn->view->pg.login == LOGIN_LACKS ||
         (service->restarted_us != 0 && turn->now_us - service->restarted_us < RESTART_EVERY_US))
         return false;
     if (turn->view->pg.state != PG_PRIMARY)

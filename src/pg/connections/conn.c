@@ -95,7 +95,9 @@ static void conn_hand_over(struct conn *conn, enum conn_state next, bool timed_o
         .problem = conn->problem,
         .sqlstate = conn->sqlstate,
         .timed_out = timed_out,
-        .login = !timed_out ? conn->login : conn->reached ? LOGIN_HANGS : LOGIN_UNREACHED,
+        .login = !timed_out      ? conn->login
+                 : conn->reached ? LOGIN_HANGS
+                                 : LOGIN_UNREACHED,
     };
 
     (void)uv_timer_stop(&conn->timer);

@@ -67,11 +67,12 @@ enum login refusal_judge(const char *verbose)
         { "53300", "", LOGIN_OWN },
         { "55000", "", LOGIN_OWN },
         { "08P01", LOCATION "auth_failed,", LOGIN_OWN },
-        { "22023", LOCATION "CheckMyDatabase,", LOGIN_BROKEN }, /* a locale is missing */
+        { "22023", LOCATION "CheckMyDatabase,", LOGIN_LACKS }, /* a locale is missing */
         { "42501", LOCATION "CheckMyDatabase,", LOGIN_OWN },
         { "42501", LOCATION "InitPostgres,", LOGIN_OWN },
         { "", LOCATION "set_config_", LOGIN_OWN },
-        { "42501", "", LOGIN_BROKEN }, /* the rights of a file */
+        { "", LOCATION "internal_load_library,", LOGIN_LACKS },
+        { "42501", "", LOGIN_LACKS }, /* the rights of a file */
         { "53", "", LOGIN_BROKEN },
         { "58", "", LOGIN_BROKEN },
         { "XX", "", LOGIN_BROKEN },

@@ -1,6 +1,7 @@
 """Directories that vanish or fill up under a running member."""
 
 import os
+import re
 import shutil
 import signal
 from concurrent.futures import ThreadPoolExecutor
@@ -129,7 +130,7 @@ def fill_and_fall_behind(trial, node):
     fill(filler)
     node.daemon.send_signal(signal.SIGCONT)
     wait_for(f"{node.name} to say that its log cannot be written",
-             lambda: "cannot be written" in str((node.status() or {}).get("problems")), 30)
+             lambda: re.search("cannot be written|raftmgrd cannot write", str(node.status())), 30)
     trial.writes_again()
     os.unlink(filler)
 
