@@ -17,11 +17,11 @@ static bool link_find_lost(const char *name, const char *address)
     if (getifaddrs(&list) < 0)
         return false;
     for (const struct ifaddrs *at = list; at; at = at->ifa_next) {
-        bool meant = name ? strcmp(at->ifa_name, name) == 0
-                          : at->ifa_addr &&
-                                getnameinfo(at->ifa_addr, sizeof(struct sockaddr_in6), number, sizeof number, NULL, 0,
-                                            NI_NUMERICHOST) == 0 &&
-                                strcmp(number, address) == 0;
+        bool meant = name[0] ? strcmp(at->ifa_name, name) == 0
+                             : at->ifa_addr &&
+                                   getnameinfo(at->ifa_addr, sizeof(struct sockaddr_in6), number, sizeof number, NULL,
+                                               0, NI_NUMERICHOST) == 0 &&
+                                   strcmp(number, address) == 0;
         lost = lost || meant;
         works = works || (meant && at->ifa_flags & IFF_RUNNING);
     }
@@ -31,10 +31,10 @@ static bool link_find_lost(const char *name, const char *address)
 
 bool link_is_lost(const char *name)
 {
-    return link_find_lost(name, NULL);
+    return link_find_lost(name, "");
 }
 
 bool link_is_lost_at(const char *address)
 {
-    return address[0] && link_find_lost(NULL, address);
+    return address[0] && link_find_lost("", address);
 }

@@ -37,7 +37,7 @@ enum login {
     LOGIN_FULL,      /* all connections are taken */
     LOGIN_HANGS,
     LOGIN_BROKEN, /* it fails for a fault of the server's host */
-    LOGIN_LACKS, /* likewise, and no restart would help: a file of the installation is missing */
+    LOGIN_LACKS,  /* likewise, and no restart would help: a file of the installation is missing */
     LOGIN_FAILS,  /* for any other reason */
 };
 

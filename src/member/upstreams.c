@@ -32,8 +32,8 @@ static bool upstream_can_be_tried(const struct manager *manager, const struct me
     const struct report *report = manager_recent_report(manager, member, now_us);
 
     return member->kind == NODE_DATA && member->registered && member->node_id != node->node_id && report &&
-           !(report->service.hindered & (HINDERED(NETWORK) | HINDERED(SESSION))) &&
-           report->pg_answering && (report->pg_state == PG_STANDBY || report->pg_state == PG_PRIMARY) &&
+           !(report->service.hindered & (HINDERED(NETWORK) | HINDERED(SESSION))) && report->pg_answering &&
+           (report->pg_state == PG_STANDBY || report->pg_state == PG_PRIMARY) &&
            (!upstream_is_own(manager, member->node_id) || now_us >= manager->upstreams.own_at_us);
 }
 

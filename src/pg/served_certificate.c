@@ -13,7 +13,7 @@
 #include "pg/adapter.h"
 #include "pg/files/named_paths.h"
 
-#define EVERY_US INT64_C(3000000)
+#define EVERY_US INT64_C(1500000)
 
 static void served_certificate_note(void *context, const char *setting, const char *path)
 {

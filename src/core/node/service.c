@@ -220,10 +220,12 @@ static void service_observe_handover(struct node_view *view, const struct cluste
     service->tried |= begun;
     if (cluster->operation.kind == OPERATION_FAILOVER || !primary)
         service->spent = service->tried;
-    if (!service->report.unsure) {
+    if (!service->report.unsure)
         service->tried &= primary ? found : ~found;
-        service->spent &= service->tried;
-    }
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        if (view->reports[i] && view->reports[i]->pg_state == PG_STANDBY && !view->reports[i]->service.unsure)
+            service->tried &= ~view->reports[i]->service.hindered;
+    service->spent &= service->tried;
 }
 
 void service_observe(struct node_view *view, const struct cluster *cluster, int64_t now_us)

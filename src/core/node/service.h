@@ -5,7 +5,7 @@
  * sessions fail is restarted: a standby at once, a primary if no standby takes over and none has the same fault.
  *
  * The leader hands over only to a standby without the fault, so a fault that standbys can see makes no circle. One that
- * only a primary shows would. So a node asks again only after it has seen the fault as a standby, or has served without
+ * only a primary shows would. So a node asks again only after a standby has shown the fault, or it has served without
  * it, and not more often than HANDOVERS_MAX times in a row.
  */
 #ifndef RAFTMGR_CORE_NODE_SERVICE_H

@@ -339,13 +339,14 @@ void probe_report_files(struct probe *probe)
     pg_status_report(probe);
 }
 
-/* Only a primary's second failure in a row counts: a server that ends, or is busy for a moment, makes one. */
+/* Only a primary's second refusal in a row counts: a server that ends, or is busy for a moment, makes one. */
 static void probe_note_login(struct probe *probe, const struct conn_answer *answer)
 {
     struct pg_status *status = &probe->status;
     const char *words = strstr(answer->problem, " failed: ");
+    bool counts = status->state == PG_STANDBY || probe->refused > 0 || status->login != LOGIN_WORKS;
 
-    if (probe->new_is_walsender || (status->state != PG_STANDBY && probe->refused == 0 && !status->login))
+    if (answer->login != LOGIN_UNREACHED && (probe->new_is_walsender || !counts))
         return;
     status->login = status->state == PG_STARTING ? LOGIN_WORKS : answer->login;
     (void)text_copy(status->login_error, sizeof status->login_error,

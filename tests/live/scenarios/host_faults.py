@@ -225,7 +225,7 @@ def serve_certificate(node, authority, days):
 def server_certificate_expired(trial):
     """the certificates of both servers have expired: status says so, and the first one with a new one takes over"""
     authority = Authority(trial.cluster.place)
-    for node in trial.cluster.data_nodes:
+    for node in (*trial.standbys, trial.primary):
         serve_certificate(node, authority, -1)
     denied(trial, "certificate has expired", "200", problems=2)
     nothing_moves(trial)
