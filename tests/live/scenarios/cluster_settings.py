@@ -2,7 +2,6 @@
 
 import os
 import signal
-import subprocess
 
 from cluster import Cluster
 from scenarios.poolers import PROGRAM, Pooler
@@ -66,7 +65,7 @@ def check_told_addresses(cluster, first, witness):
 def settings_for_all_nodes(stage, note):
     """one command gives all nodes the address, the HTTP port and the poolers, also one that joins; a file wins"""
     cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
-    first, second, witness = cluster.nodes
+    (first, second), witness = cluster.data_nodes, cluster.witnesses[0]
     cluster.before_first_start = lambda node: write_file(os.path.join(node.data, "postgresql.auto.conf"),
                                                          "listen_addresses = '*'\n", 0o600, cluster.place.owner)
     for node in cluster.nodes:
@@ -107,7 +106,8 @@ def settings_for_all_nodes(stage, note):
     sources = {row[0]: row[4] for row in rows}
     order = [row[4].split(",")[0] for row in rows]
     if (sources["virtual_address"], sources["http_listen"], sources["voters_max"]) != \
-            ("cluster", "file, in place of the cluster's", "default") or order != sorted(order, key=["cluster", "file", "default"].index):
+            ("cluster", "file, in place of the cluster's", "default") or \
+            order != sorted(order, key=["cluster", "file", "default"].index):
         raise Failure(f"config show says {sources}")
     has(second.host.run(["cat", os.path.join(second.data, "raftmgr.cluster-settings")]).stdout, VIRTUAL, pooler.console)
     reload_with(second, virtual_address="")
@@ -159,9 +159,9 @@ def check_interruptions(cluster, texts):
     for number, text in enumerate(texts):
         write_file(first.host.path(f"{number}.conf"), text)
     for victim in (None, second):
-        runs = [subprocess.Popen(node.host.wrap([cluster.program("rmctl"), "-f", node.conf, "config", "import",  # pylint: disable=consider-using-with
-                                                 first.host.path(f"{number}.conf")]), stdout=subprocess.DEVNULL,
-                                 stderr=subprocess.DEVNULL) for number, node in enumerate((second, witness))]
+        runs = [node.host.start([cluster.program("rmctl"), "-f", node.conf, "config", "import",
+                                 first.host.path(f"{number}.conf")], "import.log")
+                for number, node in enumerate((second, witness))]
         if victim:
             wait_for("its import to begin", lambda node=victim: "config_import" in node.log_tail(3), WAIT_S, 0.005)
             victim.stop_daemon(signal.SIGKILL)
@@ -185,7 +185,7 @@ def check_own_rule_stays(node, empty):
 def settings_as_a_file(stage, note):
     """an export imports into another cluster and gives the same text; a wrong or interrupted import changes nothing"""
     cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
-    first, second, witness = cluster.nodes
+    (first, second), witness = cluster.data_nodes, cluster.witnesses[0]
     cluster.found()
     empty = export(first)
     for name, value in ODD.items():
@@ -215,7 +215,8 @@ def settings_as_a_file(stage, note):
     note("removed, and back")
 
     def full(letter):
-        return empty.removesuffix(END) + "".join(f"postgresql.app.{letter}{number} = '{letter * 480}'\n" for number in range(7)) + \
+        return empty.removesuffix(END) + \
+            "".join(f"postgresql.app.{letter}{number} = '{letter * 480}'\n" for number in range(7)) + \
             "\n" + "".join(f"hba = 'host app {letter}{number} all trust'\n" for number in range(13)) + "\n" + END
     for letter in "ab":
         imports(witness, full(letter))

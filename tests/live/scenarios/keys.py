@@ -370,6 +370,7 @@ def invited_hosts(stage, note):
     holders = [member["node_name"] for member in keys_of(first)["members"] if member["has_secret"]]
     if holders != [first.name]:
         raise Failure(f"{holders} have the secret")
+    witness.rmctl("role", "password", "-", input=cluster.password, timeout_s=2 * REGISTER_S)  # it travels by keys alone
     take_id_of(cluster, standby, line)
     name_the_clock(cluster, standby)
     rotate_as_root(first)

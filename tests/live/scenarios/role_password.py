@@ -31,7 +31,8 @@ def all_log_in(nodes, replication_user="repmgr"):
     """Each host logs in at each server by its password file, as raftmgr's role and for replication."""
     def works():
         for node, server in ((node, server) for node in nodes for server in nodes):
-            for more, query in (("", "SELECT 1"), (f"replication=true dbname=replication user={replication_user}", "IDENTIFY_SYSTEM")):
+            for more, query in (("", "SELECT 1"),
+                                (f"replication=true dbname=replication user={replication_user}", "IDENTIFY_SYSTEM")):
                 node.host.run([os.path.join(node.cluster.pg, "psql"), "-Xw", "-c", query,
                                f"{server.conninfo} passfile={node.host.path('passfile')} {more}"])
         return True
@@ -75,7 +76,8 @@ def password_changes(trial):
 
     former = passfile(primary)
     late.host.kill()
-    wait_for("the refusal", lambda: refused(witness, ["role", "password", "--dry-run"], "is away", "--force") is None, WAIT_S, 0.5)
+    wait_for("the refusal", lambda: refused(witness, ["role", "password", "--dry-run"], "is away", "--force") is None,
+             WAIT_S, 0.5)
     change(primary, "--force")
     late.boot()
     is_finished(nodes, former)
@@ -84,7 +86,8 @@ def password_changes(trial):
 
     former = passfile(primary)
     witness.host.start([cluster.program("rmctl"), "-f", witness.conf, "role", "password"], "password.log")
-    wait_for("the change to begin", lambda: "raftmgr_password" in witness.log_tail(5) or passfile(primary) != former, WAIT_S, 0.002)
+    wait_for("the change to begin", lambda: "raftmgr_password" in witness.log_tail(5) or passfile(primary) != former,
+             WAIT_S, 0.002)
     trial.fault(primary.host.kill())
     witness.stop_daemon(signal.SIGKILL)
     witness.start_daemon()
@@ -103,7 +106,7 @@ def problems_of(asked, node):
 def password_repairs(stage, note):
     """a refused password is one problem for each node, and the command repairs it, an expired one too"""
     cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
-    first, second, witness = cluster.nodes
+    (first, second), witness = cluster.data_nodes, cluster.witnesses[0]
     nodes = cluster.data_nodes
     cluster.found()
     former = passfile(first)
@@ -151,7 +154,8 @@ def password_repairs(stage, note):
     has(change(first), "-U streamer")
     has(passfile(second), ":streamer:stream\n")
     change(second, "-U", "streamer", "--valid-until", "2999-01-01")
-    same(("streamer:stream\n" in passfile(first), first.value("SELECT rolvaliduntil::date FROM pg_roles WHERE rolname = 'streamer'")),
+    same(("streamer:stream\n" in passfile(first),
+          first.value("SELECT rolvaliduntil::date FROM pg_roles WHERE rolname = 'streamer'")),
          (False, "2999-01-01"))
     all_log_in(nodes, "streamer")
     switch_to(cluster, second)
