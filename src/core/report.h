@@ -18,6 +18,7 @@
 #include "core/releases.h"
 #include "core/report_parts.h"
 #include "core/traits.h"
+#include "core/underway.h"
 #include "core/value_check.h"
 
 struct report {
@@ -96,6 +97,7 @@ struct report {
     struct held_stop held_stop;      /* format 3 */
     struct common_report common;     /* format 3 */
     struct password_report password; /* format 3 */
+    struct underway underway;      /* format 3 */
     struct problems problems;        /* the last field: see report_size() */
 };
 

@@ -223,6 +223,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
                                      .daemon_pid = getpid(),
                                      .removed = daemon->identity.removed,
                                      .epoch = daemon->identity.epoch,
+                                     .pause_noted = live_pause_is_noted(daemon),
                                      .logged = &daemon->logged,
                                      .now_us = clock_boot_us() };
     const struct ports ports = live_ports(daemon);

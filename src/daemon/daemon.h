@@ -127,6 +127,8 @@ void daemon_stop(struct daemon *daemon);
 int daemon_become_member(struct daemon *daemon, struct err *err);
 
 /* ports_live.c and peers_live.c: the ports of the manager over net, consensus, pg and guard. */
+/* An earlier daemon has left the note of ports.note_pause(). */
+bool live_pause_is_noted(const struct daemon *daemon);
 struct ports live_ports(struct daemon *daemon);
 struct net_callbacks live_net_callbacks(struct daemon *daemon);
 struct consensus_callbacks live_consensus_callbacks(struct daemon *daemon);

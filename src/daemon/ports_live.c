@@ -6,7 +6,12 @@
  */
 #include "daemon/daemon.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/rand.h"
 #include "core/log/apply.h"
 #include "core/log/codec.h"
@@ -141,6 +146,31 @@ static void port_guard(void *ctx, enum guard_wish wish, int64_t kill_at_us, int6
     address_keeper_order(&daemon->address_keeper, clock_boot_us()); /* also while no turn ends: manager_keep_up() */
 }
 
+static void pause_note_path(const struct daemon *daemon, char path[PATH_SIZE + 32])
+{
+    (void)snprintf(path, PATH_SIZE + 32, "%s/paused-%d", daemon->settings.runtime_directory, daemon->settings.node_id);
+}
+
+bool live_pause_is_noted(const struct daemon *daemon)
+{
+    char path[PATH_SIZE + 32];
+
+    pause_note_path(daemon, path);
+    return file_exists(path);
+}
+
+/* An empty file in /run: no disk can delay this, and it needs no room. */
+static bool port_note_pause(void *ctx, bool noted)
+{
+    char path[PATH_SIZE + 32];
+
+    pause_note_path(ctx, path);
+    if (!noted)
+        return unlink(path) == 0 || errno == ENOENT;
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return fd >= 0 && close(fd) == 0;
+}
+
 static int port_save_directory(void *ctx, struct directory_id directory)
 {
     struct daemon *daemon = ctx;
@@ -186,6 +216,7 @@ struct ports live_ports(struct daemon *daemon)
         .try_upstream = port_try_upstream,
         .query_status = port_query_status,
         .guard = port_guard,
+        .note_pause = port_note_pause,
         .save_directory = port_save_directory,
         .identity = port_identity,
         .wall_us = port_wall,

@@ -15,8 +15,12 @@ static void propose_as_leader(struct manager *manager, struct command *command, 
     manager_sign(manager, command);
     command_encode(command, &bytes);
     assert(!bytes.failed);
-    if (manager_may_propose(manager, command, manager->node.raft_id, now_us))
-        manager->ports.propose(manager->ports.ctx, bytes.bytes, bytes.length, 1);
+    if (!manager_may_propose(manager, command, manager->node.raft_id, now_us))
+        return;
+    if (command->kind == COMMAND_ADD)
+        leader_observe_add(&manager->lead, &command->add.requirement);
+    manager->ports.propose(manager->ports.ctx, bytes.bytes, bytes.length,
+                           command->kind == COMMAND_ADD ? TICKET_ADD : TICKET_DECISION);
 }
 
 /* The glossary's words. */

@@ -54,6 +54,7 @@ void manager_init(struct manager *manager, const struct manager_config *config, 
     manager->node.kind = config->self.kind;
     manager->node.rejoin = config->rejoin;
     manager->node.removed = config->removed;
+    manager->node.pause_noted = config->pause_noted;
     manager->lead.disconnect_after_us = config->disconnect_after_s * INT64_C(1000000);
     manager->node.directory = config->directory;
     manager->node.pg.wal.archive.mark = config->archive.mark;
@@ -94,7 +95,7 @@ int manager_submit(struct manager *manager, struct command *command, int64_t now
     if (manager->lead.raft.leader) {
         if (!manager_may_propose(manager, command, manager->node.raft_id, now_us))
             return err_set(err, ERR_REFUSED, "a command of kind %s is out of bounds", command_name(command->kind));
-        manager->ports.propose(manager->ports.ctx, bytes.bytes, bytes.length, 0);
+        manager->ports.propose(manager->ports.ctx, bytes.bytes, bytes.length, TICKET_OTHER);
         return 0;
     }
     uint64_t leader = manager->lead.raft.leader_id;
@@ -211,6 +212,9 @@ static void set_guard(struct manager *manager, int64_t now_us)
     struct node_plan *plan = &manager->node_plan;
 
     bool due = node_order_guard(&manager->cluster, node, now_us, plan);
+    bool noted = unguarded_wants_note(node, plan);
+    if (noted != node->pause_noted && manager->ports.note_pause(manager->ports.ctx, noted))
+        node->pause_noted = noted;
     if (!node_order_grace(node, plan) && !due)
         return;
     if (plan->guard != node->guard_mode)
@@ -427,7 +431,9 @@ void manager_raft(struct manager *manager, const struct raft_status *seen, int64
 void manager_proposed(struct manager *manager, uint64_t ticket, bool committed, int64_t now_us)
 {
     (void)now_us;
-    if (ticket == 1 && !committed)
+    if (ticket == TICKET_ADD)
+        leader_observe_add_answered(&manager->lead);
+    if (ticket != TICKET_OTHER && !committed)
         leader_observe_lost_proposal(&manager->lead);
 }
 

@@ -23,6 +23,7 @@ struct manager_config {
     int32_t daemon_pid;            /* for people */
     uint32_t epoch;                /* of the cluster, as this daemon knows it from its own files (R18) */
     bool removed;                  /* the cluster has removed this member: only its server is cared for */
+    bool pause_noted;              /* by an earlier daemon: ports.note_pause() */
     const struct cluster *logged;  /* what the Raft log said at the start, agreed or not; NULL: not known */
     struct release release;        /* zero: this one. Tests play an older release */
     int64_t now_us;

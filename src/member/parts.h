@@ -5,6 +5,9 @@
 #include "core/node/memory.h"
 #include "member/private.h"
 
+/* Whose proposal Raft answers: the leader's decisions have tickets of their own. */
+enum ticket { TICKET_OTHER = 0, TICKET_DECISION = 1, TICKET_ADD = 2 };
+
 void manager_event(struct manager *manager, enum event event, const char *format, ...) PRINTF_LIKE(3, 4);
 /* Names this member and its start as the proposer (R35). */
 void manager_sign(struct manager *manager, struct command *command);

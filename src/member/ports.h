@@ -36,6 +36,8 @@ struct ports {
     void (*query_status)(void *ctx);
     void (*guard)(void *ctx, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us, int64_t grace_us,
                   struct token token);
+    /* Leaves or removes a note that lasts until the host boots: unguarded_wants_note(). False: that has failed. */
+    bool (*note_pause)(void *ctx, bool noted);
     /* The data directory's identity, durably; 0 removes it. Returns 0 or a negative error code. */
     int (*save_directory)(void *ctx, struct directory_id directory);
     /* 64 unpredictable bits, never 0. */

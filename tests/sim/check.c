@@ -43,7 +43,6 @@ const char *check_gap_name(enum gap gap)
 {
     static const char *const names[GAP_COUNT] = { [GAP_FORMER_CONFIRMS] = "G3 (a former server confirms)",
                                                   [GAP_SHOWN_LOST] = "READ (seen during a shutdown, and lost)",
-                                                  [GAP_VOTE_MOVES] = "CLAIM (a vote moves)",
                                                   [GAP_STALE_READ] = "STALE (no fence module, and the guard is late)",
                                                   [GAP_LATE_WRITE] = "G1 (no fence module, and the guard is late)",
                                                   [GAP_NEW_BACKUP] = "G8 (a new backup is needed)",
@@ -320,7 +319,10 @@ static void check_address(struct host *host)
 /* A daemon that has no HELLO yet takes a pause in its Raft log for real, agreed or not (core/node/unguarded.h). */
 static bool check_logs_pause(const struct host *host)
 {
-    return !host->manager.node.hello && manager_known_cluster(&host->manager)->pause != PAUSE_OFF;
+    const struct cluster *logged = manager_known_cluster(&host->manager);
+
+    return !host->manager.node.hello && logged->pause != PAUSE_OFF &&
+           (logged->format < 3 || host->world->check.reference.pause != PAUSE_OFF);
 }
 
 void check_cranked(struct host *host)
@@ -374,7 +376,7 @@ static bool check_has_just_thawed(const struct host *host)
 
 /*
  * After guard and daemon have died together, the server may write until the next daemon has run for lease_ttl, and
- * while its Raft log says that failover is paused.
+ * while failover is paused. Before format 3, the word of its own Raft log is enough for that.
  */
 static bool check_is_unguarded(const struct host *host)
 {

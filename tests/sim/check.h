@@ -48,7 +48,6 @@
 enum gap {
     GAP_FORMER_CONFIRMS, /* G3: only the former server of a replaced node has confirmed a commit */
     GAP_SHOWN_LOST,      /* READ: a commit was visible during an orderly shutdown, and is lost */
-    GAP_VOTE_MOVES,      /* CLAIM: "survivable" is not put to the test, since a vote moves */
     GAP_STALE_READ,      /* STALE: a server without the fence module answers a reader before a guard stops it */
     GAP_LATE_WRITE,      /* G1: such a server writes after its lease's end */
     GAP_NEW_BACKUP,      /* G8: WAL was lost before an archive had it, and the operator takes a new backup */

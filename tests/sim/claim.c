@@ -55,19 +55,6 @@ static void claim_prepare(struct world *world)
     claim_play(world, SETTLES_US + ROUND_TRIPS * 2 * world->profile.farthest_us);
 }
 
-/* A vote moves in two steps. Between them, for some round trips, the Raft group still needs a voter that is gone. */
-static bool claim_vote_moves(const struct manager *manager)
-{
-    const struct raft_status *raft = &manager->lead.raft;
-
-    for (uint32_t i = 0; i < raft->server_count; i++) {
-        const struct member *member = cluster_member_by_raft(&manager->cluster, raft->servers[i].raft_id);
-        if ((raft->servers[i].role == RAFT_ROLE_VOTER) != (member && member->voter))
-            return true;
-    }
-    return raft->changing; /* the other members may not have the second step yet */
-}
-
 /* With durability = async, each commit under way may bring every standby beyond so small a limit: chance decides. */
 static bool claim_depends_on_chance(const struct policy *policy)
 {
@@ -86,10 +73,6 @@ static bool claim_is_made(const struct world *world)
             continue;
         bool survives = outlook_survives_one_more(&manager->cluster, &manager->leader_plan.members, why);
         world_trace(&world->hosts[i], "one more failure: %s", survives ? "survivable" : why);
-        if (survives && claim_vote_moves(manager)) {
-            check_excuse(&world->hosts[i], GAP_VOTE_MOVES);
-            return false;
-        }
         return survives;
     }
     return false;

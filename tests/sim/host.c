@@ -75,6 +75,14 @@ static void port_guard(void *ctx, enum guard_wish wish, int64_t kill_at_us, int6
     guard_order(ctx, wish, kill_at_us, fast_us);
 }
 
+static bool port_note_pause(void *ctx, bool noted)
+{
+    struct host *host = ctx;
+
+    host->pause_noted = noted;
+    return true;
+}
+
 static int port_save_directory(void *ctx, struct directory_id directory)
 {
     struct host *host = ctx;
@@ -124,6 +132,7 @@ static struct ports ports_of(struct host *host)
         .act_cancel = port_act_cancel,
         .query_status = port_query_status,
         .guard = port_guard,
+        .note_pause = port_note_pause,
         .save_directory = port_save_directory,
         .identity = port_identity,
         .wall_us = port_wall_us,
@@ -286,6 +295,7 @@ void host_daemon_start(struct host *host)
                                      .disconnect_after_s = 2,
                                      .directory = host->directory,
                                      .epoch = host->epoch,
+                                     .pause_noted = host->pause_noted,
                                      .logged = &host->logged };
     struct ports ports = ports_of(host);
 
@@ -358,7 +368,7 @@ void host_power_off(struct host *host)
     guard_die(host);
     host->world->check.unguarded[host->index] = false; /* no server is left */
     host->frozen_until_us = host->guard.late_us = 0;
-    host->up = false;
+    host->up = host->pause_noted = false;
     host->boot++;
     /* The clock of a new boot begins anew. */
     host->offset_us = world_chance(host->world, 2 * SEC, 20 * SEC) - host->world->now_us;

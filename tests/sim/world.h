@@ -101,6 +101,7 @@ struct host {
     struct act_fake act;
     struct server server;
     struct server aside;   /* contents of its unmounted file system; present: it is unmounted */
+    bool pause_noted;      /* in /run */
     struct cluster logged; /* what its log said when the daemon started */
     struct manager manager;
 };

@@ -177,6 +177,11 @@ static void fill_report(struct report *report, uint32_t format)
     report->service.unsure = number_to(1);
     report->service.shut_out = number_to(1);
     report->service.has_address = number_to(1);
+    report->underway.adding = number_to(1);
+    if (report->underway.adding)
+        fill_requirement(&report->underway.requirement, DIRECTORIES_MAX);
+    report->underway.voter_count = number_to(MEMBERS_MAX);
+    fill_bytes(report->underway.voters, report->underway.voter_count * sizeof report->underway.voters[0]);
 }
 
 static void fill_message(struct message *message, enum message_kind kind)

@@ -13,6 +13,28 @@ static bool survives(char *why)
     return outlook_survives_one_more(&world.manager.cluster, &world.manager.leader_plan.members, why);
 }
 
+static void counts_what_is_only_proposed(void)
+{
+    char why[OUTLOOK_WHY_SIZE];
+
+    world_make(&world);
+    struct underway *underway = &world_hear(&world, C, 0)->underway;
+    *underway = (struct underway){ .adding = true,
+                                   .requirement = { .k = 1, .count = 1, .directories = { agreed_directory(B) } } };
+    world_link(&world);
+    CU_ASSERT(survives(why));
+    underway->requirement = (struct requirement){ .k = 0 };
+    CU_ASSERT(!survives(why));
+    CU_ASSERT_STRING_EQUAL(
+        why, "if node1 fails, the failover may wait, because a change of the synchronous standbys is under way");
+
+    /* A voter that is gone has left the members table, but not the Raft group. */
+    *underway = (struct underway){ .voter_count = 4, .voters = { 77 } };
+    for (uint32_t i = 0; i < 3; i++)
+        underway->voters[i + 1] = world.manager.cluster.members[i].raft_id;
+    CU_ASSERT(!survives(why) && strstr(why, "no majority is left, because a vote is moving"));
+}
+
 static void counts_majority_and_data(void)
 {
     char why[OUTLOOK_WHY_SIZE];
@@ -281,6 +303,7 @@ static void a_standby_that_has_just_connected_is_not_blamed(void)
 }
 
 static const struct unit_test tests[] = {
+    { "it counts what is only proposed", counts_what_is_only_proposed },
     { "between equals, the standby with less to replay goes first", less_to_replay_goes_first },
     { "a failover takes the lease or the replay", a_failover_takes_the_lease_or_the_replay },
     { "a standby that has just connected is not blamed", a_standby_that_has_just_connected_is_not_blamed },

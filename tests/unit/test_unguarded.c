@@ -73,6 +73,11 @@ static void other_servers_go_on(void)
     int64_t due_us = find_primary();
 
     logged.pause = PAUSE_ON;
+    logged.format = 2;
+    CU_ASSERT_FALSE(stops_at(due_us));
+    logged.format = 3;
+    CU_ASSERT(stops_at(due_us)); /* that pause may never have been agreed */
+    view.pause_noted = true;
     CU_ASSERT_FALSE(stops_at(due_us));
     logged.pause = PAUSE_ENDING;
     CU_ASSERT_FALSE(stops_at(due_us));

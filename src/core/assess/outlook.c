@@ -39,6 +39,44 @@ static bool majority_without(const struct outlook *outlook, uint32_t lost)
     return left >= cluster_majority(outlook->cluster);
 }
 
+/* The same in the Raft group, as each member that is left knows it. It differs for a moment while a vote moves. */
+static bool outlook_raft_goes_on(const struct outlook *outlook, uint32_t lost)
+{
+    for (uint32_t i = 0; i < outlook->members->count; i++) {
+        const struct report *report = outlook->members->members[i].report;
+        uint32_t left = 0;
+        if (lost >> i & 1 || !report || !report->hello || report->underway.voter_count == 0)
+            continue;
+        for (uint32_t at = 0; at < report->underway.voter_count; at++) {
+            const struct member *voter = cluster_member_by_raft(outlook->cluster, report->underway.voters[at]);
+            ptrdiff_t index = voter ? voter - outlook->cluster->members : 0;
+            left += voter && !(lost >> index & 1) && outlook->members->members[index].report;
+        }
+        if (left <= report->underway.voter_count / 2)
+            return false;
+    }
+    return true;
+}
+
+/* A requirement that is only proposed may be committed after the primary's loss. Nobody knows then if it was used. */
+static bool outlook_meets_proposals(const struct outlook *outlook, const struct assessment *left)
+{
+    for (uint32_t i = 0; i < outlook->members->count && !cluster_is_async(outlook->cluster); i++) {
+        const struct report *report = outlook->members->members[i].report;
+        if (!report || !report->underway.adding)
+            continue;
+        struct requirement merged = report->underway.requirement;
+        for (uint32_t at = 0; at < outlook->cluster->requirement_count; at++)
+            requirement_merge(&merged, &outlook->cluster->requirements[at]);
+        uint32_t missing = merged.count;
+        for (uint32_t at = 0; at < left->count; at++)
+            missing -= left->members[at].report && requirement_names(&merged, left->members[at].fence.directory);
+        if (missing >= merged.k)
+            return false;
+    }
+    return true;
+}
+
 /* With durability = async, a failover needs the primary's last WAL position (lag_limit.h). NULL: it needs none. */
 static const struct report *outlook_position_report(const struct outlook *outlook)
 {
@@ -201,6 +239,8 @@ static const char *outlook_try_election(const struct outlook *outlook, uint32_t 
         candidates++;
         committing += outlook_winner_commits(outlook, &left, left.members[i].member->node_id);
     }
+    if (candidates > 0 && possible && !outlook_meets_proposals(outlook, &left))
+        return "the failover may wait, because a change of the synchronous standbys is under way";
     if (candidates > 0 && possible)
         return committing == candidates ? NULL : COMMITS_WAIT;
     return ranking.covered ? "no other node may become primary"
@@ -238,6 +278,8 @@ static struct outlook_loss outlook_without(const struct outlook *outlook, uint32
 
     if (!majority_without(outlook, lost))
         loss.problem = "no majority is left";
+    else if (!outlook_raft_goes_on(outlook, lost))
+        loss.problem = "no majority is left, because a vote is moving";
     else if (!loss.primary_stays)
         loss.problem = outlook_try_election(outlook, lost, &loss.winner);
     else if (!commits_without(outlook, lost))

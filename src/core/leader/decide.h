@@ -83,6 +83,8 @@ struct leader_view {
     int64_t proposed_at_us;     /* newest decision proposed and not yet seen applied; 0: none */
     uint64_t proposed_version;  /* cluster version at that time */
     enum command_kind proposed_kind;
+    struct underway underway;
+    uint32_t open_adds;      /* proposals of ADD that Raft has not answered yet */
     uint32_t refused;        /* how often in a row that kind was refused */
     int64_t transfer_at_us;  /* last attempt to hand the leadership over */
     uint32_t transfers;      /* recent attempts, up to TRANSFERS_MAX: each one doubles the pause before the next */

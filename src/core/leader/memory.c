@@ -18,6 +18,40 @@ void leader_observe_raft(struct leader_view *view, const struct raft_status *see
     else if (view->leaderless_since_us == 0)
         view->leaderless_since_us = now_us;
     view->raft = *seen;
+    view->underway.voter_count = 0;
+    memset(view->underway.voters, 0, sizeof view->underway.voters);
+    for (uint32_t i = 0; i < seen->server_count; i++)
+        if (seen->servers[i].role == RAFT_ROLE_VOTER)
+            view->underway.voters[view->underway.voter_count++] = seen->servers[i].raft_id;
+}
+
+void leader_observe_add(struct leader_view *view, const struct requirement *requirement)
+{
+    if (view->underway.adding)
+        requirement_merge(&view->underway.requirement, requirement);
+    else
+        view->underway.requirement = *requirement;
+    view->underway.adding = true;
+    view->open_adds++;
+}
+
+void leader_observe_add_answered(struct leader_view *view)
+{
+    view->open_adds -= view->open_adds > 0;
+}
+
+/* An entry that was lost with the leadership may still be committed, until a leader has applied its barrier. */
+static void observe_adds_decided(struct leader_view *view, const struct cluster *cluster,
+                                 const struct leader_plan *plan)
+{
+    const struct member *leader = cluster_member_by_raft(cluster, view->raft.leader_id);
+    const struct report *report =
+        leader && leader->raft_id != view->raft_id ? assessment_report(&plan->members, leader->node_id) : NULL;
+
+    if (!view->underway.adding || view->open_adds > 0 || !(view->raft.leader || (report && report->leads)))
+        return;
+    view->underway.adding = false;
+    memset(&view->underway.requirement, 0, sizeof view->underway.requirement);
 }
 
 void leader_observe_state(struct leader_view *view, const struct cluster *cluster, bool hello, enum command_kind kind,
@@ -352,6 +386,7 @@ void leader_observe_plan(struct leader_view *view, const struct cluster *cluster
             view->refused = 0;
         view->proposed_kind = plan->commands[i].kind;
     }
+    observe_adds_decided(view, cluster, plan);
     view->fetch = plan->fetch;
     if (plan->fetch.node_id != 0) {
         view->last_fetcher = plan->fetch.node_id;

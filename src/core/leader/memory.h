@@ -21,6 +21,9 @@ void leader_observe_state(struct leader_view *view, const struct cluster *cluste
 void leader_observe_result(struct leader_view *view, enum command_kind kind, enum apply_result result);
 /* The leader's newest proposal did not get into the log. */
 void leader_observe_lost_proposal(struct leader_view *view);
+/* This ADD goes to Raft; and Raft has answered one, whether it was committed or not. */
+void leader_observe_add(struct leader_view *view, const struct requirement *requirement);
+void leader_observe_add_answered(struct leader_view *view);
 
 /* As a voter, this member granted a lease renewal of a primary whose PostgreSQL is healthy. */
 void leader_observe_lease(struct leader_view *view, int64_t now_us);

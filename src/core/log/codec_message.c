@@ -230,6 +230,13 @@ static void walk_kept_settings(struct walk *walk, struct report *report)
     walk_bool(walk, &report->password.refused);
     walk_u32(walk, &report->password.behind);
     walk_text(walk, report->password.said, sizeof report->password.said);
+static void walk_underway(struct walk *walk, struct underway *underway)
+    walk_bool(walk, &underway->adding);
+    if (underway->adding)
+        walk_requirement(walk, &underway->requirement);
+    walk_small(walk, &underway->voter_count, MEMBERS_MAX);
+    for (uint32_t i = 0; i < underway->voter_count; i++)
+        walk_u64(walk, &underway->voters[i]);
 }
 
 static void walk_report(struct walk *walk, struct report *report)
@@ -279,6 +286,7 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_bool(walk, &report->held_stop.crashed);
     walk_text(walk, report->held_stop.by, sizeof report->held_stop.by);
     walk_kept_settings(walk, report);
+    walk_underway(walk, &report->underway);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

@@ -48,3 +48,17 @@ bool cluster_is_async(const struct cluster *cluster)
     return cluster->policy.durability == DURABILITY_ASYNC && cluster->requirement_count == 1 &&
            cluster->requirements[0].k == 0;
 }
+
+void requirement_merge(struct requirement *into, const struct requirement *other)
+{
+    if (other->k < into->k)
+        into->k = other->k;
+    for (uint32_t i = 0; i < other->count; i++) {
+        if (requirement_names(into, other->directories[i]))
+            continue;
+        if (into->count < DIRECTORIES_MAX)
+            into->directories[into->count++] = other->directories[i];
+        else
+            into->k = 0;
+    }
+}

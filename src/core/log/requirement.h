@@ -23,6 +23,8 @@ bool requirement_names(const struct requirement *requirement, struct directory_i
 bool requirement_distinct(const struct requirement *requirement);
 /* It is distinct, and k is at most the number of its directories. */
 bool requirement_sound(const struct requirement *requirement);
+/* Makes `into` {union of S, least k}. What it has no room for takes k down to 0, which promises nothing. */
+void requirement_merge(struct requirement *into, const struct requirement *other);
 /* Both have the same k and the same set, in any order. Both must be sound. */
 bool requirement_same(const struct requirement *left, const struct requirement *right);
 

@@ -11,17 +11,7 @@
 
 void rules_merge_requirements(struct cluster *cluster)
 {
-    struct requirement *older = &cluster->requirements[0];
-    const struct requirement *newer = &cluster->requirements[1];
-
-    for (uint32_t i = 0; i < newer->count; i++) {
-        if (requirement_names(older, newer->directories[i]))
-            continue;
-        assert(older->count < DIRECTORIES_MAX);
-        older->directories[older->count++] = newer->directories[i];
-    }
-    if (newer->k < older->k)
-        older->k = newer->k;
+    requirement_merge(&cluster->requirements[0], &cluster->requirements[1]);
     cluster->requirement_count = 1;
 }
 

@@ -380,7 +380,7 @@ static void primary_running(struct node_turn *turn)
     if (view->lease.end_us != 0 && give_up_us < turn->plan->wake_at_us)
         turn->plan->wake_at_us = give_up_us;
     turn->plan->trouble = node_trouble(turn);
-    if (turn->cluster->pause == PAUSE_ENDING && node_guard_armed(turn))
+    if (turn->cluster->pause == PAUSE_ENDING && node_guard_armed(turn) && !turn->view->pause_noted)
         node_propose(turn, COMMAND_PAUSE)->pause = (struct command_pause){
             .state = PAUSE_OFF,
             .pause_version = turn->cluster->pause_version,

@@ -22,7 +22,8 @@ void unguarded_decide(const struct cluster *logged, const struct node_view *view
 {
     struct node_turn turn = { .cluster = logged, .view = view, .now_us = now_us, .plan = plan };
     bool guarded = view->guard_mode == WISH_PRIMARY || view->guard_mode == WISH_PAUSED;
-    bool needs_lease = logged->cluster_id != 0 && logged->pause == PAUSE_OFF;
+    bool paused = logged->pause != PAUSE_OFF && (view->pause_noted || logged->format < 3); /* older daemons left none */
+    bool needs_lease = logged->cluster_id != 0 && !paused;
 
     if (view->hello || view->removed || guarded || !needs_lease || !unguarded_may_write(logged, view))
         return;
@@ -33,4 +34,9 @@ void unguarded_decide(const struct cluster *logged, const struct node_view *view
     } else if (stop_at_us < plan->wake_at_us) {
         plan->wake_at_us = stop_at_us;
     }
+}
+
+bool unguarded_wants_note(const struct node_view *view, const struct node_plan *plan)
+{
+    return plan->guard == WISH_PAUSED || (view->pause_noted && plan->guard != WISH_PRIMARY);
 }

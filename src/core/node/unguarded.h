@@ -14,10 +14,17 @@
 
 /*
  * Adds to the plan of node_decide(). `logged` is what this member's Raft log says, agreed or not. In a pause, also
- * one that is ending, the others wait for this node, and its server goes on (R17). started_us: the start of this
- * daemon.
+ * one that is ending, the others wait for this node, and its server goes on (R17). The log does not prove that: its
+ * pause may never have been agreed, or may have ended. So the host must have the note too. started_us: the start of
+ * this daemon.
  */
 void unguarded_decide(const struct cluster *logged, const struct node_view *view, int64_t started_us, int64_t now_us,
                       struct node_plan *plan);
+
+/*
+ * The host has a note from the moment at which an agreed pause disarms its guard, until just before the guard is armed
+ * again. The note outlives daemon and guard, but no boot. Returns whether it must be there for this plan.
+ */
+bool unguarded_wants_note(const struct node_view *view, const struct node_plan *plan);
 
 #endif

@@ -73,6 +73,7 @@ struct node_view {
     int64_t grants_end_us;   /* when all grants of this voter have ended (lease_voter_over_at()) */
     int64_t holder_guard_us; /* when the lease holder's guard stops its server (lease_voter_guard_at()) */
     bool guard_alive;
+    bool pause_noted;           /* on this host, since its boot: see unguarded_wants_note() */
     enum guard_wish guard_mode; /* what the guard's page says */
     int64_t guard_kill_at_us;
     int64_t guard_fast_us;  /* of the newest order: see the plan */

@@ -5,6 +5,7 @@ import signal
 from shell import Failure, ms, now_us, wait_for
 from trial import LEASE_S, scenario
 
+LONG_LEASE_S = 8
 SLACK_S = 3                # for the start of the daemon, and for the kill
 
 
@@ -28,6 +29,25 @@ def unguarded(trial):
     wait_for("the end of the old primary", lambda: not trial.primary.postgres_pids(), LEASE_S + SLACK_S, 0.02)
     trial.note(f"stopped {ms(now_us() - started_us)} after the start of its daemon")
     trial.failover()
+
+
+@scenario(root=True, data=3, witnesses=2, unfenced="the module would silence the server that the daemon has to stop",
+          raft_election_timeout="2s", failure_timeout="3s", lease_ttl=f"{LONG_LEASE_S}s")
+def unguarded_pause_not_agreed(trial):
+    """the same, and its Raft log ends with a pause that only a minority has: the server is stopped all the same"""
+    cluster, primary = trial.cluster, trial.primary
+    leader = wait_for("five voters, and a Raft leader on another host", lambda: len(cluster.status()["raft"]["voters"]) == 5 and
+                      cluster.leader() is not primary and cluster.leader(), 60, 0.2)
+    majority = [node.host for node in cluster.others(primary, leader)]
+    leader.host.cut(majority)
+    leader.host.start([cluster.program("rmctl"), "-f", leader.conf, "pause"], "pause.log", group="clients")
+    primary.host.cut(majority)
+    trial.silence(0.5)
+    leader.host.kill()
+    lose_both_and_the_network(trial)
+    if not wait_for("its status", primary.status, SLACK_S)["paused"]:
+        raise Failure("the pause has not reached the Raft log of the primary")
+    wait_for("the end of the old primary", lambda: not primary.postgres_pids(), LONG_LEASE_S + SLACK_S, 0.02)
 
 
 @scenario(root=True, unfenced="with the module, the server is silent until a daemon reaches the majority")
