@@ -7,7 +7,9 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define LINE_MAX_BYTES 4096
@@ -52,13 +54,29 @@ static bool log_write(const char *line, size_t length)
     return done >= 0;
 }
 
+/* systemd names the stream to the journal in this variable: systemd.exec(5). */
+static bool log_goes_to_journal(void)
+{
+    const char *stream = getenv("JOURNAL_STREAM");
+    struct stat status;
+    char own[48];
+
+    if (!stream || target != STDERR_FILENO || fstat(target, &status) < 0)
+        return false;
+    (void)snprintf(own, sizeof own, "%ju:%ju", (uintmax_t)status.st_dev, (uintmax_t)status.st_ino);
+    return strcmp(own, stream) == 0;
+}
+
 /* Writes the beginning of a line. Returns its length. */
 static size_t log_format_head(char *line, size_t size, enum log_level level, const char *name)
 {
+    static const char *const priorities[] = { "<3>", "<4>", "<6>",
+                                              "<7>" }; /* the journal takes them off: sd-daemon(3) */
     char when[40];
 
     clock_wall_text(clock_wall_us(), when, sizeof when);
-    return (size_t)snprintf(line, size, "%s %s %s ", when, level_names[level], name);
+    return (size_t)snprintf(line, size, "%s%s %s %s ", log_goes_to_journal() ? priorities[level] : "", when,
+                            level_names[level], name);
 }
 
 /* Reports the number of lost lines, before the next line is written. */

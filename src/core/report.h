@@ -97,7 +97,8 @@ struct report {
     struct held_stop held_stop;      /* format 3 */
     struct common_report common;     /* format 3 */
     struct password_report password; /* format 3 */
-    struct underway underway;      /* format 3 */
+    bool notifies;                   /* format 3: it has an event_notification_command */
+    struct underway underway;        /* format 3 */
     struct problems problems;        /* the last field: see report_size() */
 };
 

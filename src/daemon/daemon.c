@@ -160,6 +160,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         int64_t password_at_us = password_keeper_turn(&daemon->password_keeper, now_us);
         wake_at_us = password_at_us < wake_at_us ? password_at_us : wake_at_us;
         hook_turn(daemon->hook, manager_snapshot(daemon->manager).raft->leader);
+        hook_compare(daemon->hook, daemon->manager, now_us);
         if (daemon->departure.step == DEPARTURE_NONE)
             job_runner_turn(&daemon->job_runner, now_us);
         if (daemon->settings.node_kind == NODE_DATA) {

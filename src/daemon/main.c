@@ -183,8 +183,8 @@ static void main_execute_again(const struct daemon *daemon, char *const *argv)
 {
     unsigned count = restart_counted(daemon->restart_count, clock_boot_us() - daemon->begun_us);
 
-    log_line(event_level(EVENT_DAEMON_RESTART), event_name(EVENT_DAEMON_RESTART), "node=%d in_ms=%u time=%u",
-             daemon->settings.node_id, restart_pause_ms(count), count + 1);
+    event_log(EVENT_DAEMON_RESTART, "node=%d in_ms=%u time=%u", daemon->settings.node_id, restart_pause_ms(count),
+              count + 1);
     restart_execute(argv, count);
 }
 
@@ -195,6 +195,7 @@ static int main_run_daemon(struct daemon *daemon, char *const *argv)
     if (uv_loop_init(&daemon->loop) != 0)
         return err_exit_status(ERR_SYSTEM);
     watch_signals(daemon);
+    event_log_names(daemon->settings.node_name, daemon->manager);
     event_log(EVENT_DAEMON_START, "node=%d name=\"%s\" version=%s", daemon->settings.node_id,
               daemon->settings.node_name, RAFTMGR_VERSION);
     control_live(daemon, &daemon->control);

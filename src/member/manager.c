@@ -239,8 +239,9 @@ static void start_action(struct manager *manager, int64_t now_us)
         return;
     plan->action.id = ++manager->action_id;
     node_observe_start(&manager->node, &manager->cluster, plan, now_us);
-    manager_event(manager, EVENT_PG_ACTION, "node=%d action=\"%s\" why=%s token=%" PRIu64, manager->node.node_id,
-                  act_name(plan->action.kind), why_name(plan->why), manager->cluster.token.no);
+    if (plan->action.kind != ACT_SLOTS)
+        manager_event(manager, EVENT_PG_ACTION, "node=%d action=\"%s\" why=%s token=%" PRIu64, manager->node.node_id,
+                      act_name(plan->action.kind), why_name(plan->why), manager->cluster.token.no);
     manager->ports.act(manager->ports.ctx, &plan->action);
 }
 
@@ -269,7 +270,6 @@ static void perform_node(struct manager *manager, int64_t now_us)
 static void decide_node(struct manager *manager, int64_t now_us)
 {
     struct node_view *node = &manager->node;
-    enum why before = manager->node_plan.why;
 
     node->grants_end_us = lease_voter_over_at(&manager->voter, &manager->cluster);
     node->holder_guard_us = lease_voter_guard_at(&manager->voter, &manager->cluster);
@@ -277,9 +277,7 @@ static void decide_node(struct manager *manager, int64_t now_us)
         service_observe(node, &manager->cluster, now_us);
     node_decide(&manager->cluster, node, now_us, &manager->node_plan);
     unguarded_decide(manager_known_cluster(manager), node, manager->started_us, now_us, &manager->node_plan);
-    if (manager->node_plan.why != before)
-        manager_event(manager, EVENT_NODE_WHY, "node=%d why=%s token=%" PRIu64 " text=\"%s\"", node->node_id,
-                      why_name(manager->node_plan.why), manager->cluster.token.no, manager->node_plan.waiting);
+    manager_tell_why(manager);
     perform_node(manager, now_us);
 }
 
@@ -374,25 +372,20 @@ int manager_apply(struct manager *manager, const uint8_t *bytes, size_t length, 
     struct err unread = { 0 };
     const struct release *own = &manager->lead.releases.own;
     uint32_t format = format_of(bytes, length);
+    uint64_t record_count = manager->cluster.record_count;
+    bool took_part = manager->node.hello;
 
     if (format > own->format_max || cluster_apply_entry(&manager->cluster, bytes, length, &applied, &unread) < 0)
         return release_refuse(own, "a command", format, unread.text, err);
     enum apply_result result = applied.result;
     note_result(manager, command, result);
     if (result == APPLY_OK) {
-        manager_event(manager, EVENT_COMMAND_APPLIED,
-                      "command=%s by=%" PRIu64 " about=%d token=%" PRIu64 " version=%" PRIu64,
-                      command_name(command->kind), command->raft_id, command_about(command), manager->cluster.token.no,
-                      manager->cluster.version);
         state_moved(manager, command->kind, now_us);
         leave_observe(&manager->node, &manager->cluster, command);
         note_vote(manager, command);
         obey_restart_order(manager, command, now_us);
-    } else {
-        manager_event(manager, result == APPLY_UNSOUND ? EVENT_COMMAND_UNSOUND : EVENT_COMMAND_REFUSED,
-                      "command=%s by=%" PRIu64 " reason=\"%s\"", command_name(command->kind), command->raft_id,
-                      applied.reason);
     }
+    manager_tell_command(manager, &applied, took_part, record_count);
     if (manager->lead.raft.leader &&
         (command->kind == COMMAND_FENCE || command->kind == COMMAND_ELECT || command->kind == COMMAND_SWITCHOVER ||
          command->kind == COMMAND_PROMOTED || command->kind == COMMAND_ADD))
@@ -541,8 +534,9 @@ void manager_acted(struct manager *manager, const struct pg_result *result, int6
     note_held_stop(manager, result, now_us);
     manager_change_identity(manager, node_observe_result(node, &manager->cluster, result, now_us));
     if (result->code == 0) {
-        manager_event(manager, EVENT_PG_DONE, "node=%d action=\"%s\" ms=%" PRId64, node->node_id,
-                      act_name(result->kind), (now_us - node->acting_since_us) / 1000);
+        if (result->kind != ACT_SLOTS)
+            manager_event(manager, EVENT_PG_DONE, "node=%d action=\"%s\" ms=%" PRId64, node->node_id,
+                          act_name(result->kind), (now_us - node->acting_since_us) / 1000);
     } else if (!node->acting_cancelled) {
         manager_event(manager, EVENT_PG_FAILED, "node=%d action=\"%s\" ms=%" PRId64 " error=%s", node->node_id,
                       act_name(result->kind), (now_us - node->acting_since_us) / 1000,

@@ -117,6 +117,8 @@ void manager_start_alone(struct manager *manager, int64_t now_us);
 int manager_confirm_backup(struct manager *manager, struct lsn begin, struct err *err);
 /* The host shuts down: PostgreSQL is stopped, and stays so. */
 void manager_host_stops(struct manager *manager);
+/* Whether event_notification_command is set on this node. The other members learn that. */
+void manager_notifies(struct manager *manager, bool notifies);
 
 /*
  * Proposes a command of an operator: fills in proposer, start number and wall clock, and proposes it or forwards it to

@@ -91,3 +91,8 @@ bool manager_may_end(const struct manager *manager, int64_t now_us)
 {
     return leave_is_over(&manager->node, &manager->cluster, now_us);
 }
+
+void manager_notifies(struct manager *manager, bool notifies)
+{
+    manager->notifies = notifies;
+}

@@ -52,4 +52,10 @@ void manager_save_mark(struct manager *manager);
 /* Gives the data directory another identity, which counts once it is durable. */
 void manager_change_identity(struct manager *manager, enum identity_change change);
 
+/* tell.c. took_part, record_count: whether this daemon's HELLO was applied, and the records, before the command. */
+struct applied_entry;
+void manager_tell_command(struct manager *manager, const struct applied_entry *applied, bool took_part,
+                          uint64_t record_count);
+void manager_tell_why(struct manager *manager);
+
 #endif

@@ -64,6 +64,9 @@ struct manager {
     int64_t started_us;
     int64_t turned_at_us;   /* the newest turn */
     enum pg_state pg_state; /* last logged */
+    enum why told_why;      /* likewise */
+    uint64_t replayed;      /* commands up to the HELLO of this start */
+    bool notifies;          /* see manager_notifies() */
     bool lease_logged;
     bool leaving; /* the daemon ends: the others suspect the primary only after its lease has ended */
 };

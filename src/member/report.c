@@ -343,6 +343,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
         report->fetch_node = manager->lead.fetch.node_id;
         report->fetch_from = manager->lead.fetch.from;
     }
+    report->notifies = manager->notifies;
     report->underway = manager->lead.underway;
     report->want_primary_data = report->leads && manager->leader_plan.want_primary_data;
     report_postgres(manager, report);

@@ -320,6 +320,11 @@ static void overview_add_notes(struct overview *overview)
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct overview_member *row = &overview->members[i];
         uint32_t count = row->last && status_fresh(overview->facts, row->member) ? row->last->problems.count : 0;
+        if (row->report && row->report->module == MODULE_OFF)
+            notes_add(&overview->notes,
+                      "%s: without the fence module, readers may see rows that a failover loses, and another "
+                      "program can confirm commits in a standby's name. Set \"fence_module = on\" in its raftmgr.conf",
+                      row->member->name);
         for (uint32_t at = 0; at < count; at++)
             if (row->last->problems.list[at].kind == PROBLEM_NOTE)
                 notes_add(&overview->notes, "%s: %s", row->member->name,

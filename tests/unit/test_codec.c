@@ -177,6 +177,7 @@ static void fill_report(struct report *report, uint32_t format)
     report->service.unsure = number_to(1);
     report->service.shut_out = number_to(1);
     report->service.has_address = number_to(1);
+    report->notifies = number_to(1);
     report->underway.adding = number_to(1);
     if (report->underway.adding)
         fill_requirement(&report->underway.requirement, DIRECTORIES_MAX);
@@ -575,7 +576,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 8200);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 26192); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 26624); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

@@ -74,10 +74,15 @@ static void switchover_warn_of_differences(struct request *request, const struct
                                            const struct member *member, int32_t other_id)
 {
     const struct report *report = assessment_report(sight->members, member->node_id);
+    const struct report *primary = assessment_report(sight->members, sight->applied->primary.node_id);
+    bool restarts = primary && primary->restart_need != RESTART_NOT_NEEDED;
 
     for (uint32_t i = 0; report && i < report->problems.count; i++) {
         const struct problem *problem = &report->problems.list[i];
         if (problem->node_id != other_id && problem->node_id != 0)
+            continue;
+        /* Settings differ until both have restarted, which this switchover is about to do. */
+        if (problem->kind == PROBLEM_NOTE && problem->node_id != 0 && restarts)
             continue;
         if (problem->kind == PROBLEM_UNLIKE || problem->kind == PROBLEM_NOTE)
             request_tell(request, problem->kind == PROBLEM_NOTE ? "NOTICE" : "WARNING", "node \"%s\" says: %s",

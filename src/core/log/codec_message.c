@@ -230,7 +230,10 @@ static void walk_kept_settings(struct walk *walk, struct report *report)
     walk_bool(walk, &report->password.refused);
     walk_u32(walk, &report->password.behind);
     walk_text(walk, report->password.said, sizeof report->password.said);
+}
+
 static void walk_underway(struct walk *walk, struct underway *underway)
+{
     walk_bool(walk, &underway->adding);
     if (underway->adding)
         walk_requirement(walk, &underway->requirement);
@@ -287,6 +290,7 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_text(walk, report->held_stop.by, sizeof report->held_stop.by);
     walk_kept_settings(walk, report);
     walk_underway(walk, &report->underway);
+    walk_bool(walk, &report->notifies);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

@@ -3,13 +3,33 @@
 
 #include <stdarg.h>
 
+#include "daemon/common/sentence.h"
+#include "member/manager.h"
+
+static struct {
+    const char *self;
+    const struct manager *manager;
+} names;
+
+void event_log_names(const char *self, const struct manager *manager)
+{
+    names.self = self;
+    names.manager = manager;
+}
+
 void event_log(enum event event, const char *format, ...)
 {
     char text[2048];
+    char sentence[SENTENCE_SIZE];
+    char quoted[2 * SENTENCE_SIZE];
     va_list args;
 
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    log_line(event_level(event), event_name(event), "%s", text);
+    if (sentence_make(event, text, names.manager ? manager_known_cluster(names.manager) : NULL,
+                      names.self ? names.self : "this node", sentence))
+        log_line(event_level(event), event_name(event), "%s msg=%s", text, log_quoted(quoted, sizeof quoted, sentence));
+    else
+        log_line(event_level(event), event_name(event), "%s", text);
 }

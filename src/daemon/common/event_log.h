@@ -5,7 +5,12 @@
 #include "base/log.h"
 #include "core/event.h"
 
-/* format makes logfmt pairs. */
+struct manager;
+
+/* From now on, sentences have the names of this node and of the members that this manager knows. Both may be NULL. */
+void event_log_names(const char *self, const struct manager *manager);
+
+/* format makes logfmt pairs. The key `msg` is added, with a sentence for operators. */
 void event_log(enum event event, const char *format, ...) PRINTF_LIKE(2, 3);
 
 #endif

@@ -24,6 +24,7 @@ struct hook {
     bool owned[RECORDS_MAX]; /* this node led when it applied this record: the command runs here */
     bool led;
     bool mute;             /* the log says already that this node has no command */
+    bool missed;           /* this turn had events, and no command for them */
     int64_t since_wall_us; /* the command does not run for records from before this daemon's start */
     char event[NAME_SIZE];
 };
@@ -83,13 +84,21 @@ void hook_close(struct hook *hook)
     free(hook);
 }
 
-/* The operator may have set the command on another node only, and would miss these events. */
-static void hook_warn_not_set(struct hook *hook)
+/* Members before format 3 do not say whether they have the command. */
+void hook_compare(struct hook *hook, struct manager *manager, int64_t now_us)
 {
-    if (!hook->mute)
+    const struct cluster *cluster = hook->cluster;
+    bool missed = hook->missed && !hook->mute;
+
+    manager_notifies(manager, hook->settings->event_notification_command[0] != '\0');
+    hook->missed = false;
+    for (uint32_t i = 0; i < cluster->member_count && missed && !hook->mute; i++) {
+        const struct report *report = manager_recent_report(manager, &cluster->members[i], now_us);
+        hook->mute = cluster->format < 3 || (report && report->notifies);
+    }
+    if (missed && hook->mute)
         event_log(EVENT_CONFIG_NOTICE, "text=\"this node is Raft leader, but event_notification_command is not set "
                                        "here, so no command is run: set it on every node\"");
-    hook->mute = true;
 }
 
 /* The command is slower than the events. Those before `first` are not kept any more. */
@@ -129,8 +138,7 @@ void hook_turn(struct hook *hook, bool leads)
 
     hook_note_records(hook, leads);
     if (hook->settings->event_notification_command[0] == '\0') {
-        if (leads && hook->told < cluster->record_count)
-            hook_warn_not_set(hook);
+        hook->missed = leads && hook->told < cluster->record_count;
         hook->told = cluster->record_count;
     }
     while (!shell_run_is_busy(hook->run) && hook->told < cluster->record_count) {

@@ -26,6 +26,8 @@ struct hook *hook_new(uv_loop_t *loop, const struct settings *settings, const st
 
 /* Call after every turn of the manager. leads: this member is the Raft leader. */
 void hook_turn(struct hook *hook, bool leads);
+/* Call after that. Warns once if this node has missed events, and another node has a command for them. */
+void hook_compare(struct hook *hook, struct manager *manager, int64_t now_us);
 
 /* Frees the hook. A running command continues. Accepts NULL. */
 void hook_close(struct hook *hook);

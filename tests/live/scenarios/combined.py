@@ -170,7 +170,7 @@ def join_by_snapshot(stage, note):
     cluster.nodes.append(late)
     cluster.wait_settled()
     with open(late.host.path("daemon.log"), encoding="utf-8") as file:
-        applied = file.read().count(" command.applied ")
+        applied = sum(int(line.split(" commands=")[1].split()[0]) for line in file if " raft.replayed " in line)
     note(f"the new member applied {applied} one by one")
     if applied > COMMANDS // 2:
         raise Failure(f"the new member got no snapshot: it applied {applied} entries one by one")

@@ -1,0 +1,67 @@
+/* tell.c - what the log says of commands and reasons: that which happens now, and no routine. */
+#include "member/parts.h"
+
+#include "base/text.h"
+#include "core/log/apply.h"
+
+static void tell_replay(struct manager *manager)
+{
+    const struct cluster *cluster = &manager->cluster;
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    bool settled = primary && cluster->operation.kind == OPERATION_NONE;
+
+    manager_event(manager, EVENT_RAFT_REPLAYED,
+                  "node=%d commands=%" PRIu64 " token=%" PRIu64 " version=%" PRIu64
+                  " msg=\"%s has caught up with the cluster: %s%s\"",
+                  manager->node.node_id, manager->replayed, cluster->token.no, cluster->version,
+                  manager->config.self.name, settled ? primary->name : "",
+                  settled ? " is the primary" : "the primary is being replaced");
+}
+
+void manager_tell_command(struct manager *manager, const struct applied_entry *applied, bool took_part,
+                          uint64_t record_count)
+{
+    const struct command *command = &applied->command;
+    struct records records = records_since(&manager->cluster, record_count);
+    char text[TEXT_SIZE + 128] = "";
+    char quoted[2 * sizeof text] = "";
+
+    if (!took_part) {
+        manager->replayed++;
+        manager_event(manager, EVENT_COMMAND_REPLAYED, "command=%s version=%" PRIu64, command_name(command->kind),
+                      manager->cluster.version);
+        if (manager->node.hello)
+            tell_replay(manager);
+        return;
+    }
+    if (applied->result != APPLY_OK) {
+        manager_event(manager, applied->result == APPLY_UNSOUND ? EVENT_COMMAND_UNSOUND : EVENT_COMMAND_REFUSED,
+                      "command=%s by=%" PRIu64 " reason=%s", command_name(command->kind), command->raft_id,
+                      log_quoted(quoted, sizeof quoted, applied->reason));
+        return;
+    }
+    size_t used = 0;
+    for (const struct record *record; (record = records_take_oldest(&records));)
+        used += text_print(text + used, sizeof text - used, "%s%s", used && record->text[0] ? "; " : "", record->text);
+    manager_event(manager, EVENT_COMMAND_APPLIED,
+                  "command=%s by=%" PRIu64 " about=%d token=%" PRIu64 " version=%" PRIu64 "%s%s",
+                  command_name(command->kind), command->raft_id, command_about(command), manager->cluster.token.no,
+                  manager->cluster.version, used ? " msg=" : "", used ? log_quoted(quoted, sizeof quoted, text) : "");
+}
+
+/* Slots move every few seconds on a busy server. */
+void manager_tell_why(struct manager *manager)
+{
+    const struct node_plan *plan = &manager->node_plan;
+    bool routine = (plan->why == WHY_PRIMARY_SLOTS || plan->why == WHY_STANDBY_SLOTS) && !plan->waiting[0];
+    /* While the past is read, the state does not have the cluster or this member yet. */
+    bool past = (plan->why == WHY_NOT_FOUNDED || plan->why == WHY_NOT_ADMITTED) && !manager->node.hello &&
+                cluster_member_by_raft(manager_known_cluster(manager), manager->node.raft_id);
+    char quoted[2 * TEXT_SIZE];
+
+    if (plan->why == manager->told_why || routine || past)
+        return;
+    manager->told_why = plan->why;
+    manager_event(manager, EVENT_NODE_WHY, "node=%d why=%s token=%" PRIu64 " text=%s", manager->node.node_id,
+                  why_name(plan->why), manager->cluster.token.no, log_quoted(quoted, sizeof quoted, plan->waiting));
+}
