@@ -21,7 +21,6 @@ static void inherited_tell_settings(struct request *request, const struct inheri
                      (int)strcspn(at, "\n"), at);
 }
 
-/* The earlier cluster may still run, with the same clients. */
 static void inherited_tell_common(struct request *request, const struct common_settings *common)
 {
     for (enum common_setting which = 0; which < COMMON_COUNT; which++) {
@@ -32,11 +31,11 @@ static void inherited_tell_common(struct request *request, const struct common_s
             request_tell(request, "WARNING",
                          "not taken over, because of this node's raftmgr.conf: rmctl config set %s '%s'", name,
                          common_get(common, which));
-        else if (which == COMMON_ADDRESS || which == COMMON_POOLERS)
+        else if (!inheritance_takes(which))
             request_tell(request, "WARNING",
-                         "taken over from an earlier cluster: the setting %s = %s. It leads that cluster's clients to "
-                         "this one. For a copy, run \"rmctl config reset %s\"",
-                         name, common_get(common, which), name);
+                         "not taken over, because it would lead the earlier cluster's clients here. If that cluster is "
+                         "gone, run: rmctl config set %s '%s'",
+                         name, common_get(common, which));
         else
             request_tell(request, "NOTICE", "taken over from an earlier cluster: the setting %s = %s", name,
                          common_get(common, which));

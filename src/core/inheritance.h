@@ -27,4 +27,10 @@ void inheritance_of_settings(const struct cluster *cluster, struct inheritance *
 /* Adds a line to `members`, if it has room. */
 void inheritance_add_member(struct inheritance *inheritance, const char *arguments);
 
+/* A copy for a test may be founded while the earlier cluster runs, and must not take its clients away. */
+static inline bool inheritance_takes(enum common_setting which)
+{
+    return which != COMMON_ADDRESS && which != COMMON_POOLERS;
+}
+
 #endif

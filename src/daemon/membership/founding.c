@@ -119,7 +119,7 @@ void founding_turn(struct founding *founding, int64_t now_us)
     (void)text_copy(found->shared, sizeof found->shared, inheritance.shared.text);
     found->common = inheritance.common;
     for (enum common_setting which = 0; which < COMMON_COUNT; which++)
-        if (common_of_file(founding->identity->settings).named >> which & 1)
+        if (!inheritance_takes(which) || common_of_file(founding->identity->settings).named >> which & 1)
             (void)common_set(&found->common, which, "", NULL);
     member_profile(&self, &found->profile);
     if (identity_read_directory(founding->identity, &cluster_id, &found->directory, NULL) < 0)

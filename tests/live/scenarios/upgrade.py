@@ -74,6 +74,8 @@ def major_upgrade(stage, note):
     cluster.primary().rmctl("config", "set", "--postgresql", "work_mem", "5MB")
     cluster.primary().rmctl("config", "set", "synchronous_count", "2")
     cluster.primary().rmctl("hba", "add", RULE)
+    cluster.primary().rmctl("config", "set", "pgbouncer_pause_timeout", "3s")
+    cluster.primary().rmctl("config", "set", "pgbouncer", "host=127.0.0.1 port=6432 user=raftmgr")
     first = give_up(cluster)
     upgrade(cluster, first, bindirs()[new])
     cluster.pg = bindirs()[new]
@@ -86,4 +88,7 @@ def major_upgrade(stage, note):
     kept = shown["postgresql"], shown["cluster"]["synchronous_count"], first.ask("hba_list")["rules"]
     if kept != ({"work_mem": "5MB"}, "2", [RULE]):
         raise Failure(f"the new cluster has not taken over all that the old one had: {kept}")
+    exported = first.rmctl("config", "export").stdout
+    if "pgbouncer_pause_timeout = '3s'" not in exported or "port=6432" in exported:
+        raise Failure(f"the new cluster must take the settings over, but not the way to the old one's clients: {exported}")
     note(f"from {old} to {new}")
