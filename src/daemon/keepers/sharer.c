@@ -133,6 +133,7 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
 {
     const struct cluster *cluster = manager_snapshot(sharer->manager).cluster;
     const struct shared_parameters *shared = &cluster->shared;
+    uint64_t version = shared->version > cluster->policy_version ? shared->version : cluster->policy_version;
     struct err err = { 0 };
     char quoted[TEXT_SIZE * 2];
     bool changed = false;
@@ -144,10 +145,10 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
         sharer_answer(sharer, now_us);
         manager_traits(sharer->manager, sharer_traits(sharer));
     }
-    if (!sharer->pg || (now_us < sharer->next_at_us && sharer->version == shared->version) || !sharer_may_write(sharer))
+    if (!sharer->pg || (now_us < sharer->next_at_us && sharer->version == version) || !sharer_may_write(sharer))
         return;
     sharer->next_at_us = now_us + CHECK_EVERY_US;
-    sharer->version = shared->version;
+    sharer->version = version;
     (void)sharer_replaced(sharer);
     pg_share_rules(sharer->pg, cluster->cluster_id, shared, cluster->inherited_rules);
     if (pg_share_parameters(sharer->pg, shared, &changed, &err) == 0)
