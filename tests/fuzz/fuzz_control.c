@@ -66,6 +66,25 @@ static int refuse_key(void *ctx, const struct key *recorded, struct key *ret_key
     return refuse(ctx, err);
 }
 
+static int refuse_join(void *ctx, const char *inviter, bool old_copy, struct err *err)
+{
+    (void)inviter;
+    (void)old_copy;
+    return refuse(ctx, err);
+}
+
+static void offer_password(void *ctx, const char *user, const char *password)
+{
+    (void)ctx;
+    assert(strlen(user) < NAME_SIZE && password[0]);
+}
+
+static void user_of(const char *conninfo, char *ret_user)
+{
+    (void)conninfo;
+    (void)text_copy(ret_user, NAME_SIZE, "repmgr");
+}
+
 static void facts(void *ctx, int64_t now_us, struct status_facts *ret_facts)
 {
     (void)ctx;
@@ -139,7 +158,10 @@ static const struct control control = {
     .replaced = replaced,
     .found = refuse,
     .join = ask_nobody,
+    .join_anew = refuse_join,
     .renew_key = refuse_key,
+    .offer_password = offer_password,
+    .user_of = user_of,
     .begin_anew = refuse,
     .write_schema = do_nothing,
     .schema_written = schema_written,
