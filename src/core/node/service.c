@@ -149,7 +149,9 @@ static uint32_t service_find_waiting(struct service *service, const struct node_
 
     if (!service_commits_wait(service, view))
         return 0;
-    if (sync_set_is_inherited(cluster))
+    if (cluster->policy.durability == DURABILITY_ASYNC)
+        remedy = " until this server has loaded durability = async, which raftmgrd is about to do";
+    else if (sync_set_is_inherited(cluster))
         remedy = " for the standbys that this server had before raftmgr, and too few of them stream. Bring them back, "
                  "or register a standby. To go on without one, run \"rmctl config set durability async\"";
     else if (cluster->policy.durability == DURABILITY_STRICT && service->confirmed.at < view->pg.end.at)
