@@ -133,6 +133,15 @@ static bool members_follows_from_password(const struct problem *problem)
                                                strstr(problem->text, "receives no WAL: ") == problem->text);
 }
 
+/* outdated: the report is from before the last change of the settings, so its advice may have been followed already. */
+static void members_add_reported(struct notes *list, const char *text, bool outdated)
+{
+    if (outdated && strstr(text, "rmctl config set durability"))
+        notes_add(list, "commits wait, and it has not reported since the cluster's settings have changed");
+    else
+        notes_add(list, "%s", text);
+}
+
 static void member_problems(const struct status_facts *facts, const struct member *member, const struct report *report,
                             int64_t age_us, struct notes *list)
 {
@@ -161,7 +170,8 @@ static void member_problems(const struct status_facts *facts, const struct membe
     for (uint32_t i = 0; i < report->problems.count; i++)
         if (report->problems.list[i].kind != PROBLEM_NOTE &&
             !(password && members_follows_from_password(&report->problems.list[i])))
-            notes_add(list, "%s", notes_name_node(report->problems.list[i].text, member->name, named));
+            members_add_reported(list, notes_name_node(report->problems.list[i].text, member->name, named),
+                                 report->applied < cluster->policy_version);
     if (report->problems.unlisted > 0)
         notes_add(list, "%" PRIu32 " further problems are shown when these are repaired", report->problems.unlisted);
     if (!report->hello)
