@@ -100,6 +100,8 @@ def all_commits_wait(trial):
     denied(trial, "commits wait", "503", problems=None)
     primary.stop_daemon()   # the next one has no session
     primary.start_daemon()
+    wait_for("the next daemon's own word", lambda: (primary.status() or {}).get("node", {}).get("hello_applied") and
+             "commits wait" in primary.status_text(), SHOWN_S, 0.3)
     denied(trial, "commits wait", "503", problems=None)
     primary.sql("SET synchronous_commit = local; ALTER ROLE repmgr VALID UNTIL 'infinity'")
     ends_in_place(trial)
