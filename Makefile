@@ -86,10 +86,10 @@ CLI := $(filter-out $(CLI_MAIN),$(call objects,cli))
 
 COMMANDS := $(BUILD)/gen/cli/commands.inc
 
-BINS := $(addprefix $(BUILD)/bin/,raftmgrd rmctl raftmgr-guard raftmgr-address)
+BINS := $(addprefix $(BUILD)/bin/,raftmgrd rmctl raftmgr-guard raftmgr-address raftmgr-worker)
 
 # What unit tests may link; a suite of the inner layers runs alone with fewer (UNIT_DIRS="base core" T=lease).
-UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli
+UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli worker
 UNIT_OBJECTS = $(filter-out %/main.o,$(foreach dir,$(UNIT_DIRS),$(call objects,$(dir))))
 UNIT_NAMES := $(if $(T),$(T),$(sort $(patsubst tests/unit/test_%.c,%,$(wildcard tests/unit/test_*.c))))
 UNIT_DIR := $(BUILD)/test/unit$(if $(T),-$(T))
@@ -174,6 +174,11 @@ $(BUILD)/bin/raftmgr-guard: $(GUARD_MAIN) $(GUARD) $(BASE)
 	@mkdir -p $(@D)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^
+
+$(BUILD)/bin/raftmgr-worker: $(call objects,worker) $(PG) $(NET) $(GUARD) $(CORE) $(BASE)
+	@mkdir -p $(@D)
+	$(call says,LD)
+	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIB_UV) $(LIB_PQ) $(LIB_JSON) $(LIB_TLS) $(LIB_LZ4)
 
 $(BUILD)/bin/raftmgr-address: $(call objects,address) $(CORE) $(BASE)
 	@mkdir -p $(@D)

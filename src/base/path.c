@@ -1,0 +1,94 @@
+/* path.c - see path.h. */
+#include "base/path.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <sys/stat.h>
+
+static void path_spoil(struct path *path)
+{
+    memset(path->text, '?', sizeof path->text - 1);
+    path->text[sizeof path->text - 1] = '\0';
+}
+
+struct path path_of(const char *format, ...)
+{
+    struct path path;
+    va_list args;
+
+    va_start(args, format);
+    int length = vsnprintf(path.text, sizeof path.text, format, args);
+    va_end(args);
+    if (length < 0 || (size_t)length >= sizeof path.text)
+        path_spoil(&path);
+    return path;
+}
+
+struct path path_parent(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    if (!slash)
+        return path_of("%s", strlen(path) < PATH_TEXT_SIZE - 1 ? "." : path);
+    return path_of("%.*s", slash == path ? 1 : (int)(slash - path), path);
+}
+
+const char *path_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash ? slash + 1 : path;
+}
+
+bool path_is_within(const char *path, const char *directory)
+{
+    size_t length = strlen(directory);
+
+    while (length > 0 && directory[length - 1] == '/')
+        length--;
+    return directory[0] && strncmp(path, directory, length) == 0 && (path[length] == '\0' || path[length] == '/');
+}
+
+int folder_open(struct folder *folder, const char *path, struct err *err)
+{
+    *folder = (struct folder){ .path = path_of("%s/", path) };
+    folder->length = strlen(folder->path.text);
+    folder->handle = opendir(folder->path.text);
+    if (folder->handle)
+        return 0;
+    if (errno == ENOENT)
+        return err_set(err, ERR_NOT_FOUND, "directory '%s' does not exist", path);
+    return err_set_errno(err, errno, "could not open directory '%s'", path);
+}
+
+bool folder_next(struct folder *folder)
+{
+    const struct dirent *entry;
+    struct stat status;
+
+    do {
+        errno = 0;
+        entry = folder->handle ? readdir(folder->handle) : NULL;
+    } while (entry && (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0));
+    folder->error = errno;
+    if (!entry)
+        return false;
+    char *name = folder->path.text + folder->length;
+    if (!text_copy(name, sizeof folder->path.text - folder->length, entry->d_name)) {
+        folder->error = ENAMETOOLONG;
+        return false;
+    }
+    folder->name = name;
+    folder->type = entry->d_type;
+    if (folder->type == DT_UNKNOWN && fstatat(dirfd(folder->handle), name, &status, AT_SYMLINK_NOFOLLOW) == 0)
+        folder->type = IFTODT(status.st_mode);
+    return true;
+}
+
+void folder_release(struct folder *folder)
+{
+    if (folder->handle)
+        (void)closedir(folder->handle);
+    folder->handle = NULL;
+}

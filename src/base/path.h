@@ -1,0 +1,45 @@
+/*
+ * path.h - a path as a value, and a walk through a directory.
+ *
+ * A path that does not fit is never cut, since a shorter one may name another file. It becomes a name that is too long
+ * for the kernel, so each call that uses it fails with ENAMETOOLONG.
+ */
+#ifndef RAFTMGR_BASE_PATH_H
+#define RAFTMGR_BASE_PATH_H
+
+#include <dirent.h>
+
+#include "base/err.h"
+
+#define PATH_TEXT_SIZE 2048
+
+struct path {
+    char text[PATH_TEXT_SIZE];
+};
+
+/* The text of a returned path lives until the end of the statement: unlink(path_of("%s/PG_VERSION", data).text). */
+struct path path_of(const char *format, ...) PRINTF_LIKE(1, 2);
+/* All before the last slash; "/" and "." where that is nothing. */
+struct path path_parent(const char *path);
+/* All after the last slash. Borrowed from `path`. */
+const char *path_name(const char *path);
+/* `path` is `directory`, or lies below it, by their texts. */
+bool path_is_within(const char *path, const char *directory);
+
+/* AUTO(folder) folder = { 0 };  if (folder_open(&folder, path, err) == 0) while (folder_next(&folder)) ... */
+struct folder {
+    DIR *handle;
+    struct path path; /* of the present entry, */
+    const char *name; /* its last part, */
+    unsigned type;    /* and what it is: DT_DIR, DT_REG, DT_LNK and so on. No link is followed */
+    int error;        /* errno, if the walk has ended early */
+    size_t length;
+};
+
+/* ERR_NOT_FOUND, ERR_SYSTEM. */
+int folder_open(struct folder *folder, const char *path, struct err *err);
+/* The next entry other than "." and "..". False: there is none, or `error` is set. */
+bool folder_next(struct folder *folder);
+void folder_release(struct folder *folder);
+
+#endif

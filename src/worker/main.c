@@ -1,0 +1,119 @@
+/* main.c - raftmgr-worker: carries out one task of an upgrade or a restore. See work.h. */
+#include "worker/work.h"
+
+#include "base/file.h"
+#include "base/no_core.h"
+#include "pg/node_config.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+typedef int (*task_fn)(struct work *work, struct err *err);
+
+static const task_fn tasks[][2] = {
+    [WORK_CHECK] = { upgrade_check, NULL },
+    [WORK_FETCH] = { NULL, restore_fetch },
+    [WORK_MAKE] = { upgrade_make, restore_make },
+    [WORK_BUILD] = { upgrade_build, restore_build },
+    [WORK_DISCARD] = { generation_discard, generation_discard },
+    [WORK_SWITCH] = { generation_switch, generation_switch },
+    [WORK_SETTLE] = { upgrade_settle, restore_settle },
+    [WORK_CHORES] = { upgrade_chores, restore_chores },
+    [WORK_FINISH] = { generation_finish, generation_finish },
+    [WORK_SEND] = { parcel_send, parcel_send },
+};
+
+/* raftmgrd has died. The programs of this task may have started others. */
+static void main_end_group(int number)
+{
+    (void)number;
+    (void)kill(getpgrp() == getpid() ? 0 : getpid(), SIGKILL);
+}
+
+static int main_read_order(struct work *work, int argc, char **argv, struct err *err)
+{
+    struct work_order *order = &work->order;
+
+    if (argc < 4 || strcmp(argv[1], "-f") != 0 || work_named(argv[3]) == WORK_NONE)
+        return err_set(err, ERR_USAGE, "raftmgrd runs this program: use 'rmctl upgrade' or 'rmctl restore'");
+    work->config_path = argv[2];
+    order->task = work_named(argv[3]);
+    for (int i = 4; i < argc; i++) {
+        int failed = work_order_read(order, argv[i], err);
+        if (failed)
+            return failed;
+    }
+    if (order->wish.kind > CHANGE_RESTORE || !tasks[order->task][order->wish.kind])
+        return err_set(err, ERR_USAGE, "this kind of change has no task '%s'", argv[3]);
+    return geteuid() == 0 ? err_set(err, ERR_CONFIG, "this program must not run as root") : 0;
+}
+
+/* The worker of an earlier daemon may still be ending. The lock lasts until this process ends. */
+static int main_take_lock(const struct work *work, struct err *err)
+{
+    const struct path path = path_of("%s/lock", work->home.text);
+    int lock = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+    return lock >= 0 && flock(lock, LOCK_EX) == 0 ? 0 : err_set_errno(err, errno, "could not lock '%s'", path.text);
+}
+
+static int main_read_settings(struct work *work, struct err *err)
+{
+    static struct settings_reader reader;
+
+    int failed = node_config_read(work->config_path, &work->settings, &reader, err);
+    if (failed && !node_config_read_literally(work->config_path, &work->settings))
+        return failed;
+    pg_config_take(&work->config, &work->settings);
+    work->home = path_of("%s/change", work->settings.state_directory);
+    return 0;
+}
+
+static int main_run_task(struct work *work, struct err *err)
+{
+    int failed = main_read_settings(work, err);
+
+    if (!failed && !file_exists(work->home.text))
+        failed = file_make_directory(work->home.text, 0700, err);
+    if (!failed && work->order.task != WORK_SEND)
+        failed = main_take_lock(work, err);
+    /* That worker may have changed the paths. */
+    if (!failed)
+        failed = main_read_settings(work, err);
+    return failed ? failed : tasks[work->order.task][work->order.wish.kind](work, err);
+}
+
+static void main_put_line(void *ctx, const char *word)
+{
+    (void)ctx;
+    (void)printf("%.*s\n", (int)strcspn(word, "\n"), word);
+}
+
+int main(int argc, char **argv)
+{
+    static struct work work;
+    struct err err = { 0 };
+
+    if (argc == 2 && strcmp(argv[1], "--version") == 0)
+        return printf("raftmgr-worker %s\n", RAFTMGR_VERSION) < 0;
+    no_core_begin();
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)signal(SIGTERM, main_end_group);
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (main_read_order(&work, argc, argv, &err) < 0) {
+        (void)fprintf(stderr, "ERROR: %s\n", err.text);
+        return err_exit_status(err.code);
+    }
+    work.result.code = main_run_task(&work, &err);
+    if (work.result.code != 0)
+        (void)text_copy(work.result.text, sizeof work.result.text, err.text);
+    if (work.result.code != 0)
+        (void)fprintf(stderr, "ERROR: %s\n", err.text);
+    if (work.order.task != WORK_SEND)
+        work_result_write(&work.result, main_put_line, NULL);
+    return work.result.code != 0 ? err_exit_status(err.code) : 0;
+}

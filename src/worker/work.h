@@ -1,0 +1,66 @@
+/*
+ * work.h - what all tasks of raftmgr-worker share. core/work.h says what each task does.
+ *
+ * The worker is a program of its own, because its tasks read and write whole data directories, and raftmgrd must never
+ * wait for a disk. So its code blocks, and reads from top to bottom. Its standard output has lines "name=value": its
+ * progress, and the result. It dies with raftmgrd, and so does each program that it runs, but no server that such a
+ * program has started.
+ */
+#ifndef RAFTMGR_WORKER_WORK_H
+#define RAFTMGR_WORKER_WORK_H
+
+#include "base/buf.h"
+#include "base/path.h"
+#include "core/work.h"
+#include "pg/files/config.h"
+
+struct work {
+    struct work_order order;
+    struct work_result result; /* a task sets what it gives; main.c sets `code` and `text` */
+    const char *config_path;   /* of raftmgr.conf */
+    struct settings settings;  /* of this node, with the paths of the generation that it has */
+    struct pg_config config;   /* likewise */
+    struct path home;          /* "change" in the state directory: for small notes and logs. It exists */
+};
+
+/* What the task does now, for status: "copies the backup: 1.2 GB of 8.0 GB". Once a second is enough. */
+void work_progress(const char *format, ...) PRINTF_LIKE(1, 2);
+/* A line for the operator, which rmctl prints when the maker's CHECK or FETCH has ended. */
+void work_note(struct work *work, const char *format, ...) PRINTF_LIKE(2, 3);
+
+struct work_run {
+    const char *const *argv; /* NULL-terminated; argv[0] is a path, or a name for PATH */
+    const char *const *env;  /* "NAME=value", NULL-terminated, added to this process's and LC_ALL=C; may be NULL */
+    const char *directory;   /* where it runs; NULL: work->home */
+    struct buf *output;      /* gets its standard output, with a NUL behind it; NULL: that goes to the log too */
+    void (*tick)(void *ctx); /* is called about once a second while it runs; may be NULL */
+    void *ctx;
+};
+
+/*
+ * Runs a program to its end. Its messages are appended to the file "log" in work->home. ERR_COMMAND, with its name and
+ * the first message that names an error, or else its last one.
+ */
+int work_run(const struct work *work, const struct work_run *run, struct err *err);
+
+/* The tasks. Each returns 0 or a negative error code. */
+int upgrade_check(struct work *work, struct err *err);
+int upgrade_make(struct work *work, struct err *err);
+int upgrade_build(struct work *work, struct err *err);
+int upgrade_settle(struct work *work, struct err *err);
+int upgrade_chores(struct work *work, struct err *err);
+int restore_fetch(struct work *work, struct err *err);
+int restore_make(struct work *work, struct err *err);
+int restore_build(struct work *work, struct err *err);
+int restore_settle(struct work *work, struct err *err);
+int restore_chores(struct work *work, struct err *err);
+int generation_discard(struct work *work, struct err *err);
+int generation_switch(struct work *work, struct err *err);
+int generation_finish(struct work *work, struct err *err);
+int parcel_send(struct work *work, struct err *err);
+
+/* Parts of DISCARD, whatever the kind of the order. Each does nothing if no such task has touched the data. */
+int upgrade_undo(struct work *work, struct err *err);
+int restore_undo(struct work *work, struct err *err);
+
+#endif
