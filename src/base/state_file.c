@@ -105,3 +105,18 @@ bool state_file_number(const struct buf *text, const char *name, uint64_t *ret_n
     *ret_number = strtoull(number, NULL, 16);
     return true;
 }
+
+bool state_file_text(const struct buf *text, const char *name, char *ret, size_t size)
+{
+    const char *line = find_word((const char *)text->bytes, '\n', name, strlen(name));
+
+    if (!line || line[strlen(name)] != ' ')
+        return false;
+    const char *value = line + strlen(name) + 1;
+    size_t length = strcspn(value, "\n");
+    if (length >= size || value[length] != '\n')
+        return false;
+    memcpy(ret, value, length);
+    ret[length] = '\0';
+    return true;
+}

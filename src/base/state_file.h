@@ -35,5 +35,7 @@ int state_file_write(const char *path, const char *lines, const char *dropped, s
 
 /* Reads the hexadecimal number of a field. False: there is no such field, or its line is not complete. */
 bool state_file_number(const struct buf *text, const char *name, uint64_t *ret_number);
+/* Reads the rest of a field's line. False as above, or if it does not fit. */
+bool state_file_text(const struct buf *text, const char *name, char *ret, size_t size);
 
 #endif

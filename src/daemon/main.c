@@ -60,6 +60,8 @@ static int read_settings(struct daemon *daemon, bool starts, struct settings *se
                          literal ? "taken literally, and may be misread" : "not loaded until you correct it",
                          err->text);
     manager_problem(daemon->manager, SOURCE_CONFIG, text);
+    node_config_find_outdated(daemon->config_path, text, sizeof text);
+    manager_problem(daemon->manager, SOURCE_FORMER_PATHS, text);
     if (failed && !literal)
         return failed;
     reads_literally = literal;

@@ -8,6 +8,7 @@
 #include "base/exposed.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "pg/files/generation_file.h"
 
 int node_config_path(const char *given, char *ret_path, struct err *err)
 {
@@ -22,14 +23,22 @@ int node_config_path(const char *given, char *ret_path, struct err *err)
     return 0;
 }
 
-int node_config_read(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err)
+static int node_config_read_file(const char *path, struct settings *ret, struct settings_reader *reader,
+                                 struct err *err)
 {
     settings_begin(reader, ret);
     int failed = ini_load(path, settings_accept, reader, err);
     return failed ? failed : settings_finish(reader, err);
 }
 
-bool node_config_read_literally(const char *path, struct settings *ret)
+int node_config_read(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err)
+{
+    int failed = node_config_read_file(path, ret, reader, err);
+
+    return failed ? failed : generation_file_apply(ret, err);
+}
+
+static bool node_config_read_file_literally(const char *path, struct settings *ret)
 {
     struct settings_reader *reader = malloc(sizeof *reader);
     char member[PATH_SIZE + 16];
@@ -43,6 +52,37 @@ bool node_config_read_literally(const char *path, struct settings *ret)
     free(reader);
     (void)snprintf(member, sizeof member, "%s/member", ret->state_directory);
     return read && (access(member, F_OK) == 0 || errno == EACCES);
+}
+
+bool node_config_read_literally(const char *path, struct settings *ret)
+{
+    return node_config_read_file_literally(path, ret) && generation_file_apply(ret, NULL) == 0;
+}
+
+bool node_config_read_as_written(const char *path, struct settings *ret)
+{
+    struct settings_reader *reader = malloc(sizeof *reader);
+    struct err err;
+    bool read = reader && node_config_read_file(path, ret, reader, &err) == 0;
+
+    free(reader);
+    return read || node_config_read_file_literally(path, ret);
+}
+
+void node_config_find_outdated(const char *path, char *ret_text, size_t size)
+{
+    struct settings *written = malloc(sizeof *written);
+    struct generation_file file;
+    size_t used = 0;
+
+    ret_text[0] = '\0';
+    bool read = written && node_config_read_as_written(path, written) &&
+                generation_file_read(written->state_directory, &file, NULL) == 0;
+    for (enum generation_path i = 0; read && i < GENERATION_PATHS; i++)
+        if (generation_file_outdates(&file, written, i))
+            used += text_print(ret_text + used, size - used, "%s %s = '%s'",
+                               used ? "," : "raftmgr.conf has former paths: set", generation_file_name(i), file.now[i]);
+    free(written);
 }
 
 void node_config_tell_exposed(const char *path, const struct settings *settings, void (*remark)(const char *text))

@@ -8,7 +8,8 @@
  * looked for beside the link. Size PATH_SIZE. ERR_CONFIG. */
 int node_config_path(const char *given, char *ret_path, struct err *err);
 
-/* Reads the file as it is meant (base/ini_tidy.h, settings_doubt()). reader gets the notes. */
+/* Reads the file as it is meant (base/ini_tidy.h, settings_doubt()). reader gets the notes. The paths of
+ * the last upgrade or restore win (files/generation_file.h). */
 int node_config_read(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err);
 
 /*
@@ -17,6 +18,11 @@ int node_config_read(const char *path, struct settings *ret, struct settings_rea
  * upgrade must not take a member away. The caller tells the operator of the error.
  */
 bool node_config_read_literally(const char *path, struct settings *ret);
+
+/* Either of the two, without the paths of an upgrade or a restore. */
+bool node_config_read_as_written(const char *path, struct settings *ret);
+/* A sentence with the lines that the file should have after an upgrade or a restore. "": it has them. */
+void node_config_find_outdated(const char *path, char *ret_text, size_t size);
 
 /*
  * What raftmgrd would miss or refuse on this host: the secret, certificates, its address, its directories, conninfo and
