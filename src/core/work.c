@@ -45,6 +45,7 @@ static const struct field order_fields[] = {
     NUMBER(work_order, seal.lsn),
     MADE(work_order),
     NUMBER(work_order, source),
+    TEXT(work_order, source_path),
     NUMBER(work_order, generation),
     NUMBER(work_order, cluster_id),
     NUMBER(work_order, directory),

@@ -46,7 +46,7 @@ enum work_task {
     WORK_CHORES = 8,
     /* Removes the data and the parcels of all generations before `generation`. The server runs meanwhile. */
     WORK_FINISH = 9,
-    /* Not ordered by the deciding code: writes the parcel `made.id` for another node. */
+    /* Not ordered by the deciding code: answers another node, whose stream is its standard input. */
     WORK_SEND = 10,
 };
 
@@ -56,10 +56,11 @@ struct work_order {
     uint64_t step;   /* with the task, this tells one order from the next */
     struct change_wish wish;
     bool maker;
-    struct wal_point seal; /* an upgrade, from MAKE on: the end of the old primary's shutdown checkpoint */
-    struct made made;      /* from BUILD on */
-    int32_t source;        /* BUILD */
-    uint32_t generation;   /* SWITCH and later */
+    struct wal_point seal;       /* an upgrade, from MAKE on: the end of the old primary's shutdown checkpoint */
+    struct made made;            /* from BUILD on */
+    int32_t source;              /* BUILD */
+    char source_path[TEXT_SIZE]; /* or, by hand, the state directory of a node on this host */
+    uint32_t generation;         /* SWITCH and later */
     uint64_t cluster_id;
     struct directory_id directory;       /* SWITCH */
     char slots[MEMBERS_MAX * NAME_SIZE]; /* MAKE, BUILD: the physical slots of the other members, with commas */

@@ -432,6 +432,8 @@ int daemon_open(struct daemon *daemon, struct err *err)
         addresses_recall(&daemon->addresses, daemon->net);
     if (!failed && settings->node_kind == NODE_DATA)
         failed = open_pg(daemon, err);
+    if (!failed && settings->node_kind == NODE_DATA)
+        live_open_relays(daemon);
     daemon->founding.pg = daemon->pg;
     daemon->founding.config_path = daemon->config_path;
     daemon->inspector = (struct inspector){ .pg = daemon->pg, .crank = &daemon->crank };

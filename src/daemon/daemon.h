@@ -38,6 +38,7 @@
 #include "daemon/membership/join.h"
 #include "daemon/membership/keys.h"
 #include "daemon/membership/older_peers.h"
+#include "daemon/relays.h"
 #include "member/manager.h"
 #include "net/net.h"
 #include "pg/pg.h"
@@ -98,6 +99,7 @@ struct daemon {
     struct data_keeper data_keeper;
     struct bridge_keeper bridge_keeper;
     struct job_runner job_runner;
+    struct relays relays;              /* not open on a witness */
     char policy_notice[2 * TEXT_SIZE]; /* how the file's cluster settings differ, as last logged */
     uint64_t detach_checked;           /* the state for which the note of `rmctl detach` was removed */
     bool member_compared;              /* this node's settings too */
@@ -135,6 +137,7 @@ struct consensus_callbacks live_consensus_callbacks(struct daemon *daemon);
 struct pg_callbacks live_pg_callbacks(struct daemon *daemon);
 /* Passes the status of consensus to the manager. */
 void live_note_raft(struct daemon *daemon);
+void live_open_relays(struct daemon *daemon);
 /* Opens and drops peer connections to match the members. */
 void live_keep_peers(struct daemon *daemon);
 

@@ -113,6 +113,7 @@ void daemon_close(struct daemon *daemon)
     hook_close(daemon->hook);
     daemon->hook = NULL;
     job_runner_close(&daemon->job_runner);
+    relays_close(&daemon->relays);
     post_promote_close(daemon->post_promote);
     daemon->post_promote = NULL;
     role_change_close(daemon->role_change);

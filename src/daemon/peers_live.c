@@ -54,6 +54,8 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
         return false;
     switch (live_judge_peer(daemon, hello).verdict) {
     case ADMIT_WELCOME:
+        if (hello->kind == NET_RELAY)
+            return hello->doubt || relays_admit(&daemon->relays, hello->raft_id, ret_reason, size);
         if (!hello->doubt && addresses_greeted(&daemon->addresses, hello))
             live_call_peers(daemon);
         return true;
@@ -130,6 +132,31 @@ static void raft_stream(void *ctx, const struct net_hello *from, int fd)
     consensus_accept(daemon->consensus, from->raft_id, from->address, fd);
 }
 
+static void live_take_relay(void *ctx, const struct net_hello *from, int fd)
+{
+    struct daemon *daemon = ctx;
+
+    (void)from;
+    relays_serve(&daemon->relays, fd);
+}
+
+static void live_log_relay(void *ctx, uint64_t raft_id, uint64_t sent_bytes, uint64_t received_bytes)
+{
+    (void)ctx;
+    event_log(EVENT_RELAY_ENDED, "raft_id=%" PRIu64 " sent=%" PRIu64 " received=%" PRIu64, raft_id, sent_bytes,
+              received_bytes);
+}
+
+void live_open_relays(struct daemon *daemon)
+{
+    daemon->relays = (struct relays){ .settings = &daemon->settings,
+                                      .config_path = daemon->config_path,
+                                      .manager = daemon->manager,
+                                      .addresses = &daemon->addresses,
+                                      .net = daemon->net };
+    relays_open(&daemon->relays, &daemon->loop);
+}
+
 static void live_take_request(void *ctx, struct net_reply *reply, const uint8_t *bytes, size_t length)
 {
     struct daemon *daemon = ctx;
@@ -169,6 +196,8 @@ struct net_callbacks live_net_callbacks(struct daemon *daemon)
         .expelled = live_expelled,
         .peer_message = peer_message,
         .raft_stream = raft_stream,
+        .relay = live_take_relay,
+        .relay_ended = live_log_relay,
         .request = live_take_request,
         .peer_state = peer_state,
         .peer_reached = peer_reached,

@@ -101,7 +101,7 @@ static void accept_read_hello(struct conn *conn, const uint8_t *bytes, size_t le
     conn->peer_id = conn->hello.raft_id;
     if (!accept_answer_hello(conn, wanted_id))
         return;
-    if (conn->kind == NET_RAFT)
+    if (conn->kind == NET_RAFT || conn->kind == NET_RELAY)
         stream_accepted(conn);
     else if (conn->kind == NET_PEER)
         peer_accepted(conn);

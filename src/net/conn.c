@@ -121,7 +121,8 @@ void conn_close_to(struct net *net, uint64_t raft_id, const struct conn *kept)
 
     for (struct conn *conn = net->conns; conn; conn = next) {
         next = conn->next;
-        if (conn != kept && !conn->inbound && conn->kind != NET_REQUEST && conn->peer_id == raft_id)
+        if (conn != kept && !conn->inbound && conn->kind != NET_REQUEST && conn->kind != NET_RELAY &&
+            conn->peer_id == raft_id)
             conn_close(conn, ERR_STALE, "the connection has stalled, and a new one works");
     }
 }

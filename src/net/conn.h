@@ -105,7 +105,7 @@ void conn_close(struct conn *conn, enum err_code code, const char *reason);
 void conn_displace(struct conn *conn);
 /* Ends the inbound connections of this member, except its requests. */
 void conn_close_from(struct net *net, uint64_t raft_id);
-/* Ends the outgoing connections to this member, except its requests and `kept`. */
+/* Ends the outgoing connections to this member, except its requests, its relays and `kept`. */
 void conn_close_to(struct net *net, uint64_t raft_id, const struct conn *kept);
 /* Ends the connection when all queued bytes were sent, or at the deadline. */
 void conn_close_when_drained(struct conn *conn);

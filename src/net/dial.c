@@ -18,6 +18,7 @@
 #define TRY_MS 600
 #define USER_TIMEOUT_MS 3000 /* the connection is dead when data stay unacknowledged for this long (tcp(7)) */
 #define KEEPALIVE_IDLE_S 5
+#define PATIENT_PROBES 30 /* one each second */
 
 struct dial {
     struct address address;
@@ -43,6 +44,16 @@ void socket_options(int fd)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &each_s, sizeof each_s);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof times);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout_ms, sizeof user_timeout_ms);
+}
+
+void socket_options_patient(int fd)
+{
+    const int times = PATIENT_PROBES;
+    const unsigned none = 0;
+
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof times);
+    /* Linux also applies this limit to a receiver that answers, but has no room. */
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &none, sizeof none);
 }
 
 /* Starts to connect to the next usable address. False, with conn->why set, when there is none left. */

@@ -1,6 +1,6 @@
 /*
- * net.h - one TCP port for each node, for raft streams, peer messages and one-shot requests. TLS 1.3 authenticates both
- * sides.
+ * net.h - one TCP port for each node, for raft streams, peer messages, one-shot requests and relays. TLS 1.3
+ * authenticates both sides.
  *
  * TLS shows what the other side holds: a key, the cluster's secret or a certificate (docs/decisions/0002-transport.md).
  * The dialler's hello then names the member. Each side asks believes(), and the acceptor also admit(). A refused
@@ -21,7 +21,7 @@
 #define NET_REQUEST_BYTES_MAX (1024u << 10) /* one request or one reply */
 #define NET_QUEUE_BYTES_MAX (1024u << 10)   /* unsent peer messages of one connection; more are dropped */
 
-enum net_kind { NET_RAFT = 1, NET_PEER = 2, NET_REQUEST = 3 }; /* the purpose of a connection */
+enum net_kind { NET_RAFT = 1, NET_PEER = 2, NET_REQUEST = 3, NET_RELAY = 4 }; /* the purpose of a connection */
 
 struct net_hello { /* the identity that a dialler sends */
     enum net_kind kind;
@@ -73,6 +73,10 @@ struct net_callbacks { /* bytes and hello are borrowed until return */
     void (*peer_message)(void *ctx, const struct net_hello *from, const uint8_t *bytes, size_t length);
     /* A peer's raft stream. The callback takes fd, which is one end of a socketpair that carries plain bytes. */
     void (*raft_stream)(void *ctx, const struct net_hello *from, int fd);
+    /* The same for a member's net_relay(). Both are required if admit() or the owner uses relays. */
+    void (*relay)(void *ctx, const struct net_hello *from, int fd);
+    /* A relay in either direction has ended, after it has carried so many bytes to and from that member. */
+    void (*relay_ended)(void *ctx, uint64_t raft_id, uint64_t sent_bytes, uint64_t received_bytes);
     /* One request. Call net_reply_send(reply) exactly once, now or later, even if its connection has ended. */
     void (*request)(void *ctx, struct net_reply *reply, const uint8_t *bytes, size_t length);
     /* Our outgoing peer connection is up, or has failed or was refused for reason (empty when up). A repeated
@@ -137,6 +141,13 @@ void net_receive_messages(struct net *net);
  * later, within 2 s: with fd >= 0 after the acceptor has agreed, else with -1. done takes fd.
  */
 void net_dial_raft(struct net *net, uint64_t raft_id, const char *address, void (*done)(void *ctx, int fd), void *ctx);
+
+/*
+ * Copies bytes between fd, a stream socket that this call takes, and the member raft_id, until one side closes. Each
+ * side may stop reading for any time, and then holds the other one up. Before all bytes fd gets one line: an empty one,
+ * or why the member was not reached. A new relay to a member ends the earlier one.
+ */
+void net_relay(struct net *net, uint64_t raft_id, const char *address, int fd);
 
 /*
  * Sends one request and waits for its reply. done is called exactly once, later, within timeout_ms: status 0 and the

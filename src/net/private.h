@@ -52,6 +52,8 @@ void accept_close(struct net *net);
 
 /* Sets the options of a connected socket. */
 void socket_options(int fd);
+/* The same for one whose reader may wait for a disk, and that is costly to begin again. */
+void socket_options_patient(int fd);
 
 /* Give an authenticated and admitted inbound connection its owner. */
 void peer_accepted(struct conn *conn);

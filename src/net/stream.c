@@ -1,5 +1,6 @@
 /*
- * stream.c - raft streams: copies bytes between TLS and one end of a socketpair. libraft has the other end.
+ * stream.c - raft streams and relays: copies bytes between TLS and one end of a socketpair. libraft has the other end,
+ * or a local process.
  *
  * Each direction has back-pressure: while one side accepts no more bytes, the other side is not read. So little data
  * collects here. TLS and its key stay on our side of the pair.
@@ -15,16 +16,18 @@
 
 struct stream {
     struct conn *conn;
-    struct watch *inner; /* our end of the pair; NULL until it is up */
+    struct watch *inner; /* our end of the pair; NULL until there is one */
     struct buf stash;    /* bytes that the pair did not accept: at most one chunk */
     size_t stash_start;
     void (*done)(void *ctx, int fd); /* of net_dial_raft, until called */
     void *ctx;
+    uint64_t sent_bytes, received_bytes;
+    bool up;
 };
 
 static void stream_update_inner(struct stream *stream)
 {
-    bool read = conn_unsent(stream->conn) <= UNSENT_MAX;
+    bool read = conn_unsent(stream->conn) <= UNSENT_MAX && !stream->conn->close_when_drained;
     bool write = stream->stash.length > 0;
 
     watch_set(stream->inner, (read ? UV_READABLE : 0) | (write ? UV_WRITABLE : 0));
@@ -49,6 +52,7 @@ static void stream_receive_bytes(struct conn *conn, const uint8_t *bytes, size_t
     struct stream *stream = conn->owner;
     ssize_t sent = stream->stash.length ? 0 : stream_push(stream, bytes, length);
 
+    stream->received_bytes += length;
     if (sent < 0 || (size_t)sent == length)
         return;
     buf_put(&stream->stash, bytes + sent, length - (size_t)sent);
@@ -82,10 +86,16 @@ static void stream_pull(struct stream *stream)
 
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
         return;
+    if (got == 0 && stream->conn->kind == NET_RELAY) {
+        conn_close_when_drained(stream->conn);
+        stream_update_inner(stream);
+        return;
+    }
     if (got <= 0) {
         conn_close(stream->conn, ERR_SYSTEM, "raft has closed the stream");
         return;
     }
+    stream->sent_bytes += (size_t)got;
     conn_send_bytes(stream->conn, chunk, (size_t)got);
     if (conn_is_up(stream->conn))
         stream_update_inner(stream);
@@ -113,10 +123,24 @@ static void stream_drained(struct conn *conn)
         stream_update_inner(stream);
 }
 
+/* The line that net_relay() promises. An empty socket has room for it. */
+static void stream_tell(int fd, const char *reason)
+{
+    char line[NET_REASON_MAX];
+    int length = snprintf(line, sizeof line, "%.*s\n", NET_REASON_MAX - 2, reason);
+
+    (void)send(fd, line, (size_t)length, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
 static void stream_free(struct conn *conn)
 {
+    const struct net_callbacks *callbacks = &conn->net->callbacks;
     struct stream *stream = conn->owner;
 
+    if (conn->kind == NET_RELAY && stream->up)
+        callbacks->relay_ended(callbacks->ctx, conn->peer_id, stream->sent_bytes, stream->received_bytes);
+    else if (conn->kind == NET_RELAY && stream->inner)
+        stream_tell(stream->inner->fd, conn->why.text[0] ? conn->why.text : "the connection has ended");
     if (stream->done)
         stream->done(stream->ctx, -1);
     watch_close(stream->inner);
@@ -175,6 +199,32 @@ void net_dial_raft(struct net *net, uint64_t raft_id, const char *address, void 
     stream->conn = dial(net, NET_RAFT, raft_id, address, &ops, stream_dialled, stream);
 }
 
+static void relay_set_up(struct stream *stream)
+{
+    stream->up = true;
+    socket_options_patient(stream->conn->watch->fd);
+}
+
+static void relay_dialled(struct conn *conn)
+{
+    struct stream *stream = conn->owner;
+
+    relay_set_up(stream);
+    stream_tell(stream->inner->fd, "");
+    stream_update_inner(stream);
+}
+
+void net_relay(struct net *net, uint64_t raft_id, const char *address, int fd)
+{
+    struct stream *stream = stream_new();
+
+    stream->inner = watch_new(net, fd, inner_ready, stream);
+    if (stream->inner)
+        stream->conn = dial(net, NET_RELAY, raft_id, address, &ops, relay_dialled, stream);
+    else
+        free(stream);
+}
+
 void stream_accepted(struct conn *conn)
 {
     const struct net_callbacks *callbacks = &conn->net->callbacks;
@@ -186,6 +236,10 @@ void stream_accepted(struct conn *conn)
     conn->ops = &ops;
     conn_set_up(conn);
     int fd = stream_open_pair(stream);
-    if (fd >= 0)
+    if (fd >= 0 && conn->kind == NET_RELAY) {
+        relay_set_up(stream);
+        callbacks->relay(callbacks->ctx, &conn->hello, fd);
+    } else if (fd >= 0) {
         callbacks->raft_stream(callbacks->ctx, &conn->hello, fd);
+    }
 }

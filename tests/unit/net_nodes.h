@@ -18,7 +18,8 @@ struct node {
     size_t message_bytes;
     uint8_t last_message[16];
     struct net_hello last_from;
-    int stream_fd; /* -1: none came */
+    int stream_fd;          /* -1: none came */
+    uint64_t relayed_bytes; /* sent by the relays that have ended */
     unsigned ups, downs;
     char reason[1024];
     char number[NET_ADDRESS_MAX]; /* at which a peer was reached */
@@ -56,6 +57,13 @@ static inline void stream_came(void *ctx, const struct net_hello *from, int fd)
 
     node->last_from = *from;
     node->stream_fd = fd;
+}
+
+static inline void relay_ended(void *ctx, uint64_t raft_id, uint64_t sent_bytes, uint64_t received_bytes)
+{
+    (void)raft_id;
+    (void)received_bytes;
+    ((struct node *)ctx)->relayed_bytes += sent_bytes;
 }
 
 static inline void request_came(void *ctx, struct net_reply *reply, const uint8_t *bytes, size_t length)
@@ -103,6 +111,8 @@ static inline void open_with(struct node *node, const struct net_config *config)
         .admit = admit,
         .peer_message = message_came,
         .raft_stream = stream_came,
+        .relay = stream_came,
+        .relay_ended = relay_ended,
         .request = request_came,
         .peer_state = state_came,
         .peer_reached = peer_was_reached,

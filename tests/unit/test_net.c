@@ -183,6 +183,51 @@ static void raft_stream_carries_bytes(void)
     end_two_nodes(&first, &second);
 }
 
+/* Returns the local end, once its first line is in ret_line. */
+static int begin_relay(struct node *from, const struct node *to, char ret_line[NET_REASON_MAX])
+{
+    int ends[2];
+
+    CU_ASSERT_EQUAL_FATAL(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+    net_relay(from->net, 2, to->address, ends[1]);
+    memset(ret_line, 0, NET_REASON_MAX);
+    RUN_UNTIL(read(ends[0], ret_line, NET_REASON_MAX - 1) > 0);
+    return ends[0];
+}
+
+static void relay_loses_no_byte(void)
+{
+    struct node first, second;
+    static uint8_t chunk[32768];
+    char line[NET_REASON_MAX];
+    size_t sent = 0, got = 0;
+
+    two_nodes(&first, &second);
+    second.refuse_all = true;
+    int fd = begin_relay(&first, &second, line);
+    CU_ASSERT_STRING_EQUAL(line, "cluster 7 is not for you\n");
+    (void)close(fd);
+    second.refuse_all = false;
+    fd = begin_relay(&first, &second, line);
+    CU_ASSERT_STRING_EQUAL(line, "\n");
+    CU_ASSERT_EQUAL(second.last_from.kind, NET_RELAY);
+    /* The receiver does not read, and the sender closes while all buffers are full. */
+    for (unsigned stuck = 0; stuck < 200 && sent < 64u << 20;) {
+        ssize_t done = write(second.stream_fd, chunk, sizeof chunk);
+        stuck = done > 0 ? 0 : stuck + 1;
+        sent += done > 0 ? (size_t)done : 0;
+        (void)uv_run(&loop, UV_RUN_NOWAIT);
+    }
+    CU_ASSERT(sent < 64u << 20);
+    (void)close(second.stream_fd);
+    second.stream_fd = -1;
+    RUN_UNTIL((got += drain_socket(fd)) == sent);
+    RUN_UNTIL(read(fd, line, 1) == 0);
+    CU_ASSERT_EQUAL(second.relayed_bytes, sent);
+    (void)close(fd);
+    end_two_nodes(&first, &second);
+}
+
 static void raft_dial_fails_once(void)
 {
     struct node first, second;
@@ -297,6 +342,7 @@ static const struct unit_test tests[] = {
     { "requests up to the limit are answered", requests_are_answered },
     { "requests that fail say why, once", requests_fail_in_words },
     { "a raft stream carries bytes with back-pressure", raft_stream_carries_bytes },
+    { "a relay holds its sender up, loses no byte at its end, and tells a refusal", relay_loses_no_byte },
     { "a raft dial that fails answers once", raft_dial_fails_once },
 };
 

@@ -27,6 +27,7 @@ static const struct {
     { EVENT_PEER_UP, "", "{@} is connected to {#raft_id}" },
     { EVENT_PEER_DOWN, "", "{@} has no connection to {#raft_id}" },
     { EVENT_PEER_UNREADABLE, "", "{@} cannot read the messages of {#raft_id}: compare their versions of raftmgr" },
+    { EVENT_RELAY_ENDED, "", "{@} has sent {sent} bytes to {#raft_id}, and received {received}" },
     { EVENT_JOIN_ADMITTED, "", "the cluster has admitted {@}" },
     { EVENT_JOIN_REFUSED, "", "the cluster has not admitted {@}" },
     { EVENT_COMMAND_APPLIED, "command=hello", "raftmgrd on {#by} has started, and takes part in the cluster" },
