@@ -352,8 +352,9 @@ class Place:
         for name in ("raftmgrd", "rmctl", "raftmgr-guard", "writer", "disk.so", *modules):
             shutil.copy2(os.path.join(build, "bin", name), directory)
             os.chmod(os.path.join(directory, name), 0o755)
-        if os.path.exists(os.path.join(build, "bin", "raftmgr-address")):  # earlier releases lack it
-            shutil.copy2(os.path.join(build, "bin", "raftmgr-address"), directory)
+        for name in ("raftmgr-address", "raftmgr-worker"):
+            if os.path.exists(os.path.join(build, "bin", name)):  # earlier releases lack it
+                shutil.copy2(os.path.join(build, "bin", name), directory)
         return directory
 
     def close(self, keep=False):
