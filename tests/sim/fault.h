@@ -75,6 +75,9 @@ void sites_set_distance(struct profile *profile, uint32_t one, uint32_t other, i
 /* How long a message is under way between these hosts, because of the distance of their locations. */
 int64_t sites_delay(struct world *world, uint32_t from, uint32_t to);
 
+/* twins.c */
+void twins_moment(struct world *world);
+
 /* fault.c */
 void fault_moment(struct world *world, const struct moment *moment);
 void fault_heal(struct world *world);

@@ -272,6 +272,7 @@ void operator_moment(struct world *world)
         sites_moment(world);
         anew_moment(world);
         misuse_moment(world);
+        twins_moment(world);
         versions_moment(world);
         planned_moment(world);
         advice_moment(world);

@@ -34,6 +34,7 @@ enum family {
     FAMILY_COPIES = 1 << 20,      /* restored copies have put some timeline numbers into the archive */
     FAMILY_ARCHIVES = 1 << 21,    /* archives.c; no seed adds it */
     FAMILY_SMALL_DISKS = 1 << 22, /* most of its disks are too small for all WAL; likewise */
+    FAMILY_TWINS = 1 << 23,       /* twins.c; likewise */
 };
 
 /* From `faults` on, 0 or NULL leaves the choice to the seed. */
