@@ -9,7 +9,7 @@ struct places {
     struct path bindir;  /* the programs of that version */
     struct path data;    /* the candidate's data directory until SWITCH: on the file system of the present one */
     struct path wal;     /* what its pg_wal leads to; "": it is a folder in `data` */
-    struct path config;  /* where its postgresql.conf is until SWITCH; may be `data` */
+    struct path config;  /* the files with which it runs until SWITCH (candidate.h), and its log */
     struct path parcel;  /* for the parcel of an upgrade, beside `data`. It stays until FINISH */
     struct path scratch; /* for anything else that is large, beside `data`. It goes with SWITCH and DISCARD */
 };
@@ -20,7 +20,7 @@ struct places {
  * not do later.
  */
 int places_open(struct work *work, unsigned major, struct places *ret, struct err *err);
-/* Finds them again, with their version. ERR_NOT_FOUND: this change has no candidate here. */
+/* Finds them again, with their version. ERR_NOT_FOUND: this change has no candidate here; 0 is any change. */
 int places_find(const struct work *work, struct places *ret, struct err *err);
 /* Stops the candidate, and empties its data, WAL and tablespaces, for another try. */
 int places_clear(struct work *work, const struct places *places, struct err *err);

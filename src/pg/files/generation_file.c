@@ -42,7 +42,7 @@ int generation_file_read(const char *state_directory, struct generation_file *re
     if (failed)
         return failed == -ERR_NOT_FOUND ? 0 : failed;
     bool whole = state_file_number(&text, "number", &numbers[0]) &&
-                 state_file_number(&text, "switching", &numbers[1]) &&
+                 state_file_number(&text, "switching", &numbers[1]) && state_file_number(&text, "made", &ret->made) &&
                  state_file_number(&text, "has_data", &numbers[2]);
     for (size_t i = 0; i < GENERATION_PATHS; i++)
         whole = whole && state_file_text(&text, paths[i].name, ret->now[i], PATH_SIZE) &&
@@ -59,8 +59,8 @@ int generation_file_read(const char *state_directory, struct generation_file *re
 int generation_file_write(const char *state_directory, const struct generation_file *file, struct err *err)
 {
     char text[GENERATION_PATHS * 2 * (PATH_SIZE + NAME_SIZE)];
-    size_t used = text_print(text, sizeof text, "number %" PRIx32 "\nswitching %d\nhas_data %d\n", file->no,
-                             file->switching, file->has_data);
+    size_t used = text_print(text, sizeof text, "number %" PRIx32 "\nmade %" PRIx64 "\nswitching %d\nhas_data %d\n",
+                             file->no, file->made, file->switching, file->has_data);
 
     for (size_t i = 0; i < GENERATION_PATHS; i++)
         used += text_print(text + used, sizeof text - used, "%s %s\n%s %s\n", paths[i].name, file->now[i],
@@ -75,6 +75,9 @@ bool generation_file_outdates(const struct generation_file *file, struct setting
 
     if (strcmp(value, file->was[which]) != 0 || strcmp(value, file->now[which]) == 0)
         return false;
+    /* Debian's log follows config_directory by itself. */
+    if (which == GENERATION_LOG && path_is_within(value, "/var/log/postgresql"))
+        return !generation_file_outdates(file, settings, GENERATION_CONFIG);
     return which != GENERATION_BINDIR || value[0] || programs_find("", file->now[GENERATION_DATA], found, NULL) < 0 ||
            strcmp(found, file->now[which]) != 0;
 }

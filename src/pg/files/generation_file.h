@@ -22,6 +22,7 @@ enum generation_path {
 
 struct generation_file {
     uint32_t no;    /* 0: this node has never switched */
+    uint64_t made;  /* the id of what was made: the numbers begin anew with a new cluster */
     bool switching; /* the paths count, but WORK_SWITCH has to run again before a server starts */
     bool has_data;  /* the switch had a candidate */
     char was[GENERATION_PATHS][PATH_SIZE];

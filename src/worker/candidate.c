@@ -1,0 +1,215 @@
+/* candidate.c - starts and stops the candidate. See candidate.h. */
+#include "worker/candidate.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "pg/connections/environment.h"
+#include "pg/connections/postmaster.h"
+#include "pg/connections/server_signal.h"
+#include "pg/files/settings_file.h"
+#include "pg/files/signal_files.h"
+#include "pg/files/wal.h"
+#include "worker/layout.h"
+
+#define POLL_US 5000
+#define TELL_EVERY_US INT64_C(1000000)
+#define STALL_US (300 * INT64_C(1000000)) /* for one segment */
+#define STOP_US (600 * INT64_C(1000000))
+#define QUIT_US (5 * INT64_C(1000000))
+#define KILL_US (60 * INT64_C(1000000))
+#define LOG_TAIL_BYTES 16384
+
+struct path candidate_log(const struct places *places)
+{
+    return path_of("%s/log", places->config.text);
+}
+
+bool candidate_runs(const struct places *places)
+{
+    return server_signal(places->data.text, 0, NULL) > 0;
+}
+
+/* True when no process is left. */
+static bool candidate_signal(const char *directory, int signal, int64_t limit_us)
+{
+    int64_t until_us = clock_boot_us() + limit_us;
+
+    for (int now = signal; server_signal(directory, now, NULL) != 0; now = signal == SIGKILL ? signal : 0) {
+        if (clock_boot_us() > until_us)
+            return false;
+        (void)usleep(POLL_US);
+    }
+    return true;
+}
+
+int candidate_end_servers(const char *directory, struct err *err)
+{
+    if (!file_exists(directory) || candidate_signal(directory, SIGQUIT, QUIT_US) ||
+        candidate_signal(directory, SIGKILL, KILL_US))
+        return 0;
+    return err_set(err, ERR_TIMEOUT, "the PostgreSQL processes in '%s' do not end", directory);
+}
+
+int candidate_stop(struct work *work, const struct places *places, struct err *err)
+{
+    (void)work;
+    /* Without a postmaster there is nobody to stop the others in good order. */
+    if (server_postmaster(places->data.text) == 0)
+        return candidate_end_servers(places->data.text, err);
+    if (candidate_signal(places->data.text, SIGINT, STOP_US))
+        return 0;
+    return err_set(err, ERR_TIMEOUT, "the candidate in '%s' does not stop", places->data.text);
+}
+
+static void candidate_read_log(const struct places *places, char ret[LOG_TAIL_BYTES])
+{
+    int fd = open(candidate_log(places).text, O_RDONLY | O_CLOEXEC);
+    off_t end = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
+    ssize_t got = fd < 0 ? 0 : pread(fd, ret, LOG_TAIL_BYTES - 1, end < LOG_TAIL_BYTES ? 0 : end - LOG_TAIL_BYTES + 1);
+
+    ret[got > 0 ? got : 0] = '\0';
+    if (fd >= 0)
+        (void)close(fd);
+}
+
+/* The first fatal error that is no refused login, or else the last line. */
+static int candidate_explain(const struct places *places, const char *what, struct err *err)
+{
+    char log[LOG_TAIL_BYTES];
+    const char *reason = "its log is empty";
+
+    candidate_read_log(places, log);
+    for (char *rest = log, *line; (line = strsep(&rest, "\n"));) {
+        const char *fatal = strstr(line, "FATAL:  ");
+        fatal = fatal ? fatal : strstr(line, "PANIC:  ");
+        reason = line[0] ? line : reason;
+        if (fatal && !strstr(fatal, "the database system is")) {
+            reason = fatal + strlen("FATAL:  ");
+            break;
+        }
+    }
+    return err_set(err, ERR_COMMAND, "the candidate %s: %s (see '%s')", what, reason, candidate_log(places).text);
+}
+
+/* The server outlives this process and raftmgrd, and is an ordinary victim when memory runs out. */
+static void candidate_execute(const struct words *arguments, const struct environment *environment, int log)
+{
+    int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+
+    (void)!write(score, "0", 1);
+    (void)signal(SIGPIPE, SIG_DFL);
+    if (setsid() >= 0 && dup2(nothing, STDIN_FILENO) >= 0 && dup2(log, STDOUT_FILENO) >= 0 &&
+        dup2(log, STDERR_FILENO) >= 0 && chdir(arguments->items[2]) == 0)
+        (void)execve(arguments->items[0], (char *const *)arguments->items, environment->pairs);
+    (void)dprintf(log, "FATAL:  could not run '%s': %s\n", arguments->items[0], strerror(errno));
+    _exit(127);
+}
+
+static int candidate_launch(struct work *work, const struct places *places, const struct parameters *required,
+                            pid_t *ret_pid, struct err *err)
+{
+    const struct path sockets = candidate_socket_directory(work);
+    const struct path first[] = { path_of("%s/postgres", places->bindir.text), path_of("-D"), places->data };
+    struct words arguments = { 0 };
+    char file[FILE_PATH_SIZE];
+    AUTO(environment) environment = { 0 };
+
+    int failed = candidate_end_servers(places->data.text, err);
+    for (size_t i = 0; i < ARRAY_LEN(first) && !failed; i++)
+        failed = words_add(&arguments, first[i].text, err);
+    if (!failed)
+        failed = candidate_write_config(work, places, required, &arguments, err);
+    if (!failed)
+        failed = file_make_directory(sockets.text, 0700, err);
+    if (!failed && !signal_files_has_standby(places->data.text))
+        failed = signal_files_make_standby(places->data.text, err);
+    if (failed)
+        return failed;
+    /* Another process may have the number in them by now. */
+    (void)unlink(path_of("%s/postmaster.pid", places->data.text).text);
+    (void)unlink(path_of("%s/.s.PGSQL." CANDIDATE_PORT ".lock", sockets.text).text);
+    const struct pg_config source = places_config_source(work, layout_storage());
+    settings_file_environment_path(&source, file, sizeof file);
+    environment_of_server(&environment, file, places->data.text);
+    int log = open(candidate_log(places).text, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);
+    *ret_pid = log < 0 ? -1 : fork();
+    if (*ret_pid == 0)
+        candidate_execute(&arguments, &environment, log);
+    failed = *ret_pid < 0 ? err_set_errno(err, errno, "could not start the candidate") : 0;
+    if (log >= 0)
+        (void)close(log);
+    return failed;
+}
+
+/* A standby waits for missing WAL for ever. Before it replays, it may sync its files for a long time. */
+static int candidate_await(const struct places *places, pid_t pid, bool child, struct err *err)
+{
+    int64_t moved_at_us = clock_boot_us();
+    int64_t tell_at_us = moved_at_us + TELL_EVERY_US;
+    char segment[WAL_NAME_SIZE] = "";
+    char before[WAL_NAME_SIZE] = "";
+    char log[LOG_TAIL_BYTES] = "";
+    struct postmaster_file file;
+
+    while (!postmaster_read(places->data.text, &file) || file.pid != pid || file.status != POSTMASTER_READY) {
+        if (child ? waitpid(pid, NULL, WNOHANG) != 0 : server_postmaster(places->data.text) != pid)
+            return candidate_explain(places, "has ended", err);
+        (void)usleep(POLL_US);
+        int64_t now_us = clock_boot_us();
+        if (now_us < tell_at_us)
+            continue;
+        tell_at_us = now_us + TELL_EVERY_US;
+        (void)postmaster_read_segment(postmaster_find_startup(pid), segment, sizeof segment);
+        work_progress("%s%s", segment[0] ? "replays " : "starts the candidate", segment);
+        candidate_read_log(places, log);
+        if (strcmp(segment, before) != 0 || (!segment[0] && !strstr(log, "entering standby mode")))
+            moved_at_us = now_us;
+        (void)text_copy(before, sizeof before, segment);
+        if (now_us - moved_at_us > STALL_US)
+            return candidate_explain(places, "lacks WAL to become consistent", err);
+    }
+    return 0;
+}
+
+/* WAL may ask for higher limits than the backup's pg_control has. The server notes them there before it ends. */
+int candidate_resume(struct work *work, const struct places *places, struct err *err)
+{
+    struct parameters given = { { 0 } };
+    struct parameters required;
+    pid_t pid = server_postmaster(places->data.text);
+
+    if (pid != 0 && candidate_await(places, pid, false, err) == 0)
+        return 0;
+    int failed = candidate_read_limits(work, places, &required, err);
+    for (bool again = !failed; again;) {
+        given = required;
+        failed = candidate_launch(work, places, &given, &pid, err);
+        if (!failed)
+            failed = candidate_await(places, pid, true, err);
+        again = failed && candidate_read_limits(work, places, &required, NULL) == 0 &&
+                parameters_find_low(&given, &required);
+    }
+    if (failed)
+        (void)candidate_end_servers(places->data.text, NULL);
+    return failed;
+}
+
+int candidate_start(struct work *work, const struct places *places, const char *lines, struct err *err)
+{
+    const struct path path = path_of("%s/lines.conf", places->config.text);
+
+    int failed = file_make_directory(places->config.text, 0700, err);
+    if (!failed && lines)
+        failed = file_replace(path.text, lines, strlen(lines), 0600, err);
+    else if (!failed && file_exists(path.text))
+        failed = file_remove(path.text, err);
+    return failed ? failed : candidate_resume(work, places, err);
+}

@@ -1,0 +1,229 @@
+/* places.c - makes, empties and removes the directories of the candidate; the task DISCARD. See places.h. */
+#include "worker/places.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "pg/files/file_tree.h"
+#include "worker/candidate.h"
+#include "worker/kept.h"
+
+void places_describe(const struct work *work, const struct layout *layout, struct places *ret)
+{
+    *ret = (struct places){
+        .major = (unsigned)layout->major,
+        .bindir = layout->bindir,
+        .data = layout->places[PLACE_DATA].candidate,
+        .wal = layout->places[PLACE_WAL].candidate,
+        .config = path_of("%s/candidate", work->home.text),
+        .parcel = layout_parcel(layout),
+        .scratch = layout_beside_data(layout, "scratch"),
+    };
+}
+
+/* With the mode of the present one, which may give the group access. */
+static int places_make_one(const char *path, const char *like, struct err *err)
+{
+    struct stat found;
+    bool group = stat(like, &found) == 0 && (found.st_mode & 0777) == 0750;
+
+    if (!path[0] || file_exists(path))
+        return 0;
+    const struct path above = path_parent(path);
+    if (!file_exists(above.text)) {
+        int failed = places_make_one(above.text, like, err);
+        if (failed)
+            return failed;
+        if (!path_is_within(above.text, like)) /* as pg_createcluster makes it */
+            (void)chmod(above.text, 0755);
+    }
+    if (mkdir(path, 0700) < 0 || chmod(path, group ? 0750 : 0700) < 0)
+        return err_set_errno(err, errno, "could not make directory '%s'", path);
+    return 0;
+}
+
+int places_make(const struct layout *layout, struct err *err)
+{
+    const struct place *data = &layout->places[PLACE_DATA];
+    const struct place *wal = &layout->places[PLACE_WAL];
+
+    int failed = places_make_one(data->candidate.text, data->present.text, err);
+    if (!failed)
+        failed = places_make_one(wal->candidate.text, wal->present.text, err);
+    return failed ? failed : places_make_one(layout_beside_data(layout, "scratch").text, data->present.text, err);
+}
+
+/* Of a shared tablespace only the folder of the next version goes: it was not there when the layout was chosen. */
+static int places_remove_data(const struct layout *layout, struct err *err)
+{
+    int failed = candidate_end_servers(layout->places[PLACE_DATA].candidate.text, err);
+
+    for (const struct place *place = layout->places; place < layout->places + layout->count && !failed; place++) {
+        AUTO(folder) folder = { 0 };
+        if (!place->candidate.text[0])
+            continue;
+        if (!place_is_shared(place))
+            failed = kept_remove_tree(place->candidate.text, err);
+        else if (layout->major != layout->major_was)
+            (void)folder_open(&folder, place->final.text, NULL);
+        while (!failed && folder_next(&folder))
+            if (layout_is_folder_of(folder.name, layout->major))
+                failed = kept_remove_tree(folder.path.text, err);
+    }
+    return failed;
+}
+
+int places_remove(struct work *work, const struct layout *layout, struct err *err)
+{
+    struct places places;
+    AUTO(folder) folder = { 0 };
+
+    places_describe(work, layout, &places);
+    int failed = candidate_end_servers(places.scratch.text, err);
+    for ((void)folder_open(&folder, places.scratch.text, NULL); !failed && folder_next(&folder);)
+        failed = folder.type == DT_DIR ? candidate_end_servers(folder.path.text, err) : 0;
+    if (!failed && layout->generation == 0)
+        failed = places_remove_data(layout, err);
+    if (!failed && layout->generation == 0)
+        failed = kept_remove_tree(places.parcel.text, err);
+    if (!failed)
+        failed = kept_remove_tree(places.scratch.text, err);
+    return failed ? failed : file_tree_remove(places.config.text, err);
+}
+
+static int places_forget_made(const struct work *work, struct layout *layout, struct err *err)
+{
+    bool complete = layout->made != 0;
+
+    layout->made = 0;
+    return complete ? layout_write(work, layout, err) : 0;
+}
+
+int generation_discard(struct work *work, struct err *err)
+{
+    struct layout *layout;
+
+    int failed = generation_go_on(work, err);
+    if (!failed && layout_read(work, &layout, NULL) == 0) {
+        failed = places_forget_made(work, layout, err);
+        if (!failed)
+            failed = candidate_end_servers(layout->places[PLACE_DATA].candidate.text, err);
+    }
+    if (!failed)
+        failed = upgrade_undo(work, err);
+    if (!failed)
+        failed = restore_undo(work, err);
+    if (failed)
+        return failed;
+    failed = layout_read(work, &layout, err);
+    if (failed)
+        return failed == -ERR_NOT_FOUND ? 0 : failed;
+    failed = places_remove(work, layout, err);
+    return failed ? failed : layout_remove(work, err);
+}
+
+int places_open(struct work *work, unsigned major, struct places *ret, struct err *err)
+{
+    struct layout *layout;
+
+    int failed = generation_go_on(work, err);
+    if (failed)
+        return failed;
+    failed = layout_read(work, &layout, err);
+    bool known = !failed && layout->change == work->order.change && layout->major == major;
+    if (failed == -ERR_NOT_FOUND)
+        failed = 0;
+    else if (!failed && !known)
+        failed = generation_discard(work, err);
+    if (failed)
+        return failed;
+    uint64_t count = known ? layout->count : 0;
+    failed = known ? layout_add_tablespaces(work, layout, err) : layout_choose(work, major, layout, err);
+    if (!failed && !known) /* a state directory that was set aside has known what lies there */
+        failed = places_remove(work, layout, err);
+    if (!failed && layout->count != count)
+        failed = layout_write(work, layout, err);
+    if (failed)
+        return failed;
+    places_describe(work, layout, ret);
+    return places_make(layout, err);
+}
+
+int places_find(const struct work *work, struct places *ret, struct err *err)
+{
+    struct layout *layout;
+
+    int failed = layout_read(work, &layout, err);
+    if (failed)
+        return failed;
+    if (layout->generation != 0 || (work->order.change != 0 && layout->change != work->order.change))
+        return err_set(err, ERR_NOT_FOUND, "this node has no candidate of this change");
+    places_describe(work, layout, ret);
+    return 0;
+}
+
+int places_clear(struct work *work, const struct places *places, struct err *err)
+{
+    struct layout *layout;
+
+    (void)places;
+    int failed = layout_read(work, &layout, err);
+    if (!failed)
+        failed = places_forget_made(work, layout, err);
+    if (!failed)
+        failed = places_remove_data(layout, err);
+    return failed ? failed : places_make(layout, err);
+}
+
+int places_tablespace(struct work *work, const struct places *places, uint32_t oid, const char *hint, struct path *ret,
+                      struct err *err)
+{
+    struct layout *layout;
+    const struct place *place;
+
+    int failed = layout_read(work, &layout, err);
+    if (failed)
+        return failed;
+    uint64_t count = layout->count;
+    failed = layout_find_tablespace(work, layout, oid, hint, &place, err);
+    if (!failed && layout->count != count)
+        failed = layout_write(work, layout, err);
+    if (failed)
+        return failed;
+    *ret = place_is_shared(place) ? place->named : place->candidate;
+    return places_make_one(ret->text, places->data.text, err);
+}
+
+/* One call for each file system is much faster than one for each of the catalog's files. */
+static int places_sync(const char *directory, struct err *err)
+{
+    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd < 0)
+        return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not open directory '%s'", directory);
+    int failed = syncfs(fd) < 0 ? err_set_errno(err, errno, "could not sync '%s'", directory) : 0;
+    (void)close(fd);
+    return failed;
+}
+
+int places_complete(struct work *work, const struct places *places, const struct made *made, struct err *err)
+{
+    struct layout *layout;
+    struct stat found;
+    dev_t synced = 0;
+
+    (void)places;
+    work_progress("syncs the candidate");
+    int failed = layout_read(work, &layout, err);
+    for (uint64_t i = 0; !failed && i < layout->count; i++) {
+        if (stat(layout->places[i].candidate.text, &found) < 0 || (i > 0 && found.st_dev == synced))
+            continue;
+        synced = found.st_dev;
+        failed = places_sync(layout->places[i].candidate.text, err);
+    }
+    layout->made = made->id;
+    return failed ? failed : layout_write(work, layout, err);
+}
