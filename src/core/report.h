@@ -99,6 +99,7 @@ struct report {
     struct password_report password; /* format 3 */
     bool notifies;                   /* format 3: it has an event_notification_command */
     struct underway underway;        /* format 3 */
+    char work[TEXT_SIZE];            /* format 3: what its worker does, for people; "": nothing */
     struct problems problems;        /* the last field: see report_size() */
 };
 

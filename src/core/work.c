@@ -159,7 +159,7 @@ void work_order_write(const struct work_order *order, work_put_fn put, void *ctx
 
     fields_write(order_fields, ARRAY_LEN(order_fields), order, put, ctx);
     for (uint32_t i = 0; i < order->branch_count; i++) {
-        const struct branch *branch = &order->branches[i];
+        const struct past_branch *branch = &order->branches[i];
         (void)text_print(word + strlen(word), sizeof word - strlen(word), "%s%" PRIu64 ":%" PRIu32 ":%" PRIu64,
                          i ? "," : "", branch->system_identifier, branch->timeline.no, (uint64_t)branch->ended_us);
     }
@@ -179,7 +179,7 @@ int work_order_read(struct work_order *order, const char *word, struct err *err)
         if (!at || order->branch_count == ARRAY_LEN(order->branches))
             return err_set(err, ERR_USAGE, "'%s' is no list of SYSTEM:TIMELINE:ENDED", word);
         order->branches[order->branch_count] =
-            (struct branch){ numbers[0], { (uint32_t)numbers[1] }, (int64_t)numbers[2] };
+            (struct past_branch){ numbers[0], { (uint32_t)numbers[1] }, (int64_t)numbers[2] };
     }
     return 0;
 }

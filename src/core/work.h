@@ -32,7 +32,8 @@ enum work_task {
      * CHECK may never have run: this may be a delayed standby, long after the others.
      */
     WORK_BUILD = 4,
-    /* Removes candidate and parcel of a change that was called off. The data directory is as before it. */
+    /* Removes candidate and parcel of a change that was called off. The data directory is as before it.
+     * `change` may be a later one: each candidate that no SWITCH has taken goes. */
     WORK_DISCARD = 5,
     /*
      * The server is stopped, or its data is gone. Sets the old data aside, and moves the node to `generation`: to the
@@ -66,7 +67,7 @@ struct work_order {
     char slots[MEMBERS_MAX * NAME_SIZE]; /* MAKE, BUILD: the physical slots of the other members, with commas */
     char primary[CONNINFO_SIZE];         /* FETCH: the conninfo of the present primary; "": there is none */
     uint32_t branch_count;               /* FETCH: oldest first; the last one is the present generation */
-    struct branch branches[BRANCHES_MAX + 1];
+    struct past_branch branches[PAST_BRANCHES_MAX + 1];
 };
 
 struct work_result {

@@ -156,7 +156,9 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         take_agreed_timing(daemon, now_us);
         founding_turn(&daemon->founding, now_us);
         publisher_turn(&daemon->publisher, now_us);
-        sharer_turn(&daemon->sharer, now_us);
+        bool has_data = !work_owns_data(&manager_snapshot(daemon->manager).node->work);
+        if (has_data)
+            sharer_turn(&daemon->sharer, now_us);
         int64_t password_at_us = password_keeper_turn(&daemon->password_keeper, now_us);
         wake_at_us = password_at_us < wake_at_us ? password_at_us : wake_at_us;
         hook_turn(daemon->hook, manager_snapshot(daemon->manager).raft->leader);
@@ -165,7 +167,8 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             job_runner_turn(&daemon->job_runner, now_us);
         if (daemon->settings.node_kind == NODE_DATA) {
             address_keeper_turn(&daemon->address_keeper, now_us);
-            data_keeper_turn(&daemon->data_keeper, now_us);
+            if (has_data)
+                data_keeper_turn(&daemon->data_keeper, now_us);
             bridge_keeper_turn(&daemon->bridge_keeper, now_us);
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
@@ -178,7 +181,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
     certificate_keeper_turn(&daemon->certificate_keeper, daemon->net, now_us);
     http_keeper_turn(&daemon->http_keeper, now_us);
     leave_cluster(daemon, now_us);
-    if (daemon->identity.alone || daemon->joins_anew)
+    if (daemon->identity.alone || daemon->joins_anew || daemon->work_keeper.switched)
         execute_again(daemon);
     if (daemon->closing)
         return;
@@ -440,6 +443,13 @@ int daemon_open(struct daemon *daemon, struct err *err)
     daemon->publisher = (struct publisher){
         .pg = daemon->pg, .manager = daemon->manager, .settings = settings, .crank = &daemon->crank
     };
+    daemon->work_keeper = (struct work_keeper){ .loop = &daemon->loop,
+                                                .settings = settings,
+                                                .config_path = daemon->config_path,
+                                                .manager = daemon->manager,
+                                                .pg = daemon->pg,
+                                                .crank = &daemon->crank };
+    work_keeper_open(&daemon->work_keeper);
     daemon->data_keeper = (struct data_keeper){ .manager = daemon->manager, .settings = settings };
     daemon->bridge_keeper =
         (struct bridge_keeper){ .loop = &daemon->loop, .manager = daemon->manager, .settings = settings };

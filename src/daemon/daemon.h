@@ -31,6 +31,7 @@
 #include "daemon/keepers/publisher.h"
 #include "daemon/keepers/settings_keeper.h"
 #include "daemon/keepers/sharer.h"
+#include "daemon/keepers/work_keeper.h"
 #include "daemon/membership/addresses.h"
 #include "daemon/membership/admission.h"
 #include "daemon/membership/founding.h"
@@ -99,6 +100,7 @@ struct daemon {
     struct data_keeper data_keeper;
     struct bridge_keeper bridge_keeper;
     struct job_runner job_runner;
+    struct work_keeper work_keeper;    /* not open on a witness */
     struct relays relays;              /* not open on a witness */
     char policy_notice[2 * TEXT_SIZE]; /* how the file's cluster settings differ, as last logged */
     uint64_t detach_checked;           /* the state for which the note of `rmctl detach` was removed */

@@ -113,6 +113,7 @@ void daemon_close(struct daemon *daemon)
     hook_close(daemon->hook);
     daemon->hook = NULL;
     job_runner_close(&daemon->job_runner);
+    work_keeper_close(&daemon->work_keeper);
     relays_close(&daemon->relays);
     post_promote_close(daemon->post_promote);
     daemon->post_promote = NULL;

@@ -184,10 +184,10 @@ static void watch_signals(struct daemon *daemon)
 static void main_execute_again(const struct daemon *daemon, char *const *argv)
 {
     unsigned count = restart_counted(daemon->restart_count, clock_boot_us() - daemon->begun_us);
+    unsigned pause_ms = daemon->work_keeper.switched ? 0 : restart_pause_ms(count); /* writes wait for that one */
 
-    event_log(EVENT_DAEMON_RESTART, "node=%d in_ms=%u time=%u", daemon->settings.node_id, restart_pause_ms(count),
-              count + 1);
-    restart_execute(argv, count);
+    event_log(EVENT_DAEMON_RESTART, "node=%d in_ms=%u time=%u", daemon->settings.node_id, pause_ms, count + 1);
+    restart_execute(argv, count, pause_ms);
 }
 
 static int main_run_daemon(struct daemon *daemon, char *const *argv)

@@ -202,6 +202,16 @@ static void port_event(void *ctx, enum event event, const char *text)
     event_log(event, "%s", text);
 }
 
+static void port_work(void *ctx, const struct work_order *order, bool owns)
+{
+    work_keeper_begin(&((struct daemon *)ctx)->work_keeper, order, owns);
+}
+
+static void port_work_cancel(void *ctx)
+{
+    work_keeper_cancel(&((struct daemon *)ctx)->work_keeper);
+}
+
 struct ports live_ports(struct daemon *daemon)
 {
     return (struct ports){
@@ -213,6 +223,8 @@ struct ports live_ports(struct daemon *daemon)
         .raft_change = port_raft_change,
         .act = port_act,
         .act_cancel = port_act_cancel,
+        .work = port_work,
+        .work_cancel = port_work_cancel,
         .try_upstream = port_try_upstream,
         .query_status = port_query_status,
         .guard = port_guard,

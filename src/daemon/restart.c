@@ -51,11 +51,11 @@ unsigned restart_pause_ms(unsigned count)
     return pause_ms < RESTART_PAUSE_MAX_MS ? pause_ms : RESTART_PAUSE_MAX_MS;
 }
 
-void restart_execute(char *const *argv, unsigned count)
+void restart_execute(char *const *argv, unsigned count, unsigned pause_ms)
 {
     char text[16];
 
-    (void)poll(NULL, 0, (int)restart_pause_ms(count));
+    (void)poll(NULL, 0, (int)pause_ms);
     (void)snprintf(text, sizeof text, "%u", count + 1);
     launch_pass_privileges();
     if (setenv(VARIABLE, text, 1) == 0)

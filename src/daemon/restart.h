@@ -37,6 +37,6 @@ unsigned restart_pause_ms(unsigned count);
 
 /* Waits, then executes the program again with these arguments. Returns only on failure. A signal that is neither
  * ignored nor caught ends the wait and the process. daemon_close() ignores SIGHUP only. */
-void restart_execute(char *const *argv, unsigned count);
+void restart_execute(char *const *argv, unsigned count, unsigned pause_ms);
 
 #endif

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/linux.h"
 #include "guard/fds.h"
+#include "guard/instance.h"
 #include "guard/launch.h"
 #include "guard/other.h"
 #include "guard/process.h"
@@ -171,6 +172,22 @@ static int await_armed(const struct guard *guard, int64_t end_us, struct err *er
     }
 }
 
+/* An upgrade has moved the node to another directory. The guard of the former one has nothing left to do. */
+static bool guard_is_left_over(const struct guard_page *page)
+{
+    AUTO(instance) instance = { 0 };
+    struct guard_order order;
+    struct process daemon;
+    uint64_t started;
+    pid_t pid;
+
+    (void)page_read_order(page, &order);
+    page_daemon(page, &pid, &started);
+    bool has_daemon = pid != getpid() && process_look(pid, &daemon) && daemon.started == started;
+    return (order.mode == GUARD_STANDBY || order.mode == GUARD_QUIT) && !has_daemon &&
+           instance_open(&instance, page_data_directory(page), NULL) == 0 && instance_count(&instance, NULL) == 0;
+}
+
 /* Takes over this guard, and consumes pidfd. ERR_NOT_FOUND: the guard has ended or is ending; try again. */
 static int guard_take_over(struct guard *guard, int pidfd, pid_t pid, const struct attempt *attempt, struct err *err)
 {
@@ -184,7 +201,10 @@ static int guard_take_over(struct guard *guard, int pidfd, pid_t pid, const stru
         (void)close(found.pidfd);
         return gone ? err_set(err, ERR_NOT_FOUND, "the guard has ended") : failed;
     }
-    if (!page_is_for(found.page, data_directory))
+    if (!page_is_for(found.page, data_directory) && guard_is_left_over(found.page))
+        (void)page_write_order(found.page, page_read_order(found.page, &found.last),
+                               &(struct guard_order){ .mode = GUARD_QUIT });
+    else if (!page_is_for(found.page, data_directory))
         failed = err_set(err, ERR_REFUSED, "the guard, process %d, watches data directory '%s', not '%s'", (int)pid,
                          page_data_directory(found.page), data_directory);
     if (!failed && (page_read_order(found.page, &found.last), found.last.mode == GUARD_QUIT)) {

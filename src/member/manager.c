@@ -258,6 +258,7 @@ static void perform_node(struct manager *manager, int64_t now_us)
     if (plan->cancel)
         manager->ports.act_cancel(manager->ports.ctx);
     start_action(manager, now_us);
+    manager_perform_work(manager);
     for (uint32_t i = 0; i < plan->command_count; i++)
         (void)manager_submit(manager, &plan->commands[i], now_us, NULL);
     if (plan->query_status) {
@@ -275,6 +276,7 @@ static void decide_node(struct manager *manager, int64_t now_us)
     node->holder_guard_us = lease_voter_guard_at(&manager->voter, &manager->cluster);
     if (node->kind == NODE_DATA)
         service_observe(node, &manager->cluster, now_us);
+    node_observe_seal(node, &manager->cluster);
     node_decide(&manager->cluster, node, now_us, &manager->node_plan);
     unguarded_decide(manager_known_cluster(manager), node, manager->started_us, now_us, &manager->node_plan);
     manager_tell_why(manager);
@@ -388,7 +390,8 @@ int manager_apply(struct manager *manager, const uint8_t *bytes, size_t length, 
     manager_tell_command(manager, &applied, took_part, record_count);
     if (manager->lead.raft.leader &&
         (command->kind == COMMAND_FENCE || command->kind == COMMAND_ELECT || command->kind == COMMAND_SWITCHOVER ||
-         command->kind == COMMAND_PROMOTED || command->kind == COMMAND_ADD))
+         command->kind == COMMAND_PROMOTED || command->kind == COMMAND_ADD || command->kind == COMMAND_ADVANCE ||
+         command->kind == COMMAND_PART))
         manager->ports.flush(manager->ports.ctx);
     return 0;
 }

@@ -95,6 +95,9 @@ struct admit_answer manager_admit(const struct manager *manager, const struct ad
 void manager_message(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us);
 void manager_pg_status(struct manager *manager, const struct pg_status *seen, int64_t now_us);
 void manager_acted(struct manager *manager, const struct pg_result *result, int64_t now_us);
+/* What the worker's task does now, for people; and its end. */
+void manager_work_progress(struct manager *manager, const char *text);
+void manager_worked(struct manager *manager, const struct work_result *result, int64_t now_us);
 /* The result of ports.try_upstream(): why the connection failed; "": it could stream, or that is not known. */
 void manager_tried_upstream(struct manager *manager, const char *reason, int64_t now_us);
 /* Asks all data nodes to try the others now. Their reports show the result once trials_done has the returned number. */

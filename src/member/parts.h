@@ -22,6 +22,10 @@ bool manager_may_propose(struct manager *manager, const struct command *command,
                          int64_t now_us);
 /* Decides for the cluster, and carries out the plan if this member leads. */
 void manager_decide_lead(struct manager *manager, int64_t now_us);
+/* Carries out what the node's plan wants of the worker. */
+void manager_perform_work(struct manager *manager);
+/* This node's data is of an earlier generation. */
+bool manager_is_behind(const struct manager *manager);
 /* Makes the plan for pg_wal and the archive, and carries it out. Returns when the next one is due. */
 int64_t manager_care_for_wal(struct manager *manager, int64_t now_us);
 /* Answers a lease renewal of another node or of this node itself, and notes the sign of life. */

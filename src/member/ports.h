@@ -32,6 +32,12 @@ struct ports {
      * once, never from inside. NULL: nothing is tried.
      */
     void (*try_upstream)(void *ctx, const char *conninfo);
+    /*
+     * The worker: one task at a time; manager_worked() follows exactly once, never from inside. owns: no status is
+     * queried until then. After a SWITCH to other data than it has started with, the daemon starts again instead.
+     */
+    void (*work)(void *ctx, const struct work_order *order, bool owns);
+    void (*work_cancel)(void *ctx);
     /* Query PostgreSQL's status again soon; manager_pg_status() follows. */
     void (*query_status)(void *ctx);
     void (*guard)(void *ctx, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us, int64_t grace_us,

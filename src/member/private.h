@@ -62,7 +62,8 @@ struct manager {
     struct lag_holder lag;            /* this server's WAL position, sent with each lease renewal */
     struct reported_lsn reported_lsn; /* the primary's WAL position, as this voter last received it */
     int64_t started_us;
-    int64_t turned_at_us;   /* the newest turn */
+    int64_t turned_at_us; /* the newest turn */
+    int64_t work_since_us;
     enum pg_state pg_state; /* last logged */
     enum why told_why;      /* likewise */
     uint64_t replayed;      /* commands up to the HELLO of this start */

@@ -244,6 +244,11 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         problems_add(problems, PROBLEM_OTHER, "%s", pg->problem);
     problems_of_sources(manager, problems);
     problems_of_timelines(manager, problems);
+    if (manager->node.work.failure[0])
+        problems_add(problems, PROBLEM_OTHER, "a task of the last upgrade or restore keeps failing: %s",
+                     manager->node.work.failure);
+    if (manager_is_behind(manager))
+        return;
     if (node_other_system(&manager->cluster, pg))
         problems_add(problems, PROBLEM_OTHER,
                      "its data directory belongs to another PostgreSQL system (%" PRIu64 "; the cluster's is %" PRIu64

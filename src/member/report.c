@@ -273,7 +273,7 @@ static void report_postgres(struct manager *manager, struct report *report)
     const struct cluster *cluster = &manager->cluster;
 
     report->system_identifier = pg->system_identifier;
-    if (node_other_system(cluster, pg)) {
+    if (node_other_system(cluster, pg) || manager_is_behind(manager)) {
         report->pg_state = PG_ABSENT;
         return;
     }
@@ -366,6 +366,9 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     (void)text_copy(report->waiting, sizeof report->waiting,
                     manager->node_plan.waiting[0] ? manager->node_plan.waiting : why_text(manager->node_plan.why));
     manager_list_problems(manager, &report->problems);
+    if (node->work.running.task != WORK_NONE)
+        (void)text_copy(report->work, sizeof report->work,
+                        node->work.progress[0] ? node->work.progress : work_name(node->work.running.task));
     report->check = manager->check;
     report->common = manager->common;
     report->password = manager->password;

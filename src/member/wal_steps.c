@@ -496,7 +496,7 @@ int64_t manager_care_for_wal(struct manager *manager, int64_t now_us)
 {
     struct work work = work_begin(manager, now_us);
 
-    if (!work.ports->ctx)
+    if (!work.ports->ctx || manager_is_behind(manager) || work_owns_data(&manager->node.work))
         return INT64_MAX;
     wal_care_observe(&manager->node, now_us);
     wal_care_decide(&manager->node, work.care, manager_serves_writes(manager, now_us), now_us, &work.plan);

@@ -242,6 +242,17 @@ void pg_set_module(struct pg *pg, const struct settings *settings)
     pg->config.fence_module = settings->fence_module;
 }
 
+void pg_look_away(struct pg *pg, bool away)
+{
+    bool returns = pg->probe.away && !away;
+
+    pg->probe.away = away;
+    if (!returns)
+        return;
+    pg->probe.query_soon = false;
+    probe_refresh(&pg->probe);
+}
+
 void pg_set_paused(struct pg *pg, bool paused)
 {
     pg->probe.paused = paused;

@@ -70,6 +70,9 @@ void pg_refresh(struct pg *pg);
  * may take, at least 500 ms. A connection that has to be opened, or a statement, has twice that. */
 void pg_set_pace(struct pg *pg, unsigned query_ms, unsigned knock_ms, unsigned patience_ms);
 
+/* While another program owns the data directory, no status is queried, and no file is kept in order. */
+void pg_look_away(struct pg *pg, bool away);
+
 /* Whether failover is paused. The server's users see it soon (status_query.h). */
 void pg_set_paused(struct pg *pg, bool paused);
 

@@ -2,6 +2,7 @@
 #include "core/assess/ranking.h"
 
 #include "core/history.h"
+#include "core/log/generation.h"
 #include "core/wal_held.h"
 
 #define REPLAY_STEP_BYTES (16u << 20) /* less than this is replayed in a moment */
@@ -13,7 +14,8 @@ static bool ranking_owns_wal(const struct cluster *cluster, const struct assesse
     static const struct history none;
     bool same = row->report->timeline.no == row->fence.timeline.no;
 
-    return cluster_owns_wal(cluster, same ? &row->report->history : &none, row->fence.timeline);
+    return cluster_owns_wal(cluster, same ? &row->report->history : &none, row->fence.timeline) &&
+           !generation_disowns(cluster, row->member, (struct wal_point){ row->fence.timeline, row->fence.end });
 }
 
 /* Why this member's report does not count, before the members are compared. VERDICT_READY: it counts. */
@@ -28,7 +30,8 @@ static enum verdict judge_report(const struct cluster *cluster, const struct ass
         return VERDICT_SILENT;
     if (report->system_identifier != 0 && report->system_identifier != cluster->system_identifier)
         return VERDICT_SYSTEM;
-    if (!row->fence.data || report->system_identifier == 0)
+    if (!row->fence.data || report->system_identifier == 0 || part_is_behind(&member->part) ||
+        member->part.work == PART_UNDO)
         return VERDICT_NO_DATA;
     if (member->directory.no == 0 || !directory_is(row->fence.directory, member->directory))
         return VERDICT_DIRECTORY;
@@ -276,7 +279,7 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         ranking.verdicts[i] = judge_report(cluster, &assessment->members[i], fence_token);
         if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].node_id == cluster->primary.node_id)
-            ranking.verdicts[i] = VERDICT_REPLACED;
+            ranking.verdicts[i] = change_prefers(cluster) != 0 ? VERDICT_READY : VERDICT_REPLACED;
         else if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].replication.apply_delay_ms != 0)
             ranking.verdicts[i] = VERDICT_DELAYED;
     }

@@ -435,6 +435,16 @@ static void leader_idle(struct leader_turn *turn)
     leader_because(turn, sign_age_us(turn) > leader_failure_us(turn) / 2 ? WHY_PRIMARY_LATE : WHY_HEALTHY, NULL);
 }
 
+static void leader_operate(struct leader_turn *turn)
+{
+    if (turn->cluster->operation.kind == OPERATION_FAILOVER)
+        leader_failover(turn);
+    else if (turn->cluster->operation.kind == OPERATION_SWITCHOVER)
+        leader_switchover(turn);
+    else
+        leader_idle(turn);
+}
+
 /*
  * Hands the leadership over if this leader may not decide: it was admitted again under another raft id, or its HELLO is
  * not committed. Otherwise its heartbeats would keep the other members from leading for ever (G6). A node that is no
@@ -508,12 +518,8 @@ void leader_decide(const struct cluster *cluster, const struct leader_view *view
         leader_because(&turn, WHY_ALONE, missing ? missing->name : NULL);
         return;
     }
-    if (cluster->operation.kind == OPERATION_FAILOVER)
-        leader_failover(&turn);
-    else if (cluster->operation.kind == OPERATION_SWITCHOVER)
-        leader_switchover(&turn);
-    else
-        leader_idle(&turn);
+    if (!leader_change(&turn))
+        leader_operate(&turn);
     /* A member that has left the Raft group never reports again, and a node with the only vote may wait for it. */
     if (cluster->operation.kind != OPERATION_NONE && plan->command_count == 0)
         (void)leader_finish_removals(&turn);

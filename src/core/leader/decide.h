@@ -78,6 +78,8 @@ struct leader_view {
     struct token operation_token; /* this and the next two identify the step */
     enum primary_phase operation_phase;
     uint64_t operation_permitted_at;
+    uint64_t phase_at;          /* of the newest upgrade or restore, */
+    int64_t phase_since_us;     /* and when it was first seen */
     struct lsn winner_replayed; /* how far the elected node has replayed its WAL, */
     int64_t winner_replayed_us; /* and when this position was last seen to grow */
     int64_t proposed_at_us;     /* newest decision proposed and not yet seen applied; 0: none */

@@ -37,6 +37,13 @@ bool leader_finds_better(const struct report *primary, const struct assessed *ro
 /* Proposes a switchover if the primary asks for one, and such a standby is ready. True when this decides the turn. */
 bool leader_hand_over(struct leader_turn *turn, const struct report *primary);
 
+/* change.c: the next step of an upgrade or a restore. True when this decides the turn. */
+bool leader_change(struct leader_turn *turn);
+/* The primary has stopped for one: proposes SEAL, waits for the standbys, or gives the change up. */
+void leader_seal(struct leader_turn *turn, const struct report *old);
+/* One has ended. The election waits for the node that was the primary, and for its synchronous standbys. */
+bool leader_awaits_first(const struct leader_turn *turn);
+
 void leader_failover(struct leader_turn *turn);
 void leader_switchover(struct leader_turn *turn);
 

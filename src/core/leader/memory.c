@@ -256,6 +256,9 @@ static void observe_walsenders(struct leader_view *view, const struct cluster *c
  */
 static void observe_operation(struct leader_view *view, const struct cluster *cluster, int64_t now_us)
 {
+    if (view->phase_at != cluster->change.phase_at)
+        view->phase_since_us = now_us;
+    view->phase_at = cluster->change.phase_at;
     if (cluster->operation.kind == OPERATION_NONE) {
         view->operation_since_us = 0;
         view->failures = (struct failures){ 0 };

@@ -9,6 +9,7 @@
 #include "core/assess/lag_limit.h"
 #include "core/assess/writer.h"
 #include "core/history.h"
+#include "core/log/generation.h"
 
 #define FETCH_PATIENCE_US 60000000
 #define FETCH_REPORT_US 5000000 /* for a standby that has copied WAL, until it reports again */
@@ -341,7 +342,7 @@ static void operation_elect_or_wait(struct leader_turn *turn)
     if (lag_rule && !blind && async_lsn.at == 0)
         async_lsn.at = cluster->primary.position.at + cluster->policy.maximum_lag_on_failover_bytes;
     uint32_t avoid = turn->view->failures.avoid | assessment_unheard(&plan->members);
-    ranking_make(cluster, &plan->members, cluster->token, 0, avoid, async_lsn, &plan->ranking);
+    ranking_make(cluster, &plan->members, cluster->token, change_prefers(cluster), avoid, async_lsn, &plan->ranking);
     plan->ranked = true;
     plan->writer_over = writer_over(turn);
     plan->want_primary_data = plan->ranking.want_primary_data && reports_due_us(turn) >= STANDBYS_FIRST_US;
@@ -349,6 +350,8 @@ static void operation_elect_or_wait(struct leader_turn *turn)
     bool location_first = plan->ranking.covered && location_comes_first(turn);
     if (!plan->writer_over) {
         leader_because(turn, WHY_WRITER_LIVE, NULL);
+    } else if (leader_awaits_first(turn)) {
+        leader_because(turn, WHY_CHANGE_WAITS, "the servers start");
     } else if (plan->ranking.winner == 0 && fetch_goes_on(turn)) {
         leader_because(turn, WHY_COPY_WAL_FIRST, NULL);
     } else if (plan->ranking.less) {
@@ -461,9 +464,13 @@ void leader_switchover(struct leader_turn *turn)
         leader_because(turn, WHY_SWITCHOVER_STOPPING, old->waiting);
         return;
     }
-    if (old->fence.data && target && to && target->pg_state == PG_STANDBY && !target->timeline_unknown &&
-        directory_is(target->directory, to->directory) && target->timeline.no == old->fence.timeline.no &&
-        lsn_cmp(target->end, old->fence.end) >= 0) {
+    if (change_stops_primary(cluster)) {
+        leader_seal(turn, old);
+    } else if (operation->to == operation->from) {
+        elect_back(turn, old, "the upgrade or restore was called off");
+    } else if (old->fence.data && target && to && target->pg_state == PG_STANDBY && !target->timeline_unknown &&
+               directory_is(target->directory, to->directory) && target->timeline.no == old->fence.timeline.no &&
+               lsn_cmp(target->end, old->fence.end) >= 0) {
         struct ranking ranking = { .winner = operation->to,
                                    .timeline = old->fence.timeline,
                                    .position = old->fence.end };

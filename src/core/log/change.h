@@ -14,7 +14,7 @@
 #include "core/types.h"
 
 #define CHANGE_NOTES_SIZE 2048
-#define BRANCHES_MAX 8 /* earlier generations that are remembered */
+#define PAST_BRANCHES_MAX 8 /* earlier generations that are remembered */
 
 enum change_kind { CHANGE_UPGRADE = 0, CHANGE_RESTORE = 1 };
 
@@ -56,7 +56,7 @@ struct made {
 };
 
 /* How an earlier generation has ended. A restore to a time before that follows its timeline. */
-struct branch {
+struct past_branch {
     uint64_t system_identifier;
     struct timeline timeline; /* of its last primary */
     int64_t ended_us;         /* wall clock; 0: this is the present generation */
@@ -72,7 +72,7 @@ struct generation {
     struct timeline timeline_before; /* timelines up to this one were given out before it */
     bool chores;                     /* no primary has done WORK_CHORES yet */
     uint32_t branch_count;
-    struct branch branches[BRANCHES_MAX]; /* oldest first */
+    struct past_branch branches[PAST_BRANCHES_MAX]; /* oldest first */
 };
 
 /* An upgrade goes CHECKING, STOPPING, MAKING, BUILDING. A restore goes FETCHING, HELD, MAKING, BUILDING, STOPPING. */
@@ -96,15 +96,14 @@ struct change {
     enum change_phase phase;
     struct change_wish wish;
     int32_t maker;
-    int32_t first;         /* this node should be the primary afterwards */
+    uint32_t part_count;   /* so many members take part */
     struct token token;    /* an upgrade: of the primary that was checked. From SEAL on: of the fence */
     bool sealed;           /* the old writer is over, and no election is accepted */
     struct wal_point seal; /* the old primary's end of WAL after a clean stop; 0: not known */
     struct made made;
     uint32_t pause_ms;             /* an upgrade: for how long the rehearsal expects writes to pause */
     int64_t last_commit_us;        /* a restore: wall clock of the last commit that the copy has; 0: not known */
-    int64_t since_us;              /* wall clock, for people: when it was opened, */
-    int64_t stopped_us;            /* and when the primary was told to stop; 0: it was not */
+    int64_t since_us;              /* wall clock, for people */
     char failure[TEXT_SIZE];       /* why it was called off, or is held again */
     char notes[CHANGE_NOTES_SIZE]; /* of the maker, for people: one on each line */
 };

@@ -145,10 +145,34 @@ static const char *check_versions(const struct cluster *cluster)
     return NULL;
 }
 
+/* G9.2, G9.3 */
+static const char *check_change(const struct cluster *cluster)
+{
+    const struct change *change = &cluster->change;
+
+    if (change->sealed &&
+        (!change_is_open(change) || !cluster_fenced(cluster) || !token_is(change->token, cluster->token)))
+        return "a primary was elected, though an upgrade or a restore holds the election back";
+    if (change->phase == PHASE_STOPPING && cluster->operation.kind == OPERATION_NONE)
+        return "an upgrade or a restore waits for a stop that nobody has ordered";
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        if (part_takes_part(&member->part) && (!change_is_open(change) || part_is_behind(&member->part)))
+            return "a member takes part in an upgrade or a restore, and may not";
+        if (member->part.data > DATA_TO_SWITCH && member->directory.no != 0)
+            return "a data directory of an earlier generation counts";
+        if ((part_is_behind(&member->part) || member->part.work == PART_UNDO) &&
+            cluster_is_primary(cluster, member->node_id))
+            return "the primary's data directory is not ready for a server";
+    }
+    return NULL;
+}
+
 const char *cluster_check(const struct cluster *cluster)
 {
     static const char *(*const checks[])(const struct cluster *cluster) = {
-        check_members, check_primary, check_operation, check_requirements, check_timelines, check_versions,
+        check_members,   check_primary,  check_operation, check_requirements,
+        check_timelines, check_versions, check_change,
     };
 
     if (cluster->cluster_id == 0)
@@ -223,6 +247,17 @@ static const char *check_epoch_step(const struct cluster *before, const struct c
     return NULL;
 }
 
+/* G9.1: only the end of a sealed change replaces the data, and nothing that was said of the old data counts on. */
+static const char *check_generation_step(const struct cluster *before, const struct cluster *after)
+{
+    if (after->generation.no != before->generation.no + 1 || !before->change.sealed ||
+        after->change.phase != PHASE_COMMITTED)
+        return "the data would be replaced without a sealed upgrade or restore";
+    if (!cluster_fenced(after) || !token_is_newer(after->primary.token, before->token))
+        return "a new generation would not begin with a new fence";
+    return NULL;
+}
+
 const char *cluster_check_step(const struct cluster *before, const struct cluster *after)
 {
     const struct {
@@ -238,7 +273,9 @@ const char *cluster_check_step(const struct cluster *before, const struct cluste
         { before->format, after->format },
     };
 
-    if (before->cluster_id != after->cluster_id || before->system_identifier != after->system_identifier)
+    bool replaced = before->generation.no != after->generation.no;
+
+    if (before->cluster_id != after->cluster_id || (before->system_identifier != after->system_identifier && !replaced))
         return "the cluster would become another one";
     for (size_t i = 0; i < ARRAY_LEN(growing); i++)
         if (growing[i].after < growing[i].before)
@@ -248,5 +285,7 @@ const char *cluster_check_step(const struct cluster *before, const struct cluste
     const char *broken = check_removal_step(before, after);
     if (!broken)
         broken = check_voters_step(before, after);
-    return broken ? broken : check_primary_step(before, after);
+    if (broken)
+        return broken;
+    return replaced ? check_generation_step(before, after) : check_primary_step(before, after);
 }

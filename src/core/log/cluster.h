@@ -92,6 +92,8 @@ struct cluster {
     struct password_state password; /* format 3 */
     struct admissions admissions;
     struct schedule schedule;
+    struct generation generation; /* format 3 */
+    struct change change;         /* format 3 */
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */
     struct record records[RECORDS_MAX];
 };

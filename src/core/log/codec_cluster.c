@@ -156,6 +156,8 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     walk_password_change(walk, &cluster->password.offered);
     walk_password_change(walk, &cluster->password.current);
     walk_token(walk, &cluster->password.done_under);
+    walk_generation(walk, &cluster->generation);
+    walk_change(walk, &cluster->change);
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)

@@ -290,6 +290,7 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_text(walk, report->held_stop.by, sizeof report->held_stop.by);
     walk_kept_settings(walk, report);
     walk_underway(walk, &report->underway);
+    walk_text(walk, report->work, sizeof report->work);
     walk_bool(walk, &report->notifies);
 }
 

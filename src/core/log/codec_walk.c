@@ -263,10 +263,11 @@ void walk_member(struct walk *walk, struct member *member)
     walk_key(walk, &member->keys.key);
     walk_key(walk, &member->keys.secret);
     walk_bool(walk, &member->keys.named);
-    if (walk->format >= 3)
-        walk_reinit(walk, &member->reinit);
-    if (walk->format >= 3)
-        walk_small(walk, &member->given_back, MEMBER_SET_LASTING);
+    if (walk->format < 3)
+        return;
+    walk_reinit(walk, &member->reinit);
+    walk_small(walk, &member->given_back, MEMBER_SET_LASTING);
+    walk_part(walk, &member->part);
 }
 
 static void walk_key_bytes(struct walk *walk, uint8_t *bytes)

@@ -8,6 +8,7 @@
 #define RAFTMGR_CORE_LOG_COMMAND_H
 
 #include "core/log/cluster.h"
+#include "core/log/command_change.h"
 #include "core/log/command_members.h"
 #include "core/log/command_operators.h"
 
@@ -145,6 +146,9 @@ struct command {
         struct command_settings settings;
         struct member_values file_values; /* of the proposer's file; `which` does not count */
         struct command_password password;
+        struct command_change change;
+        struct command_advance advance;
+        struct command_part part;
     };
     uint32_t format; /* in which it is written. FOUND and FORMAT: also the cluster's from now on */
 };

@@ -2,6 +2,7 @@
 #ifndef RAFTMGR_CORE_LOG_MEMBER_H
 #define RAFTMGR_CORE_LOG_MEMBER_H
 
+#include "core/log/change.h"
 #include "core/log/keys.h"
 #include "core/log/reinit.h"
 
@@ -82,6 +83,7 @@ struct member {
     uint32_t given_back;           /* format 3: settings that wait for the values of its file (rules_settings.c) */
     struct member_keys keys;
     struct reinit reinit;
+    struct part part; /* format 3 */
 };
 
 /* All its values, with `which` for those that an operator has set. */

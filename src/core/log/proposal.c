@@ -94,6 +94,13 @@ static int check_bounds(const struct command *command, struct err *err)
         return check_values(&command->file_values, err);
     case COMMAND_ELECT:
         return check_requirement(&command->elect.requirement, err);
+    case COMMAND_ADVANCE:
+        return check_requirement(&command->advance.requirement, err);
+    case COMMAND_CHANGE:
+        if (!text_is_line(command->change.wish.bindir) || !text_is_line(command->change.wish.backup) ||
+            !text_is_line(command->change.wish.target_name))
+            return err_set(err, ERR_REFUSED, "a path or a name contains a line break");
+        return 0;
     case COMMAND_ADD:
         return check_requirement(&command->add.requirement, err);
     case COMMAND_SWITCHOVER:
@@ -120,6 +127,7 @@ static bool proposal_is_leaders(const struct command *command)
     case COMMAND_END:
     case COMMAND_CONNECTION:
     case COMMAND_FORMAT:
+    case COMMAND_ADVANCE:
     case COMMAND_BEGIN_ANEW:
         return true;
     case COMMAND_REMOVE:
@@ -137,7 +145,7 @@ static bool proposal_needs_server(const struct command *command)
     enum command_kind kind = command->kind;
 
     return kind == COMMAND_DIRECTORY || kind == COMMAND_PROMOTED || kind == COMMAND_RESERVE ||
-           kind == COMMAND_LEASE_MAX || kind == COMMAND_CALL_OFF || kind == COMMAND_DETACH;
+           kind == COMMAND_LEASE_MAX || kind == COMMAND_CALL_OFF || kind == COMMAND_DETACH || kind == COMMAND_PART;
 }
 
 int proposal_check_sender(const struct member *sender, const struct command *command, struct err *err)

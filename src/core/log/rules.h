@@ -77,6 +77,20 @@ void rules_withdraw_permits(struct cluster *cluster, int32_t node_id);
 void rules_end_reinit(struct cluster *cluster, const struct command *command, struct member *member,
                       const char *failure);
 
+/* rules_change.c: the open change enters a phase; it ends without COMMIT; an event tells of it. */
+void rules_change_enter(struct cluster *cluster, enum change_phase phase);
+void rules_change_end(struct cluster *cluster, enum change_phase phase);
+void rules_change_record(struct cluster *cluster, const struct command *command, bool successful, const char *what,
+                         const char *detail);
+/* Calls the change off, if one is open. After giving up, a restore that has its copy is only held again. */
+void rules_change_cancel(struct cluster *cluster, const struct command *command, const char *why);
+void rules_change_give_up(struct cluster *cluster, const struct command *command, const char *why);
+/* This FENCE, ELECT or CALL_OFF may have ended the stop of the primary that a change has asked for. */
+void rules_change_disturb(struct cluster *cluster, const struct command *command, const char *why);
+/* rules_generation.c */
+enum apply_result rules_generation_commit(struct cluster *cluster, const struct command *command, char *reason);
+enum apply_result rules_generation_finish(struct cluster *cluster, const struct command *command, char *reason);
+
 /* rules_override.c: this member's daemon has started (HELLO). So its host is not off, and a HOST_OFF for it ends. */
 void rules_overrides_hello(struct cluster *cluster, int32_t node_id);
 

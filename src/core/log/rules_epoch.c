@@ -105,6 +105,7 @@ enum apply_result rules_begin_anew(struct cluster *cluster, const struct command
 
     if (refused != APPLY_OK)
         return refused;
+    rules_change_cancel(cluster, command, "the majority was lost for good");
     keep_proposer(cluster, command);
     const struct member *self = &cluster->members[0];
     cluster->raft_id_last += LEFT_OUT;

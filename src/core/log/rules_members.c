@@ -285,6 +285,8 @@ enum apply_result rules_directory(struct cluster *cluster, const struct command 
                             proposer->node_id);
     if (directory_is(proposer->directory, directory))
         return APPLY_NOTHING;
+    if (part_is_behind(&proposer->part))
+        return rules_refuse(reason, "the data of node %d is of an earlier generation", proposer->node_id);
     if (cluster_is_primary(cluster, proposer->node_id))
         return rules_refuse(reason, "the data directory of the primary cannot change");
     const struct member *other = cluster_member_by_directory(cluster, directory);

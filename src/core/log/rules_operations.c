@@ -39,6 +39,7 @@ enum apply_result rules_fence(struct cluster *cluster, const struct command *com
     cluster->token.no++;
     rules_record(cluster, command, from, RECORD_FENCE, "a failover begins (token %" PRIu64 "); %s is replaced: %s",
                  cluster->token.no, rules_node(cluster, from).text, fence->reason);
+    rules_change_disturb(cluster, command, fence->reason);
     return APPLY_OK;
 }
 
@@ -61,6 +62,8 @@ static enum apply_result elect_refused(const struct cluster *cluster, const stru
     const struct operation *operation = &cluster->operation;
     const struct member *winner = cluster_member(cluster, elect->node_id);
 
+    if (cluster->change.sealed)
+        return rules_refuse(reason, "an upgrade or a restore holds the election back");
     if (operation->kind == OPERATION_FAILOVER) {
         if (!cluster_fenced(cluster) || !token_is(elect->token, cluster->token))
             return rules_refuse(reason, "token %" PRIu64 " was used already, or does not belong to this failover",
@@ -126,6 +129,7 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
     rules_record(cluster, command, elect->node_id, RECORD_ELECT,
                  "%s elected under token %" PRIu64 " for timeline %" PRIu32, rules_node(cluster, elect->node_id).text,
                  cluster->token.no, cluster->primary.timeline.no);
+    rules_change_disturb(cluster, command, "the primary was elected again");
     return APPLY_OK;
 }
 
@@ -275,6 +279,7 @@ enum apply_result rules_call_off(struct cluster *cluster, const struct command *
                  rules_node(cluster, operation->from).text, rules_node(cluster, operation->to).text, call_off->reason);
     rules_last_record(cluster)->successful = false;
     cluster->operation = (struct operation){ .kind = OPERATION_NONE, .overrides = overrides_kept(cluster) };
+    rules_change_disturb(cluster, command, call_off->reason);
     return APPLY_OK;
 }
 

@@ -33,7 +33,8 @@ bool cluster_gave_to(const struct cluster *cluster, int32_t node_id, struct time
 
 bool cluster_awaits_first_election(const struct cluster *cluster)
 {
-    return cluster->epoch != 0 && cluster->known_timeline_count == 1;
+    return cluster->epoch != 0 && cluster->known_timeline_count == 1 &&
+           !token_is(cluster->generation.token, cluster->token);
 }
 
 bool cluster_adopts_wal_of(const struct cluster *cluster, int32_t node_id)
@@ -106,7 +107,8 @@ static struct timeline next_timeline(const struct cluster *cluster, int32_t node
     /* Earlier formats have no stamps. They leave one number to a promotion by hand. */
     uint32_t next = cluster->timeline_max.no + (cluster->format >= 3 ? 1 : 2);
 
-    if (cluster->epoch == 0 || parent.no > cluster->timeline_old.no)
+    if (cluster->epoch == 0 || parent.no > cluster->timeline_old.no ||
+        token_is(cluster->generation.token, cluster->token))
         return (struct timeline){ next };
     return rules_own_timeline(cluster_member(cluster, node_id)->raft_id, next - 1);
 }

@@ -428,10 +428,15 @@ static void node_decide_member(struct node_turn *turn)
         node_because(turn, WHY_STARTING, NULL);
     } else if (view->kind == NODE_WITNESS) {
         node_because(turn, WHY_WITNESS, NULL);
-    } else if (node_other_system(turn->cluster, &view->pg)) {
-        decide_other_system(turn);
+    } else if (node_change_holds(turn)) {
+        if (view->host_stops && !work_owns_data(&view->work))
+            decide_host_stop(turn);
     } else {
-        decide_server(turn);
+        if (node_other_system(turn->cluster, &view->pg))
+            decide_other_system(turn);
+        else
+            decide_server(turn);
+        node_change_beside(turn);
     }
 }
 

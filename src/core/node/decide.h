@@ -38,9 +38,14 @@ struct node_plan {
     bool foreign_shown;          /* likewise */
     bool new_identity;           /* the data directory has none and needs one */
     bool query_status;           /* query the status again soon: the plan waits for a change of it */
+    bool work_begins;            /* the worker gets `work`, */
+    bool work_owns;              /* and the data directory for itself */
+    bool work_cancel;            /* its running task is not wanted any more */
+    bool work_left;              /* to be remembered: this delayed standby will never reach the seal */
     uint32_t command_count;
     int64_t wake_at_us;
     struct command commands[PLAN_COMMANDS]; /* proposals of this member itself; not cleared beyond command_count */
+    struct work_order work;                 /* not cleared either */
 };
 
 void node_decide(const struct cluster *cluster, const struct node_view *view, int64_t now_us, struct node_plan *plan);

@@ -8,6 +8,7 @@
  */
 #include "core/node/node.h"
 
+#include "core/log/generation.h"
 #include "core/node/wal_report.h"
 
 #include "base/text.h"
@@ -124,7 +125,7 @@ void node_fenced_primary(struct node_turn *turn)
     turn->plan->guard = WISH_STANDBY;
     if (view->pg.state == PG_PRIMARY)
         node_kill(turn, WHY_UNPERMITTED_PRIMARY);
-    else if (view->want_primary_data)
+    else if (view->want_primary_data || change_prefers(turn->cluster) != 0)
         reveal_end(turn);
     else
         node_because(turn, WHY_FENCED_STOPPED, NULL);
@@ -305,7 +306,9 @@ static bool prepares_stop(struct node_turn *turn)
 static void hand_over(struct node_turn *turn, enum act_kind kind)
 {
     const struct operation *operation = &turn->cluster->operation;
-    const struct member *target = cluster_member(turn->cluster, operation->to);
+    /* An upgrade or a restore has no target. An upgrade waits for all standbys, and both let the archiver end. */
+    const struct member *target =
+        operation->to != operation->from ? cluster_member(turn->cluster, operation->to) : NULL;
     int64_t half_us = (int64_t)operation->timeout_ms * 500;
     int64_t used_us = turn->view->operation_seen == operation->at ? turn->now_us - turn->view->operation_since_us : 0;
     int64_t left_us = 2 * half_us > used_us ? 2 * half_us - used_us + STOP_OVERTIME_US : STOP_OVERTIME_US;
@@ -313,9 +316,10 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
     struct pg_action *action = node_want(turn, kind, kind == ACT_STOP ? fast_us + STOP_TIMEOUT_US : half_us, NULL);
 
     action->stop_fast_us = kind == ACT_STOP ? fast_us : 0;
-    action->rest_archiver = wal_report_takes_archive(turn->cluster, turn->view, operation->to);
+    action->rest_archiver = target && wal_report_takes_archive(turn->cluster, turn->view, operation->to);
     action->hands_over = action->read_end = target != NULL;
-    action->planned = action->clients_wait = true;
+    action->planned = true;
+    action->clients_wait = target || turn->cluster->change.wish.kind == CHANGE_RESTORE;
     if (target) {
         (void)text_copy(action->source_conninfo, sizeof action->source_conninfo, target->conninfo);
         member_slot(target, action->slots[action->slot_count++]);

@@ -64,4 +64,10 @@ bool node_walsender_hangs(const struct node_view *view, const struct cluster *cl
 bool node_walsender_streams(const struct node_view *view, const struct cluster *cluster,
                             const struct walsender_status *walsender);
 
+/* change.c: the plan's orders for the worker; its task has ended; the newest status may show the seal. */
+void node_observe_work_plan(struct node_view *view, const struct cluster *cluster, const struct node_plan *plan);
+void node_observe_work(struct node_view *view, const struct cluster *cluster, const struct work_result *result,
+                       int64_t now_us);
+void node_observe_seal(struct node_view *view, const struct cluster *cluster);
+
 #endif

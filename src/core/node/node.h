@@ -84,6 +84,11 @@ bool node_order_cancels(const struct node_turn *turn);
 /* Part of node_observe_result(). */
 void node_observe_order(struct node_view *view, const struct pg_result *result, int64_t now_us);
 
+/* An upgrade or a restore needs the data directory, so the node has no role. Otherwise it may have a task beside that.
+ */
+bool node_change_holds(struct node_turn *turn);
+void node_change_beside(struct node_turn *turn);
+
 /* Why the running server should be replaced, if it should. */
 enum trouble node_trouble(const struct node_turn *turn);
 

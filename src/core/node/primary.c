@@ -6,6 +6,7 @@
  */
 #include "core/node/node.h"
 
+#include "core/log/generation.h"
 #include "core/units.h"
 
 #define REPLAY_TOLD_BYTES (16u << 20)
@@ -60,6 +61,7 @@ static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, 
         struct pg_action *promote = node_want(turn, ACT_PROMOTE, stopped ? REPLAY_TIMEOUT_US : START_TIMEOUT_US, conf);
         promote->timeline = primary->timeline;
         promote->consecutive = turn->cluster->format >= 3;
+        promote->no_bridge = generation_begins(turn->cluster);
         promote->stopped = stopped;
         elected_because_promote(turn);
     }

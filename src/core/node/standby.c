@@ -475,7 +475,8 @@ static void keep_standby(struct node_turn *turn)
     } else {
         /* The switchover waits until its target, this node, has received the shutdown checkpoint. */
         turn->plan->query_status =
-            turn->cluster->operation.kind == OPERATION_SWITCHOVER && turn->cluster->operation.to == view->node_id;
+            turn->cluster->operation.kind == OPERATION_SWITCHOVER &&
+            (turn->cluster->operation.to == view->node_id || turn->cluster->change.phase == PHASE_STOPPING);
         node_because(turn, standby_waits_for_delay(turn) ? WHY_STANDBY_DELAYED : WHY_STANDBY, NULL);
     }
 }

@@ -5,6 +5,7 @@
 #include "core/assess/sync_set.h"
 #include "core/lease.h"
 #include "core/log/command.h"
+#include "core/node/change.h"
 #include "core/node/leave.h"
 #include "core/node/listening.h"
 #include "core/node/repair.h"
@@ -87,6 +88,7 @@ struct node_view {
     enum why acting_why;   /* why it was begun */
     uint64_t acting_order; /* for which order of an operator; 0: none */
     struct order_memory order;
+    struct work_memory work;
     struct token acting_token;  /* under which it was begun, */
     uint64_t acting_in;         /* and in which operation: its `at` */
     int64_t operation_since_us; /* when this node first saw the open operation, */

@@ -87,7 +87,7 @@ enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_
         return SURVIVOR_WITNESS;
     if (node_acts(sight->node, ACT_REWIND) || node_acts(sight->node, ACT_CLONE))
         return SURVIVOR_COPYING;
-    if (pg->state == PG_ABSENT) /* the status still shows the data that was there */
+    if (pg->state == PG_ABSENT || part_is_behind(&ret->self->part)) /* the status still shows the data that was there */
         return SURVIVOR_NO_DATA;
     /* A server that takes no login has data, too. It is stopped after the new beginning, and then read from disk. */
     if (pg->system_identifier != cluster->system_identifier || (pg->timeline.no == 0 && !pg->from_files))

@@ -68,6 +68,9 @@ static const struct {
     { EVENT_HOOK_FAILED, "", "the operator's command for {event} has failed on {@}" },
     { EVENT_HOOK_DONE, "", "the command {event} has succeeded on {@}" },
     { EVENT_POOLER_MOVED, "", "PgBouncer {pooler} leads its clients to {node} now" },
+    { EVENT_WORK_BEGIN, "", "{node} begins the task {task} of an upgrade or a restore" },
+    { EVENT_WORK_DONE, "", "{node} has ended the task {task} after {ms} ms" },
+    { EVENT_WORK_FAILED, "", "the task {task} has failed on {node}: {error}" },
 };
 
 static const char *const actions[][2] = {

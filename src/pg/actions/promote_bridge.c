@@ -20,7 +20,7 @@
 
 bool promote_may_bridge(const struct action *action)
 {
-    return action->what.consecutive && action->result.taken.no == 0 &&
+    return action->what.consecutive && !action->what.no_bridge && action->result.taken.no == 0 &&
            history_may_bridge(probe_timeline(action->probe), action->what.timeline);
 }
 

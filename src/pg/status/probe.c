@@ -518,7 +518,7 @@ static void probe_with_server(struct probe *probe)
 
 static void probe_check_server(struct probe *probe)
 {
-    if (probe->closed)
+    if (probe->closed || probe->away)
         return;
     if (probe_find_postmaster(probe) && !probe_server_is_ending(probe))
         probe_with_server(probe);

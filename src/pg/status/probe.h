@@ -66,6 +66,7 @@ struct probe {
     unsigned knock_ms;
     unsigned patience_ms; /* for the postmaster's first answer; twice as long for a connection or a statement */
 
+    bool away;                /* see pg_look_away() */
     bool paused;              /* failover is paused: for the name of the session */
     struct daemon_name named; /* the name that the open session has; node_id 0: not known */
     struct rest rest;
