@@ -15,7 +15,7 @@ STALL_S = 12  # longer than a connection between members may stall
 def call(node, other):
     """What a worker on this node does: returns its stream to the other node, and the daemon's first line."""
     ours, theirs = socket.socketpair()
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as door, theirs:
+    with theirs, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as door:
         door.connect(node.host.path("run", f"relay-{node.number}.sock"))
         socket.send_fds(door, [struct.pack("i", other.number)], [theirs.fileno()])
     ours.settimeout(20)
