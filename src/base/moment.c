@@ -7,6 +7,9 @@
 #define SECOND_US INT64_C(1000000)
 #define OFFSET_HOURS_MAX 15
 
+#define DAY_US (86400 * SECOND_US)
+#define CLOCKS_DIFFER_US (5 * SECOND_US) /* between two hosts */
+
 struct written {
     struct tm fields;
     bool has_date;
@@ -124,6 +127,39 @@ int moment_read(const char *text, int64_t now_us, int64_t *ret_us, struct err *e
                        "the time '%.64s' comes twice in this host's time zone: add the offset, such as +01:00", text);
     *ret_us = (int64_t)(winter ? in_winter : in_summer) * SECOND_US;
     return 0;
+}
+
+int moment_read_past(const char *text, int64_t now_us, int64_t *ret_us, struct err *err)
+{
+    const char *fraction = strpbrk(text, ".,");
+    int64_t unit_us = SECOND_US;
+
+    int failed = moment_read(text, now_us - DAY_US, ret_us, err);
+    if (failed)
+        return failed;
+    while (fraction && *++fraction >= '0' && *fraction <= '9' && (unit_us /= 10) > 0)
+        *ret_us += (*fraction - '0') * unit_us;
+    if (*ret_us > now_us + CLOCKS_DIFFER_US)
+        return err_set(err, ERR_USAGE, "the time '%.64s' has not come yet: check its date and its time zone", text);
+    return 0;
+}
+
+bool moment_is_meant(const char *text)
+{
+    size_t digits = strspn(text, "0123456789");
+
+    return (digits == 4 && text[digits] == '-' &&
+            strspn(text + digits, "0123456789-") == strcspn(text + digits, " Tt")) ||
+           (digits > 0 && digits <= 2 && text[digits] == ':');
+}
+
+const char *moment_exact_text(int64_t wall_us, char text[MOMENT_TEXT_SIZE])
+{
+    size_t length = strlen("2026-01-31 02:00:00");
+
+    if (strlen(moment_text(wall_us, text)) > length)
+        (void)snprintf(text + length, MOMENT_TEXT_SIZE - length, ".%06d UTC", (int)(wall_us % SECOND_US));
+    return text;
 }
 
 const char *moment_text(int64_t wall_us, char text[MOMENT_TEXT_SIZE])

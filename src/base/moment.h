@@ -15,6 +15,13 @@
  */
 int moment_read(const char *text, int64_t now_us, int64_t *ret_us, struct err *err);
 
+/* The same for a time that has passed, with its fraction of a second. Without a date it is the last such time. */
+int moment_read_past(const char *text, int64_t now_us, int64_t *ret_us, struct err *err);
+/* The text begins as a date or a time does, whether it is a valid one or not. */
+bool moment_is_meant(const char *text);
+
+/* "2026-01-31 02:00:00.250000 UTC". Returns `text`. */
+const char *moment_exact_text(int64_t wall_us, char text[MOMENT_TEXT_SIZE]);
 /* "2026-01-31 02:00:00 UTC", which moment_read() takes. Returns `text`. */
 const char *moment_text(int64_t wall_us, char text[MOMENT_TEXT_SIZE]);
 

@@ -37,12 +37,15 @@ __extension__ typedef unsigned __int128 option_set;
 /* Options of repmgr that all commands accept, and that change nothing here. */
 #define UNNEEDED_ALWAYS (TAKES(BINDIR) | TAKES(REMOTE_USER) | TAKES(LOG_TO_FILE) | TAKES(OLD_CHECK) | TAKES(OLD_CONFIG))
 
+/* Options of both `upgrade` and `restore`. */
+#define TAKES_CHANGE (TAKES(NEW_BINDIR) | TAKES(WITHOUT) | TAKES(LOOK) | TAKES(COMMIT) | TAKES(FINISH))
 /* Options that repmgr does not have. */
 #define TAKES_NEW                                                                                                      \
     (TAKES(TAKE_OUT) | TAKES(RESUME) | TAKES(DISCARD) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS) | TAKES(WALDIR) |      \
      TAKES(TABLESPACE) | TAKES(JOIN) | TAKES(WITNESS) | TAKES(ADDRESS) | TAKES(TO) | TAKES(TO_LOCATION) |              \
      TAKES(CONFIRM) | TAKES(TIMEOUT) | TAKES(WATCH) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(EXPIRES) | TAKES(ONCE) |   \
-     TAKES(REPLACE) | TAKES(JDBC) | TAKES(POSTGRESQL) | TAKES(AT) | TAKES(CANCEL) | TAKES(VALID_UNTIL) | TAKES(JSON))
+     TAKES(REPLACE) | TAKES(JDBC) | TAKES(POSTGRESQL) | TAKES(AT) | TAKES(CANCEL) | TAKES(VALID_UNTIL) | TAKES(JSON) | \
+     TAKES_CHANGE)
 
 #define OPTION_FIELD_FLAG(field) bool field;
 #define OPTION_FIELD_TEXT(field) const char *field;

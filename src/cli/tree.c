@@ -255,6 +255,11 @@ static const struct command debug_commands[] = {
         TAKES_CONFIG | TAKES(TO) | TAKES(TO_LOCATION) | TAKES(AT) | TAKES(CANCEL) | TAKES(DRY_RUN) | TAKES(TIMEOUT),   \
     .run = run_switchover
 
+#define CHANGE(more)                                                                                                   \
+    .args = "[QUERY]", .args_max = 1,                                                                                  \
+    .takes = TAKES(CONFIG_FILE) | TAKES(TO) | TAKES(DRY_RUN) | TAKES(CANCEL) | TAKES(NO_WAIT) | TAKES(TIMEOUT) |       \
+             TAKES(DBNAME) | TAKES(JSON) | TAKES_CHANGE | (more)
+
 static const struct command top_commands[] = {
     { .name = "status",
       .topic = TOPIC_LOOK,
@@ -289,6 +294,23 @@ static const struct command top_commands[] = {
               "again.\n"
               "--dry-run prints each check and changes nothing." },
     { .name = "propose-switchover", .topic = TOPIC_PLAN, SWITCHOVER, .brief = "the same as \"rmctl switchover\"" },
+    { .name = "upgrade",
+      .topic = TOPIC_PLAN,
+      CHANGE(TAKES(HOLD) | TAKES(MAX_PAUSE) | TAKES(FORCE) | TAKES(UPDATE_EXTENSIONS)),
+      .brief = "upgrade all nodes to another major version of PostgreSQL",
+      .more = "--to 18 --dry-run checks each node, and says for how long writes will pause. The daemons do the work,\n"
+              "and go on if this command ends: without an option it watches again. --force accepts what the checks\n"
+              "name as lost. After the commit, only a restore goes back.",
+      .run = run_upgrade },
+    { .name = "restore",
+      .topic = TOPIC_REPAIR,
+      CHANGE(TAKES(ON) | TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE) | TAKES(CONFIRM)),
+      .brief = "bring the cluster's data back to an earlier point",
+      .more =
+          "--to takes a time, an LSN, the name of a restore point, or \"latest\". It makes a copy while the cluster\n"
+          "goes on. --look opens that, and another --to moves it. --commit gives it to all nodes. The daemons do\n"
+          "the work, and go on if this command ends: without an option it watches again.",
+      .run = run_restore },
     { .name = "restart",
       .topic = TOPIC_PLAN,
       .args = "[NODE]",

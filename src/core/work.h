@@ -12,6 +12,9 @@
 #include "base/err.h"
 #include "core/log/change.h"
 
+/* How the problem of a task begins that is repeated, and fails each time. */
+#define WORK_FAILS "a task of the last upgrade or restore keeps failing"
+
 enum work_task {
     WORK_NONE = 0,
     /* An upgrade, beside the running server: finds each reason why it would fail. The maker gives `pause_ms`. */
@@ -49,6 +52,8 @@ enum work_task {
     WORK_FINISH = 9,
     /* Not ordered by the deciding code: answers another node, whose stream is its standard input. */
     WORK_SEND = 10,
+    /* Nor is this: becomes psql on the candidate, for rmctl. RAFTMGR_QUERY and RAFTMGR_DATABASE are its arguments. */
+    WORK_LOOK = 11,
 };
 
 struct work_order {

@@ -245,8 +245,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     problems_of_sources(manager, problems);
     problems_of_timelines(manager, problems);
     if (manager->node.work.failure[0])
-        problems_add(problems, PROBLEM_OTHER, "a task of the last upgrade or restore keeps failing: %s",
-                     manager->node.work.failure);
+        problems_add(problems, PROBLEM_OTHER, WORK_FAILS ": %s", manager->node.work.failure);
     if (manager_is_behind(manager))
         return;
     if (node_other_system(&manager->cluster, pg))

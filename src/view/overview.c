@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "core/assess/sync_set.h"
+#include "view/change.h"
 
 #define LOST_CLUSTER_US INT64_C(60000000)
 
@@ -357,6 +358,7 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     overview_add_primary(ret);
     overview_add_members(ret);
     overview_add_notes(ret);
+    overview_add_change(ret);
     overview_add_lease(ret);
     overview_add_requirements(ret);
     overview_add_operation(ret, &plan);

@@ -6,6 +6,7 @@
 #include "view/overview.h"
 
 #include "base/text.h"
+#include "view/change.h"
 
 /* -- operation ---------------------------------------------------------------------------------------------------- */
 
@@ -95,11 +96,12 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
 {
     const struct cluster *cluster = status_cluster(facts);
     const struct member *from = cluster_member(cluster, cluster->primary.node_id);
-    bool away = false;
+    bool away = false, has_data = false;
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = status_fresh(facts, &cluster->members[i]);
         away = away || (cluster->members[i].kind == NODE_DATA && (!report || report->pg_state == PG_ABSENT));
+        has_data = has_data || (cluster->members[i].kind == NODE_DATA && (!report || report->pg_state != PG_ABSENT));
     }
     if (!cluster_fenced(cluster))
         return;
@@ -111,6 +113,8 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
         notes_add(list, "if %s was detached, and its PostgreSQL goes on, run \"rmctl detach\" on each other node",
                   from->name);
     }
+    if (!has_data && cluster->format >= 3 && !change_is_open(&cluster->change) && !overview_change_pauses(cluster))
+        notes_add(list, "if the data of all nodes is lost, run: rmctl restore --to latest");
     if (plan->why == WHY_LESS_THAN_AGREED || (plan->why == WHY_REQUIREMENTS_UNMET && (away || !plan->waiting[0])))
         notes_add(list, "if the missing nodes are lost for good, run \"rmctl failover accept-loss\" or \"rmctl "
                         "failover write-off NODE\": both first print what would be lost");
@@ -123,6 +127,13 @@ static void outlook_list_reasons(const struct overview *overview, const struct l
     const struct requirement *requirement = cluster_requirement(cluster);
     const struct member *from = cluster_member(cluster, cluster->operation.from);
 
+    for (uint32_t i = 0; i < cluster->member_count && cluster->change.sealed; i++) {
+        const struct report *report = status_fresh(facts, &cluster->members[i]);
+        if (part_takes_part(&cluster->members[i].part))
+            notes_add(list, "%s: %s", cluster->members[i].name, report ? report->waiting : "does not answer");
+    }
+    if (cluster->change.sealed)
+        return;
     if (cluster->operation.reason[0])
         notes_add(list, "reason: %s", cluster->operation.reason);
     if (cluster_fenced(cluster) && plan->ranked && !plan->ranking.covered && requirement && requirement->k == 0)

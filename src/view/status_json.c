@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "core/control_protocol.h"
+#include "view/change.h"
 #include "view/copies_json.h"
 #include "view/json_put.h"
 #include "view/overview.h"
@@ -272,7 +273,7 @@ static json_t *json_requirements(const struct overview *overview)
     return list;
 }
 
-static json_t *json_operation(const struct overview_operation *operation)
+static json_t *json_operation(const struct cluster *cluster, const struct overview_operation *operation)
 {
     const struct operation *agreed = operation->agreed;
 
@@ -280,6 +281,8 @@ static json_t *json_operation(const struct overview_operation *operation)
         return NULL;
     json_t *part = json_object();
     json_put_text(part, "kind", agreed->kind == OPERATION_SWITCHOVER ? "switchover" : "failover");
+    json_put_text(part, "part_of",
+                  overview_change_pauses(cluster) ? change_kind_name(cluster->change.wish.kind) : NULL);
     json_put_text(part, "phase", operation->phase);
     json_put_number(part, "node_id", operation->node_id);
     json_put_number(part, "from", agreed->from);
@@ -409,10 +412,11 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "members", json_members(&overview));
     json_put(status, "requirements", json_requirements(&overview));
     json_put(status, "demands", json_requirements(&overview)); /* their name in the first release */
-    json_put(status, "operation", json_operation(&overview.operation));
+    json_put(status, "operation", json_operation(overview.cluster, &overview.operation));
     json_put(status, "schedule",
              schedule_json(overview.cluster, overview.cluster->schedule.jobs, overview.cluster->schedule.count,
                            facts->wall_us));
+    json_put(status, "change", founded ? change_json(&overview) : NULL);
     json_put(status, "copies", copies_json(&overview));
     json_put(status, "candidates", json_candidates(&overview));
     json_put(status, "survivable", overview.takes_part ? json_survivable(&overview) : NULL);

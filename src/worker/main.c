@@ -25,6 +25,7 @@ static const task_fn tasks[][2] = {
     [WORK_CHORES] = { upgrade_chores, restore_chores },
     [WORK_FINISH] = { generation_finish, generation_finish },
     [WORK_SEND] = { parcel_send, parcel_send },
+    [WORK_LOOK] = { candidate_look, candidate_look },
 };
 
 /* raftmgrd has died. The programs of this task may have started others. */
@@ -113,7 +114,7 @@ int main(int argc, char **argv)
         (void)text_copy(work.result.text, sizeof work.result.text, err.text);
     if (work.result.code != 0)
         (void)fprintf(stderr, "ERROR: %s\n", err.text);
-    if (work.order.task != WORK_SEND)
+    if (work.order.task < WORK_SEND)
         work_result_write(&work.result, main_put_line, NULL);
     return work.result.code != 0 ? err_exit_status(err.code) : 0;
 }

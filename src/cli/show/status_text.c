@@ -93,6 +93,9 @@ static void print_verdict(const struct status *status, const struct page *page)
     else if (status->writable)
         page_put(page, PAGE_GOOD, "", "The cluster accepts writes on %s.",
                  status_node_name(status, primary->node_id, name));
+    else if (operation->part_of[0])
+        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: an operator's %s is in progress.",
+                 operation->part_of);
     else if (status->operation.given)
         page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: a %s is in progress.", operation->kind);
     else
@@ -142,9 +145,12 @@ static void print_operation(const struct status *status, const struct page *page
         duration_text(operation->deadline_ms, name, sizeof name);
         (void)snprintf(left, sizeof left, "%s left, ", name);
     }
-    page_put(page, PAGE_WARNING, "In progress: ", "%s%s%s%s%s (%s, %srunning for %s)", operation->kind,
-             from ? " from " : "", from ? status_node_name(status, from, from_name) : "", to ? " to " : "",
-             to ? status_node_name(status, to, to_name) : "", operation->phase, left, age);
+    if (operation->part_of[0])
+        page_put(page, PAGE_WARNING, "In progress: ", "%s (running for %s)", status->change.text, age);
+    else
+        page_put(page, PAGE_WARNING, "In progress: ", "%s%s%s%s%s (%s, %srunning for %s)", operation->kind,
+                 from ? " from " : "", from ? status_node_name(status, from, from_name) : "", to ? " to " : "",
+                 to ? status_node_name(status, to, to_name) : "", operation->phase, left, age);
     if (operation->has_waiting_for)
         page_put(page, PAGE_PLAIN, "  Now: ", "%s", operation->waiting_for);
     print_list(&operation->why, "  - ", page);

@@ -22,6 +22,14 @@ struct command_change {
     int32_t without[MEMBERS_MAX];
 };
 
+static inline bool change_is_without(const struct command_change *wanted, int32_t node_id)
+{
+    for (uint32_t i = 0; i < wanted->without_count; i++)
+        if (wanted->without[i] == node_id)
+            return true;
+    return false;
+}
+
 enum advance_step { ADVANCE_STOP = 0, ADVANCE_SEAL = 1, ADVANCE_COMMIT = 2, ADVANCE_GIVE_UP = 3 };
 
 /* Of the Raft leader. */

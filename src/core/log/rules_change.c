@@ -89,14 +89,6 @@ void rules_change_disturb(struct cluster *cluster, const struct command *command
 
 /* -- the operator -------------------------------------------------------------------------------------------------- */
 
-static bool change_leaves_out(const struct command_change *wanted, int32_t node_id)
-{
-    for (uint32_t i = 0; i < wanted->without_count; i++)
-        if (wanted->without[i] == node_id)
-            return true;
-    return false;
-}
-
 /* Those who take part must be able to go on as the cluster. */
 static enum apply_result change_check_parts(struct cluster *cluster, char *reason)
 {
@@ -133,7 +125,7 @@ static enum apply_result change_open(struct cluster *cluster, const struct comma
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         struct member *member = &cluster->members[i];
         member->part.failure[0] = '\0';
-        if (member->kind != NODE_DATA || !member->registered || change_leaves_out(wanted, member->node_id))
+        if (member->kind != NODE_DATA || !member->registered || change_is_without(wanted, member->node_id))
             continue;
         if (member->being_removed || part_is_behind(&member->part) || member->part.work == PART_UNDO)
             return rules_refuse(
@@ -188,7 +180,7 @@ static enum apply_result change_go(struct cluster *cluster, const struct command
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         struct member *member = &cluster->members[i];
         member->part.failure[0] = '\0';
-        if (part_takes_part(&member->part) && change_leaves_out(&command->change, member->node_id))
+        if (part_takes_part(&member->part) && change_is_without(&command->change, member->node_id))
             member->part.work = PART_DISCARD;
     }
     change->failure[0] = '\0';

@@ -12,6 +12,7 @@
 
 #define AGAIN_US INT64_C(500000) /* after a failure; it doubles */
 #define AGAIN_DOUBLED_MAX 7
+#define FAILURES_SHOWN 3            /* in a row; one alone may come from a failover */
 #define OLD_STOP_US INT64_C(200000) /* for a server whose data is about to be set aside */
 
 /* The open change waits for these, so their failure is its failure. All others are repeated. */
@@ -299,9 +300,10 @@ void node_observe_work(struct node_view *view, const struct cluster *cluster, co
     memory->result = *result;
     if (is_of_change(cluster, key))
         return;
-    if (result->code != 0 || memory->failures[key.task] > 0)
-        (void)text_copy(memory->failure, sizeof memory->failure, result->text);
+    bool shown = memory->failures[key.task] >= FAILURES_SHOWN;
     memory->failures[key.task] = result->code != 0 ? memory->failures[key.task] + 1 : 0;
+    if (shown || memory->failures[key.task] >= FAILURES_SHOWN)
+        (void)text_copy(memory->failure, sizeof memory->failure, result->text);
     memory->failed_at_us[key.task] = now_us;
 }
 

@@ -42,7 +42,7 @@ static bool keeper_has_other_data(const struct work_keeper *keeper)
     struct generation_file now;
 
     return generation_file_read(keeper->settings->state_directory, &now, NULL) == 0 &&
-           (now.no != started->no || now.switching != started->switching);
+           (now.no != started->no || now.made != started->made || now.switching != started->switching);
 }
 
 /* The output has ended, and so has the process. */

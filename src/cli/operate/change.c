@@ -1,0 +1,182 @@
+/*
+ * change.c - rmctl upgrade and rmctl restore.
+ *
+ * Each puts an order into the log, and then only watches the status (change_watch.c). So it may be ended at any time,
+ * and the same command without an option watches again.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/moment.h"
+#include "base/path.h"
+#include "base/text.h"
+#include "cli/host/system.h"
+#include "cli/operate/change_watch.h"
+#include "cli/say.h"
+
+#define STEPS (TAKES(TO) | TAKES(LOOK) | TAKES(COMMIT) | TAKES(CANCEL) | TAKES(FINISH))
+#define OF_OPENING                                                                                                     \
+    (TAKES(NEW_BINDIR) | TAKES(HOLD) | TAKES(MAX_PAUSE) | TAKES(FORCE) | TAKES(UPDATE_EXTENSIONS) | TAKES(ON) |        \
+     TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE))
+
+static const char *or_empty(const char *text)
+{
+    return text ? text : "";
+}
+
+static int change_check_options(const struct cli *cli, struct err *err)
+{
+    const struct options *options = &cli->options;
+    option_set steps = options->given & STEPS;
+
+    if (steps & (steps - 1))
+        return err_set(err, ERR_USAGE, "give only one of --to, --look, --commit, --cancel and --finish");
+    if (!options->to && (options->given & OF_OPENING || (options->dry_run && !(steps & ~TAKES(LOOK)))))
+        return err_set(err, ERR_USAGE, "these options need --to");
+    if ((options->code && !options->commit) || (options->without && !options->to && !options->commit))
+        return err_set(err, ERR_USAGE, "--confirm needs --commit, and --without needs that or --to");
+    if (options->argument_count > 0 && !options->look)
+        return err_set(err, ERR_USAGE, "name the target with --to. Only --look takes an argument: a query");
+    if ((options->on || options->backup) && options->from)
+        return err_set(err, ERR_USAGE,
+                       "--from makes the copy on that node, from its own data: leave out --on and --backup");
+    if (options->new_bindir && options->new_bindir[0] != '/')
+        return err_set(err, ERR_USAGE, "--bindir needs an absolute path");
+    return 0;
+}
+
+/* The worker knows where the candidate is, and starts it if need be. It becomes psql. */
+static int change_look(struct cli *cli, enum change_kind kind, struct err *err)
+{
+    AUTO(status) status = { 0 };
+    char own[PATH_SIZE] = "";
+    char words[2][NAME_SIZE];
+
+    int failed = status_ask(cli, &status, cli->hint, err);
+    if (failed)
+        return failed;
+    const struct status_change *change = &status.change;
+    if (!change->is_held || strcmp(change->kind, change_kind_name(kind)) != 0)
+        return err_set(err, ERR_REFUSED, "no %s waits for a look%s%s", change_kind_name(kind), change->open ? ": " : "",
+                       change->open ? change->text : "");
+    if (change->maker != cli->settings.node_id)
+        return err_set(err, ERR_REFUSED, "the copy is on node \"%s\": run this command there",
+                       status_member_by_id(&status, change->maker)->node_name);
+    failed = geteuid() == 0 ? system_become_owner(cli->settings.state_directory, err) : 0;
+    if (failed)
+        return failed;
+    (void)!readlink("/proc/self/exe", own, sizeof own - 1);
+    struct path program = path_of("%s/raftmgr-worker", path_parent(own).text);
+    (void)text_print(words[0], sizeof words[0], "change=%" PRId64, change->number);
+    (void)text_print(words[1], sizeof words[1], "kind=%d", (int)kind);
+    if (cli->options.argument_count > 0)
+        (void)setenv("RAFTMGR_QUERY", cli->options.arguments[0], 1);
+    if (cli->options.dbname)
+        (void)setenv("RAFTMGR_DATABASE", cli->options.dbname, 1);
+    (void)execl(program.text, program.text, "-f", cli->config_given, "look", words[0], words[1], (char *)NULL);
+    return err_set_errno(err, errno, "could not start %s", program.text);
+}
+
+static int upgrade_add_wish(const struct options *options, json_t *arguments, struct err *err)
+{
+    char *end = NULL;
+    long major = strtol(options->to, &end, 10);
+    uint64_t pause_ms = 0;
+
+    if (*end || major <= 0 || major > INT32_MAX)
+        return err_set(err, ERR_USAGE, "--to needs a major version of PostgreSQL, such as 18");
+    if (options->max_pause &&
+        (!settings_read_duration(options->max_pause, &pause_ms) || pause_ms < 1000 || pause_ms > INT32_MAX))
+        return err_set(err, ERR_USAGE, "--max-pause needs a time of a second or more, such as 60s or 5min");
+    return json_object_update_new(arguments,
+                                  json_pack("{s:I, s:I, s:b, s:b, s:b}", "major", (json_int_t)major, "max_pause_ms",
+                                            (json_int_t)pause_ms, "hold", options->hold, "force", options->force,
+                                            "update_extensions", options->update_extensions));
+}
+
+static int restore_add_wish(const struct options *options, json_t *arguments, struct err *err)
+{
+    char exact[MOMENT_TEXT_SIZE];
+    int64_t at_us = 0;
+    bool timed = moment_is_meant(options->to);
+    int failed = timed ? moment_read_past(options->to, clock_wall_us(), &at_us, err) : 0;
+    char *backup = options->backup && options->backup[0] == '.' ? realpath(options->backup, NULL) : NULL;
+
+    if (!failed &&
+        json_object_update_new(arguments,
+                               json_pack("{s:s, s:s, s:b, s:s, s:i}", "target",
+                                         timed ? moment_exact_text(at_us, exact) : options->to, "node_name",
+                                         or_empty(options->from ? options->from : options->on), "from_delayed",
+                                         options->from != NULL, "backup", or_empty(backup ? backup : options->backup),
+                                         "timeline", options->timeline)) < 0)
+        failed = err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
+    free(backup);
+    return failed;
+}
+
+/* *ret_number: of the change to watch; 0: nothing was ordered. */
+static int change_order(struct cli *cli, enum change_kind kind, int64_t *ret_number, struct err *err)
+{
+    const struct options *options = &cli->options;
+    const char *step = options->to ? "open" : options->commit ? "commit" : options->cancel ? "cancel" : "finish";
+    json_t *result = NULL;
+    json_t *arguments =
+        json_pack("{s:s, s:s, s:s, s:b, s:s*}", "step", step, "without", or_empty(options->without), "bindir",
+                  or_empty(options->new_bindir), "dry_run", options->dry_run, "confirm", options->code);
+
+    int failed = arguments ? 0 : err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
+    if (!failed && options->to)
+        failed = (kind == CHANGE_UPGRADE ? upgrade_add_wish : restore_add_wish)(options, arguments, err);
+    if (failed) {
+        json_decref(arguments);
+        return failed;
+    }
+    failed = control_command(cli, change_kind_name(kind), arguments, CONTROL_WAIT_MS, &result, err);
+    if (failed)
+        return failed;
+    *ret_number = result_true(result, "committed") ? result_number(result, "number", 0) : 0;
+    if (!result_true(result, "committed"))
+        say(SAY_NOTICE, "nothing was changed");
+    else if (*ret_number == 0)
+        say(SAY_NOTICE, "there is no old data");
+    if (result_has(result, "confirm"))
+        say(SAY_HINT, "to confirm, run: rmctl restore --commit%s%s --confirm=%s", options->without ? " --without=" : "",
+            or_empty(options->without), result_text(result, "confirm"));
+    json_decref(result);
+    return 0;
+}
+
+static int change_run(struct cli *cli, enum change_kind kind, struct err *err)
+{
+    const struct options *options = &cli->options;
+    int64_t number = 0;
+
+    int failed = change_check_options(cli, err);
+    if (!failed)
+        failed = cli_load_settings(cli, err);
+    if (failed)
+        return failed;
+    if (options->look)
+        return change_look(cli, kind, err);
+    if (!(options->given & STEPS))
+        return change_watch(cli, kind, 0, err);
+    failed = change_order(cli, kind, &number, err);
+    if (failed || number == 0)
+        return failed;
+    if (!options->no_wait)
+        return change_watch(cli, kind, number, err);
+    say(SAY_NOTICE, "it is ordered: \"rmctl %s\" shows how it goes on", change_kind_name(kind));
+    return 0;
+}
+
+int run_upgrade(struct cli *cli, struct err *err)
+{
+    return change_run(cli, CHANGE_UPGRADE, err);
+}
+
+int run_restore(struct cli *cli, struct err *err)
+{
+    return change_run(cli, CHANGE_RESTORE, err);
+}

@@ -1,0 +1,232 @@
+/* change_watch.c - see change_watch.h. */
+#include "cli/operate/change_watch.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "cli/await.h"
+#include "cli/say.h"
+#include "core/units.h"
+
+#define FOLLOW_S (30 * 86400)
+#define SILENT_MAX_US INT64_C(60000000) /* of the daemon of this host */
+#define RETURN_US INT64_C(5000000)      /* for a node whose daemon executes itself again */
+#define ATTACH_US INT64_C(30000000)     /* for the standbys to stream, once all else is done */
+#define FIGURES_EVERY_US INT64_C(5000000)
+
+enum ending { GOES_ON = 0, ENDED, REPLACED, NONE_TO_WATCH, FAILS };
+
+struct watch {
+    const struct cli *cli;
+    enum change_kind kind;
+    int64_t number;
+    enum ending ending;
+    int64_t answered_us;
+    char text[ERR_TEXT_MAX]; /* of the change, as printed last */
+    bool noted;              /* its notes are printed */
+    struct {
+        char doing[TEXT_SIZE];
+        int64_t shown_us, seen_us;
+    } nodes[MEMBERS_MAX];
+    int64_t paused_us;  /* since when writes pause; 0: they do not */
+    int64_t settled_us; /* since when only standbys are waited for */
+    char error[ERR_TEXT_MAX];
+};
+
+static void watch_show_node(struct watch *watch, size_t index, const struct status_change_node *node)
+{
+    const char *shown = watch->nodes[index].doing;
+    bool only_figures = shown[0] && strncmp(node->doing, shown, strcspn(node->doing, "0123456789")) == 0;
+
+    /* A task without a word of its own shows its name. */
+    if (!strchr(node->doing, ' ') || strcmp(node->doing, shown) == 0 ||
+        (only_figures && watch->answered_us - watch->nodes[index].shown_us < FIGURES_EVERY_US))
+        return;
+    (void)text_copy(watch->nodes[index].doing, sizeof watch->nodes[index].doing, node->doing);
+    watch->nodes[index].shown_us = watch->answered_us;
+    say(SAY_INFO, "%s: %s", node->node_name, node->doing);
+}
+
+static void watch_show(struct watch *watch, const struct status *status)
+{
+    const struct status_change *change = &status->change;
+    char time[48];
+
+    if (!watch->noted && (change->notes.count > 0 || change->has_pause_ms) && !watch->cli->options.cancel &&
+        !watch->cli->options.finish && !watch->cli->options.commit) {
+        watch->noted = true;
+        EACH (note, change->notes)
+            say(SAY_NOTICE, "%s", *note);
+        duration_text(change->pause_ms, time, sizeof time);
+        if (change->has_pause_ms)
+            say(SAY_NOTICE, "the rehearsal expects writes to pause for about %s", time);
+    }
+    if (change->open && !change->is_held && strcmp(change->text, watch->text) != 0)
+        say(SAY_INFO, "%s", change->text);
+    (void)text_copy(watch->text, sizeof watch->text, change->text);
+    for (size_t i = 0; i < change->nodes.count && i < MEMBERS_MAX; i++)
+        watch_show_node(watch, i, &change->nodes.at[i]);
+    if (!status->writable && status->operation.given && watch->paused_us == 0)
+        watch->paused_us = watch->answered_us;
+    if (status->writable && watch->paused_us != 0 && !change->open) {
+        watch->paused_us = 0;
+        say(SAY_NOTICE, "the cluster accepts writes on node \"%s\"",
+            status_member_by_id(status, status->primary.node_id)->node_name);
+    }
+}
+
+/* A node that is away, or delayed, does its part later. One whose task keeps failing is not waited for either. */
+static bool watch_has_work(struct watch *watch, const struct status *status, bool *ret_attached)
+{
+    bool works = false;
+
+    *ret_attached = true;
+    for (size_t i = 0; i < status->change.nodes.count && i < MEMBERS_MAX; i++) {
+        const struct status_change_node *node = &status->change.nodes.at[i];
+        const struct status_member *member = status_member_by_id(status, node->node_id);
+        bool primary = node->node_id == status->primary.node_id;
+        if (member->reachable)
+            watch->nodes[i].seen_us = watch->answered_us;
+        if (watch->nodes[i].seen_us == 0 || watch->answered_us - watch->nodes[i].seen_us > RETURN_US ||
+            node->is_delayed)
+            continue;
+        EACH (problem, member->problems)
+            if (strncmp(*problem, WORK_FAILS, strlen(WORK_FAILS)) == 0)
+                (void)text_print(watch->error, sizeof watch->error, "node \"%s\": %s", node->node_name, *problem);
+        works = works || !node->is_done || (primary && status->change.chores_due && status->change.is_committed);
+        *ret_attached = *ret_attached && (primary || member->order.is_open || member->streaming);
+    }
+    return works;
+}
+
+static enum ending watch_judge(struct watch *watch, const struct status *status)
+{
+    const struct status_change *change = &status->change;
+    bool attached;
+
+    if (change->number < watch->number)
+        return GOES_ON;
+    if (watch->number == 0 && (!change->given || strcmp(change->kind, change_kind_name(watch->kind)) != 0))
+        return NONE_TO_WATCH;
+    if (watch->number != 0 && change->number != watch->number)
+        return REPLACED;
+    watch->number = change->number;
+    watch_show(watch, status);
+    watch->error[0] = '\0';
+    bool works = watch_has_work(watch, status, &attached);
+    if (change->open)
+        return change->is_held ? ENDED : GOES_ON;
+    if (watch->error[0])
+        return FAILS;
+    /* A restore may have been tried, because the cluster has no data. */
+    if (works || (status->operation.given && (change->is_committed || watch->kind == CHANGE_UPGRADE)))
+        return GOES_ON;
+    if (watch->settled_us == 0)
+        watch->settled_us = watch->answered_us;
+    bool had_pause =
+        watch->paused_us != 0 || (change->is_committed && !watch->cli->options.finish) || watch->kind == CHANGE_UPGRADE;
+    return (attached && status->writable) || !had_pause || watch->answered_us - watch->settled_us > ATTACH_US ? ENDED
+                                                                                                              : GOES_ON;
+}
+
+static void watch_say_committed(const struct watch *watch, const struct status *status)
+{
+    const char *name = change_kind_name(watch->kind);
+    bool kept = false;
+
+    EACH (node, status->change.nodes) {
+        const struct status_member *member = status_member_by_id(status, node->node_id);
+        kept = kept || node->keeps_old_data;
+        if (node->is_delayed)
+            say(SAY_NOTICE, "node \"%s\" keeps its delay, and is upgraded when it has come so far", node->node_name);
+        else if (!node->is_done && !member->reachable)
+            say(SAY_WARNING, "node \"%s\" does not answer: it does its part when it is back", node->node_name);
+        else if (member->order.is_open)
+            say(SAY_NOTICE, "node \"%s\" is being cloned anew", node->node_name);
+    }
+    if (watch->cli->options.finish) {
+        say(SAY_NOTICE, kept ? "the nodes that answer have removed their old data" : "the old data is removed");
+        return;
+    }
+    say(SAY_NOTICE, "%s", status->change.text);
+    if (kept)
+        say(SAY_HINT, "take a new backup. Then \"rmctl %s --finish\" removes the old data", name);
+}
+
+static int watch_say_end(struct cli *cli, const struct watch *watch, const struct status *status, struct err *err)
+{
+    const struct status_change *change = &status->change;
+    const struct options *options = &cli->options;
+
+    if (change->is_committed || options->finish) {
+        watch_say_committed(watch, status);
+        return 0;
+    }
+    if (change->error[0] && !options->cancel) {
+        EACH (node, change->nodes)
+            if (node->error[0] && !strstr(change->error, node->node_name))
+                say(SAY_ERROR, "on %s: %s", node->node_name, node->error);
+        (void)text_print(cli->hint, sizeof cli->hint, "%s; the cluster has its data as before", change->text);
+        EACH (node, change->nodes)
+            if (node->error[0] && strstr(change->error, node->node_name))
+                return err_set(err, ERR_REFUSED, "on %s: %s", node->node_name, node->error);
+        return err_set(err, ERR_REFUSED, "%s", change->error);
+    }
+    if (change->is_held)
+        say(watch->kind == CHANGE_UPGRADE ? SAY_WARNING : SAY_NOTICE, "%s is on node \"%s\"",
+            watch->kind == CHANGE_UPGRADE ? "writes pause, and the new version" : "the copy",
+            status_member_by_id(status, change->maker)->node_name);
+    say(SAY_NOTICE, "%s%s", change->text, change->is_held ? "" : "; the cluster has its data as before");
+    return 0;
+}
+
+struct watching {
+    struct watch watch;
+    struct cli *cli;
+    struct err *err;
+    int failed;
+};
+
+static bool watch_has_ended(const struct status *status, void *ctx)
+{
+    struct watching *watching = ctx;
+    struct watch *watch = &watching->watch;
+
+    /* A daemon that has just started knows only a part of the log. */
+    if (!status->given || !status->node.hello_applied)
+        return clock_boot_us() - watch->answered_us > (watch->number ? SILENT_MAX_US : RETURN_US);
+    watch->answered_us = clock_boot_us();
+    watch->ending = watch_judge(watch, status);
+    if (watch->ending == ENDED)
+        watching->failed = watch_say_end(watching->cli, watch, status, watching->err);
+    return watch->ending != GOES_ON;
+}
+
+int change_watch(struct cli *cli, enum change_kind kind, int64_t number, struct err *err)
+{
+    struct watching watching = {
+        { .cli = cli, .kind = kind, .number = number, .answered_us = clock_boot_us() }, cli, err, 0
+    };
+    const struct watch *watch = &watching.watch;
+    const char *name = change_kind_name(kind);
+
+    (void)await_status(cli, cli->options.given & TAKES(TIMEOUT) ? cli->options.timeout_s : FOLLOW_S, watch_has_ended,
+                       &watching);
+    switch (watch->ending) {
+    case ENDED:
+        return watching.failed;
+    case NONE_TO_WATCH:
+        say(SAY_NOTICE, "no %s is open: --to begins one", name);
+        return 0;
+    case REPLACED:
+        return err_set(err, ERR_STALE, "another upgrade or restore has begun since: see \"rmctl cluster event\"");
+    case FAILS:
+        (void)text_print(cli->hint, sizeof cli->hint, "%s. raftmgrd repeats that task until it succeeds", watch->text);
+        return err_set(err, ERR_COMMAND, "%s", watch->error);
+    default:
+        (void)text_print(cli->hint, sizeof cli->hint,
+                         "the daemons go on without this command: \"rmctl %s\" watches again", name);
+        if (clock_boot_us() - watch->answered_us >= RETURN_US)
+            return err_set(err, ERR_DAEMON, "raftmgrd on this host does not answer, or reaches no majority");
+        return err_set(err, ERR_TIMEOUT, "it has not ended yet: %s", watch->text);
+    }
+}

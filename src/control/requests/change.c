@@ -1,0 +1,316 @@
+/*
+ * change.c - opens an upgrade or a restore, lets it go on, calls it off, or has the old data removed
+ * (core/log/change.h).
+ *
+ * The request ends when the command is in the log. The status shows what becomes of it.
+ */
+#include "base/moment.h"
+#include "base/text.h"
+#include "control/confirm.h"
+#include "control/request.h"
+#include "core/log/generation.h"
+#include "core/operate/change_conditions.h"
+#include "core/units.h"
+
+#define POOLER_PAUSE_MS 110000 /* PgBouncer gives a waiting client up after 120 s */
+#define MAJOR_MOST 999
+
+struct change_request {
+    char step[NAME_SIZE];
+    char without[MEMBERS_MAX * NAME_SIZE];
+    char confirm[NAME_SIZE];
+    char bindir[TEXT_SIZE];
+    int32_t major, max_pause_ms;
+    bool dry_run, hold, force, update_extensions;
+    char target[TEXT_SIZE], node_name[NAME_SIZE], backup[TEXT_SIZE];
+    int32_t timeline;
+    bool from_delayed;
+    struct command command; /* kind 0: not made yet */
+};
+
+#define CHANGE_ARGUMENTS                                                                                               \
+    { ARGUMENT(change_request, step, TEXT), .needed = true }, { ARGUMENT(change_request, without, TEXT) },             \
+        { ARGUMENT(change_request, bindir, TEXT) },                                                                    \
+    {                                                                                                                  \
+        ARGUMENT(change_request, dry_run, FLAG)                                                                        \
+    }
+
+static const struct argument upgrade_arguments[] = {
+    CHANGE_ARGUMENTS,
+    { ARGUMENT(change_request, major, NUMBER) },
+    { ARGUMENT(change_request, max_pause_ms, NUMBER) },
+    { ARGUMENT(change_request, hold, FLAG) },
+    { ARGUMENT(change_request, force, FLAG) },
+    { ARGUMENT(change_request, update_extensions, FLAG) },
+    { .name = NULL },
+};
+
+static const struct argument restore_arguments[] = {
+    CHANGE_ARGUMENTS,
+    { ARGUMENT(change_request, target, TEXT) },
+    { ARGUMENT(change_request, node_name, TEXT) },
+    { ARGUMENT(change_request, from_delayed, FLAG) },
+    { ARGUMENT(change_request, backup, TEXT) },
+    { ARGUMENT(change_request, timeline, NUMBER) },
+    { ARGUMENT(change_request, confirm, TEXT) },
+    { .name = NULL },
+};
+
+static const struct {
+    const char *text, *hint;
+} obstacles[] = {
+    [CHANGE_NODE_SILENT] = { "does not answer",
+                             "start raftmgrd there. Or accept that its copy of the data is lacking until it is "
+                             "cloned anew, with --without" },
+    [CHANGE_NODE_NO_STANDBY] = { "is no running standby of the primary",
+                                 "\"rmctl status\" says why. Or have it cloned anew afterwards, with --without" },
+    [CHANGE_NODE_NO_PRIMARY] = { "is the primary, and does not serve", "\"rmctl status\" says why" },
+    [CHANGE_NODE_HAS_VERSION] = { "runs that version of PostgreSQL already, or a later one",
+                                  "for a minor version, install the packages and run \"rmctl restart --all\"" },
+    [CHANGE_NODE_NOT_DELAYED] = { "is no delayed standby", "leave out --from to restore a backup" },
+    [CHANGE_NODE_WITNESS] = { "is a witness, and has no data", "name a node with data by --on" },
+};
+
+static const struct cluster *change_cluster(const struct request *request)
+{
+    return manager_snapshot(request->control->manager).cluster;
+}
+
+/* Each of these returns false if it has refused the request. */
+static bool change_read_without(struct request *request, struct command_change *wanted)
+{
+    struct change_request *task = request->task;
+
+    for (char *rest = task->without, *name; task->without[0] && (name = strsep(&rest, ","));) {
+        const struct member *member = request_find_node(request, name);
+        if (!member || member->kind != NODE_DATA) {
+            request_refuse(request, ERR_NOT_FOUND, "\"rmctl status\" lists the nodes", "there is no data node '%s'",
+                           name);
+            return false;
+        }
+        if (!change_is_without(wanted, member->node_id))
+            wanted->without[wanted->without_count++] = member->node_id;
+    }
+    return true;
+}
+
+/* rmctl has made a time unambiguous, since its zone may differ from this daemon's. */
+static bool change_read_target(struct request *request, const struct status_facts *facts, struct change_wish *wish)
+{
+    const char *text = ((struct change_request *)request->task)->target;
+    struct err err = { 0 };
+
+    if (strcmp(text, "latest") == 0) {
+        wish->target_kind = TARGET_LATEST;
+    } else if (lsn_from_text(text, &wish->target_lsn)) {
+        wish->target_kind = TARGET_LSN;
+    } else if (moment_is_meant(text)) {
+        wish->target_kind = TARGET_TIME;
+        if (moment_read_past(text, facts->wall_us, &wish->target_us, &err) < 0)
+            request_fail(request, &err, NULL);
+    } else if (!text[0] || !text_copy(wish->target_name, sizeof wish->target_name, text)) {
+        request_refuse(request, ERR_USAGE, NULL, "'%s' is no time, no position of the WAL, and no restore point", text);
+    } else {
+        wish->target_kind = TARGET_NAME;
+    }
+    return request->open;
+}
+
+static bool change_read_wish(struct request *request, const struct status_facts *facts, struct command_change *wanted)
+{
+    const struct change_request *task = request->task;
+    const struct cluster *cluster = change_cluster(request);
+    struct change_wish *wish = &wanted->wish;
+
+    (void)text_copy(wish->bindir, sizeof wish->bindir, task->bindir);
+    wanted->maker = cluster->primary.node_id;
+    if (wish->kind == CHANGE_UPGRADE) {
+        wish->major = (uint32_t)task->major;
+        wish->dry_run = task->dry_run;
+        wish->hold = task->hold;
+        wish->force = task->force;
+        wish->update_extensions = task->update_extensions;
+        wish->max_pause_ms = (uint32_t)task->max_pause_ms;
+        if (wish->max_pause_ms == 0 && facts->settings->pgbouncer[0])
+            wish->max_pause_ms = POOLER_PAUSE_MS;
+        if (task->major > MAJOR_MOST)
+            request_refuse(request, ERR_USAGE, NULL, "%" PRId32 " is no major version of PostgreSQL", task->major);
+        return request->open;
+    }
+    const struct member *named = task->node_name[0] ? request_find_node(request, task->node_name) : NULL;
+    if (task->node_name[0] && !named) {
+        request_refuse(request, ERR_NOT_FOUND, "\"rmctl status\" lists the nodes", "there is no node '%s'",
+                       task->node_name);
+        return false;
+    }
+    bool again = change_is_open(&cluster->change) && !named;
+    if (named || again || facts->settings->node_kind == NODE_DATA)
+        wanted->maker = named ? named->node_id : again ? cluster->change.maker : facts->settings->node_id;
+    wish->from_delayed = task->from_delayed || (again && cluster->change.wish.from_delayed && !task->backup[0]);
+    wish->timeline.no = (uint32_t)task->timeline;
+    (void)text_copy(wish->backup, sizeof wish->backup,
+                    again && !task->backup[0] ? cluster->change.wish.backup : task->backup);
+    return change_read_target(request, facts, wish);
+}
+
+static void change_tell_loss(struct request *request, const struct status_facts *facts,
+                             const struct command_change *wanted)
+{
+    const struct cluster *cluster = change_cluster(request);
+    const struct change *change = &cluster->change;
+    int64_t kept_us = change->last_commit_us != 0 ? change->last_commit_us : change->wish.target_us;
+    char when[MOMENT_TEXT_SIZE];
+    char span[48];
+
+    if (kept_us != 0)
+        request_tell(
+            request, "WARNING",
+            "all commits after %s are given up: those of the last %s, and all that come until the primary stops",
+            moment_text(kept_us, when),
+            status_duration(facts->wall_us > kept_us ? facts->wall_us - kept_us : 0, span, sizeof span));
+    else
+        request_tell(request, "WARNING",
+                     "all commits after the target are given up, and all that come until the primary stops");
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        if (member->kind == NODE_DATA &&
+            (!part_takes_part(&member->part) || change_is_without(wanted, member->node_id)))
+            request_tell(request, "WARNING", "node \"%s\" gets no copy now, and is cloned anew afterwards",
+                         member->name);
+    }
+    request_tell(request, "INFO", "each node keeps its present data until \"rmctl restore --finish\"");
+}
+
+/* A restore gives commits up, so it needs the code that was printed with what is lost. */
+static bool change_is_confirmed(struct request *request, const struct status_facts *facts,
+                                const struct command_change *wanted)
+{
+    const struct change_request *task = request->task;
+    uint64_t sum = confirm_add(confirm_add(CONFIRM_BEGIN, change_cluster(request)->cluster_id), wanted->phase_at);
+    char code[CONFIRM_SIZE];
+
+    for (uint32_t i = 0; i < wanted->without_count; i++)
+        sum = confirm_add(sum, (uint64_t)wanted->without[i]);
+    confirm_text(sum, code);
+    if (!task->confirm[0] || task->dry_run) {
+        change_tell_loss(request, facts, wanted);
+        request_answer(request, json_pack("{s:b, s:s}", "committed", false, "confirm", code));
+    } else if (strcmp(task->confirm, code) != 0) {
+        request_refuse(request, ERR_STALE, "run it without --confirm, and read what it says now",
+                       "the confirmation code '%s' belongs to another restore, or to other nodes", task->confirm);
+    }
+    return request->open;
+}
+
+static bool change_is_of_kind(struct request *request, const struct command_change *wanted)
+{
+    const struct change *change = &change_cluster(request)->change;
+    const char *other = change_kind_name(change->wish.kind);
+
+    if (!change_is_open(change) && (wanted->step == CHANGE_GO || wanted->step == CHANGE_CANCEL))
+        request_refuse(request, ERR_REFUSED,
+                       change->phase == PHASE_COMMITTED ? "the last one is committed: only \"rmctl restore\" goes back"
+                                                        : NULL,
+                       "no %s is open", change_kind_name(wanted->wish.kind));
+    else if (change_is_open(change) && change->wish.kind != wanted->wish.kind)
+        request_refuse(request, ERR_REFUSED, NULL, "the %s is still open: 'rmctl %s' shows it", other, other);
+    return request->open;
+}
+
+static bool change_make_command(struct request *request, enum change_kind kind)
+{
+    static const char *const steps[] = {
+        [CHANGE_OPEN] = "open", [CHANGE_GO] = "commit", [CHANGE_CANCEL] = "cancel", [CHANGE_FINISH] = "finish"
+    };
+    struct change_request *task = request->task;
+    struct command_change *wanted = &task->command.change;
+    const struct member *member = NULL;
+    struct status_facts facts;
+
+    task->command.kind = COMMAND_CHANGE;
+    wanted->wish.kind = kind;
+    wanted->phase_at = change_cluster(request)->change.phase_at;
+    while (wanted->step < CHANGE_FINISH && strcmp(task->step, steps[wanted->step]) != 0)
+        wanted->step++;
+    if (strcmp(task->step, steps[wanted->step]) != 0) {
+        request_refuse(request, ERR_USAGE, NULL, "step must be open, commit, cancel or finish");
+        return false;
+    }
+    request->control->facts(request->control->ctx, request->now_us, &facts);
+    if (!change_is_of_kind(request, wanted) || !change_read_without(request, wanted) ||
+        (wanted->step == CHANGE_OPEN && !change_read_wish(request, &facts, wanted)))
+        return false;
+    const struct sight sight = status_sight(&facts);
+    enum change_obstacle obstacle =
+        wanted->step <= CHANGE_GO ? change_find_obstacle(&sight, wanted, &member) : CHANGE_MAY_BEGIN;
+    if (obstacle != CHANGE_MAY_BEGIN) {
+        request_refuse(request, ERR_REFUSED, obstacles[obstacle].hint, "node \"%s\" %s", member->name,
+                       obstacles[obstacle].text);
+        return false;
+    }
+    return request_try(request, &task->command) &&
+           (kind != CHANGE_RESTORE || wanted->step != CHANGE_GO || change_is_confirmed(request, &facts, wanted));
+}
+
+static bool change_keeps_old_data(const struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].part.old == OLD_KEPT)
+            return true;
+    return false;
+}
+
+/* Another operator's command that came first has another wish, or does the same. */
+static bool change_is_logged(const struct cluster *cluster, const struct command_change *wanted)
+{
+    const struct change *change = &cluster->change;
+    const struct change_wish *has = &change->wish, *wish = &wanted->wish;
+
+    switch (wanted->step) {
+    case CHANGE_OPEN:
+        return change->phase_at != wanted->phase_at && has->kind == wish->kind && has->major == wish->major &&
+               has->dry_run == wish->dry_run && has->target_us == wish->target_us &&
+               has->target_lsn.at == wish->target_lsn.at && strcmp(has->target_name, wish->target_name) == 0;
+    case CHANGE_GO:
+        return change->phase_at != wanted->phase_at && change->phase != PHASE_FETCHING;
+    case CHANGE_CANCEL:
+        return change->phase == PHASE_CANCELED || change->phase == PHASE_REHEARSED;
+    default:
+        return !change_keeps_old_data(cluster);
+    }
+}
+
+static void change_step(struct request *request, enum change_kind kind)
+{
+    struct change_request *task = request->task;
+
+    if (!request_knows_cluster(request) || (!task->command.kind && !change_make_command(request, kind)))
+        return;
+    const struct cluster *cluster = change_cluster(request);
+    bool only_asks = task->dry_run && !task->command.change.wish.dry_run;
+    if (only_asks || change_is_logged(cluster, &task->command.change)) {
+        request_answer(request,
+                       json_pack("{s:b, s:I}", "committed", !only_asks, "number", (json_int_t)cluster->change.at));
+        return;
+    }
+    request_wait(request, "the order to be committed");
+    (void)request_propose(request, &task->command);
+}
+
+static void upgrade_step(struct request *request)
+{
+    change_step(request, CHANGE_UPGRADE);
+}
+
+static void restore_step(struct request *request)
+{
+    change_step(request, CHANGE_RESTORE);
+}
+
+#define CHANGE_REQUEST .timeout_ms = REQUEST_QUICK_MS, .task_size = sizeof(struct change_request)
+
+const struct request_kind requests_change[] = {
+    { .name = "upgrade", CHANGE_REQUEST, .arguments = upgrade_arguments, .step = upgrade_step },
+    { .name = "restore", CHANGE_REQUEST, .arguments = restore_arguments, .step = restore_step },
+    { .name = NULL },
+};

@@ -1,0 +1,19 @@
+/* change.h - what status shows of the newest upgrade or restore, and of what is left to do after the last one. */
+#ifndef RAFTMGR_VIEW_CHANGE_H
+#define RAFTMGR_VIEW_CHANGE_H
+
+#include <jansson.h>
+
+#include "view/overview.h"
+
+/* "the upgrade to PostgreSQL 18 builds the standbys". There must have been a change. Returns ret_text. */
+const char *overview_change_text(const struct cluster *cluster, char ret_text[NOTE_SIZE]);
+/* The open switchover or failover is a part of it. */
+bool overview_change_pauses(const struct cluster *cluster);
+/* Its problems and notes. */
+void overview_add_change(struct overview *overview);
+
+/* The key `change` of the status; NULL: there was none. */
+json_t *change_json(const struct overview *overview);
+
+#endif

@@ -1,0 +1,97 @@
+/* change_json.c - see change.h. */
+#include "view/change.h"
+
+#include "base/clock.h"
+#include "core/log/generation.h"
+#include "view/json_put.h"
+
+static const char *part_state(const struct part *part)
+{
+    static const char *const works[] = {
+        [PART_ASKED] = "asked",   [PART_CHECKED] = "checked",    [PART_BUILT] = "built",
+        [PART_FAILED] = "failed", [PART_DISCARD] = "discarding", [PART_UNDO] = "discarding"
+    };
+    static const char *const data[] = { [DATA_UNSETTLED] = "settling",
+                                        [DATA_TO_SWITCH] = "switching",
+                                        [DATA_LATE] = "delayed",
+                                        [DATA_LEFT] = "left behind" };
+
+    if (part->work != PART_NONE)
+        return works[part->work];
+    if (part->data != DATA_PRESENT)
+        return data[part->data];
+    return part->old == OLD_TO_REMOVE ? "removing" : "done";
+}
+
+static json_t *change_json_nodes(const struct overview *overview)
+{
+    const struct cluster *cluster = overview->cluster;
+    json_t *list = json_array();
+
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
+        const struct report *report = status_fresh(overview->facts, member);
+        if (member->kind != NODE_DATA)
+            continue;
+        json_t *part = json_object();
+        json_put_number(part, "node_id", member->node_id);
+        json_put_text(part, "node_name", member->name);
+        json_put_text(part, "state", part_state(&member->part));
+        json_put_text(part, "doing", report && report->work[0] ? report->work : NULL);
+        json_put_text(part, "error", member->part.failure[0] ? member->part.failure : NULL);
+        json_put_flag(part, "keeps_old_data", member->part.old != OLD_NONE);
+        (void)json_array_append_new(list, part);
+    }
+    return list;
+}
+
+static json_t *change_json_notes(const struct change *change)
+{
+    json_t *list = json_array();
+
+    for (const char *line = change->notes; *line; line += strspn(line, "\n")) {
+        size_t length = strcspn(line, "\n");
+        json_t *text = json_stringn(line, length);
+        (void)json_array_append_new(list, text ? text : json_string("(a note is not valid UTF-8)"));
+        line += length;
+    }
+    return list;
+}
+
+static void change_json_time(json_t *part, const char *name, int64_t wall_us)
+{
+    char text[TEXT_SIZE];
+
+    clock_wall_text(wall_us, text, sizeof text);
+    json_put_text(part, name, wall_us != 0 ? text : NULL);
+}
+
+json_t *change_json(const struct overview *overview)
+{
+    static const char *const phases[] = {
+        [PHASE_CHECKING] = "checking",   [PHASE_FETCHING] = "fetching", [PHASE_HELD] = "held",
+        [PHASE_MAKING] = "making",       [PHASE_BUILDING] = "building", [PHASE_STOPPING] = "stopping",
+        [PHASE_COMMITTED] = "committed", [PHASE_CANCELED] = "canceled", [PHASE_REHEARSED] = "rehearsed",
+    };
+    const struct cluster *cluster = overview->cluster;
+    const struct change *change = &cluster->change;
+    char text[NOTE_SIZE];
+
+    if (change->phase == PHASE_NONE)
+        return NULL;
+    json_t *part = json_object();
+    json_put_number(part, "number", (int64_t)change->at);
+    json_put_text(part, "kind", change_kind_name(change->wish.kind));
+    json_put_text(part, "phase", change_is_held(cluster) ? "held" : phases[change->phase]);
+    json_put_flag(part, "open", change_is_open(change));
+    json_put_text(part, "text", overview_change_text(cluster, text));
+    change_json_time(part, "since", change->since_us);
+    json_put_number(part, "maker", change->maker);
+    json_put_number(part, "pause_ms", change->pause_ms != 0 ? (int64_t)change->pause_ms : NOT_KNOWN);
+    change_json_time(part, "last_commit", change->last_commit_us);
+    json_put_text(part, "error", change->failure[0] ? change->failure : NULL);
+    json_put(part, "notes", change_json_notes(change));
+    json_put_number(part, "generation", cluster->generation.no);
+    json_put_flag(part, "chores_due", cluster->generation.chores);
+    json_put(part, "nodes", change_json_nodes(overview));
+    return part;
+}

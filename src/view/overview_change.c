@@ -1,0 +1,86 @@
+/* overview_change.c - an upgrade or a restore in words, with the command that helps. See change.h. */
+#include "view/change.h"
+
+#include "base/moment.h"
+#include "base/text.h"
+#include "core/log/generation.h"
+#include "core/units.h"
+
+static void change_name(const struct change_wish *wish, char text[TEXT_SIZE])
+{
+    char when[MOMENT_TEXT_SIZE];
+
+    if (wish->kind == CHANGE_UPGRADE)
+        (void)text_print(text, TEXT_SIZE, "%s to PostgreSQL %" PRIu32,
+                         wish->dry_run ? "the dry run of an upgrade" : "the upgrade", wish->major);
+    else if (wish->target_kind == TARGET_LSN)
+        (void)text_print(text, TEXT_SIZE, "the restore to %s", lsn_to_text(wish->target_lsn, when));
+    else
+        (void)text_print(text, TEXT_SIZE, "the restore to %s",
+                         wish->target_kind == TARGET_TIME   ? moment_text(wish->target_us, when)
+                         : wish->target_kind == TARGET_NAME ? wish->target_name
+                                                            : "the end of the WAL");
+}
+
+static const char *change_doing(const struct cluster *cluster)
+{
+    static const char *const texts[][2] = {
+        [PHASE_CHECKING] = { "checks the nodes" },
+        [PHASE_FETCHING] = { NULL, "makes its copy" },
+        [PHASE_MAKING] = { "runs pg_upgrade", "ends its copy at the target" },
+        [PHASE_BUILDING] = { "builds the standbys", "is copied to the other nodes" },
+        [PHASE_STOPPING] = { "stops the primary", "stops the primary" },
+        [PHASE_COMMITTED] = { "is committed", "is committed" },
+        [PHASE_CANCELED] = { "was called off", "was called off" },
+        [PHASE_REHEARSED] = { "has passed" },
+    };
+    const struct change *change = &cluster->change;
+
+    if (change_is_held(cluster))
+        return change->wish.kind == CHANGE_UPGRADE ? "is held: run \"rmctl upgrade\" with --look, --commit or --cancel"
+                                                   : "waits: run \"rmctl restore\" with --look, --commit or --cancel";
+    return texts[change->phase][change->wish.kind] ? texts[change->phase][change->wish.kind] : "is open";
+}
+
+const char *overview_change_text(const struct cluster *cluster, char ret_text[NOTE_SIZE])
+{
+    char name[TEXT_SIZE];
+
+    change_name(&cluster->change.wish, name);
+    (void)text_print(ret_text, NOTE_SIZE, "%s %s", name, change_doing(cluster));
+    return ret_text;
+}
+
+bool overview_change_pauses(const struct cluster *cluster)
+{
+    const struct change *change = &cluster->change;
+
+    return change->sealed || change->phase == PHASE_STOPPING ||
+           (cluster->operation.kind == OPERATION_FAILOVER && token_is(change->token, cluster->token));
+}
+
+void overview_add_change(struct overview *overview)
+{
+    const struct cluster *cluster = overview->cluster;
+    const char *last = change_kind_name(cluster->generation.wish.kind);
+    char text[NOTE_SIZE];
+    bool kept = false, late = false;
+
+    if (change_is_open(&cluster->change))
+        notes_add(change_is_held(cluster) && cluster->change.sealed ? &overview->problems : &overview->notes, "%s",
+                  overview_change_text(cluster, text));
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        kept = kept || member->part.old == OLD_KEPT;
+        late = late || member->part.data == DATA_LATE;
+        if (member->part.data == DATA_LATE)
+            notes_add(&overview->notes, "%s: %s", member->name, why_text(WHY_CHANGE_LATE));
+        if (member->part.data == DATA_LEFT)
+            notes_add(&overview->notes, "%s: it has missed the %s, and is cloned anew when its raftmgrd runs",
+                      member->name, last);
+    }
+    if (kept && !late && !change_is_open(&cluster->change))
+        notes_add(&overview->notes,
+                  "the nodes keep their data from before the %s. Take a new backup, and then run \"rmctl %s --finish\"",
+                  last, last);
+}
