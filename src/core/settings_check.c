@@ -235,6 +235,8 @@ static int check_clone(const struct settings *settings, struct err *err)
         return err_set(err, ERR_CONFIG, "barman_host and barman_server must be set together");
     if (settings->barman_host[0] && settings->clone_command[0])
         return err_set(err, ERR_CONFIG, "clone_command and barman_host are both set: remove one of them");
+    if (words_split(&(struct words){ .count = 0 }, settings->restore_backup_command, &why) < 0)
+        return err_set(err, ERR_CONFIG, "restore_backup_command: %s", why.text);
     if (words_split(&words, settings->clone_command, &why) < 0)
         return err_set(err, ERR_CONFIG, "clone_command: %s", why.text);
     if (words_split(&words, settings->pg_basebackup_options, &why) < 0)

@@ -79,8 +79,7 @@ static void candidate_read_log(const struct places *places, char ret[LOG_TAIL_BY
         (void)close(fd);
 }
 
-/* The first fatal error that is no refused login, or else the last line. */
-static int candidate_explain(const struct places *places, const char *what, struct err *err)
+int candidate_explain(const struct places *places, const char *what, struct err *err)
 {
     char log[LOG_TAIL_BYTES];
     const char *reason = "its log is empty";

@@ -22,6 +22,8 @@ int candidate_stop(struct work *work, const struct places *places, struct err *e
 bool candidate_runs(const struct places *places);
 /* Ends all PostgreSQL processes in a directory at once. */
 int candidate_end_servers(const char *directory, struct err *err);
+/* "the candidate WHAT", with the first fatal error of its log that is no refused login, or else the last line. */
+int candidate_explain(const struct places *places, const char *what, struct err *err);
 /* The log of its last start. */
 struct path candidate_log(const struct places *places);
 

@@ -102,6 +102,10 @@ int main(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "--version") == 0)
         return printf("raftmgr-worker %s\n", RAFTMGR_VERSION) < 0;
     no_core_begin();
+    if (argc > 3 && strcmp(argv[argc - 3], "--wal") == 0)
+        return main_read_order(&work, argc - 3, argv, &err) < 0 || main_read_settings(&work, &err) < 0
+                   ? fprintf(stderr, "ERROR: %s\n", err.text) > 0
+                   : restore_wal(&work, argv[argc - 2], argv[argc - 1]);
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGTERM, main_end_group);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);

@@ -54,6 +54,8 @@ int restore_make(struct work *work, struct err *err);
 int restore_build(struct work *work, struct err *err);
 int restore_settle(struct work *work, struct err *err);
 int restore_chores(struct work *work, struct err *err);
+/* The restored candidate's restore_command: "fetch ... --wal NAME PATH". Returns the exit status. */
+int restore_wal(struct work *work, const char *name, const char *path);
 int generation_discard(struct work *work, struct err *err);
 int generation_switch(struct work *work, struct err *err);
 int generation_finish(struct work *work, struct err *err);

@@ -99,6 +99,12 @@ int clone_slot_covers_source(const struct clone_options *options, bool *ret, str
 /* The slot through which pg_basebackup gets WAL; empty: one that it makes and drops itself. */
 const char *clone_slot_of_source(const struct clone_options *options);
 
+/* Runs Barman with these arguments, on its host. They are NULL-terminated. */
+int clone_command_for_barman(struct words *ret, const struct clone_config *how, const char *const *arguments,
+                             struct err *err);
+/* The first arguments by which Barman copies a backup to this node. */
+int clone_command_begin_recover(struct words *ret, const struct clone_options *options, struct err *err);
+
 /* What makes the copy, for people: "pg_basebackup", "clone_command", "barman". */
 const char *clone_method(const struct clone_config *how);
 /* True for a copy that does not come from the source itself. */

@@ -198,29 +198,44 @@ static int clone_command_make_remote(struct words *words, const struct words *ba
     return failed;
 }
 
+int clone_command_for_barman(struct words *ret, const struct clone_config *how, const char *const *arguments,
+                             struct err *err)
+{
+    struct words barman = { .count = 0 };
+    bool local = strcmp(how->barman_host, "localhost") == 0;
+    struct words *words = local ? ret : &barman;
+
+    int failed = words_split(words, how->barman_config[0] ? "barman --config" : "barman", err);
+    if (!failed && how->barman_config[0])
+        failed = words_add(words, how->barman_config, err);
+    for (; *arguments && !failed; arguments++)
+        failed = words_add(words, *arguments, err);
+    return failed || local ? failed : clone_command_make_remote(ret, &barman, how, err);
+}
+
+int clone_command_begin_recover(struct words *ret, const struct clone_options *options, struct err *err)
+{
+    const struct passwd *user = getpwuid(geteuid());
+    char back[ADDRESS_SIZE + NAME_SIZE + 64];
+    bool local = strcmp(options->how.barman_host, "localhost") == 0;
+
+    (void)snprintf(back, sizeof back, "ssh %.63s@%.255s", user ? user->pw_name : "postgres", options->own_host);
+    int failed = words_split(ret, local ? "recover" : "recover --remote-ssh-command", err);
+    return failed || local ? failed : words_add(ret, back, err);
+}
+
 static int clone_command_make_barman(struct clone_command *ret, const struct clone_options *options, const char *copy,
                                      struct err *err)
 {
-    const struct clone_config *how = &options->how;
-    const struct passwd *user = getpwuid(geteuid());
-    struct words barman = { .count = 0 };
-    char back[ADDRESS_SIZE + NAME_SIZE + 64];
-    bool local = strcmp(how->barman_host, "localhost") == 0;
-    const char *const all[] = { "barman",
-                                how->barman_config[0] ? "--config" : "",
-                                how->barman_config,
-                                "recover",
-                                local ? "" : "--remote-ssh-command",
-                                local ? "" : back,
-                                how->barman_server,
-                                "latest",
-                                copy };
-    int failed = clone_check_method(how, err);
+    const char *const rest[] = { options->how.barman_server, "latest", copy };
+    struct words arguments = { .count = 0 };
 
-    (void)snprintf(back, sizeof back, "ssh %.63s@%.255s", user ? user->pw_name : "postgres", options->own_host);
-    for (size_t i = 0; i < ARRAY_LEN(all) && !failed; i++)
-        failed = all[i][0] ? words_add(local ? &ret->words : &barman, all[i], err) : 0;
-    return failed || local ? failed : clone_command_make_remote(&ret->words, &barman, how, err);
+    int failed = clone_check_method(&options->how, err);
+    if (!failed)
+        failed = clone_command_begin_recover(&arguments, options, err);
+    for (size_t i = 0; i < ARRAY_LEN(rest) && !failed; i++)
+        failed = rest[i][0] ? words_add(&arguments, rest[i], err) : 0;
+    return failed ? failed : clone_command_for_barman(&ret->words, &options->how, arguments.items, err);
 }
 
 int clone_command_make(struct clone_command *ret, const struct clone_options *options, struct err *err)

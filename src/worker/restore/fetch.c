@@ -1,0 +1,330 @@
+/*
+ * fetch.c - WORK_FETCH: chooses the branch of history that has the target, and the newest backup that leads there.
+ *
+ * No list of backups says where a restore point is. So for a name, earlier backups and branches are tried in turn.
+ */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "core/history.h"
+#include "pg/connections/programs.h"
+#include "worker/restore/parts.h"
+
+#define COPIES_MAX 6 /* of backups, in one search */
+#define MARK_SQL "SELECT pg_logical_emit_message(true, 'raftmgr', 'restore')"
+#define SWITCH_SQL "SELECT pg_switch_wal() WHERE NOT pg_is_in_recovery()"
+
+struct search {
+    struct restore *restore;
+    const struct past_branch *branch; /* NULL: any system, and the newest timeline of its archive */
+    struct lsn present;
+    unsigned copies;
+    bool blind;     /* the backups may be of another system, so their timelines say nothing */
+    struct err why; /* the best reason so far why the target was not reached */
+};
+
+/* PostgreSQL stops at a time only when it meets a later commit. The node's own WAL serves if the switch is refused. */
+static struct lsn fetch_mark_present(const struct work *work)
+{
+    AUTO_CONNECTION primary = work->order.primary[0] ? session_of_role(work, work->order.primary, NULL) : NULL;
+    char text[TEXT_SIZE];
+    struct lsn mark = source_read_lsn(session_ask(primary, MARK_SQL, text));
+
+    if (mark.at != 0 && !session_ask(primary, SWITCH_SQL, text)[0]) {
+        AUTO_CONNECTION superuser = session_of_superuser(work, NULL, NULL);
+        (void)session_ask(superuser, SWITCH_SQL, text);
+    }
+    return mark;
+}
+
+static const struct past_branch *fetch_present_branch(const struct work_order *order)
+{
+    return order->branch_count > 0 ? &order->branches[order->branch_count - 1] : NULL;
+}
+
+/* The WAL of another system has the same names. */
+static void fetch_find_own_wal(struct restore *restore)
+{
+    const char *own = restore->work->config.data_directory;
+    uint64_t system = restore->copy.backup.system_identifier;
+    struct control control;
+    bool same = control_read(own, &control, NULL) == 0 && (system == 0 || system == control.system_identifier);
+
+    restore->copy.own_data = path_of("%s", same ? own : "");
+}
+
+/* Sets copy.follows. ERR_STALE: this point is not on that timeline. Before the copy is made, nothing may be known. */
+static int fetch_choose_timeline(struct search *search, struct wal_point from, struct err *err)
+{
+    struct restore *restore = search->restore;
+    struct copy *copy = &restore->copy;
+    struct history history;
+    bool reserved;
+
+    fetch_find_own_wal(restore);
+    copy->follows = restore->work->order.wish.timeline;
+    if (copy->follows.no == 0 && search->branch)
+        copy->follows = search->branch->timeline;
+    if (from.timeline.no == 0)
+        return 0;
+    if (copy->follows.no == 0)
+        (void)supply_newest(restore, from.timeline, &copy->follows);
+    int failed = from.timeline.no > copy->follows.no ? -ERR_STALE
+                                                     : supply_history(restore, copy->follows, &history, &reserved, err);
+    if (failed == -ERR_NOT_FOUND && from.timeline.no == copy->follows.no)
+        copy->follows.no = 0; /* it began before the archive */
+    if (failed == -ERR_NOT_FOUND)
+        return copy->follows.no == 0 || copy->stage == COPY_NONE ? 0 : -(int)(err->code = ERR_REFUSED);
+    return failed || history_contains(&history, copy->follows, from.timeline, from.lsn) ? failed : -ERR_STALE;
+}
+
+static bool fetch_may_lead_to_target(const struct search *search, const struct backup *backup)
+{
+    const struct change_wish *wish = &search->restore->work->order.wish;
+
+    if (search->branch && backup->system_identifier && backup->system_identifier != search->branch->system_identifier)
+        return false;
+    if (wish->target_kind == TARGET_LSN)
+        return wish->target_lsn.at >= lsn_max(backup->begin.lsn, backup->end).at;
+    return wish->target_kind != TARGET_TIME || wish->target_us >= backup->ended_us;
+}
+
+static int fetch_replay(struct search *search, struct wal_point from, struct err *err)
+{
+    struct restore *restore = search->restore;
+    struct copy *copy = &restore->copy;
+    const struct work_order *order = &restore->work->order;
+    struct timeline real;
+
+    copy->stage = COPY_UNPACKED;
+    int failed = fetch_choose_timeline(search, from, err);
+    bool is_present = search->branch && search->branch == fetch_present_branch(order) &&
+                      (order->wish.timeline.no == 0 || order->wish.timeline.no == search->branch->timeline.no);
+    if (!failed && is_present && search->present.at == 0)
+        search->present = fetch_mark_present(restore->work);
+    restore->present = is_present ? search->present : (struct lsn){ 0 };
+    copy->wish = order->wish;
+    copy->until_us = order->wish.target_kind == TARGET_TIME ? order->wish.target_us : 0;
+    if (!failed)
+        failed = places_configure(restore->work, &restore->places, err);
+    if (!failed)
+        failed = copy_save(restore, COPY_UNPACKED, err);
+    if (!failed)
+        failed = replay_to_target(restore, err);
+    if (failed)
+        return failed;
+    if (restore->work->result.last_commit_us != 0)
+        copy->until_us = restore->work->result.last_commit_us;
+    copy->timeline_seen = supply_newest(restore, copy->follows.no ? copy->follows : copy->base.timeline, &real);
+    return copy_save(restore, COPY_AT_TARGET, err);
+}
+
+/* The candidate of an earlier FETCH serves, unless it is beyond the target. ERR_STALE otherwise. */
+static int fetch_go_on(struct search *search, const struct copy *earlier, struct err *err)
+{
+    struct restore *restore = search->restore;
+    const struct change_wish *wish = &restore->work->order.wish;
+    struct control control;
+
+    if (earlier->stage == COPY_NONE || strcmp(earlier->wish.backup, wish->backup) != 0 ||
+        earlier->wish.from_delayed != wish->from_delayed || !fetch_may_lead_to_target(search, &earlier->backup) ||
+        (wish->target_kind == TARGET_TIME && (earlier->until_us == 0 || wish->target_us < earlier->until_us)))
+        return -ERR_STALE;
+    int failed = candidate_stop(restore->work, &restore->places, err);
+    /* Only a clean stop shows that PostgreSQL has synced the files, and that nobody has promoted it. */
+    if (failed || control_read(restore->places.data.text, &control, NULL) < 0 ||
+        (control.state != CONTROL_SHUT_DOWN_IN_RECOVERY && control.state != CONTROL_ARCHIVE_RECOVERY) ||
+        control.minimum.at == 0 || control.backup_start.at != 0 ||
+        (wish->target_kind == TARGET_LSN && wish->target_lsn.at < control.minimum.at))
+        return failed ? failed : -ERR_STALE;
+    const struct archive_reader archive = restore->copy.archive;
+    restore->copy = *earlier;
+    if (archive.restore_command[0] || strstr(archive.archive_command, "%f"))
+        restore->copy.archive = archive;
+    failed = fetch_replay(search, (struct wal_point){ control.minimum_timeline, control.minimum }, err);
+    return failed == -ERR_NOT_FOUND && wish->target_kind == TARGET_NAME ? -ERR_STALE : failed;
+}
+
+/* A command does not say which version its backup has, until it has run. */
+static int fetch_unpack(struct restore *restore, struct err *err)
+{
+    struct backup *backup = &restore->copy.backup;
+    unsigned major = backup->major ? backup->major : programs_major(restore->work->config.data_directory);
+    char bindir[PATH_SIZE];
+    int failed = 0;
+
+    if (major == 0 && (failed = programs_find(restore->work->config.bindir, "", bindir, err)) == 0)
+        failed = programs_version(bindir, &major, err);
+    for (unsigned tries = 0; tries < 2 && !failed; tries++) {
+        failed = places_open(restore->work, major, &restore->places, err);
+        failed = failed ? failed : source_unpack(restore, err);
+        if (failed || programs_major(restore->places.data.text) == major)
+            break;
+        major = programs_major(restore->places.data.text);
+    }
+    return failed == -ERR_NOT_FOUND ? -(int)(err->code = ERR_REFUSED) : failed;
+}
+
+/* For a source that does not say of which system its backups are. False: this one had ended before the target. */
+static bool fetch_find_system(struct search *search, uint64_t system)
+{
+    const struct work_order *order = &search->restore->work->order;
+    const struct past_branch *found = NULL;
+
+    for (const struct past_branch *at = order->branches; at <= fetch_present_branch(order); at++)
+        if (at->system_identifier == system && (!found || found < search->branch))
+            found = at;
+    bool serves = !found || found >= search->branch || order->wish.backup[0];
+    search->branch = found;
+    return serves;
+}
+
+static int fetch_try(struct search *search, struct backup *backup, struct err *err)
+{
+    struct restore *restore = search->restore;
+    const struct source *source = restore->source;
+    struct copy *copy = &restore->copy;
+
+    if (!fetch_may_lead_to_target(search, backup))
+        return -ERR_STALE;
+    int failed = source->describe ? source->describe(restore, backup, err) : 0;
+    *copy = (struct copy){ .backup = *backup, .archive = copy->archive };
+    if (source->name_archive)
+        (void)text_print(copy->source, sizeof copy->source, "%s's backup ", source->name);
+    if (!failed && !fetch_may_lead_to_target(search, backup))
+        return -ERR_STALE;
+    if (!failed && !search->blind)
+        failed = fetch_choose_timeline(search, backup->begin, err);
+    if (failed)
+        return failed;
+    search->copies++;
+    failed = fetch_unpack(restore, err);
+    if (failed)
+        return failed;
+    struct search own = *search;
+    if (backup->system_identifier == 0 && own.branch && !fetch_find_system(&own, copy->backup.system_identifier))
+        return -ERR_STALE;
+    return fetch_may_lead_to_target(&own, &copy->backup) ? fetch_replay(&own, copy->backup.begin, err) : -ERR_STALE;
+}
+
+/* ERR_STALE or ERR_NOT_FOUND: the target is not on this branch, or no backup leads there. */
+static int fetch_search_branch(struct search *search, struct err *err)
+{
+    struct restore *restore = search->restore;
+    int failed = -ERR_STALE;
+
+    for (size_t i = 0; i < restore->backup_count && search->copies < COPIES_MAX; i++) {
+        failed = fetch_try(search, &restore->backups[i], err);
+        if (failed == -ERR_NOT_FOUND)
+            search->why = *err;
+        if (failed != -ERR_STALE && (failed != -ERR_NOT_FOUND || restore->work->order.wish.target_kind != TARGET_NAME))
+            break;
+    }
+    return failed;
+}
+
+static bool fetch_has_backup_of(const struct restore *restore, const struct past_branch *branch)
+{
+    for (size_t i = 0; i < restore->backup_count; i++)
+        if (restore->backups[i].system_identifier == 0 ||
+            restore->backups[i].system_identifier == branch->system_identifier)
+            return true;
+    return false;
+}
+
+/*
+ * The branch on which the cluster was at the target. A cluster that was founded for a restore has had another system
+ * before, of which there is no backup. NULL: no backup is of this cluster.
+ */
+static const struct past_branch *fetch_first_branch(const struct restore *restore)
+{
+    const struct work_order *order = &restore->work->order;
+    const struct past_branch *present = fetch_present_branch(order);
+
+    for (const struct past_branch *at = order->branches; present && at <= present; at++)
+        if ((at == present || (order->wish.target_kind == TARGET_TIME && order->wish.target_us < at->ended_us)) &&
+            fetch_has_backup_of(restore, at))
+            return at;
+    for (const struct past_branch *at = present; at && at >= order->branches; at--)
+        if (fetch_has_backup_of(restore, at))
+            return at;
+    return NULL;
+}
+
+static int fetch_refuse(const struct search *search, struct err *err)
+{
+    const struct restore *restore = search->restore;
+    char time[NAME_SIZE];
+
+    if (search->why.code != ERR_OK)
+        return err_set(err, ERR_REFUSED, "%s", search->why.text);
+    if (restore->work->order.wish.from_delayed)
+        return err_set(err, ERR_REFUSED,
+                       "the delayed standby has passed the target: restore from a backup, without --from");
+    clock_wall_text(restore->backups[restore->backup_count - 1].ended_us, time, sizeof time);
+    return err_set(
+        err, ERR_REFUSED,
+        "no backup is from before the target and on its timeline%s%s: name a later target, or another backup "
+        "by --backup",
+        restore->backups[restore->backup_count - 1].ended_us ? ", and the oldest is of " : "",
+        restore->backups[restore->backup_count - 1].ended_us ? time : "");
+}
+
+static int fetch_search(struct restore *restore, const struct copy *earlier, struct err *err)
+{
+    const struct work_order *order = &restore->work->order;
+    struct search search = { .restore = restore, .branch = fetch_first_branch(restore) };
+    bool is_unique = order->wish.target_kind <= TARGET_TIME || order->wish.timeline.no != 0;
+
+    if (search.branch && search.branch->ended_us != 0 && order->wish.target_kind <= TARGET_TIME &&
+        !order->wish.backup[0] &&
+        (order->wish.target_kind == TARGET_LATEST || order->wish.target_us >= search.branch->ended_us))
+        return err_set(err, ERR_REFUSED,
+                       "all backups are from before the last upgrade or restore, and cannot reach the target: name an "
+                       "earlier time, or a backup by --backup");
+    int failed = fetch_go_on(&search, earlier, err);
+    if (failed == -ERR_NOT_FOUND)
+        search.why = *err;
+    if (failed == -ERR_STALE)
+        failed = fetch_search_branch(&search, err);
+    search.blind = failed == -ERR_STALE && search.copies == 0 && restore->backups[0].system_identifier == 0;
+    if (search.blind)
+        failed = fetch_search_branch(&search, err);
+    while ((failed == -ERR_STALE || failed == -ERR_NOT_FOUND) && !is_unique && search.branch &&
+           search.branch > order->branches) {
+        search.branch--;
+        failed = fetch_search_branch(&search, err);
+    }
+    return failed == -ERR_STALE || failed == -ERR_NOT_FOUND ? fetch_refuse(&search, err) : failed;
+}
+
+int restore_fetch(struct work *work, struct err *err)
+{
+    static struct restore restore;
+    struct copy earlier = { 0 };
+
+    restore.work = work;
+    bool has_copy = copy_open(&restore, NULL) == 0;
+    int failed = has_copy ? copy_withdraw(&restore, err) : 0;
+    /* If this task fails, the copy must not be committed in place of the one that was asked for. */
+    if (!failed && has_copy && restore.copy.stage > COPY_UNPACKED)
+        failed = copy_save(&restore, COPY_UNPACKED, err);
+    earlier = restore.copy;
+    restore.copy = (struct copy){ 0 };
+    supply_learn(&restore, &work->config);
+    if (!failed)
+        failed = source_find(&restore, err);
+    if (!failed && restore.source->name_archive)
+        restore.source->name_archive(&restore);
+    if (!failed && work->order.wish.target_kind == TARGET_TIME && work->order.wish.target_us > clock_wall_us())
+        failed = err_set(err, ERR_REFUSED, "the target is in the future: check its time zone, or restore to latest");
+    if (!failed)
+        failed = fetch_search(&restore, &earlier, err);
+    if (!failed)
+        notes_write(&restore);
+    else if (restore.copy.stage != COPY_NONE)
+        (void)candidate_stop(work, &restore.places, NULL); /* it would follow the archive for ever */
+    return failed;
+}

@@ -1,0 +1,81 @@
+/* notes.c - what the operator should know about the candidate before committing it. */
+#include "base/clock.h"
+#include "pg/actions/own_slots.h"
+#include "worker/restore/parts.h"
+
+#define DATABASES_MAX 5
+/* The locks of a transaction that was open at the target belong to the startup process. */
+#define LOCKS "FROM pg_locks WHERE locktype = 'relation' AND mode = 'AccessExclusiveLock'"
+#define LOCKED_DATABASES_SQL "SELECT datname FROM pg_database WHERE oid IN (SELECT database " LOCKS ")"
+#define LOCKED_TABLES_SQL                                                                                              \
+    "SELECT string_agg(oid::regclass::text, ', ') FROM pg_class WHERE relkind IN ('r', 'p', 'm') AND oid IN"           \
+    " (SELECT relation " LOCKS " AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))"
+#define SLOTS_SQL(kind)                                                                                                \
+    "SELECT string_agg(slot_name, ', ' ORDER BY slot_name) FROM pg_replication_slots WHERE NOT temporary"              \
+    " AND slot_type = '" kind "' AND slot_name !~ '^raftmgr_' AND NOT " OWN_SLOTS_OF_A_NODE
+
+static void notes_name_locks(struct restore *restore, PGconn *session)
+{
+    AUTO_ROWS databases = PQexec(session, LOCKED_DATABASES_SQL);
+    char tables[TEXT_SIZE];
+
+    for (int i = 0; i < PQntuples(databases) && i < DATABASES_MAX; i++) {
+        AUTO_CONNECTION other = session_of_candidate(restore, PQgetvalue(databases, i, 0), NULL);
+        if (session_ask(other, LOCKED_TABLES_SQL, tables)[0])
+            work_note(restore->work,
+                      "Locked at the target in database %s: %s. To read them by --look, name an earlier target. "
+                      "After --commit they are whole.",
+                      PQgetvalue(databases, i, 0), tables);
+    }
+}
+
+static void notes_name_readers(struct work *work)
+{
+    AUTO_CONNECTION primary = work->order.primary[0] ? session_of_role(work, work->order.primary, NULL) : NULL;
+    char names[TEXT_SIZE];
+
+    if (session_ask(primary, SLOTS_SQL("logical"), names)[0])
+        work_note(work, "These logical slots will be gone, and their subscribers are ahead: %s. Subscribe anew.",
+                  names);
+    if (session_ask(primary, SLOTS_SQL("physical"), names)[0])
+        work_note(work, "The programs of these physical slots will be ahead: %s. Status then names the remedy.", names);
+}
+
+/* The new primary will have the rules of this node, and the roles of the copy. */
+static void notes_check_superuser(struct work *work, PGconn *candidate)
+{
+    AUTO_CONNECTION own = session_of_role(work, work->config.conninfo, NULL);
+    AUTO_CONNECTION superuser = session_of_superuser(work, NULL, NULL);
+    const char *name = superuser ? PQuser(superuser) : "";
+    AUTO_ROWS rows = client_query(candidate, "SELECT FROM pg_roles WHERE rolname = $1 AND rolsuper AND rolcanlogin", 1,
+                                  &name, "", NULL);
+
+    if ((own || superuser) && PQntuples(rows) == 0)
+        work_note(work,
+                  "No superuser of the copy can log in at this node's socket. If raftmgr's role had another password "
+                  "at the target, the standbys cannot connect until you run \"rmctl role password\".");
+}
+
+void notes_write(struct restore *restore)
+{
+    struct work *work = restore->work;
+    const struct copy *copy = &restore->copy;
+    AUTO_CONNECTION session = session_of_candidate(restore, NULL, NULL);
+    char text[TEXT_SIZE];
+
+    work_note(work, "The copy comes from %s%s, and stands at " LSN_FORMAT " on timeline %" PRIu32 ".", copy->source,
+              copy->backup.name, LSN_PARTS(copy->base.lsn), copy->base.timeline.no);
+    clock_wall_text(work->result.last_commit_us, text, sizeof text);
+    if (work->result.last_commit_us)
+        work_note(work, "Its last commit is of %s.", text);
+    if (!session)
+        return;
+    notes_name_locks(restore, session);
+    notes_name_readers(work);
+    if (session_ask(session, "SELECT string_agg(subname, ', ') FROM pg_subscription", text)[0])
+        work_note(work, "These subscriptions will not get again what they have received since the target: %s.", text);
+    if (screen_settle(restore, false))
+        work_note(work, "A tablespace was created just before the target. Take a new base backup after --commit: "
+                        "other tools cannot restore an earlier one to a later time.");
+    notes_check_superuser(work, session);
+}

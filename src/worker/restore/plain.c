@@ -1,0 +1,276 @@
+/*
+ * plain.c - two sources: what pg_basebackup has written, as a directory or as tar files, and restore_backup_command,
+ * which has to bring the same.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "pg/connections/programs.h"
+#include "worker/restore/parts.h"
+
+#define CONTROL_AT_TIME 24 /* of its last change. It is copied last, so that lies within the backup */
+#define SMALL_FILE_MAX 65536
+
+static const struct {
+    const char *ending;
+    const char *option; /* of tar */
+} tars[] = { { ".tar", "--no-auto-compress" }, { ".tar.gz", "-z" }, { ".tar.lz4", "-Ilz4" }, { ".tar.zst", "-Izstd" } };
+
+/* The tar file with this name in the backup; "": there is none. */
+static struct path plain_find_tar(const char *backup, const char *name, const char **ret_option)
+{
+    for (size_t i = 0; i < ARRAY_LEN(tars); i++) {
+        const struct path path = path_of("%s/%s%s", backup, name, tars[i].ending);
+        *ret_option = tars[i].option;
+        if (file_exists(path.text))
+            return path;
+    }
+    return (struct path){ "" };
+}
+
+static int plain_read(const struct restore *restore, const char *backup, const char *name, struct buf *ret,
+                      struct err *err)
+{
+    const char *option;
+    const struct path tar = plain_find_tar(backup, "base", &option);
+    const char *const argv[] = { "tar", option, "--occurrence", "-xOf", tar.text, name, NULL };
+
+    if (!tar.text[0])
+        return file_read_text(path_of("%s/%s", backup, name).text, SMALL_FILE_MAX, ret, err);
+    buf_init(ret, SMALL_FILE_MAX);
+    return source_run(restore, argv, ret, err);
+}
+
+static int plain_take_control(const struct buf *bytes, struct backup *backup, struct control *ret, struct err *err)
+{
+    int64_t changed_s;
+
+    int failed = control_parse(bytes->bytes, bytes->length, ret, err);
+    if (failed)
+        return failed;
+    memcpy(&changed_s, bytes->bytes + CONTROL_AT_TIME, sizeof changed_s);
+    backup->system_identifier = ret->system_identifier;
+    if (backup->ended_us == 0)
+        backup->ended_us = changed_s * SECOND_US;
+    if (backup->begun_us == 0 || backup->begun_us > (changed_s + 1) * SECOND_US)
+        backup->begun_us = (changed_s + 1) * SECOND_US;
+    if (backup->begin.lsn.at == 0)
+        backup->begin = (struct wal_point){ ret->timeline, ret->redo };
+    return 0;
+}
+
+static int plain_take_label(const char *label, struct backup *backup, struct err *err)
+{
+    const char *begin = strstr(label, "START WAL LOCATION: ");
+    const char *timeline = strstr(label, "START TIMELINE: ");
+
+    if (strstr(label, "INCREMENTAL FROM LSN: "))
+        return err_set(err, ERR_REFUSED, "backup '%.100s' is incremental: name the result of pg_combinebackup",
+                       backup->name);
+    if (begin && timeline)
+        backup->begin = (struct wal_point){ { (uint32_t)strtoul(strchr(timeline, ':') + 1, NULL, 10) },
+                                            source_read_lsn(strchr(begin, ':') + 1) };
+    return 0;
+}
+
+/* Of a directory without a label, only that of a stopped server is known to be whole. */
+static int plain_describe(const struct restore *restore, const char *path, struct backup *backup, struct err *err)
+{
+    struct control control;
+    AUTO(buf) label = { 0 };
+    AUTO(buf) bytes = { 0 };
+
+    bool labeled = plain_read(restore, path, "backup_label", &label, NULL) == 0;
+    int failed = labeled ? plain_take_label((const char *)label.bytes, backup, err) : 0;
+    if (!failed)
+        failed = plain_read(restore, path, "global/pg_control", &bytes, err);
+    if (!failed)
+        failed = plain_take_control(&bytes, backup, &control, err);
+    if (!failed && !labeled && control.state != CONTROL_SHUT_DOWN && control.state != CONTROL_SHUT_DOWN_IN_RECOVERY)
+        return err_set(err, ERR_REFUSED,
+                       "'%.100s' is no base backup: it has no backup_label, and its server was running", backup->name);
+    return failed;
+}
+
+int plain_read_control(const char *directory, struct backup *backup, struct err *err)
+{
+    return plain_describe(NULL, directory, backup, err);
+}
+
+/* The first file of a backup is written right after its checkpoint. That time is finer than the control file's. */
+static int plain_add(struct restore *restore, const char *path, struct err *err)
+{
+    struct backup backup = { 0 };
+    struct stat file;
+    const char *option;
+    AUTO(buf) version = { 0 };
+    const struct path tar = plain_find_tar(path, "base", &option);
+
+    if (!text_copy(backup.name, sizeof backup.name, path))
+        return err_set(err, ERR_REFUSED, "the path of the backup is too long");
+    if (stat(tar.text[0] ? tar.text : path_of("%s/backup_label", path).text, &file) == 0)
+        backup.begun_us = file.st_mtim.tv_sec * SECOND_US + file.st_mtim.tv_nsec / 1000;
+    int failed = plain_describe(restore, path, &backup, err);
+    if (!failed)
+        failed = plain_read(restore, path, "PG_VERSION", &version, err);
+    if (failed)
+        return failed;
+    backup.major = (unsigned)strtoul((const char *)version.bytes, NULL, 10);
+    if (backup.begun_us > backup.ended_us && backup.begun_us < backup.ended_us + SECOND_US)
+        backup.ended_us = backup.begun_us;
+    source_add(restore, &backup);
+    return 0;
+}
+
+static bool plain_is_backup(const char *path)
+{
+    const char *option;
+
+    return file_exists(path_of("%s/global/pg_control", path).text) || plain_find_tar(path, "base", &option).text[0];
+}
+
+/* One backup that cannot be read does not spoil the others of a folder. */
+static int plain_list(struct restore *restore, struct err *err)
+{
+    const char *wanted = restore->work->order.wish.backup;
+    const struct path path =
+        strncmp(path_name(wanted), "base.tar", 8) == 0 ? path_parent(wanted) : path_of("%s", wanted);
+    AUTO(folder) folder = { 0 };
+
+    if (wanted[0] != '/')
+        return -ERR_NOT_FOUND;
+    if (folder_open(&folder, path.text, err) < 0)
+        return err_set(err, ERR_REFUSED, "the backup '%.100s' cannot be read here: %s", wanted,
+                       access(path.text, R_OK) < 0 ? strerror(errno) : "it is no directory");
+    (void)err_set(err, ERR_REFUSED,
+                  "'%.100s' has no base backup: name what pg_basebackup has written, or a folder of such", wanted);
+    if (plain_is_backup(path.text))
+        (void)plain_add(restore, path.text, err);
+    else
+        while (folder_next(&folder))
+            if (plain_is_backup(folder.path.text))
+                (void)plain_add(restore, folder.path.text, err);
+    return restore->backup_count > 0 ? 0 : -(int)(err->code = ERR_REFUSED);
+}
+
+/* Of compressed files, this is too little. */
+static int plain_measure(struct restore *restore, struct backup *backup, struct err *err)
+{
+    const char *const argv[] = { "du", "-sLb", "--", backup->name, NULL };
+    AUTO(buf) output = { .max = SMALL_FILE_MAX };
+
+    (void)err;
+    if (source_run(restore, argv, &output, NULL) == 0)
+        backup->bytes = strtoull((const char *)output.bytes, NULL, 10);
+    return 0;
+}
+
+static int plain_extract(struct restore *restore, const char *backup, const char *name, const char *to, struct err *err)
+{
+    const char *option;
+    const struct path tar = plain_find_tar(backup, name, &option);
+    const char *const argv[] = { "tar", option, "-xf", tar.text, "-C", to, NULL };
+
+    if (!tar.text[0])
+        return err_set(err, ERR_BACKUP, "backup '%.100s' lacks the file %s.tar", backup, name);
+    return source_run(restore, argv, NULL, err);
+}
+
+static int plain_extract_all(struct restore *restore, const char *backup, struct err *err)
+{
+    const char *data = restore->places.data.text;
+    const char *option;
+    AUTO(buf) map = { 0 };
+
+    int failed = plain_extract(restore, backup, "base", data, err);
+    if (!failed && plain_find_tar(backup, "pg_wal", &option).text[0])
+        failed = plain_extract(restore, backup, "pg_wal", path_of("%s/pg_wal", data).text, err);
+    if (failed || file_read_text(path_of("%s/tablespace_map", data).text, SETTINGS_BYTES_MAX, &map, NULL) < 0)
+        return failed;
+    for (char *rest = (char *)map.bytes, *line; !failed && (line = strsep(&rest, "\n")) && line[0];) {
+        const char *oid = strsep(&line, " ");
+        struct path place;
+        failed = source_link_tablespace(restore, (uint32_t)strtoul(oid, NULL, 10), line, &place, err);
+        if (!failed)
+            failed = plain_extract(restore, backup, oid, place.text, err);
+    }
+    return failed;
+}
+
+static int plain_unpack(struct restore *restore, struct err *err)
+{
+    const char *path = restore->copy.backup.name;
+    const char *option;
+    const struct path from = path_of("%s/.", path);
+    const char *const argv[] = { "cp", "-RP", "--", from.text, restore->places.data.text, NULL };
+
+    return plain_find_tar(path, "base", &option).text[0] ? plain_extract_all(restore, path, err)
+                                                         : source_run(restore, argv, NULL, err);
+}
+
+const struct source source_plain = { "the folder", plain_list, plain_measure, plain_unpack, NULL };
+
+/* -- restore_backup_command -- */
+
+static int command_list(struct restore *restore, struct err *err)
+{
+    struct backup backup = { .name = "the backup of restore_backup_command" };
+
+    (void)err;
+    if (!restore->work->settings.restore_backup_command[0])
+        return -ERR_NOT_FOUND;
+    source_add(restore, &backup);
+    return 0;
+}
+
+static int command_add_word(struct words *words, const char *word, const char *directory, struct err *err)
+{
+    char text[WORDS_BYTES_MAX] = "";
+
+    for (const char *at = word; *at; at++) {
+        bool escape = at[0] == '%' && (at[1] == 'd' || at[1] == '%');
+        at += escape;
+        (void)text_append(text, sizeof text, escape && *at == 'd' ? directory : (char[]){ *at, '\0' });
+    }
+    return words_add(words, text, err);
+}
+
+static int command_unpack(struct restore *restore, struct err *err)
+{
+    const struct change_wish *wish = &restore->work->order.wish;
+    const char *data = restore->places.data.text;
+    const struct path spaces = copy_scratch(restore, "spaces");
+    const struct path tars_aside = copy_scratch(restore, "backup");
+    struct words given = { .count = 0 };
+    struct words command = { .count = 0 };
+    char time[NAME_SIZE] = "";
+    const char *option;
+
+    if (wish->target_kind == TARGET_TIME)
+        clock_wall_text(wish->target_us, time, sizeof time);
+    (void)setenv("RAFTMGR_TARGET_TIME", time, 1);
+    (void)setenv("RAFTMGR_BACKUP", wish->backup, 1);
+    (void)setenv("RAFTMGR_TABLESPACES", spaces.text, 1);
+    int failed = file_make_directory(spaces.text, 0700, err);
+    if (!failed)
+        failed = words_split(&given, restore->work->settings.restore_backup_command, err);
+    for (size_t i = 0; i < given.count && !failed; i++)
+        failed = command_add_word(&command, given.items[i], data, err);
+    if (!failed && command.count > 0)
+        failed = source_run(restore, command.items, NULL, err);
+    if (!failed && !plain_is_backup(data))
+        return err_set(err, ERR_BACKUP, "restore_backup_command has put no base backup into the directory %%d");
+    if (failed || !plain_find_tar(data, "base", &option).text[0])
+        return failed;
+    if (rename(data, tars_aside.text) < 0 || mkdir(data, 0700) < 0)
+        return err_set_errno(err, errno, "could not move '%s'", data);
+    return plain_extract_all(restore, tars_aside.text, err);
+}
+
+const struct source source_command = { "restore_backup_command", command_list, NULL, command_unpack, NULL };

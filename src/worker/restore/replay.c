@@ -1,0 +1,253 @@
+/*
+ * replay.c - lets the candidate recover to the target, and finds out where it stands then.
+ *
+ * It runs as a standby, so it waits at the end of its WAL and never ends recovery by itself.
+ */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "pg/files/parameters.h"
+#include "worker/restore/parts.h"
+
+#define LOOK_US 50000
+#define END_US (3 * SECOND_US)      /* without new WAL for so long, the archive has ended, */
+#define AWAITED_US (60 * SECOND_US) /* unless the primary is known to have more */
+#define STARTS_MAX 8
+
+#define STANDING_SQL                                                                                                   \
+    "SELECT pg_last_wal_replay_lsn(), (extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000000)::int8"           \
+    ", pg_is_wal_replay_paused(), EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE backend_type = 'startup'"       \
+    " AND wait_event = 'RecoveryRetrieveRetryInterval')"                                                               \
+    ", (SELECT string_agg(setting, ' ' ORDER BY name) FROM pg_settings WHERE name IN " PARAMETERS_SQL ")"
+
+struct standing {
+    struct lsn replayed;
+    int64_t commit_us; /* 0: none since the server's start */
+    bool paused;
+    bool starved;
+    struct parameters parameters;
+};
+
+static void replay_put(struct buf *lines, const char *name, const char *value)
+{
+    buf_put(lines, name, strlen(name));
+    buf_put(lines, " = ", 3);
+    settings_text_put_quoted(lines, value);
+    buf_put_u8(lines, '\n');
+}
+
+/* The end of the archive has no name for PostgreSQL, and never comes while the primary writes. */
+static struct lsn replay_goal(const struct restore *restore)
+{
+    const struct change_wish *wish = &restore->work->order.wish;
+
+    if (wish->target_kind == TARGET_LATEST)
+        return restore->present;
+    return wish->target_kind == TARGET_LSN ? wish->target_lsn : (struct lsn){ 0 };
+}
+
+/* A target's position is where the restored WAL ends. A target's time is the last one that is restored. */
+static void replay_put_target(const struct restore *restore, struct lsn goal, struct buf *lines)
+{
+    const struct change_wish *wish = &restore->work->order.wish;
+    enum target_kind kind = goal.at != 0 ? TARGET_LSN : wish->target_kind;
+    time_t seconds = (time_t)(wish->target_us / SECOND_US);
+    char text[NAME_SIZE];
+    struct tm time;
+
+    if (kind == TARGET_NAME)
+        replay_put(lines, "recovery_target_name", wish->target_name);
+    if (kind == TARGET_TIME) {
+        (void)strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", gmtime_r(&seconds, &time));
+        replay_put(lines, "recovery_target_time", path_of("%s.%06d+00", text, (int)(wish->target_us % SECOND_US)).text);
+    }
+    if (kind == TARGET_LSN)
+        replay_put(lines, "recovery_target_lsn", path_of(LSN_FORMAT, LSN_PARTS(goal)).text);
+    replay_put(lines, "recovery_target_inclusive", kind == TARGET_TIME ? "on" : "off");
+    replay_put(lines, "recovery_target_action", "pause");
+    replay_put(lines, "recovery_target_timeline",
+               restore->copy.follows.no ? path_of("%" PRIu32, restore->copy.follows.no).text : "current");
+}
+
+/* goal: a position in place of the wish's target, or 0. */
+static int replay_start(struct restore *restore, struct lsn goal, struct err *err)
+{
+    const struct work *work = restore->work;
+    const struct path self = source_read_link("/proc/self/exe");
+    const struct path change = path_of("change=%" PRIu64, work->order.change);
+    struct words words = { .count = 0 };
+    char command[CONNINFO_SIZE];
+    char config[PATH_MAX];
+    AUTO(buf) lines = { .max = SETTINGS_BYTES_MAX };
+
+    (void)source_add_words(&words,
+                           (const char *[]){ self.text, "-f", realpath(work->config_path, config) ? config : "",
+                                             "fetch", "kind=1", change.text, NULL },
+                           NULL);
+    source_join_words(&words, "--wal %f \"%p\"", command);
+    replay_put(&lines, "restore_command", command);
+    replay_put(&lines, "wal_retrieve_retry_interval", "300ms");
+    replay_put_target(restore, goal, &lines);
+    buf_put_u8(&lines, 0);
+    (void)unlink(copy_scratch(restore, "refusal").text);
+    return candidate_start(restore->work, &restore->places, (const char *)lines.bytes, err);
+}
+
+static int replay_look(PGconn *session, struct standing *ret, struct err *err)
+{
+    AUTO_ROWS rows = client_query(session, STANDING_SQL, 0, NULL, "the restored copy does not answer", err);
+
+    if (!rows)
+        return -ERR_DB_QUERY;
+    ret->replayed = source_read_lsn(PQgetvalue(rows, 0, 0));
+    ret->commit_us = strtoll(PQgetvalue(rows, 0, 1), NULL, 10);
+    ret->paused = PQgetvalue(rows, 0, 2)[0] == 't';
+    ret->starved = PQgetvalue(rows, 0, 3)[0] == 't';
+    parameters_parse(PQgetvalue(rows, 0, 4), &ret->parameters);
+    return 0;
+}
+
+static const char *replay_time(int64_t commit_us, char text[NAME_SIZE])
+{
+    clock_wall_text(commit_us, text, NAME_SIZE);
+    return commit_us ? text : "none";
+}
+
+/* A branch that has ended has no later commit, at which PostgreSQL would stop. */
+static int replay_judge_end(struct restore *restore, const struct standing *now, struct err *err)
+{
+    const struct work_order *order = &restore->work->order;
+    char time[NAME_SIZE];
+
+    if (order->wish.target_kind == TARGET_LATEST && now->replayed.at >= restore->present.at)
+        return 0;
+    for (uint32_t i = 0; i < order->branch_count && order->wish.target_kind == TARGET_TIME; i++)
+        if (order->branches[i].timeline.no == restore->copy.follows.no &&
+            order->branches[i].system_identifier == restore->copy.backup.system_identifier &&
+            order->branches[i].ended_us > order->wish.target_us) {
+            work_note(restore->work, "The WAL of that timeline ends before the target: the copy has all of it.");
+            return 0;
+        }
+    if (now->replayed.at < restore->present.at)
+        return err_set(err, ERR_BACKUP,
+                       "the WAL after " LSN_FORMAT
+                       " (last commit: %s) is not in the archive: check archive_command and "
+                       "restore_command, or make the copy on the primary by --on",
+                       LSN_PARTS(now->replayed), replay_time(now->commit_us, time));
+    if (order->wish.target_kind == TARGET_NAME)
+        return err_set(
+            err, ERR_NOT_FOUND,
+            "the WAL after %.60s has no restore point \"%s\": check the name, or name an earlier backup by --backup",
+            restore->copy.backup.name, order->wish.target_name);
+    return err_set(err, ERR_NOT_FOUND,
+                   "the WAL ends before the target, at " LSN_FORMAT
+                   " (last commit: %s): name an earlier target, or latest",
+                   LSN_PARTS(now->replayed), replay_time(now->commit_us, time));
+}
+
+/* The WAL has ended when the server has asked for more in vain, at the beginning and at the end of a while. */
+static int replay_await(struct restore *restore, struct standing *now, struct err *err)
+{
+    AUTO_CONNECTION session = session_of_candidate(restore, NULL, err);
+    struct lsn before = { 0 };
+    int64_t starved_at_us = 0;
+    char time[TEXT_SIZE];
+    int failed = session ? 0 : -ERR_DB_CONN;
+
+    for (unsigned looks = 0; !failed; looks++, before = now->replayed, (void)usleep(LOOK_US)) {
+        failed = replay_look(session, now, err);
+        bool moved = now->replayed.at != before.at;
+        if (failed || (now->paused && !moved))
+            return failed;
+        if (looks % (SECOND_US / LOOK_US) == 0)
+            work_progress("replays WAL: at " LSN_FORMAT ", last commit: %s", LSN_PARTS(now->replayed),
+                          replay_time(now->commit_us, time));
+        if (moved || starved_at_us == 0)
+            starved_at_us = now->starved ? clock_boot_us() : 0;
+        int64_t patience_us = now->replayed.at < restore->present.at ? AWAITED_US : END_US;
+        bool arrived = now->starved && replay_goal(restore).at != 0 && now->replayed.at >= replay_goal(restore).at;
+        /* Under load the WAL never ends. But a target that exists lies before the primary's own commit. */
+        bool ended = now->starved && !now->paused &&
+                     ((restore->present.at != 0 && now->replayed.at > restore->present.at) ||
+                      (starved_at_us != 0 && clock_boot_us() - starved_at_us > patience_us));
+        if (ended && !arrived)
+            failed = replay_judge_end(restore, now, err);
+        if (!failed && (ended || arrived))
+            (void)session_ask(session, "SELECT pg_wal_replay_pause()", time);
+    }
+    return failed;
+}
+
+/* The server also pauses when the WAL was written with higher limits than it has. Its next start raises them. */
+static bool replay_is_limited(const struct restore *restore, const struct standing *now)
+{
+    struct parameters required;
+
+    return candidate_read_limits(restore->work, &restore->places, &required, NULL) == 0 &&
+           parameters_find_low(&now->parameters, &required);
+}
+
+static int replay_explain(const struct restore *restore, int failed, struct err *err)
+{
+    char text[ERR_TEXT_MAX];
+
+    if (file_read_start(AT_FDCWD, copy_scratch(restore, "refusal").text, text, sizeof text) > 0)
+        return err_set(err, ERR_BACKUP, "%s", text);
+    if (failed == -ERR_DB_CONN || failed == -ERR_DB_QUERY)
+        return candidate_explain(&restore->places, "has ended", err);
+    if (strstr(err->text, "before consistent recovery point"))
+        return -ERR_STALE;
+    return failed;
+}
+
+/* Where a timeline begins within a segment, the server reads all of that segment from the new timeline's file. */
+static int replay_note_base(struct restore *restore, struct lsn base, struct err *err)
+{
+    struct copy *copy = &restore->copy;
+    const char *data = restore->places.data.text;
+    struct timeline last = copy->follows.no ? copy->follows : copy->backup.begin.timeline;
+    struct history history = { 0 };
+
+    int failed = wal_segment_bytes(data, &copy->segment_bytes, err);
+    if (!failed && copy->follows.no)
+        failed = history_read(data, last, &history, err);
+    if (failed)
+        return failed;
+    copy->base = (struct wal_point){ history_timeline_at(&history, last, base), base };
+    copy->base_file = last;
+    for (uint32_t i = history.count; i > 0 && !wal_exists(data, copy->base_file, base, copy->segment_bytes); i--)
+        copy->base_file = history.rows[i - 1].timeline;
+    return 0;
+}
+
+int replay_to_target(struct restore *restore, struct err *err)
+{
+    const struct change_wish *wish = &restore->work->order.wish;
+    struct standing now = { 0 };
+    int failed = 0;
+
+    for (unsigned starts = 0; starts < STARTS_MAX; starts++) {
+        failed = candidate_stop(restore->work, &restore->places, err);
+        if (!failed)
+            failed = replay_start(restore, replay_goal(restore), err);
+        if (failed)
+            break;
+        failed = replay_await(restore, &now, err);
+        if (failed == -ERR_NOT_FOUND || failed == -ERR_BACKUP || !replay_is_limited(restore, &now))
+            break;
+    }
+    if (failed)
+        return replay_explain(restore, failed, err);
+    /* Commits between the target and the backup's checkpoint are in the files, and PostgreSQL does not notice. */
+    if (wish->target_kind == TARGET_TIME && now.commit_us == 0 && wish->target_us < restore->copy.backup.begun_us)
+        return -ERR_STALE;
+    restore->work->result.last_commit_us = now.commit_us;
+    /* A later start, as for --look after a boot, must stop here too. */
+    failed = replay_start(restore, now.replayed, err);
+    return failed ? failed : replay_note_base(restore, now.replayed, err);
+}

@@ -1,0 +1,240 @@
+/*
+ * screen.c - takes CREATE TABLESPACE out of the WAL that the candidate replays.
+ *
+ * That record names a path, and no setting maps it. The candidate would link to the folder that the running server
+ * uses, and replay old WAL into its tables. So the record becomes one that does nothing, with the same length and data,
+ * and the link to the candidate's own place is made here. That also holds for each later start, on each node.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "worker/restore/parts.h"
+
+/* xlog_internal.h, xlogrecord.h and tablespace.h of PostgreSQL. */
+#define PAGE_BYTES 8192
+#define PAGE_HEADER_BYTES 24
+#define FIRST_PAGE_HEADER_BYTES 40
+#define PAGE_AT_ADDRESS 8
+#define PAGE_AT_REST 16 /* so many bytes of a record are still to come */
+#define RECORD_HEADER_BYTES 24
+#define RECORD_AT_INFO 16
+#define RECORD_AT_MANAGER 17
+#define RECORD_AT_CHECKSUM 20
+#define MANAGER_XLOG 0
+#define MANAGER_TABLESPACE 5
+#define INFO_MASK 0xF0
+#define INFO_CREATE 0x00
+#define INFO_NOTHING 0x20
+#define DATA_SHORT 0xFF /* what follows a header: the data, after one or four bytes of length, */
+#define DATA_LONG 0xFE
+#define DATA_ORIGIN 0xFD /* or two bytes that do not matter here */
+#define RECORD_BYTES_MAX (2 * PATH_SIZE)
+#define CONTROL_AT_CATALOG 12
+
+struct segment {
+    uint8_t *bytes;
+    size_t size;
+    struct lsn begin;
+};
+
+/* A link that was made, as the file "screened" has it. */
+struct screened {
+    struct lsn at;
+    uint64_t oid;
+};
+
+static uint32_t screen_u32(const uint8_t *bytes)
+{
+    uint32_t value;
+
+    memcpy(&value, bytes, sizeof value);
+    return value;
+}
+
+static uint32_t screen_add_crc(uint32_t crc, const uint8_t *bytes, size_t length)
+{
+    for (size_t i = 0; i < 8 * length; i++) {
+        crc ^= i % 8 == 0 ? bytes[i / 8] : 0;
+        crc = crc >> 1 ^ (crc & 1 ? UINT32_C(0x82F63B78) : 0);
+    }
+    return crc;
+}
+
+static uint32_t screen_checksum(const uint8_t *record, size_t length)
+{
+    uint32_t crc = screen_add_crc(UINT32_MAX, record + RECORD_HEADER_BYTES, length - RECORD_HEADER_BYTES);
+
+    return ~screen_add_crc(crc, record, RECORD_AT_CHECKSUM);
+}
+
+/* Goes `length` bytes on from `at`, over the headers of pages. Copies them out or in, if `bytes` is given. Returns
+ * where that ends; beyond the size if the segment, or what was written of it, ends before. */
+static size_t screen_walk(const struct segment *segment, size_t at, size_t length, uint8_t *bytes, bool writes)
+{
+    while (length > 0) {
+        if (at % PAGE_BYTES == 0) {
+            uint64_t address = segment->begin.at + at;
+            if (at >= segment->size || memcmp(segment->bytes + at + PAGE_AT_ADDRESS, &address, sizeof address) != 0)
+                return segment->size + 1;
+            at += at == 0 ? FIRST_PAGE_HEADER_BYTES : PAGE_HEADER_BYTES;
+        }
+        size_t part = PAGE_BYTES - at % PAGE_BYTES < length ? PAGE_BYTES - at % PAGE_BYTES : length;
+        if (bytes) {
+            memcpy(writes ? segment->bytes + at : bytes, writes ? bytes : segment->bytes + at, part);
+            bytes += part;
+        }
+        at += part;
+        length -= part;
+    }
+    return at;
+}
+
+/* kind: the bytes from RECORD_AT_INFO on. A backup may have WAL that an earlier restore has screened. */
+static bool screen_is_creation(const uint8_t *kind)
+{
+    return (kind[1] == MANAGER_TABLESPACE && (kind[0] & INFO_MASK) == INFO_CREATE) ||
+           (kind[1] == MANAGER_XLOG && (kind[0] & INFO_MASK) == INFO_NOTHING);
+}
+
+static int screen_link(struct restore *restore, struct screened made, const char *location, struct err *err)
+{
+    const char *data = restore->places.data.text;
+    char control[CONTROL_AT_CATALOG + sizeof(uint32_t) + 1] = "";
+    struct path place;
+    AUTO(buf) list = { .max = SETTINGS_BYTES_MAX };
+
+    (void)file_read(copy_scratch(restore, "screened").text, &list, NULL);
+    if (list.length == 0 || !memmem(list.bytes, list.length, &made, sizeof made))
+        buf_put(&list, &made, sizeof made);
+    (void)file_read_start(AT_FDCWD, path_of("%s/global/pg_control", data).text, control, sizeof control);
+    int failed = file_replace(copy_scratch(restore, "screened").text, list.bytes, list.length, 0600, err);
+    if (!failed)
+        failed = source_link_tablespace(restore, (uint32_t)made.oid, location, &place, err);
+    return failed ? failed
+                  : data_directory_make(data,
+                                        path_of("%s/PG_%u_%" PRIu32, place.text, restore->places.major,
+                                                screen_u32((uint8_t *)control + CONTROL_AT_CATALOG))
+                                            .text,
+                                        err);
+}
+
+/* A record with a wrong checksum is none, and one without a path is for a folder in pg_tblspc itself. */
+static int screen_record(struct restore *restore, const struct segment *segment, size_t at, size_t length,
+                         struct err *err)
+{
+    uint8_t record[RECORD_BYTES_MAX + 16] = { 0 };
+    const uint8_t *data = record + RECORD_HEADER_BYTES;
+
+    if (length > RECORD_BYTES_MAX || screen_walk(segment, at, length, record, false) > segment->size ||
+        screen_checksum(record, length) != screen_u32(record + RECORD_AT_CHECKSUM))
+        return 0;
+    data += *data == DATA_ORIGIN ? 3 : 0;
+    while (*data != DATA_SHORT && *data != DATA_LONG && data < record + length)
+        data += 1 + sizeof(uint32_t); /* the id of the top transaction */
+    data += *data == DATA_SHORT ? 2 : 1 + sizeof(uint32_t);
+    const char *location = (const char *)data + sizeof(uint32_t);
+    if (location[0] != '/')
+        return 0;
+    record[RECORD_AT_INFO] = (uint8_t)((record[RECORD_AT_INFO] & ~INFO_MASK) | INFO_NOTHING);
+    record[RECORD_AT_MANAGER] = MANAGER_XLOG;
+    uint32_t checksum = screen_checksum(record, length);
+    memcpy(record + RECORD_AT_CHECKSUM, &checksum, sizeof checksum);
+    (void)screen_walk(segment, at, RECORD_HEADER_BYTES, record, true);
+    return screen_link(restore, (struct screened){ { segment->begin.at + at }, screen_u32(data) }, location, err);
+}
+
+static int screen_refuse(const struct segment *segment, size_t at, struct err *err)
+{
+    return err_set(err, ERR_REFUSED,
+                   "a tablespace was created near " LSN_FORMAT
+                   ", and the copy cannot be given its own: name a later backup by --backup, or an earlier target",
+                   LSN_PARTS((struct lsn){ segment->begin.at + at }));
+}
+
+/* The segment before may have had only 8 or 16 bytes of a header, and so not its kind. */
+static bool screen_begins_within_creation(const struct segment *segment, size_t rest)
+{
+    for (size_t kind = 0; kind <= 8; kind += 8) {
+        const uint8_t *at = segment->bytes + FIRST_PAGE_HEADER_BYTES + kind;
+        if (at[1] == MANAGER_TABLESPACE && (at[0] & INFO_MASK) == INFO_CREATE && at[2] == 0 && at[3] == 0 &&
+            ((at[8] == DATA_SHORT && rest == kind + 10 + at[9] && at[14] == '/') ||
+             (at[8] == DATA_LONG && rest == kind + 13 + screen_u32(at + 9) && at[17] == '/')))
+            return true;
+    }
+    return false;
+}
+
+/* A record that a crash has torn is followed by a page that does not continue it. The next record begins there. */
+static size_t screen_skip(const struct segment *segment, size_t at, size_t length)
+{
+    size_t end = screen_walk(segment, at, length, NULL, false);
+
+    for (size_t page = at - at % PAGE_BYTES + PAGE_BYTES; page < end && page < segment->size; page += PAGE_BYTES)
+        if (screen_u32(segment->bytes + page + PAGE_AT_REST) == 0)
+            return page;
+    return (end + 7) / 8 * 8;
+}
+
+static int screen_records(struct restore *restore, const struct segment *segment, struct err *err)
+{
+    size_t rest = screen_u32(segment->bytes + PAGE_AT_REST);
+    int failed = screen_begins_within_creation(segment, rest) ? screen_refuse(segment, 0, err) : 0;
+
+    for (size_t at = screen_skip(segment, 0, rest); !failed && at < segment->size;) {
+        uint8_t header[RECORD_HEADER_BYTES] = { 0 };
+        bool has_kind = screen_walk(segment, at, sizeof header, header, false) <= segment->size;
+        size_t length = screen_u32(header);
+        if (length < RECORD_HEADER_BYTES)
+            break;
+        if (has_kind && screen_is_creation(header + RECORD_AT_INFO))
+            failed = length <= RECORD_BYTES_MAX && at + length > segment->size
+                         ? screen_refuse(segment, at, err)
+                         : screen_record(restore, segment, at, length, err);
+        at = screen_skip(segment, at, length);
+    }
+    return failed;
+}
+
+int screen_segment(struct restore *restore, const char *name, const char *path, struct err *err)
+{
+    struct segment segment = { MAP_FAILED, 0, { 0 } };
+    struct stat found;
+    int file = open(path, O_RDWR | O_CLOEXEC);
+
+    if (file >= 0 && fstat(file, &found) == 0) {
+        segment.size = (size_t)found.st_size;
+        segment.bytes = mmap(NULL, segment.size, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    }
+    int failed = segment.bytes == MAP_FAILED ? err_set_errno(err, errno, "could not read file '%s'", path) : 0;
+    if (!failed) {
+        (void)wal_file_position(name, segment.size, &segment.begin);
+        failed = screen_records(restore, &segment, err);
+        (void)munmap(segment.bytes, segment.size);
+    }
+    if (file >= 0)
+        (void)close(file);
+    return failed;
+}
+
+bool screen_settle(const struct restore *restore, bool remove)
+{
+    uint64_t segment_bytes = restore->copy.segment_bytes;
+    struct lsn base = restore->copy.base.lsn;
+    struct screened made;
+    bool in_last_segment = false;
+    AUTO(buf) list = { .max = SETTINGS_BYTES_MAX };
+
+    (void)file_read(copy_scratch(restore, "screened").text, &list, NULL);
+    for (size_t at = 0; at + sizeof made <= list.length; at += sizeof made) {
+        memcpy(&made, list.bytes + at, sizeof made);
+        if (made.at.at >= base.at && remove)
+            (void)unlink(path_of("%s/pg_tblspc/%" PRIu64, restore->places.data.text, made.oid).text);
+        in_last_segment |= made.at.at < base.at && made.at.at / segment_bytes == base.at / segment_bytes;
+    }
+    return in_last_segment;
+}

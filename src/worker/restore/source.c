@@ -1,0 +1,299 @@
+/* source.c - finds where the backups are, and makes any tool's copy of one a directory in the candidate's places. */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "pg/connections/environment.h"
+#include "pg/files/file_tree.h"
+#include "pg/files/settings_file.h"
+#include "worker/restore/parts.h"
+
+#define SPARE_BYTES (128 * UINT64_C(1048576)) /* for the running server */
+#define FILE_SYSTEMS_MAX 64
+
+/* The first that a node has counts. */
+static const struct source *const sources[] = { &source_delayed, &source_plain, &source_command, &source_barman,
+                                                &source_pgbackrest };
+
+void source_add(struct restore *restore, const struct backup *backup)
+{
+    size_t at = 0;
+
+    while (at < restore->backup_count && restore->backups[at].ended_us > backup->ended_us)
+        at++;
+    if (at == LISTED_MAX)
+        return;
+    restore->backup_count += restore->backup_count < LISTED_MAX;
+    memmove(&restore->backups[at + 1], &restore->backups[at], (restore->backup_count - 1 - at) * sizeof *backup);
+    restore->backups[at] = *backup;
+}
+
+int source_find(struct restore *restore, struct err *err)
+{
+    const char *wanted = restore->work->order.wish.backup;
+
+    for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
+        restore->source = sources[i];
+        restore->program.count = restore->program.used = 0;
+        int failed = sources[i]->list(restore, err);
+        if (failed == -ERR_NOT_FOUND)
+            continue;
+        if (!failed && restore->backup_count == 0 && wanted[0])
+            return err_set(err, ERR_REFUSED, "%s has no backup '%s': name a label of its list, or an absolute path",
+                           sources[i]->name, wanted);
+        if (!failed && restore->backup_count == 0)
+            return err_set(err, ERR_REFUSED, "%s has no backup: name another one by --backup PATH", sources[i]->name);
+        return failed;
+    }
+    return err_set(err, ERR_REFUSED,
+                   "no backup is known here: name a base backup by --backup and its absolute path, or set barman_host, "
+                   "restore_backup_command, or pgBackRest's restore_command in raftmgr.conf");
+}
+
+/* -- programs -- */
+
+struct copying {
+    const struct restore *restore;
+    uint64_t free_before;
+};
+
+static uint64_t source_free_bytes(const char *path)
+{
+    struct statvfs room;
+
+    return statvfs(path, &room) == 0 ? (uint64_t)room.f_bavail * room.f_frsize : 0;
+}
+
+static void source_tell_progress(void *ctx)
+{
+    const struct copying *copying = ctx;
+    const struct backup *backup = &copying->restore->copy.backup;
+    uint64_t left = source_free_bytes(copying->restore->places.data.text);
+    char whole[NAME_SIZE] = "";
+
+    if (backup->bytes)
+        (void)text_print(whole, sizeof whole, " of %" PRIu64 " MB", backup->bytes >> 20);
+    work_progress("copies %s: about %" PRIu64 " MB%s", backup->name,
+                  left < copying->free_before ? (copying->free_before - left) >> 20 : 0, whole);
+}
+
+int source_run(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err)
+{
+    struct copying copying = { restore, source_free_bytes(restore->places.data.text) };
+    AUTO(environment) environment;
+    char file[FILE_PATH_SIZE];
+
+    settings_file_environment_path(&restore->work->config, file, sizeof file);
+    environment_of_program(&environment, file);
+    environment_put(&environment, "LC_ALL=C");
+    const struct work_run run = { .argv = argv,
+                                  .env = (const char *const *)environment.pairs,
+                                  .output = output,
+                                  .tick = output ? NULL : source_tell_progress,
+                                  .ctx = &copying };
+    return work_run(restore->work, &run, err);
+}
+
+int source_add_words(struct words *words, const char *const *more, struct err *err)
+{
+    int failed = 0;
+
+    for (; *more && !failed; more++)
+        failed = words_add(words, *more, err);
+    return failed;
+}
+
+void source_join_words(const struct words *words, const char *rest, char *ret)
+{
+    bool fits = true;
+
+    ret[0] = '\0';
+    for (size_t i = 0; i < words->count; i++) {
+        fits = text_append(ret, CONNINFO_SIZE, "'") && fits;
+        for (const char *at = words->items[i]; *at; at++)
+            fits = text_append(ret, CONNINFO_SIZE, *at == '\'' ? "'\\''" : (char[]){ *at, '\0' }) && fits;
+        fits = text_append(ret, CONNINFO_SIZE, "' ") && fits;
+    }
+    if (!text_append(ret, CONNINFO_SIZE, rest) || !fits)
+        ret[0] = '\0';
+}
+
+struct path source_read_link(const char *path)
+{
+    struct path target = { "" };
+
+    return readlink(path, target.text, sizeof target.text - 1) > 0 ? target : (struct path){ "" };
+}
+
+struct lsn source_read_lsn(const char *text)
+{
+    char *low;
+    uint64_t high = strtoull(text ? text : "", &low, 16);
+
+    return (struct lsn){ *low == '/' ? high << 32 | strtoull(low + 1, NULL, 16) : 0 };
+}
+
+/* -- places -- */
+
+/* No source says how large each tablespace is. So all file systems of the node's data count together. */
+int source_check_room(const struct work *work, const struct places *places, uint64_t bytes, struct err *err)
+{
+    dev_t seen[FILE_SYSTEMS_MAX];
+    size_t count = 0;
+    uint64_t room = 0;
+    AUTO(folder) spaces = { 0 };
+
+    bool has_spaces = folder_open(&spaces, path_of("%s/pg_tblspc", work->config.data_directory).text, NULL) == 0;
+    for (const char *path = places->data.text; path && count < FILE_SYSTEMS_MAX;
+         path = has_spaces && folder_next(&spaces) ? spaces.path.text : NULL) {
+        struct stat found;
+        bool counts = stat(path, &found) == 0;
+        for (size_t i = 0; i < count && counts; i++)
+            counts = seen[i] != found.st_dev;
+        if (counts) {
+            seen[count++] = found.st_dev;
+            room += source_free_bytes(path);
+        }
+    }
+    if (room >= bytes + SPARE_BYTES)
+        return 0;
+    return err_set(err, ERR_NO_SPACE,
+                   "the restored copy needs %" PRIu64 " MB beside the present data, and %" PRIu64
+                   " MB are free: make room in '%.80s'",
+                   (bytes + SPARE_BYTES) >> 20, room >> 20, path_parent(places->data.text).text);
+}
+
+static int source_link(const char *target, const char *link, struct err *err)
+{
+    (void)unlink(link);
+    return symlink(target, link) == 0 ? 0 : err_set_errno(err, errno, "could not make the link '%s'", link);
+}
+
+int source_link_tablespace(struct restore *restore, uint32_t oid, const char *hint, struct path *ret, struct err *err)
+{
+    const struct path link = path_of("%s/pg_tblspc/%" PRIu32, restore->places.data.text, oid);
+    int failed = places_tablespace(restore->work, &restore->places, oid, hint, ret, err);
+
+    if (failed || strcmp(source_read_link(link.text).text, ret->text) == 0)
+        return failed;
+    failed = source_link(ret->text, link.text, err);
+    return failed ? failed : file_sync_parent(link.text, err);
+}
+
+/* A backup may have been made read-only, or open to others. */
+static int source_give_modes(const struct restore *restore, const char *path, mode_t mode, struct err *err)
+{
+    const char *const argv[] = { "chmod", "-R", mode & S_IRGRP ? "u+rwX,g=rX,o=" : "u+rwX,go=", "--", path, NULL };
+
+    return source_run(restore, argv, NULL, err);
+}
+
+static bool source_is_same_file(const char *left, const char *right)
+{
+    struct stat first;
+    struct stat second;
+
+    return stat(left, &first) == 0 && stat(right, &second) == 0 && first.st_dev == second.st_dev &&
+           first.st_ino == second.st_ino;
+}
+
+/* A link that does not lead to the candidate's place leads to a part of the backup. */
+static int source_adopt_tablespace(struct restore *restore, const struct folder *link, mode_t mode, struct err *err)
+{
+    const struct path theirs = source_read_link(link->path.text);
+    struct path own;
+
+    if (source_is_same_file(link->path.text,
+                            path_of("%s/pg_tblspc/%s", restore->work->config.data_directory, link->name).text))
+        return err_set(err, ERR_REFUSED,
+                       "the backup's link pg_tblspc/%s leads to the tablespace in use, '%.80s': let it lead to the "
+                       "backup's own copy",
+                       link->name, theirs.text);
+    int failed = source_link_tablespace(restore, (uint32_t)strtoul(link->name, NULL, 10), theirs.text, &own, err);
+    if (!failed && !source_is_same_file(own.text, theirs.text)) {
+        const struct path from = path_of("%s/.", theirs.text);
+        const char *const argv[] = { "cp", "-RP", "--", from.text, own.text, NULL };
+        failed = source_run(restore, argv, NULL, err);
+    }
+    return failed ? failed : source_give_modes(restore, own.text, mode, err);
+}
+
+static int source_adopt_wal(const struct restore *restore, struct err *err)
+{
+    const struct places *places = &restore->places;
+    const struct path wal = path_of("%s/pg_wal", places->data.text);
+
+    if (rename(wal.text, copy_scratch(restore, "wal").text) < 0 && errno != ENOENT)
+        return err_set_errno(err, errno, "could not move '%s'", wal.text);
+    int failed = places->wal.text[0] ? source_link(places->wal.text, wal.text, err)
+                                     : data_directory_make(places->data.text, wal.text, err);
+    return failed ? failed : data_directory_make(places->data.text, path_of("%s/archive_status", wal.text).text, err);
+}
+
+static bool source_is_for_recovery(const void *ctx, const char *name)
+{
+    (void)ctx;
+    return settings_text_owns(name) || strncmp(name, "recovery_", strlen("recovery_")) == 0;
+}
+
+/* By tablespace_map, the server would link the tablespaces to where they were: that is where they are in use. */
+static int source_remove_recovery(struct restore *restore, struct err *err)
+{
+    static const char *const names[] = { "tablespace_map", "recovery.signal", "postmaster.pid", "backup_manifest" };
+    struct pg_config config = restore->work->config;
+    bool changed = false;
+    int failed = 0;
+
+    (void)text_copy(config.data_directory, sizeof config.data_directory, restore->places.data.text);
+    config.config_directory[0] = '\0';
+    for (size_t i = 0; i < ARRAY_LEN(names) && !failed; i++)
+        failed = file_remove(path_of("%s/%s", config.data_directory, names[i]).text, err);
+    /* A node that has lost its configuration with its data finds the archive in that of the backup. */
+    supply_learn(restore, &config);
+    return failed ? failed : settings_file_edit_auto_conf(&config, source_is_for_recovery, NULL, &changed, err);
+}
+
+static int source_adopt(struct restore *restore, mode_t mode, struct err *err)
+{
+    const char *data = restore->places.data.text;
+    AUTO(folder) links = { 0 };
+
+    int failed = source_give_modes(restore, data, mode, err);
+    if (!failed)
+        failed = source_remove_recovery(restore, err);
+    if (!failed)
+        failed = source_adopt_wal(restore, err);
+    if (!failed)
+        failed = folder_open(&links, path_of("%s/pg_tblspc", data).text, err);
+    while (!failed && folder_next(&links))
+        failed = links.type == DT_LNK ? source_adopt_tablespace(restore, &links, mode, err) : 0;
+    return failed ? failed : plain_read_control(data, &restore->copy.backup, err);
+}
+
+int source_unpack(struct restore *restore, struct err *err)
+{
+    static const char *const notes[] = { "wal", "spaces", "backup", "screened" };
+    struct stat data = { 0 };
+
+    work_progress("copies %s", restore->copy.backup.name);
+    int failed = copy_save(restore, COPY_NONE, err);
+    if (!failed)
+        failed = places_clear(restore->work, &restore->places, err);
+    for (size_t i = 0; i < ARRAY_LEN(notes) && !failed; i++)
+        failed = file_tree_remove(copy_scratch(restore, notes[i]).text, err);
+    if (!failed)
+        failed = source_check_room(restore->work, &restore->places, restore->copy.backup.bytes, err);
+    bool had_mode = stat(restore->work->config.data_directory, &data) == 0;
+    if (!failed)
+        failed = restore->source->unpack(restore, err);
+    if (!had_mode)
+        (void)stat(restore->places.data.text, &data);
+    if (!failed)
+        failed = source_adopt(restore, data.st_mode, err);
+    /* These two codes would say that another backup may serve. */
+    return failed == -ERR_NOT_FOUND || failed == -ERR_STALE ? -(int)(err->code = ERR_BACKUP) : failed;
+}
