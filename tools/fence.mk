@@ -1,16 +1,16 @@
 # The fence, a module of PostgreSQL: one file for each major version whose headers are there. src/fence/Makefile builds it.
 
-# MAJOR:PG_CONFIG:HEADERS:PGXS for each server of this system, or for PG_CONFIG=PATH. Tests also use the fetched ones.
+# MAJOR:PG_CONFIG:HEADERS:PGXS for each server of this system, or for PG_CONFIG=PATH, and for those that `make pg18` has fetched.
 FENCE_SYSTEM := $(shell tools/server-headers.sh find $(PG_CONFIG))
 FENCE_FETCHED := $(wildcard build/deps/postgresql-*/bin/pg_config $(if $(PG_BINDIR),$(PG_BINDIR)/pg_config))
 FENCE_SERVERS := $(FENCE_SYSTEM) $(if $(FENCE_FETCHED),$(shell tools/server-headers.sh find $(FENCE_FETCHED)))
 
 fence_part = $(word $(1),$(subst :, ,$(2)))
 fence_files = $(sort $(foreach server,$(1),$(BUILD)/bin/raftmgr-fence-$(call fence_part,1,$(server)).so))
-FENCES := $(call fence_files,$(FENCE_SYSTEM))
+FENCES := $(call fence_files,$(FENCE_SERVERS))
 
 all: $(FENCES)
-helpers: $(call fence_files,$(FENCE_SERVERS)) $(subst /raftmgr-fence-,/guest-,$(call fence_files,$(FENCE_SERVERS)))
+helpers: $(FENCES) $(subst /raftmgr-fence-,/guest-,$(FENCES))
 
 # The flags that PostgreSQL was built with may be those of another compiler. Its headers need the first two.
 # PGXS adds the _FORTIFY_SOURCE of the server, which is 2.

@@ -83,7 +83,7 @@ ln -s /root/deps "$tree/build/deps"
 cp /etc/resolv.conf "$SYSTEM/etc/resolv.conf"
 chroot "$SYSTEM" /root/raftmgr/tools/tarball.sh inside
 tar -xzf "$tree/raftmgr.tar.gz" -C "$SYSTEM"
-for program in raftmgrd rmctl; do
+for program in raftmgrd rmctl raftmgr-worker; do
     chroot "$SYSTEM" "/usr/local/bin/$program" --version || die "$program does not run on Debian 11"
 done
 target=$HERE/build/raftmgr-$VERSION-linux-$(uname -m).tar.gz

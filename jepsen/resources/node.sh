@@ -112,7 +112,7 @@ thaw-server-first() {
     [ ! -d $UNIT ] || mapfile -t pids <$UNIT/cgroup.procs
     for pid in "${pids[@]}"; do
         # One that another fault has stopped stays so.
-        if grep -qsE '^[0-9]+ \((raftmgrd|raftmgr-guard)\) [^T]' "/proc/$pid/stat" && kill -s STOP "$pid"; then
+        if grep -qsE '^[0-9]+ \((raftmgrd|raftmgr-guard|raftmgr-worker)\) [^T]' "/proc/$pid/stat" && kill -s STOP "$pid"; then
             held+=("$pid")
         fi
     done

@@ -3,12 +3,16 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exposed.h"
+#include "base/file.h"
 #include "base/secret.h"
 #include "base/text.h"
 #include "pg/files/generation_file.h"
+#include "pg/files/settings_file.h"
+#include "pg/files/settings_text.h"
 
 int node_config_path(const char *given, char *ret_path, struct err *err)
 {
@@ -83,6 +87,65 @@ void node_config_find_outdated(const char *path, char *ret_text, size_t size)
             used += text_print(ret_text + used, size - used, "%s %s = '%s'",
                                used ? "," : "raftmgr.conf has former paths: set", generation_file_name(i), file.now[i]);
     free(written);
+}
+
+static bool node_config_is_named(const void *ctx, const char *name)
+{
+    return strcmp(name, ctx) == 0;
+}
+
+/* The new line takes the place of the first one that names the setting, or comes last. */
+static void node_config_put_path(const char *text, const char *name, const char *value, struct buf *ret)
+{
+    bool put = false;
+
+    for (const char *at = text; *at || !put;) {
+        size_t length = strcspn(at, "\n");
+        AUTO(buf) line;
+        buf_init(&line, INI_BYTES_MAX);
+        buf_put(&line, at, length);
+        buf_put_u8(&line, 0);
+        ret->failed = ret->failed || line.failed;
+        bool named =
+            !*at || line.failed || settings_text_remove((const char *)line.bytes, node_config_is_named, name, ret);
+        if (named && !put) {
+            buf_put(ret, name, strlen(name));
+            buf_put(ret, " = ", strlen(" = "));
+            settings_text_put_quoted(ret, value);
+        }
+        buf_put(ret, "\n", (named && !put) || (length == 0 && *at));
+        put = put || named;
+        at += length + (at[length] == '\n');
+    }
+    buf_put_u8(ret, 0);
+}
+
+void node_config_update_paths(const char *path)
+{
+    static struct settings written;
+    static struct generation_file file;
+    struct stat found;
+    bool changed = false;
+    AUTO(buf) text = { 0 };
+
+    /* A new file would have another owner or group. */
+    if (stat(path, &found) < 0 || found.st_uid != geteuid() || found.st_gid != getegid() ||
+        !(found.st_mode & S_IWUSR) || !node_config_read_as_written(path, &written) ||
+        generation_file_read(written.state_directory, &file, NULL) < 0 ||
+        file_read_text(path, INI_BYTES_MAX, &text, NULL) < 0)
+        return;
+    for (enum generation_path i = 0; i < GENERATION_PATHS && !text.failed; i++) {
+        if (!generation_file_outdates(&file, &written, i))
+            continue;
+        AUTO(buf) old = text;
+        buf_init(&text, INI_BYTES_MAX);
+        node_config_put_path((const char *)old.bytes, generation_file_name(i), file.now[i], &text);
+        changed = true;
+    }
+    if (!changed || text.failed)
+        return;
+    text.length--;
+    (void)settings_file_replace(path, &text, NULL); /* otherwise status asks for it */
 }
 
 void node_config_tell_exposed(const char *path, const struct settings *settings, void (*remark)(const char *text))

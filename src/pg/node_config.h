@@ -23,6 +23,8 @@ bool node_config_read_literally(const char *path, struct settings *ret);
 bool node_config_read_as_written(const char *path, struct settings *ret);
 /* A sentence with the lines that the file should have after an upgrade or a restore. "": it has them. */
 void node_config_find_outdated(const char *path, char *ret_text, size_t size);
+/* Puts these lines into the file, if it belongs to this user and may be written. */
+void node_config_update_paths(const char *path);
 
 /*
  * What raftmgrd would miss or refuse on this host: the secret, certificates, its address, its directories, conninfo and

@@ -318,6 +318,8 @@ static int switch_complete(struct work *work, const struct layout *layout, struc
         failed = layout->has_data ? switch_move_in(work, layout, err) : switch_await_clone(work, layout, err);
     if (!failed)
         failed = places_remove(work, layout, err);
+    if (!failed)
+        node_config_update_paths(work->config_path);
     file.switching = false;
     if (!failed)
         failed = generation_file_write(work->config.state_directory, &file, err);

@@ -3,6 +3,7 @@
 #include "cli/say.h"
 #include "cli/setup/migrate.h"
 #include "pg/connections/conninfo.h"
+#include "pg/files/generation_file.h"
 #include "pg/node_config.h"
 
 /* What a raftmgr.conf needs and a repmgr.conf cannot have. Returns true if the file looks like a repmgr.conf. */
@@ -88,6 +89,7 @@ static const char *config_check_judge(struct cli *cli, struct config_check *chec
     static struct settings literal;
     struct conninfo_facts facts;
     struct err noted;
+    char outdated[ERR_TEXT_MAX];
 
     check->repmgrs = complete_repmgrs_file(&cli->settings);
     if (!check->repmgrs && check->log_file.name)
@@ -98,8 +100,12 @@ static const char *config_check_judge(struct cli *cli, struct config_check *chec
         return "this configuration has an error. A member's raftmgrd starts with it all the same, and may misread it";
     if (failed || (check->repmgrs && conninfo_read(cli->settings.conninfo, &facts, &check->problem) < 0))
         return "raftmgrd refuses this configuration";
+    node_config_find_outdated(cli->config_given, outdated, sizeof outdated);
+    if (outdated[0])
+        config_check_remark(outdated);
     if (!check->repmgrs &&
-        node_config_check_host(cli->config_given, &cli->settings, config_check_remark, &check->problem) < 0)
+        (generation_file_apply(&cli->settings, &check->problem) < 0 ||
+         node_config_check_host(cli->config_given, &cli->settings, config_check_remark, &check->problem) < 0))
         return "raftmgrd cannot work with this configuration on this host";
     *ret_well = true;
     return check->repmgrs

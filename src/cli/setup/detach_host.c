@@ -71,6 +71,13 @@ static int detach_move(const char *from, const char *to, const char *name, struc
     return rename(old, new) == 0 || errno == ENOENT ? 0 : err_set_errno(err, errno, "could not move '%s'", old);
 }
 
+/* raftmgr.conf may still have the paths from before an upgrade, and the old data may still be there. */
+static bool detach_is_of_host(const char *name)
+{
+    return strcmp(name, "lock") == 0 || strcmp(name, "generation") == 0 || strcmp(name, "change") == 0 ||
+           strncmp(name, ASIDE, strlen(ASIDE)) == 0;
+}
+
 int detach_forget_cluster(const char *state_directory, struct err *err)
 {
     char aside[PATH_SIZE + 32];
@@ -85,8 +92,7 @@ int detach_forget_cluster(const char *state_directory, struct err *err)
     if (!files)
         return failed ? failed : err_set_errno(err, errno, "could not open '%s'", state_directory);
     for (const struct dirent *file = readdir(files); file && !failed; file = readdir(files))
-        if (file->d_name[0] != '.' && strcmp(file->d_name, "lock") != 0 &&
-            strncmp(file->d_name, ASIDE, strlen(ASIDE)) != 0)
+        if (file->d_name[0] != '.' && !detach_is_of_host(file->d_name))
             failed = detach_move(state_directory, aside, file->d_name, err);
     (void)closedir(files);
     if (!failed)
