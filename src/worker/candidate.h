@@ -3,6 +3,7 @@
 #define RAFTMGR_WORKER_CANDIDATE_H
 
 #include "base/words.h"
+#include "pg/connections/client.h"
 #include "pg/files/parameters.h"
 #include "worker/places.h"
 
@@ -37,7 +38,7 @@ int candidate_conninfo(const struct work *work, const struct places *places, cha
 int candidate_prove(struct work *work, const struct places *places, struct wal_point *ret_end, struct err *err);
 
 /* ERR_CONFIG names a rule of this node's pg_hba.conf that the running candidate refuses. A part of the above. */
-int candidate_check_rules(struct work *work, const struct places *places, struct err *err);
+int candidate_check_rules(const struct work *work, const struct places *places, PGconn *connection, struct err *err);
 
 /* For places_configure(): ERR_CONFIG names the settings that the candidate's version refuses. */
 int candidate_check_settings(struct work *work, const struct places *places, struct err *err);

@@ -83,7 +83,7 @@ static void prove_note_rules(void *ctx, const char *file, const char *name, cons
 }
 
 /* The view reads the server's file as it is now. The server keeps the rules that it has loaded. */
-static int prove_rules(const struct work *work, const struct places *places, PGconn *connection, struct err *err)
+int candidate_check_rules(const struct work *work, const struct places *places, PGconn *connection, struct err *err)
 {
     struct layout *layout;
     char main_conf[FILE_PATH_SIZE];
@@ -114,15 +114,6 @@ static int prove_rules(const struct work *work, const struct places *places, PGc
         return failed ? failed : rows ? 0 : -ERR_DB_QUERY;
     return err_set(err, ERR_CONFIG, "PostgreSQL %u refuses a rule in '%s', near line %s: %s; correct it", places->major,
                    file.text, PQgetvalue(rows, 0, 0), PQgetvalue(rows, 0, 1));
-}
-
-int candidate_check_rules(struct work *work, const struct places *places, struct err *err)
-{
-    char conninfo[CONNINFO_SIZE];
-    AUTO_CONNECTION connection =
-        candidate_conninfo(work, places, conninfo, err) == 0 ? prove_connect(conninfo, "", err) : NULL;
-
-    return connection ? prove_rules(work, places, connection, err) : -ERR_DB_CONN;
 }
 
 /* The startup process looks for more WAL only when it has replayed all that there is. */
@@ -202,7 +193,7 @@ static int prove_ask(struct work *work, const struct places *places, struct wal_
     if (!failed)
         failed = prove_read_timeline(conninfo, &ret_end->timeline, err);
     if (!failed)
-        failed = prove_rules(work, places, connection, err);
+        failed = candidate_check_rules(work, places, connection, err);
     return failed ? failed : prove_make_slots(work, connection, err);
 }
 

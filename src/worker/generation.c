@@ -214,6 +214,8 @@ static int switch_note_paths(struct work *work, const struct layout *layout, str
     *file = (struct generation_file){
         .no = (uint32_t)layout->generation, .made = layout->made, .switching = true, .has_data = layout->has_data
     };
+    file->major_before = layout->major_was;
+    (void)text_copy(file->data_before, PATH_SIZE, work->settings.data_directory);
     for (enum generation_path i = 0; i < GENERATION_PATHS; i++) {
         (void)text_copy(file->was[i], PATH_SIZE, generation_file_value(&written, i));
         switch_translate(layout, generation_file_value(&work->settings, i), file->now[i]);

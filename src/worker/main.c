@@ -99,6 +99,8 @@ int main(int argc, char **argv)
     static struct work work;
     struct err err = { 0 };
 
+    if (argc > 0 && strcmp(path_name(argv[0]), "pg_dump") == 0)
+        return upgrade_dump_main(argc, argv);
     if (argc == 2 && strcmp(argv[1], "--version") == 0)
         return printf("raftmgr-worker %s\n", RAFTMGR_VERSION) < 0;
     no_core_begin();

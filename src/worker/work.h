@@ -66,4 +66,7 @@ int parcel_send(struct work *work, struct err *err);
 int upgrade_undo(struct work *work, struct err *err);
 int restore_undo(struct work *work, struct err *err);
 
+/* What this program does when pg_upgrade runs it by the name pg_dump: upgrade/column_versions.c. */
+int upgrade_dump_main(int argc, char **argv);
+
 #endif

@@ -50,6 +50,8 @@ int generation_file_read(const char *state_directory, struct generation_file *re
     if (!whole)
         return err_set(err, ERR_CORRUPT, "file '%s' is damaged: put the present paths into raftmgr.conf, and remove it",
                        path.text);
+    (void)state_file_number(&text, "major_before", &ret->major_before);
+    (void)state_file_text(&text, "data_before", ret->data_before, PATH_SIZE);
     ret->no = (uint32_t)numbers[0];
     ret->switching = numbers[1] != 0;
     ret->has_data = numbers[2] != 0;
@@ -58,10 +60,12 @@ int generation_file_read(const char *state_directory, struct generation_file *re
 
 int generation_file_write(const char *state_directory, const struct generation_file *file, struct err *err)
 {
-    char text[GENERATION_PATHS * 2 * (PATH_SIZE + NAME_SIZE)];
+    char text[(GENERATION_PATHS + 1) * 2 * (PATH_SIZE + NAME_SIZE)];
     size_t used = text_print(text, sizeof text, "number %" PRIx32 "\nmade %" PRIx64 "\nswitching %d\nhas_data %d\n",
                              file->no, file->made, file->switching, file->has_data);
 
+    used += text_print(text + used, sizeof text - used, "major_before %" PRIx64 "\ndata_before %s\n",
+                       file->major_before, file->data_before);
     for (size_t i = 0; i < GENERATION_PATHS; i++)
         used += text_print(text + used, sizeof text - used, "%s %s\n%s %s\n", paths[i].name, file->now[i],
                            paths[i].name_was, file->was[i]);

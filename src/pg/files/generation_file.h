@@ -21,10 +21,12 @@ enum generation_path {
 };
 
 struct generation_file {
-    uint32_t no;    /* 0: this node has never switched */
-    uint64_t made;  /* the id of what was made: the numbers begin anew with a new cluster */
-    bool switching; /* the paths count, but WORK_SWITCH has to run again before a server starts */
-    bool has_data;  /* the switch had a candidate */
+    uint32_t no;                 /* 0: this node has never switched */
+    uint64_t made;               /* the id of what was made: the numbers begin anew with a new cluster */
+    bool switching;              /* the paths count, but WORK_SWITCH has to run again before a server starts */
+    bool has_data;               /* the switch had a candidate */
+    uint64_t major_before;       /* of the generation before it; 0: not known */
+    char data_before[PATH_SIZE]; /* where that had its data while it ran */
     char was[GENERATION_PATHS][PATH_SIZE];
     char now[GENERATION_PATHS][PATH_SIZE];
 };

@@ -88,6 +88,7 @@ class Repository:
         self.host = host
         self.path = host.mkdir("repository", 0o750)
         self.backup_segment = 0
+        self.programs = cluster.pg  # a pgBackRest in there wins over the system's
         write_file(host.path("pgbackrest.conf"), "")  # so that the machine's own file is not read
         host.variables.update(self.options(host), LOCPATH=cluster.locales)
 
@@ -95,8 +96,13 @@ class Repository:
         options = {"config": self.host.path("pgbackrest.conf"), "stanza": "main", "repo1_path": self.path,
                    "lock_path": host.path("pgbackrest"), "spool_path": host.path("pgbackrest"), "log_level_file": "off",
                    "compress_type": "lz4", **more}
-        return {"PATH": f"{self.cluster.pg}:{host.environment()['PATH'].removeprefix(self.cluster.pg + ':')}",
+        return {"PATH": f"{self.programs}:{host.environment()['PATH'].removeprefix(self.programs + ':')}",
                 **{f"PGBACKREST_{name.upper()}": str(value) for name, value in options.items()}}
+
+    def use_programs(self, bindir):
+        """Before the cluster is founded: all hosts take the pgBackRest of this directory."""
+        self.programs = bindir
+        self.host.variables.update(self.options(self.host))
 
     def variables(self, node):
         """The environment of a data node."""

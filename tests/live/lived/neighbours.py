@@ -66,6 +66,12 @@ class WalReceiver:
         self.start(primary)
         wait_for("pg_receivewal to stream", lambda: os.listdir(self.directory), DELIVERY_S)
 
+    def begin_anew(self, primary):
+        """The WAL of another system goes into an empty directory."""
+        self.stop()
+        self.directory = self.host.mkdir(f"{os.path.basename(self.directory)}-next")
+        self.begin(primary)
+
     def stop(self):
         """SIGKILL alone could leave a file of a wrong size, which it refuses to go on with."""
         if self.process:
@@ -116,6 +122,7 @@ class Subscriber:
         self.host = host
         self.data = host.path("data-subscriber")
         self.conninfo = None
+        self.pg = cluster.pg  # it keeps its version when the cluster is upgraded
 
     def copy_empty_server(self, node):
         """A copy of what initdb has just made is quicker than another initdb."""
@@ -137,7 +144,7 @@ class Subscriber:
 
     def subscribe(self):
         self.conninfo = primary_conninfo(self.cluster)
-        options = "WITH (failover = true)" if server_major(self.cluster.pg) >= FAILOVER_SLOTS_MAJOR else ""
+        options = "WITH (failover = true)" if server_major(self.pg) >= FAILOVER_SLOTS_MAJOR else ""
         self.script(f"CREATE SUBSCRIPTION {self.SLOT} CONNECTION '{self.conninfo} dbname=app' PUBLICATION reports {options}")
 
     def look_after(self, primary):

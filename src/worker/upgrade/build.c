@@ -1,0 +1,164 @@
+/*
+ * build.c - the task BUILD: makes a standby's candidate from the parcel and from links to its own tables.
+ *
+ * That is sound only if the standby has stopped exactly at the seal. PostgreSQL would not notice any other position.
+ * The sizes of files are not compared with the maker's: a primary extends files ahead of its WAL.
+ */
+#include "worker/upgrade/parts.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "pg/files/data_directory.h"
+#include "pg/files/file_tree.h"
+#include "pg/files/wal.h"
+#include "worker/parcel.h"
+
+#define RELATIONS_BYTES_MAX ((size_t)1 << 31)
+#define PROGRESS_RELATIONS 10000
+
+struct build {
+    struct upgrade upgrade;
+    unsigned file_mode, folder_mode; /* as in the old directory */
+    uint64_t segment_bytes;
+};
+
+static int build_fetch(struct upgrade *upgrade, struct err *err)
+{
+    const char *parcel = upgrade->places.parcel.text;
+
+    int failed = parcel_withdraw(upgrade->work, upgrade->work->order.made.id, err);
+    if (!failed)
+        failed = file_tree_remove(parcel, err);
+    if (!failed)
+        failed = file_make_directory(parcel, 0700, err);
+    return failed ? failed : parcel_fetch(upgrade->work, &(struct parcel_target){ .directory = parcel }, err);
+}
+
+/* pg_wal and tablespaces lead to this node's own places. */
+static int build_make_folder(struct build *build, const char *path, struct err *err)
+{
+    const struct places *places = &build->upgrade.places;
+    const struct path folder = path_of("%s/%s", places->data.text, path);
+    struct path target = strcmp(path, "pg_wal") == 0 ? places->wal : (struct path){ "" };
+    bool is_space = strcmp(path_parent(path).text, "pg_tblspc") == 0;
+
+    if (is_space) {
+        uint32_t oid = (uint32_t)strtoul(path_name(path), NULL, 10);
+        int failed = places_tablespace(build->upgrade.work, places, oid, NULL, &target, err);
+        if (failed)
+            return failed;
+    }
+    int made = target.text[0] ? symlink(target.text, folder.text) : path[0] ? mkdir(folder.text, 0700) : 0;
+    if (made < 0 || (!is_space && chmod(folder.text, build->folder_mode) < 0))
+        return err_set_errno(err, errno, "could not make '%s'", folder.text);
+    return 0;
+}
+
+/* The parcel has only the used part of the last segment. A full disk must show now, and not at a write of WAL. */
+static int build_fill_segment(const struct build *build, const char *path, struct err *err)
+{
+    int file = open(path, O_WRONLY | O_CLOEXEC);
+    int number = file < 0 ? errno : posix_fallocate(file, 0, (off_t)build->segment_bytes);
+
+    if (file >= 0)
+        (void)close(file);
+    return number ? err_set_errno(err, number, "could not extend '%s'", path) : 0;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): a data directory has few levels */
+static int build_unpack(struct build *build, const char *within, struct err *err)
+{
+    const struct places *places = &build->upgrade.places;
+    AUTO(folder) folder = { 0 };
+
+    int failed = build_make_folder(build, within, err);
+    if (!failed)
+        failed = folder_open(&folder, path_of("%s/%s", places->parcel.text, within).text, err);
+    while (!failed && folder_next(&folder)) {
+        const struct path path = path_of("%s%s%s", within, within[0] ? "/" : "", folder.name);
+        const struct path to = path_of("%s/%s", places->data.text, path.text);
+        if (folder.type == DT_DIR)
+            failed = build_unpack(build, path.text, err);
+        else if (strcmp(path.text, UPGRADE_RELATIONS) != 0)
+            failed = freeze_copy(folder.path.text, to.text, UINT64_MAX, build->file_mode, err);
+        if (!failed && folder.type != DT_DIR && strcmp(within, "pg_wal") == 0)
+            failed = build_fill_segment(build, to.text, err);
+    }
+    return failed || !folder.error ? failed : err_set_errno(err, folder.error, "could not read the parcel");
+}
+
+/* The list comes from another host, and must name nothing but files of relations. */
+static bool build_is_relation(const char *path)
+{
+    return path &&
+           (strncmp(path, "base/", strlen("base/")) == 0 || strncmp(path, "pg_tblspc/", strlen("pg_tblspc/")) == 0) &&
+           !strchr(path, '.') && !strchr(path, ' ');
+}
+
+static int build_link_relation(const struct upgrade *upgrade, const char *old, const char *new, struct err *err)
+{
+    static const char *const forks[] = { "", "_fsm", "_vm" };
+
+    for (size_t fork = 0; fork < ARRAY_LEN(forks); fork++) {
+        for (unsigned segment = 0;; segment++) {
+            const struct path suffix = segment ? path_of("%s.%u", forks[fork], segment) : path_of("%s", forks[fork]);
+            const struct path from = path_of("%s/%s%s", upgrade->old_data, old, suffix.text);
+            const struct path to = path_of("%s/%s%s", upgrade->places.data.text, new, suffix.text);
+            if (link(from.text, to.text) == 0)
+                continue;
+            if (errno == ENOENT && suffix.text[0])
+                break;
+            return err_set_errno(err, errno, "this standby needs a new clone: could not link '%s'", from.text);
+        }
+    }
+    return 0;
+}
+
+static int build_link(const struct upgrade *upgrade, struct err *err)
+{
+    AUTO(buf) list = { 0 };
+    unsigned count = 0;
+
+    int failed = file_read_text(path_of("%s/" UPGRADE_RELATIONS, upgrade->places.parcel.text).text, RELATIONS_BYTES_MAX,
+                                &list, err);
+    for (char *rest = (char *)list.bytes, *new; !failed && (new = strsep(&rest, "\n")) && new[0];) {
+        const char *old = strsep(&new, " ");
+        if (count++ % PROGRESS_RELATIONS == 0)
+            work_progress("links its tables: %u are done", count - 1);
+        failed = build_is_relation(old) && build_is_relation(new)
+                     ? build_link_relation(upgrade, old, new, err)
+                     : err_set(err, ERR_CORRUPT, "line %u of the parcel's list is damaged", count);
+    }
+    return failed;
+}
+
+int upgrade_build(struct work *work, struct err *err)
+{
+    static struct build build;
+    struct upgrade *upgrade = &build.upgrade;
+
+    int failed = old_directory_check_seal(work, CONTROL_SHUT_DOWN_IN_RECOVERY, err);
+    if (!failed)
+        failed = upgrade_begin(work, upgrade, err);
+    if (!failed)
+        failed = wal_segment_bytes(upgrade->old_data, &build.segment_bytes, err);
+    if (!failed)
+        failed = places_clear(work, &upgrade->places, err);
+    if (!failed)
+        failed = build_fetch(upgrade, err);
+    if (failed)
+        return failed;
+    build.file_mode = data_directory_file_mode(upgrade->old_data);
+    build.folder_mode = build.file_mode & S_IRGRP ? 0750 : 0700;
+    failed = build_unpack(&build, "", err);
+    if (!failed)
+        failed = build_link(upgrade, err);
+    if (!failed)
+        failed = places_configure(work, &upgrade->places, err);
+    return failed ? failed : upgrade_complete(upgrade, &work->order.made, err);
+}

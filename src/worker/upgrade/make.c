@@ -1,0 +1,109 @@
+/* make.c - the task MAKE: upgrades the stopped primary's directory, and makes the parcel for the standbys. */
+#include "worker/upgrade/parts.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "base/rand.h"
+#include "pg/files/signal_files.h"
+#include "pg/files/wal.h"
+#include "worker/candidate.h"
+#include "worker/parcel.h"
+
+/* One call for a thousand small files. The tables are on disk already, so it does not wait for them. */
+static int upgrade_sync_parcel(const struct places *places, struct err *err)
+{
+    int directory = open(places->parcel.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int failed = directory < 0 || syncfs(directory) < 0
+                     ? err_set_errno(err, errno, "could not sync '%s'", places->parcel.text)
+                     : 0;
+
+    if (directory >= 0)
+        (void)close(directory);
+    return failed;
+}
+
+int upgrade_complete(struct upgrade *upgrade, const struct made *made, struct err *err)
+{
+    struct work *work = upgrade->work;
+    const struct places *places = &upgrade->places;
+    struct wal_point end = { 0 };
+
+    work_progress("tries PostgreSQL %u on the upgraded data", places->major);
+    int failed = candidate_prove(work, places, &end, err);
+    if (failed)
+        return failed;
+    if (end.lsn.at != made->base.lsn.at || end.timeline.no != made->base.timeline.no)
+        return err_set(err, ERR_CORRUPT, "the upgraded data does not end where pg_upgrade has left it");
+    failed = upgrade_sync_parcel(places, err);
+    if (!failed)
+        failed = places_complete(work, places, made, err);
+    return failed ? failed : parcel_offer(work, made->id, places->parcel.text, NULL, err);
+}
+
+/*
+ * After an earlier try the old directory has WAL beyond the seal, from the server that pg_upgrade has run on it. No
+ * table has changed by that. The first try has seen it at the seal.
+ */
+static int make_prepare(struct upgrade *upgrade, struct err *err)
+{
+    struct plan *plan = &upgrade->plan;
+    struct control control;
+
+    int failed = plan_load(upgrade, err);
+    if (!failed && (plan->seal.at == 0 || plan->seal.at != upgrade->work->order.seal.lsn.at))
+        failed = old_directory_check_seal(upgrade->work, CONTROL_SHUT_DOWN, err);
+    if (!failed)
+        failed = control_read(upgrade->old_data, &control, err);
+    if (failed)
+        return failed;
+    if (control.state != CONTROL_SHUT_DOWN)
+        return err_set(err, ERR_REFUSED, "the old server has crashed during pg_upgrade: run the upgrade again");
+    bool fresh = plan->fresh;
+    plan->fresh = false;
+    plan->seal = upgrade->work->order.seal.lsn;
+    failed = plan_save(upgrade, err);
+    return failed || fresh ? failed : plan_make_candidate(upgrade, false, err);
+}
+
+static int make_describe(const struct places *places, struct made *made, struct err *err)
+{
+    struct control control;
+
+    int failed = control_read(places->data.text, &control, err);
+    if (failed)
+        return failed;
+    *made = (struct made){ .id = rand_identity(),
+                           .system_identifier = control.system_identifier,
+                           .major = places->major,
+                           .base.timeline = control.timeline };
+    return control_end(places->data.text, &control, &made->base.lsn, err);
+}
+
+int upgrade_make(struct work *work, struct err *err)
+{
+    static struct upgrade upgrade;
+    struct made made = { 0 };
+
+    int failed = upgrade_undo(work, err);
+    if (!failed)
+        failed = upgrade_begin(work, &upgrade, err);
+    if (!failed)
+        failed = make_prepare(&upgrade, err);
+    if (failed)
+        return failed;
+    work_progress("runs pg_upgrade");
+    failed = old_directory_upgrade(&upgrade, err);
+    if (!failed)
+        failed = signal_files_make_standby(upgrade.places.data.text, err);
+    if (!failed)
+        failed = make_describe(&upgrade.places, &made, err);
+    if (!failed)
+        failed = freeze_candidate(&upgrade, &made, err);
+    if (!failed)
+        failed = upgrade_complete(&upgrade, &made, err);
+    if (!failed)
+        work->result.made = made;
+    return failed;
+}

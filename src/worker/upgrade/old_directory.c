@@ -1,0 +1,222 @@
+/*
+ * old_directory.c - lends the maker's data directory to pg_upgrade, and takes it back.
+ *
+ * pg_upgrade needs it without standby.signal, starts a server on it, and renames its pg_control. A note is durable
+ * before any of that, and says which system it is about. All processes that pg_upgrade starts inherit a lock, so the
+ * way back knows when the last one is gone, also one that was just being started when the worker was killed.
+ */
+#include "worker/upgrade/parts.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/state_file.h"
+#include "base/text.h"
+#include "pg/connections/postmaster.h"
+#include "pg/files/data_directory.h"
+#include "pg/files/file_tree.h"
+#include "pg/files/settings_file.h"
+#include "pg/files/signal_files.h"
+#include "pg/files/wal.h"
+#include "worker/candidate.h"
+
+#define STOP_POLL_US 20000
+#define STOP_FAST_POLLS 3000 /* then a server is told to quit at once */
+#define STOP_POLLS_MAX 6000
+#define CONTROL_BYTES 8192
+
+/* PostgreSQL's ReplicationSlotOnDisk. */
+#define SLOT_BYTES_MAX 1024
+#define SLOT_CHECKSUM_AT 4
+#define SLOT_CHECKED_FROM 8
+#define SLOT_DATABASE_AT 80
+#define CRC32C_POLYNOMIAL 0x82F63B78U
+
+static struct path old_directory_file(const struct work *work, const char *name)
+{
+    return path_of("%s/upgrade-%s", work->home.text, name);
+}
+
+int old_directory_check_seal(const struct work *work, uint32_t state, struct err *err)
+{
+    const char *data = work->config.data_directory;
+    const struct wal_point *seal = &work->order.seal;
+    struct control control;
+    struct lsn end = { 0 };
+
+    int failed = control_read(data, &control, err);
+    if (failed)
+        return failed;
+    if (control.state != state)
+        return err_set(err, ERR_REFUSED, "the old server has not stopped cleanly%s",
+                       state == CONTROL_SHUT_DOWN ? "" : " as a standby");
+    failed = control_end(data, &control, &end, err);
+    if (failed || (end.at == seal->lsn.at && control.timeline.no == seal->timeline.no && control.minimum.at <= end.at))
+        return failed;
+    return err_set(err, ERR_REFUSED,
+                   "the old server's last checkpoint ends at %" PRIX32 "/%" PRIX32 " on timeline %" PRIu32
+                   ", and the primary has stopped at %" PRIX32 "/%" PRIX32 " on timeline %" PRIu32,
+                   (uint32_t)(end.at >> 32), (uint32_t)end.at, control.timeline.no, (uint32_t)(seal->lsn.at >> 32),
+                   (uint32_t)seal->lsn.at, seal->timeline.no);
+}
+
+/*
+ * pg_upgrade fails at a logical slot that has WAL left. Without a database the slot is a physical one, which it
+ * ignores. That still holds its WAL and its rows of the catalog, so it is whole if the upgrade is called off.
+ */
+static int old_directory_hide_slot(const struct work *work, const char *name, struct err *err)
+{
+    const char *data = work->config.data_directory;
+    const struct path path = path_of("%s/pg_replslot/%s/state", data, name);
+    const struct path kept = path_of("%s/%s", old_directory_file(work, "slots").text, name);
+    AUTO(buf) state = { .max = SLOT_BYTES_MAX };
+    uint32_t sum = UINT32_MAX;
+
+    int failed = file_read(path.text, &state, err);
+    if (failed || state.length < SLOT_DATABASE_AT + sizeof(uint32_t))
+        return failed == -ERR_NOT_FOUND ? 0 : failed;
+    failed = file_replace(kept.text, state.bytes, state.length, 0600, err);
+    memset(state.bytes + SLOT_DATABASE_AT, 0, sizeof(uint32_t));
+    for (size_t i = SLOT_CHECKED_FROM; i < state.length; i++) {
+        sum ^= state.bytes[i];
+        for (int bit = 0; bit < 8; bit++)
+            sum = sum >> 1 ^ (sum & 1 ? CRC32C_POLYNOMIAL : 0);
+    }
+    sum = ~sum;
+    memcpy(state.bytes + SLOT_CHECKSUM_AT, &sum, sizeof sum);
+    return failed ? failed : data_directory_write(data, path.text, state.bytes, state.length, err);
+}
+
+static int old_directory_show_slots(const struct work *work, struct err *err)
+{
+    const char *data = work->config.data_directory;
+    AUTO(folder) kept = { 0 };
+
+    int failed = folder_open(&kept, old_directory_file(work, "slots").text, err);
+    while (!failed && folder_next(&kept)) {
+        const struct path path = path_of("%s/pg_replslot/%s/state", data, kept.name);
+        AUTO(buf) state = { .max = SLOT_BYTES_MAX };
+        if (file_exists(path.text) && (failed = file_read(kept.path.text, &state, err)) == 0)
+            failed = data_directory_write(data, path.text, state.bytes, state.length, err);
+    }
+    return failed;
+}
+
+static int old_directory_lend(const struct upgrade *upgrade, struct err *err)
+{
+    const struct work *work = upgrade->work;
+    const struct path slots = old_directory_file(work, "slots");
+    struct control control;
+
+    int failed = control_read(upgrade->old_data, &control, err);
+    if (!failed)
+        failed = file_tree_remove(slots.text, err);
+    if (!failed)
+        failed = file_make_directory(slots.text, 0700, err);
+    if (!failed)
+        failed = state_file_write(old_directory_file(work, "lent").text,
+                                  path_of("system %" PRIx64 "\n", control.system_identifier).text, NULL, err);
+    for (size_t i = 0; !failed && i < upgrade->plan.left_slots.count; i++)
+        failed = old_directory_hide_slot(work, upgrade->plan.left_slots.items[i], err);
+    if (!failed)
+        failed = settings_file_write_latch(&work->config, err);
+    /* With it, the old server would delete its unlogged tables, and pg_upgrade would miss their files. */
+    return failed ? failed : signal_files_remove_standby(upgrade->old_data, err);
+}
+
+int old_directory_upgrade(const struct upgrade *upgrade, struct err *err)
+{
+    const struct path path = old_directory_file(upgrade->work, "lock");
+    int lock = open(path.text, O_RDWR | O_CREAT, 0600); /* NOLINT(android-cloexec-open): to be inherited */
+
+    int failed = lock < 0 || flock(lock, LOCK_EX | LOCK_NB) < 0
+                     ? err_set_errno(err, errno, "could not lock '%s'", path.text)
+                     : old_directory_lend(upgrade, err);
+    if (!failed)
+        failed = pg_upgrade_run(upgrade, NULL, err);
+    if (!failed) /* the candidate gets the physical slots that it finds here */
+        failed = old_directory_show_slots(upgrade->work, err);
+    if (lock >= 0)
+        (void)close(lock);
+    return failed;
+}
+
+/* Only a server that has the private socket is pg_upgrade's. */
+static void old_directory_signal_server(const struct work *work, const char *data, int number)
+{
+    struct postmaster_file server;
+    struct stat directory;
+    struct stat works_in;
+
+    if (postmaster_read(data, &server) && strcmp(server.socket_directory, candidate_socket_directory(work).text) == 0 &&
+        stat(data, &directory) == 0 && stat(path_of("/proc/%d/cwd", (int)server.pid).text, &works_in) == 0 &&
+        directory.st_dev == works_in.st_dev && directory.st_ino == works_in.st_ino)
+        (void)kill(server.pid, number);
+}
+
+static int old_directory_end_processes(const struct work *work, struct err *err)
+{
+    const struct path path = old_directory_file(work, "lock");
+    struct places places;
+    bool has_candidate = places_find(work, &places, NULL) == 0;
+    int lock = open(path.text, O_RDWR | O_CLOEXEC);
+    int polls = 0;
+
+    if (lock < 0)
+        return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not open file '%s'", path.text);
+    for (; polls < STOP_POLLS_MAX && flock(lock, LOCK_EX | LOCK_NB) < 0; polls++) {
+        old_directory_signal_server(work, work->config.data_directory, polls < STOP_FAST_POLLS ? SIGINT : SIGQUIT);
+        if (has_candidate)
+            old_directory_signal_server(work, places.data.text, SIGQUIT);
+        (void)usleep(STOP_POLL_US);
+    }
+    (void)close(lock);
+    if (polls < STOP_POLLS_MAX)
+        return 0;
+    return err_set(err, ERR_TIMEOUT, "processes of pg_upgrade do not end: end those that have '%s' open", path.text);
+}
+
+static bool old_directory_is_of(const char *control_file, uint64_t system_identifier)
+{
+    char bytes[CONTROL_BYTES];
+    struct control control;
+    ssize_t length = file_read_start(AT_FDCWD, control_file, bytes, sizeof bytes);
+
+    return length > 0 && control_parse(bytes, (size_t)length, &control, NULL) == 0 &&
+           control.system_identifier == system_identifier;
+}
+
+int upgrade_undo(struct work *work, struct err *err)
+{
+    const char *data = work->config.data_directory;
+    const struct path note = old_directory_file(work, "lent");
+    const struct path control = path_of("%s/global/pg_control", data);
+    const struct path renamed = path_of("%s.old", control.text);
+    AUTO(buf) text = { 0 };
+    uint64_t system = 0;
+
+    int failed = state_file_read(note.text, &text, err);
+    if (failed)
+        return failed == -ERR_NOT_FOUND ? 0 : failed;
+    (void)state_file_number(&text, "system", &system);
+    failed = old_directory_end_processes(work, err);
+    if (failed)
+        return failed;
+    /* After a SWITCH the data directory is of another system, and nothing is given back. */
+    bool is_renamed = !file_exists(control.text) && old_directory_is_of(renamed.text, system);
+    if (is_renamed || old_directory_is_of(control.text, system)) {
+        failed = signal_files_make_standby(data, err);
+        if (!failed)
+            failed = old_directory_show_slots(work, err);
+        if (!failed && is_renamed && rename(renamed.text, control.text) < 0)
+            failed = err_set_errno(err, errno, "could not rename '%s'", renamed.text);
+        if (!failed)
+            failed = file_sync_parent(control.text, err);
+    }
+    return failed ? failed : file_remove(note.text, err);
+}

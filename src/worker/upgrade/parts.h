@@ -1,0 +1,121 @@
+/* parts.h - what the tasks of a major upgrade share. */
+#ifndef RAFTMGR_WORKER_UPGRADE_PARTS_H
+#define RAFTMGR_WORKER_UPGRADE_PARTS_H
+
+#include "base/words.h"
+#include "pg/connections/client.h"
+#include "worker/places.h"
+
+#define UPGRADE_PORT "50432"                  /* of the private servers: it is only a part of a socket's name */
+#define UPGRADE_RELATIONS "raftmgr.relations" /* in the parcel: lines "OLD NEW", two paths in a data directory */
+
+/* What CHECK has learned from the running server, and MAKE needs when that is stopped. */
+struct plan {
+    char superuser[NAME_SIZE]; /* the one that initdb has made */
+    struct words initdb;       /* options */
+    struct words left_slots;   /* logical slots that cannot move */
+    bool drop_versions;        /* column_versions.c */
+    bool fresh;                /* the candidate is as plan_make_candidate() has left it, and durable */
+    struct lsn seal;           /* MAKE has found the old directory at this position; 0: not yet */
+};
+
+struct upgrade {
+    struct work *work;
+    struct places places;
+    struct plan plan;
+    const char *old_data;
+    unsigned old_major;
+    char old_bindir[PATH_SIZE];
+};
+
+/* Where a server of this host is reached. */
+struct local_login {
+    struct path sockets;
+    char port[8];
+    char user[NAME_SIZE];
+};
+
+/* plan.c */
+
+/* Finds the old programs, and opens the places. */
+int upgrade_begin(struct work *work, struct upgrade *ret, struct err *err);
+int plan_learn(PGconn *old, unsigned major, struct plan *plan, struct err *err);
+int plan_save(const struct upgrade *upgrade, struct err *err);
+int plan_load(struct upgrade *upgrade, struct err *err);
+/* Makes the candidate anew by initdb, with this node's configuration and without standby.signal. */
+int plan_make_candidate(struct upgrade *upgrade, bool durable, struct err *err);
+
+/* login.c */
+
+/* Finds out how the superuser of initdb logs in to the node's running server. */
+int login_find(const struct work *work, struct local_login *ret, struct err *err);
+PGconn *login_connect(const struct local_login *login, const char *database, struct err *err);
+/* The names of all databases that pg_upgrade dumps, template1 first. */
+PGresult *login_list_databases(const struct local_login *login, struct err *err);
+typedef int (*login_visit_fn)(void *ctx, PGconn *database, struct err *err);
+int login_visit_databases(const struct local_login *login, login_visit_fn visit, void *ctx, struct err *err);
+
+struct login_words {
+    const char *host, *port, *user; /* options of PostgreSQL's programs, */
+    struct path texts[3];           /* which lie here */
+};
+void login_fill_words(const struct local_login *login, struct login_words *ret);
+
+/* private.c: the servers that pg_upgrade and the rehearsal start. No application reaches them. */
+
+/* Makes what they need, and gives the options of the old server or the candidate, as one text for a shell. */
+int private_options(const struct upgrade *upgrade, bool old, struct path *ret, struct err *err);
+/* Starts the candidate as pg_upgrade does. candidate_stop() ends it. */
+int private_start(const struct upgrade *upgrade, struct local_login *ret, struct err *err);
+/* Runs a program with the variables that the node's server gets. output may be NULL. */
+int private_run(const struct work *work, const char *const *argv, struct buf *output, struct err *err);
+
+/* pg_upgrade.c */
+
+/* live: only --check, beside this running server. NULL: the upgrade itself. */
+int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live, struct err *err);
+
+/* column_versions.c */
+
+/* Sets plan.drop_versions, or refuses. */
+int column_versions_check(struct upgrade *upgrade, const struct local_login *old, PGconn *fresh, struct err *err);
+/* The new programs, with the pg_dump that the plan asks for. */
+int column_versions_bindir(const struct upgrade *upgrade, struct path *ret, struct err *err);
+
+/* The parts of the maker's CHECK: losses.c and rehearsal.c. */
+
+int losses_check(struct upgrade *upgrade, const struct local_login *old, struct err *err);
+/* Loads the schema of the old server into the new one. */
+int rehearsal_run(const struct upgrade *upgrade, const struct local_login *old, const struct local_login *fresh,
+                  struct err *err);
+
+/* old_directory.c */
+
+/* ERR_REFUSED unless the old server has stopped in this state, with the seal's checkpoint as its last one. */
+int old_directory_check_seal(const struct work *work, uint32_t state, struct err *err);
+/* Runs pg_upgrade on the maker's directory, so that upgrade_undo() can give it back at any moment. */
+int old_directory_upgrade(const struct upgrade *upgrade, struct err *err);
+
+/* freeze.c */
+
+/* Fills the parcel from what pg_upgrade has made. Nothing is synced. */
+int freeze_candidate(const struct upgrade *upgrade, const struct made *made, struct err *err);
+/* Copies a file, or at most so many bytes of it, to a new one with this mode. */
+int freeze_copy(const char *from, const char *to, uint64_t bytes_max, unsigned mode, struct err *err);
+
+/* make.c */
+
+/* Proves the candidate, makes it and the parcel durable, and offers the parcel. */
+int upgrade_complete(struct upgrade *upgrade, const struct made *made, struct err *err);
+
+static inline const char *first_value(const PGresult *rows, int column)
+{
+    return PQgetvalue(rows, 0, column);
+}
+
+static inline bool value_is_true(const PGresult *rows, int row, int column)
+{
+    return PQgetvalue(rows, row, column)[0] == 't';
+}
+
+#endif

@@ -1,0 +1,128 @@
+/*
+ * pg_upgrade.c - runs pg_upgrade, and finds the cause in what it has printed.
+ *
+ * It leaves the details in files in the candidate, which goes after a failure. So they are kept in one of our own.
+ */
+#include "worker/upgrade/parts.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "worker/candidate.h"
+
+#define NO_SYNC_MAJOR 15
+#define JOBS_MAX 8
+#define OUTPUT_BYTES_MAX (16U << 20)
+#define DETAILS_BYTES_MAX (256U << 20)
+#define DETAILS_KEPT_BYTES 65536
+#define CAUSE_SIZE 170 /* the path of the report has to fit behind it */
+
+/* The last file of details that the output names: in quotes, or alone on a line. "": none. */
+static struct path pg_upgrade_find_details(const struct work *work, const char *output)
+{
+    struct path found = { "" };
+
+    for (const char *line = output; *line; line += strcspn(line, "\n"), line += *line == '\n') {
+        bool quoted =
+            strncmp(line, "Consult the last few lines of \"", strlen("Consult the last few lines of \"")) == 0;
+        const char *name = quoted ? strchr(line, '"') + 1 : line + strspn(line, " ");
+        int length = (int)strcspn(name, "\"\n");
+        if (quoted || (name > line && length > 4 && strncmp(name + length - 4, ".txt", 4) == 0))
+            found = name[0] == '/' ? path_of("%.*s", length, name) : path_of("%s/%.*s", work->home.text, length, name);
+    }
+    return found;
+}
+
+/* Appends text with single blanks in place of its line breaks. */
+static void pg_upgrade_append(char *cause, const char *text, size_t length)
+{
+    size_t used = strlen(cause);
+
+    for (size_t i = 0; i < length && text[i] && used + 1 < ERR_TEXT_MAX; i++) {
+        bool blank = strchr(" \t\r\n", text[i]) != NULL;
+        if (!blank || (used > 0 && cause[used - 1] != ' '))
+            cause[used++] = (char)(blank ? ' ' : text[i]);
+    }
+    cause[used] = '\0';
+}
+
+/* A check has failed, and its file lists objects; or a program has, and its log has an error; or pg_upgrade says why.
+ */
+static void pg_upgrade_find_cause(const char *output, const char *details, char *cause)
+{
+    const char *fatal = strstr(output, "fatal\n");
+    const char *error = strstr(details, "ERROR:  ") ? strstr(details, "ERROR:  ") : strstr(details, "FATAL:  ");
+    const char *last = output;
+
+    error = error ? error : strstr(details, "error: ");
+    for (const char *at = output; (at = strstr(at, "ok\n")); at++)
+        last = at + strlen("ok\n");
+    if (fatal) {
+        fatal += strlen("fatal\n");
+        pg_upgrade_append(cause, fatal, strcspn(fatal, ".") + 1);
+        pg_upgrade_append(cause, " ", 1);
+        pg_upgrade_append(cause, details, CAUSE_SIZE);
+    } else if (error) {
+        pg_upgrade_append(cause, error, strcspn(error, "\n"));
+    } else {
+        const char *end = strstr(last, "Failure, exiting");
+        const char *paragraph = strstr(last, "\n\n");
+        last = paragraph && end && paragraph + 2 < end ? paragraph : last;
+        pg_upgrade_append(cause, last, end ? (size_t)(end - last) : strlen(last));
+    }
+}
+
+static int pg_upgrade_explain(const struct work *work, struct buf *output, struct err *err)
+{
+    const struct path report = path_of("%s/pg_upgrade.log", work->home.text);
+    AUTO(buf) details = { 0 };
+    char cause[ERR_TEXT_MAX] = "";
+    char shortened[CAUSE_SIZE];
+
+    if (output->failed || output->length == 0)
+        return -(int)err->code;
+    const struct path file = pg_upgrade_find_details(work, (const char *)output->bytes);
+    const char *text = file_read_text(file.text, DETAILS_BYTES_MAX, &details, NULL) == 0 ? (char *)details.bytes : "";
+    text += strlen(text) > DETAILS_KEPT_BYTES ? strlen(text) - DETAILS_KEPT_BYTES : 0;
+    pg_upgrade_find_cause((const char *)output->bytes, text, cause);
+    buf_put(output, text, strlen(text));
+    (void)file_replace(report.text, output->bytes, output->length, 0600, NULL);
+    for (size_t length = strlen(cause); length > 0 && strchr(" .", cause[length - 1]); length--)
+        cause[length - 1] = '\0';
+    (void)text_copy(shortened, sizeof shortened, cause[0] ? cause : err->text);
+    return err_set(err, ERR_COMMAND, "pg_upgrade: %s; see %s", shortened, report.text);
+}
+
+int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live, struct err *err)
+{
+    const struct places *places = &upgrade->places;
+    const struct path program = path_of("%s/pg_upgrade", places->bindir.text);
+    const struct path sockets = candidate_socket_directory(upgrade->work);
+    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    const struct path jobs = path_of("--jobs=%ld", cores < 1 ? 1 : cores < JOBS_MAX ? cores : JOBS_MAX);
+    AUTO(buf) output = { .max = OUTPUT_BYTES_MAX };
+    struct path bindir;
+    struct path old_options;
+    struct path new_options;
+
+    int failed = column_versions_bindir(upgrade, &bindir, err);
+    if (!failed)
+        failed = private_options(upgrade, true, &old_options, err);
+    if (!failed)
+        failed = private_options(upgrade, false, &new_options, err);
+    if (failed)
+        return failed;
+    /* Beside a running server the two ports have to differ. */
+    const char *new_port = live && strcmp(live->port, UPGRADE_PORT) == 0 ? "50433" : UPGRADE_PORT;
+    const char *last = live ? "--check" : places->major >= NO_SYNC_MAJOR ? "--no-sync" : NULL;
+    /* clang-format off */
+    const char *const argv[] = {
+        program.text, "--link", jobs.text, "--username", upgrade->plan.superuser, "--socketdir", sockets.text,
+        "-b", upgrade->old_bindir, "-d", upgrade->old_data, "-p", live ? live->port : UPGRADE_PORT, "-o", old_options.text,
+        "-B", bindir.text, "-D", places->data.text, "-P", new_port, "-O", new_options.text, last, NULL
+    };
+    /* clang-format on */
+    return private_run(upgrade->work, argv, &output, err) < 0 ? pg_upgrade_explain(upgrade->work, &output, err) : 0;
+}
