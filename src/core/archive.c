@@ -43,6 +43,16 @@ struct archive_debt archive_find_debt(const struct pg_status *pg)
     return debt;
 }
 
+void archive_limit_debt(struct archive_debt *debt, struct timeline before, struct lsn base, uint64_t segment_bytes)
+{
+    const struct lsn first = { base.at - base.at % segment_bytes };
+
+    debt->from = lsn_max(debt->from, first);
+    debt->mark.wal = lsn_max(debt->mark.wal, first);
+    if (debt->histories.no < before.no)
+        debt->histories = debt->mark.histories = before;
+}
+
 void archive_note_gap(struct archive_mark *mark, struct lsn segment, uint64_t segment_bytes)
 {
     if (mark->gap_to.at == 0 || segment.at < mark->gap_from.at)

@@ -32,6 +32,11 @@ struct archive_debt {
 /* The primary has not taken over the work of its predecessors yet. */
 bool archive_is_unclaimed(const struct pg_status *pg);
 struct archive_debt archive_find_debt(const struct pg_status *pg);
+/*
+ * After an upgrade or a restore, nothing of earlier generations is owed: `before` is their last timeline, and `base`
+ * where this one began. The archive has other files under those names, which a placeholder must not replace.
+ */
+void archive_limit_debt(struct archive_debt *debt, struct timeline before, struct lsn base, uint64_t segment_bytes);
 /* The note for the first segment of the debt; NOTE_NONE: it is missing. */
 enum archive_note archive_claim_segment(struct archive_debt *debt, const struct wal_file *file, uint64_t segment_bytes);
 bool archive_owes_history(const struct archive_debt *debt, const struct wal_file *file);

@@ -57,6 +57,7 @@ struct pg_conf {
     /* synchronized_standby_slots: the slots of these standbys, not read back */
     uint32_t sync_slot_count;
     char sync_slots[MEMBERS_MAX][NAME_SIZE];
+    bool no_archive;              /* restore_command is off; `source` differs then, and this is not read back */
     bool copy_slots;              /* a standby keeps copies of the primary's logical failover slots */
     uint64_t requirement_version; /* of the requirement in the log: noted in the file as a comment, read back */
     struct token token;           /* the token under which the file was written: noted and read back as well */

@@ -196,9 +196,12 @@ static bool step_claim_histories(struct work *work, const struct archive_debt *d
 static void step_claim(struct work *work)
 {
     struct archive_debt *debt = &work->care->debt;
+    const struct generation *generation = &work->manager->cluster.generation;
 
-    if (debt->mark.timeline.no != work->pg->timeline.no)
+    if (debt->mark.timeline.no != work->pg->timeline.no) {
         *debt = archive_find_debt(work->pg);
+        archive_limit_debt(debt, generation->timeline_before, generation->made.base.lsn, work->segment_bytes);
+    }
     for (unsigned i = 0; i < FILES_MAX && debt->from.at < debt->to.at; i++, debt->from.at += work->segment_bytes) {
         const struct wal_file file = work_look_at(work, debt->from);
         enum archive_note note = archive_claim_segment(debt, &file, work->segment_bytes);

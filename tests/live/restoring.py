@@ -138,7 +138,7 @@ def restore(node, *words, check=True):
 
 def look(node, query=MARKS):
     """What a query gives in the database `app` of the copy."""
-    return node.rmctl("restore", "--look", "-d", "app", "-c", query, timeout_s=RESTORE_S).stdout
+    return node.rmctl("restore", "--look", "-d", "app", query, timeout_s=RESTORE_S).stdout
 
 
 def commit_code(node):

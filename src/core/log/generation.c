@@ -90,6 +90,14 @@ bool generation_disowns(const struct cluster *cluster, const struct member *memb
            wal_held_cmp((struct wal_held){ .timeline = end.timeline, .end = end.lsn }, base) > 0;
 }
 
+bool generation_awaits_timeline(const struct cluster *cluster, const struct member *member, struct timeline own)
+{
+    const struct generation *generation = &cluster->generation;
+
+    return generation->no != 0 && own.no <= generation->timeline_before.no &&
+           directory_is(member->directory, change_directory(cluster, generation->change_at, member));
+}
+
 bool generation_begins(const struct cluster *cluster)
 {
     return cluster->primary.from_timeline.no <= cluster->generation.timeline_before.no;

@@ -23,6 +23,8 @@ int32_t change_prefers(const struct cluster *cluster);
 struct past_branch generation_branch(const struct cluster *cluster);
 /* This WAL is of an earlier generation, and goes beyond the base. It must never rank (G9.5). */
 bool generation_disowns(const struct cluster *cluster, const struct member *member, struct wal_point end);
+/* The member's directory is its candidate, and its WAL, which ends on this timeline, has none of the generation yet. */
+bool generation_awaits_timeline(const struct cluster *cluster, const struct member *member, struct timeline own);
 /* The elected node begins the first timeline of the generation. The numbers that it skips are of earlier ones. */
 bool generation_begins(const struct cluster *cluster);
 

@@ -163,7 +163,7 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
     if (conf->upstream) /* subscriptions have this timeout too, but run on a primary only */
         settings_text_put_setting(text, "wal_receiver_timeout", CONNINFO_SILENCE);
     bool must_restart = extra->major > 0 && extra->major < RESTORE_BY_RELOAD_MAJOR;
-    if ((!conf->upstream || must_restart) && !extra->keep_restore)
+    if ((!conf->upstream || conf->no_archive || must_restart) && !extra->keep_restore)
         settings_text_put_setting(text, "restore_command", "");
     else
         settings_text_put_given(text, "restore_command", extra->restore_command);

@@ -1,0 +1,369 @@
+"""`rmctl restore` takes the whole cluster back, from each kind of source, and leaves the archive whole."""
+
+import glob
+import os
+import shutil
+
+from acks import Load
+from lived import belongings
+from restoring import (ARCHIVE_S, BARE, RESTORE_S, ArchivingCluster, check_load, check_marks, checksums, commit, look,
+                       make_marks, mark, marks, new_cluster, restore)
+from scenarios.keys import expect
+from shell import Failure, now_us, wait_for, write_file
+from streamed import end_segment
+from trial import scenario
+from wal import PATIENT, is_well, switch_to
+
+BARMAN = """[barman]
+barman_user = {user}
+barman_home = {home}
+configuration_files_directory = {home}
+log_file = {home}/barman.log
+[main]
+description = the cluster
+conninfo = {conninfo}
+streaming_conninfo = {conninfo}
+backup_method = postgres
+immediate_checkpoint = true
+archiver = on
+path_prefix = {pg}
+"""
+
+
+class ReadingCluster(ArchivingCluster):
+    """Its archive takes whatever it is offered, also in place of a file that it has. Its standbys read the archive."""
+
+    archive_command = "cp %p {archive}/%f"
+
+    def __init__(self, *args, **kwargs):
+        super().__init__(*args, **kwargs)
+        self.conf += f"restore_command = 'cp {self.archive}/%f %p'\n"
+
+
+class UnarchivedCluster(ArchivingCluster):
+    """It keeps no WAL."""
+
+    archive_command = "true"
+
+
+class BarmanCluster(ArchivingCluster):
+    """Its archive is the folder from which Barman takes WAL in."""
+
+    archive_command = "cp %p {archive}/main/incoming/%f"
+
+
+def sees(node, wanted):
+    said = look(node)
+    if wanted not in [line.strip() for line in said.splitlines()]:
+        raise Failure(f"the copy should have the marks '{wanted}': {said}")
+
+
+def loaded_mark(cluster, load, name):
+    """A mark with acknowledged rows on both sides. Returns the target, and the moments before and after it."""
+    load.main.wait_acks(20, now_us())
+    before_us, target, after_us = now_us(), mark(cluster, name), now_us()
+    load.main.wait_acks(20, after_us)
+    return target, before_us, after_us
+
+
+def check_archive(cluster, before, backup, wanted):
+    """No file of the archive has changed, status finds no fault, and plain tools restore the present."""
+    found = cluster.marks_by_plain_tools(backup)
+    if found != wanted:
+        raise Failure(f"a restore by plain tools gives the marks '{found}', and not '{wanted}'")
+    now = checksums(cluster.archive)
+    if changed := sorted(name for name, checksum in before.items() if now.get(name) != checksum):
+        raise Failure(f"these files of the archive have changed: {changed}")
+    is_well(cluster.primary())
+
+
+def back_and_forth(stage, note, kind):
+    """The target lies before two switchovers. Later restores go to what the first has given up, and to after that."""
+    cluster = new_cluster(stage, kind=kind)
+    first, second = cluster.data_nodes
+    backup = cluster.back_up()
+    load = Load(cluster, 0, pinned=False)
+    target, *moments = loaded_mark(cluster, load, "a")
+    switch_to(cluster, second)
+    mark(cluster, "b")
+    switch_to(cluster, first)
+    cluster.back_up()  # it is on the branch that is given up
+    cluster.wait_archived()
+    before = checksums(cluster.archive)
+    restore(first, "--to", target, "--backup", cluster.backups)
+    given_up = mark(cluster, "c")  # in the last segment of that branch
+    mark(cluster, "never")
+    commit(cluster, first)
+    check_load(cluster, load, *moments, now_us())
+    after = mark(cluster, "d")
+    mark(cluster, "never")
+    check_marks(cluster, "a d never")
+    check_archive(cluster, before, backup, "a d never")
+    note("restored")
+
+    for target, wanted in ((given_up, "a b c"), (after, "a d")):
+        before = checksums(cluster.archive)
+        restore(second, "--to", target, "--backup", cluster.backups, "--on", second.name)
+        commit(cluster, second)
+        check_marks(cluster, wanted)
+        mark(cluster, "e")
+        check_archive(cluster, before, backup, f"{wanted} e")
+    restore(first, "--finish")
+    wait_for("the old data to go", lambda: all(len(glob.glob(node.host.path("**", "pg_control*"), recursive=True)) == 1
+                                               for node in cluster.data_nodes), RESTORE_S, 0.5)
+
+
+@scenario(durability=(), bare=BARE)
+def restore_back_and_forth(stage, note):
+    """three restores across switchovers and across each other, with an archive that refuses what it has"""
+    back_and_forth(stage, note, ArchivingCluster)
+
+
+@scenario(durability=(), bare=BARE)
+def restore_overwriting_archive(stage, note):
+    """the same with an archive that would let a file be replaced, and standbys that read it"""
+    back_and_forth(stage, note, ReadingCluster)
+
+
+@scenario(durability=(), bare=BARE)
+def restore_looked_at(stage, note):
+    """--look shows each kind of target; a later one goes on, one out of reach is refused, and --cancel leaves nothing"""
+    cluster = new_cluster(stage)
+    primary = cluster.primary()
+    too_early = mark(cluster, "a")
+    cluster.back_up("-F", "tar", "-z")
+    load = Load(cluster, 0, pinned=False)
+    early = mark(cluster, "b")
+    primary.sql("SELECT pg_create_restore_point('named')")
+    mark(cluster, "c")
+    position = primary.value("SELECT pg_current_wal_lsn()")
+    cluster.back_up()
+    late = mark(cluster, "d")
+    primary.sql("BEGIN; LOCK marks; INSERT INTO marks (name) VALUES ('e'); SELECT pg_create_restore_point('locked'); COMMIT",
+                database="app")
+    folder, entries = ("--backup", cluster.backups), set(os.listdir(primary.host.directory))
+
+    for words, wanted in ((("--to", early), "no backup is known"), (("--to", too_early, *folder), "no backup is from before"),
+                          (("--to", early, "--backup", cluster.archive), "has no base backup"),
+                          (("--to", "absent", *folder), 'no restore point "absent"'),
+                          (("--to", "FF/0", *folder), "ends before the target")):
+        expect(restore(primary, *words, check=False), wanted)
+    note("refused")
+    for target, wanted in ((early, "a b"), (position, "a b c"), (late, "a b c d"), ("named", "a b"), ("latest", "a b c d e")):
+        said = restore(primary, "--to", target, *folder)
+        sees(primary, wanted)
+        expect(said, min(glob.glob(f"{cluster.backups}/*")))  # the copy of the first backup goes on
+    expect(restore(primary, "--to", "locked", *folder), "Locked at the target in database app: public.marks")
+    restore(primary, "--cancel")
+    wait_for("the copy to go", lambda: set(os.listdir(primary.host.directory)) <= entries, RESTORE_S, 0.2)
+    load.stop()
+    check_marks(cluster, "a b c d e")
+    if cluster.primary() is not primary or glob.glob(f"{cluster.archive}/*.history"):
+        raise Failure("the copy has disturbed the cluster or its archive")
+
+
+@scenario(durability=(), lived_in=True, program="pgbackrest")
+def restore_lived_in(stage, note):
+    """from pgBackRest, with a tablespace and the WAL on other paths; the backup from before still reaches the present"""
+    cluster = stage.new_cluster(**PATIENT)
+    cluster.found()
+    cluster.before_scenario()
+    make_marks(cluster)
+    first, second = cluster.data_nodes
+    load = Load(cluster, 0, pinned=False)
+    target, *moments = loaded_mark(cluster, load, "a")
+    switch_to(cluster, second)
+    second.sql("DROP TABLE marks", database="app")
+    expect(restore(first, "--to", target), "pgBackRest", cluster.subscriber.SLOT)
+    primary = commit(cluster, first)
+    check_load(cluster, load, *moments, now_us())
+    check_marks(cluster, "a")
+    primary.host.run(["pgbackrest", "check"], timeout_s=RESTORE_S)
+    belongings.check(cluster)
+    note("restored")
+    target = mark(cluster, "b")
+    mark(cluster, "never")
+    restore(first, "--to", target)
+    commit(cluster, first)
+    check_marks(cluster, "a b")
+    restore(first, "--finish")
+    expect(cluster.primary().host.run(["pgbackrest", "verify", "--log-level-console=info"], timeout_s=RESTORE_S).stdout,
+           "completed successfully")
+
+
+@scenario(durability=(), program="barman", bare=BARE)
+def restore_from_barman(stage, note):
+    """from Barman, with a tablespace; its check passes afterwards, and it has put no file aside"""
+    cluster = new_cluster(stage, data=1, witnesses=0, kind=BarmanCluster)
+    node, home = cluster.nodes[0], cluster.archive
+    conf = os.path.join(cluster.store.directory, "barman.conf")
+    conninfo = f"host={node.host.path('sockets')} port={node.pg_port} user=postgres"
+    write_file(conf, BARMAN.format(user=cluster.place.user, home=home, pg=cluster.pg, conninfo=conninfo), 0o600,
+               cluster.place.owner)
+
+    def barman(*words, check=True):
+        return node.host.run(["barman", "--config", conf, *words], check, timeout_s=RESTORE_S)
+
+    def take_in():
+        segment = end_segment(node)
+        wait_for(f"Barman to have {segment}", lambda: barman("archive-wal", "main") and
+                 glob.glob(f"{home}/main/wals/*/{segment}"), 2 * ARCHIVE_S, 0.2)
+    barman("check", "main", check=False)  # makes its directories
+    node.stop_daemon()
+    node.configure(barman_host="localhost", barman_server="main", barman_config=conf)
+    node.start_daemon()
+    cluster.wait_settled()
+    node.sql(f"CREATE TABLESPACE space LOCATION '{node.host.mkdir('space', 0o700)}'")
+    node.sql("ALTER TABLE marks SET TABLESPACE space", database="app")
+    take_in()
+    barman("backup", "main")
+    load = Load(cluster, 0, pinned=False)
+    target, *moments = loaded_mark(cluster, load, "a")
+    mark(cluster, "b")
+    take_in()
+    barman("backup", "main")
+    take_in()
+    expect(restore(node, "--to", target), "Barman")
+    check_marks(cluster, "a b")
+    commit(cluster, node)
+    check_load(cluster, load, *moments, now_us())
+    note("restored")
+    target = mark(cluster, "c")
+    mark(cluster, "never")
+    take_in()
+    restore(node, "--to", target)
+    commit(cluster, node)
+    check_marks(cluster, "a c")
+    take_in()
+    barman("check", "main")
+
+
+@scenario(durability=(), bare=BARE)
+def restore_from_delayed(stage, note):
+    """from a delayed standby, without a backup: it pauses for the change, goes on after --cancel, and keeps its delay"""
+    cluster = new_cluster(stage, data=3, witnesses=0, kind=UnarchivedCluster)
+    first, second, delayed = cluster.data_nodes
+    passed = mark(cluster, "a")
+    mark(cluster, "b")
+    check_marks(cluster, "a b")
+    first.rmctl("member", "set", delayed.name, "recovery_min_apply_delay", "1h")
+    wait_for("the delay", lambda: delayed.value("SHOW recovery_min_apply_delay") == "1h", RESTORE_S)
+    target = mark(cluster, "c")
+    first.sql("DROP TABLE marks", database="app")
+
+    def pauses():
+        return delayed.value("SELECT pg_is_wal_replay_paused()") == "t"
+    expect(restore(first, "--to", passed, "--from", delayed.name, check=False), "has passed the target")
+    restore(first, "--to", target, "--from", delayed.name)
+    if not pauses():
+        raise Failure("the delayed standby goes on replaying")
+    restore(first, "--cancel")
+    wait_for("the replay to go on", lambda: not pauses(), RESTORE_S, 0.2)
+    note("called off")
+    restore(first, "--to", target, "--from", delayed.name)
+    commit(cluster, first)
+    mark(cluster, "d")
+    check_marks(cluster, "a b c d", [first, second])
+    if (marks(delayed), delayed.value("SHOW recovery_min_apply_delay"), pauses()) != ("a b c", "1h", False):
+        raise Failure(f"the delayed standby has the marks '{marks(delayed)}', or is paused")
+
+
+@scenario(durability=(), bare=BARE)
+def restore_later_tablespace(stage, note):
+    """by restore_backup_command; a tablespace that was created after the backup is not replayed into the one in use"""
+    cluster = new_cluster(stage, data=1, witnesses=0)
+    node = cluster.nodes[0]
+    node.sql(f"CREATE TABLESPACE older LOCATION '{node.host.mkdir('older', 0o700)}'")
+    node.sql("ALTER TABLE live_rows SET TABLESPACE older", database="app")
+    backup = cluster.back_up("-F", "tar")
+    node.stop_daemon()
+    node.configure(restore_backup_command=f"cp -r {backup}/. %d")
+    node.start_daemon()
+    cluster.wait_settled()
+    node.sql(f"CREATE TABLESPACE newer LOCATION '{node.host.mkdir('newer', 0o700)}'")
+    node.sql("ALTER TABLE marks SET TABLESPACE newer", database="app")
+    cluster.wait_archived()
+    before = checksums(cluster.archive)
+    target = mark(cluster, "a")
+    mark(cluster, "b")
+    node.sql(f"CREATE TABLESPACE newest LOCATION '{node.host.mkdir('newest', 0o700)}'")
+    node.sql("CHECKPOINT")
+    in_use = checksums(node.host.path("newer"))
+    restore(node, "--to", target)
+    sees(node, "a")
+    if checksums(node.host.path("newer")) != in_use:
+        raise Failure("the copy has written to the tablespace in use")
+    commit(cluster, node)
+    note("restored")
+    mark(cluster, "c")
+    restore(node, "--finish")
+    node.rmctl("restart", timeout_s=RESTORE_S)
+    check_marks(cluster, "a c")
+    cluster.wait_archived()
+    if len(os.listdir(os.path.join(node.data, "pg_tblspc"))) != 2 or not before.items() <= checksums(cluster.archive).items():
+        raise Failure("a link of a later tablespace is left, or the archive has changed")
+
+
+@scenario(durability=(), bare=BARE)
+def restore_all_lost(stage, note):
+    """the data directories of all nodes are gone, with their configuration: a backup and its archive bring them back"""
+    cluster = new_cluster(stage)
+    first, second = cluster.data_nodes
+    backup = cluster.back_up()
+    mark(cluster, "a")
+    switch_to(cluster, second)
+    mark(cluster, "b")
+    cluster.wait_archived()
+    before = checksums(cluster.archive)
+    for node in cluster.data_nodes:
+        node.host.kill()
+    for node in cluster.data_nodes:
+        shutil.rmtree(node.data)
+        node.boot()
+    wait_for("a leader", lambda: (first.status() or {}).get("raft", {}).get("leader"), RESTORE_S, 0.2)
+    restore(first, "--to", "latest", "--backup", backup)
+    commit(cluster, first)
+    note("restored")
+    mark(cluster, "c")
+    check_marks(cluster, "a b c")
+    check_archive(cluster, before, backup, "a b c")
+
+
+@scenario(durability=(), bare=BARE)
+def restore_on_new_hosts(stage, note):
+    """a cluster that is founded on an empty server, with another password, gets the settings and the data of a lost one"""
+    lost = new_cluster(stage)
+    lost.primary().rmctl("config", "set", "--postgresql", "work_mem", "7MB")
+    exported = lost.primary().rmctl("config", "export").stdout
+    backup = lost.back_up()
+    mark(lost, "a")
+    switch_to(lost, lost.data_nodes[1])
+    mark(lost, "b")
+    lost.wait_archived()
+    before = checksums(lost.archive)
+    for node in lost.nodes:
+        node.host.kill()
+        for name in ("data", "state", "run"):
+            shutil.rmtree(node.host.path(name), ignore_errors=True)
+        node.host.mkdir("state", 0o700)
+        node.host.mkdir("run", 0o711)
+        os.unlink(node.host.path("secret"))
+
+    cluster, archiving = lost, lost.conf
+    cluster.conf, cluster.password = "", "another"
+    cluster.found()
+    first = cluster.primary()
+    first.rmctl("config", "import", "-", input=exported)
+    restore(first, "--to", "latest", "--backup", backup)
+    commit(cluster, first)
+    note("restored")
+    check_marks(cluster, "a b")
+    if [node.value("SHOW work_mem") for node in cluster.data_nodes] != ["7MB", "7MB"]:
+        raise Failure("the imported parameter is not in force")
+    first.rmctl("config", "set", "--postgresql", "archive_mode", "on")
+    first.rmctl("config", "set", "--postgresql", "archive_command", archiving.split("'")[1])
+    wait_for("the servers to see their parameters", lambda: "archive_mode" in first.status_text(), RESTORE_S, 0.2)
+    first.rmctl("restart", "--all", timeout_s=RESTORE_S)
+    cluster.wait_settled()
+    mark(cluster, "c")
+    check_archive(cluster, before, backup, "a b c")
