@@ -84,6 +84,10 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return any_settings(chance, cluster);
     case COMMAND_PASSWORD:
         return any_password(chance, cluster);
+    case COMMAND_CHANGE:
+    case COMMAND_ADVANCE:
+    case COMMAND_PART:
+        return any_change(chance, cluster, kind, on);
     case COMMAND_FILE_VALUES:
         return (struct command){ .kind = kind, .file_values.priority = 100 };
     case COMMAND_FORMAT:

@@ -94,6 +94,33 @@ static inline struct command any_settings(struct rand *chance, const struct clus
     return command;
 }
 
+static inline struct command any_change(struct rand *chance, const struct cluster *cluster, enum command_kind kind,
+                                        int32_t on)
+{
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    uint64_t phase_at = cluster->change.phase_at;
+    uint32_t step = (uint32_t)rand_below(chance, 4);
+
+    if (kind == COMMAND_CHANGE)
+        return (struct command){
+            .kind = kind,
+            .change = { (enum change_step)step, phase_at, { .kind = (enum change_kind)rand_below(chance, 2) }, on }
+        };
+    if (kind == COMMAND_ADVANCE)
+        return (struct command){ .kind = kind,
+                                 .advance = { (enum advance_step)step,
+                                              phase_at,
+                                              cluster->token,
+                                              primary->start_no,
+                                              { cluster->primary.timeline, { 1 } },
+                                              on } };
+    return (struct command){ .kind = kind,
+                             .part = { (enum work_task)(1 + rand_below(chance, WORK_FINISH)),
+                                       phase_at,
+                                       step == 0,
+                                       { .made = { 1, 1, 18, { { 1 }, { 1 } } } } } };
+}
+
 static inline struct command any_password(struct rand *chance, const struct cluster *cluster)
 {
     struct command command = { .kind = COMMAND_PASSWORD, .password.change.id = cluster->password.offered.id };

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_TEST_FILL_H
 #define RAFTMGR_TEST_FILL_H
 
-#include "fill_values.h"
+#include "fill_change.h"
 
 static inline void fill_record(struct record *record, uint32_t format)
 {
@@ -93,6 +93,8 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
         FILL(&cluster->password, done_under);
         for (uint32_t i = 0; i < cluster->member_count; i++)
             cluster->members[i].given_back = number_to(MEMBER_SET_LASTING);
+        if (members_max > 2)
+            fill_cluster_change(cluster);
     }
     cluster->schedule.version = cluster->format >= 3 ? rand_next(&chance) : 0;
     cluster->schedule.count = cluster->format >= 3 ? number_to(members_max < JOBS_MAX ? members_max : JOBS_MAX) : 0;

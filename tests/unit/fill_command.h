@@ -79,6 +79,11 @@ static inline void fill_change(struct command *command)
     case COMMAND_FILE_VALUES:
         fill_values(&command->file_values);
         break;
+    case COMMAND_CHANGE:
+    case COMMAND_ADVANCE:
+    case COMMAND_PART:
+        fill_change_command(command);
+        break;
     case COMMAND_PASSWORD:
         fill_password(&command->password);
         break;
