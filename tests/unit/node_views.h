@@ -46,7 +46,8 @@ static inline void choose_guard(uint64_t *choices, struct node_view *view)
 /* As the log describes both ends. */
 static inline void point_at(const struct cluster *cluster, int32_t node_id, int32_t upstream, struct pg_conf *conf)
 {
-    struct node_turn turn = { .cluster = cluster, .self = cluster_member(cluster, node_id) };
+    static const struct node_view view;
+    struct node_turn turn = { .cluster = cluster, .view = &view, .self = cluster_member(cluster, node_id) };
 
     node_conf_from(&turn, cluster_member(cluster, upstream), conf);
 }
