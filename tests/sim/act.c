@@ -65,6 +65,7 @@ static int64_t step_start(struct host *host, bool as_primary)
     struct server *server = &host->server;
 
     if (act->step == 0) {
+        check_own_files(host);
         if (!act_directory_usable(host))
             return act_fail(host, ERR_CORRUPT, "no usable data directory");
         if (server_runs(server) || server->orphans)
@@ -77,7 +78,7 @@ static int64_t step_start(struct host *host, bool as_primary)
         }
         if (act->action.cut_wal && server->needs.end != 0 && server->wal.end > server->needs.end)
             server->wal.end = server->needs.end;
-        if (server->system != SYSTEM_OWN)
+        if (server->system == SYSTEM_OTHER)
             check_fail(host->world, "G7", "n%u starts another system's server", host->index + 1);
         start_clean_histories(host);
         server_write_conf(host, &act->action.conf);
@@ -221,7 +222,7 @@ static int64_t step_promote(struct host *host)
             return DONE;
         }
         server->bridged =
-            act->action.consecutive && world->plant != PLANT_NO_BRIDGE &&
+            act->action.consecutive && !act->action.no_bridge && world->plant != PLANT_NO_BRIDGE &&
             history_may_bridge((struct timeline){ wal_timeline(world, server->wal) }, act->action.timeline);
         for (uint32_t timeline = 2; timeline < act->action.timeline.no; timeline++)
             if (world->plant != PLANT_NO_PLACEHOLDERS)
@@ -263,7 +264,7 @@ static bool source_answers(struct host *host, const struct host *source)
            net_open(host->world, host->index, source->index, TRAFFIC_WAL) &&
            net_open(host->world, source->index, host->index, TRAFFIC_WAL) &&
            server_listening(source) == LISTENING_YES && host->world->now_us >= source->server.hung_until_us &&
-           source->server.system == SYSTEM_OWN;
+           source->server.system != SYSTEM_OTHER;
 }
 
 /* By their control files both servers are on one timeline, so pg_rewind does nothing. */
@@ -310,6 +311,7 @@ static void take_source(struct host *host, const struct host *source)
     server->closed_database = source->server.closed_database;
     server->closed_until_us = source->server.closed_until_us;
     server->system = source->server.system;
+    server->major = source->server.major;
     server->incomplete = false;
     server->wal = source->server.wal;
     server->needs = (struct wal){ 0 };
@@ -337,12 +339,13 @@ static int64_t step_copy(struct host *host)
 
     if (server_runs(server) || server->orphans)
         return act_fail(host, ERR_REFUSED, "the server runs");
+    check_own_files(host);
     if (act->step == 0 && act_directory_usable(host) && act_cut_wal(host))
         return DONE;
     if (!source_answers(host, source))
         return act_fail(host, ERR_DB_CONN, "the source cannot be reached");
     if (act->step == 0) {
-        if (rewind && server->system != SYSTEM_OWN)
+        if (rewind && server->system != source->server.system)
             return act_fail(host, ERR_REJOIN, "source and target are of different systems");
         bool again = rewind && server_can_rewind_again(host);
         if (rewind && !again && !act_directory_usable(host))

@@ -164,6 +164,12 @@ static bool run_node_reinit(const struct advised *advised, const struct argument
            reinit_order(advised->host, node, (struct reinit){ 0 }, false);
 }
 
+static bool run_change(const struct advised *advised, const struct arguments *arguments)
+{
+    (void)arguments;
+    return changes_follow_advice(advised->host);
+}
+
 /* Without a function: the simulator has an operator who does this anyway, or its condition is never true here. */
 static const struct {
     const char *words;
@@ -176,6 +182,8 @@ static const struct {
     { "config set", run_config_set },
     { "member set", run_member_set },
     { "member remove", run_member_remove },
+    { "upgrade", run_change },
+    { "restore", run_change },
     { "restart", run_restart },
     { "standby promote", run_standby_promote },
     { "standby clone", run_standby_clone },

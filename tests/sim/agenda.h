@@ -49,6 +49,8 @@ enum moment_kind {
     AT_GREETED,    /* the other members have answered a new daemon: it may have been removed */
     AT_PLANNED,    /* a shutdown or `rmctl restart --all` looks whether its next step is due */
     AT_ARCHIVES,   /* disks, archivers and the operator of the archives make a step */
+    AT_WORK,       /* the next step of the worker's task; a: serial */
+    AT_WORKED,     /* its result reaches the manager */
     AT_KIND_COUNT
 };
 

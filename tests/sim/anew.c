@@ -85,7 +85,7 @@ static uint32_t anew_draw_survivors(struct world *world)
             bool here = left >> host->index & 1;
             voters += here && reference->members[i].voter;
             data = data || (here && host->data && host->server.present && !host->server.incomplete &&
-                            !server_needs_wal(host) && host->server.system == SYSTEM_OWN &&
+                            !server_needs_wal(host) && host->server.system != SYSTEM_OTHER &&
                             reference->members[i].registered && anew_knows_registration(host));
         }
         if (data && voters < cluster_majority(reference))

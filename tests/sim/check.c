@@ -143,6 +143,7 @@ static void on_commit(struct host *host, const struct command *command)
         check_fail(world, "CALM", "a healthy cluster replaces its primary: %s", command->fence.reason);
     check->commands[command->kind]++;
     override_committed(world, command);
+    check_change_committed(world, command);
     versions_committed(world, command);
     if (command->kind == COMMAND_BEGIN_ANEW)
         anew_committed(world);
@@ -223,6 +224,7 @@ void check_made_alone(const struct host *host)
         return;
     check->epoch = host->epoch;
     log_read(host, &check->reference);
+    check_generation(host->world);
     check->reference_index = raft->last;
     memset(check->token_owner, 0, sizeof check->token_owner);
     memset(check->leader_of, 0, sizeof check->leader_of);
@@ -471,7 +473,7 @@ void check_writable(struct host *host)
     struct world *world = host->world;
     struct check *check = &world->check;
 
-    if (anew_is_waived(host))
+    if (anew_is_waived(host) || !check_opens(host))
         return;
     /*
      * After a host thaws, its server may open for a moment under an older token. With fence_wait = none any server may.

@@ -13,7 +13,11 @@
  *   G8      a restore from a backup and its archive lacks an acknowledged commit, though the operator does what status
  *           says; a node removes a segment that the archive lacks (restore.c)
  *   ROOM    a disk stays full of WAL that nobody needs (restore.c)
- *   LIVE    after healing: no primary, a standby that does not stream, an open operation, no acknowledgement
+ *   GEN     a server runs on files that another generation, or the worker, has changed or still has (check_change.c)
+ *   SEAL    an upgrade lacks an acknowledged commit; a standby builds away from the seal
+ *   COPIES  a change is committed while a node that nobody left out has no durable candidate
+ *   BACK    after a restore, a primary has WAL beyond the target; no node has the old data before FINISH
+ *   LIVE    after healing: no primary, a standby that does not stream, an open operation or change, no acknowledgement
  *   CALM    a healthy cluster replaces its primary
  *   ROLL    `rmctl restart --all` in a healthy cluster stalls, or takes two servers away at once (planned.c)
  *   ADVICE  status names a command that is not known, is refused or changes nothing (advice.h)
@@ -33,8 +37,8 @@
 
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
-    "G1", "G2", "G3", "READ", "G4", "G5", "G7", "G8", "ROOM", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "STALE",      \
-        "STATE", "FORMAT", "RAFT", "CIRCLE"
+    "G1", "G2", "G3", "READ", "G4", "G5", "G7", "G8", "ROOM", "GEN", "SEAL", "COPIES", "BACK", "LIVE", "CALM", "ROLL", \
+        "ADVICE", "CLAIM", "STALE", "STATE", "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */

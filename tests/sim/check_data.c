@@ -66,7 +66,7 @@ static void check_requirements(struct host *host, struct wal commit)
             const struct host *one = host_of_directory(world, requirement->directories[j]);
             named++;
             /* A directory whose host was replaced had the commit when it replied. */
-            if (one && (!one->server.present || one->server.system != SYSTEM_OWN))
+            if (one && (!one->server.present || one->server.system == SYSTEM_OTHER))
                 continue;
             lack += !one || one->server.wal.branch < 0 || !wal_holds(world, one->server.wal, commit);
         }
@@ -87,6 +87,11 @@ void check_acked(struct host *host, struct wal commit)
 
     if (anew_is_waived(host))
         return; /* the operator was told that it is lost */
+    if (!check_is_current(world, commit)) {
+        if (check->reference.generation.wish.kind == CHANGE_UPGRADE)
+            check_fail(world, "SEAL", "n%u acknowledges a commit that the upgrade lacks", host->index + 1);
+        return; /* a restore gives it up, and G1 judges its writer */
+    }
     check->acks++;
     check->last_ack_us = world->now_us;
     check->last_ack_host = host->index;
@@ -304,7 +309,8 @@ static bool may_stay_away(const struct host *host)
     /* The reason may be another for a moment, while the node looks after its slots. */
     bool wal_gone = token_is(host->manager.node.wal_gone_under, host->manager.cluster.primary.token);
 
-    if (stream_replay_held(host) && !server->receiver.running && (server->needs_clone || server->closed))
+    if (stream_replay_held(host) && !server->receiver.running &&
+        (server->needs_clone || server->closed || why == WHY_CHANGE_LATE))
         return true;
     return host->world->profile.rejoin != REJOIN_CLONE &&
            (wal_gone || why == WHY_STANDBY_DIVERGED || why == WHY_NO_DATA || why == WHY_STANDBY_REWIND);
@@ -381,6 +387,9 @@ bool check_at_rest(struct world *world, char *ret_why, size_t size)
         if (world->hosts[i].manager.cluster.version + 2 < reference->version)
             return check_set_missing(ret_why, size, "its state is old", i);
     }
+    for (uint32_t i = 0; i < world->profile.data; i++)
+        if (check_change_undone(&world->hosts[i]))
+            return check_set_missing(ret_why, size, check_change_undone(&world->hosts[i]), i);
     if (!check_votes(world))
         return check_set_missing(ret_why, size, "others vote than should", primary->index);
     if (reference->operation.kind != OPERATION_NONE)

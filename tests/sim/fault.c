@@ -229,10 +229,12 @@ static void fault_autostart_server(struct host *host)
 {
     struct server *server = &host->server;
     bool whole = server->present && !server->incomplete && server->wal.branch >= 0;
-    bool open = server->system != SYSTEM_OWN || (server->conf_present && host->latched_boot == host->boot);
+    bool open = server->system == SYSTEM_OTHER || (server->conf_present && host->latched_boot == host->boot);
     bool promoted = server->by_hand && !server->signal; /* it is that person's primary again */
 
-    if (!host->up || host_frozen(host) || !whole || !open || server_runs(server) || server->orphans)
+    check_old_start(host);
+    if (!host->up || host_frozen(host) || !whole || !open || server_runs(server) || server->orphans ||
+        server->lent != LENT_NO || host->worker.owns)
         return;
     server_start(host, !server->signal);
     server->by_hand = server->by_hand || promoted;

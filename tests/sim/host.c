@@ -19,6 +19,7 @@ void host_init(struct host *host, struct world *world, uint32_t index)
     host->guard.deadline_us = INT64_MAX;
     host->server.wal.branch = -1;
     host->server.system = SYSTEM_OWN;
+    host->server.major = FIRST_MAJOR;
 }
 
 /* -- the manager's ports ------------------------------------------------------------------------------------------ */
@@ -89,7 +90,7 @@ static int port_save_directory(void *ctx, struct directory_id directory)
 
     if (directory_is_unpermitted(directory) && host->world->plant == PLANT_FOREIGN_PASSES)
         return 0;
-    if (directory.no != 0 && host->server.system != SYSTEM_OWN)
+    if (directory.no != 0 && host->server.system == SYSTEM_OTHER)
         check_fail(host->world, "G7", "n%u gives an identity to another system's data", host->index + 1);
     host->directory = directory;
     check_directory(host, directory);
@@ -130,6 +131,8 @@ static struct ports ports_of(struct host *host)
         .raft_change = port_raft_change,
         .act = port_act,
         .act_cancel = port_act_cancel,
+        .work = worker_begin,
+        .work_cancel = worker_cancel,
         .query_status = port_query_status,
         .guard = port_guard,
         .note_pause = port_note_pause,
@@ -215,7 +218,7 @@ static void on_timer(struct host *host, const struct moment *moment)
 /* Only one status query runs at a time. */
 void host_look(struct host *host)
 {
-    if (!host->data)
+    if (!host->data || host->worker.owns)
         return;
     if (host->looking) {
         host->look_again = true;
@@ -239,6 +242,10 @@ static void on_look(struct host *host, const struct moment *moment)
     if (moment->a == 1) { /* the periodic one */
         world_put(host, AT_LOOK, look_period(host), 1, 0);
         host_look(host);
+        return;
+    }
+    if (host->worker.owns) {
+        host->looking = host->look_again = false;
         return;
     }
     if (host->server.state == SERVER_PRIMARY && host->server.by_hand)
@@ -353,6 +360,7 @@ void host_daemon_crash(struct host *host)
     host->absence = (struct absence){ 0 };
     group_close(host);
     act_abandon(host);
+    worker_abandon(host);
 }
 
 void host_power_off(struct host *host)
@@ -364,6 +372,7 @@ void host_power_off(struct host *host)
     world_trace(host, "power is lost");
     host_daemon_crash(host);
     server_kill(host, false);
+    worker_lose_power(host);
     server->hung_until_us = server->read_only_until_us = server->replay_stuck_until_us = 0;
     guard_die(host);
     host->world->check.unguarded[host->index] = false; /* no server is left */
@@ -383,10 +392,8 @@ void host_freeze(struct host *host, int64_t until_us, int64_t late_us)
 void host_lose_disks(struct host *host)
 {
     assert(!host->up);
-    host->server.present = host->server.conf_present = false;
-    host->server.wal.branch = -1;
+    worker_lose_data(host);
     disk_lose(host);
-    host->directory.no = 0;
     host->start_no = 0;
     host->left_behind = 0;
     memset(&host->logged, 0, sizeof host->logged);
@@ -394,9 +401,21 @@ void host_lose_disks(struct host *host)
     host->raft.exists = host->joined = host->removed = false;
 }
 
-struct wal host_wal(const struct host *host)
+struct wal host_wal_on_disk(const struct host *host)
 {
     return host->aside.present ? host->aside.wal : host->server.wal;
+}
+
+struct wal host_wal(const struct host *host)
+{
+    const struct member *member = cluster_member_by_raft(&host->world->check.reference, host->raft.raft_id);
+    const struct worker *worker = &host->worker;
+    uint64_t made = host->world->changes.made;
+
+    if (!member || !part_is_behind(&member->part) || (worker->made == made && !worker->switching))
+        return host_wal_on_disk(host);
+    return worker->candidate.made == made && member->part.data == DATA_TO_SWITCH ? worker->candidate.content.wal
+                                                                                 : (struct wal){ -1, 0 };
 }
 
 void host_other_system(struct host *host, bool comes_back)
@@ -410,6 +429,7 @@ void host_other_system(struct host *host, bool comes_back)
         host->aside = *server;
     world_trace(host, "another system's data is there");
     *server = (struct server){ .system = SYSTEM_OTHER, .present = true, .was_primary = true, .run = server->run };
+    server->major = FIRST_MAJOR;
     server->clean = world_permille(world, 500);
     server->wal = (struct wal){ wal_branch(world, timeline, -1, 0), (uint64_t)world_chance(world, 1, 0x4000000) };
     server->checkpoint = server->replayed = server->wal.end;
@@ -471,6 +491,11 @@ void host_moment(struct host *host, const struct moment *moment)
         break;
     case AT_ACTED:
         manager_acted(&host->manager, &host->act.result, clock_of(host));
+        host_turn(host);
+        break;
+    case AT_WORKED:
+        host->worker.owns = false;
+        manager_worked(&host->manager, &host->worker.result, clock_of(host));
         host_turn(host);
         break;
     case AT_GUARD_TOLD:

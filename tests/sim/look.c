@@ -3,7 +3,7 @@
 
 static enum pg_state state_of(const struct server *server)
 {
-    if (!server->present || server->incomplete)
+    if (!server->present || server->incomplete || server->lent == LENT_RENAMED)
         return PG_ABSENT;
     switch (server->state) {
     case SERVER_DOWN:
@@ -152,7 +152,7 @@ void server_look(struct host *host, struct pg_status *ret_seen)
         return;
     ret_seen->wal_gone = server->wal_gone && server_runs(server);
     ret_seen->system_identifier = server->system;
-    ret_seen->version_number = 150018;
+    ret_seen->version_number = server->major * 10000 + 18;
     ret_seen->conf_present = server->conf_present;
     ret_seen->conf = server->conf;
     ret_seen->conf.upstream_conninfo[0] = '\0';

@@ -168,6 +168,7 @@ static void operator_join_member(struct world *world, struct host *host)
         return;
     const struct member *admitted = cluster_member(&through->manager.cluster, host->node_id);
     if (admitted && admitted->raft_id != host->wiped_raft_id) {
+        changes_prepare_join(host);
         group_join(host, admitted->raft_id);
         if (host->epoch != through->epoch)
             removal_leave_members(host, &host->logged);
@@ -186,7 +187,7 @@ static void operator_join_member(struct world *world, struct host *host)
                                .profile = { .priority = host->data && !world->profile.barred[host->index] ? 100 : 0,
                                             .manual = world->profile.manual[host->index],
                                             .replication = world->profile.replication[host->index] },
-                               .system_identifier = SYSTEM_OWN,
+                               .system_identifier = through->manager.cluster.system_identifier,
                                .force = host->wiped_raft_id != 0,
                                .config_version = through->manager.cluster.config_version };
     (void)text_copy(wanted->name, sizeof wanted->name, host->name);
@@ -276,6 +277,7 @@ void operator_moment(struct world *world)
         versions_moment(world);
         planned_moment(world);
         advice_moment(world);
+        changes_moment(world);
     }
     if (!world->complete)
         operator_check_complete(world);

@@ -181,7 +181,7 @@ static bool override_data_is_lost(struct world *world, int32_t node_id)
     if (!member || !host)
         return false;
     return host->wiped_raft_id == member->raft_id ||
-           (host->server.present && host->server.system != SYSTEM_OWN && !host->aside.present);
+           (host->server.present && host->server.system == SYSTEM_OTHER && !host->aside.present);
 }
 
 /* The primary's data is lost for good, so the failover waits for it until an operator gives an override. */

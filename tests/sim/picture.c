@@ -31,6 +31,11 @@ static void picture_host(const struct host *host)
                host->directory.no, server_text(server), wal_timeline(host->world, server->wal), server->wal.end,
                server->replayed, server->upstream, server->receiver.running ? " receiving" : "",
                server->clean ? " clean" : "", act_name(manager->node.acting), manager->problems[SOURCE_ACTION]);
+    const struct member *member = cluster_member(&host->world->check.reference, host->node_id);
+    if (host->data && member && host->world->check.reference.change.at != 0)
+        printf("\n     part: work %d data %d old %d; has generation %" PRIu64 ", candidate %" PRIu64 ", runs %s \"%s\"",
+               member->part.work, member->part.data, member->part.old, host->worker.made, host->worker.candidate.made,
+               host->worker.running ? work_name(host->worker.order.task) : "nothing", manager->node.work.failure);
     printf("\n");
 }
 
@@ -46,6 +51,11 @@ void picture(const struct world *world)
            cluster->version, cluster->token.no, cluster->primary.node_id, phases[cluster->primary.phase],
            cluster->primary.token.no, cluster->primary.timeline.no, cluster->timeline_max.no,
            operations[cluster->operation.kind], cluster->operation.from, cluster->operation.to, cluster->pause);
+    if (cluster->change.at != 0)
+        printf("  %s: phase %d%s, maker n%d, \"%s\"; generation %" PRIu64 "\n",
+               change_kind_name(cluster->change.wish.kind), cluster->change.phase,
+               cluster->change.sealed ? ", sealed" : "", cluster->change.maker, cluster->change.failure,
+               cluster->generation.made.id);
     for (uint32_t i = 0; i < cluster->requirement_count; i++) {
         printf("  requirement %" PRIu64 ": %u of", cluster->requirements[i].version, cluster->requirements[i].k);
         for (uint32_t j = 0; j < cluster->requirements[i].count; j++)

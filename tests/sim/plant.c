@@ -61,6 +61,15 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_COPY_RUNS_AHEAD] = "archives",
         [PLANT_NO_BRIDGE] = "archives",
         [PLANT_NO_ROOM_MADE] = "full-disks",
+        [PLANT_CONTROL_STAYS] = "majors",
+        [PLANT_NO_UNDO] = "majors",
+        [PLANT_LAGGING_BUILDS] = "majors",
+        [PLANT_BUILT_UNSEEN] = "plain-changes",
+        [PLANT_BUILT_UNSYNCED] = "plain-changes",
+        [PLANT_WAL_NOT_CUT] = "plain-changes",
+        [PLANT_OLD_DATA_STAYS] = "plain-changes",
+        [PLANT_EARLY_FINISH] = "plain-changes",
+        [PLANT_MAKER_AWAITED] = "majors",
     };
 
     return profile_by_name(names[plant] ? names[plant] : "all");
@@ -107,6 +116,12 @@ void plant_before_crank(struct host *host)
     case PLANT_HASTY_FORMAT:
         for (uint32_t i = 0; i < MEMBERS_MAX && manager->lead.raft.leader; i++)
             manager->lead.releases.others[i].release = release_this;
+        break;
+    case PLANT_LAGGING_BUILDS:
+        manager->node.work.at_seal = manager->cluster.change.at;
+        break;
+    case PLANT_MAKER_AWAITED:
+        memset(manager->lead.absent_since_us, 0, sizeof manager->lead.absent_since_us);
         break;
     case PLANT_STATE_DIFFERS:
         if (host->index == 1 && host->world->complete && manager->cluster.member_count > 0)

@@ -43,6 +43,15 @@
     PLANT(COPY_RUNS_AHEAD, "copy-runs-ahead", "G8", "the copy of a program's slot follows the standby's replay")       \
     PLANT(NO_BRIDGE, "no-bridge", "G8", "a skipped number gets no timeline of zero length")                            \
     PLANT(NO_ROOM_MADE, "no-room-made", "ROOM", "nobody removes WAL from a full disk")                                 \
+    PLANT(CONTROL_STAYS, "control-stays", "GEN", "the old data keeps its control file after an upgrade")               \
+    PLANT(NO_UNDO, "no-undo", "GEN", "an upgrade that is called off does not give the old data back")                  \
+    PLANT(LAGGING_BUILDS, "lagging-builds", "SEAL", "a standby builds before it has replayed up to the seal")          \
+    PLANT(BUILT_UNSEEN, "built-unseen", "COPIES", "a node counts as built before it has its candidate")                \
+    PLANT(BUILT_UNSYNCED, "built-unsynced", "COPIES", "a node counts as built before its candidate is synced")         \
+    PLANT(WAL_NOT_CUT, "wal-not-cut", "BACK", "a restored copy keeps its WAL beyond the target")                       \
+    PLANT(OLD_DATA_STAYS, "old-data-stays", "BACK", "the data from before a restore passes for a candidate")           \
+    PLANT(EARLY_FINISH, "early-finish", "BACK", "the old data is removed without the operator's word")                 \
+    PLANT(MAKER_AWAITED, "maker-awaited", "LIVE", "nothing calls an upgrade off whose maker is lost")                  \
     PLANT(MUTE_FENCE, "mute-fence", "LIVE", "nobody is ever fenced")                                                   \
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \
     PLANT(STATE_DIFFERS, "state-differs", "STATE", "one node applies an entry in its own way")                         \

@@ -35,6 +35,8 @@ enum family {
     FAMILY_ARCHIVES = 1 << 21,    /* archives.c; no seed adds it */
     FAMILY_SMALL_DISKS = 1 << 22, /* most of its disks are too small for all WAL; likewise */
     FAMILY_TWINS = 1 << 23,       /* twins.c; likewise */
+    FAMILY_CHANGES = 1 << 24,     /* changes.c */
+    FAMILY_MAJORS = 1 << 25,      /* all its changes are upgrades; no seed adds it */
 };
 
 /* From `faults` on, 0 or NULL leaves the choice to the seed. */

@@ -179,7 +179,7 @@ void server_start(struct host *host, bool as_primary)
     server->starting_primary = as_primary;
     server->module = false;
     server->promoting = server->bridged = false;
-    server->by_hand = server->system != SYSTEM_OWN; /* another database system: our clients do not write there */
+    server->by_hand = server->system == SYSTEM_OTHER; /* another database system: our clients do not write there */
     server->orphans = false;
     server->session = server->end_read = server->memory_broken = false;
     server->deaf = server->localhost_only || world->now_us < server->no_address_until_us;
@@ -236,7 +236,7 @@ void server_started(struct host *host, const struct moment *moment)
         return;
     }
     if (server->starting_primary) {
-        if (!server->by_hand || server->system != SYSTEM_OWN)
+        if (!server->by_hand || server->system == SYSTEM_OTHER)
             server_place_signal(host); /* put back beside the running primary */
         open_for_writing(host, wal_timeline(world, server->wal));
     } else if (!server_recovers(host)) {

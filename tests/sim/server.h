@@ -74,6 +74,9 @@ enum server_state { SERVER_DOWN, SERVER_STARTING, SERVER_STANDBY, SERVER_PRIMARY
 /* What hangs: logins only, while open sessions go on; the disk, so that no commit returns and no shutdown ends; all. */
 enum hang { HANG_LOGINS, HANG_DISK, HANG_WHOLLY, HANG_COUNT };
 
+/* pg_upgrade has the data directory: without standby.signal, and later without its control file. */
+enum lent { LENT_NO, LENT_RUNS, LENT_RENAMED };
+
 struct client {
     uint64_t waits_for; /* end of its commit; 0: none */
     int32_t branch;
@@ -82,7 +85,9 @@ struct client {
 
 struct server {
     /* the data directory */
-    uint64_t system; /* identifier */
+    uint64_t system; /* identifier; an upgrade makes another one */
+    uint32_t major;
+    enum lent lent;
     bool present, incomplete;
     uint64_t
         rewound_in;  /* the boot in which a rewind has made it incomplete: then another rewind can follow; 0: none */

@@ -11,6 +11,7 @@
 #include "anew.h"
 #include "archives.h"
 #include "base/rand.h"
+#include "changes.h"
 #include "check.h"
 #include "fault.h"
 #include "group.h"
@@ -99,6 +100,7 @@ struct host {
     struct raft_node raft;
     struct guard_fake guard;
     struct act_fake act;
+    struct worker worker;
     struct server server;
     struct server aside;   /* contents of its unmounted file system; present: it is unmounted */
     bool pause_noted;      /* in /run */
@@ -137,6 +139,7 @@ struct world {
     struct advice advice;
     struct versions versions;
     struct archives archives;
+    struct changes changes;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
     struct slot slots[SLOTS_MAX];
@@ -185,7 +188,8 @@ void guard_moment(struct host *host, const struct moment *moment);
 void guard_order(struct host *host, enum guard_wish mode, int64_t kill_at_us, int64_t fast_us);
 void guard_die(struct host *host);
 
-/* The WAL in its data directory, mounted or not. */
+/* The WAL in its data directory, mounted or not; and that which it has of the present generation. */
+struct wal host_wal_on_disk(const struct host *host);
 struct wal host_wal(const struct host *host);
 /* After a boot its data directory is not mounted, and the data of another PostgreSQL system lies there. */
 void host_other_system(struct host *host, bool comes_back);
