@@ -109,7 +109,8 @@ static int64_t step_stop(struct host *host)
         return act_work_time(host, 2 * MS, 20 * MS);
     }
     if (server_runs(server) || server->orphans) {
-        if (host->world->now_us < act->until_us && !server->orphans)
+        /* A server that does not stop is one that another program has started since. */
+        if (host->world->now_us < act->until_us && server->state == SERVER_STOPPING)
             return POLL_US;
         server_kill(host, false);
         return act_work_time(host, 2 * MS, 20 * MS);
