@@ -19,6 +19,7 @@
 #include "worker/parcel.h"
 
 #define RELATIONS_BYTES_MAX ((size_t)1 << 31)
+#define CONTROL_TEXT_BYTES_MAX 16384
 #define PROGRESS_RELATIONS 10000
 
 struct build {
@@ -128,13 +129,40 @@ static int build_link(const struct upgrade *upgrade, struct err *err)
                                 &list, err);
     for (char *rest = (char *)list.bytes, *new; !failed && (new = strsep(&rest, "\n")) && new[0];) {
         const char *old = strsep(&new, " ");
-        if (count++ % PROGRESS_RELATIONS == 0)
-            work_progress("links its tables: %u are done", count - 1);
+        if (++count % PROGRESS_RELATIONS == 0)
+            work_progress("links its tables: %u are done", count);
         failed = build_is_relation(old) && build_is_relation(new)
                      ? build_link_relation(upgrade, old, new, err)
                      : err_set(err, ERR_CORRUPT, "line %u of the parcel's list is damaged", count);
     }
     return failed;
+}
+
+static int build_read_checksums(const struct work *work, const char *bindir, const char *data, bool *ret,
+                                struct err *err)
+{
+    static const char name[] = "Data page checksum version:";
+    const struct path program = path_of("%s/pg_controldata", bindir);
+    const char *const argv[] = { program.text, "-D", data, NULL };
+    AUTO(buf) output = { .max = CONTROL_TEXT_BYTES_MAX };
+
+    int failed = work_run(work, &(struct work_run){ .argv = argv, .output = &output }, err);
+    const char *line = failed ? NULL : strstr((const char *)output.bytes, name);
+    *ret = line && strtoul(line + strlen(name), NULL, 10) > 0;
+    return failed;
+}
+
+/* pg_checksums works on one node. The new server would find each page of such a standby damaged. */
+static int build_check_checksums(const struct upgrade *upgrade, struct err *err)
+{
+    bool wanted = false;
+    bool has = true;
+
+    int failed =
+        build_read_checksums(upgrade->work, upgrade->places.bindir.text, upgrade->places.data.text, &wanted, err);
+    if (!failed && wanted)
+        failed = build_read_checksums(upgrade->work, upgrade->old_bindir, upgrade->old_data, &has, err);
+    return failed || has ? failed : err_set(err, ERR_REFUSED, UPGRADE_NO_CHECKSUMS);
 }
 
 int upgrade_build(struct work *work, struct err *err)
@@ -156,6 +184,8 @@ int upgrade_build(struct work *work, struct err *err)
     build.file_mode = data_directory_file_mode(upgrade->old_data);
     build.folder_mode = build.file_mode & S_IRGRP ? 0750 : 0700;
     failed = build_unpack(&build, "", err);
+    if (!failed)
+        failed = build_check_checksums(upgrade, err);
     if (!failed)
         failed = build_link(upgrade, err);
     if (!failed)

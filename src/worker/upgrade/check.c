@@ -33,15 +33,18 @@
 
 /* Dumps name large objects, but their data is linked. */
 static const char catalog_sql[] =
-    "SELECT sum(pg_total_relation_size(oid))::bigint FROM pg_class"
+    "SELECT sum(pg_total_relation_size(oid))::bigint,"
+    " (SELECT count(*) FROM pg_class WHERE relkind IN ('r', 'p')) FROM pg_class"
     " WHERE oid < 16384 AND relkind = 'r' AND NOT relisshared AND relname <> 'pg_largeobject'";
 static const char transactions_sql[] =
     "SELECT coalesce(sum((pg_stat_file(d || '/' || f, true)).size), 0)::bigint,"
-    " (SELECT bytes_per_wal_segment FROM pg_control_init())"
+    " (SELECT bytes_per_wal_segment FROM pg_control_init()),"
+    " current_setting('max_locks_per_transaction')::bigint * current_setting('max_connections')::int"
     " FROM unnest('{pg_xact,pg_multixact/members,pg_multixact/offsets}'::text[]) d, pg_ls_dir(d) f";
 static const char libraries_sql[] =
     "SELECT DISTINCT probin FROM pg_proc WHERE prolang = 13 AND oid >= 16384"
-    " UNION SELECT plugin FROM pg_replication_slots WHERE database = current_database() AND active AND $1";
+    " UNION SELECT plugin FROM pg_replication_slots WHERE database = current_database() AND active AND $1"
+    " UNION SELECT setting FROM pg_settings WHERE name = 'archive_library' AND setting <> ''";
 static const char backlog_sql[] =
     "SELECT count(*), max(name COLLATE \"C\") FROM pg_ls_archive_statusdir()"
     " WHERE current_setting('archive_mode') <> 'off' AND name LIKE '%.ready' AND name COLLATE \"C\" <= $1";
@@ -51,6 +54,7 @@ struct check {
     struct local_login old, fresh;
     PGconn *fresh_session;
     uint64_t catalog_bytes;
+    uint64_t tables;
     char updates[UPDATES_SIZE]; /* extensions that have a newer version */
     int64_t pause_us;
 };
@@ -62,6 +66,7 @@ static int check_add_catalog(void *ctx, PGconn *database, struct err *err)
     uint64_t bytes = rows ? strtoull(first_value(rows, 0), NULL, 10) : 0;
 
     check->catalog_bytes += strcmp(PQdb(database), "template1") == 0 ? 2 * bytes : bytes; /* with template0 */
+    check->tables += rows ? strtoull(first_value(rows, 1), NULL, 10) : 0;
     return rows ? 0 : -ERR_DB_QUERY;
 }
 
@@ -87,6 +92,7 @@ static int check_room(struct check *check, PGconn *old, struct err *err)
     int failed = rows ? login_visit_databases(&check->old, check_add_catalog, check, err) : -ERR_DB_QUERY;
     if (failed)
         return failed;
+    check->upgrade.plan.one_job = check->tables > strtoull(first_value(rows, 2), NULL, 10) / 2;
     uint64_t data = CATALOG_COPIES * (check->catalog_bytes + strtoull(first_value(rows, 0), NULL, 10)) + SPARE_BYTES;
     uint64_t wal = check->catalog_bytes + SPARE_SEGMENTS * strtoull(first_value(rows, 1), NULL, 10);
     failed = check_room_in(places->data.text, places->wal.text[0] ? data : data + wal, err);
@@ -226,6 +232,22 @@ static int check_primary(struct check *check, PGconn *old, struct err *err)
     return failed ? failed : check_archive(old, err);
 }
 
+/* The primary's pg_control goes to all nodes. BUILD looks again, also if the upstream has not answered here. */
+static int check_standby(PGconn *old, struct err *err)
+{
+    AUTO_ROWS own =
+        client_query(old, "SELECT current_setting('data_checksums') = 'on', current_setting('primary_conninfo')", 0,
+                     NULL, "could not ask the server", err);
+
+    if (!own || value_is_true(own, 0, 0) || !first_value(own, 1)[0])
+        return own ? 0 : -ERR_DB_QUERY;
+    const char *const keys[] = { "dbname", "replication", "application_name", NULL };
+    const char *const values[] = { first_value(own, 1), "true", "raftmgr-worker", NULL };
+    AUTO_CONNECTION upstream = client_connect(keys, values, "the upstream", NULL);
+    AUTO_ROWS rows = upstream ? client_query(upstream, "SHOW data_checksums", 0, NULL, "", NULL) : NULL;
+    return rows && strcmp(first_value(rows, 0), "on") == 0 ? err_set(err, ERR_REFUSED, UPGRADE_NO_CHECKSUMS) : 0;
+}
+
 static int check_old_server(struct check *check, struct err *err)
 {
     struct upgrade *upgrade = &check->upgrade;
@@ -234,7 +256,9 @@ static int check_old_server(struct check *check, struct err *err)
     int failed = old ? plan_learn(old, upgrade->places.major, &upgrade->plan, err) : -ERR_DB_CONN;
     if (!failed)
         failed = check_room(check, old, err);
-    return failed || !upgrade->work->order.maker ? failed : check_primary(check, old, err);
+    if (failed)
+        return failed;
+    return upgrade->work->order.maker ? check_primary(check, old, err) : check_standby(old, err);
 }
 
 static int check_new_server(struct check *check, struct err *err)
@@ -274,11 +298,6 @@ static int check_rehearse(struct check *check, struct err *err)
                   work->order.wish.update_extensions ? "are updated afterwards"
                                                      : "keep their version without --update-extensions",
                   (int)strlen(check->updates) - (strrchr(check->updates, '\0')[-1] == ','), check->updates);
-    if (work->order.wish.max_pause_ms && work->result.pause_ms > work->order.wish.max_pause_ms)
-        return err_set(err, ERR_REFUSED,
-                       "the rehearsal expects writes to pause for %" PRIu32 " s, which is longer than --max-pause "
-                       "permits: raise that",
-                       (work->result.pause_ms + 999) / 1000);
     return 0;
 }
 

@@ -30,7 +30,6 @@ int upgrade_complete(struct upgrade *upgrade, const struct made *made, struct er
     const struct places *places = &upgrade->places;
     struct wal_point end = { 0 };
 
-    work_progress("tries PostgreSQL %u on the upgraded data", places->major);
     int failed = candidate_prove(work, places, &end, err);
     if (failed)
         return failed;

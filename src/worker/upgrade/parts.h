@@ -6,6 +6,9 @@
 #include "pg/connections/client.h"
 #include "worker/places.h"
 
+#define UPGRADE_NO_CHECKSUMS                                                                                           \
+    "this standby has no data checksums, and the primary has: clone it anew by \"rmctl node reinit\", or name it in "  \
+    "--without"
 #define UPGRADE_PORT "50432"                  /* of the private servers: it is only a part of a socket's name */
 #define UPGRADE_RELATIONS "raftmgr.relations" /* in the parcel: lines "OLD NEW", two paths in a data directory */
 
@@ -15,6 +18,7 @@ struct plan {
     struct words initdb;       /* options */
     struct words left_slots;   /* logical slots that cannot move */
     bool drop_versions;        /* column_versions.c */
+    bool one_job;              /* the dumps of several databases would need too many locks at once */
     bool fresh;                /* the candidate is as plan_make_candidate() has left it, and durable */
     struct lsn seal;           /* MAKE has found the old directory at this position; 0: not yet */
 };

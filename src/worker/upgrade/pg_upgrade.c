@@ -53,15 +53,15 @@ static void pg_upgrade_append(char *cause, const char *text, size_t length)
 static void pg_upgrade_find_cause(const char *output, const char *details, char *cause)
 {
     const char *fatal = strstr(output, "fatal\n");
+    const char *finding = fatal ? fatal + strlen("fatal\n") : strstr(output, "Your installation contains");
     const char *error = strstr(details, "ERROR:  ") ? strstr(details, "ERROR:  ") : strstr(details, "FATAL:  ");
     const char *last = output;
 
     error = error ? error : strstr(details, "error: ");
     for (const char *at = output; (at = strstr(at, "ok\n")); at++)
         last = at + strlen("ok\n");
-    if (fatal) {
-        fatal += strlen("fatal\n");
-        pg_upgrade_append(cause, fatal, strcspn(fatal, ".") + 1);
+    if (finding) {
+        pg_upgrade_append(cause, finding, strcspn(finding, ".") + 1);
         pg_upgrade_append(cause, " ", 1);
         pg_upgrade_append(cause, details, CAUSE_SIZE);
     } else if (error) {
@@ -100,7 +100,7 @@ int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live
     const struct places *places = &upgrade->places;
     const struct path program = path_of("%s/pg_upgrade", places->bindir.text);
     const struct path sockets = candidate_socket_directory(upgrade->work);
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    long cores = upgrade->plan.one_job ? 1 : sysconf(_SC_NPROCESSORS_ONLN);
     const struct path jobs = path_of("--jobs=%ld", cores < 1 ? 1 : cores < JOBS_MAX ? cores : JOBS_MAX);
     AUTO(buf) output = { .max = OUTPUT_BYTES_MAX };
     struct path bindir;

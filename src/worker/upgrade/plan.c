@@ -70,6 +70,7 @@ int plan_save(const struct upgrade *upgrade, struct err *err)
     plan_put(&lines, "fresh", plan->fresh ? "1" : "0");
     plan_put(&lines, "seal", path_of("%" PRIx64, plan->seal.at).text);
     plan_put(&lines, "drop_versions", plan->drop_versions ? "1" : "0");
+    plan_put(&lines, "one_job", plan->one_job ? "1" : "0");
     plan_put(&lines, "superuser", plan->superuser);
     for (size_t i = 0; i < plan->initdb.count; i++)
         plan_put(&lines, "initdb", plan->initdb.items[i]);
@@ -93,6 +94,7 @@ int plan_load(struct upgrade *upgrade, struct err *err)
     if (failed || !state_file_number(&text, "change", &number) || number != upgrade->work->order.change)
         return err_set(err, ERR_REFUSED, "this node has not been checked for this upgrade: run it again");
     (void)state_file_number(&text, "seal", &plan->seal.at);
+    plan->one_job = state_file_number(&text, "one_job", &number) && number;
     plan->fresh = state_file_number(&text, "fresh", &number) && number;
     plan->drop_versions = state_file_number(&text, "drop_versions", &number) && number;
     for (char *rest = (char *)text.bytes, *value; !failed && (value = strsep(&rest, "\n"));) {

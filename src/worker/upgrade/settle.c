@@ -5,8 +5,10 @@
 
 #include "base/state_file.h"
 #include "base/text.h"
+#include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
 #include "pg/files/generation_file.h"
+#include "pg/files/settings_file.h"
 #include "pg/files/wal.h"
 
 #define HOOK_LIMIT "600s"
@@ -20,7 +22,9 @@ static int settle_run_hook(struct work *work, struct err *err)
                                  "-c",      work->settings.post_upgrade, NULL };
     const char *data = work->config.data_directory;
     char bindir[PATH_SIZE];
+    AUTO(environment) environment = { 0 };
     struct control control;
+    struct path file;
 
     int failed = generation_file_read(work->config.state_directory, &generation, err);
     if (!failed)
@@ -38,7 +42,9 @@ static int settle_run_hook(struct work *work, struct err *err)
     (void)setenv("RAFTMGR_NEW_DATA_DIRECTORY", data, 1);
     (void)setenv("RAFTMGR_NEW_BINDIR", bindir, 1);
     work_progress("runs post_upgrade");
-    if (private_run(work, argv, NULL, err) == 0)
+    settings_file_environment_path(&work->config, file.text, sizeof file.text);
+    environment_of_program(&environment, file.text); /* it may have the variables of the archive */
+    if (work_run(work, &(struct work_run){ .argv = argv, .env = (const char *const *)environment.pairs }, err) == 0)
         return 0;
     const struct err cause = *err;
     const char *words = strstr(cause.text, "failed: ");
