@@ -41,7 +41,10 @@ static int switch_rename(const char *from, const char *to, struct err *err)
 static bool switch_takes(const struct layout *layout, const struct place *place, const char *name)
 {
     if (place < layout->places + PLACE_TABLESPACES)
-        return !clone_paths_is_foreign(name);
+        return !clone_paths_is_foreign(name) &&
+               (strcmp(name, "pg_wal") != 0 || !place_is_nested(layout, &layout->places[PLACE_WAL]));
+    if (place_travels(layout, place))
+        return layout_is_folder_of(name, layout->major);
     return layout_is_folder_of(name, layout->major_was) ||
            (layout_is_folder_of(name, layout->major) && !place_is_shared(place));
 }
@@ -82,6 +85,16 @@ static int switch_move(const struct layout *layout, const struct place *place, c
     return whole ? switch_rename(from, to, err) : switch_move_entries(layout, place, from, to, err);
 }
 
+static bool switch_leads_to(const struct layout *layout, const struct place *place, const char *link,
+                            const char *target, bool old)
+{
+    if (place_travels(layout, place))
+        return strtoul(path_name(link), NULL, 10) == place->oid && !(old && place_moves(place));
+    if (old)
+        return strcmp(layout_follow(link).text, place->final.text) == 0;
+    return !place_is_shared(place) && strcmp(target, place->candidate.text) == 0;
+}
+
 static int switch_relink_one(const struct layout *layout, const char *link, bool old, struct err *err)
 {
     const struct path temporary = path_of("%s/raftmgr-link.tmp", path_parent(link).text);
@@ -89,10 +102,8 @@ static int switch_relink_one(const struct layout *layout, const char *link, bool
 
     if (readlink(link, target, sizeof target - 1) <= 0)
         return 0;
-    const struct path real = layout_follow(link);
     for (const struct place *place = layout->places + PLACE_WAL; place < layout->places + layout->count; place++) {
-        if (old ? strcmp(real.text, place->final.text) != 0
-                : place_is_shared(place) || strcmp(target, place->candidate.text) != 0)
+        if (!switch_leads_to(layout, place, link, target, old))
             continue;
         (void)unlink(temporary.text);
         if (symlink(old ? place->aside.text : place->named.text, temporary.text) < 0)
@@ -147,10 +158,18 @@ static int switch_set_aside(const struct work *work, const struct layout *layout
         failed = switch_rename(control.text, path_of("%s.old", control.text).text, err);
     if (!failed)
         failed = kept_add(work, layout, err);
+    for (const struct place *place = layout->places; place < layout->places + layout->count && !failed; place++)
+        if (place_travels(layout, place) && layout->has_data)
+            failed = switch_move_entries(
+                layout, place, place->candidate.text,
+                path_of("%s%s", data->candidate.text, place->present.text + strlen(data->present.text)).text, err);
     /* A repetition may find its own copy of the configuration. That is written again, over whatever is left there. */
     for (const struct place *place = layout->places; place < layout->places + layout->count && !failed; place++)
-        if (place->aside.text[0] && (place != config || !file_exists(place->aside.text)))
+        if (place->aside.text[0] && !place_travels(layout, place) &&
+            (place != config || !file_exists(place->aside.text)))
             failed = switch_move(layout, place, place->final.text, place->aside.text, err);
+    if (!failed && place_is_nested(layout, &layout->places[PLACE_WAL]))
+        (void)!symlink(layout->places[PLACE_WAL].aside.text, path_of("%s/pg_wal", data->aside.text).text);
     if (!failed)
         failed = switch_relink(layout, data->aside.text, true, err);
     if (!failed && place_moves(data))
@@ -168,7 +187,8 @@ static int switch_write_links(const struct work *work, const struct layout *layo
 
     /* raftmgrd notes them anew when the server runs. A clone needs them before that. */
     for (const struct place *place = layout->places + PLACE_WAL; place < layout->places + layout->count; place++)
-        if (place->named.text[0] && used + strlen(place->named.text) + NAME_SIZE < sizeof text)
+        if (place->named.text[0] && !place_is_nested(layout, place) &&
+            used + strlen(place->named.text) + NAME_SIZE < sizeof text)
             used += text_print(text + used, sizeof text - used, "%" PRIu32 " %s\n", place->oid, place->named.text);
     return used > 0 || file_exists(path.text) ? state_file_write(path.text, text, NULL, err) : 0;
 }
@@ -269,7 +289,8 @@ static int switch_move_in(const struct work *work, const struct layout *layout, 
     for (const struct place *place = layout->places; place < layout->places + layout->count && !failed; place++) {
         if (!place->candidate.text[0] || place_is_shared(place))
             continue;
-        failed = switch_move(layout, place, place->candidate.text, place->final.text, err);
+        if (!place_travels(layout, place))
+            failed = switch_move(layout, place, place->candidate.text, place->final.text, err);
         if (!failed && file_exists(place->candidate.text))
             failed = kept_remove_tree(place->candidate.text, err);
     }

@@ -69,7 +69,19 @@ static inline bool place_is_fixed(const struct place *place)
 
 static inline bool place_is_shared(const struct place *place)
 {
-    return strcmp(place->candidate.text, place->final.text) == 0;
+    return strcmp(place->candidate.text, place->present.text) == 0;
+}
+
+/* A tablespace in the data directory, which goes where that goes; or a pg_wal that is a mount point, which stays. */
+static inline bool place_is_nested(const struct layout *layout, const struct place *place)
+{
+    return place >= layout->places + PLACE_WAL &&
+           path_is_within(place->present.text, layout->places[PLACE_DATA].present.text);
+}
+
+static inline bool place_travels(const struct layout *layout, const struct place *place)
+{
+    return place >= layout->places + PLACE_TABLESPACES && place_is_nested(layout, place);
 }
 
 /* This entry of a tablespace is the folder of that version. */

@@ -152,6 +152,8 @@ static void choose_final(const struct work *work, const struct layout *layout, s
     bool config = place == &layout->places[PLACE_CONFIG];
 
     place->final = place->present;
+    if (!config && place_is_nested(layout, &layout->places[PLACE_WAL]))
+        return;
     if (strcmp(renamed.text, place->present.text) == 0 || strcmp(real.text, place->present.text) == 0 ||
         !writable_path(real.text, true) || path_is_within(work->config.state_directory, place->present.text))
         return;
@@ -176,7 +178,8 @@ static void choose_aside(const struct layout *layout, struct place *place, bool 
 static int choose_candidate(const struct work *work, const struct layout *layout, struct place *place, struct err *err)
 {
     const char *final = place->final.text;
-    bool inside = clone_paths_is_fixed(final);
+    bool inside =
+        clone_paths_is_fixed(final) || (place == layout->places && place_is_nested(layout, &layout->places[PLACE_WAL]));
 
     if (strlen(final) + NAME_ROOM >= PATH_SIZE || strpbrk(final, "\t\n") || strpbrk(place->named.text, "\t\n"))
         return err_set(err, ERR_REFUSED, "the path '%s' is too long, or has a tab: use another one", final);
@@ -203,6 +206,16 @@ static struct path choose_read_link(const struct work *work, const char *name, u
     return path_of("%s", target);
 }
 
+static void choose_nested(const struct layout *layout, struct place *place)
+{
+    const struct place *data = &layout->places[PLACE_DATA];
+    const char *below = place->present.text + strlen(data->present.text);
+
+    place->named = place->final = path_of("%s%s", data->final.text, below);
+    place->aside = path_of("%s%s", place_moves(data) ? data->present.text : data->aside.text, below);
+    place->candidate = layout_beside_data(layout, path_of("tablespace-%" PRIu32, place->oid).text);
+}
+
 static int choose_add_tablespace(const struct work *work, struct layout *layout, uint32_t oid, const char *named,
                                  struct place **ret, struct err *err)
 {
@@ -210,20 +223,17 @@ static int choose_add_tablespace(const struct work *work, struct layout *layout,
     struct place *place = layout->places + PLACE_TABLESPACES;
     AUTO(folder) folder = { 0 };
 
-    while (place < layout->places + layout->count && strcmp(place->final.text, real.text) != 0)
+    while (place < layout->places + layout->count && strcmp(place->present.text, real.text) != 0)
         place++;
     *ret = place;
     if (place < layout->places + layout->count)
         return 0;
     if (layout->count == LAYOUT_PLACES_MAX)
         return err_set(err, ERR_REFUSED, "there are more than %d tablespaces", LAYOUT_PLACES_MAX - PLACE_TABLESPACES);
-    if (path_is_within(real.text, layout->places[PLACE_DATA].present.text))
-        return err_set(err, ERR_REFUSED,
-                       "tablespace '%s' is inside the data directory: move it out, and let pg_tblspc/%" PRIu32
-                       " lead there",
-                       named, oid);
     *place = (struct place){ .oid = oid, .named = path_of("%s", named), .present = real, .final = real };
     int failed = choose_candidate(work, layout, place, err);
+    if (place_travels(layout, place))
+        choose_nested(layout, place);
     if (layout->kind == CHANGE_UPGRADE)
         place->candidate = real;
     bool own = choose_read_link(work, path_of("pg_tblspc/%" PRIu32, oid).text, oid).text[0];
@@ -291,7 +301,7 @@ int layout_find_tablespace(const struct work *work, struct layout *layout, uint3
         named = choose_map(work, hint);
     for (uint64_t i = PLACE_TABLESPACES; i < layout->count && !named.text[0]; i++)
         if (layout->places[i].oid == oid)
-            named = layout->places[i].named;
+            named = layout->places[i].present;
     if (named.text[0] != '/')
         return err_set(err, ERR_REFUSED, "this node has no directory for tablespace %" PRIu32, oid);
     int failed = choose_add_tablespace(work, layout, oid, named.text, &place, err);
@@ -306,7 +316,7 @@ static int choose_refuse_mounts(const char *directory, struct err *err)
 
     (void)folder_open(&folder, directory, NULL);
     while (folder_next(&folder))
-        if (folder.type == DT_DIR && clone_paths_is_mount_point(folder.path.text))
+        if (folder.type == DT_DIR && strcmp(folder.name, "pg_wal") != 0 && clone_paths_is_mount_point(folder.path.text))
             return err_set(
                 err, ERR_REFUSED,
                 "'%s' is a mount point in the data directory: mount it elsewhere, and put a link in its place",
@@ -334,6 +344,8 @@ int layout_choose(struct work *work, unsigned major, struct layout *ret, struct 
         memset(config, 0, sizeof *config);
     if (path_is_within(wal->present.text, data->present.text))
         memset(wal, 0, sizeof *wal);
+    if (!wal->named.text[0] && clone_paths_is_mount_point(path_of("%s/pg_wal", data->present.text).text))
+        wal->named = wal->present = path_of("%s/pg_wal", data->present.text);
     int failed = choose_programs(work, ret, err);
     for (struct place *place = data; place <= wal && !failed; place++) {
         if (place->named.text[0])

@@ -68,7 +68,7 @@ static int places_remove_data(const struct layout *layout, struct err *err)
         if (!place_is_shared(place))
             failed = kept_remove_tree(place->candidate.text, err);
         else if (layout->major != layout->major_was)
-            (void)folder_open(&folder, place->final.text, NULL);
+            (void)folder_open(&folder, place->present.text, NULL);
         while (!failed && folder_next(&folder))
             if (layout_is_folder_of(folder.name, layout->major))
                 failed = kept_remove_tree(folder.path.text, err);
@@ -193,7 +193,7 @@ int places_tablespace(struct work *work, const struct places *places, uint32_t o
         failed = layout_write(work, layout, err);
     if (failed)
         return failed;
-    *ret = place_is_shared(place) ? place->named : place->candidate;
+    *ret = place_is_shared(place) && !place_travels(layout, place) ? place->named : place->candidate;
     return places_make_one(ret->text, places->data.text, err);
 }
 

@@ -7,7 +7,9 @@
 
 #include <fcntl.h>
 #include <grp.h>
+#include <sched.h>
 #include <stdlib.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -86,7 +88,7 @@ static int build(struct work *work, struct err *err)
     int failed = places_open(work, work->order.made.major, &places, err);
     if (!failed)
         failed = places_clear(work, &places, err);
-    if (!failed && file_exists("ts"))
+    if (!failed && (file_exists("ts") || file_exists("nested")))
         failed = places_tablespace(work, &places, 16400, path_of("%s/ts/one.raftmgr-next", top).text, &space, err);
     if (failed)
         return failed;
@@ -271,6 +273,42 @@ static void links_stay(void)
                           "tail -n 1 etc/13/main/postgresql.conf | grep -q \"data_directory = '$PWD/disk.before-1'\""));
 }
 
+static void tablespace_in_the_data(void)
+{
+    for (int i = 0; i < 2; i++) {
+        const struct change_case change = i == 0 ? upgrade : restore;
+        host("D=srv/13 T=srv/13/in/ts", ": >nested");
+        CU_ASSERT(run(build, change) && run_killed(generation_switch, change, SOME_POINTS) == KILLED);
+        CU_ASSERT(run(generation_switch, change) &&
+                  is(change, HAS_OLD "grep -qx old srv/13*/pg_tblspc/16400/PG_13_1/1"));
+        CU_ASSERT(run(generation_finish, change));
+        CU_ASSERT(is(change, HAS_NO_OLD "D=$(sed -n 1p paths); [ $(readlink $D/pg_tblspc/16400) = $D/in/ts ]\n"
+                                        "grep -qx new1 $D/in/ts/*/1; [ $(ls srv | wc -l) = 1 ]"));
+    }
+}
+
+static void wal_on_a_mount_point(void)
+{
+    host("D=srv/13 T=ts/one", "mv $D/pg_wal disk; mkdir $D/pg_wal");
+    const struct path wal = path_of("%s/srv/13/pg_wal", top);
+    (void)fflush(NULL);
+    pid_t pid = fork();
+    if (pid == 0) {
+        if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+            mount(path_of("%s/disk", top).text, wal.text, NULL, MS_BIND, NULL) < 0)
+            _exit(KILLED);
+        _exit(!(run(build, upgrade) && run(generation_switch, upgrade) &&
+                is(upgrade,
+                   "N=new1;" IS_NEW "[ $D = $PWD/srv/13 ]; grep -qx old $D/raftmgr.old/*before-1/pg_wal/segment") &&
+                run(generation_finish, upgrade) && sh("N=new1;" IS_NEW HAS_NO_OLD "grep -qx new1 disk/segment")));
+    }
+    int status = await(pid);
+    if (status == KILLED)
+        unit_skip("mounting needs root");
+    else
+        CU_ASSERT_EQUAL(status, 0);
+}
+
 static void later_generation(void)
 {
     const struct change_case back = { CHANGE_RESTORE, 13, 2 };
@@ -327,7 +365,7 @@ static void refuses(void)
         { "put etc/18/main/postgresql.conf theirs", "etc/18/main' is needed" },
         { "put ts/one/PG_18_1/1 foreign", "PG_18_1' is needed for a tablespace" },
         { "rm -r pg/18", "name their directory by --bindir" },
-        { "mkdir $D/in; ln -s $P/$D/in $D/pg_tblspc/16401", "is inside the data directory" },
+
         { "put ./far.conf \"hba_file = '$P/$C/hba'\"; put $C/postgresql.conf \"include '$P/far.conf'\"",
           "hba_file in .*far.conf' has to change" },
         { "put pg/18/bin/postgres 'echo unrecognized configuration parameter \\\"work_mem\\\"; exit 1'",
@@ -363,6 +401,8 @@ static const struct unit_test tests[] = {
     { "a switch of a restore goes on after a kill, and keeps the paths", killed_restore },
     { "so does one in directories that cannot be renamed", killed_in_fixed_directories },
     { "a data directory that is a link stays where it is", links_stay },
+    { "a tablespace in the data directory goes along with it", tablespace_in_the_data },
+    { "a pg_wal that is a mount point stays one", wal_on_a_mount_point },
     { "a later change completes a switch, and old data stays over several", later_generation },
     { "DISCARD leaves the host as it was", discard_leaves_nothing },
     { "a node without a candidate keeps its own files for the clone", without_candidate },
