@@ -147,7 +147,8 @@ static bool hold_late(struct node_turn *turn)
 
     if (reinit_clones(&turn->self->reinit))
         return hold_for(turn, WORK_SWITCH, generation->change_at, OLD_STOP_US);
-    if (turn->view->work.at_seal == generation->change_at)
+    /* After a failure the server runs again: it may have crashed, or had not come so far. */
+    if (turn->view->work.at_seal == generation->change_at && turn->now_us >= again_at_us(&turn->view->work, WORK_BUILD))
         return hold_for(turn, WORK_BUILD, generation->change_at, CHECKPOINT_TIMEOUT_US);
     bool starved = pg->state == PG_STANDBY && detached && pg->end_final && !pg->end_hidden &&
                    lsn_cmp(pg->end, generation->seal.lsn) < 0;
@@ -300,6 +301,8 @@ void node_observe_work(struct node_view *view, const struct cluster *cluster, co
     memory->result = *result;
     if (is_of_change(cluster, key))
         return;
+    if (key.task == WORK_BUILD && result->code != 0)
+        memory->at_seal = 0;
     bool shown = memory->failures[key.task] >= FAILURES_SHOWN;
     memory->failures[key.task] = result->code != 0 ? memory->failures[key.task] + 1 : 0;
     if (shown || memory->failures[key.task] >= FAILURES_SHOWN)
@@ -312,8 +315,11 @@ void node_observe_seal(struct node_view *view, const struct cluster *cluster)
     const struct member *self = cluster_member_by_raft(cluster, view->raft_id);
     bool late = self && self->part.data == DATA_LATE;
     const struct wal_point *seal = late ? &cluster->generation.seal : &cluster->change.seal;
+    bool replayed = view->pg.state == PG_STANDBY && view->pg.timeline.no == seal->timeline.no &&
+                    lsn_cmp(view->pg.replayed, seal->lsn) >= 0;
+    /* A server that takes no login cannot tell. BUILD compares its control file with the seal in any case. */
+    bool mute = token_is(view->closed_under, cluster->token) && view->pg.from_files;
 
-    if ((late || cluster->change.sealed) && view->pg.state == PG_STANDBY && seal->lsn.at != 0 &&
-        view->pg.timeline.no == seal->timeline.no && lsn_cmp(view->pg.replayed, seal->lsn) >= 0)
+    if ((late || cluster->change.sealed) && seal->lsn.at != 0 && (replayed || mute))
         view->work.at_seal = late ? cluster->generation.change_at : cluster->change.at;
 }
