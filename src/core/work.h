@@ -44,7 +44,8 @@ enum work_task {
      * gets the paths and the configuration of `made.major`, and no data. It says which by `has_candidate`.
      */
     WORK_SWITCH = 6,
-    /* On each node, when the new generation has a primary. It is repeated until it succeeds. */
+    /* On each node, when the new generation has a primary. It is repeated until it succeeds. For a restore, CHORES is
+       done. */
     WORK_SETTLE = 7,
     /* Likewise, on that primary. */
     WORK_CHORES = 8,

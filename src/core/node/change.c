@@ -238,9 +238,11 @@ static enum work_task find_task_of_generation(const struct node_turn *turn)
     bool serves = !cluster_fenced(cluster) && cluster->primary.phase == PRIMARY_ACTIVE;
     bool chores = cluster->generation.chores && cluster_is_primary(cluster, turn->self->node_id) &&
                   turn->view->pg.state == PG_PRIMARY;
+    bool restored = cluster->generation.wish.kind == CHANGE_RESTORE;
     const enum work_task due[] = {
-        chores && cluster->generation.wish.kind == CHANGE_RESTORE ? WORK_CHORES : WORK_NONE,
-        serves && turn->self->part.data == DATA_UNSETTLED ? WORK_SETTLE : WORK_NONE,
+        chores && restored ? WORK_CHORES : WORK_NONE,
+        serves && !(restored && cluster->generation.chores) && turn->self->part.data == DATA_UNSETTLED ? WORK_SETTLE
+                                                                                                       : WORK_NONE,
         chores && serves ? WORK_CHORES : WORK_NONE,
         turn->self->part.old == OLD_TO_REMOVE ? WORK_FINISH : WORK_NONE,
     };

@@ -73,7 +73,7 @@ static int chores_mend_role(PGconn *session, const struct account *login, struct
     return failed;
 }
 
-int restore_chores(struct work *work, struct err *err)
+static int chores_mend_logins(struct work *work, struct err *err)
 {
     static const char make_database[] = "SELECT format('CREATE DATABASE %I OWNER %I', $1::text, $2::text)"
                                         " WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = $1::text)";
@@ -98,8 +98,17 @@ int restore_chores(struct work *work, struct err *err)
     return in_database ? grant_in_session(in_database, role.user, NULL, &given, err) : -(int)err->code;
 }
 
+int restore_chores(struct work *work, struct err *err)
+{
+    int failed = chores_mend_logins(work, err);
+
+    return failed ? failed : events_bring_back(work, err);
+}
+
 /* A delayed standby that was copied has been stopped since, and its successor is not paused. */
 int restore_settle(struct work *work, struct err *err)
 {
-    return restore_undo(work, err);
+    int failed = restore_undo(work, err);
+
+    return failed ? failed : events_forget(work, err);
 }

@@ -154,6 +154,8 @@ int restore_make(struct work *work, struct err *err)
         failed = copy_save(&restore, COPY_CUT, err);
     if (!failed)
         failed = make_cut(&restore, copy->segment_bytes, err);
+    if (!failed)
+        failed = events_keep(&restore, err);
     /* The node's configuration may have changed while the copy has waited. */
     if (!failed)
         failed = places_configure(work, &restore.places, err);

@@ -145,4 +145,9 @@ PGconn *session_of_superuser(const struct work *work, const char *database, stru
 /* The first value of the answer; "": there is none, or it has failed. `session` may be NULL. Size TEXT_SIZE. */
 const char *session_ask(PGconn *session, const char *sql, char *ret);
 
+/* events.c: the maker's candidate gets the rows of repmgr.events. After the switch, the primary adds what it lacks. */
+int events_keep(const struct restore *restore, struct err *err);
+int events_bring_back(const struct work *work, struct err *err);
+int events_forget(const struct work *work, struct err *err);
+
 #endif

@@ -140,6 +140,7 @@ def restore_with_hit(cluster, serial, task, of_maker):
     given_up_us = now_us()
     load.main.wait_acks(20, given_up_us)
     restoring.mark(cluster, f"undone{serial}")
+    maker.sql("INSERT INTO repmgr.events (node_id, event, successful) VALUES (1, 'after_the_target', true)")
     gates.close(worker, task)
     opening = ["restore", "--to", target, "--on", maker.name, "--backup", cluster.backups]
     steps = {"fetch": 0, "finish": 2}.get(task, 1)
@@ -174,3 +175,7 @@ def restore_killed(stage, note):
         note(restore_with_hit(cluster, serial, task, of_maker))
         kept.append(f"kept{serial}")
         restoring.check_marks(cluster, " ".join(kept))
+        events = cluster.primary().sql("SELECT count(*) FILTER (WHERE event = 'after_the_target'),"
+                                       " count(*) - count(DISTINCT e) FROM repmgr.events e")
+        if [list(row) for row in events] != [[str(len(kept)), "0"]]:
+            raise Failure(f"each restore should keep each event once, but those after a target and the doubles are {events}")
