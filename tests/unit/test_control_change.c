@@ -23,6 +23,8 @@ static int begin(void)
 {
     open_leads();
     served.manager.cluster.format = FORMAT_NEWEST;
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        served.manager.peers[i].report.version_number = 150018;
     return dial();
 }
 
