@@ -355,9 +355,9 @@ demo: ## a cluster on this machine that loses its primary before your eyes; sets
 	+@$(MAKE) $(PARALLEL) all helpers
 	tests/demo/demo
 
-bench: deps ## measure failover, switchover and what the lease costs (ARGS=--help)
+bench: deps $(if $(ARGS),,pg17 pg18) ## measure failover, switchover, the lease, an upgrade and a restore (ARGS=--help)
 	+@$(MAKE) $(PARALLEL) all helpers
-	tests/bench/bench $(ARGS)
+	tests/bench/bench $(ARGS)$(if $(ARGS),,; missed=$$?; tests/bench/bench-changes && exit $$missed)
 
 bench-peers: deps ## measure raftmgr beside Patroni, repmgr and pg_auto_failover, which it installs (ARGS=--help)
 	@tools/deps.sh peers
