@@ -300,7 +300,7 @@ static const struct command top_commands[] = {
       .brief = "upgrade all nodes to another major version of PostgreSQL",
       .more = "--to 18 --dry-run checks each node, and says for how long writes will pause. The daemons do the work,\n"
               "and go on if this command ends: without an option it watches again. --force accepts what the checks\n"
-              "name as lost. After the commit, only a restore goes back.",
+              "name as lost. After the commit, only a restore goes back. Without --timeout, it waits until the end.",
       .run = run_upgrade },
     { .name = "restore",
       .topic = TOPIC_REPAIR,

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "core/assess/sync_set.h"
+#include "core/log/generation.h"
 #include "core/node/wal_report.h"
 #include "core/skipped.h"
 
@@ -226,8 +227,16 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
 {
     const struct pg_status *pg = &manager->node.pg;
     struct problems *problems = ret_problems;
+    const struct member *self = cluster_member_by_raft(&manager->cluster, manager->node.raft_id);
 
     problems->count = problems->unlisted = 0;
+    if (manager->node.work.failure[0])
+        problems_add(problems, PROBLEM_OTHER, WORK_FAILS ": %s", manager->node.work.failure);
+    /* What its old data directory looks like meanwhile is nothing to repair. */
+    if (self && change_has_data_of(&manager->cluster, self)) {
+        problems_of_sources(manager, problems);
+        return;
+    }
     if (pg->state == PG_STOPPED && manager->node.stopped_for_lease &&
         cluster_is_primary(&manager->cluster, manager->node.node_id))
         problems_add(problems, PROBLEM_OTHER,
@@ -244,10 +253,6 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         problems_add(problems, PROBLEM_OTHER, "%s", pg->problem);
     problems_of_sources(manager, problems);
     problems_of_timelines(manager, problems);
-    if (manager->node.work.failure[0])
-        problems_add(problems, PROBLEM_OTHER, WORK_FAILS ": %s", manager->node.work.failure);
-    if (manager_is_behind(manager))
-        return;
     if (node_other_system(&manager->cluster, pg))
         problems_add(problems, PROBLEM_OTHER,
                      "its data directory belongs to another PostgreSQL system (%" PRIu64 "; the cluster's is %" PRIu64

@@ -66,9 +66,8 @@ void overview_add_change(struct overview *overview)
     char text[NOTE_SIZE];
     bool kept = false, late = false;
 
-    if (change_is_open(&cluster->change))
-        notes_add(change_is_held(cluster) && cluster->change.sealed ? &overview->problems : &overview->notes, "%s",
-                  overview_change_text(cluster, text));
+    if (change_is_open(&cluster->change) && !overview_change_pauses(cluster))
+        notes_add(&overview->notes, "%s", overview_change_text(cluster, text));
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
         kept = kept || member->part.old == OLD_KEPT;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "core/assess/sync_set.h"
+#include "core/log/generation.h"
 #include "view/repmgr_rows.h"
 
 /* The index of this member's walsender in the primary's report; -1: there is none. */
@@ -66,6 +67,10 @@ static const char *member_state(const struct cluster *cluster, const struct memb
 {
     if (!report)
         return "unreachable";
+    if (member->part.data == DATA_LATE)
+        return "old version";
+    if (change_has_data_of(cluster, member))
+        return cluster->change.wish.kind == CHANGE_UPGRADE ? "upgrading" : "restoring";
     const char *state = member->kind == NODE_WITNESS ? report->hello ? NULL : "starting" : data_state(cluster, report);
     if (state)
         return state;
@@ -184,6 +189,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
     /* No standby can connect to a primary that takes no client. */
     const struct report *above = status_fresh(facts, cluster_member(cluster, cluster->primary.node_id));
     if (member->kind == NODE_WITNESS || cluster->operation.kind != OPERATION_NONE || password ||
+        member->part.data == DATA_LATE ||
         (!primary && (report->service.hindered & HINDERED(DISK) ||
                       (above && above->service.hindered & (HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(RULES))))))
         return;

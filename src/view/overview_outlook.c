@@ -130,7 +130,11 @@ static void outlook_list_reasons(const struct overview *overview, const struct l
     for (uint32_t i = 0; i < cluster->member_count && cluster->change.sealed; i++) {
         const struct report *report = status_fresh(facts, &cluster->members[i]);
         if (part_takes_part(&cluster->members[i].part))
-            notes_add(list, "%s: %s", cluster->members[i].name, report ? report->waiting : "does not answer");
+            notes_add(list, "%s: %s", cluster->members[i].name,
+                      !report                                       ? "does not answer"
+                      : report->work[0]                             ? report->work
+                      : cluster->members[i].part.work == PART_BUILT ? "is ready"
+                                                                    : "waits");
     }
     if (cluster->change.sealed)
         return;

@@ -49,6 +49,12 @@ uint32_t change_count_parts(const struct cluster *cluster)
     return count;
 }
 
+bool change_has_data_of(const struct cluster *cluster, const struct member *member)
+{
+    return part_is_behind(&member->part) || member->part.work == PART_UNDO ||
+           (cluster->change.sealed && (member->part.work == PART_BUILT || member->node_id == cluster->change.maker));
+}
+
 bool change_is_held(const struct cluster *cluster)
 {
     const struct change *change = &cluster->change;

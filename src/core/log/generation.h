@@ -12,6 +12,8 @@ bool change_needs(const struct cluster *cluster, const struct member *member);
 const struct member *change_find_unchecked(const struct cluster *cluster);
 const struct member *change_find_unbuilt(const struct cluster *cluster);
 uint32_t change_count_parts(const struct cluster *cluster);
+/* A change has taken this member's data directory out of service, until the member reports the end of a task. */
+bool change_has_data_of(const struct cluster *cluster, const struct member *member);
 /* The change waits for `--commit`. */
 bool change_is_held(const struct cluster *cluster);
 /* The open switchover only stops the primary, for SEAL. */

@@ -152,7 +152,7 @@ enum apply_result rules_generation_finish(struct cluster *cluster, const struct 
     if (generation_begins(cluster) && cluster->primary.phase != PRIMARY_ACTIVE)
         return rules_refuse(reason, "the new data has had no primary yet, so the old data may still be needed");
     rules_record(cluster, command, 0, cluster->generation.wish.kind == CHANGE_UPGRADE ? RECORD_UPGRADE : RECORD_RESTORE,
-                 "an operator has the data from before the %s removed",
+                 "an operator has finished the %s: the old data is removed",
                  change_kind_name(cluster->generation.wish.kind));
     return APPLY_OK;
 }

@@ -123,7 +123,7 @@ static bool hold_for(struct node_turn *turn, enum work_task task, uint64_t step,
         turn->plan->fence.stopped = down || (token_is(view->fence.token, turn->cluster->token) && view->fence.stopped);
     turn->plan->guard = WISH_STANDBY;
     node_because(turn, task == WORK_NONE ? WHY_CHANGE_WAITS : WHY_CHANGE_WORKS,
-                 is_same_task(view->work.running, key) ? view->work.progress : NULL);
+                 task != WORK_NONE && is_same_task(view->work.running, key) ? view->work.progress : NULL);
     if (work_owns_data(&view->work) || down || (stale && is_same_task(view->work.ended, key))) {
         work_want(turn, key, true);
         return true;
