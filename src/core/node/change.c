@@ -152,7 +152,9 @@ static bool hold_late(struct node_turn *turn)
         return hold_for(turn, WORK_BUILD, generation->change_at, CHECKPOINT_TIMEOUT_US);
     bool starved = pg->state == PG_STANDBY && detached && pg->end_final && !pg->end_hidden &&
                    lsn_cmp(pg->end, generation->seal.lsn) < 0;
-    if (pg->state == PG_ABSENT || starved || turn->view->work.left == generation->change_at) {
+    bool other = pg->system_identifier != 0 &&
+                 pg->system_identifier != generation->branches[generation->branch_count - 1].system_identifier;
+    if (pg->state == PG_ABSENT || other || starved || turn->view->work.left == generation->change_at) {
         turn->plan->work_left = true;
         return hold_for(turn, WORK_SWITCH, generation->change_at, OLD_STOP_US);
     }
@@ -174,13 +176,17 @@ static bool hold_sealed(struct node_turn *turn)
     const struct change *change = &turn->cluster->change;
     const struct node_view *view = turn->view;
     bool at_seal = view->work.at_seal == change->at;
+    bool lost = view->pg.state == PG_ABSENT || node_other_system(turn->cluster, &view->pg);
 
     if (turn->self->part.work == PART_BUILT)
         return hold_for(turn, WORK_NONE, 0, OLD_STOP_US);
     if (change->maker == view->node_id)
         return hold_for(turn, WORK_MAKE, change->phase_at, OLD_STOP_US);
-    if (change->phase == PHASE_BUILDING && at_seal)
+    /* Without its data BUILD fails at once, and writes do not wait for the time limit. */
+    if (change->phase == PHASE_BUILDING && (at_seal || lost))
         return hold_for(turn, WORK_BUILD, change->phase_at, CHECKPOINT_TIMEOUT_US);
+    if (lost)
+        return hold_for(turn, WORK_NONE, 0, OLD_STOP_US);
     node_fenced_standby(turn);
     turn->plan->query_status = turn->plan->query_status || !at_seal;
     if (at_seal && turn->plan->action.kind == ACT_NONE && view->pg.state == PG_STANDBY &&

@@ -87,7 +87,10 @@ enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_
         return SURVIVOR_WITNESS;
     if (node_acts(sight->node, ACT_REWIND) || node_acts(sight->node, ACT_CLONE))
         return SURVIVOR_COPYING;
-    if (pg->state == PG_ABSENT || part_is_behind(&ret->self->part)) /* the status still shows the data that was there */
+    /* Without a majority the log cannot learn of a switch. The identity of the directory shows it. */
+    bool switched =
+        ret->self->part.data == DATA_TO_SWITCH && directory_is(sight->node->directory, ret->self->directory);
+    if (pg->state == PG_ABSENT || (part_is_behind(&ret->self->part) && !switched)) /* the status shows former data */
         return SURVIVOR_NO_DATA;
     /* A server that takes no login has data, too. It is stopped after the new beginning, and then read from disk. */
     if (pg->system_identifier != cluster->system_identifier || (pg->timeline.no == 0 && !pg->from_files))
