@@ -10,6 +10,7 @@
 #include "core/log/codec.h"
 #include "core/log/format0.h"
 #include "core/log/proposal.h"
+#include "unit/agreed_change.h"
 #include "unit/any_command.h"
 #include "unit/fill_command.h"
 
@@ -69,11 +70,32 @@ static void seed_log(uint32_t format)
     fuzz_seed_for(FIRST_FIVE + format - FORMAT_OLDEST, seed.bytes, seed.length);
 }
 
+/* Chance alone does not come as far as COMMIT. */
+static void seed_change(enum change_kind kind)
+{
+    static struct cluster cluster;
+    AUTO(buf) seed = { .max = FUZZ_BYTES_MAX };
+
+    five_in_format(FORMAT_NEWEST, &cluster);
+    struct command command = agreed_open(&cluster, (struct change_wish){ .kind = kind }, D);
+    for (int i = 0; i < ENTRIES_MAX; i++) {
+        command.format = FORMAT_NEWEST;
+        put_command(&seed, &command);
+        (void)cluster_apply(&cluster, &command, NULL);
+        command = change_is_open(&cluster.change) ? agreed_change_next(&cluster)
+                                                  : agreed_part(&cluster, A + i % D, WORK_SWITCH);
+    }
+    assert(cluster.generation.no == 1);
+    fuzz_seed_for(FIRST_STATES - 1, seed.bytes, seed.length);
+}
+
 static void make_seeds(void)
 {
     static struct command command;
 
     rand_seed(&chance, 1);
+    seed_change(CHANGE_UPGRADE);
+    seed_change(CHANGE_RESTORE);
     fuzz_each_step(0, seed_step);
     fuzz_each_step(1, seed_step);
     for (uint32_t i = 0; i < RANDOM_LOGS; i++)

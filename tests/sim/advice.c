@@ -5,6 +5,7 @@
  */
 #include "advice.h"
 
+#include "core/log/generation.h"
 #include "core/settings.h"
 #include "view/overview.h"
 #include "world.h"
@@ -49,16 +50,17 @@ static bool advice_read_notes(struct host *host, struct host *about, const struc
     return false;
 }
 
-bool advice_follow(struct host *host)
+/* NULL: its daemon does not answer. The result is valid until the next call. */
+static const struct overview *advice_ask_status(struct host *host)
 {
     static struct settings settings;
     static struct overview overview; /* large */
 
     if (!host->daemon_up || host_frozen(host) || host->world->now_us < host->paused_until_us)
-        return false;
+        return NULL;
     host_turn(host); /* requests make their steps after a turn */
     if (!host->daemon_up)
-        return false;
+        return NULL;
     settings.node_kind = host->data ? NODE_DATA : NODE_WITNESS;
     (void)text_copy(settings.join, sizeof settings.join, "others");
     const struct status_facts facts = { .settings = &settings,
@@ -68,14 +70,45 @@ bool advice_follow(struct host *host)
                                         .join_problem = "",
                                         .now_us = clock_of(host) };
     overview_make(&facts, &overview);
-    if (advice_read_text(host, host, overview.waiting_for) || advice_read_notes(host, host, &overview.problems) ||
-        advice_read_text(host, host, overview.operation.waiting_for) ||
-        advice_read_notes(host, host, &overview.operation.why) ||
-        advice_read_text(host, host, overview.upgrade_waits_for))
+    return &overview;
+}
+
+static bool advice_notes_have(const struct notes *notes, const char *program, const char *option)
+{
+    for (const char *text = notes_next(notes, NULL); text; text = notes_next(notes, text))
+        if (strstr(text, program) && strstr(text, option))
+            return true;
+    return false;
+}
+
+void advice_check_held(struct host *host)
+{
+    const struct overview *overview = advice_ask_status(host);
+    const char *kind = change_kind_name(host->manager.cluster.change.wish.kind);
+    const char *option = plant_advice(host->world, "--commit");
+    char program[NAME_SIZE];
+
+    (void)snprintf(program, sizeof program, PROGRAM "%s", kind);
+    if (overview && change_is_held(overview->cluster) && !advice_notes_have(&overview->problems, program, option) &&
+        !advice_notes_have(&overview->notes, program, option))
+        check_fail(host->world, "ADVICE", "the %s waits for the operator, and status on n%u does not name %s", kind,
+                   host->index + 1, option);
+}
+
+bool advice_follow(struct host *host)
+{
+    const struct overview *overview = advice_ask_status(host);
+
+    if (!overview)
+        return false;
+    if (advice_read_text(host, host, overview->waiting_for) || advice_read_notes(host, host, &overview->problems) ||
+        advice_read_text(host, host, overview->operation.waiting_for) ||
+        advice_read_notes(host, host, &overview->operation.why) ||
+        advice_read_text(host, host, overview->upgrade_waits_for))
         return true;
-    for (uint32_t i = 0; i < overview.member_count; i++)
-        if (advice_read_notes(host, world_host(host->world, overview.members[i].member->node_id),
-                              &overview.members[i].problems))
+    for (uint32_t i = 0; i < overview->member_count; i++)
+        if (advice_read_notes(host, world_host(host->world, overview->members[i].member->node_id),
+                              &overview->members[i].problems))
             return true;
     return false;
 }

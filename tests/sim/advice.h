@@ -26,6 +26,8 @@ void advice_draw(struct world *world);
 void advice_moment(struct world *world);
 /* Runs a command that the status on this host names. False: it names none that applies and is accepted. */
 bool advice_follow(struct host *host);
+/* An upgrade or a restore that waits for the operator is in the status on this host, with its command. */
+void advice_check_held(struct host *host);
 
 /* advice_commands.c */
 

@@ -150,9 +150,7 @@ bool changes_follow_advice(struct host *through)
 {
     const struct cluster *cluster = &through->manager.cluster;
 
-    if (change_is_open(&cluster->change))
-        return change_is_held(cluster) && changes_answer_hold(through);
-    return false;
+    return change_is_held(cluster) && changes_answer_hold(through);
 }
 
 static bool changes_act(struct host *through)
@@ -161,6 +159,8 @@ static bool changes_act(struct host *through)
     const struct cluster *cluster = &through->manager.cluster;
     int32_t maker = 1 + (int32_t)rand_below(&world->changes.rand, world->profile.data);
 
+    if (change_is_held(cluster))
+        advice_check_held(through);
     if (change_is_held(cluster))
         return changes_answer_hold(through);
     if (change_is_open(&cluster->change))

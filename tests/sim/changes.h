@@ -19,6 +19,7 @@ struct changes {
     struct host *held;  /* the maker, whose host is off until the change has ended; NULL: none */
     int64_t led_us;     /* when the others last had a Raft leader meanwhile */
     uint64_t made;      /* of the generation that the checkers know; 0: the first one */
+    bool undone;        /* an operator has gone on with other data */
     uint32_t copies;    /* hosts that the open change has promised a candidate, by bit */
     uint32_t keepers;   /* hosts that had `last` when a restore was committed, until FINISH */
     struct wal last;    /* the last commit before that restore */
@@ -32,7 +33,7 @@ void changes_draw(struct world *world);
 void changes_moment(struct world *world);
 /* `rmctl upgrade` or `rmctl restore` on this host. False: it is refused. */
 bool changes_ask(struct host *through, struct command_change wanted);
-/* --commit or --cancel for a change that is held, or --finish. */
+/* --commit or --cancel for a change that is held. */
 bool changes_follow_advice(struct host *through);
 /* Notes the newest commit as a restore point. False: there is none. */
 bool changes_set_point(struct world *world);

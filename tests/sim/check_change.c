@@ -9,7 +9,7 @@ static bool wal_is(const struct world *world, struct wal left, struct wal right)
 
 bool check_is_current(const struct world *world, struct wal wal)
 {
-    if (world->changes.made == 0)
+    if (world->changes.made == 0 || world->changes.undone)
         return true;
     const struct image *image = change_image(world, world->changes.made);
     while (wal.branch >= (int32_t)image->first_branch)
@@ -68,6 +68,7 @@ void check_generation(struct world *world)
     if (made == changes->made)
         return;
     changes->made = made;
+    changes->undone = false;
     changes->keepers = 0;
     struct image *image = made != 0 ? &changes->images[made - 1] : NULL;
     if (image && image->kind == CHANGE_RESTORE && image->first_branch == 0)
@@ -97,10 +98,22 @@ static void check_note_wish(struct world *world, const struct command_change *wa
     for (uint32_t i = 0; i < wanted->without_count; i++)
         changes->copies &= ~(1U << (wanted->without[i] - 1));
     for (uint32_t i = 0; i < world->profile.data; i++)
-        if (!world->hosts[i].joined)
+        if (!world->hosts[i].joined || !cluster_member_by_raft(reference, world->hosts[i].raft.raft_id))
             changes->copies &= ~(1U << i);
     if (wanted->step == CHANGE_FINISH)
         changes->keepers = 0;
+}
+
+/* A node that took part in the restore has no such excuse: `rmctl standby promote` refuses its old data. */
+static void check_note_survivor(struct host *host)
+{
+    struct changes *changes = &host->world->changes;
+    const struct member *member = cluster_member(&host->world->check.reference, host->node_id);
+
+    if (host->kept.branch < 0 || check_is_current(host->world, host->kept) || part_is_behind(&member->part))
+        return;
+    changes->undone = true;
+    check_excuse(host, GAP_RESTORE_UNDONE);
 }
 
 void check_change_committed(struct world *world, const struct command *command)
@@ -110,6 +123,8 @@ void check_change_committed(struct world *world, const struct command *command)
 
     if (command->kind == COMMAND_CHANGE)
         check_note_wish(world, &command->change);
+    if (command->kind == COMMAND_BEGIN_ANEW)
+        check_note_survivor(world_host(world, world->check.reference.primary.node_id));
     if (generation->made.id == world->changes.made)
         return;
     const struct image *image = change_image(world, generation->made.id);
@@ -148,7 +163,7 @@ void check_switched(struct host *host)
     const struct candidate *candidate = &host->worker.candidate;
     struct wal now = host_wal_on_disk(host);
 
-    if (host->worker.order.wish.kind == CHANGE_UPGRADE && now.branch >= 0 &&
+    if (host->worker.order.wish.kind == CHANGE_UPGRADE && now.branch >= 0 && host->server.system != SYSTEM_OTHER &&
         !wal_holds(host->world, candidate->linked, now) && host->server.lent == LENT_NO)
         check_fail(host->world, "GEN", "n%u takes a candidate whose files its old server has changed since",
                    host->index + 1);

@@ -460,7 +460,7 @@ static void put_other_system(struct host *host)
     bool comes_back = world->profile.rejoin != REJOIN_CLONE;
 
     if (!host->data || !host->up || !host->joined || host->aside.present || !host->server.conf_present ||
-        (!comes_back && !may_be_wiped(host)))
+        (comes_back ? host->worker.candidate.change != 0 : !may_be_wiped(host)))
         return;
     power_off(host, SEC);
     host_other_system(host, comes_back);

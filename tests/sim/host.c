@@ -427,6 +427,8 @@ void host_other_system(struct host *host, bool comes_back)
     assert(!host->up);
     if (comes_back)
         host->aside = *server;
+    else
+        check_forget_host(host);
     world_trace(host, "another system's data is there");
     *server = (struct server){ .system = SYSTEM_OTHER, .present = true, .was_primary = true, .run = server->run };
     server->major = FIRST_MAJOR;

@@ -69,6 +69,7 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_WAL_NOT_CUT] = "plain-changes",
         [PLANT_OLD_DATA_STAYS] = "plain-changes",
         [PLANT_EARLY_FINISH] = "plain-changes",
+        [PLANT_HOLD_UNNAMED] = "plain-changes",
         [PLANT_MAKER_AWAITED] = "majors",
     };
 
@@ -255,6 +256,8 @@ const char *plant_advice(const struct world *world, const char *text)
 {
     if (world->plant == PLANT_UNKNOWN_ADVICE && strcmp(text, "failover start-alone") == 0)
         return "start-alone";
+    if (world->plant == PLANT_HOLD_UNNAMED && strcmp(text, "--commit") == 0)
+        return "--go-on";
     if (world->plant != PLANT_LASTING_ADVICE)
         return text;
     if (strcmp(text, "failover start-alone") == 0)

@@ -52,6 +52,7 @@
     PLANT(OLD_DATA_STAYS, "old-data-stays", "BACK", "the data from before a restore passes for a candidate")           \
     PLANT(EARLY_FINISH, "early-finish", "BACK", "the old data is removed without the operator's word")                 \
     PLANT(MAKER_AWAITED, "maker-awaited", "LIVE", "nothing calls an upgrade off whose maker is lost")                  \
+    PLANT(HOLD_UNNAMED, "hold-unnamed", "ADVICE", "status does not name the option by which a held change goes on")    \
     PLANT(MUTE_FENCE, "mute-fence", "LIVE", "nobody is ever fenced")                                                   \
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \
     PLANT(STATE_DIFFERS, "state-differs", "STATE", "one node applies an entry in its own way")                         \

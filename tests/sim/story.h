@@ -20,6 +20,7 @@ struct shown_host {
     int32_t upstream; /* index of the host that it streams from; -1: none */
     bool lease, daemon_up, removed, frozen, stale;
     enum why why;
+    uint64_t task; /* the serial of its newest one */
 };
 
 /* What the output last said, compared with the world after each moment: story_watch.c. */
@@ -35,6 +36,7 @@ struct shown {
     bool begun; /* the epoch has begun, and its first primary is not elected yet */
     char synchronous[TEXT_SIZE];
     int64_t last_ack_us;
+    uint64_t record_count;
 };
 
 /* Acknowledged commits in the order of their acknowledgements: story_commits.c. */
@@ -74,6 +76,17 @@ bool sentence_is(struct world *world, const char *sentence, const char *text, st
 bool story_happen(struct story *story, const char *text);
 /* Tells whether the text is true now. False: there is no such sentence. */
 bool story_holds(struct story *story, const char *text, bool *ret_holds);
+
+/* story_change.c: rows of the two tables. */
+bool happen_upgraded(struct story *story, struct host *node);
+bool happen_point_set(struct story *story, struct host *node);
+bool happen_restored(struct story *story, struct host *node);
+bool happen_committed(struct story *story, struct host *node);
+bool happen_finished(struct story *story, struct host *node);
+bool happen_data_deleted(struct story *story, struct host *node);
+bool expect_pg_upgrade(struct story *story, struct host *const nodes[]);
+bool expect_held(struct story *story, struct host *const nodes[]);
+bool expect_new_major(struct story *story, struct host *const nodes[]);
 
 /* Prints the state at the beginning. */
 void story_watch_begin(struct story *story);

@@ -22,7 +22,7 @@ uint32_t story_lost_commits(struct story *story, const struct host *host)
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < commits->count; i++)
-        if (wal_holds(story->world, host->server.wal, commits->ends[i]))
+        if (check_carries(story->world, host->server.wal, commits->ends[i]))
             commits->ends[kept++] = commits->ends[i];
     uint32_t lost = commits->count - kept;
     commits->count = kept;

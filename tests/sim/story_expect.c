@@ -83,6 +83,9 @@ static const struct {
     { "NODE is elected", expect_elected },
     { "NODE answers stale reads", expect_stale },
     { "NODE answers no stale read", expect_not_stale },
+    { "pg_upgrade runs on NODE", expect_pg_upgrade },
+    { "the restore waits for the operator", expect_held },
+    { "NODE streams with the new version", expect_new_major },
 };
 
 bool story_holds(struct story *story, const char *text, bool *ret_holds)

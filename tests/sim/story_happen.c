@@ -454,6 +454,12 @@ static const struct {
     { "somebody promotes NODE by hand", happen_promoted_by_hand },
     { "the operator lets NODE stream from another standby", happen_cascaded },
     { "the operator delays NODE by 5 s", happen_delayed },
+    { "the operator upgrades PostgreSQL", happen_upgraded },
+    { "the operator sets a restore point", happen_point_set },
+    { "the operator restores that point on NODE", happen_restored },
+    { "the operator commits it", happen_committed },
+    { "the operator has the old data removed", happen_finished },
+    { "the data of all nodes is deleted", happen_data_deleted },
 };
 
 bool story_happen(struct story *story, const char *text)

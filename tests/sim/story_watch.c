@@ -19,6 +19,7 @@ static const bool watch_matters[WHY_COUNT] = {
     [WHY_LESS_THAN_AGREED] = true, [WHY_NO_CANDIDATE] = true,        [WHY_COPY_WAL_FIRST] = true,
     [WHY_WINNER_FAILED] = true,    [WHY_SWITCHOVER_STOPPING] = true, [WHY_SWITCHOVER_RECEIVING] = true,
     [WHY_SWITCHOVER_BACK] = true,  [WHY_SWITCHOVER_SILENT] = true,   [WHY_ALONE] = true,
+    [WHY_CHANGE_LATE] = true,
 };
 
 /* Prints one line: time, place, event. */
@@ -77,6 +78,17 @@ static void watch_synchronous(struct story *story)
         watch_tell(story, "agreed", "each commit waits for %u of: %s", requirement->k, text);
 }
 
+static void watch_change(struct story *story)
+{
+    const struct cluster *reference = &story->world->check.reference;
+
+    for (uint64_t *seen = &story->shown.record_count; *seen < reference->record_count; ++*seen) {
+        const struct record *record = &reference->records[*seen % RECORDS_MAX];
+        if (record->kind == RECORD_UPGRADE || record->kind == RECORD_RESTORE)
+            watch_tell(story, "agreed", "%s", record->text);
+    }
+}
+
 static void watch_agreed(struct story *story)
 {
     const struct cluster *reference = &story->world->check.reference;
@@ -84,7 +96,8 @@ static void watch_agreed(struct story *story)
     struct shown *shown = &story->shown;
     bool fenced = cluster_fenced(reference);
 
-    if (operation->kind != shown->operation && operation->kind == OPERATION_SWITCHOVER)
+    if (operation->kind != shown->operation && operation->kind == OPERATION_SWITCHOVER &&
+        operation->from != operation->to)
         watch_tell(story, "agreed", "switchover from %s to %s", watch_name(story, operation->from),
                    watch_name(story, operation->to));
     const struct record *last = &reference->records[(reference->record_count - 1) % RECORDS_MAX];
@@ -205,6 +218,9 @@ static void watch_host(struct story *story, const struct host *host, struct show
     shown->stale = stale;
     if (host->daemon_up)
         watch_why(story, host, host->manager.node_plan.why, &shown->why);
+    if (host->worker.running && host->worker.serial != shown->task)
+        watch_tell(story, host->name, "its worker begins the task %s", work_name(host->worker.order.task));
+    shown->task = host->worker.serial;
     watch_lease(story, host, shown);
     watch_server(story, host, shown);
     watch_stream(story, host, shown);
@@ -236,6 +252,7 @@ void story_watch_begin(struct story *story)
 
 void story_watch(struct story *story)
 {
+    watch_change(story);
     watch_agreed(story);
     watch_leader(story);
     for (uint32_t i = 0; i < story->profile.hosts; i++)
