@@ -73,24 +73,17 @@ static const struct overview *advice_ask_status(struct host *host)
     return &overview;
 }
 
-static bool advice_notes_have(const struct notes *notes, const char *program, const char *option)
-{
-    for (const char *text = notes_next(notes, NULL); text; text = notes_next(notes, text))
-        if (strstr(text, program) && strstr(text, option))
-            return true;
-    return false;
-}
-
 void advice_check_held(struct host *host)
 {
     const struct overview *overview = advice_ask_status(host);
     const char *kind = change_kind_name(host->manager.cluster.change.wish.kind);
     const char *option = plant_advice(host->world, "--commit");
     char program[NAME_SIZE];
+    char text[NOTE_SIZE];
 
     (void)snprintf(program, sizeof program, PROGRAM "%s", kind);
-    if (overview && change_is_held(overview->cluster) && !advice_notes_have(&overview->problems, program, option) &&
-        !advice_notes_have(&overview->notes, program, option))
+    if (overview && change_is_held(overview->cluster) &&
+        (!strstr(overview_change_text(overview->cluster, text), program) || !strstr(text, option)))
         check_fail(host->world, "ADVICE", "the %s waits for the operator, and status on n%u does not name %s", kind,
                    host->index + 1, option);
 }
