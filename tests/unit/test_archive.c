@@ -52,6 +52,17 @@ static void without_a_mark_all_old_wal_is_offered(void)
     CU_ASSERT(debt.from.at == 8 * SEGMENT && debt.to.at == 20 * SEGMENT && !debt.certain && debt.histories.no == 3);
 }
 
+static void nothing_of_an_earlier_generation_is_owed(void)
+{
+    struct archive_debt debt = archive_find_debt(promoted((struct archive_mark){ 0 }, false));
+
+    archive_limit_debt(&debt, (struct timeline){ 0 }, (struct lsn){ 0 }, SEGMENT);
+    CU_ASSERT(debt.from.at == 8 * SEGMENT && debt.histories.no == 3);
+    archive_limit_debt(&debt, (struct timeline){ 4 }, (struct lsn){ 20 * SEGMENT + 100 }, SEGMENT);
+    CU_ASSERT(debt.from.at == debt.to.at && debt.mark.wal.at == 20 * SEGMENT);
+    CU_ASSERT(debt.histories.no == 4 && debt.mark.histories.no == 4);
+}
+
 static void a_gap_covers_all_missing_segments(void)
 {
     struct archive_mark mark = { .timeline = { 3 }, .wal = { 12 * SEGMENT } };
@@ -134,6 +145,7 @@ static const struct unit_test tests[] = {
     { "a new primary owes what the last one has left", a_new_primary_owes_what_the_last_one_has_left },
     { "a primary that is elected again keeps its notes", a_primary_that_is_elected_again_keeps_its_notes },
     { "without a mark all old WAL is offered", without_a_mark_all_old_wal_is_offered },
+    { "nothing of an earlier generation is owed", nothing_of_an_earlier_generation_is_owed },
     { "a gap covers all missing segments", a_gap_covers_all_missing_segments },
     { "a file that is there holds nothing up", a_file_that_is_there_holds_nothing_up },
     { "nothing is given up while the archive is down", nothing_is_given_up_while_the_archive_is_down },

@@ -9,6 +9,7 @@
 #include "pg/connections/passfile.h"
 #include "worker/restore/parts.h"
 
+#define ARCHIVER_US (10 * SECOND_US)
 #define QUIET_SQL "SET log_statement = none; SET log_min_error_statement = panic; SET log_min_duration_statement = -1"
 
 struct account {
@@ -98,10 +99,43 @@ static int chores_mend_logins(struct work *work, struct err *err)
     return in_database ? grant_in_session(in_database, role.user, NULL, &given, err) : -(int)err->code;
 }
 
+/*
+ * A restore looks for newer timelines number by number. The archive has those of the earlier generation, unless their
+ * promotion has failed, or their primary was lost too soon. Then it gets the placeholder. That it lacks a file counts
+ * only when it has shown another one.
+ */
+static void chores_fill_timelines(struct work *work)
+{
+    static struct restore restore;
+    const char *data = work->config.data_directory;
+    struct timeline at = work->order.made.base.timeline;
+    struct timeline own = history_promoted(data, at);
+    char own_name[WAL_NAME_SIZE];
+    char name[WAL_NAME_SIZE];
+
+    restore = (struct restore){ .work = work, .places.data = path_of("%s", data), .copy.stage = COPY_CUT };
+    supply_learn(&restore, &work->config);
+    if (work->config.clone.barman_host[0])
+        source_barman.name_archive(&restore);
+    wal_file_name_history(own, own_name);
+    for (at.no++; at.no < own.no; at.no++) {
+        wal_file_name_history(at, name);
+        if (supply_is_archived(&restore, name, 0))
+            continue;
+        if (!supply_is_archived(&restore, own_name, ARCHIVER_US))
+            return;
+        if (!supply_is_archived(&restore, name, 0))
+            (void)data_directory_write(data, path_of("%s/pg_wal/archive_status/%s.ready", data, name).text, "", 0,
+                                       NULL);
+    }
+}
+
 int restore_chores(struct work *work, struct err *err)
 {
     int failed = chores_mend_logins(work, err);
 
+    if (!failed)
+        chores_fill_timelines(work);
     return failed ? failed : events_bring_back(work, err);
 }
 

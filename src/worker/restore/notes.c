@@ -4,6 +4,7 @@
 #include "worker/restore/parts.h"
 
 #define DATABASES_MAX 5
+#define ARCHIVER_US (3 * SECOND_US)
 /* The locks of a transaction that was open at the target belong to the startup process. */
 #define LOCKS "FROM pg_locks WHERE locktype = 'relation' AND mode = 'AccessExclusiveLock'"
 #define LOCKED_DATABASES_SQL "SELECT datname FROM pg_database WHERE oid IN (SELECT database " LOCKS ")"
@@ -23,7 +24,7 @@ static void notes_name_locks(struct restore *restore, PGconn *session)
         AUTO_CONNECTION other = session_of_candidate(restore, PQgetvalue(databases, i, 0), NULL);
         if (session_ask(other, LOCKED_TABLES_SQL, tables)[0])
             work_note(restore->work,
-                      "Locked at the target in database %s: %s. To read them by --look, name an earlier target. "
+                      "Locked at the target in database %s: %s. --look cannot read them. "
                       "After --commit they are whole.",
                       PQgetvalue(databases, i, 0), tables);
     }
@@ -56,6 +57,26 @@ static void notes_check_superuser(struct work *work, PGconn *candidate)
                   "at the target, the standbys cannot connect until you run \"rmctl role password\".");
 }
 
+/* An archiver goes in order. The old primary archives its backlog when it stops, if it runs and its archive works. */
+static void notes_check_archive(const struct restore *restore)
+{
+    const struct copy *copy = &restore->copy;
+    struct history history = { 0 };
+    struct lsn end = { copy->base.lsn.at - copy->base.lsn.at % copy->segment_bytes };
+    char name[WAL_NAME_SIZE];
+
+    if (end.at <= copy->backup.begin.lsn.at ||
+        history_read(restore->places.data.text, copy->base.timeline, &history, NULL) < 0)
+        return;
+    wal_name(history_timeline_at(&history, copy->base.timeline, end), (struct lsn){ end.at - 1 }, copy->segment_bytes,
+             name);
+    if (!supply_is_archived(restore, name, ARCHIVER_US))
+        work_note(restore->work,
+                  "No archive that this node can read has segment %s, which the copy has used. Take a "
+                  "new base backup after --commit.",
+                  name);
+}
+
 void notes_write(struct restore *restore)
 {
     struct work *work = restore->work;
@@ -78,4 +99,5 @@ void notes_write(struct restore *restore)
         work_note(work, "A tablespace was created just before the target. Take a new base backup after --commit: "
                         "other tools cannot restore an earlier one to a later time.");
     notes_check_superuser(work, session);
+    notes_check_archive(restore);
 }

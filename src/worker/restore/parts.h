@@ -120,11 +120,15 @@ int supply_history(const struct restore *restore, struct timeline timeline, stru
                    struct err *err);
 /* The newest timeline that follows `from` in the archive without a gap. ret_real: the newest that has had a primary. */
 struct timeline supply_newest(const struct restore *restore, struct timeline from, struct timeline *ret_real);
+/* Asks the archive alone, for at most so long. False also if no way to it is known. */
+bool supply_is_archived(const struct restore *restore, const char *name, int64_t patience_us);
 
 /* -- screen.c -- */
 
 /* Keeps the segment in this file from leading the candidate into a tablespace of the running server. */
 int screen_segment(struct restore *restore, const char *name, const char *path, struct err *err);
+/* Where screen_segment() has ended the WAL for a target's time; 0: nowhere. */
+struct lsn screen_read_end(const struct restore *restore);
 /* Removes the links that were made for records behind the base. True: a record in the base's segment was changed. */
 bool screen_settle(const struct restore *restore, bool remove);
 

@@ -170,7 +170,8 @@ static int replay_await(struct restore *restore, struct standing *now, struct er
         if (moved || starved_at_us == 0)
             starved_at_us = now->starved ? clock_boot_us() : 0;
         int64_t patience_us = now->replayed.at < restore->present.at ? AWAITED_US : END_US;
-        bool arrived = now->starved && replay_goal(restore).at != 0 && now->replayed.at >= replay_goal(restore).at;
+        struct lsn goal = lsn_max(replay_goal(restore), screen_read_end(restore));
+        bool arrived = now->starved && goal.at != 0 && now->replayed.at >= goal.at;
         /* Under load the WAL never ends. But a target that exists lies before the primary's own commit. */
         bool ended = now->starved && !now->paused &&
                      ((restore->present.at != 0 && now->replayed.at > restore->present.at) ||
@@ -197,7 +198,9 @@ static int replay_explain(const struct restore *restore, int failed, struct err 
     char text[ERR_TEXT_MAX];
 
     if (file_read_start(AT_FDCWD, copy_scratch(restore, "refusal").text, text, sizeof text) > 0)
-        return err_set(err, ERR_BACKUP, "%s", text);
+        return screen_read_end(restore).at != 0 && strstr(text, "the backup needs")
+                   ? -ERR_STALE
+                   : err_set(err, ERR_BACKUP, "%s", text);
     if (failed == -ERR_DB_CONN || failed == -ERR_DB_QUERY)
         return candidate_explain(&restore->places, "has ended", err);
     if (strstr(err->text, "before consistent recovery point"))
@@ -233,6 +236,7 @@ int replay_to_target(struct restore *restore, struct err *err)
 
     for (unsigned starts = 0; starts < STARTS_MAX; starts++) {
         failed = candidate_stop(restore->work, &restore->places, err);
+        (void)unlink(copy_scratch(restore, "end").text);
         if (!failed)
             failed = replay_start(restore, replay_goal(restore), err);
         if (failed)

@@ -4,6 +4,9 @@
  * That record names a path, and no setting maps it. The candidate would link to the folder that the running server
  * uses, and replay old WAL into its tables. So the record becomes one that does nothing, with the same length and data,
  * and the link to the candidate's own place is made here. That also holds for each later start, on each node.
+ *
+ * PostgreSQL stops just before the first commit after a time. If that is the DROP TABLE that is to be undone, the table
+ * is locked already, and --look cannot read it. So the WAL ends here before a lock that no earlier commit follows.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -26,13 +29,23 @@
 #define RECORD_AT_MANAGER 17
 #define RECORD_AT_CHECKSUM 20
 #define MANAGER_XLOG 0
+#define MANAGER_TRANSACTION 1
 #define MANAGER_TABLESPACE 5
+#define MANAGER_STANDBY 8
 #define INFO_MASK 0xF0
 #define INFO_CREATE 0x00
 #define INFO_NOTHING 0x20
-#define DATA_SHORT 0xFF /* what follows a header: the data, after one or four bytes of length, */
+#define INFO_BACKUP_END 0x50
+#define INFO_LOCK 0x00
+#define INFO_TRANSACTION_MASK 0x70
+#define INFO_PREPARE 0x10
+#define INFO_LAST_WITH_TIME 0x40 /* commits and aborts, also of prepared transactions */
+#define YEAR_2000_US (946684800 * SECOND_US)
+#define RECORD_BEGINNING_BYTES 48 /* enough for the time of a commit */
+#define DATA_SHORT 0xFF           /* what follows a header: the data, after one or four bytes of length, */
 #define DATA_LONG 0xFE
 #define DATA_ORIGIN 0xFD /* or two bytes that do not matter here */
+#define DATA_TOP 0xFC    /* or four */
 #define RECORD_BYTES_MAX (2 * PATH_SIZE)
 #define CONTROL_AT_CATALOG 12
 
@@ -40,6 +53,8 @@ struct segment {
     uint8_t *bytes;
     size_t size;
     struct lsn begin;
+    size_t lock_at; /* the first lock since the last transaction has ended; 0: none */
+    size_t end_at;  /* the server is to get no record from here on; 0: it gets all */
 };
 
 /* A link that was made, as the file "screened" has it. */
@@ -123,20 +138,47 @@ static int screen_link(struct restore *restore, struct screened made, const char
                                         err);
 }
 
+/* Of a record that names no page. */
+static const uint8_t *screen_find_data(const uint8_t *record)
+{
+    const uint8_t *data = record + RECORD_HEADER_BYTES;
+
+    data += *data == DATA_ORIGIN ? 3 : 0;
+    data += *data == DATA_TOP ? 1 + sizeof(uint32_t) : 0;
+    return data + (*data == DATA_SHORT ? 2 : 1 + sizeof(uint32_t));
+}
+
+/* False: this record is the first one behind a target's time. */
+static bool screen_watch_locks(const struct copy *copy, struct segment *segment, size_t at, const uint8_t *kind)
+{
+    uint8_t record[RECORD_BEGINNING_BYTES] = { 0 };
+    unsigned operation = kind[0] & INFO_TRANSACTION_MASK;
+    int64_t time_us = 0;
+
+    if (kind[1] == MANAGER_STANDBY && (kind[0] & INFO_MASK) == INFO_LOCK && segment->lock_at == 0)
+        segment->lock_at = at;
+    if (kind[1] == MANAGER_XLOG && (kind[0] & INFO_MASK) == INFO_BACKUP_END)
+        segment->lock_at = 0;
+    if (kind[1] != MANAGER_TRANSACTION || operation > INFO_LAST_WITH_TIME || copy->wish.target_kind != TARGET_TIME)
+        return true;
+    (void)screen_walk(segment, at, sizeof record, record, false);
+    memcpy(&time_us, screen_find_data(record), sizeof time_us);
+    if (operation != INFO_PREPARE && time_us > copy->wish.target_us - YEAR_2000_US)
+        return false;
+    segment->lock_at = 0;
+    return true;
+}
+
 /* A record with a wrong checksum is none, and one without a path is for a folder in pg_tblspc itself. */
 static int screen_record(struct restore *restore, const struct segment *segment, size_t at, size_t length,
                          struct err *err)
 {
     uint8_t record[RECORD_BYTES_MAX + 16] = { 0 };
-    const uint8_t *data = record + RECORD_HEADER_BYTES;
 
     if (length > RECORD_BYTES_MAX || screen_walk(segment, at, length, record, false) > segment->size ||
         screen_checksum(record, length) != screen_u32(record + RECORD_AT_CHECKSUM))
         return 0;
-    data += *data == DATA_ORIGIN ? 3 : 0;
-    while (*data != DATA_SHORT && *data != DATA_LONG && data < record + length)
-        data += 1 + sizeof(uint32_t); /* the id of the top transaction */
-    data += *data == DATA_SHORT ? 2 : 1 + sizeof(uint32_t);
+    const uint8_t *data = screen_find_data(record);
     const char *location = (const char *)data + sizeof(uint32_t);
     if (location[0] != '/')
         return 0;
@@ -180,9 +222,10 @@ static size_t screen_skip(const struct segment *segment, size_t at, size_t lengt
     return (end + 7) / 8 * 8;
 }
 
-static int screen_records(struct restore *restore, const struct segment *segment, struct err *err)
+static int screen_records(struct restore *restore, struct segment *segment, struct err *err)
 {
     size_t rest = screen_u32(segment->bytes + PAGE_AT_REST);
+    bool before_target = true;
     int failed = screen_begins_within_creation(segment, rest) ? screen_refuse(segment, 0, err) : 0;
 
     for (size_t at = screen_skip(segment, 0, rest); !failed && at < segment->size;) {
@@ -191,6 +234,10 @@ static int screen_records(struct restore *restore, const struct segment *segment
         size_t length = screen_u32(header);
         if (length < RECORD_HEADER_BYTES)
             break;
+        if (has_kind && before_target && !screen_watch_locks(&restore->copy, segment, at, header + RECORD_AT_INFO)) {
+            before_target = false;
+            segment->end_at = segment->lock_at;
+        }
         if (has_kind && screen_is_creation(header + RECORD_AT_INFO))
             failed = length <= RECORD_BYTES_MAX && at + length > segment->size
                          ? screen_refuse(segment, at, err)
@@ -200,9 +247,33 @@ static int screen_records(struct restore *restore, const struct segment *segment
     return failed;
 }
 
+/* The server waits there as at the end of the archive. The file "end" tells replay.c that this is the target. */
+static int screen_end_early(const struct restore *restore, const struct segment *segment, struct err *err)
+{
+    const struct lsn end = { segment->begin.at + segment->end_at };
+    size_t from = segment->end_at % PAGE_BYTES ? segment->end_at : segment->end_at + PAGE_HEADER_BYTES;
+    struct control control;
+
+    if (segment->end_at == 0 || control_read(restore->places.data.text, &control, NULL) < 0 ||
+        end.at < lsn_max(control.minimum, control.backup_end).at)
+        return 0;
+    memset(segment->bytes + from, 0, segment->size - from);
+    return file_replace(copy_scratch(restore, "end").text, &end, sizeof end, 0600, err);
+}
+
+struct lsn screen_read_end(const struct restore *restore)
+{
+    char bytes[sizeof(struct lsn) + 1] = { 0 };
+    struct lsn end;
+
+    (void)file_read_start(AT_FDCWD, copy_scratch(restore, "end").text, bytes, sizeof bytes);
+    memcpy(&end, bytes, sizeof end);
+    return end;
+}
+
 int screen_segment(struct restore *restore, const char *name, const char *path, struct err *err)
 {
-    struct segment segment = { MAP_FAILED, 0, { 0 } };
+    struct segment segment = { .bytes = MAP_FAILED };
     struct stat found;
     int file = open(path, O_RDWR | O_CLOEXEC);
 
@@ -214,6 +285,7 @@ int screen_segment(struct restore *restore, const char *name, const char *path, 
     if (!failed) {
         (void)wal_file_position(name, segment.size, &segment.begin);
         failed = screen_records(restore, &segment, err);
+        failed = failed ? failed : screen_end_early(restore, &segment, err);
         (void)munmap(segment.bytes, segment.size);
     }
     if (file >= 0)

@@ -23,6 +23,7 @@
 #include "worker/restore/parts.h"
 
 #define MISSING_US (20 * SECOND_US) /* so long, and so often, WAL may be missing that the backup itself needs */
+#define ASK_EVERY_US 200000
 #define MISSING_ASKS 10
 #define SPARE_BYTES (64 * UINT64_C(1048576))
 #define SEGMENT_AT_ADDRESS 8
@@ -85,7 +86,7 @@ static const char *supply_directory(const struct restore *restore)
     return restore->copy.stage == COPY_NONE ? restore->copy.own_data.text : restore->places.data.text;
 }
 
-/* Its messages go where this process's go. That of the last segment stays for the error of the task. */
+/* The messages of the last command stay in a file, for the operator. */
 static bool supply_run(const struct restore *restore, const char *command)
 {
     const char *const argv[] = { "sh", "-c", command, NULL };
@@ -176,6 +177,20 @@ static bool supply_file(const struct restore *restore, const char *name, const c
         if (supply_copy(paths[i].text, to) && supply_is_whole(name, to))
             return true;
     return false;
+}
+
+bool supply_is_archived(const struct restore *restore, const char *name, int64_t patience_us)
+{
+    const struct archive_reader *archive = &restore->copy.archive;
+    const struct path path = path_of("%s/asked", restore->work->home.text);
+    int64_t until_us = clock_boot_us() + patience_us;
+    bool found = false;
+
+    while ((archive->restore_command[0] || strstr(archive->archive_command, "%f")) &&
+           !(found = supply_from_archive(restore, name, name, path.text)) && clock_boot_us() < until_us)
+        (void)usleep(ASK_EVERY_US);
+    (void)unlink(path.text);
+    return found;
 }
 
 /* -- histories -- */

@@ -6,13 +6,13 @@ import shutil
 
 from acks import Load
 from lived import belongings
-from restoring import (ARCHIVE_S, BARE, RESTORE_S, ArchivingCluster, check_load, check_marks, checksums, commit, look,
+from restoring import (ARCHIVE_S, BARE, RESTORE_S, STRICT, ArchivingCluster, check_load, check_marks, checksums, commit, look,
                        make_marks, mark, marks, new_cluster, restore)
 from scenarios.keys import expect
 from shell import Failure, now_us, wait_for, write_file
 from streamed import end_segment
 from trial import scenario
-from wal import PATIENT, is_well, switch_to
+from wal import PATIENT, is_well, switch_to, write_segments
 
 BARMAN = """[barman]
 barman_user = {user}
@@ -174,7 +174,7 @@ def restore_lived_in(stage, note):
     target, *moments = loaded_mark(cluster, load, "a")
     switch_to(cluster, second)
     second.sql("DROP TABLE marks", database="app")
-    expect(restore(first, "--to", target), "pgBackRest", cluster.subscriber.SLOT)
+    expect(restore(first, "--to", target), "pgBackRest", f"will be ahead: {cluster.receiver.SLOT}")
     primary = commit(cluster, first)
     check_load(cluster, load, *moments, now_us())
     check_marks(cluster, "a")
@@ -255,6 +255,7 @@ def restore_from_delayed(stage, note):
         return delayed.value("SELECT pg_is_wal_replay_paused()") == "t"
     expect(restore(first, "--to", passed, "--from", delayed.name, check=False), "has passed the target")
     restore(first, "--to", target, "--from", delayed.name)
+    sees(delayed, "a b c")
     if not pauses():
         raise Failure("the delayed standby goes on replaying")
     restore(first, "--cancel")
@@ -333,7 +334,8 @@ def restore_all_lost(stage, note):
 def restore_on_new_hosts(stage, note):
     """a cluster that is founded on an empty server, with another password, gets the settings and the data of a lost one"""
     lost = new_cluster(stage)
-    lost.primary().rmctl("config", "set", "--postgresql", "work_mem", "7MB")
+    for name, value in (("work_mem", "7MB"), ("archive_mode", "on"), ("archive_command", STRICT.format(archive=lost.archive))):
+        lost.primary().rmctl("config", "set", "--postgresql", name, value)
     exported = lost.primary().rmctl("config", "export").stdout
     backup = lost.back_up()
     mark(lost, "a")
@@ -349,7 +351,7 @@ def restore_on_new_hosts(stage, note):
         node.host.mkdir("run", 0o711)
         os.unlink(node.host.path("secret"))
 
-    cluster, archiving = lost, lost.conf
+    cluster = lost
     cluster.conf, cluster.password = "", "another"
     cluster.found()
     first = cluster.primary()
@@ -360,10 +362,32 @@ def restore_on_new_hosts(stage, note):
     check_marks(cluster, "a b")
     if [node.value("SHOW work_mem") for node in cluster.data_nodes] != ["7MB", "7MB"]:
         raise Failure("the imported parameter is not in force")
-    first.rmctl("config", "set", "--postgresql", "archive_mode", "on")
-    first.rmctl("config", "set", "--postgresql", "archive_command", archiving.split("'")[1])
-    wait_for("the servers to see their parameters", lambda: "archive_mode" in first.status_text(), RESTORE_S, 0.2)
-    first.rmctl("restart", "--all", timeout_s=RESTORE_S)
-    cluster.wait_settled()
     mark(cluster, "c")
     check_archive(cluster, before, backup, "a b c")
+
+
+@scenario(durability=(), bare=BARE)
+def restore_with_bad_archive(stage, note):
+    """the archive has failed since a failover, and the password has changed: the node's own WAL serves, and a note says so"""
+    cluster = new_cluster(stage)
+    first, second = cluster.data_nodes
+    bare = cluster.back_up()
+    target = mark(cluster, "a")
+    cluster.wait_archived()
+    os.chmod(cluster.archive, 0o500)
+    switch_to(cluster, second)
+    second.rmctl("role", "password", timeout_s=RESTORE_S)
+    write_segments(second, 2)
+    expect(restore(second, "--to", mark(cluster, "b"), "--backup", bare), "Take a new base backup")
+    sees(second, "a b")
+    note("from its own WAL")
+    restore(second, "--to", target, "--backup", bare)
+    for node in cluster.data_nodes:  # as if the history had been lost with its primary
+        for path in glob.glob(os.path.join(node.data, "pg_wal", "archive_status", "*.history.*")):
+            os.rename(path, path.rpartition(".")[0] + ".done")
+    os.chmod(cluster.archive, 0o700)
+    commit(cluster, first)
+    wait_for("the placeholder", lambda: os.path.exists(os.path.join(cluster.archive, "00000002.history")), ARCHIVE_S, 0.2)
+    mark(cluster, "c")
+    check_marks(cluster, "a c")
+    check_archive(cluster, {}, bare, "a c")

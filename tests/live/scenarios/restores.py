@@ -18,6 +18,24 @@ OTHER_RULE = "host postgres clerk all trust"
 OTHER_MARK = ' # kept by "rmctl hba" in cluster 0000000000000008'
 RECOVERY_S = 30
 COUNT = "SELECT count(*) FROM restored"
+# A new cluster on a server that the operator has restored.
+BY_HAND = """
+db1# rmctl pause
+db1# systemctl stop raftmgrd
+db1# runuser -u postgres -- /usr/lib/postgresql/15/bin/pg_ctl -D /var/lib/postgresql/15/main -m fast stop
+db1# rmctl detach /var/lib/postgresql/15/main
+db1# echo "restore_command = 'cp /archive/%f %p'" >>/var/lib/postgresql/15/main/postgresql.auto.conf
+db1# echo "recovery_target_time = '2026-01-31 12:00:00'" >>/var/lib/postgresql/15/main/postgresql.auto.conf
+db1# runuser -u postgres -- touch /var/lib/postgresql/15/main/recovery.signal
+db1# pg_ctlcluster 15 main start
+db1# runuser -u postgres -- psql -c 'SELECT pg_promote()'
+db1# rmctl node forget --force
+db1# rmctl primary register
+db1# rmctl member invite --expires 1h
+db2# rmctl standby clone --force -c -h db1
+db2# rmctl standby register --join
+db3# rmctl witness register --join
+"""
 
 
 @scenario(root=True, bare="it takes and restores a backup of its own")
@@ -131,7 +149,7 @@ def restore_as_printed(cluster, hosts, moment, while_stopped=lambda: None):
 
     Returns what rmctl has said."""
     line, said = None, ""
-    for number, command in printed("Restore the whole cluster", r"db(\d)#"):
+    for number, command in re.findall(r"^db(\d)# (.*)$", BY_HAND, re.M):
         node, words = hosts[int(number) - 1], command.split()[1:]
         if command == "systemctl stop raftmgrd":
             for each in hosts:
@@ -148,9 +166,9 @@ def restore_as_printed(cluster, hosts, moment, while_stopped=lambda: None):
             cluster.start_plain(node)
             stands_read_only(node)
             cluster.forget_join(node)
-        elif command.startswith("find /var/lib/raftmgr "):
+        elif command.startswith("rmctl node forget "):
             for each in hosts:
-                each.host.run(["find", each.host.path("state"), *words[1:]])
+                each.rmctl(*words)
         elif command.startswith("rmctl standby clone ") and words[-2:] == ["-h", "db1"]:
             cluster.clone(node, hosts[0], *words[2:-2], "--fast-checkpoint")
         elif command.startswith("rmctl "):
@@ -247,7 +265,7 @@ def debian_copy_restored(stage, _note):
 
     def ask(query):
         return run_printed(live, f'psql -XAt -h /restore/copy -p 5499 -d repmgr -c "{query}"', copy, moment).strip()
-    for command in printed("Restore to a point in time", r"\$"):
+    for command in printed("Restore a copy outside the cluster", r"\$"):
         run_printed(live, command, copy, moment)
         if "pg_is_wal_replay_paused" in command:
             wait_for("recovery to stand at the target", lambda: ask("SELECT pg_is_wal_replay_paused()") == "t", RECOVERY_S)
@@ -279,7 +297,7 @@ def check_rules(cluster, first, second):
 
 @scenario(durability=(), bare="it has an archive and a backup of its own")
 def debian_cluster_restored(stage, note):
-    """the steps of docs/backups.md restore to a time before a switchover: parameters, rules and settings stay, the target goes"""
+    """a cluster is founded on a restore to a time before a switchover: parameters, rules and settings stay, the target goes"""
     cluster = RestorableDebian(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **PATIENT)
     first, second, _ = cluster.nodes
     cluster.found_first()
@@ -315,7 +333,7 @@ def debian_cluster_restored(stage, note):
 
 @scenario(durability=(), bare="it has an archive and a backup of its own")
 def whole_cluster_restored(stage, note):
-    """the steps of docs/backups.md restore a cluster to a point in time: on the founder, then on a node without the secret"""
+    """a cluster is founded anew on a restored server: on the founder, then on a node without the secret"""
     cluster = Restorable(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug,
                          failure_timeout="5s", lease_ttl="10s")
     first, second, witness = cluster.nodes
