@@ -7,6 +7,7 @@
 
 #include "core/log/generation.h"
 #include "core/settings.h"
+#include "view/change.h"
 #include "view/overview.h"
 #include "world.h"
 
