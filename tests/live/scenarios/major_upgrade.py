@@ -3,6 +3,7 @@
 import contextlib
 import glob
 import os
+import re
 
 import majors
 from acks import longest_gap, wait_caught_up
@@ -91,6 +92,7 @@ def upgrade_lived_in(stage, note, old, new, pooled=False):
             note(f"the longest transaction through PgBouncer took {ms(max(bench.stop()))}")
             pooler.close()
         expect(said, f"logical slots {'move along' if slots_move else 'are lost'}", cluster.subscriber.SLOT, "new base backup")
+        note(re.search(r"expects writes to pause for about \S+", said).group(0))
         primary = cluster.primary()
         if primary is not trial.primary or has_slot(primary, cluster.subscriber.SLOT) != slots_move:
             raise Failure(f"{trial.primary.name} should be the primary again, {'with' if slots_move else 'without'} its slot")
@@ -214,7 +216,7 @@ def major_hold(stage, note):
             primary.rmctl(*majors.words(18, "--hold", "--force"), timeout_s=majors.UPGRADE_S)
             if cluster.writable_nodes():
                 raise Failure("a server takes writes while the upgrade is held")
-            expect(primary.rmctl("upgrade", "--look", "-c", "SHOW server_version", timeout_s=WAIT_S).stdout, "18.")
+            expect(primary.rmctl("upgrade", "--look", "SHOW server_version", timeout_s=WAIT_S).stdout, "18.")
             primary.rmctl("upgrade", ending, timeout_s=majors.UPGRADE_S)
             if ending == "--cancel":
                 cluster.wait_settled(WAIT_S)
@@ -288,3 +290,44 @@ def major_composite_values(stage, note):
     majors.check_equal(cluster, before)
     expect(primary.value("SELECT attoptions FROM pg_attribute WHERE attrelid = 'kept.part0'::regclass AND attnum = 1",
                          database="app"), "n_distinct=-1")
+
+
+HOOK = "test -e {gate} && echo $RAFTMGR_ROLE $RAFTMGR_OLD_MAJOR $RAFTMGR_NEW_MAJOR $RAFTMGR_OLD_DATA_DIRECTORY >>{record}"
+
+
+@scenario(durability=None, long=True, root=True, bare="no pgBackRest here knows the last version")
+@needs(13, 17, 19)
+def major_twice(stage, note):
+    """13 to 17 to 19 without --finish: a table of two segments, unlogged rows, another superuser, and a hook that fails"""
+    cluster = majors.new_cluster(stage, 13, data=2, witnesses=1)
+    gate = os.path.join(cluster.place.directory, "gate")
+    for node in cluster.data_nodes:
+        node.settings["post_upgrade"] = HOOK.format(gate=gate, record=node.host.path("hook"))
+    cluster.found()
+    majors.fill(cluster, 1000)
+    primary, standby = cluster.data_nodes
+    primary.sql("CREATE ROLE successor SUPERUSER LOGIN")
+    primary.host.run([*primary.psql("repmgr"), "-U", "successor", "-v", "ON_ERROR_STOP=1", "-c",
+                      "ALTER ROLE postgres RENAME TO boss; CREATE ROLE postgres SUPERUSER LOGIN"])
+    primary.sql("CREATE TABLE kept.wide (id int, filler text) WITH (fillfactor = 10); INSERT INTO scratch VALUES (1);"
+                " INSERT INTO kept.wide SELECT n, repeat('x', 420) FROM generate_series(1, 132000) n", database="app",
+                timeout_s=majors.UPGRADE_S)
+    before = majors.digests(primary)
+
+    done = primary.rmctl(*majors.words(17, "--force"), check=False, timeout_s=majors.UPGRADE_S)
+    expect(done.stderr, "unlogged tables are emptied: app.public.scratch", "post_upgrade failed")
+    write_file(gate, "")
+    for node, role in ((primary, "primary"), (standby, "standby")):
+        wait_for(f"the hook of {node.name}", lambda node=node: os.path.exists(node.host.path("hook")), WAIT_S, 0.5)
+        if node.host.count_in(f"{role} 13 17 {node.data}\n", "hook") != 1:
+            raise Failure(f"the hook has got other variables: see {node.host.path('hook')}")
+    majors.take_over(cluster, 17)
+    primary.rmctl("upgrade", timeout_s=majors.UPGRADE_S)
+    said = majors.upgrade(cluster, 19)
+    note(re.search(r"expects writes to pause for about \S+", said).group(0))
+    if not os.path.exists(os.path.join(standby.data, standby.value("SELECT pg_relation_filepath('kept.wide')", database="app"))
+                          + ".1"):
+        raise Failure("the table has no second segment")
+    majors.check_equal(cluster, before)
+    majors.check_amcheck(cluster)
+    primary.sql("INSERT INTO scratch VALUES (1)", database="app")
