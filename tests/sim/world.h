@@ -6,6 +6,7 @@
 #define RAFTMGR_SIM_WORLD_H
 
 #include "absence.h"
+#include "act.h"
 #include "advice.h"
 #include "agenda.h"
 #include "anew.h"
@@ -43,17 +44,6 @@ struct guard_fake {
     int64_t fast_us;     /* a fast shutdown begins so long before the deadline; 0: none */
     int64_t late_us;     /* after a thaw it does not run before this true time */
     uint32_t life;
-};
-
-struct act_fake {
-    bool running, cancelled, from_known;
-    uint64_t serial;
-    uint32_t step;
-    int64_t until_us; /* of the present step */
-    int64_t deadline_us;
-    struct pg_action action;
-    struct pg_result result;
-    struct wal source; /* REWIND, CLONE */
 };
 
 #define ROUNDS_KEPT 16u
@@ -193,11 +183,5 @@ struct wal host_wal_on_disk(const struct host *host);
 struct wal host_wal(const struct host *host);
 /* After a boot its data directory is not mounted, and the data of another PostgreSQL system lies there. */
 void host_other_system(struct host *host, bool comes_back);
-
-/* act.c */
-void act_begin(struct host *host, const struct pg_action *action);
-void act_cancel(struct host *host);
-void act_step(struct host *host, const struct moment *moment);
-void act_abandon(struct host *host);
 
 #endif
