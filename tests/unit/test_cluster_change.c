@@ -216,6 +216,17 @@ static void failover_meets_the_stop(void)
     CU_ASSERT(cluster.change.phase == PHASE_CANCELED && part_of(B)->work == PART_UNDO);
 }
 
+static void restore_ends_a_pause(void)
+{
+    begin(restore, 0, PHASE_HELD);
+    ACCEPTED(&cluster, agreed_pause(&cluster, W, PAUSE_ON));
+    expect_refusal(agreed_change(&cluster, CHANGE_GO), "rmctl unpause");
+    ACCEPTED(&cluster, agreed_pause(&cluster, W, PAUSE_ENDING));
+    agreed_do_fence(&cluster);
+    go_to(PHASE_COMMITTED);
+    CU_ASSERT_EQUAL(cluster.pause, PAUSE_OFF);
+}
+
 static void restore_keeps_its_copy(void)
 {
     begin(restore, 0, PHASE_BUILDING);
@@ -299,6 +310,7 @@ static const struct unit_test tests[] = {
     { "a change does not open beside other work, or with too few nodes", opening_is_refused },
     { "a held upgrade waits for the operator", hold_waits },
     { "a failover ends an upgrade, and a restore goes on", failover_meets_the_stop },
+    { "a restore goes on after `unpause`, though no primary has armed its guard", restore_ends_a_pause },
     { "a restore that fails keeps its copy, and forgets the others", restore_keeps_its_copy },
     { "a node without a candidate is cloned, and a delayed one builds later", others_come_later },
     { "old data goes only by FINISH, after the new data has had a primary", old_data_goes_by_finish },

@@ -175,7 +175,8 @@ static enum apply_result change_go(struct cluster *cluster, const struct command
     }
     if (maker && maker->part.work != PART_CHECKED)
         return rules_refuse(reason, "the copy has not reached its target: name another one with --to");
-    if (cluster->pause != PAUSE_OFF)
+    /* Without a primary, the end of a pause is complete only with the next election or with COMMIT. */
+    if (cluster->pause == PAUSE_ON)
         return rules_refuse(reason, "failover is paused: run 'rmctl unpause' first");
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         struct member *member = &cluster->members[i];
