@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/state_file.h"
 #include "base/text.h"
+#include "pg/clone/old_data.h"
 #include "pg/connections/programs.h"
 #include "pg/connections/server_signal.h"
 #include "pg/files/clone_paths.h"
@@ -146,6 +147,19 @@ static int switch_redirect_config(const struct layout *layout, struct err *err)
     return file_replace(path.text, text.bytes, text.length, 0644, err);
 }
 
+/* What clones have set aside is not this change's to remove. "rmctl node cleanup" looks for it beside the data. */
+static void switch_move_old_clones(const struct work *work, const struct place *data)
+{
+    static struct old_data old;
+    const struct pg_config config = layout_view(work, data->present.text, "");
+    const struct path stem = path_of("%s.old-", data->present.text);
+
+    old_data_find(&config, false, &old);
+    for (unsigned i = 0; i < old.large; i++)
+        if (strncmp(old.paths[i], stem.text, strlen(stem.text)) == 0)
+            (void)rename(old.paths[i], path_of("%s.old-%s", data->final.text, old.paths[i] + strlen(stem.text)).text);
+}
+
 static int switch_set_aside(const struct work *work, const struct layout *layout, struct err *err)
 {
     const struct place *data = &layout->places[PLACE_DATA];
@@ -174,6 +188,8 @@ static int switch_set_aside(const struct work *work, const struct layout *layout
         failed = switch_relink(layout, data->aside.text, true, err);
     if (!failed && place_moves(data))
         failed = switch_relink(layout, data->present.text, true, err);
+    if (!failed && place_moves(data))
+        switch_move_old_clones(work, data);
     return failed ? failed : places_move_config(work, layout, err);
 }
 

@@ -109,7 +109,7 @@ struct path layout_beside_data(const struct layout *layout, const char *what)
 
 struct path layout_parcel(const struct layout *layout)
 {
-    return layout_beside_data(layout, path_of("parcel-%" PRIu64, layout->change).text);
+    return layout_beside_data(layout, path_of(CLONE_OLD_UPGRADED "%" PRIu64 "-parcel", layout->change).text);
 }
 
 struct path layout_follow(const char *path)

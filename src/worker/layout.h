@@ -3,7 +3,8 @@
  * in work->home before anything is made there. So DISCARD and SWITCH find them whatever has happened since.
  *
  * A candidate always lies under a name of raftmgr's: beside its final place, or inside of it if that cannot be renamed
- * (pg/files/clone_paths.h). Only the tablespaces of an upgrade are shared: they have a folder for each version.
+ * (pg/files/clone_paths.h). Inside is the last resort, since pg_rewind would delete what lies there.
+ * Only the tablespaces of an upgrade are shared: they have a folder for each version.
  */
 #ifndef RAFTMGR_WORKER_LAYOUT_H
 #define RAFTMGR_WORKER_LAYOUT_H
@@ -11,7 +12,8 @@
 #include "worker/places.h"
 
 #define LAYOUT_PLACES_MAX 128
-#define LAYOUT_NEXT "next" /* see layout_beside() */
+#define LAYOUT_NEXT "next"   /* see layout_beside() */
+#define LAYOUT_OUTER "outer" /* beside the data: candidates of other places, each under its whole final path */
 
 /* Only `named` may be a link. A place that this node does not have is empty. */
 struct place {
@@ -64,7 +66,9 @@ static inline bool place_moves(const struct place *place)
 /* The final place cannot be renamed, so its entries are moved. */
 static inline bool place_is_fixed(const struct place *place)
 {
-    return path_is_within(place->aside.text, place->final.text);
+    size_t length = strlen(place->final.text);
+
+    return strncmp(place->aside.text, place->final.text, length) != 0 || place->aside.text[length] != '.';
 }
 
 static inline bool place_is_shared(const struct place *place)

@@ -152,7 +152,7 @@ static void choose_final(const struct work *work, const struct layout *layout, s
     bool config = place == &layout->places[PLACE_CONFIG];
 
     place->final = place->present;
-    if (!config && place_is_nested(layout, &layout->places[PLACE_WAL]))
+    if (!config && (place_is_nested(layout, &layout->places[PLACE_WAL]) || clone_paths_has_old(place->present.text)))
         return;
     if (strcmp(renamed.text, place->present.text) == 0 || strcmp(real.text, place->present.text) == 0 ||
         !writable_path(real.text, true) || path_is_within(work->config.state_directory, place->present.text))
@@ -168,11 +168,23 @@ static void choose_final(const struct work *work, const struct layout *layout, s
     place->final = real;
 }
 
-static void choose_aside(const struct layout *layout, struct place *place, bool inside)
+static void choose_aside(const struct work *work, const struct layout *layout, struct place *place, const char *beside,
+                         bool inside)
 {
+    bool shares = layout->kind == CHANGE_UPGRADE && work->order.task != WORK_SWITCH;
+    const struct path which =
+        beside == place->final.text ? path_of("%s", "") : path_of("-%d", (int)(place - layout->places));
+
     for (uint64_t number = layout->change; number == layout->change || file_exists(place->aside.text); number++)
-        place->aside = inside ? layout_beside(place->final.text, true, path_of("before-%" PRIu64, number).text)
-                              : path_of("%s.before-%" PRIu64, place->final.text, number);
+        place->aside = inside
+                           ? layout_beside(beside, true,
+                                           path_of("%s%" PRIu64, shares ? CLONE_OLD_UPGRADED : "before-", number).text)
+                           : path_of("%s.before-%" PRIu64 "%s", beside, number, which.text);
+}
+
+static struct path choose_outer(const struct layout *layout, const struct place *place)
+{
+    return path_of("%s%s", layout_beside_data(layout, LAYOUT_OUTER).text, place->final.text);
 }
 
 static int choose_candidate(const struct work *work, const struct layout *layout, struct place *place, struct err *err)
@@ -186,8 +198,11 @@ static int choose_candidate(const struct work *work, const struct layout *layout
     if (!writable_path(final, true))
         return err_set(err, ERR_REFUSED, "directory '%s' cannot be written or made: make it for PostgreSQL's user",
                        final);
-    place->candidate = layout_beside(final, inside, LAYOUT_NEXT);
-    choose_aside(layout, place, inside);
+    const struct place *data = &layout->places[PLACE_DATA];
+    bool outer = inside && place != data && !place_is_fixed(data) &&
+                 strcmp(choose_find_mount(final).text, choose_find_mount(data->final.text).text) == 0;
+    place->candidate = outer ? choose_outer(layout, place) : layout_beside(final, inside, LAYOUT_NEXT);
+    choose_aside(work, layout, place, outer ? data->final.text : final, inside && !outer);
     return volumes_check_mounted(&work->config, final, err);
 }
 
@@ -213,7 +228,7 @@ static void choose_nested(const struct layout *layout, struct place *place)
 
     place->named = place->final = path_of("%s%s", data->final.text, below);
     place->aside = path_of("%s%s", place_moves(data) ? data->present.text : data->aside.text, below);
-    place->candidate = layout_beside_data(layout, path_of("tablespace-%" PRIu32, place->oid).text);
+    place->candidate = choose_outer(layout, place);
 }
 
 static int choose_add_tablespace(const struct work *work, struct layout *layout, uint32_t oid, const char *named,
@@ -281,6 +296,10 @@ static struct path choose_map(const struct work *work, const char *hint)
         char *end = strstr(named.text, layout_beside("", inside, LAYOUT_NEXT).text);
         if (end)
             *end = '\0';
+        const struct path outer = layout_beside("", inside, LAYOUT_OUTER "/");
+        const char *begin = strstr(named.text, outer.text);
+        if (begin)
+            named = path_of("/%s", begin + strlen(outer.text));
     }
     (void)text_copy(mapping, sizeof mapping, work->config.clone.tablespace_mapping);
     for (char *rest = mapping, *line; (line = strsep(&rest, "\n"));) {
@@ -354,7 +373,7 @@ int layout_choose(struct work *work, unsigned major, struct layout *ret, struct 
             failed = choose_candidate(work, ret, place, err);
     }
     if (place_moves(config))
-        choose_aside(ret, config, true); /* beside it, Debian would take it for a cluster */
+        choose_aside(work, ret, config, config->final.text, true); /* beside it, Debian would take it for a cluster */
     if (!failed)
         failed = layout_check_free(work, ret, err);
     if (!failed)

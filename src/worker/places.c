@@ -90,6 +90,8 @@ int places_remove(struct work *work, const struct layout *layout, struct err *er
     if (!failed && layout->generation == 0)
         failed = kept_remove_tree(places.parcel.text, err);
     if (!failed)
+        failed = kept_remove_tree(layout_beside_data(layout, LAYOUT_OUTER).text, err);
+    if (!failed)
         failed = kept_remove_tree(places.scratch.text, err);
     return failed ? failed : file_tree_remove(places.config.text, err);
 }

@@ -16,6 +16,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "pg/files/clone_paths.h"
 #include "pg/node_config.h"
 #include "worker/places.h"
 
@@ -220,7 +221,7 @@ static bool is(struct change_case change, const char *script)
 
 static void upgrade_takes_the_major(void)
 {
-    host(DEBIAN, DEBIAN_MORE);
+    host(DEBIAN, DEBIAN_MORE "; put $D.old-7/PG_VERSION 13");
     CU_ASSERT(run(build, upgrade));
     CU_ASSERT(sh("[ ! -e etc/18 ]; echo '# later' >>etc/13/main/pg_ident.conf"));
     CU_ASSERT(run(generation_switch, upgrade) && sh("grep -qx candidate said"));
@@ -233,6 +234,7 @@ static void upgrade_takes_the_major(void)
     CU_ASSERT(run(generation_switch, upgrade) && sh("grep -qx candidate said"));
     CU_ASSERT(run(generation_finish, upgrade));
     CU_ASSERT(is(upgrade, "N=new1;" IS_NEW HAS_NO_OLD "[ ! -e lib/13 ]; [ ! -e etc/13 ]; [ ! -e wal/13 ]"));
+    CU_ASSERT(sh("[ -e lib/18/main.old-7/PG_VERSION ]"));
 }
 
 static void switch_goes_on(const char *variables, const char *more, struct change_case change)
@@ -263,6 +265,22 @@ static void killed_restore(void)
 static void killed_in_fixed_directories(void)
 {
     switch_goes_on(PLAIN, FIXED, restore);
+}
+
+/* pg_rewind would delete it there. */
+static void old_data_stays_out_of_tablespaces(void)
+{
+    host("D=srv/data W=ts/wal T=ts/one", "chmod 555 ts");
+    CU_ASSERT(run(build, restore) && run_killed(generation_switch, restore, SOME_POINTS) == KILLED);
+    CU_ASSERT(run(generation_switch, restore) &&
+              is(restore, "N=new1;" IS_NEW HAS_OLD "[ -z \"$(find ts -name '*.old')\" ]"));
+    CU_ASSERT(run(generation_finish, restore) && sh("N=new1;" IS_NEW HAS_NO_OLD "[ $(ls srv) = data ]"));
+    for (int i = 0; i < 2; i++) {
+        host(PLAIN, FIXED);
+        CU_ASSERT(run(build, i ? upgrade : restore) && run(generation_switch, i ? upgrade : restore));
+        CU_ASSERT_EQUAL(clone_paths_has_old(path_of("%s/srv/data", top).text), !i);
+        CU_ASSERT_EQUAL(clone_paths_has_old_outside(path_of("%s/srv/data", top).text), !i);
+    }
 }
 
 static void links_stay(void)
@@ -299,7 +317,7 @@ static void wal_on_a_mount_point(void)
             _exit(KILLED);
         _exit(!(run(build, upgrade) && run(generation_switch, upgrade) &&
                 is(upgrade,
-                   "N=new1;" IS_NEW "[ $D = $PWD/srv/13 ]; grep -qx old $D/raftmgr.old/*before-1/pg_wal/segment") &&
+                   "N=new1;" IS_NEW "[ $D = $PWD/srv/13 ]; grep -qx old $D/raftmgr.old/*upgraded-1/pg_wal/segment") &&
                 run(generation_finish, upgrade) && sh("N=new1;" IS_NEW HAS_NO_OLD "grep -qx new1 disk/segment")));
     }
     int status = await(pid);
@@ -400,6 +418,8 @@ static const struct unit_test tests[] = {
     { "a switch of an upgrade goes on after a kill", killed_upgrade },
     { "a switch of a restore goes on after a kill, and keeps the paths", killed_restore },
     { "so does one in directories that cannot be renamed", killed_in_fixed_directories },
+    { "old data lies in a tablespace as the last resort, and a restore's then keeps rewinds off",
+      old_data_stays_out_of_tablespaces },
     { "a data directory that is a link stays where it is", links_stay },
     { "a tablespace in the data directory goes along with it", tablespace_in_the_data },
     { "a pg_wal that is a mount point stays one", wal_on_a_mount_point },

@@ -66,6 +66,10 @@ static int rewind_check_directory(struct action *action, struct err *err)
                        CLONE_OLD " in its data directory holds data from before a clone, which pg_rewind would delete: "
                                  "look at it, then run \"rmctl node cleanup NODE --force\". After an upgrade or a "
                                  "restore, use its --finish");
+    if (clone_paths_has_old_outside(config->data_directory))
+        return err_set(err, ERR_REJOIN,
+                       CLONE_OLD " beside its WAL or in a tablespace holds data of a restore, which pg_rewind would "
+                                 "delete: run \"rmctl restore\" with --finish or --cancel");
     rewind->interrupted = can_repeat && unfinished_read(config, what, &token) && strcmp(what, "rewind") == 0;
     int failed = step_read_stopped(action, rewind->interrupted, &control, err);
     if (failed)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/state_file.h"
 #include "guard/instance.h"
 #include "pg/clone/clone.h"
@@ -252,6 +253,11 @@ static int clone_places_check_outside(const struct clone_places *places, const s
     char link[LINK_SIZE];
     int entries = clone_places_has_entries(path, err);
 
+    if (clone_paths_is_fixed(path) && clone_places_has_entries(path_of("%s/" CLONE_OLD, path).text, NULL) > 0)
+        return err_set(err, ERR_REFUSED,
+                       "directory '%.80s' must be empty before a clone, and has data of an upgrade or a restore: end "
+                       "that with --finish or --cancel",
+                       path);
     if (entries <= 0 || clone_places_is_noted(note, path))
         return entries < 0 ? entries : 0;
     bool own = outside->own || clone_places_find_link(places->data_directory, path, link);
@@ -471,6 +477,7 @@ static int clone_places_discard_one(const char *path, struct err *err)
         return entries < 0 ? entries : 0;
     if (!clone_paths_is_fixed(path))
         return clone_places_rename(path, remains, err);
+    (void)rmdir(path_of("%s/" CLONE_OLD, path).text); /* pg_rewind brings an empty one from its source */
     int failed = file_make_directory(remains, 0700, err);
     return failed ? failed : clone_places_move_entries(path, remains, err);
 }

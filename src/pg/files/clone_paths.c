@@ -6,6 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
+
 #define COPY "raftmgr.copy"
 #define UNFINISHED "raftmgr.unfinished"
 
@@ -74,8 +76,20 @@ bool clone_paths_has_old(const char *data_directory)
     DIR *directory = clone_paths_join(path, data_directory, "/", CLONE_OLD) ? opendir(path) : NULL;
 
     while (directory && !found && (entry = readdir(directory)) != NULL)
-        found = strncmp(entry->d_name, CLONE_OLD_PREFIX, strlen(CLONE_OLD_PREFIX)) == 0;
+        found = strncmp(entry->d_name, CLONE_OLD_PREFIX, strlen(CLONE_OLD_PREFIX)) == 0 &&
+                !strstr(entry->d_name, CLONE_OLD_PREFIX CLONE_OLD_UPGRADED);
     if (directory)
         (void)closedir(directory);
     return found;
+}
+
+bool clone_paths_has_old_outside(const char *data_directory)
+{
+    AUTO(folder) spaces = { 0 };
+
+    (void)folder_open(&spaces, path_of("%s/pg_tblspc", data_directory).text, NULL);
+    while (folder_next(&spaces))
+        if (clone_paths_has_old(spaces.path.text))
+            return true;
+    return clone_paths_has_old(path_of("%s/pg_wal", data_directory).text);
 }

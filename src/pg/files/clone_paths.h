@@ -14,6 +14,7 @@
 
 #define CLONE_OLD "raftmgr.old"
 #define CLONE_OLD_PREFIX "pgsql_tmp."
+#define CLONE_OLD_UPGRADED "upgraded-" /* after that prefix: what an upgrade has left. No server can run on it */
 
 bool clone_paths_is_mount_point(const char *directory);
 /* True for an existing directory that cannot be renamed. */
@@ -31,7 +32,9 @@ bool clone_paths_aside(const char *directory, const char *suffix, char *ret);
 /* True for an entry of a fixed data directory that is not part of its data: raftmgr's directories, and lost+found. */
 bool clone_paths_is_foreign(const char *name);
 
-/* True when the data directory holds data that a clone has kept inside of it. */
+/* True when the directory holds data that a clone or a restore has put inside of it. */
 bool clone_paths_has_old(const char *data_directory);
+/* The same for the directories of its WAL and its tablespaces, which only a restore uses so. */
+bool clone_paths_has_old_outside(const char *data_directory);
 
 #endif
