@@ -114,7 +114,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
-.PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts dist clean help helpers FORCE
+.PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
 .PHONY: layers circles observers purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands unit unit-bin sim sim-bin \
 	sim-many sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
@@ -468,6 +468,9 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 test-hosts: deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
 	HOSTS="$(HOSTS)" tests/packages/run $(BUILD)/raftmgr_$(VERSION)_*.deb
 	HOSTS="$(HOSTS)" tests/packages/quick-start $(BUILD)/raftmgr_$(VERSION)_*.deb
+
+test-hosts-major: deb ## a major upgrade and a restore on such hosts, whose apt has both versions (FROM=13 TO=15)
+	HOSTS="$(HOSTS)" tests/packages/major $(BUILD)/raftmgr_$(VERSION)_*.deb $(FROM) $(TO)
 
 dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 	@mkdir -p $(BUILD)
