@@ -51,6 +51,8 @@ static const struct field order_fields[] = {
     NUMBER(work_order, directory),
     TEXT(work_order, slots),
     TEXT(work_order, primary),
+    TEXT(work_order, archive_command),
+    TEXT(work_order, restore_command),
 };
 
 static const struct field result_fields[] = {

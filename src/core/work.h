@@ -72,7 +72,9 @@ struct work_order {
     struct directory_id directory;       /* SWITCH */
     char slots[MEMBERS_MAX * NAME_SIZE]; /* MAKE, BUILD: the physical slots of the other members, with commas */
     char primary[CONNINFO_SIZE];         /* FETCH: the conninfo of the present primary; "": there is none */
-    uint32_t branch_count;               /* FETCH: oldest first; the last one is the present generation */
+    char archive_command[CONNINFO_SIZE]; /* FETCH: the cluster's parameters, for a node that has lost its files */
+    char restore_command[CONNINFO_SIZE];
+    uint32_t branch_count; /* FETCH: oldest first; the last one is the present generation */
     struct past_branch branches[PAST_BRANCHES_MAX + 1];
 };
 

@@ -14,6 +14,7 @@
 #include "pg/files/named_paths.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
+#include "pg/files/wal.h"
 #include "worker/candidate.h"
 #include "worker/layout.h"
 
@@ -197,6 +198,21 @@ static int prove_ask(struct work *work, const struct places *places, struct wal_
     return failed ? failed : prove_make_slots(work, connection, err);
 }
 
+/* Without this note, the promotion would archive the last segment as a partial one of an earlier generation's timeline.
+ */
+static int prove_keep_from_archive(const struct places *places, struct wal_point end, struct err *err)
+{
+    char name[WAL_NAME_SIZE];
+    uint64_t segment_bytes;
+
+    int failed = wal_segment_bytes(places->data.text, &segment_bytes, err);
+    if (failed)
+        return failed;
+    wal_name(end.timeline, (struct lsn){ end.lsn.at - 1 }, segment_bytes, name);
+    const struct path note = path_of("%s/pg_wal/archive_status/%s.done", places->data.text, name);
+    return file_exists(note.text) ? 0 : data_directory_write(places->data.text, note.text, "", 0, err);
+}
+
 int candidate_prove(struct work *work, const struct places *places, struct wal_point *ret_end, struct err *err)
 {
     work_progress("tries the candidate");
@@ -206,6 +222,8 @@ int candidate_prove(struct work *work, const struct places *places, struct wal_p
     if (failed)
         return failed;
     failed = prove_ask(work, places, ret_end, err);
+    if (!failed)
+        failed = prove_keep_from_archive(places, *ret_end, err);
     int stopped = candidate_stop(work, places, failed ? NULL : err);
     return failed ? failed : stopped;
 }

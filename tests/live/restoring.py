@@ -56,7 +56,8 @@ class ArchivingCluster(SmallWalCluster):
         copy.write_local_conf()
         copy.host.run([self.program("rmctl"), "detach", copy.data])
         write_file(os.path.join(copy.data, "postgresql.auto.conf"),
-                   f"restore_command = 'cp {self.archive}/%f %p'\narchive_mode = off\nfsync = off\n", 0o600, self.place.owner)
+                   f"restore_command = 'cp {self.archive}/%f %p'\narchive_mode = off\nlisten_addresses = ''\n",
+                   0o600, self.place.owner)
         copy.host.run(["touch", os.path.join(copy.data, "recovery.signal")])
         self.start_plain(copy)
         try:

@@ -45,6 +45,7 @@ static void order_fill(const struct node_turn *turn, struct work_key key, struct
     const struct change *change = &cluster->change;
     const struct generation *generation = &cluster->generation;
     bool open = is_of_change(cluster, key) || key.task == WORK_DISCARD;
+    struct shared_parameter parameter;
     char slot[NAME_SIZE];
 
     *order = (struct work_order){
@@ -66,6 +67,10 @@ static void order_fill(const struct node_turn *turn, struct work_key key, struct
     if (!cluster_fenced(cluster))
         (void)text_copy(order->primary, sizeof order->primary,
                         cluster_member(cluster, cluster->primary.node_id)->conninfo);
+    if (key.task == WORK_FETCH && shared_find(&cluster->shared, "archive_command", &parameter))
+        (void)text_copy(order->archive_command, sizeof order->archive_command, parameter.value);
+    if (key.task == WORK_FETCH && shared_find(&cluster->shared, "restore_command", &parameter))
+        (void)text_copy(order->restore_command, sizeof order->restore_command, parameter.value);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (cluster->members[i].kind != NODE_DATA || &cluster->members[i] == turn->self)
             continue;

@@ -133,7 +133,7 @@ static int fetch_go_on(struct search *search, const struct copy *earlier, struct
         (wish->target_kind == TARGET_TIME && (earlier->until_us == 0 || wish->target_us < earlier->until_us)))
         return -ERR_STALE;
     int failed = candidate_stop(restore->work, &restore->places, err);
-    /* Only a clean stop shows that PostgreSQL has synced the files, and that nobody has promoted it. */
+    /* It must have become consistent, so PostgreSQL has synced its files. And nobody may have promoted it. */
     if (failed || control_read(restore->places.data.text, &control, NULL) < 0 ||
         (control.state != CONTROL_SHUT_DOWN_IN_RECOVERY && control.state != CONTROL_ARCHIVE_RECOVERY) ||
         control.minimum.at == 0 || control.backup_start.at != 0 ||
@@ -141,7 +141,7 @@ static int fetch_go_on(struct search *search, const struct copy *earlier, struct
         return failed ? failed : -ERR_STALE;
     const struct archive_reader archive = restore->copy.archive;
     restore->copy = *earlier;
-    if (archive.restore_command[0] || strstr(archive.archive_command, "%f"))
+    if (supply_knows_archive(&archive))
         restore->copy.archive = archive;
     failed = fetch_replay(search, (struct wal_point){ control.minimum_timeline, control.minimum }, err);
     return failed == -ERR_NOT_FOUND && wish->target_kind == TARGET_NAME ? -ERR_STALE : failed;
@@ -278,12 +278,12 @@ static int fetch_search(struct restore *restore, const struct copy *earlier, str
     struct search search = { .restore = restore, .branch = fetch_first_branch(restore) };
     bool is_unique = order->wish.target_kind <= TARGET_TIME || order->wish.timeline.no != 0;
 
-    if (search.branch && search.branch->ended_us != 0 && order->wish.target_kind <= TARGET_TIME &&
-        !order->wish.backup[0] &&
-        (order->wish.target_kind == TARGET_LATEST || order->wish.target_us >= search.branch->ended_us))
+    if (search.branch && search.branch->ended_us != 0 &&
+        ((order->wish.target_kind == TARGET_LATEST && !order->wish.backup[0]) ||
+         (order->wish.target_kind == TARGET_TIME && order->wish.target_us >= search.branch->ended_us)))
         return err_set(err, ERR_REFUSED,
                        "all backups are from before the last upgrade or restore, and cannot reach the target: name an "
-                       "earlier time, or a backup by --backup");
+                       "earlier time, or a newer backup by --backup");
     int failed = fetch_go_on(&search, earlier, err);
     if (failed == -ERR_NOT_FOUND)
         search.why = *err;

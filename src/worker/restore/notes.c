@@ -1,9 +1,11 @@
 /* notes.c - what the operator should know about the candidate before committing it. */
 #include "base/clock.h"
 #include "pg/actions/own_slots.h"
+#include "pg/connections/programs.h"
 #include "worker/restore/parts.h"
 
 #define DATABASES_MAX 5
+#define BEYOND_SEGMENTS 8
 #define ARCHIVER_US (3 * SECOND_US)
 /* The locks of a transaction that was open at the target belong to the startup process. */
 #define LOCKS "FROM pg_locks WHERE locktype = 'relation' AND mode = 'AccessExclusiveLock'"
@@ -77,6 +79,28 @@ static void notes_check_archive(const struct restore *restore)
                   name);
 }
 
+/* Recovery takes a missing segment for the end. */
+static void notes_check_end(const struct restore *restore)
+{
+    const struct copy *copy = &restore->copy;
+    bool goes_on = copy->follows.no > copy->base.timeline.no;
+    char name[WAL_NAME_SIZE];
+
+    if (copy->wish.target_kind != TARGET_LATEST || restore->present.at != 0)
+        return;
+    for (uint64_t i = 1; i <= BEYOND_SEGMENTS && !goes_on; i++) {
+        wal_name(copy->base.timeline, (struct lsn){ copy->base.lsn.at + i * copy->segment_bytes }, copy->segment_bytes,
+                 name);
+        goes_on = supply_is_archived(restore, name, 0);
+    }
+    wal_name(copy->base.timeline, copy->base.lsn, copy->segment_bytes, name);
+    if (goes_on)
+        work_note(restore->work,
+                  "The archive has later WAL or a later timeline, which the copy does not reach: the WAL "
+                  "breaks off at segment %s.",
+                  name);
+}
+
 void notes_write(struct restore *restore)
 {
     struct work *work = restore->work;
@@ -100,4 +124,11 @@ void notes_write(struct restore *restore)
                         "other tools cannot restore an earlier one to a later time.");
     notes_check_superuser(work, session);
     notes_check_archive(restore);
+    notes_check_end(restore);
+    unsigned major = programs_major(work->config.data_directory);
+    if (major != 0 && major != restore->places.major)
+        work_note(work,
+                  "The copy is of PostgreSQL %u, and all nodes will run that. pgBackRest then needs \"stanza-upgrade\" "
+                  "and a new backup.",
+                  restore->places.major);
 }

@@ -91,6 +91,8 @@ int source_add_words(struct words *words, const char *const *more, struct err *e
 void source_join_words(const struct words *words, const char *rest, char *ret);
 /* ERR_NO_SPACE unless a copy of this size fits beside the node's data. */
 int source_check_room(const struct work *work, const struct places *places, uint64_t bytes, struct err *err);
+/* ERR_NO_SPACE if the candidate must stop growing, so that the running server can go on. */
+int source_check_full(const struct places *places, struct err *err);
 /* Gives the candidate the link to its place for this tablespace. */
 int source_link_tablespace(struct restore *restore, uint32_t oid, const char *hint, struct path *ret, struct err *err);
 /* Where a link leads; "": it is none. */
@@ -113,6 +115,7 @@ int copy_withdraw(struct restore *restore, struct err *err);
 
 /* -- supply.c -- */
 
+bool supply_knows_archive(const struct archive_reader *archive);
 /* Takes the ways to the archive from this configuration, unless some are known. */
 void supply_learn(struct restore *restore, const struct pg_config *config);
 /* ERR_NOT_FOUND: neither the archive nor this node has it. */

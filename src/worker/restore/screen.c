@@ -18,7 +18,7 @@
 #include "base/file.h"
 #include "worker/restore/parts.h"
 
-/* xlog_internal.h, xlogrecord.h and tablespace.h of PostgreSQL. */
+/* The format of WAL, which is the same in all supported versions of PostgreSQL. */
 #define PAGE_BYTES 8192
 #define PAGE_HEADER_BYTES 24
 #define FIRST_PAGE_HEADER_BYTES 40

@@ -1,5 +1,7 @@
 /* source.c - finds where the backups are, and makes any tool's copy of one a directory in the candidate's places. */
 #include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -59,6 +61,7 @@ int source_find(struct restore *restore, struct err *err)
 struct copying {
     const struct restore *restore;
     uint64_t free_before;
+    struct err full;
 };
 
 static uint64_t source_free_bytes(const char *path)
@@ -68,13 +71,40 @@ static uint64_t source_free_bytes(const char *path)
     return statvfs(path, &room) == 0 ? (uint64_t)room.f_bavail * room.f_frsize : 0;
 }
 
+int source_check_full(const struct places *places, struct err *err)
+{
+    AUTO(folder) spaces = { 0 };
+    const char *path = places->wal.text[0] && source_free_bytes(places->wal.text) < SPARE_BYTES / 2 ? places->wal.text
+                                                                                                    : places->data.text;
+
+    (void)folder_open(&spaces, path_of("%s/pg_tblspc", places->data.text).text, NULL);
+    for (; path; path = folder_next(&spaces) ? spaces.path.text : NULL)
+        if (file_exists(path) && source_free_bytes(path) < SPARE_BYTES / 2)
+            return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%.120s': make room there", path);
+    return 0;
+}
+
+/* The size of a compressed backup is not known before. No server is a child of this process meanwhile. */
+static void source_end_if_full(struct copying *copying)
+{
+    char children[NAME_SIZE] = "";
+
+    if (source_check_full(&copying->restore->places, &copying->full) == 0)
+        return;
+    (void)file_read_start(AT_FDCWD, path_of("/proc/self/task/%d/children", (int)getpid()).text, children,
+                          sizeof children);
+    for (char *at = children; strtol(at, NULL, 10) > 1;)
+        (void)kill((pid_t)strtol(at, &at, 10), SIGTERM);
+}
+
 static void source_tell_progress(void *ctx)
 {
-    const struct copying *copying = ctx;
+    struct copying *copying = ctx;
     const struct backup *backup = &copying->restore->copy.backup;
     uint64_t left = source_free_bytes(copying->restore->places.data.text);
     char whole[NAME_SIZE] = "";
 
+    source_end_if_full(copying);
     if (backup->bytes)
         (void)text_print(whole, sizeof whole, " of %" PRIu64 " MB", backup->bytes >> 20);
     work_progress("copies %s: about %" PRIu64 " MB%s", backup->name,
@@ -83,7 +113,7 @@ static void source_tell_progress(void *ctx)
 
 int source_run(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err)
 {
-    struct copying copying = { restore, source_free_bytes(restore->places.data.text) };
+    struct copying copying = { .restore = restore, .free_before = source_free_bytes(restore->places.data.text) };
     AUTO(environment) environment;
     char file[FILE_PATH_SIZE];
 
@@ -95,7 +125,8 @@ int source_run(const struct restore *restore, const char *const *argv, struct bu
                                   .output = output,
                                   .tick = output ? NULL : source_tell_progress,
                                   .ctx = &copying };
-    return work_run(restore->work, &run, err);
+    int failed = work_run(restore->work, &run, err);
+    return failed && copying.full.code != ERR_OK ? err_set(err, ERR_NO_SPACE, "%s", copying.full.text) : failed;
 }
 
 int source_add_words(struct words *words, const char *const *more, struct err *err)
@@ -294,6 +325,8 @@ int source_unpack(struct restore *restore, struct err *err)
         (void)stat(restore->places.data.text, &data);
     if (!failed)
         failed = source_adopt(restore, data.st_mode, err);
+    if (failed)
+        (void)places_clear(restore->work, &restore->places, NULL);
     /* These two codes would say that another backup may serve. */
     return failed == -ERR_NOT_FOUND || failed == -ERR_STALE ? -(int)(err->code = ERR_BACKUP) : failed;
 }

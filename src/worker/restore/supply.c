@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -25,9 +24,10 @@
 #define MISSING_US (20 * SECOND_US) /* so long, and so often, WAL may be missing that the backup itself needs */
 #define ASK_EVERY_US 200000
 #define MISSING_ASKS 10
-#define SPARE_BYTES (64 * UINT64_C(1048576))
 #define SEGMENT_AT_ADDRESS 8
 #define SEGMENT_AT_SIZE 32
+#define SEGMENT_BYTES_MIN 1048576
+#define SAID_SIZE 120
 #define TIMELINES_MAX 10000
 #define STATUS_FATAL 200 /* of a restore_command: above 125, the server ends */
 
@@ -53,13 +53,20 @@ static void supply_take_setting(void *ctx, const char *file, const char *name, c
         (void)text_copy(commands->restore, sizeof commands->restore, value);
 }
 
+bool supply_knows_archive(const struct archive_reader *archive)
+{
+    return archive->restore_command[0] || strstr(archive->archive_command, "%f");
+}
+
 void supply_learn(struct restore *restore, const struct pg_config *config)
 {
     struct archive_reader *archive = &restore->copy.archive;
     struct commands commands = { 0 };
 
-    if (archive->restore_command[0] || strstr(archive->archive_command, "%f"))
+    if (supply_knows_archive(archive))
         return;
+    (void)text_copy(commands.archive, sizeof commands.archive, restore->work->order.archive_command);
+    (void)text_copy(commands.restore, sizeof commands.restore, restore->work->order.restore_command);
     named_paths_each_setting(config, supply_take_setting, &commands);
     archive_reader_open(archive, config, commands.library[0] ? commands.directory : commands.archive, commands.restore);
     pgbackrest_adapt_archive(archive);
@@ -122,7 +129,8 @@ static bool supply_is_whole(const char *name, const char *path)
         return false;
     memcpy(&address.at, page + SEGMENT_AT_ADDRESS, sizeof address.at);
     memcpy(&size, page + SEGMENT_AT_SIZE, sizeof size);
-    return file.st_size == size && wal_file_position(name, size, &named) && named.at == address.at;
+    return file.st_size == size && size % SEGMENT_BYTES_MIN == 0 && wal_file_position(name, size, &named) &&
+           named.at == address.at;
 }
 
 /* An archive_command may name its file with the ending of a compressor. */
@@ -186,8 +194,8 @@ bool supply_is_archived(const struct restore *restore, const char *name, int64_t
     int64_t until_us = clock_boot_us() + patience_us;
     bool found = false;
 
-    while ((archive->restore_command[0] || strstr(archive->archive_command, "%f")) &&
-           !(found = supply_from_archive(restore, name, name, path.text)) && clock_boot_us() < until_us)
+    while (supply_knows_archive(archive) && !(found = supply_from_archive(restore, name, name, path.text)) &&
+           clock_boot_us() < until_us)
         (void)usleep(ASK_EVERY_US);
     (void)unlink(path.text);
     return found;
@@ -245,6 +253,7 @@ static int supply_check_waiting(const struct restore *restore, const char *name,
         unsigned asks;
     } now = { 0 };
     struct postmaster_file server = { 0 };
+    char said[SAID_SIZE] = "";
 
     if (!postmaster_read(restore->places.data.text, &server) || server.status == POSTMASTER_READY)
         return 0;
@@ -260,23 +269,22 @@ static int supply_check_waiting(const struct restore *restore, const char *name,
     (void)close(file);
     if (!noted || now.asks < MISSING_ASKS || clock_boot_us() - now.since_us < MISSING_US)
         return 0;
-    return err_set(
-        err, ERR_BACKUP,
-        "the backup needs the WAL of segment %s, and no archive gives it: set restore_command in raftmgr.conf, "
-        "or name another backup by --backup",
-        now.furthest);
+    (void)file_read_start(AT_FDCWD, path_of("%s/archive-said", restore->work->home.text).text, said, sizeof said);
+    said[strcspn(said, "\n")] = '\0';
+    return err_set(err, ERR_BACKUP,
+                   "the backup needs segment %s, which no archive gives: check restore_command in raftmgr.conf%s%s",
+                   now.furthest, said[0] ? ". It says: " : "", said);
 }
 
 static int supply_serve(struct restore *restore, const char *name, const char *to, struct err *err)
 {
-    struct statvfs room;
     struct stat link;
 
     if (!wal_file_is_segment(name))
         return supply_file(restore, name, to) ? 0 : -ERR_NOT_FOUND;
-    if (statvfs(path_parent(to).text, &room) == 0 && (uint64_t)room.f_bavail * room.f_frsize < SPARE_BYTES)
-        return err_set(err, ERR_NO_SPACE, "the disk of '%.100s' is nearly full: make room there", path_parent(to).text);
-    int failed = supply_check_waiting(restore, name, err);
+    int failed = source_check_full(&restore->places, err);
+    if (!failed)
+        failed = supply_check_waiting(restore, name, err);
     if (failed)
         return failed;
     /* The newest segment of a streamed archive has this name. */

@@ -2,18 +2,25 @@
 
 import glob
 import os
+import re
 import shutil
 
+import majors
 from acks import Load
+from cluster import bindir_of_major
 from lived import belongings
 from restoring import (ARCHIVE_S, BARE, RESTORE_S, STRICT, ArchivingCluster, check_load, check_marks, checksums, commit, look,
                        make_marks, mark, marks, new_cluster, restore)
+from scenarios.copies import PGBACKREST
+from scenarios.directories import SmallDisks
 from scenarios.keys import expect
+from scenarios.restores import RestorableDebian
 from shell import Failure, now_us, wait_for, write_file
-from streamed import end_segment
+from streamed import BarmanBackup, end_segment
 from trial import scenario
-from wal import PATIENT, is_well, switch_to, write_segments
+from wal import PATIENT, is_well, mounted, switch_to, write_segments
 
+ENDLESS = "for n in $(seq 100); do head -c 10M /dev/zero >>$1/large; sleep 0.5; done"
 BARMAN = """[barman]
 barman_user = {user}
 barman_home = {home}
@@ -66,6 +73,16 @@ def loaded_mark(cluster, load, name):
     return target, before_us, after_us
 
 
+def lose_all_data(cluster):
+    for node in cluster.data_nodes:
+        node.host.kill()
+    for node in cluster.data_nodes:
+        shutil.rmtree(node.data)
+        node.boot()
+    wait_for("a leader", lambda: all((node.status() or {}).get("raft", {}).get("leader") for node in cluster.nodes),
+             RESTORE_S, 0.2)
+
+
 def check_archive(cluster, before, backup, wanted):
     """No file of the archive has changed, status finds no fault, and plain tools restore the present."""
     found = cluster.marks_by_plain_tools(backup)
@@ -91,6 +108,7 @@ def back_and_forth(stage, note, kind):
     cluster.wait_archived()
     before = checksums(cluster.archive)
     restore(first, "--to", target, "--backup", cluster.backups)
+    first.sql("SELECT pg_create_restore_point('given_up')")
     given_up = mark(cluster, "c")  # in the last segment of that branch
     mark(cluster, "never")
     commit(cluster, first)
@@ -101,6 +119,9 @@ def back_and_forth(stage, note, kind):
     check_archive(cluster, before, backup, "a d never")
     note("restored")
 
+    restore(first, "--to", "given_up", "--backup", cluster.backups)
+    sees(first, "a b")
+    restore(first, "--cancel")
     for target, wanted in ((given_up, "a b c"), (after, "a d")):
         before = checksums(cluster.archive)
         restore(second, "--to", target, "--backup", cluster.backups, "--on", second.name)
@@ -238,6 +259,32 @@ def restore_from_barman(stage, note):
     barman("check", "main")
 
 
+@scenario(durability=(), root=True, program="barman", bare=BARE)
+def restore_streaming_barman(stage, note):
+    """Barman streams, and is ahead afterwards. With the remedy of status, its backup from before reaches the present"""
+    cluster = stage.new_cluster(**PATIENT)
+    cluster.found()
+    make_marks(cluster)
+    backup = BarmanBackup(cluster).begin()
+    first = cluster.primary()
+    first.configure(barman_host="localhost", barman_server="main", barman_config=backup.host.path("barman.conf"))
+    target = mark(cluster, "a")
+    backup.catch_up()
+    mark(cluster, "never")
+    backup.catch_up()
+    expect(restore(first, "--to", target), "will be ahead: backup")
+    commit(cluster, first)
+    remedy = wait_for("the remedy", lambda: re.search(r"--resume (\w{24}:\w{24})", first.status_text()), RESTORE_S, 1)
+    first.rmctl("archive", "repair", backup.folder, "--resume", remedy.group(1))
+    note("restored")
+    load = Load(cluster, 0, pinned=False)
+    load.main.wait_acks(20)
+    load.stop()
+    if lost := backup.missing_rows(load):
+        raise Failure(f"Barman's own restore lacks {lost} rows")
+    backup.barman("check", "main")
+
+
 @scenario(durability=(), bare=BARE)
 def restore_from_delayed(stage, note):
     """from a delayed standby, without a backup: it pauses for the change, goes on after --cancel, and keeps its delay"""
@@ -248,6 +295,10 @@ def restore_from_delayed(stage, note):
     check_marks(cluster, "a b")
     first.rmctl("member", "set", delayed.name, "recovery_min_apply_delay", "1h")
     wait_for("the delay", lambda: delayed.value("SHOW recovery_min_apply_delay") == "1h", RESTORE_S)
+    mark(cluster, "held")
+    delayed.rmctl("restart", timeout_s=RESTORE_S)
+    wait_for("raftmgrd to receive for it", lambda: glob.glob(f"{delayed.data}/pg_wal/raftmgr-received/*"), RESTORE_S, 0.2)
+    write_segments(first, 2)
     target = mark(cluster, "c")
     first.sql("DROP TABLE marks", database="app")
 
@@ -255,7 +306,7 @@ def restore_from_delayed(stage, note):
         return delayed.value("SELECT pg_is_wal_replay_paused()") == "t"
     expect(restore(first, "--to", passed, "--from", delayed.name, check=False), "has passed the target")
     restore(first, "--to", target, "--from", delayed.name)
-    sees(delayed, "a b c")
+    sees(delayed, "a b held c")
     if not pauses():
         raise Failure("the delayed standby goes on replaying")
     restore(first, "--cancel")
@@ -264,8 +315,8 @@ def restore_from_delayed(stage, note):
     restore(first, "--to", target, "--from", delayed.name)
     commit(cluster, first)
     mark(cluster, "d")
-    check_marks(cluster, "a b c d", [first, second])
-    if (marks(delayed), delayed.value("SHOW recovery_min_apply_delay"), pauses()) != ("a b c", "1h", False):
+    check_marks(cluster, "a b held c d", [first, second])
+    if (marks(delayed), delayed.value("SHOW recovery_min_apply_delay"), pauses()) != ("a b held c", "1h", False):
         raise Failure(f"the delayed standby has the marks '{marks(delayed)}', or is paused")
 
 
@@ -316,12 +367,7 @@ def restore_all_lost(stage, note):
     mark(cluster, "b")
     cluster.wait_archived()
     before = checksums(cluster.archive)
-    for node in cluster.data_nodes:
-        node.host.kill()
-    for node in cluster.data_nodes:
-        shutil.rmtree(node.data)
-        node.boot()
-    wait_for("a leader", lambda: (first.status() or {}).get("raft", {}).get("leader"), RESTORE_S, 0.2)
+    lose_all_data(cluster)
     restore(first, "--to", "latest", "--backup", backup)
     commit(cluster, first)
     note("restored")
@@ -391,3 +437,87 @@ def restore_with_bad_archive(stage, note):
     mark(cluster, "c")
     check_marks(cluster, "a c")
     check_archive(cluster, {}, bare, "a c")
+
+
+@scenario(durability=(), program="pgbackrest", bare=BARE)
+def restore_debian_all_lost(stage, note):
+    """all data is gone, in Debian's layout: the cluster's archive_command leads to pgBackRest, and a gap is named"""
+    cluster = RestorableDebian(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **PATIENT)
+    first = cluster.found_first()
+    for node in cluster.others(first):
+        cluster.join(node)
+    home, conf = first.host.mkdir("pgbackrest"), first.host.path("pgbackrest.conf")
+    write_file(conf, PGBACKREST.format(home=home, data=first.data, port=first.pg_port, sockets=first.host.path("sockets")),
+               0o600, cluster.place.owner)
+    program = ["pgbackrest", f"--config={conf}", "--stanza", "main"]
+    first.host.run([*program, "stanza-create"])
+    first.rmctl("config", "set", "--postgresql", "archive_command", f"{' '.join(program)} --process-max=1 archive-push %p")
+    wait_for("the new archive_command", lambda: "pgbackrest" in first.value("SHOW archive_command"), RESTORE_S, 0.2)
+    make_marks(cluster)
+    first.host.run([*program, "--start-fast", "backup"], timeout_s=RESTORE_S)
+    segments = [mark(cluster, name) and end_segment(first) for name in "abc"]
+    first.host.run([*program, "check"], timeout_s=RESTORE_S)
+    lose_all_data(cluster)
+    path = glob.glob(f"{home}/repository/archive/**/{segments[1]}*", recursive=True)[0]
+    os.rename(path, f"{home}/aside")
+    expect(restore(first, "--to", "latest"), f"breaks off at segment {segments[1]}")
+    sees(first, "a")
+    note("the gap is named")
+    os.rename(f"{home}/aside", path)
+    restore(first, "--to", "latest")
+    commit(cluster, first).host.run([*program, "check"], timeout_s=RESTORE_S)
+    check_marks(cluster, "a b c")
+
+
+@scenario(durability=(), bare=BARE)
+def restore_before_upgrade(stage, note):
+    """the way back from a major upgrade is a restore to a time before it; a later time needs a new backup"""
+    if lacking := majors.lacking(15, 17):
+        note(lacking)
+        return
+    cluster = ArchivingCluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster.pg = bindir_of_major(15)
+    cluster.found()
+    make_marks(cluster)
+    first = cluster.primary()
+    backup = cluster.back_up()
+    switch_to(cluster, cluster.data_nodes[1])
+    target = mark(cluster, "a")
+    cluster.wait_archived()
+    before = checksums(cluster.archive)
+    majors.upgrade(cluster, 17, "--force")
+    expect(restore(first, "--to", mark(cluster, "b"), "--backup", cluster.backups, check=False), "before the last upgrade")
+    check_archive(cluster, before, cluster.back_up(), "a b")
+    if strange := set(glob.glob(f"{cluster.archive}/00000001*")) - set(before):
+        raise Failure(f"the archive has got files of the upgraded server's first timeline: {strange}")
+    note("upgraded")
+    expect(restore(first, "--to", target, "--backup", cluster.backups), "PostgreSQL 15")
+    commit(cluster, first)
+    cluster.pg = bindir_of_major(15)
+    mark(cluster, "c")
+    check_marks(cluster, "a c")
+    check_archive(cluster, before, backup, "a c")
+
+
+@scenario(durability=(), root=True, bare=BARE)
+def restore_on_small_disk(stage, note):
+    """the data directory is a mount point: a copy that would fill it is refused or ended, and one that fits is committed"""
+    cluster = ArchivingCluster(stage.new_place(), stage.build, 1, 0, stage.debug, **PATIENT)
+    node = cluster.nodes[0]
+    with mounted(cluster, SmallDisks([node], cluster.place.owner, "data", 250)):
+        write_file(node.host.path("endless.sh"), ENDLESS)
+        node.settings["restore_backup_command"] = f"sh {node.host.path('endless.sh')} %d"
+        cluster.found()
+        make_marks(cluster)
+        backup = cluster.back_up()
+        target = mark(cluster, "a")
+        expect(restore(node, "--to", target, check=False), "nearly filled the disk")
+        node.host.run(["truncate", "-s", "200M", f"{backup}/large"])
+        expect(restore(node, "--to", target, "--backup", backup, check=False), "MB are free")
+        os.unlink(f"{backup}/large")
+        mark(cluster, "b")
+        note("refused")
+        restore(node, "--to", target, "--backup", backup)
+        commit(cluster, node)
+        check_marks(cluster, "a")
+        cluster.claim_tested = True
