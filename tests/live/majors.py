@@ -97,6 +97,7 @@ def check_equal(cluster, before, nodes=None):
 
 def check_amcheck(cluster, nodes=None):
     """pg_amcheck finds no damage in any table or index of any node."""
+    cluster.primary().sql("ALTER EXTENSION amcheck UPDATE", database="app")  # that of PostgreSQL 13 checks no tables
     for node in sorted(nodes or cluster.data_nodes, key=lambda each: each is not cluster.primary()):
         wait_caught_up(cluster, [node])
         node.host.run([os.path.join(cluster.pg, "pg_amcheck"), "-h", node.host.path("sockets"), "-p", str(node.pg_port), "-U",

@@ -27,8 +27,8 @@
  * The pause: pg_upgrade repeats its check and the rehearsal. Its other steps, the parcel and the proofs cost about as
  * much as some runs of initdb, which measures this host's speed. The stop and the election have a fixed share.
  */
-#define PAUSE_REHEARSAL_PERCENT 130
-#define PAUSE_INITDB_RUNS 3
+#define PAUSE_REHEARSAL_PERCENT 110
+#define PAUSE_INITDB_RUNS 2
 #define PAUSE_FIXED_MS 2000
 
 /* Dumps name large objects, but their data is linked. */

@@ -62,7 +62,9 @@ static int private_explain_start(const struct upgrade *upgrade, const char *log,
     if (!reason)
         return err_wrap(err, "PostgreSQL %u does not start", upgrade->places.major);
     reason += strlen("FATAL:  ");
-    return err_set(err, ERR_CONFIG, "PostgreSQL %u does not start with this node's configuration: %.*s",
+    return err_set(err, ERR_CONFIG,
+                   "PostgreSQL %u does not start with this node's configuration: %.*s; install what it lacks, or "
+                   "correct the setting",
                    upgrade->places.major, (int)strcspn(reason, "\n"), reason);
 }
 

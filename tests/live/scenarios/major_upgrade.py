@@ -92,7 +92,7 @@ def upgrade_lived_in(stage, note, old, new, pooled=False):
             note(f"the longest transaction through PgBouncer took {ms(max(bench.stop()))}")
             pooler.close()
         expect(said, f"logical slots {'move along' if slots_move else 'are lost'}", cluster.subscriber.SLOT, "new base backup")
-        note(re.search(r"expects writes to pause for about \S+", said).group(0))
+        note(re.search(r"expects writes to pause for about [\d.]+ ?\w+", said).group(0))
         primary = cluster.primary()
         if primary is not trial.primary or has_slot(primary, cluster.subscriber.SLOT) != slots_move:
             raise Failure(f"{trial.primary.name} should be the primary again, {'with' if slots_move else 'without'} its slot")
@@ -324,7 +324,7 @@ def major_twice(stage, note):
     majors.take_over(cluster, 17)
     primary.rmctl("upgrade", timeout_s=majors.UPGRADE_S)
     said = majors.upgrade(cluster, 19)
-    note(re.search(r"expects writes to pause for about \S+", said).group(0))
+    note(re.search(r"expects writes to pause for about [\d.]+ ?\w+", said).group(0))
     if not os.path.exists(os.path.join(standby.data, standby.value("SELECT pg_relation_filepath('kept.wide')", database="app"))
                           + ".1"):
         raise Failure("the table has no second segment")
