@@ -2,7 +2,7 @@
  * column_versions.c - an upgrade from a release of PostgreSQL that gives each column a version to one that does not.
  *
  * Minor releases from November 2026 on (17.12, for example) keep that version as the column's option pg_attver, and
- * stamp each value of a composite type with it (PostgreSQL's src/backend/catalog/README.attver.md). The pg_dump of an
+ * stamp each value of a composite type with it ("Attribute versioning" in PostgreSQL's source). The pg_dump of an
  * earlier minor release of the new major writes it like any option, and its server refuses that.
  *
  * Without the option a column is like one that was made before those releases. That is sound unless a stamped value is

@@ -10,16 +10,16 @@
 #include "pg/connections/postmaster.h"
 
 /* Whatever the operator has set for the role or the database. */
-#define SESSION_OPTIONS                                                                                                \
-    "-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=20s -c lc_messages=C"                            \
-    " -c client_min_messages=error -c default_transaction_read_only=off " CONNINFO_READ_COMMITTED
+static const char session_options[] =
+    "-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=20s -c lc_messages=C"
+    " -c client_min_messages=error -c default_transaction_read_only=off " CONNINFO_READ_COMMITTED;
 
 PGconn *login_connect(const struct local_login *login, const char *database, struct err *err)
 {
     /* Only the first "dbname" is read as a conninfo, so the name of a database may look like one. */
     const char *const keys[] = { "dbname", "dbname", "host", "port", "user", "options", "application_name", NULL };
     const char *const values[] = { "connect_timeout=30", database,        login->sockets.text, login->port,
-                                   login->user,          SESSION_OPTIONS, "raftmgr-worker",    NULL };
+                                   login->user,          session_options, "raftmgr-worker",    NULL };
 
     return client_connect(keys, values, "PostgreSQL", err);
 }

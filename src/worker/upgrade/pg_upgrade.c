@@ -120,8 +120,9 @@ int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live
     /* clang-format off */
     const char *const argv[] = {
         program.text, "--link", jobs.text, "--username", upgrade->plan.superuser, "--socketdir", sockets.text,
-        "-b", upgrade->old_bindir, "-d", upgrade->old_data, "-p", live ? live->port : UPGRADE_PORT, "-o", old_options.text,
-        "-B", bindir.text, "-D", places->data.text, "-P", new_port, "-O", new_options.text, last, NULL
+        "-b", upgrade->old_bindir, "-d", upgrade->old_data, "-p", live ? live->port : UPGRADE_PORT,
+        "-B", bindir.text, "-D", places->data.text, "-P", new_port,
+        "-o", old_options.text, "-O", new_options.text, last, NULL
     };
     /* clang-format on */
     return private_run(upgrade->work, argv, &output, err) < 0 ? pg_upgrade_explain(upgrade->work, &output, err) : 0;

@@ -113,12 +113,12 @@ int plan_make_candidate(struct upgrade *upgrade, bool durable, struct err *err)
 {
     const struct places *places = &upgrade->places;
     const struct path program = path_of("%s/initdb", places->bindir.text);
-    const char *argv[WORDS_MAX + 16] = { program.text,    "--pgdata",   places->data.text,
-                                         "--auth=reject", "--username", upgrade->plan.superuser };
-    size_t count = 0;
+    const char *const first[] = { program.text,    "--pgdata",   places->data.text,
+                                  "--auth=reject", "--username", upgrade->plan.superuser };
+    const char *argv[WORDS_MAX + 16] = { NULL };
+    size_t count = ARRAY_LEN(first);
 
-    while (argv[count])
-        count++;
+    memcpy(argv, first, sizeof first);
     for (size_t i = 0; i < upgrade->plan.initdb.count; i++)
         argv[count++] = upgrade->plan.initdb.items[i];
     if (!durable)

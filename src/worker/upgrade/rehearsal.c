@@ -63,7 +63,8 @@ static int rehearsal_move_database(const struct rehearsal *rehearsal, const char
     const char *const dump[] = {
         pg_dump.text, old->host, old->port, old->user, "--no-password", "--quote-all-identifiers", "--binary-upgrade",
         "--format=custom", "--no-tablespaces", "--no-sync", LOCK_WAIT, rehearsal->file_option.text,
-        major >= STATISTICS_MAJOR ? "--no-data" : "--schema-only", major >= STATISTICS_MAJOR ? "--statistics" : LOCK_WAIT,
+        major >= STATISTICS_MAJOR ? "--no-data" : "--schema-only",
+        major >= STATISTICS_MAJOR ? "--statistics" : LOCK_WAIT,
         (const char *)conninfo.bytes, NULL
     };
     const char *const load[] = {

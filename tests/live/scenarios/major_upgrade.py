@@ -99,7 +99,8 @@ def upgrade_lived_in(stage, note, old, new, pooled=False):
         if inodes != [inode(node) for node in cluster.data_nodes]:
             raise Failure("a node has a copy of a table, and not its own file")
         wait_for("statistics", lambda: primary.value(
-            "SELECT last_analyze IS NOT NULL FROM pg_stat_user_tables WHERE relname = 'items'", database="app") == "t", WAIT_S, 0.5)
+            "SELECT last_analyze IS NOT NULL FROM pg_stat_user_tables WHERE relname = 'items'", database="app") == "t",
+                 WAIT_S, 0.5)
         if stale := primary.sql("SELECT name FROM pg_available_extensions WHERE installed_version <> default_version",
                                 database="app"):
             raise Failure(f"these extensions are not updated: {stale}")
@@ -172,7 +173,7 @@ def refuses_host(cluster, new):
 
 @scenario(durability=None, root=True, bare="the subscriber's slot would be the first cause of each refusal")
 @needs(15, 18)
-def major_refusals(stage, note):
+def major_refusals(stage, _note):
     """a dry run names node, cause and remedy of each obstacle, passes without them, and leaves nothing behind"""
     cluster = majors.new_cluster(stage, 15, data=2, witnesses=1)
     cluster.before_first_start = lambda node: write_file(
