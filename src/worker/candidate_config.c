@@ -66,9 +66,11 @@ static void flat_put(struct flat *flat, const char *name, const char *value)
 static void flat_take(void *ctx, const char *file, const char *name, const char *value)
 {
     struct flat *flat = ctx;
+    /* raftmgrd would write a shared parameter again. */
+    bool dropped = places_is_dropped(name, flat->major) && strcmp(path_name(file), SHARED_FILE) != 0;
 
     if (strcmp(path_name(file), SETTINGS_FILE) != 0 && strcmp(path_name(file), LIMIT_FILE) != 0 &&
-        !settings_text_is_include(name) && !settings_text_owns(name) && !places_is_dropped(name, flat->major) &&
+        !settings_text_is_include(name) && !settings_text_owns(name) && !dropped &&
         strcmp(name, "external_pid_file") != 0 && strncmp(name, "recovery_target", strlen("recovery_target")) != 0)
         flat_put(flat, name, value);
 }

@@ -20,7 +20,6 @@
 #include "pg/files/clone_paths.h"
 #include "pg/files/file_tree.h"
 #include "pg/files/generation_file.h"
-#include "pg/files/own_files.h"
 #include "pg/files/preserve_files.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
@@ -172,6 +171,8 @@ static int switch_set_aside(const struct work *work, const struct layout *layout
         failed = switch_rename(control.text, path_of("%s.old", control.text).text, err);
     if (!failed)
         failed = kept_add(work, layout, err);
+    if (!failed && layout->has_data)
+        failed = places_move_belongings(work, layout, err);
     for (const struct place *place = layout->places; place < layout->places + layout->count && !failed; place++)
         if (place_travels(layout, place) && layout->has_data)
             failed = switch_move_entries(
@@ -276,21 +277,6 @@ static int switch_note_paths(struct work *work, const struct layout *layout, str
 }
 
 /* --- the new data --- */
-
-/* They go on in the new directory, as over a rewind. */
-static void switch_move_logs(const struct work *work, const struct layout *layout)
-{
-    static struct own_files files;
-    const struct place *data = &layout->places[PLACE_DATA];
-
-    own_files_find(&work->config, &files);
-    for (const struct own_file *file = files.list; file < files.list + files.count; file++) {
-        const struct path to = path_of("%s/%s", data->candidate.text, file->name);
-        if (file->kind == OWN_LOG && file_tree_remove(to.text, NULL) == 0 &&
-            file_make_parents(to.text, 0700, NULL) == 0)
-            (void)rename(path_of("%s/%s", data->present.text, file->name).text, to.text);
-    }
-}
 
 static int switch_move_in(const struct work *work, const struct layout *layout, struct err *err)
 {
@@ -446,7 +432,5 @@ int generation_switch(struct work *work, struct err *err)
     if (failed)
         return failed;
     work->result.has_candidate = layout->has_data;
-    if (layout->has_data)
-        switch_move_logs(work, layout);
     return switch_complete(work, layout, err);
 }

@@ -117,6 +117,9 @@ struct pg_config places_config_source(const struct work *work, const struct layo
 /* Debian has set it by default, and this version does not know it. Such a line becomes a comment. */
 bool places_is_dropped(const char *name, uint64_t major);
 
+/* places_belongings.c: moves the logs, and what an operator has put into the data directory, to the candidate. */
+int places_move_belongings(const struct work *work, const struct layout *layout, struct err *err);
+
 /* generation.c: completes a switch that has begun. Does nothing if none has. */
 int generation_go_on(struct work *work, struct err *err);
 

@@ -157,6 +157,11 @@ static void choose_final(const struct work *work, const struct layout *layout, s
     if (strcmp(renamed.text, place->present.text) == 0 || strcmp(real.text, place->present.text) == 0 ||
         !writable_path(real.text, true) || path_is_within(work->config.state_directory, place->present.text))
         return;
+    /* All in it is copied, and removed in the end. Elsewhere than in /etc it may hold much more than a configuration.
+     */
+    if (config && !strstr(place->present.text, "/etc/") &&
+        !file_exists(path_of("%s/start.conf", place->present.text).text))
+        return;
     if (config ? path_is_within(layout->places[PLACE_DATA].present.text, place->present.text)
                : path_is_within(work->config_path, place->present.text) ||
                      strcmp(choose_find_mount(real.text).text, choose_find_mount(place->present.text).text) != 0)

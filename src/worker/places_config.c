@@ -219,10 +219,14 @@ static bool config_is_lost(const struct work *work, const struct layout *layout)
 {
     char what[UNFINISHED_WHAT_SIZE];
     struct token token;
-    const char *name = layout->places[PLACE_CONFIG].named.text[0] ? "postgresql.auto.conf" : "postgresql.conf";
+    const char *data = layout->places[PLACE_DATA].present.text;
+    bool apart = layout->places[PLACE_CONFIG].named.text[0];
 
-    return unfinished_read(&work->config, what, &token) ||
-           !file_exists(path_of("%s/%s", layout->places[PLACE_DATA].present.text, name).text);
+    if (unfinished_read(&work->config, what, &token))
+        return true;
+    return apart ? !file_exists(path_of("%s/postgresql.auto.conf", data).text) &&
+                       !file_exists(path_of("%s/PG_VERSION", data).text)
+                 : !file_exists(path_of("%s/postgresql.conf", data).text);
 }
 
 struct pg_config places_config_source(const struct work *work, const struct layout *layout)

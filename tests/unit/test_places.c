@@ -283,6 +283,16 @@ static void old_data_stays_out_of_tablespaces(void)
     }
 }
 
+static void belongings_move_along(void)
+{
+    host(PLAIN, "put $D/notes/1.txt mine; put $D/kept/new mine; put $D/both/1.txt mine; put $D/pg_other/2 data\n"
+                "put $D/postgresql.auto.conf \"archive_command = 'cp %p kept/%f'\"");
+    CU_ASSERT(run(build, restore) && sh("cd srv/*data*next; put kept/older backup; put both/1.txt backup"));
+    CU_ASSERT(run(generation_switch, restore) && run(generation_finish, restore));
+    CU_ASSERT(sh("cd srv/data; [ \"$(cat notes/* kept/* both/* log/1 | xargs)\" = 'mine mine backup line' ]; [ ! -e "
+                 "pg_other ]"));
+}
+
 static void links_stay(void)
 {
     host("D=lib/13/main C=etc/13/main T=ts/one", "mv $D disk; ln -s $P/disk $D");
@@ -420,6 +430,7 @@ static const struct unit_test tests[] = {
     { "so does one in directories that cannot be renamed", killed_in_fixed_directories },
     { "old data lies in a tablespace as the last resort, and a restore's then keeps rewinds off",
       old_data_stays_out_of_tablespaces },
+    { "logs, an archive and other files in the data directory outlive FINISH", belongings_move_along },
     { "a data directory that is a link stays where it is", links_stay },
     { "a tablespace in the data directory goes along with it", tablespace_in_the_data },
     { "a pg_wal that is a mount point stays one", wal_on_a_mount_point },
