@@ -188,6 +188,11 @@ int pg_open(struct pg **ret, uv_loop_t *loop, const struct pg_config *config, co
     pg->pool.empty = pg_all_closed;
     probe_begin(&pg->probe);
     action_open(&pg->action);
+    for (struct action *aside = pg->asides; aside < pg->asides + ASIDE_COUNT; aside++) {
+        *aside = (struct action){ .probe = &pg->probe, .ctx = pg };
+        memcpy(aside->mark, pg->action.mark, sizeof aside->mark);
+        action_open(aside);
+    }
     *ret = pg;
     return 0;
 }
@@ -217,11 +222,9 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     probe_end(&pg->probe);
     action_close(&pg->action);
     schema_end(pg);
-    details_end(pg);
     wal_ports_end(pg);
-    survey_end(pg);
-    try_upstream_end(pg);
-    parameter_trial_end(pg);
+    for (size_t i = 0; i < ASIDE_COUNT; i++)
+        action_close(&pg->asides[i]);
     server_forget(&pg->action);
 }
 
@@ -266,6 +269,13 @@ void pg_use_passwords(struct pg *pg, const struct passwords *passwords)
 void pg_act(struct pg *pg, const struct pg_action *action)
 {
     action_begin(&pg->action, action, procedure_of(action->kind));
+}
+
+void *pg_begin_aside(struct pg *pg, enum aside which, const struct procedure *procedure, int64_t timeout_us,
+                     void (*ended)(void *pg, const struct pg_result *result))
+{
+    pg->asides[which].ended = ended;
+    return action_begin_aside(&pg->asides[which], procedure, timeout_us);
 }
 
 void pg_act_cancel(struct pg *pg)

@@ -1,9 +1,9 @@
 /*
  * adapter.h - the struct that pg_open() returns. Only the files of this folder use it.
  *
- * These parts run beside each other on the loop: the probe, at most one action, at most one schema run, at most one
- * query for details, one about the archive, and a survey. Each has connections of its own. pool counts everything that
- * is open on the loop; the memory is freed when all of it is closed.
+ * These parts run beside each other on the loop: the probe, at most one action, one of each side task, at most one
+ * schema run, and one query about the archive. Each has connections of its own. pool counts everything that is open on
+ * the loop; the memory is freed when all of it is closed.
  */
 #ifndef RAFTMGR_PG_ADAPTER_H
 #define RAFTMGR_PG_ADAPTER_H
@@ -23,12 +23,7 @@ struct schema_run {
     struct pg_schema *schema; /* ours while it runs */
 };
 
-struct details_run {
-    bool running;
-    bool with_size;
-    struct conn *conn;
-    struct server_details details;
-};
+enum aside { ASIDE_DETAILS, ASIDE_PROOF, ASIDE_SURVEY, ASIDE_UPSTREAM, ASIDE_PARAMETER, ASIDE_COUNT };
 
 /* A question for pg_stat_archiver. */
 struct archiver_run {
@@ -52,28 +47,27 @@ struct pg {
     struct probe probe;
     struct upkeep upkeep;
     struct action action;
+    struct action asides[ASIDE_COUNT]; /* their ctx is this struct */
     uint64_t signed_for, replaced_for; /* numbers of the settings file: see signal_files_sign() */
     struct schema_run schema;
-    struct details_run details;
+    struct server_details details;
     struct archiver_run archiver;
     struct proof_run proof;
     struct survey survey;
     struct served_certificate certificate;
-    struct child *upstream_trial;  /* try_upstream.c */
-    struct child *parameter_trial; /* shared.c */
-    bool parameters_shared;        /* since the start of raftmgrd: shared.c */
+    bool parameters_shared; /* since the start of raftmgrd: shared.c */
     bool closing;
     void (*closed)(void *ctx);
     void *closed_ctx;
 };
 
+/* adapter.c: begins this side task, and returns its state. */
+void *pg_begin_aside(struct pg *pg, enum aside which, const struct procedure *procedure, int64_t timeout_us,
+                     void (*ended)(void *pg, const struct pg_result *result));
+
 /* try_upstream.c */
-void try_upstream_end(struct pg *pg);
 /* "psql: error: connection to server at ... failed: FATAL:  ...": the part that says why. */
 void try_upstream_reason(const char *errors, char *ret, size_t size);
-
-/* shared.c */
-void parameter_trial_end(struct pg *pg);
 
 /* schema.c */
 void schema_end(struct pg *pg);
@@ -82,7 +76,6 @@ void schema_end(struct pg *pg);
 void wal_ports_end(struct pg *pg);
 
 /* details.c */
-void details_end(struct pg *pg);
 /* Lines such as "repmgr_slot_2 t". */
 void details_parse_slots(const char *text, struct server_details *details);
 

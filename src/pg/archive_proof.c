@@ -2,11 +2,10 @@
 #include "pg/archive_proof.h"
 
 #include "pg/adapter.h"
-#include "pg/files/settings_file.h"
+#include "pg/files/archive_reader.h"
 
-#define CONNECT_MS 2000
-#define QUERY_MS 2000
-#define PROGRAM_MS 60000
+#define QUERY_US 2000000
+#define PROGRAM_US INT64_C(60000000)
 #define COPY "pg_wal/raftmgr-proof.tmp"
 /* Barman refuses a file while its first copy waits for the next run of `barman cron`. */
 #define SLOW_ARCHIVER "barman-wal-archive"
@@ -22,70 +21,68 @@ static const char script[] = "cd \"$1\" || exit 1; own=pg_wal/$2; restore=$3; sh
 
 void archive_proof_end(struct pg *pg)
 {
-    struct proof_run *proof = &pg->proof;
-
-    conn_drop(proof->conn);
-    child_kill(proof->child);
-    *proof = (struct proof_run){ 0 };
+    action_drop(&pg->asides[ASIDE_PROOF]);
+    pg->proof = (struct proof_run){ 0 };
 }
 
-static void archive_proof_compared(void *ctx, const struct child_end *end)
+static int archive_proof_compared(struct action *action, const struct child_end *end, struct err *err)
 {
-    struct pg *pg = ctx;
-    struct proof_run *proof = &pg->proof;
+    const struct archive_reader *reader = action->state;
 
-    proof->child = NULL;
-    proof->result = strstr(proof->reader.archive_command, SLOW_ARCHIVER) ? PROOF_LATER : PROOF_NONE;
     if (!end->problem[0])
-        proof->result = PROOF_EQUAL;
+        return 0;
+    return err_set(err, strstr(reader->archive_command, SLOW_ARCHIVER) ? ERR_STALE : ERR_COMMAND, "%s", end->problem);
 }
 
-static void archive_proof_compare(struct pg *pg, const char *archive_command, const char *restore_command)
+/* Without an answer, only the restore_command of raftmgr.conf is known. */
+static int archive_proof_compare(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    struct proof_run *proof = &pg->proof;
+    const struct pg *pg = action->ctx;
+    struct archive_reader *reader = action->state;
+    bool answered = !answer->problem[0] && PQntuples(answer->rows) == 1;
     struct archive_file file;
-    char environment[FILE_PATH_SIZE];
-    const char *argv[8 + ARCHIVE_PATHS_MAX] = { "sh",        "-c",        script, "sh", pg->config.data_directory,
-                                                proof->name, file.restore };
+    const char *argv[8 + ARCHIVE_PATHS_MAX] = { "sh",           "-c",        script, "sh", pg->config.data_directory,
+                                                pg->proof.name, file.restore };
 
-    archive_reader_open(&proof->reader, &pg->config, archive_command, restore_command);
-    archive_reader_find(&proof->reader, proof->name, COPY, &file);
+    (void)err;
+    archive_reader_open(reader, &pg->config, answered ? PQgetvalue(answer->rows, 0, 0) : "",
+                        answered ? PQgetvalue(answer->rows, 0, 1) : "");
+    archive_reader_find(reader, pg->proof.name, COPY, &file);
     for (size_t i = 0; i < file.path_count; i++)
         argv[7 + i] = file.paths[i];
-    settings_file_environment_path(&pg->config, environment, sizeof environment);
-    struct child_spec spec = { .argv = argv, .environment_file = environment, .timeout_ms = PROGRAM_MS, .group = true };
-    proof->child = child_run(&pg->pool, &spec, archive_proof_compared, pg);
-    conn_drop(proof->conn);
-    proof->conn = NULL;
+    action->run_limit_us = PROGRAM_US;
+    return action_run(action, argv, NULL, archive_proof_compared);
 }
 
-static void archive_proof_answered(void *ctx, const struct conn_answer *answer)
+static int archive_proof_opened(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    if (!answer->problem[0] && PQntuples(answer->rows) == 1)
-        archive_proof_compare(ctx, PQgetvalue(answer->rows, 0, 0), PQgetvalue(answer->rows, 0, 1));
-    else
-        archive_proof_compare(ctx, "", "");
+    return answer->problem[0] ? archive_proof_compare(action, answer, err)
+                              : action_query_within(action, ARCHIVE_READER_SQL, QUERY_US, archive_proof_compare);
 }
 
-static void archive_proof_opened(void *ctx, const struct conn_answer *answer)
+static int archive_proof_begin(struct action *action, struct err *err)
+{
+    (void)err;
+    return action_connect(action, archive_proof_opened);
+}
+
+static void archive_proof_ended(void *ctx, const struct pg_result *result)
 {
     struct pg *pg = ctx;
 
-    if (answer->problem[0])
-        archive_proof_compare(pg, "", "");
-    else
-        conn_query(pg->proof.conn, ARCHIVE_READER_SQL, QUERY_MS, archive_proof_answered, pg);
+    pg->proof.result = result->code == 0 ? PROOF_EQUAL : result->code == -(int)ERR_STALE ? PROOF_LATER : PROOF_NONE;
 }
 
 enum archive_proof archive_proof_poll(struct pg *pg, const char *name)
 {
-    struct proof_run *proof = &pg->proof;
-    enum archive_proof result = proof->result;
+    static const struct step steps[] = { { "comparing", archive_proof_begin, ALWAYS } };
+    static const struct procedure procedure = { steps, ARRAY_LEN(steps), sizeof(struct archive_reader), NULL };
+    enum archive_proof result = pg->proof.result;
 
-    if (strcmp(proof->name, name) != 0) {
+    if (strcmp(pg->proof.name, name) != 0) {
         archive_proof_end(pg);
-        (void)text_copy(proof->name, sizeof proof->name, name);
-        proof->conn = conn_open(&pg->pool, &pg->probe.address.target, CONNECT_MS, archive_proof_opened, pg);
+        (void)text_copy(pg->proof.name, sizeof pg->proof.name, name);
+        (void)pg_begin_aside(pg, ASIDE_PROOF, &procedure, 2 * PROGRAM_US, archive_proof_ended);
         return PROOF_AWAITED;
     }
     if (result != PROOF_AWAITED)

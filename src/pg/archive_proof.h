@@ -8,17 +8,11 @@
 #define RAFTMGR_PG_ARCHIVE_PROOF_H
 
 #include "core/archive.h"
-#include "pg/connections/child.h"
-#include "pg/connections/conn.h"
-#include "pg/files/archive_reader.h"
 
 struct pg;
 
 struct proof_run {
     char name[NAME_SIZE]; /* of the file; "": no proof is under way */
-    struct archive_reader reader;
-    struct conn *conn;
-    struct child *child;
     enum archive_proof result;
 };
 

@@ -9,10 +9,10 @@
 
 #include "pg/adapter.h"
 
-#define CONNECT_MS 2000
+#define DETAILS_US INT64_C(9000000)
 /* Longer than the server's own limits below, so that no statement goes on after its connection was closed. */
-#define QUERY_MS 2500
-#define SIZE_MS 3500
+#define QUERY_US 2500000
+#define SIZE_US 3500000
 
 /* raftmgr's own slots are not those of a standby. */
 #define DETAILS_SQL                                                                                                    \
@@ -37,17 +37,6 @@ enum {
     COLUMN_REPLAY_AGE,
     COLUMN_SLOTS,
 };
-
-static void details_finish(struct pg *pg, const char *problem)
-{
-    struct details_run *run = &pg->details;
-
-    conn_drop(run->conn);
-    run->conn = NULL;
-    run->running = false;
-    (void)text_copy(run->details.problem, sizeof run->details.problem, problem);
-    pg->callbacks.details_done(pg->callbacks.ctx, &run->details);
-}
 
 void details_parse_slots(const char *text, struct server_details *details)
 {
@@ -86,53 +75,50 @@ static void details_add_watched(const struct probe *probe, struct server_details
             probe->status.state == PG_STANDBY && wal_records_has_slot(&probe->wal_watch.shared, details->slots[i].name);
 }
 
-static void details_have_size(void *ctx, const struct conn_answer *answer)
+static int details_have_size(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    struct pg *pg = ctx;
+    struct pg *pg = action->ctx;
 
+    (void)err;
     if (!answer->problem[0])
-        pg->details.details.size_bytes = strtoll(PQgetvalue(answer->rows, 0, 0), NULL, 10);
-    details_finish(pg, "");
+        pg->details.size_bytes = strtoll(PQgetvalue(answer->rows, 0, 0), NULL, 10);
+    return 0;
 }
 
-static void details_answered(void *ctx, const struct conn_answer *answer)
+static int details_answered(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    struct pg *pg = ctx;
-
-    if (answer->problem[0]) {
-        details_finish(pg, answer->problem);
-        return;
-    }
-    details_parse(answer->rows, &pg->details.details);
-    details_add_watched(&pg->probe, &pg->details.details);
-    if (pg->details.details.more_slots)
-        details_finish(pg, "the server has more physical slots than the 1024 that raftmgr can show");
-    else if (pg->details.with_size)
-        conn_query(pg->details.conn, SIZE_SQL, SIZE_MS, details_have_size, pg);
-    else
-        details_finish(pg, "");
-}
-
-static void details_opened(void *ctx, const struct conn_answer *answer)
-{
-    struct pg *pg = ctx;
+    struct pg *pg = action->ctx;
+    const bool *with_size = action->state;
 
     if (answer->problem[0])
-        details_finish(pg, answer->problem);
-    else
-        conn_query(pg->details.conn, DETAILS_SQL, QUERY_MS, details_answered, pg);
+        return err_set(err, ERR_DB_QUERY, "%s", answer->problem);
+    details_parse(answer->rows, &pg->details);
+    details_add_watched(&pg->probe, &pg->details);
+    if (pg->details.more_slots)
+        return err_set(err, ERR_TOO_BIG, "the server has more physical slots than the 1024 that raftmgr can show");
+    return *with_size ? action_query_within(action, SIZE_SQL, SIZE_US, details_have_size) : 0;
+}
+
+static int details_ask(struct action *action, struct err *err)
+{
+    (void)err;
+    return action_query_within(action, DETAILS_SQL, QUERY_US, details_answered);
+}
+
+static void details_ended(void *ctx, const struct pg_result *result)
+{
+    struct pg *pg = ctx;
+
+    (void)text_copy(pg->details.problem, sizeof pg->details.problem, result->text);
+    pg->callbacks.details_done(pg->callbacks.ctx, &pg->details);
 }
 
 void pg_details(struct pg *pg, bool with_size)
 {
-    assert(!pg->details.running);
-    pg->details = (struct details_run){ .running = true, .with_size = with_size, .details = { .size_bytes = -1 } };
-    server_address_guess(&pg->probe.address);
-    pg->details.conn = conn_open(&pg->pool, &pg->probe.address.target, CONNECT_MS, details_opened, pg);
-}
+    static const struct step steps[] = { { "connecting", action_connect_once, ALWAYS },
+                                         { "asking", details_ask, ALWAYS } };
+    static const struct procedure procedure = { steps, ARRAY_LEN(steps), sizeof with_size, NULL };
 
-void details_end(struct pg *pg)
-{
-    conn_drop(pg->details.conn);
-    pg->details.conn = NULL;
+    pg->details = (struct server_details){ .size_bytes = -1 };
+    *(bool *)pg_begin_aside(pg, ASIDE_DETAILS, &procedure, DETAILS_US, details_ended) = with_size;
 }

@@ -8,7 +8,6 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "pg/adapter.h"
-#include "pg/connections/programs.h"
 #include "pg/files/cluster_file.h"
 #include "pg/files/inherited.h"
 #include "pg/files/settings_text.h"
@@ -19,7 +18,7 @@
 
 #include <signal.h>
 
-#define TRIAL_MS 5000
+#define TRIAL_US INT64_C(5000000)
 
 int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, bool *ret_changed, struct err *err)
 {
@@ -88,21 +87,35 @@ static int parameter_trial_write(const struct pg *pg, const struct shared_parame
     return failed ? failed : file_replace(path, text.bytes, text.length, 0600, err);
 }
 
-static void parameter_tried(void *ctx, const struct child_end *end)
+static int parameter_judge(struct action *action, const struct child_end *end, struct err *err)
+{
+    char reason[TEXT_SIZE];
+
+    (void)action;
+    if (!end->problem[0])
+        return 0;
+    config_check_reason(end->errors[0] ? end->errors : end->problem, reason, sizeof reason);
+    const char *place = strstr(reason, " in file \""); /* that is gone when somebody reads this */
+    return err_set(err, ERR_CONFIG, "%.*s", place ? (int)(place - reason) : TEXT_SIZE, reason);
+}
+
+static int parameter_read(struct action *action, struct err *err)
+{
+    char path[FILE_PATH_SIZE];
+
+    (void)err;
+    parameter_trial_path(action->ctx, path);
+    return action_read_setting_of(action, path, action->state, parameter_judge);
+}
+
+static void parameter_tried(void *ctx, const struct pg_result *result)
 {
     struct pg *pg = ctx;
     char path[FILE_PATH_SIZE];
-    char reason[TEXT_SIZE] = "";
 
-    pg->parameter_trial = NULL;
     parameter_trial_path(pg, path);
     (void)file_remove(path, NULL);
-    if (end->problem[0])
-        config_check_reason(end->errors[0] ? end->errors : end->problem, reason, sizeof reason);
-    char *place = strstr(reason, " in file \"");
-    if (place) /* the file is gone already */
-        *place = '\0';
-    pg->callbacks.tried_parameter(pg->callbacks.ctx, reason);
+    pg->callbacks.tried_parameter(pg->callbacks.ctx, result->text);
 }
 
 /* PostgreSQL loads its certificate only when it runs. */
@@ -117,12 +130,11 @@ static int parameter_check_tls(const struct pg *pg, const struct shared_paramete
 
 int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct err *err)
 {
-    char program[PROGRAM_PATH_SIZE];
+    static const struct step steps[] = { { "reading the value", parameter_read, ALWAYS } };
+    static const struct procedure procedure = { steps, ARRAY_LEN(steps), sizeof row->name, NULL };
     char path[FILE_PATH_SIZE];
-    char config[FILE_PATH_SIZE + 16];
     const char *refusal = shared_file_refusal(row->name, row->value);
 
-    assert(!pg->parameter_trial);
     if (shared_is_rule(row->name)) {
         pg->upkeep.hba_share.tried = pg->callbacks.tried_parameter;
         pg->upkeep.hba_share.tried_ctx = pg->callbacks.ctx;
@@ -134,24 +146,7 @@ int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct e
     int failed = parameter_check_tls(pg, row, err);
     if (!failed)
         failed = parameter_trial_write(pg, row, path, err);
-    if (failed)
-        return failed;
-    (void)snprintf(config, sizeof config, "config_file=%s", path);
-    const char *argv[] = { programs_path(pg->bindir, "postgres", program),
-                           "-D",
-                           pg->config.data_directory,
-                           "-c",
-                           config,
-                           "-C",
-                           row->name,
-                           NULL };
-    struct child_spec spec = { .argv = argv, .env = { "LC_ALL=C" }, .timeout_ms = TRIAL_MS };
-    pg->parameter_trial = child_run(&pg->pool, &spec, parameter_tried, pg);
-    return 0;
-}
-
-void parameter_trial_end(struct pg *pg)
-{
-    child_kill(pg->parameter_trial);
-    pg->parameter_trial = NULL;
+    if (!failed)
+        memcpy(pg_begin_aside(pg, ASIDE_PARAMETER, &procedure, TRIAL_US, parameter_tried), row->name, sizeof row->name);
+    return failed;
 }

@@ -22,9 +22,9 @@
 #define FIRST_US INT64_C(3000000) /* a server that was just started or promoted has more urgent work */
 #define REST_FACTOR 50            /* a survey of very many files is repeated less often, */
 #define REST_MAX_US INT64_C(600000000)
-#define CONNECT_MS 5000
-#define QUERY_MS 5000
-#define PROGRAM_MS 60000
+#define QUERY_US INT64_C(5000000)
+#define PROGRAM_US INT64_C(60000000)
+#define SURVEY_US INT64_C(180000000)
 #define SQL_SIZE 4096
 #define INSUFFICIENT_PRIVILEGE "42501"
 #define INVALID_PARAMETER_VALUE "22023"
@@ -132,17 +132,6 @@ static const struct question {
     { .sql = LOCALES_SQL, .use = USE_LOCALE },
 };
 
-void survey_end(struct pg *pg)
-{
-    struct survey *survey = &pg->survey;
-
-    conn_drop(survey->conn);
-    child_kill(survey->child);
-    survey->conn = NULL;
-    survey->child = NULL;
-    survey->begun_us = 0;
-}
-
 /* The server inherits its limits from raftmgrd. One that another unit has started may have higher ones. */
 static void survey_compare_limits(pid_t postmaster, struct traits *found)
 {
@@ -161,11 +150,13 @@ static void survey_compare_limits(pid_t postmaster, struct traits *found)
 }
 
 /* The earlier traits stay if the survey is not complete. */
-static void survey_finish(struct pg *pg, bool complete)
+static void survey_ended(void *ctx, const struct pg_result *result)
 {
+    struct pg *pg = ctx;
     struct survey *survey = &pg->survey;
+    bool complete = result->code == 0;
     int64_t now_us = clock_boot_us();
-    int64_t rest_us = (now_us - survey->begun_us) * REST_FACTOR;
+    int64_t rest_us = (now_us - pg->asides[ASIDE_SURVEY].begun_us) * REST_FACTOR;
 
     survey->traits.round = survey->found.round;
     if (complete) {
@@ -175,7 +166,6 @@ static void survey_finish(struct pg *pg, bool complete)
     }
     rest_us = complete && rest_us > EVERY_US ? rest_us : EVERY_US;
     survey->next_at_us = now_us + (rest_us < REST_MAX_US ? rest_us : REST_MAX_US);
-    survey_end(pg);
     pg_refresh(pg);
 }
 
@@ -209,135 +199,137 @@ static void survey_take_row(struct pg *pg, const struct question *question, cons
         found->unanalyzed = survey_is_promoted_after(pg, strtoll(first, NULL, 10));
 }
 
-static void survey_have_unlogged(void *ctx, const struct conn_answer *answer)
+static int survey_have_unlogged(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    struct pg *pg = ctx;
+    struct pg *pg = action->ctx;
 
     for (int row = 0; answer->rows && row < PQntuples(answer->rows); row++)
         traits_add_name(pg->survey.found.unlogged, PQgetvalue(answer->rows, row, 0));
-    survey_finish(pg, !answer->problem[0]);
+    return answer->problem[0] ? err_set(err, ERR_DB_QUERY, "%s", answer->problem) : 0;
 }
 
-static void survey_have_files(void *ctx, const struct child_end *end)
+static int survey_have_files(struct action *action, const struct child_end *end, struct err *err)
 {
-    struct pg *pg = ctx;
     int length = (int)strspn(end->output, "0123456789,");
     char sql[SQL_SIZE];
 
-    pg->survey.child = NULL;
-    if (length == 0 || !conn_is_idle(pg->survey.conn)) {
-        survey_finish(pg, length == 0);
-        return;
-    }
+    if (length == 0)
+        return 0;
+    if (!conn_is_idle(action->conn))
+        return err_set(err, ERR_DB_CONN, "the connection has ended");
     (void)text_print(sql, sizeof sql, UNLOGGED_SQL, length, end->output);
-    conn_query(pg->survey.conn, sql, QUERY_MS, survey_have_unlogged, pg);
+    return action_query_within(action, sql, QUERY_US, survey_have_unlogged);
 }
 
 /* A program reads the directories: they may be large, or on a disk that hangs. */
-static void survey_find_unlogged(struct pg *pg)
+static int survey_find_unlogged(struct action *action, struct err *err)
 {
-    const char *argv[] = { "sh", "-c", unlogged_script, "sh", pg->config.data_directory, NULL };
-    const struct child_spec spec = { .argv = argv, .timeout_ms = PROGRAM_MS, .group = true };
+    const char *argv[] = { "sh", "-c", unlogged_script, "sh", action->config->data_directory, NULL };
 
-    pg->survey.child = child_run(&pg->pool, &spec, survey_have_files, pg);
+    (void)err;
+    action->run_limit_us = PROGRAM_US;
+    return action_run(action, argv, NULL, survey_have_files);
 }
 
-static void survey_answered(void *ctx, const struct conn_answer *answer);
-
-static void survey_ask(struct pg *pg)
+static bool survey_is_of_primary(const struct action *action)
 {
-    struct survey *survey = &pg->survey;
-
-    if (survey->step < ARRAY_LEN(questions)) {
-        const struct question *question = &questions[survey->step];
-        bool old = question->old_sql && conn_version(survey->conn) < DATABASE_COLLATION_VERSION;
-        conn_query(survey->conn, old ? question->old_sql : question->sql, QUERY_MS, survey_answered, pg);
-    } else if (survey->state == PG_PRIMARY) {
-        survey_find_unlogged(pg);
-    } else {
-        survey_finish(pg, true);
-    }
+    return ((const struct pg *)action->ctx)->survey.state == PG_PRIMARY;
 }
 
-static void survey_answered(void *ctx, const struct conn_answer *answer)
+static int survey_ask(struct action *action, struct err *err);
+
+static int survey_answered(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    struct pg *pg = ctx;
+    struct pg *pg = action->ctx;
     struct survey *survey = &pg->survey;
-    const struct question *question = &questions[survey->step++];
+    const struct question *question = &questions[survey->question++];
 
     if (question->use == USE_LOCALE && strcmp(answer->sqlstate, INVALID_PARAMETER_VALUE) == 0) {
         const char *locale = strrchr(answer->problem, ':');
         (void)text_print(survey->found.locale_error, TRAITS_NAMES_SIZE, "%s",
                          locale ? locale + strspn(locale, ": ") : answer->problem);
     } else if (answer->problem[0] && strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) != 0) {
-        survey_finish(pg, false);
-        return;
+        return err_set(err, ERR_DB_QUERY, "%s", answer->problem);
     }
     for (int row = 0; question->use != USE_NONE && answer->rows && row < PQntuples(answer->rows); row++)
         survey_take_row(pg, question, answer->rows, row);
-    survey_ask(pg);
+    return survey_ask(action, err);
+}
+
+static int survey_ask(struct action *action, struct err *err)
+{
+    const struct survey *survey = &((struct pg *)action->ctx)->survey;
+
+    (void)err;
+    if (survey->question >= ARRAY_LEN(questions))
+        return 0;
+    const struct question *question = &questions[survey->question];
+    bool old = question->old_sql && conn_version(action->conn) < DATABASE_COLLATION_VERSION;
+    return action_query_within(action, old ? question->old_sql : question->sql, QUERY_US, survey_answered);
 }
 
 /* The check of the configuration rests after a refusal, until its right has come. */
-static void survey_have_rights(void *ctx, const struct conn_answer *answer)
+static int survey_have_rights(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    struct pg *pg = ctx;
+    struct pg *pg = action->ctx;
     struct rights rights;
 
     if (rights_read(answer->rows, &rights)) {
         rights_tell(&rights, &pg->survey.found.rights);
         pg->upkeep.config_check.refused = pg->upkeep.config_check.refused && rights.lacks[RIGHT_FILE_VIEWS];
     } else if (strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) != 0) {
-        survey_finish(pg, false);
-        return;
+        return err_set(err, ERR_DB_QUERY, "%s", answer->problem);
     }
-    survey_ask(pg);
+    return 0;
 }
 
 /* The first question is for a superuser alone. Another role is asked for its rights instead. */
-static void survey_opened(void *ctx, const struct conn_answer *answer)
+static int survey_ask_for_rights(struct action *action, struct err *err)
 {
-    struct pg *pg = ctx;
+    struct survey *survey = &((struct pg *)action->ctx)->survey;
     AUTO(buf) sql;
 
+    (void)err;
     buf_init(&sql, RIGHTS_SQL_MAX);
-    if (answer->problem[0]) {
-        survey_finish(pg, false);
-    } else if (rights_is_superuser(conn_pq(pg->survey.conn))) {
-        pg->survey.step = 0;
-        survey_ask(pg);
-    } else {
-        pg->survey.step = 1;
-        rights_query("current_user", &sql);
-        conn_query(pg->survey.conn, (const char *)sql.bytes, QUERY_MS, survey_have_rights, pg);
-    }
+    survey->question = rights_is_superuser(conn_pq(action->conn)) ? 0 : 1;
+    if (survey->question == 0)
+        return 0;
+    rights_query("current_user", &sql);
+    return action_query_within(action, (const char *)sql.bytes, QUERY_US, survey_have_rights);
 }
+
+static const struct step survey_steps[] = {
+    { "connecting", action_connect_once, ALWAYS },
+    { "asking for the rights", survey_ask_for_rights, ALWAYS },
+    { "asking", survey_ask, ALWAYS },
+    { "looking for unlogged tables", survey_find_unlogged, survey_is_of_primary },
+};
+static const struct procedure survey_procedure = { survey_steps, ARRAY_LEN(survey_steps), 0, NULL };
 
 const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
 {
     struct survey *survey = &pg->survey;
+    struct action *task = &pg->asides[ASIDE_SURVEY];
     const struct pg_status *status = &pg->probe.status;
     int64_t now_us = clock_boot_us();
 
     if (survey->state != status->state || survey->started_us != status->postmaster_started_us) {
-        survey_end(pg);
         survey->state = status->state;
         survey->started_us = status->postmaster_started_us;
         survey->traits.known = false;
         changed = true;
     }
     if (changed) {
-        survey_end(pg);
+        action_drop(task);
         survey->next_at_us = now_us + FIRST_US;
     }
     bool runs =
         status->answering && !status->from_files && (status->state == PG_PRIMARY || status->state == PG_STANDBY);
     if (!runs)
         survey->traits.round = round;
-    else if (survey->begun_us == 0 && (now_us >= survey->next_at_us || survey->traits.round != round)) {
-        survey->begun_us = now_us;
+    else if (!task->running && (now_us >= survey->next_at_us || survey->traits.round != round)) {
         survey->found = (struct traits){ .round = round };
-        survey->conn = conn_open(&pg->pool, &pg->probe.address.target, CONNECT_MS, survey_opened, pg);
+        (void)pg_begin_aside(pg, ASIDE_SURVEY, &survey_procedure, SURVEY_US, survey_ended);
     }
     return &survey->traits;
 }

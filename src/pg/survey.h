@@ -4,10 +4,6 @@
 
 #include "core/instance.h"
 #include "core/traits.h"
-#include "pg/connections/child.h"
-#include "pg/connections/conn.h"
-
-struct pg;
 
 struct survey {
     struct traits traits; /* of the last survey that has ended */
@@ -16,13 +12,8 @@ struct survey {
     int64_t next_at_us;
 
     /* Of the survey that is under way. */
-    int64_t begun_us; /* 0: there is none */
     struct traits found;
-    unsigned step;
-    struct conn *conn;
-    struct child *child;
+    unsigned question;
 };
-
-void survey_end(struct pg *pg);
 
 #endif

@@ -11,7 +11,7 @@
 #include "pg/files/settings_text.h"
 #include "pg/status/login.h"
 
-#define TRY_MS 10000
+#define TRY_US INT64_C(10000000)
 #define PSQL_NO_CONNECTION 2 /* exit status */
 
 void try_upstream_reason(const char *errors, char *ret, size_t size)
@@ -24,13 +24,12 @@ void try_upstream_reason(const char *errors, char *ret, size_t size)
 }
 
 /* A trial that took too long says nothing: a lock may hold up every login for a while. */
-static void try_upstream_ended(void *ctx, const struct child_end *end)
+static int try_upstream_judge(struct action *action, const struct child_end *end, struct err *err)
 {
-    struct pg *pg = ctx;
+    const struct pg *pg = action->ctx;
     char reason[TEXT_SIZE] = "";
     char role[NAME_SIZE];
 
-    pg->upstream_trial = NULL;
     if (end->status == PSQL_NO_CONNECTION)
         try_upstream_reason(end->errors, reason, sizeof reason);
     /* The second text is libpq's, for a server that speaks another language. */
@@ -39,49 +38,53 @@ static void try_upstream_ended(void *ctx, const struct child_end *end)
         login_explain_password(role, strcmp(role, pg->config.replication_user) != 0 ? pg->config.replication_user : "",
                                pg->config.passfile, reason, sizeof reason);
     }
-    pg->callbacks.tried_upstream(pg->callbacks.ctx, reason);
+    return reason[0] ? err_set(err, ERR_DB_CONN, "%s", reason) : 0;
 }
 
-/* A connection string that libpq does not understand is not tried, and psql only tells its version. */
-void pg_try_upstream(struct pg *pg, const char *conninfo)
+/* A connection string that libpq does not understand is not tried. */
+static int try_upstream_run(struct action *action, struct err *err)
 {
+    const struct pg *pg = action->ctx;
+    char *other = action->state;
     const struct conninfo_pair pairs[] = {
         { "replication", "true" }, { "dbname", "replication" },      { "application_name", "raftmgr" },
         { "options", NULL },       { "target_session_attrs", NULL },
     };
     char program[PROGRAM_PATH_SIZE];
     char password[CONNINFO_ENV_SIZE] = "";
-    char other[CONNINFO_SIZE];
     AUTO(buf) upstream;
     AUTO(buf) target;
 
-    assert(!pg->upstream_trial);
+    (void)err;
     buf_init(&upstream, SETTINGS_CONNINFO_MAX);
     buf_init(&target, SETTINGS_CONNINFO_MAX);
-    (void)text_copy(other, sizeof other, conninfo);
     conninfo_take_own_files(other, pg->config.conninfo);
     int failed = conninfo_change(other, pairs, ARRAY_LEN(pairs), &upstream, NULL);
     buf_put_u8(&upstream, 0);
     if (!failed)
         failed = conninfo_for_program((const char *)upstream.bytes, pg->config.replication_user, pg->config.passfile,
                                       &target, password, NULL);
-    const char *last = failed ? "--version" : (const char *)target.bytes;
-    const char *argv[] = {
-        programs_path(pg->bindir, "psql", program),
-        "--no-psqlrc",
-        "--no-password",
-        "--command=IDENTIFY_SYSTEM",
-        last,
-        NULL,
-    };
-    struct child_spec spec = { .argv = argv,
-                               .env = { "LC_ALL=C", password[0] ? password : NULL },
-                               .timeout_ms = TRY_MS };
-    pg->upstream_trial = child_run(&pg->pool, &spec, try_upstream_ended, pg);
+    const char *argv[] = { action_program(action, "psql", program),
+                           "--no-psqlrc",
+                           "--no-password",
+                           "--command=IDENTIFY_SYSTEM",
+                           (const char *)target.bytes,
+                           NULL };
+    return failed ? 0 : action_run(action, argv, password[0] ? password : NULL, try_upstream_judge);
 }
 
-void try_upstream_end(struct pg *pg)
+static void try_upstream_ended(void *ctx, const struct pg_result *result)
 {
-    child_kill(pg->upstream_trial);
-    pg->upstream_trial = NULL;
+    const struct pg *pg = ctx;
+
+    pg->callbacks.tried_upstream(pg->callbacks.ctx, result->code == -(int)ERR_DB_CONN ? result->text : "");
+}
+
+void pg_try_upstream(struct pg *pg, const char *conninfo)
+{
+    static const struct step steps[] = { { "connecting", try_upstream_run, ALWAYS } };
+    static const struct procedure procedure = { steps, ARRAY_LEN(steps), CONNINFO_SIZE, NULL };
+
+    (void)text_copy(pg_begin_aside(pg, ASIDE_UPSTREAM, &procedure, TRY_US, try_upstream_ended), CONNINFO_SIZE,
+                    conninfo);
 }

@@ -11,12 +11,14 @@
 #include "cli/command.h"
 #include "pg/clone/clone.h"
 #include "pg/clone/clone_files.h"
+#include "pg/clone/clone_job.h"
 
 struct clone_call {
     struct cli *cli;
     struct pg_config config; /* of this node */
     struct clone_options options;
     struct clone_places places;
+    struct clone_job job;
     struct clone_facts facts;
     bool register_starts;      /* the `standby register` of this user will start raftmgrd */
     struct clone_files *files; /* the source's configuration */

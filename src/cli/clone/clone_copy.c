@@ -11,9 +11,7 @@
 #include "cli/say.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
-#include "pg/files/preserve_files.h"
 #include "pg/files/settings_file.h"
-#include "pg/files/unfinished.h"
 #include "pg/files/wal.h"
 
 #define SOURCE_WAIT_S 60
@@ -130,11 +128,11 @@ static int clone_copy_run(const struct clone_call *call, struct err *err)
 
 /* --- the places --- */
 
-static int clone_copy_remove_unfinished(struct clone_call *call, struct err *err)
+static int clone_copy_remove_remains(const struct clone_call *call, struct err *err)
 {
     char remains[CLONE_REMAINS_MAX][PATH_SIZE];
-    int failed = call->unfinished ? clone_places_discard(&call->places, &call->config, err) : 0;
     unsigned count = clone_places_remains(&call->places, remains);
+    int failed = 0;
 
     for (unsigned i = 0; i < count && !failed; i++) {
         say(SAY_NOTICE, "removing an unfinished copy, \"%s\"", remains[i]);
@@ -143,58 +141,37 @@ static int clone_copy_remove_unfinished(struct clone_call *call, struct err *err
     return failed;
 }
 
-static int clone_copy_set_aside(struct clone_call *call, struct err *err)
-{
-    char aside[PATH_SIZE];
-
-    int failed = clone_places_set_aside(&call->places, call->suffix, aside, err);
-    if (!failed && aside[0])
-        say(SAY_NOTICE, "the data directory that was there is now \"%s\"", aside);
-    return failed;
-}
-
-/* A node that is cloned again keeps its own files, as with the daemon's clones. Those of another system or major
- * version do not count. */
-static int clone_copy_save_own_files(const struct clone_call *call, struct token token, struct err *err)
+/* The files of another system or major version are not this node's own. */
+static bool clone_copy_has_own_files(const struct clone_call *call)
 {
     struct control control;
     char path[FILE_PATH_SIZE];
 
     settings_file_path(&call->config, path);
-    bool own = file_exists(path) && control_read(call->config.data_directory, &control, NULL) == 0 &&
-               control.system_identifier == call->facts.system_identifier;
-    return own ? preserve_files_save(&call->config, token, err) : preserve_files_forget(&call->config, token, err);
+    return file_exists(path) && control_read(call->config.data_directory, &control, NULL) == 0 &&
+           control.system_identifier == call->facts.system_identifier;
 }
 
-/*
- * Empties the places for the copy. A mark shows that the copy is not finished, as with the daemon's own clones. If this
- * host fails during the copy, the files may look complete although some data has never reached the disk. The mark tells
- * raftmgrd not to use them, and the next call that they may be removed.
- */
 static int clone_copy_prepare_places(struct clone_call *call, struct err *err)
 {
-    struct token token = { 0 }; /* of an unfinished action of the daemon, which has saved this node's files under it */
-    char what[UNFINISHED_WHAT_SIZE];
     const char *state = call->config.state_directory;
+    struct clone_job *job = &call->job;
 
-    bool marks = mkdir(state, 0700) == 0 || errno == EEXIST;
-    if (!marks) {
+    job->unmarked = mkdir(state, 0700) < 0 && errno != EEXIST;
+    if (job->unmarked) {
         say(SAY_WARNING, "state_directory '%s' cannot be made: %s", state, strerror(errno));
         say(SAY_DETAIL, "should this clone be cut short, raftmgrd will not know that the copy is not whole");
     }
-    bool marked = unfinished_read(&call->config, what, &token);
-    int failed = marks && !marked ? clone_copy_save_own_files(call, token, err) : 0;
+    job->saves_own = clone_copy_has_own_files(call);
+    int failed = clone_copy_remove_remains(call, err);
     if (!failed)
-        failed = clone_copy_remove_unfinished(call, err);
-    /* Data that cannot be renamed as a whole may stay behind in part. raftmgrd must not start a server on it. */
-    if (!failed && !call->goes_on && marks && clone_paths_is_fixed(call->config.data_directory))
-        failed = unfinished_mark(&call->config, "clone", token, err);
-    if (!failed && !call->goes_on)
-        failed = clone_copy_set_aside(call, err);
-    if (!failed) /* as pg_basebackup would */
-        failed = file_make_parents(call->config.data_directory, 0700, err);
-    if (!failed && marks)
-        failed = clone_places_begin(&call->places, &call->config, token, err);
+        failed = clone_job_make_room(job, call->suffix, err);
+    if (!failed)
+        failed = clone_copy_remove_remains(call, err);
+    if (!failed && job->aside[0])
+        say(SAY_NOTICE, "the data directory that was there is now \"%s\"", job->aside);
+    if (!failed)
+        failed = clone_job_begin(job, err);
     if (failed)
         (void)snprintf(
             call->cli->hint, sizeof call->cli->hint,
@@ -222,29 +199,19 @@ static struct pg_conf clone_copy_upstream(const struct clone_call *call)
     return conf;
 }
 
+static int clone_copy_configure(void *ctx, struct err *err)
+{
+    return clone_call_write_config(ctx, err);
+}
+
 /* raftmgrd sets the start latch. Until then, standby.signal prevents a start as a primary. */
-static int clone_copy_finish(const struct clone_call *call, struct err *err)
+static int clone_copy_finish(struct clone_call *call, struct err *err)
 {
     const struct pg_conf conf = clone_copy_upstream(call);
-    struct token token = { 0 };
-    char what[UNFINISHED_WHAT_SIZE];
-    bool keeps_own = !call->cli->options.conf_only && !call->cli->options.copy_config &&
-                     unfinished_read(&call->config, what, &token);
-    bool has_config = keeps_own && !settings_file_config_is_apart(&call->config) &&
-                      preserve_files_has_main_conf(&call->config, token);
+    int failed = clone_job_end(&call->job, &conf, err);
 
-    /* Data that was copied by other means is in its place already. */
-    int failed = call->cli->options.conf_only ? 0 : clone_places_install(&call->places, &call->config, err);
-    if (!failed && keeps_own)
-        failed = preserve_files_restore(&call->config, token, err);
-    if (!failed && has_config)
+    if (!failed && call->job.has_own_config)
         say(SAY_INFO, "this node keeps its own configuration (--copy-external-config-files takes the source's)");
-    if (!failed && !has_config)
-        failed = clone_call_write_config(call, err);
-    if (!failed)
-        failed = clone_finish(&call->config, &conf, err);
-    if (!failed)
-        failed = clone_places_end(&call->config, err);
     if (failed)
         (void)snprintf(call->cli->hint, sizeof call->cli->hint,
                        "the copy is complete but not usable yet: when the reason is gone, clone again");
@@ -381,6 +348,12 @@ int clone_call_copy(struct clone_call *call, struct err *err)
 {
     struct err dropping;
 
+    call->job = (struct clone_job){ .config = &call->config,
+                                    .places = &call->places,
+                                    .wants_own = !call->cli->options.copy_config,
+                                    .in_place = call->cli->options.conf_only,
+                                    .configure = clone_copy_configure,
+                                    .ctx = call };
     clone_copy_outlive_signals();
     int failed = call->offline ? 0 : clone_slot_create(&call->options, &call->slot_made, err);
     if (failed)

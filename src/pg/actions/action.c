@@ -65,7 +65,8 @@ static void action_finish(struct action *action, int code, const struct err *err
     action->result.code = code;
     if (code != 0)
         (void)text_copy(action->result.text, sizeof action->result.text, err->text);
-    probe_refresh(action->probe);
+    if (action->what.kind != ACT_NONE)
+        probe_refresh(action->probe);
     struct pg_result result = action->result; /* ended() may begin the next action */
     action->ended(action->ctx, &result);
 }
@@ -160,7 +161,7 @@ static void action_out_of_time(uv_timer_t *timer)
 static int action_start(struct action *action, struct err *err)
 {
     (void)err;
-    if (action->what.kind == ACT_KILL || !probe_server_is_ending(action->probe))
+    if (action->what.kind == ACT_KILL || action->what.kind == ACT_NONE || !probe_server_is_ending(action->probe))
         return 0;
     if (action->probe->postmaster.pid)
         postmaster_end_silent_logins(action->probe->postmaster.pid);
@@ -178,7 +179,7 @@ void action_begin(struct action *action, const struct pg_action *what, const str
         action->probe->busy_disk_until_us = INT64_MAX;
     if (what->kind == ACT_RECEIVE)
         action->probe->wal_grew_us = INT64_MAX;
-    if (what->kind != ACT_SLOTS)
+    if (what->kind != ACT_SLOTS && what->kind != ACT_NONE)
         rest_end(&action->probe->rest);
     conninfo_take_own_files(action->what.source_conninfo, action->config->conninfo);
     conninfo_take_own_files(action->what.conf.upstream_conninfo, action->config->conninfo);
@@ -201,6 +202,18 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     }
     (void)uv_timer_start(&action->deadline, action_out_of_time, (uint64_t)(action->what.timeout_us / 1000), 0);
     (void)action_later(action, 0, action_start);
+}
+
+void *action_begin_aside(struct action *action, const struct procedure *procedure, int64_t timeout_us)
+{
+    action_begin(action, &(struct pg_action){ .timeout_us = timeout_us }, procedure);
+    return action->state;
+}
+
+void action_drop(struct action *action)
+{
+    action_release(action);
+    action->running = false;
 }
 
 static int action_canceled(struct action *action, struct err *err)
@@ -243,6 +256,18 @@ static int action_connect_as(struct action *action, bool walsender, answer_fn fn
 int action_connect(struct action *action, answer_fn fn)
 {
     return action_connect_as(action, false, fn);
+}
+
+static int action_connected_once(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    (void)action;
+    return answer->problem[0] ? err_set(err, ERR_DB_CONN, "%s", answer->problem) : 0;
+}
+
+int action_connect_once(struct action *action, struct err *err)
+{
+    (void)err;
+    return action_connect(action, action_connected_once);
 }
 
 int action_connect_walsender(struct action *action, answer_fn fn)
@@ -316,13 +341,19 @@ int action_run(struct action *action, const char *const *argv, const char *env, 
 /* PostgreSQL reads the setting itself, so included files and ALTER SYSTEM count too. */
 int action_read_setting(struct action *action, const char *name, program_fn fn)
 {
-    char program[PROGRAM_PATH_SIZE];
     char path[FILE_PATH_SIZE];
-    char config[FILE_PATH_SIZE + 16];
 
     start_file_path(action->config, path);
     if (!file_exists(path))
         settings_file_main_path(action->config, path);
+    return action_read_setting_of(action, path, name, fn);
+}
+
+int action_read_setting_of(struct action *action, const char *path, const char *name, program_fn fn)
+{
+    char program[PROGRAM_PATH_SIZE];
+    char config[FILE_PATH_SIZE + 16];
+
     (void)snprintf(config, sizeof config, "config_file=%s", path);
     const char *argv[] = { action_program(action, "postgres", program),
                            "-D",

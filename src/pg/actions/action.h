@@ -48,7 +48,7 @@ struct action {
     struct server *server;          /* the server that was started last, by this process; see server.h */
 
     bool running;
-    struct pg_action what;
+    struct pg_action what; /* kind ACT_NONE: a side task */
     struct pg_result result;
     const struct procedure *procedure;
     size_t step; /* the next step; the running step is the one before it */
@@ -86,6 +86,14 @@ void action_begin(struct action *action, const struct pg_action *what, const str
 /* Ends the running action soon, with -ERR_CANCELED. */
 void action_cancel(struct action *action);
 
+/*
+ * A side task runs beside the actions, in a struct action of its own. It changes nothing, so the probe does not learn
+ * of it. Returns its state, which the caller fills: the first step runs later. ended() is called as for an action.
+ */
+void *action_begin_aside(struct action *action, const struct procedure *procedure, int64_t timeout_us);
+/* Ends a side task at once, without calling ended(). Does nothing if none runs. */
+void action_drop(struct action *action);
+
 /* action_progress.c: how far the running rewind or clone has come. All zero without one. */
 void action_progress(const struct action *action, struct copy_progress *ret);
 
@@ -95,7 +103,9 @@ void action_progress(const struct action *action, struct copy_progress *ret);
 int action_later(struct action *action, unsigned ms, step_fn fn);
 /* Opens a new connection for the action, and drops its former one. */
 int action_connect(struct action *action, answer_fn fn);
-/* The same, to a walsender: it takes commands of the replication protocol as well as SQL. */
+/* The same as a step: the action ends if the connection fails. */
+int action_connect_once(struct action *action, struct err *err);
+/* As action_connect(), to a walsender: it takes commands of the replication protocol as well as SQL. */
 int action_connect_walsender(struct action *action, answer_fn fn);
 int action_query(struct action *action, const char *sql, answer_fn fn);
 int action_query_within(struct action *action, const char *sql, int64_t limit_us, answer_fn fn);
@@ -106,6 +116,8 @@ int action_run(struct action *action, const char *const *argv, const char *env, 
 /* Reads a setting of the data directory with PostgreSQL's own program, whether a server runs or not. fn gets the value
  * by action_setting(). */
 int action_read_setting(struct action *action, const char *name, program_fn fn);
+/* The same by another configuration file. */
+int action_read_setting_of(struct action *action, const char *path, const char *name, program_fn fn);
 
 /* The value of the setting. Empty: the setting is empty, this version does not know it, or the program failed. */
 void action_setting(const struct child_end *end, char *value, size_t size);

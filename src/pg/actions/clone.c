@@ -14,10 +14,10 @@
 #include "pg/actions/procedures.h"
 #include "pg/actions/rewind.h"
 #include "pg/clone/clone_files.h"
+#include "pg/clone/clone_job.h"
 #include "pg/connections/programs.h"
 #include "pg/connections/refusal.h"
 #include "pg/files/clone_paths.h"
-#include "pg/files/preserve_files.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/unfinished.h"
@@ -36,7 +36,7 @@ struct clone {
     struct err refusal; /* why the source has refused such a connection; `source` is for a walsender then */
     char password[CONNINFO_ENV_SIZE];
     char remains[CLONE_REMAINS_MAX][PATH_SIZE]; /* an unfinished copy is moved here before it is removed */
-    struct token saved_confs;
+    struct clone_job job;
     char links[SETTING_TEXT_SIZE]; /* see volumes_read_links() */
 };
 
@@ -238,8 +238,21 @@ static int clone_check_directory(const struct action *action, enum clone_directo
     return 0;
 }
 
-/* Empties the places for the copy, and marks that a clone is under way. An unfinished copy that raftmgr made will be
- * removed, all other data is kept. */
+/* A node that has lost its postgresql.conf with its data keeps the source's. It cannot listen where the source does. */
+static int clone_adapt_config(void *ctx, struct err *err)
+{
+    struct clone *clone = ctx;
+    const struct pg_config *config = clone->job.config;
+    struct host_settings own;
+
+    if (settings_file_config_is_apart(config))
+        return 0;
+    (void)text_copy(clone->files.target, sizeof clone->files.target, config->data_directory);
+    clone->files.no_lookups = true;
+    clone_files_host_settings(&clone->files, config, false, &own);
+    return clone_files_own(&clone->files, config, &own, err);
+}
+
 static int clone_make_room(struct action *action, struct err *err)
 {
     struct clone *clone = action->state;
@@ -247,7 +260,6 @@ static int clone_make_room(struct action *action, struct err *err)
     enum clone_directory found;
     struct token token;
     char suffix[32];
-    char aside[PATH_SIZE];
     char what[UNFINISHED_WHAT_SIZE];
     bool marked = unfinished_read(config, what, &token);
 
@@ -260,23 +272,21 @@ static int clone_make_room(struct action *action, struct err *err)
     if (failed)
         return failed;
     action->changed = true;
-    failed = preserve_files_begin(config, "clone", action->what.token, !action->what.strange, &clone->saved_confs, err);
-    if (!failed && unfinished_is_our_clone(config))
-        failed = clone_places_discard(&clone->places, config, err);
-    /* A command of the user's own goes on with what its last attempt has left. */
-    if (failed || (clone_is_restore(&config->clone) && unfinished_has_place(config)))
-        return failed;
-    if (action->what.discard)
-        failed = clone_places_give_up(&clone->places, err);
-    return failed ? failed : clone_places_set_aside(&clone->places, suffix, aside, err);
+    clone->job = (struct clone_job){ .config = config,
+                                     .places = &clone->places,
+                                     .token = action->what.token,
+                                     .saves_own = !action->what.strange,
+                                     .wants_own = true,
+                                     .configure = clone_adapt_config,
+                                     .ctx = clone };
+    return clone_job_make_room(&clone->job, suffix, err);
 }
 
-/* The directories that could not be renamed are empty only now. */
 static int clone_begin(struct action *action, struct err *err)
 {
     const struct clone *clone = action->state;
 
-    return clone_places_begin(&clone->places, action->config, clone->saved_confs, err);
+    return clone_job_begin(&clone->job, err);
 }
 
 /* --- the copy --- */
@@ -304,34 +314,12 @@ static int clone_copy(struct action *action, struct err *err)
     return STEP_WAITS;
 }
 
-/* A node that has lost its postgresql.conf with its data keeps the source's. It cannot listen where the source does. */
-static int clone_adapt_config(struct clone *clone, const struct pg_config *config, struct err *err)
-{
-    struct host_settings own;
-
-    if (settings_file_config_is_apart(config) || preserve_files_has_main_conf(config, clone->saved_confs))
-        return 0;
-    (void)text_copy(clone->files.target, sizeof clone->files.target, config->data_directory);
-    clone->files.no_lookups = true;
-    clone_files_host_settings(&clone->files, config, false, &own);
-    return clone_files_own(&clone->files, config, &own, err);
-}
-
 static int clone_make_standby(struct action *action, struct err *err)
 {
     struct clone *clone = action->state;
-    const struct pg_config *config = action->config;
+    int failed = clone_job_end(&clone->job, &action->what.conf, err);
 
-    int failed = clone_places_install(&clone->places, config, err);
-    if (!failed)
-        failed = preserve_files_restore(config, clone->saved_confs, err);
-    if (!failed)
-        failed = clone_adapt_config(clone, config, err);
-    if (!failed)
-        failed = clone_finish(config, &action->what.conf, err);
-    if (!failed)
-        failed = clone_places_end(config, err);
-    preserve_wal_remove(config);
+    preserve_wal_remove(action->config);
     return failed;
 }
 
