@@ -22,7 +22,6 @@
 /* These go on the command line, where they also win over ALTER SYSTEM. */
 static const char *const alone[] = {
     "listen_addresses=",
-    "port=" CANDIDATE_PORT,
     "unix_socket_group=",
     "unix_socket_permissions=0700",
     "ssl=off",
@@ -226,6 +225,7 @@ static int arguments_add_all(const struct work *work, const struct places *place
         path_of("hba_file=%s/pg_hba.conf", config),
         path_of("ident_file=%s/pg_ident.conf", config),
         path_of("external_pid_file=%s/pid", config),
+        path_of("port=%s", CANDIDATE_PORT),
         path_of("unix_socket_directories=\"%s\"", candidate_socket_directory(work).text),
     };
     int failed = 0;
