@@ -84,7 +84,7 @@ bool changes_ask(struct host *through, struct command_change wanted)
     return operator_submit(through, &(struct command){ .kind = COMMAND_CHANGE, .change = wanted });
 }
 
-/* As a refusal advises, the operator may leave out the nodes that do not answer or follow; now and then another one. */
+/* As a refusal advises, the operator may leave out nodes that are removed, or do not answer or follow; or any other. */
 static bool changes_ask_without(struct host *through, struct command_change wanted)
 {
     struct world *world = through->world;
@@ -94,6 +94,10 @@ static bool changes_ask_without(struct host *through, struct command_change want
 
     if (!world->healed && changes_permille(world, 150))
         wanted.without[wanted.without_count++] = other;
+    for (member = sight.cluster->members; member < sight.cluster->members + sight.cluster->member_count; member++)
+        if (member->kind == NODE_DATA && member->being_removed && !change_is_without(&wanted, member->node_id) &&
+            changes_permille(world, 500))
+            wanted.without[wanted.without_count++] = member->node_id;
     while (!world->healed && change_find_obstacle(&sight, &wanted, &member) != CHANGE_MAY_BEGIN &&
            !change_is_without(&wanted, member->node_id) && changes_permille(world, 500))
         wanted.without[wanted.without_count++] = member->node_id;
@@ -139,7 +143,9 @@ static bool changes_answer_hold(struct host *through)
     const struct member *maker = cluster_member(cluster, cluster->change.maker);
     bool restore = cluster->change.wish.kind == CHANGE_RESTORE;
 
-    if (restore && maker && (maker->part.work == PART_FAILED || (!world->healed && changes_permille(world, 150))) &&
+    if (restore && maker &&
+        (maker->part.work == PART_FAILED || (cluster->change.failure[0] && changes_permille(world, 500)) ||
+         (!world->healed && changes_permille(world, 150))) &&
         changes_permille(world, 800))
         return changes_restore(through, maker->node_id);
     return changes_step(through,
@@ -218,11 +224,19 @@ static void changes_keep_maker_off(struct world *world)
     changes->held = NULL;
 }
 
+/* No copy is out of reach: on a file system that is not mounted, or on a replaced machine. */
+static bool changes_may_lose_data(const struct world *world)
+{
+    for (uint32_t i = 0; i < world->profile.data; i++)
+        if (world->hosts[i].aside.present || !world->hosts[i].joined)
+            return false;
+    return !world->former && world->check.reference.format >= 3; /* earlier formats have no restore */
+}
+
 static void changes_cause_fault(struct world *world)
 {
     struct changes *changes = &world->changes;
     const struct cluster *reference = &world->check.reference;
-    char why[128];
 
     if (world->anew.lost_at_us != 0 || world->anew.step != ANEW_NONE || world->check.epoch != 0)
         return;
@@ -233,8 +247,8 @@ static void changes_cause_fault(struct world *world)
         changes->led_us = world->now_us;
         world_trace(changes->held, "fault: off until the change has ended");
         host_power_off(changes->held);
-    } else if (changes->point_count > 0 && !changes->only_upgrades && !world->former && changes_permille(world, 15) &&
-               check_at_rest(world, why, sizeof why)) {
+    } else if (changes->point_count > 0 && !changes->only_upgrades && changes_permille(world, 12) &&
+               changes_may_lose_data(world)) {
         changes_delete_data(world);
     }
 }

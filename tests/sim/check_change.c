@@ -81,7 +81,6 @@ void check_generation(struct world *world)
     world->branches[image->content.wal.branch].acked = image->content.wal.end;
     world->overrides.said_count = 0;
     memset(world->check.told_lsn, 0, sizeof world->check.told_lsn);
-    changes->data_gone = false;
 }
 
 static void check_note_wish(struct world *world, const struct command_change *wanted)
@@ -191,8 +190,10 @@ bool check_opens(struct host *host)
 {
     struct world *world = host->world;
 
-    if (check_is_current(world, host->server.wal))
+    if (check_is_current(world, host->server.wal)) {
+        world->changes.data_gone = false;
         return true;
+    }
     if (!check_is_excused(host) || host->server.conf.token.no >= world->check.reference.generation.token.no)
         check_fail(world, world->check.reference.generation.wish.kind == CHANGE_RESTORE ? "BACK" : "GEN",
                    "n%u is primary with WAL that the %s has given up", host->index + 1,
