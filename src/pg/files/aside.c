@@ -1,11 +1,11 @@
 /* aside.c - see aside.h. */
 #include "pg/files/aside.h"
 
-#include <dirent.h>
 #include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "base/text.h"
 
 #define FOLDER "pg_stat_tmp"
@@ -40,29 +40,23 @@ void aside_move(const char *data_directory, const struct own_files *files, bool 
 static void aside_put_back_one(const char *data_directory, const char *entry)
 {
     char path[PATH_MAX];
-    char aside[PATH_MAX];
     struct stat found;
 
-    (void)text_print(aside, sizeof aside, "%s/" FOLDER "/%s", data_directory, entry);
+    const struct path aside = path_of("%s/" FOLDER "/%s", data_directory, entry);
     (void)text_print(path, sizeof path, "%s/%s", data_directory, entry + strlen(PREFIX));
     aside_replace(path + strlen(data_directory), SLASH, '/');
     bool taken = lstat(path, &found) == 0;
-    if (taken && lstat(aside, &found) == 0 && S_ISSOCK(found.st_mode))
-        (void)unlink(aside);
+    if (taken && lstat(aside.text, &found) == 0 && S_ISSOCK(found.st_mode))
+        (void)unlink(aside.text);
     else if (!taken || (text_append(path, sizeof path, ".earlier") && lstat(path, &found) < 0))
-        (void)rename(aside, path);
+        (void)rename(aside.text, path);
 }
 
 void aside_put_back(const char *data_directory)
 {
-    char path[PATH_MAX];
+    AUTO(folder) folder = { 0 };
 
-    (void)text_print(path, sizeof path, "%s/" FOLDER, data_directory);
-    DIR *directory = opendir(path);
-    if (!directory)
-        return;
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
-        if (strncmp(entry->d_name, PREFIX, strlen(PREFIX)) == 0)
-            aside_put_back_one(data_directory, entry->d_name);
-    (void)closedir(directory);
+    for ((void)folder_open(&folder, path_of("%s/" FOLDER, data_directory).text, NULL); folder_next(&folder);)
+        if (strncmp(folder.name, PREFIX, strlen(PREFIX)) == 0)
+            aside_put_back_one(data_directory, folder.name);
 }

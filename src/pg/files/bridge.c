@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "core/history.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
@@ -19,18 +20,16 @@
 static int bridge_write_newest(struct bridge *bridge, const char *data_directory, const char *path,
                                const struct buf *text, struct err *err)
 {
-    char draft[FILE_PATH_SIZE];
-
-    (void)snprintf(draft, sizeof draft, DRAFT, data_directory);
-    int failed = data_directory_write(data_directory, draft, text->bytes, text->length, err);
+    const struct path draft = path_of(DRAFT, data_directory);
+    int failed = data_directory_write(data_directory, draft.text, text->bytes, text->length, err);
     if (failed)
         return failed;
     bridge->watch = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
     bridge->watched = bridge->watch >= 0;
-    if (bridge->watched && inotify_add_watch(bridge->watch, draft, IN_OPEN) < 0)
+    if (bridge->watched && inotify_add_watch(bridge->watch, draft.text, IN_OPEN) < 0)
         bridge_release(bridge);
-    if (rename(draft, path) < 0)
-        return err_set_errno(err, errno, "could not rename file '%s'", draft);
+    if (rename(draft.text, path) < 0)
+        return err_set_errno(err, errno, "could not rename file '%s'", draft.text);
     return file_sync_parent(path, err);
 }
 
@@ -89,23 +88,23 @@ static bool bridge_fill(int to, int from, off_t length, off_t size)
 static int bridge_copy(const char *data_directory, int source, const char *name, off_t length, off_t size,
                        struct err *err)
 {
-    char draft[FILE_PATH_SIZE];
     char path[FILE_PATH_SIZE];
 
-    (void)snprintf(draft, sizeof draft, DRAFT, data_directory);
-    int copy = data_directory_open(data_directory, draft, O_TRUNC);
+    const struct path draft = path_of(DRAFT, data_directory);
+    int copy = data_directory_open(data_directory, draft.text, O_TRUNC);
     if (copy < 0)
-        return err_set_errno(err, errno, "could not make file '%s'", draft);
-    int failed = bridge_fill(copy, source, length, size) ? 0 : err_set_errno(err, errno, "could not write '%s'", draft);
+        return err_set_errno(err, errno, "could not make file '%s'", draft.text);
+    int failed =
+        bridge_fill(copy, source, length, size) ? 0 : err_set_errno(err, errno, "could not write '%s'", draft.text);
     (void)close(copy);
     (void)snprintf(path, sizeof path, "%s/pg_wal/archive_status/%s.done", data_directory, name);
     if (!failed)
         failed = data_directory_write(data_directory, path, "", 0, err);
     (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data_directory, name);
-    if (!failed && rename(draft, path) < 0)
-        failed = err_set_errno(err, errno, "could not rename file '%s'", draft);
+    if (!failed && rename(draft.text, path) < 0)
+        failed = err_set_errno(err, errno, "could not rename file '%s'", draft.text);
     if (failed)
-        (void)unlink(draft);
+        (void)unlink(draft.text);
     return failed ? failed : file_sync_parent(path, err);
 }
 
@@ -115,13 +114,11 @@ static int bridge_open_segment(const char *data_directory, const struct history 
 {
     struct lsn end = history->rows[row].end;
     char name[WAL_NAME_SIZE];
-    char path[FILE_PATH_SIZE];
 
     while (row < history->count && history->rows[row].end.at / segment_bytes == end.at / segment_bytes)
         row++;
     wal_name(row < history->count ? history->rows[row].timeline : timeline, end, segment_bytes, name);
-    (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data_directory, name);
-    return open(path, O_RDONLY | O_CLOEXEC);
+    return open(path_of("%s/pg_wal/%s", data_directory, name).text, O_RDONLY | O_CLOEXEC);
 }
 
 /* The timelines after this row end where it ends. history_parse() leaves some out if they are many. */

@@ -1,7 +1,6 @@
 /* clone_paths.c - paths of copies and of old data. See clone_paths.h. */
 #include "pg/files/clone_paths.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -70,17 +69,13 @@ bool clone_paths_is_foreign(const char *name)
 
 bool clone_paths_has_old(const char *data_directory)
 {
-    char path[PATH_SIZE];
-    struct dirent *entry;
-    bool found = false;
-    DIR *directory = clone_paths_join(path, data_directory, "/", CLONE_OLD) ? opendir(path) : NULL;
+    AUTO(folder) old = { 0 };
 
-    while (directory && !found && (entry = readdir(directory)) != NULL)
-        found = strncmp(entry->d_name, CLONE_OLD_PREFIX, strlen(CLONE_OLD_PREFIX)) == 0 &&
-                !strstr(entry->d_name, CLONE_OLD_PREFIX CLONE_OLD_UPGRADED);
-    if (directory)
-        (void)closedir(directory);
-    return found;
+    for ((void)folder_open(&old, path_of("%s/" CLONE_OLD, data_directory).text, NULL); folder_next(&old);)
+        if (strncmp(old.name, CLONE_OLD_PREFIX, strlen(CLONE_OLD_PREFIX)) == 0 &&
+            !strstr(old.name, CLONE_OLD_PREFIX CLONE_OLD_UPGRADED))
+            return true;
+    return false;
 }
 
 bool clone_paths_has_old_outside(const char *data_directory)

@@ -2,6 +2,7 @@
 #include "pg/files/cluster_file.h"
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "core/manifest.h"
 #include "pg/files/data_directory.h"
@@ -21,7 +22,6 @@ static void cluster_file_put(struct buf *text, const char *name, const char *val
 int cluster_file_write(const char *data_directory, const struct inheritance *left, struct err *err)
 {
     struct shared_parameter row;
-    char path[FILE_PATH_SIZE];
     AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
@@ -37,11 +37,12 @@ int cluster_file_write(const char *data_directory, const struct inheritance *lef
     buf_put_u8(&text, 0);
     if (text.failed)
         return err_set(err, ERR_MEMORY, "out of memory");
-    (void)text_print(path, sizeof path, "%s/" CLUSTER_FILE, data_directory);
-    const char *before = file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) == 0 ? (const char *)old.bytes : HEAD;
+    const struct path path = path_of("%s/" CLUSTER_FILE, data_directory);
+    const char *before =
+        file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL) == 0 ? (const char *)old.bytes : HEAD;
     if (strcmp(before, (const char *)text.bytes) == 0)
         return 0;
-    return data_directory_write(data_directory, path, text.bytes, text.length - 1, err);
+    return data_directory_write(data_directory, path.text, text.bytes, text.length - 1, err);
 }
 
 static int cluster_file_take(void *ctx, const char *name, const char *value, struct err *err)
@@ -64,12 +65,11 @@ static int cluster_file_take(void *ctx, const char *name, const char *value, str
 
 int cluster_file_read(const char *directory, struct inheritance *ret, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) text = { 0 };
 
-    (void)text_print(path, sizeof path, "%s/" CLUSTER_FILE, directory);
-    if (!file_exists(path))
+    const struct path path = path_of("%s/" CLUSTER_FILE, directory);
+    if (!file_exists(path.text))
         return 0;
-    int failed = file_read_text(path, SETTINGS_BYTES_MAX, &text, err);
+    int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &text, err);
     return failed ? failed : settings_text_each((const char *)text.bytes, cluster_file_take, ret, err);
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 
 #define LINKS_MAX 40 /* the kernel's own limit */
 
@@ -124,23 +125,22 @@ void data_directory_adapt_modes(const char *data_directory)
 
 int data_directory_check_wal(const char *data_directory, struct err *err)
 {
-    char link[FILE_PATH_SIZE];
     char folder[PATH_SIZE];
     struct dirent *entry;
     bool empty = true;
 
-    (void)snprintf(link, sizeof link, "%s/pg_wal", data_directory);
-    (void)text_copy(folder, sizeof folder, link);
+    const struct path link = path_of("%s/pg_wal", data_directory);
+    (void)text_copy(folder, sizeof folder, link.text);
     data_directory_follow_links(folder);
-    DIR *directory = opendir(link);
+    DIR *directory = opendir(link.text);
     if (!directory)
         return err_set_errno(err, errno, "could not open the WAL folder '%s' (is its disk mounted?)", folder);
     while (empty && (entry = readdir(directory)) != NULL)
         empty = entry->d_name[0] == '.' || strcmp(entry->d_name, "lost+found") == 0;
     (void)closedir(directory);
-    bool linked = strcmp(link, folder) != 0;
-    (void)snprintf(link, sizeof link, "%s/backup_label", data_directory); /* a restore has no WAL yet */
-    return empty && linked && !file_exists(link)
+    bool linked = strcmp(link.text, folder) != 0;
+    /* a restore has no WAL yet */
+    return empty && linked && !file_exists(path_of("%s/backup_label", data_directory).text)
                ? err_set(err, ERR_SYSTEM, "the WAL folder '%s' is empty (is its disk mounted?)", folder)
                : 0;
 }

@@ -7,6 +7,7 @@
 #include "pg/files/detached.h"
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
@@ -61,16 +62,13 @@ int detached_make_upstream(const struct settings *settings, const char *conninfo
  * them. */
 bool detached_is_replica(const char *data_directory)
 {
-    char path[FILE_PATH_SIZE];
     char upstream[SETTINGS_CONNINFO_MAX];
     char restore[SETTINGS_CONNINFO_MAX];
     AUTO(buf) text = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/recovery.signal", data_directory);
-    if (file_exists(path) || !signal_files_has_standby(data_directory))
+    if (file_exists(path_of("%s/recovery.signal", data_directory).text) || !signal_files_has_standby(data_directory))
         return false;
-    (void)snprintf(path, sizeof path, "%s/postgresql.auto.conf", data_directory);
-    if (file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) < 0)
+    if (file_read_text(path_of("%s/postgresql.auto.conf", data_directory).text, SETTINGS_BYTES_MAX, &text, NULL) < 0)
         return false;
     settings_text_find((const char *)text.bytes, "primary_conninfo", upstream, sizeof upstream);
     settings_text_find((const char *)text.bytes, "restore_command", restore, sizeof restore);
@@ -80,14 +78,13 @@ bool detached_is_replica(const char *data_directory)
 int detached_write(const char *data_directory, bool standby, const char *upstream, struct err *err)
 {
     static const char note[] = "# raftmgr does not manage this server any more (rmctl detach).\n";
-    char path[FILE_PATH_SIZE];
     AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    (void)snprintf(path, sizeof path, "%s/" SETTINGS_FILE, data_directory);
+    const struct path path = path_of("%s/" SETTINGS_FILE, data_directory);
     /* A backup from before the founding lacks the file, which the host's postgresql.conf includes. */
-    int failed = standby ? file_read_text(path, SETTINGS_BYTES_MAX, &old, err) : 0;
+    int failed = standby ? file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err) : 0;
     if (failed)
         return failed;
     buf_put(&text, note, strlen(note));
@@ -95,29 +92,24 @@ int detached_write(const char *data_directory, bool standby, const char *upstrea
         (void)detached_keep_setting((const char *)old.bytes, "primary_slot_name", &text);
     else if (standby)
         buf_put(&text, upstream, strlen(upstream));
-    failed = data_directory_write(data_directory, path, text.bytes, text.length, err);
+    failed = data_directory_write(data_directory, path.text, text.bytes, text.length, err);
     /* recovery.signal stays: it asks for a recovery to a point in time. */
-    if (!failed && !standby && !detached_is_replica(data_directory)) {
-        (void)snprintf(path, sizeof path, "%s/standby.signal", data_directory);
-        failed = file_remove(path, err);
-    }
-    if (!failed) {
-        (void)snprintf(path, sizeof path, "%s/raftmgr.id", data_directory);
-        failed = file_remove(path, err);
-    }
+    if (!failed && !standby && !detached_is_replica(data_directory))
+        failed = file_remove(path_of("%s/standby.signal", data_directory).text, err);
+    if (!failed)
+        failed = file_remove(path_of("%s/raftmgr.id", data_directory).text, err);
     return failed;
 }
 
 /* The file has the program, and each argument in quotes. raftmgr's own begin with the start file. */
 int detached_forget_options(const struct settings *settings, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char own[FILE_PATH_SIZE + 32] = "";
     AUTO(buf) old = { 0 };
     AUTO(buf) text = { 0 };
 
-    (void)text_print(path, sizeof path, "%s/postmaster.opts", settings->data_directory);
-    if (file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) < 0)
+    const struct path path = path_of("%s/postmaster.opts", settings->data_directory);
+    if (file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL) < 0)
         return 0;
     const char *line = (const char *)old.bytes;
     const char *options = strstr(line, " " CONFIG_OPTION);
@@ -129,5 +121,5 @@ int detached_forget_options(const struct settings *settings, struct err *err)
     buf_put(&text, line, (size_t)(options - line));
     buf_put(&text, own, strlen(own));
     buf_put_u8(&text, '\n');
-    return data_directory_write(settings->data_directory, path, text.bytes, text.length, err);
+    return data_directory_write(settings->data_directory, path.text, text.bytes, text.length, err);
 }

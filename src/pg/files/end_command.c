@@ -2,6 +2,7 @@
 #include "pg/files/end_command.h"
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
@@ -23,14 +24,13 @@ static bool end_command_wrap(const char *command, char ret[END_COMMAND_SIZE])
 
 int end_command_limit(const struct pg_config *config, const char *command, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char wrapped[END_COMMAND_SIZE];
     AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    (void)text_print(path, sizeof path, "%s/postgresql.auto.conf", config->data_directory);
-    int failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
+    const struct path path = path_of("%s/postgresql.auto.conf", config->data_directory);
+    int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err);
     if (failed && failed != -ERR_NOT_FOUND)
         return failed;
     const char *at = failed ? "" : (const char *)old.bytes;
@@ -50,6 +50,6 @@ int end_command_limit(const struct pg_config *config, const char *command, struc
         buf_put_u8(&text, '\n');
     }
     if (text.failed)
-        return err_set(err, ERR_TOO_BIG, "file '%s' is too large", path);
-    return data_directory_write(config->data_directory, path, text.bytes, text.length, err);
+        return err_set(err, ERR_TOO_BIG, "file '%s' is too large", path.text);
+    return data_directory_write(config->data_directory, path.text, text.bytes, text.length, err);
 }

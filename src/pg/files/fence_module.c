@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "fence/protocol.h"
 #include "pg/connections/programs.h"
@@ -90,14 +91,13 @@ enum module_state fence_module_judge(const struct pg_config *config, bool in_for
 /* Without the file, the module exempts each role that may replicate. That is better than an earlier role alone. */
 void fence_module_name_role(const struct pg_config *config, const char *role)
 {
-    char path[FILE_PATH_SIZE];
     char named[2 * NAME_SIZE];
 
-    (void)snprintf(path, sizeof path, "%s/" FENCE_ROLE_FILE, config->runtime_directory);
-    if (!role || (file_read_start(AT_FDCWD, path, named, sizeof named) > 0 && strcmp(named, role) == 0))
+    const struct path path = path_of("%s/" FENCE_ROLE_FILE, config->runtime_directory);
+    if (!role || (file_read_start(AT_FDCWD, path.text, named, sizeof named) > 0 && strcmp(named, role) == 0))
         return;
-    if (file_replace(path, role, strlen(role), 0600, NULL) < 0)
-        (void)unlink(path);
+    if (file_replace(path.text, role, strlen(role), 0600, NULL) < 0)
+        (void)unlink(path.text);
 }
 
 enum module_output fence_module_parse_output(const char *text)

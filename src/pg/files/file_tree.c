@@ -1,7 +1,6 @@
 /* file_tree.c - see file_tree.h. */
 #include "pg/files/file_tree.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <ftw.h>
 #include <limits.h>
@@ -9,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 
 #define OPEN_DIRECTORIES_MAX 16
 
@@ -37,25 +37,15 @@ static int file_tree_copy_file(const char *from, const struct stat *found, const
 /* The length of a path bounds the depth. */
 static int file_tree_copy_directory(const char *from, const struct stat *found, const char *to, struct err *err)
 {
-    char inner_from[PATH_MAX];
-    char inner_to[PATH_MAX];
-    struct dirent *entry;
+    AUTO(folder) folder = { 0 };
 
     int failed = file_make_directory(to, 0700, err);
-    if (failed)
-        return failed;
-    DIR *directory = opendir(from);
-    if (!directory)
-        return err_set_errno(err, errno, "could not open directory '%s'", from);
-    while (!failed && (entry = readdir(directory)) != NULL) {
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
-            continue;
-        bool fits = snprintf(inner_from, sizeof inner_from, "%s/%s", from, entry->d_name) < PATH_MAX &&
-                    snprintf(inner_to, sizeof inner_to, "%s/%s", to, entry->d_name) < PATH_MAX;
-        failed = fits ? file_tree_copy(inner_from, inner_to, err)
-                      : err_set(err, ERR_TOO_BIG, "a path in '%s' is too long", from);
-    }
-    (void)closedir(directory);
+    if (!failed)
+        failed = folder_open(&folder, from, err);
+    while (!failed && folder_next(&folder))
+        failed = file_tree_copy(folder.path.text, path_of("%s/%s", to, folder.name).text, err);
+    if (!failed && folder.error)
+        failed = err_set_errno(err, folder.error, "could not read directory '%s'", from);
     (void)chmod(to, (found->st_mode & 07777) | S_IRWXU); /* fails for a directory of another user, which has its mode */
     return failed ? failed : file_sync_parent(to, err);
 }

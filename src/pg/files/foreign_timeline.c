@@ -4,6 +4,7 @@
 #include <glob.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
 #include "pg/files/archive_notes.h"
@@ -20,11 +21,10 @@ static const char *foreign_timeline_path(const struct pg_config *config, char pa
 
 static bool foreign_timeline_has_wal(const struct pg_config *config, struct timeline timeline)
 {
-    char pattern[FILE_PATH_SIZE];
     glob_t found = { 0 };
 
-    (void)text_print(pattern, sizeof pattern, "%s/pg_wal/%08" PRIX32 SEGMENT_REST, config->data_directory, timeline.no);
-    bool none = glob(pattern, GLOB_NOESCAPE, NULL, &found) == GLOB_NOMATCH;
+    bool none = glob(path_of("%s/pg_wal/%08" PRIX32 SEGMENT_REST, config->data_directory, timeline.no).text,
+                     GLOB_NOESCAPE, NULL, &found) == GLOB_NOMATCH;
     globfree(&found);
     return !none;
 }

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/hba.h"
@@ -69,7 +70,6 @@ static void named_paths_beside(const char *file, const char *value, char *ret_pa
 static void named_paths_include(const struct reading *reading, const char *how, const char *value)
 {
     char path[PATH_MAX];
-    char pattern[PATH_MAX + 8];
     glob_t found = { 0 };
 
     named_paths_beside(reading->path, value, path);
@@ -78,8 +78,7 @@ static void named_paths_include(const struct reading *reading, const char *how, 
         named_paths_read(reading, path, reading->rules);
         return;
     }
-    (void)snprintf(pattern, sizeof pattern, "%s/*.conf", path);
-    if (glob(pattern, GLOB_NOESCAPE, NULL, &found) == 0)
+    if (glob(path_of("%s/*.conf", path).text, GLOB_NOESCAPE, NULL, &found) == 0)
         for (size_t i = 0; i < found.gl_pathc; i++)
             named_paths_include(reading, "include", found.gl_pathv[i]);
     globfree(&found);

@@ -1,13 +1,13 @@
 /* own_files.c - see own_files.h. */
 #include "pg/files/own_files.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
@@ -170,17 +170,10 @@ static void own_files_look_at(struct search *search, const char *path)
 
 static void own_files_scan(struct search *search, const char *path)
 {
-    char inner[PATH_MAX];
-    struct dirent *entry;
-    DIR *directory = opendir(path);
+    AUTO(folder) folder = { 0 };
 
-    if (!directory)
-        return;
-    while (search->entries++ < ENTRIES_MAX && (entry = readdir(directory)) != NULL)
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
-            snprintf(inner, sizeof inner, "%s/%s", path, entry->d_name) < PATH_MAX)
-            own_files_look_at(search, inner);
-    (void)closedir(directory);
+    for ((void)folder_open(&folder, path, NULL); search->entries++ < ENTRIES_MAX && folder_next(&folder);)
+        own_files_look_at(search, folder.path.text);
 }
 
 static void own_files_add_log(struct search *search, const char *path)
@@ -195,27 +188,20 @@ static void own_files_add_log(struct search *search, const char *path)
 
 static void own_files_look_at_tablespaces(const struct search *search)
 {
-    char path[PATH_MAX + NAME_MAX + 16];
-    struct stat found;
+    AUTO(folder) spaces = { 0 };
 
-    (void)text_print(path, sizeof path, "%s/pg_tblspc", search->data);
-    DIR *directory = programs_major(search->data) < IN_PLACE_MAJOR ? opendir(path) : NULL;
-    if (!directory)
+    if (programs_major(search->data) >= IN_PLACE_MAJOR)
         return;
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
-        (void)text_print(path, sizeof path, "%s/pg_tblspc/%s", search->data, entry->d_name);
-        if (entry->d_name[0] != '.' && lstat(path, &found) == 0 && S_ISDIR(found.st_mode))
-            own_files_note(search->files->obstacle, path,
+    for ((void)folder_open(&spaces, path_of("%s/pg_tblspc", search->data).text, NULL); folder_next(&spaces);)
+        if (spaces.name[0] != '.' && spaces.type == DT_DIR)
+            own_files_note(search->files->obstacle, spaces.path.text,
                            "is a directory, where pg_rewind needs a link: move its tables to a tablespace with a "
                            "LOCATION, and drop this one");
-    }
-    (void)closedir(directory);
 }
 
 void own_files_find(const struct pg_config *config, struct own_files *ret)
 {
     struct search search = { .files = ret };
-    char path[FILE_PATH_SIZE + OWN_NAME_SIZE];
 
     ret->count = 0;
     ret->obstacle[0] = ret->unreadable[0] = ret->no_backup[0] = '\0';
@@ -224,8 +210,7 @@ void own_files_find(const struct pg_config *config, struct own_files *ret)
     named_paths_visit(config, own_files_named, &search);
     own_files_scan(&search, search.data);
     own_files_look_at_tablespaces(&search);
-    (void)snprintf(path, sizeof path, "%s/%s", config->data_directory, search.log_directory);
-    own_files_add_log(&search, path);
-    (void)snprintf(path, sizeof path, "%s/raftmgr-server.log", config->data_directory);
-    own_files_add_log(&search, config->log_file[0] ? config->log_file : path);
+    own_files_add_log(&search, path_of("%s/%s", config->data_directory, search.log_directory).text);
+    own_files_add_log(&search, config->log_file[0] ? config->log_file
+                                                   : path_of("%s/raftmgr-server.log", config->data_directory).text);
 }

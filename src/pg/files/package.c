@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/postmaster.h"
 
@@ -50,16 +51,14 @@ bool package_may_be_changing(const char *bindir, char *ret_name)
     static const char debian[] = "/usr/lib/postgresql/";
     const char *other = getenv("DPKG_ADMINDIR");
     const char *directory = other ? other : "/var/lib/dpkg";
-    char path[PATH_SIZE];
     struct stat file;
 
     if (strncmp(bindir, debian, strlen(debian)) != 0)
         return false;
     (void)text_print(ret_name, NAME_SIZE, "postgresql-%lu", strtoul(bindir + strlen(debian), NULL, 10));
     /* dpkg notes each change there, and merges these files into its status when it ends. */
-    (void)text_print(path, sizeof path, "%s/updates/0000", directory);
-    if (file_exists(path))
+    if (file_exists(path_of("%s/updates/0000", directory).text))
         return true;
-    (void)text_print(path, sizeof path, "%s/status", directory);
-    return stat(path, &file) == 0 && clock_wall_us() / 1000000 - file.st_mtime < RECENT_S;
+    return stat(path_of("%s/status", directory).text, &file) == 0 &&
+           clock_wall_us() / 1000000 - file.st_mtime < RECENT_S;
 }

@@ -16,6 +16,7 @@
 
 #include "base/buf.h"
 #include "base/file.h"
+#include "base/path.h"
 #include "pg/connections/programs.h"
 #include "pg/files/file_tree.h"
 #include "pg/files/own_files.h"
@@ -46,15 +47,13 @@ static void preserve_files_directory(const struct pg_config *config, struct toke
 
 static int preserve_files_copy_conf(const char *from, const char *to, const char *name, mode_t mode, struct err *err)
 {
-    char source[FILE_PATH_SIZE];
-    char target[FILE_PATH_SIZE];
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    (void)snprintf(source, sizeof source, "%s/%s", from, name);
-    (void)snprintf(target, sizeof target, "%s/%s", to, name);
-    int failed = file_read(source, &text, err);
-    return failed ? failed : file_replace(target, text.bytes, text.length, mode & 0777, err);
+    const struct path source = path_of("%s/%s", from, name);
+    const struct path target = path_of("%s/%s", to, name);
+    int failed = file_read(source.text, &text, err);
+    return failed ? failed : file_replace(target.text, text.bytes, text.length, mode & 0777, err);
 }
 
 /* more: bits that the modes of the copies have too. */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "pg/files/data_directory.h"
 
 #define RECEIVED_DIRECTORY "raftmgr-received"
@@ -118,8 +119,6 @@ int received_begin(const char *data_directory, struct timeline timeline, struct 
 {
     char path[FILE_PATH_SIZE];
     char segment[WAL_NAME_SIZE];
-    char own[FILE_PATH_SIZE + WAL_NAME_SIZE];
-    char unfinished[FILE_PATH_SIZE + UNFINISHED_NAME_SIZE];
 
     received_path(data_directory, path);
     int failed = data_directory_make(data_directory, path, err);
@@ -127,15 +126,15 @@ int received_begin(const char *data_directory, struct timeline timeline, struct 
         return failed;
     received_remove_files(path);
     wal_name(timeline, end, segment_bytes, segment);
-    (void)snprintf(own, sizeof own, "%s/pg_wal/%s", data_directory, segment);
-    (void)snprintf(unfinished, sizeof unfinished, "%s/%s" UNFINISHED, path, segment);
-    if (link(own, unfinished) == 0)
+    const struct path own = path_of("%s/pg_wal/%s", data_directory, segment);
+    const struct path unfinished = path_of("%s/%s" UNFINISHED, path, segment);
+    if (link(own.text, unfinished.text) == 0)
         return 0;
     if (errno != ENOENT)
-        return err_set_errno(err, errno, "could not link file '%s'", own);
-    int fd = data_directory_open(data_directory, unfinished, 0);
+        return err_set_errno(err, errno, "could not link file '%s'", own.text);
+    int fd = data_directory_open(data_directory, unfinished.text, 0);
     if (fd < 0)
-        return err_set_errno(err, errno, "could not create file '%s'", unfinished);
+        return err_set_errno(err, errno, "could not create file '%s'", unfinished.text);
     (void)close(fd);
     return 0;
 }

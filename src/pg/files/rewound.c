@@ -1,13 +1,13 @@
 /* rewound.c - reads the label that pg_rewind leaves, and cuts the WAL off. See rewound.h. */
 #include "pg/files/rewound.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/state_file.h"
 #include "pg/files/data_directory.h"
 
@@ -17,11 +17,9 @@
 /* PostgreSQL renames the label at the first start, and then notes the position in the control file. */
 static bool rewound_has_label(const char *data_directory)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) label = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/backup_label", data_directory);
-    return file_read_text(path, LABEL_BYTES_MAX, &label, NULL) == 0 &&
+    return file_read_text(path_of("%s/backup_label", data_directory).text, LABEL_BYTES_MAX, &label, NULL) == 0 &&
            strstr((const char *)label.bytes, "BACKUP METHOD: pg_rewind\n") != NULL;
 }
 
@@ -89,30 +87,24 @@ typedef int (*segment_fn)(const char *path, off_t at, off_t size, struct err *er
 /* Segments are compared by their position: by the name behind the timeline. */
 static int rewound_each_from(const char *data_directory, struct lsn from, segment_fn visit, struct err *err)
 {
-    char wal[FILE_PATH_SIZE];
-    char path[FILE_PATH_SIZE + 256];
     char first[WAL_NAME_SIZE];
     uint64_t segment_bytes = 1;
-    struct dirent *entry;
     struct timeline timeline;
     uint64_t high;
     uint64_t low;
+    AUTO(folder) wal = { 0 };
 
     int failed = wal_segment_bytes(data_directory, &segment_bytes, err);
     if (failed)
         return failed;
     wal_name((struct timeline){ 0 }, from, segment_bytes, first);
-    (void)snprintf(wal, sizeof wal, "%s/pg_wal", data_directory);
-    DIR *directory = opendir(wal);
-    if (!directory)
-        return err_set_errno(err, errno, "could not open directory '%s'", wal);
-    while (!failed && (entry = readdir(directory)) != NULL) {
-        int order = wal_name_parse(entry->d_name, &timeline, &high, &low) ? strcmp(entry->d_name + 8, first + 8) : -1;
-        (void)snprintf(path, sizeof path, "%s/%s", wal, entry->d_name);
+    failed = folder_open(&wal, path_of("%s/pg_wal", data_directory).text, err);
+    while (!failed && folder_next(&wal)) {
+        int order = wal_name_parse(wal.name, &timeline, &high, &low) ? strcmp(wal.name + 8, first + 8) : -1;
         if (order >= 0)
-            failed = visit(path, order == 0 ? (off_t)(from.at % segment_bytes) : -1, (off_t)segment_bytes, err);
+            failed =
+                visit(wal.path.text, order == 0 ? (off_t)(from.at % segment_bytes) : -1, (off_t)segment_bytes, err);
     }
-    (void)closedir(directory);
     return failed;
 }
 

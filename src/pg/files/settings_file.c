@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/rand.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
@@ -85,12 +86,11 @@ int settings_file_replace(const char *path, const struct buf *text, struct err *
 int settings_file_write_include(const struct pg_config *config, struct err *err)
 {
     char path[FILE_PATH_SIZE];
-    char shared[FILE_PATH_SIZE];
     char directory[FILE_PATH_SIZE] = ""; /* relative to the including file */
     AUTO(buf) old = { 0 };
     AUTO(buf) new = { 0 };
 
-    (void)snprintf(shared, sizeof shared, "%s/" SHARED_FILE, config->data_directory);
+    const struct path shared = path_of("%s/" SHARED_FILE, config->data_directory);
     settings_file_main_path(config, path);
     if (settings_file_config_is_apart(config))
         (void)snprintf(directory, sizeof directory, "%s/", config->data_directory);
@@ -98,7 +98,7 @@ int settings_file_write_include(const struct pg_config *config, struct err *err)
     if (failed)
         return failed;
     buf_init(&new, SETTINGS_BYTES_MAX);
-    if (!settings_text_include((const char *)old.bytes, directory, file_exists(shared), &new))
+    if (!settings_text_include((const char *)old.bytes, directory, file_exists(shared.text), &new))
         return 0;
     return settings_file_replace(path, &new, err);
 }
@@ -245,18 +245,17 @@ void settings_file_read_conninfo(const struct pg_config *config, char *conninfo)
 int settings_file_edit_auto_conf(const struct pg_config *config, bool (*matches)(const void *ctx, const char *name),
                                  const void *ctx, bool *ret_changed, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) old = { 0 };
     AUTO(buf) new = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/postgresql.auto.conf", config->data_directory);
-    int failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
+    const struct path path = path_of("%s/postgresql.auto.conf", config->data_directory);
+    int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err);
     if (failed)
         return failed == -ERR_NOT_FOUND ? 0 : failed;
     buf_init(&new, SETTINGS_BYTES_MAX);
     if (settings_text_remove((const char *)old.bytes, matches, ctx, &new) == 0)
         return 0;
-    failed = settings_file_replace(path, &new, err);
+    failed = settings_file_replace(path.text, &new, err);
     *ret_changed = *ret_changed || !failed;
     return failed;
 }

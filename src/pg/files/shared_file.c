@@ -2,6 +2,7 @@
 #include "pg/files/shared_file.h"
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "core/shared_rules.h"
 #include "core/skipped.h"
@@ -79,16 +80,15 @@ static void shared_file_render(const struct shared_parameters *shared, struct bu
 static int shared_file_replace(const struct pg_config *config, const struct shared_parameters *shared, bool again,
                                bool *ret_changed, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) old = { 0 };
     AUTO(buf) new;
 
     buf_init(&new, SETTINGS_BYTES_MAX);
-    (void)snprintf(path, sizeof path, "%s/" SHARED_FILE, config->data_directory);
-    bool present = file_exists(path);
+    const struct path path = path_of("%s/" SHARED_FILE, config->data_directory);
+    bool present = file_exists(path.text);
     if (!present && !shared->text[0])
         return 0; /* a cluster that has never used them does without the file */
-    int failed = present ? file_read_text(path, SETTINGS_BYTES_MAX, &old, err) : 0;
+    int failed = present ? file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err) : 0;
     if (failed)
         return failed;
     shared_file_render(shared, &new);
@@ -97,7 +97,7 @@ static int shared_file_replace(const struct pg_config *config, const struct shar
     if (same && !again)
         return 0;
     if (!same)
-        failed = data_directory_write(config->data_directory, path, new.bytes, new.length - 1, err);
+        failed = data_directory_write(config->data_directory, path.text, new.bytes, new.length - 1, err);
     if (!failed)
         failed = settings_file_write_include(config, err);
     *ret_changed = !failed;
@@ -106,15 +106,14 @@ static int shared_file_replace(const struct pg_config *config, const struct shar
 
 int shared_file_put(const struct pg_config *config, const struct shared_parameters *shared, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    (void)snprintf(path, sizeof path, "%s/" SHARED_FILE, config->data_directory);
-    if (!file_exists(path) && !shared->text[0])
+    const struct path path = path_of("%s/" SHARED_FILE, config->data_directory);
+    if (!file_exists(path.text) && !shared->text[0])
         return 0;
     shared_file_render(shared, &text);
-    return data_directory_write(config->data_directory, path, text.bytes, text.length, err);
+    return data_directory_write(config->data_directory, path.text, text.bytes, text.length, err);
 }
 
 static bool shared_file_sets(const void *ctx, const char *name)

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/state_file.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/wal.h"
@@ -12,27 +13,19 @@
 
 static int signal_files_remove(const char *data_directory, const char *name, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
-    (void)snprintf(path, sizeof path, "%s/%s", data_directory, name);
-    return file_remove(path, err);
+    return file_remove(path_of("%s/%s", data_directory, name).text, err);
 }
 
 bool signal_files_has_standby(const char *data_directory)
 {
-    char path[FILE_PATH_SIZE];
-
-    (void)snprintf(path, sizeof path, "%s/standby.signal", data_directory);
-    return file_exists(path);
+    return file_exists(path_of("%s/standby.signal", data_directory).text);
 }
 
 int signal_files_make_standby(const char *data_directory, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
-    (void)snprintf(path, sizeof path, "%s/standby.signal", data_directory);
-    if (!file_exists(path)) {
-        int failed = data_directory_write(data_directory, path, SIGNATURE, strlen(SIGNATURE), err);
+    const struct path path = path_of("%s/standby.signal", data_directory);
+    if (!file_exists(path.text)) {
+        int failed = data_directory_write(data_directory, path.text, SIGNATURE, strlen(SIGNATURE), err);
         if (failed)
             return failed;
     }
@@ -60,10 +53,7 @@ int signal_files_remove_standby(const char *data_directory, struct err *err)
 
 int signal_files_make_recovery(const char *data_directory, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
-    (void)snprintf(path, sizeof path, "%s/recovery.signal", data_directory);
-    return data_directory_write(data_directory, path, "", 0, err);
+    return data_directory_write(data_directory, path_of("%s/recovery.signal", data_directory).text, "", 0, err);
 }
 
 int signal_files_remove_promote(const char *data_directory, struct err *err)

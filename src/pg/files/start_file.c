@@ -2,6 +2,7 @@
 #include "pg/files/start_file.h"
 
 #include "base/file.h"
+#include "base/path.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
@@ -142,11 +143,9 @@ bool start_file_uses_accepted(const struct pg_config *config)
 /* A new node has no copy yet. The cluster's parameters came with its data directory. */
 static void start_file_read_shared(const struct pg_config *config, struct parameters *ret)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) text = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/" SHARED_FILE, config->data_directory);
-    if (file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) == 0)
+    if (file_read_text(path_of("%s/" SHARED_FILE, config->data_directory).text, SETTINGS_BYTES_MAX, &text, NULL) == 0)
         parameters_from_settings((const char *)text.bytes, ret);
 }
 

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/state_file.h"
 #include "pg/files/clone_paths.h"
 
@@ -161,11 +162,9 @@ static bool unfinished_has_wal_at_most(const char *path)
 /* The copy carries raftmgr's label, or has no more than WAL yet. */
 static bool unfinished_is_ours(const char *copy)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) label = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/backup_label", copy);
-    if (file_read_text(path, TEXT_BYTES_MAX, &label, NULL) == 0)
+    if (file_read_text(path_of("%s/backup_label", copy).text, TEXT_BYTES_MAX, &label, NULL) == 0)
         return strstr((const char *)label.bytes, LABEL_LINE) != NULL;
     return unfinished_has_wal_at_most(copy);
 }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
 #include "pg/files/clone_paths.h"
@@ -25,13 +26,12 @@ static void volumes_path(const struct pg_config *config, char *path)
 /* A kernel before 5.8 shows a mount point by its device alone. */
 static bool volumes_is_mounted(const char *directory)
 {
-    char parent[PATH_MAX + 4];
     struct stat own;
     struct stat above;
 
-    (void)snprintf(parent, sizeof parent, "%s/..", directory);
     return clone_paths_is_mount_point(directory) ||
-           (stat(directory, &own) == 0 && stat(parent, &above) == 0 && own.st_dev != above.st_dev);
+           (stat(directory, &own) == 0 && stat(path_of("%s/..", directory).text, &above) == 0 &&
+            own.st_dev != above.st_dev);
 }
 
 /* The number of the inode tells the directory from a later one with the same path. */
@@ -113,35 +113,34 @@ static void volumes_put_link(const struct pg_config *config, const char *link, c
 
 int volumes_note_links(const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char text[SETTING_TEXT_SIZE] = "";
     char old[SETTING_TEXT_SIZE];
     glob_t spaces = { 0 };
     struct stat found;
 
-    (void)snprintf(path, sizeof path, "%s/pg_wal", config->data_directory);
-    if (lstat(path, &found) < 0)
+    const struct path path = path_of("%s/pg_wal", config->data_directory);
+    if (lstat(path.text, &found) < 0)
         return 0; /* the directory is lost or damaged: the last note stays */
-    volumes_put_link(config, path, "0", text);
-    (void)snprintf(path, sizeof path, "%s/pg_tblspc/[1-9]*", config->data_directory);
-    if (glob(path, GLOB_NOESCAPE, NULL, &spaces) == 0)
+    volumes_put_link(config, path.text, "0", text);
+    if (glob(path_of("%s/pg_tblspc/[1-9]*", config->data_directory).text, GLOB_NOESCAPE, NULL, &spaces) == 0)
         for (size_t i = 0; i < spaces.gl_pathc; i++)
             volumes_put_link(config, spaces.gl_pathv[i], strrchr(spaces.gl_pathv[i], '/') + 1, text);
     globfree(&spaces);
     if (strlen(text) + sizeof STATE_FILE_VERSION_LINE >= sizeof text)
         return err_set(err, ERR_TOO_BIG, "the paths of this node's tablespaces are too long");
     volumes_read_links(config, old);
-    (void)snprintf(path, sizeof path, "%s/links", config->state_directory);
-    return strcmp(old, text) == 0 ? 0 : state_file_write(path, text, NULL, err);
+    return strcmp(old, text) == 0
+               ? 0
+               : state_file_write(path_of("%s/links", config->state_directory).text, text, NULL, err);
 }
 
 void volumes_read_links(const struct pg_config *config, char ret_text[SETTING_TEXT_SIZE])
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) note = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/links", config->state_directory);
-    (void)text_copy(ret_text, SETTING_TEXT_SIZE, state_file_read(path, &note, NULL) == 0 ? (char *)note.bytes : "");
+    (void)text_copy(
+        ret_text, SETTING_TEXT_SIZE,
+        state_file_read(path_of("%s/links", config->state_directory).text, &note, NULL) == 0 ? (char *)note.bytes : "");
     char *version = strstr(ret_text, STATE_FILE_VERSION_LINE);
     if (version)
         *version = '\0';

@@ -9,6 +9,7 @@
 
 #include "base/buf.h"
 #include "base/file.h"
+#include "base/path.h"
 
 _Static_assert(_Alignof(uint64_t) == 8, "PostgreSQL's files have other offsets on this architecture, such as i386");
 
@@ -50,7 +51,6 @@ static const struct {
 #define RECORD_END_OF_RECOVERY 0x90
 #define RECORD_OVERWRITE 0xD0
 #define RECORD_CHECKSUM 20
-#define WAL_PATH_SIZE (PATH_SIZE + 64)
 
 static uint32_t wal_u32_at(const uint8_t *bytes, size_t at)
 {
@@ -124,11 +124,9 @@ static int wal_read_at(const char *path, uint64_t offset, void *bytes, size_t le
 
 int control_read(const char *data_directory, struct control *ret, struct err *err)
 {
-    char path[WAL_PATH_SIZE];
     uint8_t bytes[CONTROL_BYTES_NEEDED];
 
-    (void)snprintf(path, sizeof path, "%s/global/pg_control", data_directory);
-    int failed = wal_read_at(path, 0, bytes, sizeof bytes, err);
+    int failed = wal_read_at(path_of("%s/global/pg_control", data_directory).text, 0, bytes, sizeof bytes, err);
     return failed ? failed : control_parse(bytes, sizeof bytes, ret, err);
 }
 
@@ -156,13 +154,12 @@ bool wal_name_parse(const char *name, struct timeline *ret_timeline, uint64_t *r
 
 static DIR *wal_open_directory(const char *data_directory, struct err *err)
 {
-    char path[WAL_PATH_SIZE];
     DIR *directory;
 
-    (void)snprintf(path, sizeof path, "%s/pg_wal", data_directory);
-    directory = opendir(path);
+    const struct path path = path_of("%s/pg_wal", data_directory);
+    directory = opendir(path.text);
     if (!directory)
-        (void)err_set_errno(err, errno, "could not open directory '%s'", path);
+        (void)err_set_errno(err, errno, "could not open directory '%s'", path.text);
     return directory;
 }
 
@@ -193,24 +190,21 @@ int wal_segment_bytes(const char *data_directory, uint64_t *ret, struct err *err
 bool wal_exists(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes)
 {
     char name[WAL_NAME_SIZE];
-    char path[WAL_PATH_SIZE];
 
     wal_name(timeline, at, segment_bytes, name);
-    (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data_directory, name);
-    return file_exists(path);
+    return file_exists(path_of("%s/pg_wal/%s", data_directory, name).text);
 }
 
 bool wal_is_written(const char *data_directory, const char *name, uint64_t segment_bytes)
 {
-    char path[WAL_PATH_SIZE];
     struct timeline timeline;
     uint64_t high;
     uint64_t low;
     uint64_t address;
 
-    (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data_directory, name);
     return !wal_name_parse(name, &timeline, &high, &low) ||
-           wal_read_at(path, PAGE_ADDRESS, &address, sizeof address, NULL) < 0 ||
+           wal_read_at(path_of("%s/pg_wal/%s", data_directory, name).text, PAGE_ADDRESS, &address, sizeof address,
+                       NULL) < 0 ||
            address == (high << 32) + low * segment_bytes;
 }
 
@@ -232,11 +226,9 @@ static int wal_read_wal(const char *data_directory, struct timeline timeline, ui
                         void *bytes, size_t length, struct err *err)
 {
     char name[WAL_NAME_SIZE];
-    char path[WAL_PATH_SIZE];
 
     wal_name(timeline, (struct lsn){ at }, segment_bytes, name);
-    (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data_directory, name);
-    return wal_read_at(path, at % segment_bytes, bytes, length, err);
+    return wal_read_at(path_of("%s/pg_wal/%s", data_directory, name).text, at % segment_bytes, bytes, length, err);
 }
 
 /* The record fills its segment up: pg_switch_wal() writes it. */

@@ -1,7 +1,6 @@
 /* wal_folder.c - see wal_folder.h. */
 #include "pg/files/wal_folder.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -11,53 +10,41 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "core/wal_limit.h"
 #include "pg/files/config.h"
 
-#define WAL_PATH_SIZE (PATH_SIZE + 320)
 #define CENSUS_MAX 131072      /* older segments are taken to be there, from the oldest one on */
 #define SLOT_RESTART_OFFSET 96 /* of restart_lsn in pg_replslot/NAME/state, in all versions */
 
-static DIR *wal_folder_open(const char *data_directory, const char *folder)
-{
-    char path[WAL_PATH_SIZE];
-
-    (void)snprintf(path, sizeof path, "%s/%s", data_directory, folder);
-    return opendir(path);
-}
-
 int64_t wal_folder_size(const char *data_directory, const char *name)
 {
-    char path[WAL_PATH_SIZE];
     struct stat file;
 
-    (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data_directory, name);
-    return stat(path, &file) == 0 ? file.st_size : -1;
+    return stat(path_of("%s/pg_wal/%s", data_directory, name).text, &file) == 0 ? file.st_size : -1;
 }
 
 /* The oldest position that a slot of another program holds. The files show it without a server. */
 static struct lsn wal_folder_find_foreign(const char *data_directory)
 {
     struct lsn oldest = { UINT64_MAX };
-    DIR *directory = wal_folder_open(data_directory, "pg_replslot");
+    AUTO(folder) slots = { 0 };
 
-    if (!directory)
+    if (folder_open(&slots, path_of("%s/pg_replslot", data_directory).text, NULL) < 0)
         return (struct lsn){ 0 };
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
-        char path[WAL_PATH_SIZE];
+    while (folder_next(&slots)) {
         char state[SLOT_RESTART_OFFSET + sizeof(uint64_t) + 1];
         uint64_t from = 0;
-        if (strchr(entry->d_name, '.') || slot_kind_of(entry->d_name) != SLOT_PHYSICAL)
+        if (strchr(slots.name, '.') || slot_kind_of(slots.name) != SLOT_PHYSICAL)
             continue;
-        (void)snprintf(path, sizeof path, "%s/state", entry->d_name);
-        if (file_read_start(dirfd(directory), path, state, sizeof state) == (ssize_t)sizeof state - 1)
+        if (file_read_start(AT_FDCWD, path_of("%s/state", slots.path.text).text, state, sizeof state) ==
+            (ssize_t)sizeof state - 1)
             memcpy(&from, state + SLOT_RESTART_OFFSET, sizeof from);
         else
             oldest.at = 0;
         if (from != 0 && from < oldest.at)
             oldest.at = from;
     }
-    (void)closedir(directory);
     return oldest;
 }
 
@@ -100,21 +87,19 @@ static struct lsn wal_folder_find_whole(const struct census *census)
 
 bool wal_folder_each(const char *parent, const char *folder, wal_visit_fn visit, void *ctx)
 {
-    DIR *directory = wal_folder_open(parent, folder);
+    AUTO(folder) files = { 0 };
 
-    if (!directory)
+    if (folder_open(&files, path_of("%s/%s", parent, folder).text, NULL) < 0)
         return false;
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
-        if (wal_file_is_segment(entry->d_name))
-            visit(ctx, entry->d_name, NOTE_NONE);
-    (void)closedir(directory);
+    while (folder_next(&files))
+        if (wal_file_is_segment(files.name))
+            visit(ctx, files.name, NOTE_NONE);
     return true;
 }
 
 bool wal_folder_look(const char *data_directory, const struct pg_status *pg, struct wal_room *ret)
 {
     struct census census = { .pg = pg, .room = ret };
-    char path[WAL_PATH_SIZE];
     struct control control;
     struct statvfs disk;
 
@@ -124,8 +109,7 @@ bool wal_folder_look(const char *data_directory, const struct pg_status *pg, str
         return false;
     ret->redo = control.redo;
     ret->whole_from = wal_folder_find_whole(&census);
-    (void)snprintf(path, sizeof path, "%s/pg_wal", data_directory);
-    if (statvfs(path, &disk) == 0) {
+    if (statvfs(path_of("%s/pg_wal", data_directory).text, &disk) == 0) {
         ret->total_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
         ret->free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
     }
@@ -155,20 +139,17 @@ static int wal_folder_send(int in, const char *to)
 /* No link: PostgreSQL reuses old segments for new WAL. */
 int wal_folder_copy(const char *from, const char *folder, const char *name, struct err *err)
 {
-    char copy[WAL_PATH_SIZE];
-    char path[WAL_PATH_SIZE];
+    const struct path copy = path_of("%s/raftmgr-segment.tmp", folder);
 
-    (void)snprintf(copy, sizeof copy, "%s/raftmgr-segment.tmp", folder);
-    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
     int in = open(from, O_RDONLY | O_CLOEXEC);
     if (in < 0)
         return err_set_errno(err, errno, "could not open file '%s'", from);
-    int error = wal_folder_send(in, copy);
+    int error = wal_folder_send(in, copy.text);
     (void)close(in);
     /* A segment that has lost its name meanwhile may have been reused. */
-    if (error == 0 && access(from, F_OK) == 0 && rename(copy, path) == 0)
+    if (error == 0 && access(from, F_OK) == 0 && rename(copy.text, path_of("%s/%s", folder, name).text) == 0)
         return file_sync_dir(folder, err);
     error = error ? error : errno;
-    (void)unlink(copy);
+    (void)unlink(copy.text);
     return err_set_errno(err, error, "could not copy file '%s' to '%s'", from, folder);
 }
