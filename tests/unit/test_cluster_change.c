@@ -178,6 +178,9 @@ static void opening_is_refused(void)
     cluster.requirements[0].k = 2;
     expect_refusal(agreed_open(&cluster, upgrade, C), "too few standbys");
     agreed_four(&cluster, 1);
+    cluster.format = 2;
+    expect_refusal(agreed_open(&cluster, restore, 0), "needs format 3");
+    agreed_four(&cluster, 1);
     agreed_do_fence(&cluster);
     expect_refusal(agreed_open(&cluster, upgrade, 0), "in progress");
     begin(upgrade, 0, PHASE_COMMITTED);

@@ -38,6 +38,9 @@ static enum apply_result apply_run_rule(struct cluster *cluster, const struct co
         command->kind == COMMAND_FOUND || command->kind == COMMAND_HELLO || command->kind == COMMAND_BEGIN_ANEW;
     if (!first && !proposer_current(cluster, command))
         return rules_refuse(reason, "the daemon that sent it has restarted since, or is not a member");
+    /* An earlier format cannot store their effects. What format 2 has added is applied as that release did. */
+    if (command_since(command->kind) >= 3 && cluster->format < 3)
+        return rules_refuse(reason, "this command needs format 3");
     return rule(cluster, command, reason);
 }
 

@@ -126,8 +126,6 @@ enum apply_result rules_schedule(struct cluster *cluster, const struct command *
     const struct job *job = schedule_find(&cluster->schedule, change->job.id);
     char text[JOB_TEXT_SIZE];
 
-    if (cluster->format < 3)
-        return rules_refuse(reason, "a schedule needs format 3");
     if (change->step == SCHEDULE_ADD)
         return schedule_add(cluster, command, reason);
     if (!job)
