@@ -355,7 +355,7 @@ demo: ## a cluster on this machine that loses its primary before your eyes; sets
 	+@$(MAKE) $(PARALLEL) all helpers
 	tests/demo/demo
 
-bench: deps $(if $(ARGS),,pg17 pg18) ## measure failover, switchover, the lease, an upgrade and a restore (ARGS=--help)
+bench: deps $(if $(ARGS),,pg15 pg17) ## measure failover, switchover, the lease, an upgrade and a restore (ARGS=--help)
 	+@$(MAKE) $(PARALLEL) all helpers
 	tests/bench/bench $(ARGS)$(if $(ARGS),,; missed=$$?; tests/bench/bench-changes && exit $$missed)
 
