@@ -518,6 +518,7 @@ int consensus_open(struct consensus **ret_consensus, uv_loop_t *loop, const stru
     consensus->finished_end = &consensus->finished;
     consensus->seen_state = -1;
     consensus->applied_at = uv_now(loop);
+    consensus->eager_until = config->has_led ? uv_now(loop) + config->election_timeout_ms : 0;
     init_handles(consensus);
     failed = start_raft(consensus, config, err);
     if (failed) {

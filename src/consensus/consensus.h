@@ -50,6 +50,7 @@ struct consensus_config {         /* borrowed during consensus_open */
     const char *address;          /* the address that other members connect to */
     unsigned election_timeout_ms; /* 150 to 60000; each timeout is random, between this and its double */
     unsigned heartbeat_ms;        /* 20 to a third of election_timeout_ms */
+    bool has_led;                 /* until a planned restart a moment ago: it asks for votes at once */
 };
 
 struct consensus_callbacks {

@@ -14,8 +14,19 @@
 #include <limits.h>
 
 #define REPEATS_PER_ELECTION_TIMEOUT 5 /* heartbeats in an election timeout: a few may be lost */
+#define EAGER_EVERY_MS 20
 
 #define OF_IO(pointer) ((struct consensus *)(void *)((char *)(pointer)-offsetof(struct consensus, io)))
+
+/* A former leader has just restarted. A pre-vote changes nothing, and members that have a leader refuse it. */
+static bool pace_is_eager(const struct consensus *consensus)
+{
+    const struct raft *raft = &consensus->raft;
+
+    return uv_now(consensus->loop) < consensus->eager_until &&
+           (raft->state == RAFT_FOLLOWER ? raft->follower_state.current_leader.id == 0
+                                         : raft->state == RAFT_CANDIDATE && raft->candidate_state.in_pre_vote);
+}
 
 static void pace_tick(uv_timer_t *timer)
 {
@@ -23,6 +34,8 @@ static void pace_tick(uv_timer_t *timer)
 
     consensus->ticked_at = uv_now(consensus->loop);
     consensus->tick_due_at = 0;
+    if (pace_is_eager(consensus))
+        consensus->raft.election_timer_start = 0;
     if (consensus->tick && consensus->raft_phase == RAFT_OPEN)
         consensus->tick(&consensus->io);
 }
@@ -44,7 +57,7 @@ static uint64_t pace_due_at(const struct consensus *consensus)
 
     if (raft->state == RAFT_LEADER)
         return consensus->ticked_at + raft->heartbeat_timeout;
-    return raft_timeout(raft);
+    return pace_is_eager(consensus) ? consensus->ticked_at + EAGER_EVERY_MS : raft_timeout(raft);
 }
 
 void pace_arm(struct consensus *consensus)

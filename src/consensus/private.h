@@ -85,6 +85,7 @@ struct consensus {
     raft_io_tick_cb tick; /* NULL: not started */
     raft_io_recv_cb receive;
     uint64_t ticked_at;
+    uint64_t eager_until; /* see has_led */
     uint64_t tick_due_at; /* the time that timer is set to; 0: not set */
     struct appended appended[CONSENSUS_MEMBERS_MAX];
     unsigned handles;

@@ -104,6 +104,11 @@ static int64_t turn_manager(struct daemon *daemon, int64_t now_us)
 /* The program starts again from the beginning, with the identity as it is on disk now (restart.h). */
 static void execute_again(struct daemon *daemon)
 {
+    struct consensus_status status = { 0 };
+
+    if (daemon->consensus && daemon->work_keeper.switched)
+        consensus_status(daemon->consensus, &status);
+    daemon->has_led = status.role == CONSENSUS_LEADER;
     daemon->again = true;
     daemon_close(daemon);
 }
@@ -204,8 +209,10 @@ static int open_consensus(struct daemon *daemon, struct err *err)
         .address = daemon->settings.peer_advertise,
         .election_timeout_ms = agreed ? identity->raft_election_timeout_ms : policy->raft_election_timeout_ms,
         .heartbeat_ms = agreed ? identity->raft_heartbeat_ms : policy->raft_heartbeat_ms,
+        .has_led = daemon->has_led,
     };
 
+    daemon->has_led = false;
     (void)snprintf(directory, sizeof directory, "%s/raft", daemon->settings.state_directory);
     int failed = identity_make_directory(directory, 0700, "the Raft log's directory", err);
     if (!failed && daemon->identity.begun && !consensus_holds(directory))

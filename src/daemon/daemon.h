@@ -67,6 +67,7 @@ struct daemon {
     bool closing;
     unsigned open_parts; /* that a closing daemon waits for */
     int exit_status;
+    bool has_led;           /* until it switched to other data, and executed itself again */
     unsigned restart_count; /* failed starts in a row before this one (restart.h) */
     int64_t begun_us;       /* time of this start */
     bool again;             /* the daemon executes itself again at its end (restart.h) */

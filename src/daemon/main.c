@@ -186,7 +186,12 @@ static void main_execute_again(const struct daemon *daemon, char *const *argv)
     unsigned count = restart_counted(daemon->restart_count, clock_boot_us() - daemon->begun_us);
     unsigned pause_ms = daemon->work_keeper.switched ? 0 : restart_pause_ms(count); /* writes wait for that one */
 
-    event_log(EVENT_DAEMON_RESTART, "node=%d in_ms=%u time=%u", daemon->settings.node_id, pause_ms, count + 1);
+    if (daemon->work_keeper.switched)
+        event_log(EVENT_DAEMON_SWITCHED, "node=%d", daemon->settings.node_id);
+    else
+        event_log(EVENT_DAEMON_RESTART, "node=%d in_ms=%u time=%u", daemon->settings.node_id, pause_ms, count + 1);
+    if (daemon->has_led)
+        restart_note_lead();
     restart_execute(argv, count, pause_ms);
 }
 
@@ -301,6 +306,7 @@ int main(int argc, char **argv)
     no_core_begin();
     daemon.manager = manager_new();
     daemon.restart_count = restart_count();
+    daemon.has_led = restart_has_led();
     daemon.begun_us = clock_boot_us();
     int status = read_arguments(argc, argv, &path, &check);
     if (status >= 0)

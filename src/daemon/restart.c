@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #define VARIABLE "RAFTMGRD_AGAIN"
+#define LEAD_VARIABLE "RAFTMGRD_LED"
 #define PROGRAM "raftmgrd"
 
 unsigned restart_count(void)
@@ -25,6 +26,19 @@ unsigned restart_count(void)
     while (waitpid(-1, NULL, WNOHANG) > 0)
         ;
     return count < UINT_MAX ? (unsigned)count : 0;
+}
+
+void restart_note_lead(void)
+{
+    (void)setenv(LEAD_VARIABLE, "1", 1);
+}
+
+bool restart_has_led(void)
+{
+    bool led = getenv(LEAD_VARIABLE) != NULL;
+
+    (void)unsetenv(LEAD_VARIABLE);
+    return led;
 }
 
 bool restart_after_start(unsigned count, enum err_code code)

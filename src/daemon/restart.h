@@ -22,6 +22,10 @@
  * that the previous start has left, and restores the program's name. */
 unsigned restart_count(void);
 
+/* Notes, before restart_execute(), that this member is the Raft leader. restart_has_led() tells it once afterwards. */
+void restart_note_lead(void);
+bool restart_has_led(void);
+
 /* Whether to try again after a start that failed with this error. A first start (count 0) is not tried again, because
  * the operator or the service manager sees its error. */
 bool restart_after_start(unsigned count, enum err_code code);

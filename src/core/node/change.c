@@ -183,8 +183,9 @@ static bool hold_sealed(struct node_turn *turn)
     bool at_seal = view->work.at_seal == change->at;
     bool lost = view->pg.state == PG_ABSENT || node_other_system(turn->cluster, &view->pg);
 
+    /* Only a restore has a server left here. Writes do not wait for a restartpoint of data that is given up. */
     if (turn->self->part.work == PART_BUILT)
-        return hold_for(turn, WORK_NONE, 0, OLD_STOP_US);
+        return hold_for(turn, WORK_NONE, 0, 0);
     if (change->maker == view->node_id)
         return hold_for(turn, WORK_MAKE, change->phase_at, OLD_STOP_US);
     /* Without its data BUILD fails at once, and writes do not wait for the time limit. */
