@@ -381,6 +381,18 @@ static bool switch_has_candidate(const struct work *work, struct layout **ret)
            programs_major((*ret)->places[PLACE_DATA].candidate.text) == work->order.made.major;
 }
 
+/* A control file begins with the system identifier. */
+static bool switch_finds_foreign_data(const struct work *work)
+{
+    char bytes[sizeof(uint64_t) + 1];
+    const struct path control = path_of("%s/global/pg_control", work->config.data_directory);
+    bool foreign = file_read_start(AT_FDCWD, control.text, bytes, sizeof bytes) == sizeof(uint64_t);
+
+    for (uint32_t i = 0; i < work->order.branch_count; i++)
+        foreign = foreign && memcmp(bytes, &work->order.branches[i].system_identifier, sizeof(uint64_t)) != 0;
+    return foreign;
+}
+
 static int switch_prepare(struct work *work, struct layout **ret, struct err *err)
 {
     struct places places;
@@ -401,6 +413,7 @@ static int switch_prepare(struct work *work, struct layout **ret, struct err *er
     if (!failed && has_data)
         failed = switch_write_identity(work, places.data.text, err);
     layout->has_data = has_data;
+    layout->foreign = switch_finds_foreign_data(work);
     layout->made = work->order.made.id;
     layout->system = work->order.made.system_identifier;
     layout->generation = work->order.generation;

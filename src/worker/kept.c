@@ -94,7 +94,7 @@ int kept_add(const struct work *work, const struct layout *layout, struct err *e
             kept_put(&text, kept.generation, kept.path);
     }
     for (const struct place *place = layout->places; place < end; place++) {
-        if (place_travels(layout, place))
+        if (place_travels(layout, place) || layout->foreign)
             continue;
         kept_put(&text, layout->generation, place->aside.text);
         kept_put(&text, layout->generation, place_moves(place) ? place->present.text : "");

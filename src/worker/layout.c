@@ -16,10 +16,11 @@ static const struct {
     const char *name;
     size_t offset;
 } numbers[] = {
-    { "change", offsetof(struct layout, change) }, { "kind", offsetof(struct layout, kind) },
-    { "major", offsetof(struct layout, major) },   { "major_was", offsetof(struct layout, major_was) },
-    { "made", offsetof(struct layout, made) },     { "generation", offsetof(struct layout, generation) },
-    { "system", offsetof(struct layout, system) }, { "has_data", offsetof(struct layout, has_data) },
+    { "change", offsetof(struct layout, change) },   { "kind", offsetof(struct layout, kind) },
+    { "major", offsetof(struct layout, major) },     { "major_was", offsetof(struct layout, major_was) },
+    { "made", offsetof(struct layout, made) },       { "generation", offsetof(struct layout, generation) },
+    { "system", offsetof(struct layout, system) },   { "has_data", offsetof(struct layout, has_data) },
+    { "foreign", offsetof(struct layout, foreign) },
 };
 
 static struct path layout_path(const struct work *work)

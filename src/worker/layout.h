@@ -36,6 +36,7 @@ struct layout {
     uint64_t generation; /* not 0: the switch to it has begun, and cannot be taken back */
     uint64_t system;     /* the system identifier of that generation */
     uint64_t has_data;   /* that switch has a candidate */
+    uint64_t foreign;    /* it finds data that was never this cluster's, which FINISH must leave alone */
     struct path bindir;
     uint64_t count;
     struct place places[LAYOUT_PLACES_MAX];

@@ -75,8 +75,9 @@ static inline int open_consensus(struct member *member, struct err *err)
         .directory = member->directory,
         .id = member->id,
         .address = member->address,
-        .election_timeout_ms = ELECTION_MS,
+        .election_timeout_ms = member->election_ms ? member->election_ms : ELECTION_MS,
         .heartbeat_ms = HEARTBEAT_MS,
+        .has_led = member->has_led,
     };
     struct consensus_callbacks callbacks = { .ctx = member,
                                              .apply = apply,

@@ -14,6 +14,8 @@
 
 struct member {
     uint64_t id;
+    bool has_led;
+    unsigned election_ms; /* 0: the usual one */
     char directory[512];
     char address[NET_ADDRESS_MAX];
     struct net *net;

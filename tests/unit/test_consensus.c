@@ -90,6 +90,29 @@ static void leadership_is_handed_over(void)
     end_all();
 }
 
+/* No election timeout ends before this test gives up. */
+static void a_restarted_leader_asks_at_once(void)
+{
+    open_group(3);
+    for (size_t i = 0; i < 3; i++)
+        close_consensus(&members[i]);
+    members[0].has_led = true;
+    for (size_t i = 0; i < 3; i++) {
+        members[i].election_ms = 60000;
+        CU_ASSERT_EQUAL_FATAL(open_consensus(&members[i], NULL), 0);
+    }
+    RUN_UNTIL(leads(&members[0]) && status_of(&members[1]).leader_id == 1 && status_of(&members[2]).leader_id == 1);
+    /* It does not unseat a leader that the others have. */
+    uint64_t term = status_of(&members[0]).term;
+    close_consensus(&members[1]);
+    members[1].has_led = true;
+    CU_ASSERT_EQUAL_FATAL(open_consensus(&members[1], NULL), 0);
+    propose_many(&members[0], 3, "c");
+    RUN_UNTIL(same_log(&members[0], &members[1]));
+    CU_ASSERT_EQUAL(status_of(&members[1]).term, term);
+    end_all();
+}
+
 static void proposals_in_doubt_are_unknown(void)
 {
     struct outcomes outcomes = { 0 };
@@ -314,6 +337,7 @@ static const struct unit_test tests[] = {
     { "a lone voter leads, commits, refuses what it must, and remembers", alone_it_leads_and_remembers },
     { "three members apply the same in the same order, over a restart", three_agree },
     { "leadership is handed over", leadership_is_handed_over },
+    { "a leader that has restarted by plan asks for votes at once", a_restarted_leader_asks_at_once },
     { "proposals that lost their leader are unknown, not refused", proposals_in_doubt_are_unknown },
     { "closing settles every proposal and change once", closing_settles_everything },
     { "members are added, promoted, demoted and removed", members_come_and_go },

@@ -122,6 +122,8 @@ static int run_killed(int (*task)(struct work *work, struct err *err), struct ch
                                       .made = { change.number, 0xabc, change.major },
                                       .generation = change.number,
                                       .cluster_id = 7,
+                                      .branch_count = 1,
+                                      .branches[0].system_identifier = UINT64_C(0x3131313131313131),
                                       .directory.no = 0xd1 };
     int failed = freopen("/dev/null", "w", stdout) ? node_config_read(conf.text, &work.settings, &reader, &err) : -1;
     pg_config_take(&work.config, &work.settings);
@@ -378,6 +380,15 @@ static void without_candidate(void)
     }
 }
 
+static void foreign_data_stays(void)
+{
+    host(PLAIN, "echo 11111111 >$D/global/pg_control");
+    CU_ASSERT(run(generation_switch, restore) && run(generation_finish, restore) && sh(HAS_NO_OLD));
+    host(PLAIN, "echo 22222222 >$D/global/pg_control");
+    CU_ASSERT(run(generation_switch, restore) && run(generation_finish, restore));
+    CU_ASSERT(sh("grep -qx old srv/data.*before*/base/1; grep -qx old srv/data.*before*/pg_wal/segment"));
+}
+
 static void data_is_gone(void)
 {
     host(PLAIN, "rm -r $D $W ts/one/PG_13_1; put state/links \"0 $P/$W\"");
@@ -437,6 +448,7 @@ static const struct unit_test tests[] = {
     { "a later change completes a switch, and old data stays over several", later_generation },
     { "DISCARD leaves the host as it was", discard_leaves_nothing },
     { "a node without a candidate keeps its own files for the clone", without_candidate },
+    { "FINISH does not remove data that was never the cluster's", foreign_data_stays },
     { "a node without data gets the backup's configuration, with its own port", data_is_gone },
     { "what a switch could not do is refused before", refuses },
     { "raftmgr.conf gets the new paths, or they count until it names others", asks_for_the_edit },
