@@ -1,6 +1,7 @@
 """rmctl upgrade: the cluster goes to a new major version of PostgreSQL, under load."""
 
 import contextlib
+import functools
 import glob
 import os
 import re
@@ -20,10 +21,10 @@ WAIT_S = 120
 def needs(*versions):
     """The scenario runs only if these versions are here."""
     def decorate(function):
+        @functools.wraps(function)
         def run(stage, note):
             lacking = majors.lacking(*versions, majors.BACKUP_MAJOR)
             return note(lacking) if lacking else function(stage, note)
-        run.__name__, run.__doc__, run.__module__ = function.__name__, function.__doc__, function.__module__
         return run
     return decorate
 
