@@ -2,12 +2,17 @@
  * events.c - takes repmgr.events over a restore. The log remembers only its newest events, and the table would go back
  * with the data. The rows wait in a file of the candidate, so that each node has them.
  */
+#include <unistd.h>
+
+#include "base/clock.h"
 #include "base/file.h"
 #include "pg/files/data_directory.h"
 #include "worker/restore/parts.h"
 
 #define EVENTS_FILE "repmgr-events.json"
 #define EVENTS_BYTES_MAX ((size_t)1 << 28)
+#define SERVER_STARTS_US (15 * SECOND_US)
+#define ASK_EVERY_US 200000
 
 #define READ_SQL "SELECT json_agg(e) FROM (SELECT * FROM repmgr.events ORDER BY event_timestamp DESC LIMIT 100000) AS e"
 /* raftmgrd adds the newest ones too, unless it finds them. */
@@ -16,16 +21,27 @@
     "INSERT INTO repmgr.events SELECT * FROM json_populate_recordset(NULL::repmgr.events, $1::json)"                   \
     " EXCEPT SELECT * FROM repmgr.events"
 
+static PGresult *events_read(const struct work *work, const char *conninfo)
+{
+    AUTO_CONNECTION server = conninfo[0] ? session_of_role(work, conninfo, NULL) : NULL;
+
+    return server ? PQexec(server, READ_SQL) : NULL;
+}
+
+/* During a failover this node's own server has them too, once it runs. A cluster without data is restored all the same.
+ */
 int events_keep(const struct restore *restore, struct err *err)
 {
     const struct work *work = restore->work;
     const struct path path = path_of("%s/" EVENTS_FILE, restore->places.data.text);
-    AUTO_CONNECTION primary = work->order.primary[0] ? session_of_role(work, work->order.primary, NULL) : NULL;
-    AUTO_ROWS rows = primary ? PQexec(primary, READ_SQL) : NULL;
+    bool has_data = file_exists(path_of("%s/global/pg_control", work->config.data_directory).text);
+    int64_t until_us = clock_boot_us() + (has_data ? SERVER_STARTS_US : 0);
+    AUTO_ROWS rows = events_read(work, work->order.primary);
 
-    /* A cluster without its data is restored all the same. */
+    while (!rows && !(rows = events_read(work, work->config.conninfo)) && clock_boot_us() < until_us)
+        (void)usleep(ASK_EVERY_US);
     if (PQntuples(rows) != 1 || PQgetisnull(rows, 0, 0))
-        return file_remove(path.text, err);
+        return 0;
     return data_directory_write(restore->places.data.text, path.text, PQgetvalue(rows, 0, 0),
                                 (size_t)PQgetlength(rows, 0, 0), err);
 }
