@@ -19,7 +19,8 @@ int copy_open(struct restore *restore, struct err *err)
     int failed = places_find(restore->work, &restore->places, err);
     if (!failed)
         failed = file_read(copy_scratch(restore, "copy").text, &bytes, err);
-    if (failed || bytes.length != sizeof restore->copy || strncmp((char *)bytes.bytes, RAFTMGR_VERSION, NAME_SIZE) != 0)
+    if (failed || bytes.length != sizeof restore->copy ||
+        memcmp(bytes.bytes, RAFTMGR_VERSION, sizeof RAFTMGR_VERSION) != 0)
         return err_set(err, ERR_NOT_FOUND, "this node has no restored copy: run \"rmctl restore --to\" again");
     memcpy(&restore->copy, bytes.bytes, bytes.length);
     return 0;

@@ -236,7 +236,12 @@ static int command_add_word(struct words *words, const char *word, const char *d
     for (const char *at = word; *at; at++) {
         bool escape = at[0] == '%' && (at[1] == 'd' || at[1] == '%');
         at += escape;
-        (void)text_append(text, sizeof text, escape && *at == 'd' ? directory : (char[]){ *at, '\0' });
+        bool names_directory = escape && *at == 'd';
+        size_t used = strlen(text);
+        int length = snprintf(text + used, sizeof text - used, "%.*s", names_directory ? (int)strlen(directory) : 1,
+                              names_directory ? directory : at);
+        if ((size_t)length >= sizeof text - used)
+            return err_set(err, ERR_TOO_BIG, "restore_backup_command is too long");
     }
     return words_add(words, text, err);
 }

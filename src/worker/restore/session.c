@@ -8,9 +8,9 @@
 #include "worker/restore/parts.h"
 
 /* No commit waits for a standby: that may need what is committed here. */
-#define OPTIONS                                                                                                        \
-    "-c search_path= -c synchronous_commit=local -c default_transaction_read_only=off -c lock_timeout=10s "            \
-    "-c statement_timeout=60s -c client_min_messages=error " CONNINFO_READ_COMMITTED
+static const char options[] =
+    "-c search_path= -c synchronous_commit=local -c default_transaction_read_only=off -c lock_timeout=10s "
+    "-c statement_timeout=60s -c client_min_messages=error " CONNINFO_READ_COMMITTED;
 
 /* Empty values leave those of `conninfo` in force. */
 static PGconn *session_open(const struct work *work, const char *conninfo, const char *database, const char *server,
@@ -18,7 +18,7 @@ static PGconn *session_open(const struct work *work, const char *conninfo, const
 {
     const char *const keys[] = { "dbname",   "dbname", "options", "connect_timeout", "fallback_application_name",
                                  "passfile", NULL };
-    const char *const values[] = { conninfo, database, OPTIONS, "10", "raftmgr-worker", work->config.passfile, NULL };
+    const char *const values[] = { conninfo, database, options, "10", "raftmgr-worker", work->config.passfile, NULL };
 
     return client_connect(keys, values, server, err);
 }
