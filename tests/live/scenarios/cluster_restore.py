@@ -183,7 +183,7 @@ def restore_looked_at(stage, note):
         raise Failure("the copy has disturbed the cluster or its archive")
 
 
-@scenario(durability=(), lived_in=True, program="pgbackrest")
+@scenario(quick=True, durability=(), lived_in=True, program="pgbackrest")
 def restore_lived_in(stage, note):
     """from pgBackRest, with a tablespace and the WAL on other paths; the backup from before still reaches the present"""
     cluster = stage.new_cluster(**PATIENT)
