@@ -18,6 +18,7 @@ SESSIONS_S = 60
 
 # The same for every contender. pg_rewind needs the WAL that is kept.
 PARAMETERS = {"listen_addresses": "*", "max_connections": 300, "max_wal_size": "1GB", "wal_keep_size": "4GB"}
+PARAMETERS_OF_LOAD = {"busy-8GB": {"max_wal_size": "8GB", "checkpoint_timeout": "15min"}}
 
 
 @dataclass(frozen=True)
@@ -26,6 +27,7 @@ class Database:
 
     scale: int  # of pgbench; 0: an idle database, without its tables
     build: str
+    load: str
 
     @property
     def seed(self) -> str:
@@ -33,7 +35,8 @@ class Database:
 
     @property
     def parameters(self) -> dict[str, object]:
-        return {**PARAMETERS, "shared_buffers": f"{max(128, round(self.scale * BUFFERS_MB_PER_SCALE))}MB"}
+        return {**PARAMETERS, **PARAMETERS_OF_LOAD.get(self.load, {}),
+                "shared_buffers": f"{max(128, round(self.scale * BUFFERS_MB_PER_SCALE))}MB"}
 
     def prepare(self) -> None:
         if os.path.exists(self.seed):

@@ -8,7 +8,8 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 FAULTS = {"killed": "PostgreSQL killed", "lost": "host lost", "frozen": "host frozen", "switchover": "switchover"}
-LOADS = ("idle", "busy")
+BUSY_LOADS = ("busy", "busy-8GB")  # by max_wal_size: PostgreSQL's default, and that of a tuned server
+LOADS = ("idle", *BUSY_LOADS)
 ROUTES = {"server": "at the server", "string": "string", "address": "address", "pgbouncer": "PgBouncer", "haproxy": "HAProxy"}
 
 
