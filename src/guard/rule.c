@@ -100,5 +100,9 @@ int64_t rule_wake_at(const struct rule *rule, int32_t left, int64_t cost_us, int
         return now_us + RULE_WATCH_US < rule->deadline_us ? now_us + RULE_WATCH_US : rule->deadline_us;
     if (left == 0 || now_us > hard_from(rule) + RULE_PATIENCE_US)
         return now_us + watch_pause(cost_us);
-    return now_us + RULE_STEP_US;
+    if (now_us >= hard_from(rule))
+        return now_us + RULE_STEP_US;
+    /* Hundreds of processes that have got their signal need the processors in order to end. SIGKILL is not late. */
+    int64_t at_us = now_us + (cost_us * RULE_COST_SHARE > RULE_STEP_US ? watch_pause(cost_us) : RULE_STEP_US);
+    return at_us < hard_from(rule) ? at_us : hard_from(rule);
 }

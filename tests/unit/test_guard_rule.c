@@ -71,6 +71,10 @@ static void checks_as_often_as_it_must(void)
     CU_ASSERT_EQUAL(rule_wake_at(&rule, 0, 500, DEADLINE), DEADLINE + RULE_WATCH_US);
     CU_ASSERT_EQUAL(rule_wake_at(&rule, 0, 2000, DEADLINE), DEADLINE + 40000);
     CU_ASSERT_EQUAL(rule_wake_at(&rule, 0, 900000, DEADLINE), DEADLINE + RULE_WATCH_MAX_US);
+    /* Costly passes are rare until SIGKILL is due, which is never late. */
+    CU_ASSERT_EQUAL(rule_wake_at(&rule, 200, 2000, DEADLINE), DEADLINE + 40000);
+    CU_ASSERT_EQUAL(rule_wake_at(&rule, 200, 2000, HALF - 1), HALF);
+    CU_ASSERT_EQUAL(rule_wake_at(&rule, 200, 2000, HALF), HALF + RULE_STEP_US);
     int64_t stuck = HALF + RULE_PATIENCE_US;
     CU_ASSERT_EQUAL(rule_wake_at(&rule, 1, 0, stuck), stuck + RULE_STEP_US);
     CU_ASSERT_EQUAL(rule_wake_at(&rule, 1, 0, stuck + 1), stuck + 1 + RULE_WATCH_US);

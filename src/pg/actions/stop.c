@@ -6,12 +6,15 @@
  */
 #include <signal.h>
 
+#include "base/clock.h"
 #include "pg/actions/hurry.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/read_end.h"
 #include "pg/connections/postmaster.h"
 
 #define CHECK_EVERY_MS 3
+#define PASS_REST 3 /* a pause is so many times the last pass over all processes: they need the processors to end */
+#define REST_MAX_MS 30
 #define LOGINS_US (200 * INT64_C(1000))     /* STOP: between two looks for silent logins */
 #define IMMEDIATE_US (2 * INT64_C(1000000)) /* STOP: from SIGQUIT to SIGKILL */
 #define KILL_GRACE_US (100 * INT64_C(1000)) /* KILL: from SIGQUIT to SIGKILL */
@@ -113,23 +116,34 @@ static int stop_shut_down(struct action *action, struct err *err)
 static int stop_await_quit(struct action *action, struct err *err)
 {
     int64_t grace_us = action->what.kind == ACT_KILL ? KILL_GRACE_US : IMMEDIATE_US;
-    bool out_of_time = action_step_us(action) >= grace_us || !stop_postmaster_lives(action);
 
     (void)err;
-    return stop_check_processes(action, out_of_time) ? 0 : action_later(action, CHECK_EVERY_MS, stop_await_quit);
+    if (action_step_us(action) >= grace_us || !stop_postmaster_lives(action))
+        return 0;
+    return action_later(action, CHECK_EVERY_MS, stop_await_quit);
 }
 
+/* Orphans have nobody who would clean up after them, so they get SIGKILL at once. */
 static int stop_quit(struct action *action, struct err *err)
 {
-    (void)probe_find_postmaster(action->probe);
-    (void)instance_signal(&action->probe->instance, INSTANCE_HEADS, SIGQUIT, NULL, err);
+    (void)err;
+    if (!probe_find_postmaster(action->probe) || !probe_signal_postmaster(action->probe, SIGQUIT))
+        return 0;
     return action_later(action, 1, stop_await_quit);
 }
 
+/* Only two passes in a row that find nothing prove that nothing is left: see instance_count(). */
 static int stop_kill(struct action *action, struct err *err)
 {
-    int left = instance_signal(&action->probe->instance, INSTANCE_ALL, SIGKILL, NULL, err);
-    return left == 0 ? 0 : action_later(action, CHECK_EVERY_MS, stop_kill);
+    int64_t begun_us = clock_boot_us();
+    int empty = 0;
+
+    while (empty < 2 && instance_signal(&action->probe->instance, INSTANCE_ALL, SIGKILL, NULL, err) == 0)
+        empty++;
+    if (empty == 2)
+        return 0;
+    int64_t rest_ms = CHECK_EVERY_MS + (clock_boot_us() - begun_us) * PASS_REST / 1000;
+    return action_later(action, rest_ms < REST_MAX_MS ? (unsigned)rest_ms : REST_MAX_MS, stop_kill);
 }
 
 static int stop_read_end(struct action *action, struct err *err)

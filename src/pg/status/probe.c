@@ -35,7 +35,8 @@
 #define REFUSED_QUICK 20
 #define REFUSED_MS 250
 #define SLOW_LOGIN_US (300 * INT64_C(1000))
-#define ORPHANS_MS 5         /* between checks while processes without a postmaster are left */
+#define ORPHANS_MS 5         /* between checks while processes without a postmaster are left, */
+#define ORPHANS_REST 20      /* or so many times the check's own time: they need the processors in order to end */
 #define SILENT_STANDBY_MS 50 /* between queries while a synchronous standby does not reply */
 #define PATIENCE_MS_MIN 500
 #define RENEW_US (5 * INT64_C(1000000))
@@ -193,7 +194,9 @@ static void probe_without_server(struct probe *probe)
         control_data_read(probe);
     probe->query_again = false;
     probe->query_soon = false;
-    probe_wake_in(probe, probe->status.state == PG_ORPHANS ? ORPHANS_MS : probe->query_ms);
+    int64_t orphans_ms = ORPHANS_MS + (clock_boot_us() - probe->status_at_us) * ORPHANS_REST / MS;
+    bool sooner = probe->status.state == PG_ORPHANS && orphans_ms < probe->query_ms;
+    probe_wake_in(probe, sooner ? (unsigned)orphans_ms : probe->query_ms);
     pg_status_report(probe);
 }
 
