@@ -77,6 +77,7 @@ static const struct {
                    "bridging skipped timelines\n"
                    "reserving the timeline\n"
                    "limiting recovery_end_command\n"
+                   "removing spare WAL segments\n"
                    "waking the startup process\n"
                    "ordering the promotion\n"
                    "waiting for the end of recovery\n"

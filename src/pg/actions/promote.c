@@ -20,6 +20,7 @@
 #include "pg/files/end_command.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/signal_files.h"
+#include "pg/files/wal_spares.h"
 #include "pg/status/server_log.h"
 
 #define CHECK_EVERY_MS 4
@@ -88,6 +89,23 @@ static int promote_find_standby(struct action *action, struct err *err)
 static int promote_reserve_timeline(struct action *action, struct err *err)
 {
     return history_reserve(action->config->data_directory, probe_timeline(action->probe), action->what.timeline, err);
+}
+
+static bool promote_knows_end(const struct action *action)
+{
+    const struct pg_status *status = &action->probe->status;
+
+    return promote_goes_on(action) && status->state == PG_STANDBY && status->end_final && !status->receiver &&
+           status->conf.upstream == 0;
+}
+
+static int promote_drop_spares(struct action *action, struct err *err)
+{
+    const struct pg_status *status = &action->probe->status;
+
+    (void)err;
+    (void)wal_spares_drop(action->config->data_directory, status->timeline, status->end);
+    return 0;
 }
 
 static bool promote_may_have_end_command(const struct action *action)
@@ -228,6 +246,7 @@ static const struct step promote_steps[] = {
     { "bridging skipped timelines", promote_bridge, promote_may_bridge },
     { "reserving the timeline", promote_reserve_timeline, promote_goes_on },
     { "limiting recovery_end_command", promote_limit_end_command, promote_may_have_end_command },
+    { "removing spare WAL segments", promote_drop_spares, promote_knows_end },
     { "waking the startup process", step_load_settings, promote_goes_on },
     { "ordering the promotion", promote_order, promote_goes_on },
     { "waiting for the end of recovery", promote_await_end, promote_goes_on },
