@@ -6,6 +6,7 @@
  */
 #include "pg/actions/action.h"
 
+#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
@@ -22,6 +23,8 @@
 #define CONNECT_MS 3000 /* for one attempt; other attempts follow until the action's deadline */
 #define QUERY_MS 60000
 #define ENDING_EVERY_MS 10
+#define SENDERS_US INT64_C(1000000) /* so long the walsenders of a server that ends may hold up the next action */
+#define SENDERS_KILL_US INT64_C(3000000)
 
 /* Stops everything that the action has started. Nothing of it calls back afterwards. */
 static void action_release(struct action *action)
@@ -157,14 +160,20 @@ static void action_out_of_time(uv_timer_t *timer)
     action_finish(action, -ERR_TIMEOUT, &err);
 }
 
-/* A client that has connected to a server that ends, and says nothing, would keep it alive. */
+/* A client that has connected to a server that ends, and says nothing, would keep it alive. So would a standby that
+ * hangs. */
 static int action_start(struct action *action, struct err *err)
 {
+    pid_t postmaster = action->probe->postmaster.pid;
+    int64_t waited_us = clock_boot_us() - action->begun_us;
+
     (void)err;
     if (action->what.kind == ACT_KILL || action->what.kind == ACT_NONE || !probe_server_is_ending(action->probe))
         return 0;
-    if (action->probe->postmaster.pid)
-        postmaster_end_silent_logins(action->probe->postmaster.pid);
+    if (postmaster)
+        postmaster_end_silent_logins(postmaster);
+    if (postmaster && waited_us >= SENDERS_US)
+        postmaster_signal_senders(postmaster, waited_us < SENDERS_KILL_US ? SIGTERM : SIGKILL);
     return action_later(action, ENDING_EVERY_MS, action_start);
 }
 

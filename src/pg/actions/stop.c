@@ -69,21 +69,34 @@ static void stop_end_silent_logins(struct action *action)
         postmaster_end_silent_logins(action->probe->postmaster.pid);
 }
 
-/* The shutdown checkpoint is written and sent, and the postmaster starts nothing any more. It only gives its shared
- * memory back, which takes a third of a second for each gigabyte. A switchover does not wait for that. */
+/*
+ * The shutdown checkpoint is on disk, and the server can write no more WAL (G5.2). It still removes old segments, waits
+ * for the standbys' answers, and gives its shared memory back, which takes a third of a second for each gigabyte. A
+ * switchover waits for none of that: the leader sees for itself when the target has the checkpoint. But other
+ * replication clients and an archiver at work are waited for.
+ */
 static bool stop_is_as_good_as_done(const struct action *action)
 {
     const struct stop *stop = action->state;
+    pid_t postmaster = action->probe->postmaster.pid;
+    pid_t spared[MEMBERS_MAX + 1];
+    size_t count = 0;
 
-    return stop->hands_over && stop_control_says(action, CONTROL_SHUT_DOWN) &&
-           postmaster_is_alone(action->probe->postmaster.pid);
+    if (!stop->hands_over || !stop_control_says(action, CONTROL_SHUT_DOWN))
+        return false;
+    for (uint32_t i = 0; i < stop->hurry.sender_count && count < MEMBERS_MAX; i++)
+        if (stop->hurry.senders[i].slot_node > 0)
+            spared[count++] = stop->hurry.senders[i].pid;
+    if (action->what.rest_archiver)
+        spared[count++] = postmaster_find_idle_archiver(postmaster);
+    return postmaster_has_only(postmaster, spared, count);
 }
 
 /* The postmaster ends its processes itself, so they are not counted while it lives. */
 static int stop_await_shutdown(struct action *action, struct err *err)
 {
     struct stop *stop = action->state;
-    bool out_of_time = action_step_us(action) >= action->what.stop_fast_us;
+    bool out_of_time = clock_boot_us() - action->begun_us >= action->what.stop_fast_us;
 
     (void)err;
     if (!hurry_turn(&stop->hurry, action->probe->postmaster.pid, action->result.held_by))

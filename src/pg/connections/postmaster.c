@@ -101,9 +101,24 @@ static bool postmaster_title_is_archiver(const char *title)
     return strstr(title, ": archiver") != NULL;
 }
 
-static bool postmaster_title_is_no_logger(const char *title)
+static bool postmaster_title_is_idle_archiver(const char *title)
 {
-    return strstr(title, ": logger") == NULL;
+    return postmaster_title_is_archiver(title) && strstr(title, " archiving ") == NULL;
+}
+
+static bool postmaster_title_is_walsender(const char *title)
+{
+    return strstr(title, ": walsender ") != NULL;
+}
+
+static bool postmaster_title_is_no_helper(const char *title)
+{
+    static const char *const helpers[] = { ": logger", ": checkpointer", ": stats collector", ": io worker" };
+
+    for (size_t i = 0; i < ARRAY_LEN(helpers); i++)
+        if (strstr(title, helpers[i]))
+            return false;
+    return true;
 }
 
 bool postmaster_title_is_session(const char *title)
@@ -132,16 +147,23 @@ struct child_search {
     int proc;
     title_fn is;
     int signal;
+    const pid_t *spared; /* these are passed over */
+    size_t spared_count;
     int count;
     pid_t last;
 };
 
 static void postmaster_meet_child(struct child_search *search, const char *pid)
 {
+    pid_t number = (pid_t)strtol(pid, NULL, 10);
+
+    for (size_t i = 0; i < search->spared_count; i++)
+        if (search->spared[i] == number)
+            return;
     if (search->is && !postmaster_child_is(search->proc, pid, search->is))
         return;
     search->count++;
-    search->last = (pid_t)strtol(pid, NULL, 10);
+    search->last = number;
     if (search->signal)
         (void)kill(search->last, search->signal);
 }
@@ -162,9 +184,8 @@ static bool postmaster_list_children(pid_t parent, struct buf *ret_list)
     return !ret_list->failed;
 }
 
-/* Finds the children of a process by their titles, NULL: all of them. Sends them a signal, if it is not 0. Returns the
- * number of the last one, and counts them. */
-static pid_t postmaster_find_children(pid_t parent, title_fn is, int signal, int *ret_count)
+/* False: /proc could not be read. */
+static bool postmaster_search(pid_t parent, struct child_search *search)
 {
     struct dirent *entry;
     char *rest;
@@ -172,30 +193,61 @@ static pid_t postmaster_find_children(pid_t parent, title_fn is, int signal, int
     AUTO(buf) list;
 
     buf_init(&list, CHILDREN_BYTES_MAX);
-    *ret_count = 0;
     if (!directory)
-        return 0;
-    struct child_search search = { .proc = dirfd(directory), .is = is, .signal = signal };
+        return false;
+    search->proc = dirfd(directory);
     if (postmaster_list_children(parent, &list)) {
         for (char *pid = strtok_r((char *)list.bytes, " \n", &rest); pid; pid = strtok_r(NULL, " \n", &rest))
-            postmaster_meet_child(&search, pid);
+            postmaster_meet_child(search, pid);
     } else {
         while ((entry = readdir(directory)) != NULL)
             if (entry->d_name[0] >= '1' && entry->d_name[0] <= '9' &&
-                postmaster_parent_of(search.proc, entry->d_name) == parent)
-                postmaster_meet_child(&search, entry->d_name);
+                postmaster_parent_of(search->proc, entry->d_name) == parent)
+                postmaster_meet_child(search, entry->d_name);
     }
     (void)closedir(directory);
+    return true;
+}
+
+/* Finds the children of a process by their titles, NULL: all of them. Sends them a signal, if it is not 0. Returns the
+ * number of the last one, and counts them. */
+static pid_t postmaster_find_children(pid_t parent, title_fn is, int signal, int *ret_count)
+{
+    struct child_search search = { .is = is, .signal = signal };
+
+    (void)postmaster_search(parent, &search);
     *ret_count = search.count;
     return search.last;
 }
 
-bool postmaster_is_alone(pid_t postmaster)
+int postmaster_count_children(pid_t postmaster)
 {
     int count;
 
-    (void)postmaster_find_children(postmaster, postmaster_title_is_no_logger, 0, &count);
-    return count == 0;
+    (void)postmaster_find_children(postmaster, NULL, 0, &count);
+    return count;
+}
+
+bool postmaster_has_only(pid_t postmaster, const pid_t *spared, size_t count)
+{
+    struct child_search search = { .is = postmaster_title_is_no_helper, .spared = spared, .spared_count = count };
+
+    return postmaster_search(postmaster, &search) && search.count == 0;
+}
+
+pid_t postmaster_find_idle_archiver(pid_t postmaster)
+{
+    int count;
+    pid_t archiver = postmaster_find_children(postmaster, postmaster_title_is_idle_archiver, 0, &count);
+
+    return archiver > 0 && postmaster_count_children(archiver) == 0 ? archiver : 0;
+}
+
+void postmaster_signal_senders(pid_t postmaster, int signal)
+{
+    int count;
+
+    (void)postmaster_find_children(postmaster, postmaster_title_is_walsender, signal, &count);
 }
 
 int postmaster_signal_receivers(pid_t postmaster, int signal)

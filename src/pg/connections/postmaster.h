@@ -38,8 +38,13 @@ int postmaster_signal_receivers(pid_t postmaster, int signal);
 void postmaster_end_child(pid_t postmaster, pid_t child);
 /* Ends the connections whose clients have not sent their first message. */
 void postmaster_end_silent_logins(pid_t postmaster);
-/* It has no child but the logging collector, and connections that it refuses. */
-bool postmaster_is_alone(pid_t postmaster);
+int postmaster_count_children(pid_t postmaster);
+/* It has no children but these, connections that it refuses, and the helpers that stay to its end: the checkpointer,
+ * the collectors of log and statistics, and I/O workers. */
+bool postmaster_has_only(pid_t postmaster, const pid_t *spared, size_t count);
+/* The archiver, unless it is at a file; else 0. */
+pid_t postmaster_find_idle_archiver(pid_t postmaster);
+void postmaster_signal_senders(pid_t postmaster, int signal);
 /* The startup process of this postmaster; 0: there is none. */
 pid_t postmaster_find_startup(pid_t postmaster);
 /* The archiver looks now for files that are ready, and not up to a minute later. */

@@ -156,7 +156,7 @@ void probe_query_if_owed(struct probe *probe);
 bool probe_find_postmaster(struct probe *probe);
 /* Sends a signal to the postmaster, never to a later process with its number. False when the postmaster is gone. */
 bool probe_signal_postmaster(struct probe *probe, int signal);
-/* The server has shut down, and only its memory is left to be freed: it counts as stopped from now on. */
+/* The server has written its shutdown checkpoint, and ends by itself: it counts as stopped from now on. */
 void probe_let_server_end(struct probe *probe);
 /* Its last processes are still there. */
 bool probe_server_is_ending(struct probe *probe);
