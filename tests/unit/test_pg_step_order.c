@@ -44,7 +44,8 @@ static const struct {
                          "starting the server\n"
                          "waiting for the server to accept connections\n"
                          "confirming the settings\n" },
-    { ACT_STOP, "shutting the server down\n"
+    { ACT_STOP, "ending idle sessions\n"
+                "shutting the server down\n"
                 "ending the server at once\n"
                 "killing what is left of the server\n"
                 "reading the control file\n"

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "pg/actions/hurry.h"
+#include "pg/actions/idle_sessions.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/read_end.h"
 #include "pg/connections/postmaster.h"
@@ -20,6 +21,7 @@
 #define KILL_GRACE_US (100 * INT64_C(1000)) /* KILL: from SIGQUIT to SIGKILL */
 
 struct stop {
+    struct idle_sessions idle;
     int64_t logins_at_us; /* when silent logins were last looked for, within the step */
     bool ended;           /* no process is left */
     bool ran;             /* the control file did not say "shut down" at the beginning */
@@ -183,6 +185,7 @@ static bool stop_is_asked_for_end(const struct action *action)
 }
 
 static const struct step stop_steps[] = {
+    { "ending idle sessions", idle_sessions_end, idle_sessions_may_be_many },
     { "shutting the server down", stop_shut_down, ALWAYS },
     { "ending the server at once", stop_quit, stop_has_processes },
     { "killing what is left of the server", stop_kill, stop_has_processes },
@@ -191,4 +194,4 @@ static const struct step stop_steps[] = {
 };
 
 const struct procedure stop_procedure = { stop_steps, ARRAY_LEN(stop_steps), sizeof(struct stop), NULL };
-const struct procedure kill_procedure = { stop_steps + 1, ARRAY_LEN(stop_steps) - 1, sizeof(struct stop), NULL };
+const struct procedure kill_procedure = { stop_steps + 2, ARRAY_LEN(stop_steps) - 2, sizeof(struct stop), NULL };
