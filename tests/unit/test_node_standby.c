@@ -260,7 +260,41 @@ static void copies_logical_slots_while_the_primary_has_some(void)
     }
 }
 
+/* G5.4: it needs neither a detach nor the new primary's report. */
+static void follows_the_target_of_a_switchover_at_once(void)
+{
+    enum flaw { NO_FLAW, ELECTED_BACK, OTHER_UPSTREAM, OLDER_TOKEN, NOT_LOADED, OTHER_DIRECTORY, FLAWS };
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+
+    for (int flaw = NO_FLAW; flaw < FLAWS; flaw++) {
+        agreed_four(&cluster, 1);
+        struct token before = cluster.token;
+        ACCEPTED(&cluster, agreed_switchover(&cluster, B));
+        ACCEPTED(&cluster, flaw == ELECTED_BACK ? agreed_elect_over(&cluster, A, REQUIREMENT(1, B, C))
+                                                : agreed_elect_over(&cluster, B, REQUIREMENT(1, A, C)));
+        view = standby_view(&cluster, C, NULL);
+        view.directory.no += flaw == OTHER_DIRECTORY;
+        view.pg = (struct pg_status){
+            .state = PG_STANDBY,
+            .at_us = NOW,
+            .answering = true,
+            .answered_at_us = NOW,
+            .timeline = cluster.primary.from_timeline,
+            .receiver = true,
+            .conf_present = true,
+            .conf_loaded = flaw != NOT_LOADED,
+            .conf = { .upstream = flaw == OTHER_UPSTREAM ? B : A, .token = { before.no - (flaw == OLDER_TOKEN) } },
+        };
+        node_decide(&cluster, &view, NOW, &plan);
+        CU_ASSERT_EQUAL(plan.action.kind, flaw == NO_FLAW ? ACT_CONFIGURE : ACT_DETACH);
+        CU_ASSERT_EQUAL(plan.action.conf.upstream, flaw == NO_FLAW ? B : 0);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "a standby follows the target of a switchover at once", follows_the_target_of_a_switchover_at_once },
     { "a standby without a login is read from disk", a_standby_without_a_login_is_read_from_disk },
     { "a primary of another major version is not cloned", another_major_version_is_not_cloned },
     { "the end is final before it is compared", the_end_is_final_before_it_is_compared },

@@ -194,6 +194,22 @@ void node_fenced_standby(struct node_turn *turn)
         reveal_end(turn);
 }
 
+bool node_follows_predecessor(const struct node_turn *turn)
+{
+    const struct cluster *cluster = turn->cluster;
+    const struct operation *operation = &cluster->operation;
+    const struct node_view *view = turn->view;
+    const struct pg_status *pg = &view->pg;
+    bool elected = operation->kind == OPERATION_SWITCHOVER && operation->to != operation->from &&
+                   cluster->primary.node_id == operation->to;
+    bool attached = pg->conf_present && pg->conf_loaded && pg->conf.upstream == operation->from &&
+                    pg->conf.token.no + 1 == cluster->primary.token.no;
+    bool sound = !turn->self->written_off && directory_is(view->directory, turn->self->directory) &&
+                 !directory_is_unpermitted(view->directory) && cluster_owns_wal(cluster, &pg->history, pg->timeline);
+
+    return elected && attached && sound && pg->timeline.no == cluster->primary.from_timeline.no;
+}
+
 /* The node has reported its stop or its data under the reserved token. */
 static bool switchover_has_report(const struct node_turn *turn, struct token reserved)
 {

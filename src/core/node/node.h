@@ -119,6 +119,8 @@ void node_pace_proposals(struct node_turn *turn);
 void node_fenced_primary(struct node_turn *turn);
 void node_fenced_standby(struct node_turn *turn);
 void node_switchover_primary(struct node_turn *turn);
+/* This standby follows the old primary of a switchover, whose WAL the elected target has whole (G5.4). */
+bool node_follows_predecessor(const struct node_turn *turn);
 void node_elected(struct node_turn *turn);
 void node_primary(struct node_turn *turn);
 void node_standby(struct node_turn *turn);

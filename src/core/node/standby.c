@@ -382,7 +382,7 @@ static void follow_or_rework(struct node_turn *turn)
     const struct pg_status *pg = &turn->view->pg;
     struct pg_conf conf;
 
-    switch (standby_compare_wal(turn)) {
+    switch (node_follows_predecessor(turn) ? COMPARE_FOLLOW : standby_compare_wal(turn)) {
     case COMPARE_FOLLOW:
         if (standby_awaits_identity(turn))
             break;
