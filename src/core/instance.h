@@ -37,7 +37,7 @@ struct pg_action {
     int64_t confirm_us;   /* START: how long the running server may take to confirm its settings; 0: timeout_us */
     int64_t stop_fast_us; /* STOP: how long a fast shutdown may take */
     bool rest_archiver;   /* CHECKPOINT, STOP: the archiver begins no further file; its backlog is for the next start */
-    bool hands_over;      /* CHECKPOINT, STOP: for a switchover. source_conninfo and slots[0] are the target's */
+    bool hands_over;      /* CHECKPOINT, STOP: for a switchover. slots[0] is the target's */
     bool planned;         /* CHECKPOINT, STOP: for an operator. What holds it up is ended (holders.h), */
     bool clients_wait;    /* and no standby but the target is waited for */
     bool read_end;        /* STOP: then find the end of WAL on disk; with hands_over, unless the stop was clean */

@@ -308,7 +308,7 @@ class Cluster:
         self.pg = pg_bindir()
         self.bin = place.install(build)
         self.password = "live"
-        self.debug = debug
+        self.debug = debug or bool(os.environ.get("LIVE_DEBUG"))
         self.settings = {**place.settings, **settings}
         self.base_port = None if place.several_addresses else free_ports(data + witnesses)
         self.nodes = []

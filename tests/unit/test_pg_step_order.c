@@ -143,7 +143,6 @@ static const struct {
     { ACT_CHECKPOINT, "connecting\n"
                       "running CHECKPOINT\n"
                       "waiting for the target to replay\n"
-                      "running CHECKPOINT on the target\n"
                       "letting the archiver end its file\n"
                       "repeating CHECKPOINT until it is short\n"
                       "waiting for the target to replay the rest\n" },

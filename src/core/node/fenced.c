@@ -336,10 +336,8 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
     action->hands_over = action->read_end = target != NULL;
     action->planned = true;
     action->clients_wait = target || turn->cluster->change.wish.kind == CHANGE_RESTORE;
-    if (target) {
-        (void)text_copy(action->source_conninfo, sizeof action->source_conninfo, target->conninfo);
+    if (target)
         member_slot(target, action->slots[action->slot_count++]);
-    }
     node_because(turn, WHY_SWITCHOVER_STOP, kind == ACT_STOP ? NULL : "writes a checkpoint before the shutdown");
 }
 

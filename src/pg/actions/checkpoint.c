@@ -2,8 +2,8 @@
  * checkpoint.c - ACT_CHECKPOINT, and what makes the outage of a switchover short while clients still write.
  *
  * The shutdown writes each page that has changed since the last checkpoint. The target replays what it has not replayed
- * yet, and then writes its own changed pages, while the first commits need its disk. So all three are done before, as
- * far as time allows. None of it is a condition: the switchover goes on whatever fails here.
+ * yet, and so does the standby that is to confirm its first commits. So these are done before, as far as time allows.
+ * None of it is a condition: the switchover goes on whatever fails here.
  */
 #include <stdlib.h>
 
@@ -11,11 +11,8 @@
 #include "pg/actions/common_steps.h"
 #include "pg/actions/hurry.h"
 #include "pg/actions/procedures.h"
-#include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
-#include "pg/connections/programs.h"
 #include "pg/connections/rights.h"
-#include "pg/files/settings_text.h"
 
 #define ARCHIVER_US INT64_C(10000000)
 #define ARCHIVER_EVERY_MS 50
@@ -29,7 +26,7 @@ struct checkpoint {
     int64_t begun_us;
     int64_t took_us;     /* the last checkpoint */
     int64_t before_us;   /* the one before it; 0: there was none */
-    int64_t least_bytes; /* the target's smallest lag in this step, */
+    int64_t least_bytes; /* the smallest lag in this step, */
     int64_t least_at_us; /* and when it was seen, within the step */
     struct hurry hurry;
 };
@@ -103,61 +100,29 @@ static int checkpoint_have_lag(struct action *action, const struct conn_answer *
     return action_later(action, REPLAY_EVERY_MS, checkpoint_await_replay);
 }
 
+/* A standby asks for the new timeline only when it has replayed the old one. So the lag of the best other synchronous
+ * standby is added. */
 static int checkpoint_await_replay(struct action *action, struct err *err)
 {
-    char sql[256 + NAME_SIZE];
+    char sql[512 + NAME_SIZE];
 
     (void)err;
     (void)snprintf(sql, sizeof sql,
-                   "SELECT pg_current_wal_flush_lsn() - replay_lsn FROM pg_stat_get_wal_senders()"
-                   " JOIN pg_get_replication_slots() ON active_pid = pid WHERE slot_name = '%s'",
+                   "SELECT min(lag) FILTER (WHERE target) + coalesce(min(lag) FILTER (WHERE NOT target AND sync), 0)"
+                   " FROM (SELECT pg_current_wal_flush_lsn() - replay_lsn AS lag, slot_name = '%s' AS target,"
+                   " sync_priority > 0 AS sync FROM pg_stat_get_wal_senders()"
+                   " JOIN pg_get_replication_slots() ON active_pid = pid) AS standbys",
                    action->what.slots[0]);
     return action_query(action, sql, checkpoint_have_lag);
 }
 
-/* The server is busy, and there is time for the same again, on each side. */
+/* The server is busy, and there is time for the same again. */
 static bool checkpoint_was_long(const struct action *action)
 {
     const struct checkpoint *checkpoint = action->state;
 
     return action->what.hands_over && checkpoint->took_us >= SHORT_US &&
            checkpoint_left_us(action) > 2 * checkpoint->took_us;
-}
-
-static int checkpoint_target_ended(struct action *action, const struct child_end *end, struct err *err)
-{
-    (void)action;
-    (void)end;
-    (void)err;
-    return 0;
-}
-
-/* psql connects, because libpq would look a host name up while the loop waits. The pause lets the target replay the
- * checkpoint's record, without which it has nothing to do. */
-static int checkpoint_on_target(struct action *action, struct err *err)
-{
-    const struct checkpoint *checkpoint = action->state;
-    char program[PROGRAM_PATH_SIZE];
-    char password[CONNINFO_ENV_SIZE] = "";
-    AUTO(buf) target;
-
-    (void)err;
-    buf_init(&target, SETTINGS_CONNINFO_MAX);
-    if (conninfo_for_program(action->what.source_conninfo, "", action->config->passfile, &target, password, NULL) < 0)
-        return 0;
-    const char *argv[] = { action_program(action, "psql", program),
-                           "--no-psqlrc",
-                           "--no-password",
-                           "--command=SET default_transaction_isolation = 'read committed'",
-                           "--command=SELECT pg_catalog.pg_sleep(0.1)",
-                           "--command",
-                           rights_checkpoint_sql(action->conn),
-                           (const char *)target.bytes,
-                           NULL };
-    int64_t usual_us = 2 * checkpoint->took_us + REPLAY_STUCK_US;
-    int64_t most_us = checkpoint_left_us(action) / 2;
-    action->run_limit_us = usual_us < most_us ? usual_us : most_us;
-    return action_run(action, argv, password[0] ? password : NULL, checkpoint_target_ended);
 }
 
 /* --- the archiver --- */
@@ -211,7 +176,6 @@ static const struct step checkpoint_steps[] = {
     { "connecting", step_connect, ALWAYS },
     { "running CHECKPOINT", checkpoint_run, ALWAYS },
     { "waiting for the target to replay", checkpoint_await_replay, checkpoint_hands_over },
-    { "running CHECKPOINT on the target", checkpoint_on_target, checkpoint_was_long },
     { "letting the archiver end its file", checkpoint_rest_archiver, checkpoint_rests_archiver },
     { "repeating CHECKPOINT until it is short", checkpoint_repeat, checkpoint_was_long },
     { "waiting for the target to replay the rest", checkpoint_await_replay, checkpoint_hands_over },

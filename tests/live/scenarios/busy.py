@@ -1,15 +1,17 @@
 """What keeps an outage short on a busy server, and the daemon out of the way on an idle one."""
 
 import os
-import re
 import signal
+from pathlib import Path
 
 from place import may_raise_priority
-from shell import Failure, now_us, wait_for
+from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
 
 SLOW_S = 0.5
 PATIENCE_S = 30
+SPARES = 12
+IDLE = 36
 WIDE = {"failure_timeout": "4s", "lease_ttl": "8s"}
 BARE = "it reads the servers' logs"
 
@@ -26,13 +28,24 @@ def log_since(node):
     return read
 
 
+def make_spares(standby):
+    """Empty segments behind the end of its WAL, as a restartpoint leaves them. Returns their names."""
+    names = [name for name, in standby.cluster.primary().sql(
+        "SELECT pg_walfile_name(pg_current_wal_lsn() + n * setting::numeric) FROM pg_settings,"
+        f" generate_series(1, {SPARES}) AS n WHERE name = 'wal_segment_size'")]
+    size = standby.value("SELECT setting FROM pg_settings WHERE name = 'wal_segment_size'")
+    standby.host.run(["truncate", f"--size={size}", *(f"{standby.data}/pg_wal/{name}" for name in names)])
+    return names
+
+
 @scenario(bare=BARE, fresh=True, **WIDE)
 def busy_switchover(trial):
-    """after a long checkpoint, the target catches up and writes its pages, and the primary writes another checkpoint"""
+    """after a long checkpoint the primary writes another one, and the target's spare WAL segments are gone before it promotes"""
     old, target = trial.primary, trial.standbys[0]
     for node in (old, target):
-        node.write_local_conf("log_checkpoints = on\n")
+        node.write_local_conf("log_checkpoints = on\nlog_min_messages = debug2\n")
         node.pg_ctl("reload")
+    spares = make_spares(target)
     old.sql("CREATE TABLE changed AS SELECT generate_series(1, 100000)", database="app")
     old_log, target_log = log_since(old), log_since(target)
     checkpointer = int(old.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"))
@@ -48,8 +61,63 @@ def busy_switchover(trial):
         raise Failure(f"the switchover ended with {order.returncode}")
     if old_log().split("fast shutdown")[0].count("checkpoint complete") < 2:
         raise Failure(f"{old.name} has not repeated its checkpoint:\n{old_log()}")
-    if not re.search("restartpoint complete.*received promote request", target_log(), re.DOTALL):
-        raise Failure(f"{target.name} has not written its pages before its promotion:\n{target_log()}")
+    left = [name for name in spares[SPARES // 2:] if name in target_log() or os.path.exists(f"{target.data}/pg_wal/{name}")]
+    if left:
+        raise Failure(f"{target.name} has left these segments to its promotion: {left}")
+    wait_for("their blocks to be freed", lambda: "pg_wal" not in Path(f"/proc/{target.daemon.pid}/maps").read_text("utf-8"),
+             PATIENCE_S)
+
+
+@scenario(bare=BARE, fresh=True, **WIDE)
+def switchover_with_idle_sessions(trial):
+    """idle sessions end before the shutdown begins, but not one in a transaction, or one with an advisory lock"""
+    old, target = trial.primary, trial.standbys[0]
+    write_file(old.host.path("idle.sql"), "SELECT 'rests';\n\\sleep 1000 s\n")
+    clients = [old.host.start([os.path.join(trial.cluster.pg, "pgbench"), "-n", "-h", old.host.path("sockets"), "-p",
+                               str(old.pg_port), "-U", "postgres", "-c", str(IDLE), "-f", old.host.path("idle.sql"), "app"],
+                              "idle.log", group="clients")]
+    clients += [old.host.start([*old.psql("app"), "-c", f"{sql}; SELECT 'rests'", "-c", "\\! sleep 60"], "idle.log",
+                               group="clients") for sql in ("BEGIN", "SELECT pg_advisory_lock(1)")]
+    resting = ("SELECT count(*) FROM pg_stat_activity WHERE query ~ 'rests' AND state ~ 'idle'"
+               " AND state_change < now() - '1 s'::interval")
+    wait_for("the idle sessions", lambda: int(old.value(resting)) == IDLE + 2, PATIENCE_S, 0.2)
+    log = log_since(old)
+    trial.fault(now_us())
+    target.rmctl("switchover", target.name, timeout_s=2 * PATIENCE_S)
+    for client in clients:
+        client.kill()
+    ended = log().split("fast shutdown")[0].count("terminating connection")
+    if ended != IDLE:
+        raise Failure(f"{ended} sessions have ended before the shutdown, and not {IDLE}")
+
+
+@scenario(bare=BARE, fresh=True, data=3, witnesses=0, **WIDE)
+def switchover_past_walsenders(trial):
+    """a walsender that outlasts the shutdown checkpoint holds up no election, and its server needs no recovery or rewind"""
+    old, (target, other) = trial.primary, trial.standbys
+    log, postmaster = log_since(old), old.postmaster()
+    receiver = int(other.value("SELECT pid FROM pg_stat_wal_receiver"))
+    trial.fault(now_us())
+    other.host.signal(receiver, signal.SIGSTOP)
+    order = target.host.start([trial.cluster.program("rmctl"), "-f", target.conf, "switchover", target.name], "order")
+    wait_for("the election", lambda: target.host.count_in('action="promote"', "daemon.log"), PATIENCE_S, 0.01)
+    if postmaster not in old.postgres_pids():
+        raise Failure(f"the election has waited for the end of {old.name}'s postmaster")
+    if order.wait(PATIENCE_S) != 0:
+        raise Failure(f"the switchover ended with {order.returncode}")
+    other.host.signal(receiver, signal.SIGCONT)
+    if "database system was shut down at" not in log() or old.host.count_in('action="rewind"', "daemon.log"):
+        raise Failure(f"{old.name} has needed a recovery or a rewind:\n{log()}")
+
+    trial.cluster.wait_settled()
+    wait_for("the way back", lambda: old.rmctl("switchover", old.name, "--dry-run"), PATIENCE_S, 0.2)
+    log, receiver = log_since(target), int(old.value("SELECT pid FROM pg_stat_wal_receiver"))
+    old.host.signal(receiver, signal.SIGSTOP)
+    old.rmctl("switchover", old.name, "--timeout", "8", check=False, timeout_s=PATIENCE_S)
+    wait_for(f"{target.name} to go on", lambda: "database system is ready to accept connections" in log(), PATIENCE_S)
+    old.host.signal(receiver, signal.SIGCONT)
+    if trial.cluster.wait_settled() is not target or "database system was shut down at" not in log():
+        raise Failure(f"a target without the shutdown checkpoint was elected, or {target.name} has crashed:\n{log()}")
 
 
 @scenario(root=True)
