@@ -160,21 +160,19 @@ static void anew_switch_removed_off(struct world *world, const struct member *na
 }
 
 /* `rmctl standby promote` on this host prints a confirmation code. The sight then says which members answer. */
-static bool anew_may_go_on(struct host *host, struct sight *ret_sight)
+static bool anew_may_go_on(struct host *host, struct sight *ret_sight, struct survivor *ret_survivor)
 {
-    struct survivor survivor;
-
     if (!anew_is_asked(host))
         return false;
     log_read(host, &host->logged);
     *ret_sight = manager_sight(&host->manager, clock_of(host));
     if (!survivor_is_cut_off(ret_sight))
         return false;
-    enum survivor_obstacle obstacle = survivor_find(ret_sight, &host->seen, &survivor);
+    enum survivor_obstacle obstacle = survivor_find(ret_sight, &host->seen, ret_survivor);
     if (obstacle != SURVIVOR_MAY_GO_ON)
         world_trace(host, "operator: standby promote is refused, obstacle %d", obstacle);
     if (obstacle == SURVIVOR_MORE_DATA)
-        anew_switch_removed_off(host->world, survivor.other);
+        anew_switch_removed_off(host->world, ret_survivor->other);
     return obstacle == SURVIVOR_MAY_GO_ON;
 }
 
@@ -240,10 +238,14 @@ static void anew_promote(struct host *host, const struct sight *sight)
 
 bool anew_go_on_alone(struct host *host)
 {
+    struct survivor survivor;
     struct sight sight;
 
-    if (!host->data || !anew_may_go_on(host, &sight))
+    if (!host->data || !anew_may_go_on(host, &sight, &survivor))
         return false;
+    host->undoes_restore = survivor.undoes_restore;
+    if (host->undoes_restore)
+        world_trace(host, "operator: confirms that the restore is undone");
     anew_promote(host, &sight);
     return true;
 }

@@ -19,7 +19,7 @@ struct changes {
     struct host *held;  /* the maker, whose host is off until the change has ended; NULL: none */
     int64_t led_us;     /* when the others last had a Raft leader meanwhile */
     uint64_t made;      /* of the generation that the checkers know; 0: the first one */
-    bool undone;        /* an operator has gone on with other data */
+    bool undone;        /* an operator has confirmed that the restore is undone */
     uint32_t copies;    /* hosts that the open change has promised a candidate, by bit */
     uint32_t keepers;   /* hosts that had `last` when a restore was committed, until FINISH */
     struct wal last;    /* the last commit before that restore */

@@ -48,9 +48,7 @@ const char *check_gap_name(enum gap gap)
                                                   [GAP_NEW_BACKUP] = "G8 (a new backup is needed)",
                                                   [GAP_OLD_NUMBER] = "G8 (a number was skipped before format 3)",
                                                   [GAP_TWIN_STREAMS] =
-                                                      "G3 (a standby has followed a promotion by hand)",
-                                                  [GAP_RESTORE_UNDONE] =
-                                                      "BACK (standby promote on data from before a restore)" };
+                                                      "G3 (a standby has followed a promotion by hand)" };
 
     return names[gap];
 }

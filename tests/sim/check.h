@@ -57,7 +57,6 @@ enum gap {
     GAP_NEW_BACKUP,      /* G8: WAL was lost before an archive had it, and the operator takes a new backup */
     GAP_OLD_NUMBER,      /* G8: the streamed archive lacks a number that was skipped in a format before 3 */
     GAP_TWIN_STREAMS,    /* G3: a standby without its daemon has followed a promotion by hand, and streams on */
-    GAP_RESTORE_UNDONE,  /* BACK: an operator lets a node go on alone that has joined with data from before a restore */
     GAP_COUNT
 };
 

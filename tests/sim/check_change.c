@@ -103,16 +103,11 @@ static void check_note_wish(struct world *world, const struct command_change *wa
         changes->keepers = 0;
 }
 
-/* A node that took part in the restore has no such excuse: `rmctl standby promote` refuses its old data. */
+/* Only an operator who has read and confirmed it may undo a restore. */
 static void check_note_survivor(struct host *host)
 {
-    struct changes *changes = &host->world->changes;
-    const struct member *member = cluster_member(&host->world->check.reference, host->node_id);
-
-    if (host->kept.branch < 0 || check_is_current(host->world, host->kept) || part_is_behind(&member->part))
-        return;
-    changes->undone = true;
-    check_excuse(host, GAP_RESTORE_UNDONE);
+    if (host->undoes_restore && host->kept.branch >= 0 && !check_is_current(host->world, host->kept))
+        host->world->changes.undone = true;
 }
 
 void check_change_committed(struct world *world, const struct command *command)

@@ -69,6 +69,7 @@ struct host {
     bool alone;           /* that epoch has just begun, and its log is not its own yet */
     uint32_t left_behind; /* hosts that were members with it in other epochs */
     struct wal kept;      /* WAL that it had when it went on alone: all that it lacks is given up */
+    bool undoes_restore;  /* `rmctl standby promote` has said so then */
     uint32_t boot, life;
     uint32_t latched_boot; /* the newest boot in which the daemon let the server be started */
     int64_t frozen_until_us, paused_until_us, slow_disk_until_us;

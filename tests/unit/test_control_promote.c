@@ -4,6 +4,7 @@
  */
 #include "control_leads.h"
 
+#include "core/log/generation.h"
 #include "core/operate/survivor.h"
 
 static uint32_t begun;
@@ -273,7 +274,73 @@ static void a_paused_primary_needs_one_code(void)
     close_leads(fd);
 }
 
+/* Whether the request warns that the restore is undone. It must end in a code. */
+static bool warns_of_restore(int fd)
+{
+    bool warned = false;
+    json_t *line;
+
+    say(fd, "{\"command\":\"standby_promote\"}\n");
+    while (json_object_get(line = hear(fd), "progress")) {
+        char *text = json_dumps(line, 0);
+        warned = warned || strstr(text, "undoes the restore");
+        free(text);
+        json_decref(line);
+    }
+    CU_ASSERT_PTR_NOT_NULL(json_object_get(json_object_get(line, "result"), "confirm"));
+    json_decref(line);
+    return warned;
+}
+
+/* A restore has gone back to a point before B's end of WAL, and B has joined again with its old data. */
+static void old_data_needs_a_word(void)
+{
+    char code[TEXT_SIZE];
+    char said[TEXT_SIZE];
+    int fd = open_cut_off();
+    struct cluster *cluster = &served.manager.cluster;
+    struct pg_status *own = &served.pg_status;
+    struct report *other = &received_from(C)->report;
+    const struct pg_status old = *own;
+    const struct lsn base = { own->end.at - 100 };
+
+    CU_ASSERT_FALSE(warns_of_restore(fd));
+    ask(fd, "", code);
+    cluster->generation = (struct generation){
+        .no = 1, .wish.kind = CHANGE_RESTORE, .made.base = { own->timeline, base }, .timeline_before = own->timeline
+    };
+    CU_ASSERT_TRUE(warns_of_restore(fd));
+    ask(fd, code, said);
+    CU_ASSERT_PTR_NOT_NULL(strstr(said, "the situation has changed"));
+    own->end.at = base.at - 100; /* a stopped server shows its last checkpoint */
+    CU_ASSERT_TRUE(warns_of_restore(fd));
+    own->timeline.no++; /* by hand */
+    own->history = (struct history){ 1, { { .timeline = old.timeline, .end = old.end } } };
+    CU_ASSERT_TRUE(warns_of_restore(fd));
+    own->history.rows[0].end = base; /* by an election that this log lacks */
+    CU_ASSERT_FALSE(warns_of_restore(fd));
+
+    /* The restored data goes first, though it has less WAL. */
+    *own = old;
+    received_from(C)->at_us = served_now_us;
+    other->end = base;
+    other->directory = change_directory(cluster, 0, cluster_member(cluster, C));
+    ask(fd, "", said);
+    CU_ASSERT_PTR_NOT_NULL(strstr(said, "has more data"));
+    own->end = base;
+    other->end = old.end;
+    other->directory = agreed_directory(C);
+    CU_ASSERT_FALSE(warns_of_restore(fd));
+
+    *own = old;
+    ask(fd, "", code);
+    ask(fd, code, said);
+    CU_ASSERT_EQUAL(begun, 1);
+    close_leads(fd);
+}
+
 static const struct unit_test tests[] = {
+    { "data from before a restore needs a word", old_data_needs_a_word },
     { "the Raft group needs a majority, too", the_raft_group_needs_a_majority_too },
     { "a failover without voters ends by the code, too", a_failover_without_voters_ends_by_the_code },
     { "the last primary goes before its standbys", the_last_primary_goes_before_its_standbys },

@@ -156,9 +156,16 @@ static void promote_tell_missing(struct request *request, const struct status_fa
                  report ? status_duration(age_us, ago, sizeof ago) : "");
 }
 
-/* The settings whose promise the promotion breaks. */
-static void promote_tell_risks(struct request *request, const struct policy *policy)
+/* The restore and the settings whose promise the promotion breaks. */
+static void promote_tell_risks(struct request *request, const struct survivor *survivor)
 {
+    const struct policy *policy = &survivor->cluster->policy;
+
+    if (survivor->undoes_restore)
+        request_tell(request, "WARNING",
+                     "the data of this node %s from before the last restore. Going on with such data undoes the "
+                     "restore: what it has taken back returns, and all commits since are lost",
+                     survivor->wal.timeline.no != 0 ? "is" : "may be");
     if (policy->durability == DURABILITY_STRICT)
         request_tell(request, "WARNING",
                      "durability = strict is suspended until enough standbys are registered again: this node "
@@ -194,7 +201,7 @@ static void promote_tell(struct request *request, const struct status_facts *fac
         request, "INFO",
         "if you have promoted a missing node before, run \"rmctl node forget\" there before its raftmgrd starts. "
         "Otherwise it may replace this node, and what this node has written is lost");
-    promote_tell_risks(request, &cluster->policy);
+    promote_tell_risks(request, survivor);
     if (survivor->wal.timeline.no == 0)
         request_tell(request, "WARNING",
                      "where the data of this node ends is not known, because its PostgreSQL takes no login: later "
@@ -221,6 +228,8 @@ static uint64_t promote_digest(const struct status_facts *facts, const struct pg
         if (&cluster->members[i] != survivor->self && status_fresh(facts, &cluster->members[i]))
             sum = confirm_add(sum, (uint64_t)cluster->members[i].node_id);
     sum = confirm_add(confirm_add(confirm_add(sum, cluster->cluster_id), cluster->epoch), survivor->wal.timeline.no);
+    if (survivor->undoes_restore)
+        sum = confirm_add(sum, cluster->generation.no);
     /* A primary of a paused cluster still writes: it loses nothing, and its end moves on. */
     return confirm_add(sum, pg->state == PG_PRIMARY ? 0 : survivor->wal.end.at);
 }
@@ -247,7 +256,7 @@ static void promote_alone(struct request *request, const struct status_facts *fa
     } else if (request->control->begin_anew(request->control->ctx, &err) < 0) {
         request_fail(request, &err, NULL);
     } else {
-        promote_tell_risks(request, &survivor.cluster->policy);
+        promote_tell_risks(request, &survivor);
         request_answer(request, json_pack("{s:b, s:s}", "begun", 1, "confirm", code));
     }
 }

@@ -1,7 +1,7 @@
 /* generation.c - see generation.h. */
 #include "core/log/generation.h"
 
-#include "core/wal_held.h"
+#include "core/log/timelines.h"
 
 struct directory_id change_directory(const struct cluster *cluster, uint64_t change_at, const struct member *member)
 {
@@ -94,6 +94,21 @@ bool generation_disowns(const struct cluster *cluster, const struct member *memb
     return end.timeline.no <= generation->timeline_before.no && member->node_id != cluster->primary.node_id &&
            !directory_is(member->directory, change_directory(cluster, generation->change_at, member)) &&
            wal_held_cmp((struct wal_held){ .timeline = end.timeline, .end = end.lsn }, base) > 0;
+}
+
+bool generation_gave_up(const struct cluster *cluster, const struct member *member, struct directory_id directory,
+                        const struct history *history, struct wal_held wal)
+{
+    const struct generation *generation = &cluster->generation;
+    const struct history_row *left = cluster_leaves_wal_at(cluster, history, wal.timeline);
+
+    if (generation->no == 0 || generation->wish.kind != CHANGE_RESTORE ||
+        directory_is(directory, change_directory(cluster, generation->change_at, member)))
+        return false;
+    if (left) /* a promotion by hand does not make data newer */
+        wal = (struct wal_held){ .timeline = left->timeline, .end = left->end };
+    return wal.timeline.no <= generation->timeline_before.no &&
+           (wal.wrote || wal.end.at != generation->made.base.lsn.at);
 }
 
 bool generation_awaits_timeline(const struct cluster *cluster, const struct member *member, struct timeline own)

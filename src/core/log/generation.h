@@ -3,6 +3,7 @@
 #define RAFTMGR_CORE_LOG_GENERATION_H
 
 #include "core/log/cluster.h"
+#include "core/wal_held.h"
 
 /* The identity that this member's candidate gets when the change with this `at` is committed. */
 struct directory_id change_directory(const struct cluster *cluster, uint64_t change_at, const struct member *member);
@@ -25,6 +26,12 @@ int32_t change_prefers(const struct cluster *cluster);
 struct past_branch generation_branch(const struct cluster *cluster);
 /* This WAL is of an earlier generation, and goes beyond the base. It must never rank (G9.5). */
 bool generation_disowns(const struct cluster *cluster, const struct member *member, struct wal_point end);
+/*
+ * The present generation comes from a restore, and the data in this directory of the member is from before it. So may
+ * be data whose timeline is not known. Unlike generation_disowns(), this holds also where `wal` shows too little.
+ */
+bool generation_gave_up(const struct cluster *cluster, const struct member *member, struct directory_id directory,
+                        const struct history *history, struct wal_held wal);
 /* The member's directory is its candidate, and its WAL, which ends on this timeline, has none of the generation yet. */
 bool generation_awaits_timeline(const struct cluster *cluster, const struct member *member, struct timeline own);
 /* The elected node begins the first timeline of the generation. The numbers that it skips are of earlier ones. */

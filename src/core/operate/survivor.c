@@ -1,6 +1,8 @@
 /* survivor.c - see survivor.h. */
 #include "core/operate/survivor.h"
 
+#include "core/log/generation.h"
+
 #define ELECTION_MAX_US 30000000 /* a majority that can elect a Raft leader has done so by then */
 
 /* The newest log may name other voters than this node's. So a majority that elects no leader for long is none. */
@@ -29,6 +31,9 @@ static bool survivor_has_less(const struct survivor *survivor, const struct memb
 
     if (!other->registered || report->pg_state == PG_ABSENT || report->pg_needs_wal || foreign)
         return false;
+    if (generation_gave_up(survivor->cluster, other, report->directory, &report->history, wal) !=
+        survivor->undoes_restore)
+        return survivor->undoes_restore; /* G9.5 */
     return wal_held_cmp(wal, survivor->wal) > 0;
 }
 
@@ -99,6 +104,7 @@ enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_
         return SURVIVOR_UNFINISHED;
     if (pg->receiver_streaming || sight->node->acting == ACT_RECEIVE)
         return SURVIVOR_RECEIVES;
+    ret->undoes_restore = generation_gave_up(cluster, ret->self, sight->node->directory, &pg->history, ret->wal);
     return pg->stored.reading && pg->state == PG_STOPPED ? SURVIVOR_READING
                                                          : survivor_compare(sight, pg->stored.reading, ret);
 }

@@ -18,7 +18,7 @@ enum survivor_obstacle {
     SURVIVOR_COPYING,    /* a rewind or clone runs, so the last status may show data that is gone */
     SURVIVOR_RECEIVES,   /* its standby still receives data, so another server runs */
     SURVIVOR_READING,    /* this node or another one that answers has not found the end of its WAL yet */
-    SURVIVOR_MORE_DATA,  /* another member that answers has more data, or wrote this timeline */
+    SURVIVOR_MORE_DATA,  /* another member that answers has more data, wrote this timeline, or has the restored data */
     SURVIVOR_WRITER,     /* the server of another member that answers may still accept writes */
     SURVIVOR_MAJORITY,   /* a majority of the voters answers */
 };
@@ -28,6 +28,7 @@ struct survivor {
     const struct member *self;
     const struct member *other; /* the member that the obstacle is about; NULL: this node */
     struct wal_held wal;        /* of this node; timeline 0: not known, because its server takes no login */
+    bool undoes_restore;        /* its data is from before the last restore, or may be if the timeline is not known */
 };
 
 /* Enough voters answer for a Raft leader and for a lease. */
