@@ -85,7 +85,7 @@ struct work_result {
     uint32_t pause_ms;
     int64_t last_commit_us;
     bool has_candidate;
-    char notes[CHANGE_NOTES_SIZE]; /* of the maker's CHECK or FETCH, for people: one on each line */
+    char notes[CHANGE_NOTES_SIZE]; /* of the maker's CHECK, FETCH or MAKE, for people: one on each line */
 };
 
 /* "check", for example. */

@@ -48,7 +48,7 @@ static json_t *change_json_notes(const struct change *change)
 {
     json_t *list = json_array();
 
-    for (const char *line = change->notes; *line; line += strspn(line, "\n")) {
+    for (const char *line = change->notes + strspn(change->notes, "\n"); *line; line += strspn(line, "\n")) {
         size_t length = strcspn(line, "\n");
         json_t *text = json_stringn(line, length);
         (void)json_array_append_new(list, text ? text : json_string("(a note is not valid UTF-8)"));

@@ -304,7 +304,33 @@ static void old_wal_does_not_rank(void)
         CU_ASSERT_EQUAL(generation_disowns(&cluster, cluster_member(&cluster, C), rows[i].end), rows[i].disowned);
 }
 
+static void make_with_note(const char *note)
+{
+    go_to(PHASE_MAKING);
+    struct command made = agreed_part(&cluster, B, WORK_MAKE);
+    (void)text_copy(made.part.result.notes, sizeof made.part.result.notes, note);
+    ACCEPTED(&cluster, made);
+}
+
+static void notes_of_make_are_added(void)
+{
+    begin(restore, 0, PHASE_FETCHING);
+    struct command fetched = agreed_part(&cluster, B, WORK_FETCH);
+    (void)text_copy(fetched.part.result.notes, sizeof fetched.part.result.notes, "first\n");
+    ACCEPTED(&cluster, fetched);
+    make_with_note("second\n");
+    CU_ASSERT(strstr(cluster.change.notes, "first\n") && strstr(cluster.change.notes, "\nsecond\n"));
+    ACCEPTED(&cluster, failed_part(A, WORK_BUILD));
+    make_with_note("");
+    CU_ASSERT_STRING_EQUAL(cluster.change.notes, "first\n");
+    ACCEPTED(&cluster, failed_part(A, WORK_BUILD));
+    memset(cluster.change.notes, 'x', sizeof cluster.change.notes - 1);
+    make_with_note("second\n");
+    CU_ASSERT_PTR_NOT_NULL(strstr(cluster.change.notes, "\nsecond\n"));
+}
+
 static const struct unit_test tests[] = {
+    { "the notes of MAKE are added, and go with what it has made", notes_of_make_are_added },
     { "COMMIT replaces system and directories, and timelines go on", commit_replaces_the_data },
     { "COMMIT needs the seal, and a candidate on each node that takes part", commit_needs_all },
     { "SEAL needs a clean stop, and holds the election back", seal_holds_the_election },

@@ -22,7 +22,8 @@ struct watch {
     enum ending ending;
     int64_t answered_us;
     char text[ERR_TEXT_MAX]; /* of the change, as printed last */
-    bool noted;              /* its notes are printed */
+    bool noted;              /* its first notes are printed, */
+    size_t note_count;       /* and so many in all */
     struct {
         char doing[TEXT_SIZE];
         int64_t shown_us, seen_us;
@@ -46,20 +47,30 @@ static void watch_show_node(struct watch *watch, size_t index, const struct stat
     say(SAY_INFO, "%s: %s", node->node_name, node->doing);
 }
 
+/* --commit repeats no note, as far as it can tell: a restore may get more at the end of the phase "making". */
+static void watch_show_notes(struct watch *watch, const struct status_change *change)
+{
+    const struct options *options = &watch->cli->options;
+    char time[48];
+
+    if (options->cancel || options->finish || (change->notes.count == 0 && !change->has_pause_ms))
+        return;
+    if (options->commit && !watch->noted && (watch->kind == CHANGE_UPGRADE || change->is_held || change->is_making))
+        watch->note_count = change->notes.count;
+    for (size_t i = watch->note_count; i < change->notes.count; i++)
+        say(SAY_NOTICE, "%s", change->notes.at[i]);
+    watch->note_count = change->notes.count;
+    duration_text(change->pause_ms, time, sizeof time);
+    if (change->has_pause_ms && !watch->noted && !options->commit)
+        say(SAY_NOTICE, "the rehearsal expects writes to pause for about %s", time);
+    watch->noted = true;
+}
+
 static void watch_show(struct watch *watch, const struct status *status)
 {
     const struct status_change *change = &status->change;
-    char time[48];
 
-    if (!watch->noted && (change->notes.count > 0 || change->has_pause_ms) && !watch->cli->options.cancel &&
-        !watch->cli->options.finish && !watch->cli->options.commit) {
-        watch->noted = true;
-        EACH (note, change->notes)
-            say(SAY_NOTICE, "%s", *note);
-        duration_text(change->pause_ms, time, sizeof time);
-        if (change->has_pause_ms)
-            say(SAY_NOTICE, "the rehearsal expects writes to pause for about %s", time);
-    }
+    watch_show_notes(watch, change);
     if (change->open && !change->is_held && strcmp(change->text, watch->text) != 0)
         say(SAY_INFO, "%s", change->text);
     (void)text_copy(watch->text, sizeof watch->text, change->text);

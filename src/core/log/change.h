@@ -105,7 +105,7 @@ struct change {
     int64_t last_commit_us;        /* a restore: wall clock of the last commit that the copy has; 0: not known */
     int64_t since_us;              /* wall clock, for people */
     char failure[TEXT_SIZE];       /* why it was called off, or is held again */
-    char notes[CHANGE_NOTES_SIZE]; /* of the maker, for people: one on each line */
+    char notes[CHANGE_NOTES_SIZE]; /* of the maker, for people: one on each line; MAKE's after an empty one */
 };
 
 /* What a member has done for the open change, or has to undo of an earlier one. */

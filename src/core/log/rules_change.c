@@ -69,6 +69,9 @@ void rules_change_give_up(struct cluster *cluster, const struct command *command
     (void)text_copy(change->failure, sizeof change->failure, why);
     change->part_count = change_count_parts(cluster);
     change->made = (struct made){ 0 };
+    char *of_make = strstr(change->notes, "\n\n");
+    if (of_make)
+        memset(of_make + 1, 0, strlen(of_make + 1));
     change->sealed = false;
     rules_change_enter(cluster, PHASE_HELD);
     rules_change_record(cluster, command, false, "waits for the operator again", why);

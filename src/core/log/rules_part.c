@@ -53,6 +53,16 @@ static bool part_is_due(const struct cluster *cluster, const struct member *memb
     }
 }
 
+/* They are the last word before COMMIT, so the earlier notes make room. */
+static void part_add_notes(struct change *change, const char *notes)
+{
+    size_t needed = strlen(notes) + sizeof "\n\n";
+
+    change->notes[needed < sizeof change->notes ? sizeof change->notes - needed : 0] = '\0';
+    (void)text_append(change->notes, sizeof change->notes, "\n\n");
+    (void)text_append(change->notes, sizeof change->notes, notes);
+}
+
 static enum apply_result part_of_change(struct cluster *cluster, const struct command *command, struct member *member,
                                         char *reason)
 {
@@ -69,6 +79,8 @@ static enum apply_result part_of_change(struct cluster *cluster, const struct co
         (void)text_copy(change->notes, sizeof change->notes, part->result.notes);
         change->pause_ms = part->result.pause_ms;
         change->last_commit_us = part->result.last_commit_us;
+    } else if (part->task == WORK_MAKE && change->wish.kind == CHANGE_RESTORE && part->result.notes[0]) {
+        part_add_notes(change, part->result.notes);
     }
     member->part.work = part->failed ? PART_FAILED : part->task <= WORK_FETCH ? PART_CHECKED : PART_BUILT;
     (void)text_copy(member->part.failure, sizeof member->part.failure, part->failed ? part->result.text : "");

@@ -13,6 +13,7 @@
 #define EVENTS_BYTES_MAX ((size_t)1 << 28)
 #define SERVER_STARTS_US (15 * SECOND_US)
 #define ASK_EVERY_US 200000
+#define UNDEFINED_TABLE "42P01"
 
 #define READ_SQL "SELECT json_agg(e) FROM (SELECT * FROM repmgr.events ORDER BY event_timestamp DESC LIMIT 100000) AS e"
 /* raftmgrd adds the newest ones too, unless it finds them. */
@@ -21,18 +22,24 @@
     "INSERT INTO repmgr.events SELECT * FROM json_populate_recordset(NULL::repmgr.events, $1::json)"                   \
     " EXCEPT SELECT * FROM repmgr.events"
 
+/* NULL: the server does not answer, or does not give the rows. A database without the table has none. */
 static PGresult *events_read(const struct work *work, const char *conninfo)
 {
     AUTO_CONNECTION server = conninfo[0] ? session_of_role(work, conninfo, NULL) : NULL;
+    PGresult *rows = server ? PQexec(server, READ_SQL) : NULL;
+    const char *state = PQresultErrorField(rows, PG_DIAG_SQLSTATE);
 
-    return server ? PQexec(server, READ_SQL) : NULL;
+    if (PQresultStatus(rows) == PGRES_TUPLES_OK || (state && strcmp(state, UNDEFINED_TABLE) == 0))
+        return rows;
+    PQclear(rows);
+    return NULL;
 }
 
 /* During a failover this node's own server has them too, once it runs. A cluster without data is restored all the same.
  */
 int events_keep(const struct restore *restore, struct err *err)
 {
-    const struct work *work = restore->work;
+    struct work *work = restore->work;
     const struct path path = path_of("%s/" EVENTS_FILE, restore->places.data.text);
     bool has_data = file_exists(path_of("%s/global/pg_control", work->config.data_directory).text);
     int64_t until_us = clock_boot_us() + (has_data ? SERVER_STARTS_US : 0);
@@ -40,6 +47,9 @@ int events_keep(const struct restore *restore, struct err *err)
 
     while (!rows && !(rows = events_read(work, work->config.conninfo)) && clock_boot_us() < until_us)
         (void)usleep(ASK_EVERY_US);
+    if (!rows)
+        work_note(work, "No server has given today's repmgr.events. That table goes back with the data, and gets only "
+                        "the newest events again.");
     if (PQntuples(rows) != 1 || PQgetisnull(rows, 0, 0))
         return 0;
     return data_directory_write(restore->places.data.text, path.text, PQgetvalue(rows, 0, 0),

@@ -9,8 +9,8 @@ import majors
 from acks import Load
 from cluster import bindir_of_major
 from lived import belongings
-from restoring import (ARCHIVE_S, BARE, RESTORE_S, STRICT, ArchivingCluster, check_load, check_marks, checksums, commit, look,
-                       make_marks, mark, marks, new_cluster, restore)
+from restoring import (ARCHIVE_S, BARE, RESTORE_S, STRICT, ArchivingCluster, check_load, check_marks, checksums, commit,
+                       commit_code, look, make_marks, mark, marks, new_cluster, restore)
 from scenarios.copies import PGBACKREST
 from scenarios.directories import SmallDisks
 from scenarios.keys import expect
@@ -369,7 +369,10 @@ def restore_all_lost(stage, note):
     before = checksums(cluster.archive)
     lose_all_data(cluster)
     restore(first, "--to", "latest", "--backup", backup)
-    commit(cluster, first)
+    said = restore(first, "--commit", "--confirm", commit_code(first))
+    if said.count("today's repmgr.events") != 1 or "The copy comes from" in said:
+        raise Failure(f"--commit should say once that the events are missing, and repeat no other note: {said}")
+    cluster.wait_settled(RESTORE_S)
     note("restored")
     mark(cluster, "c")
     check_marks(cluster, "a b c")
