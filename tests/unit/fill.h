@@ -107,7 +107,10 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     for (uint32_t i = 0; cluster->format >= 2 && i < cluster->member_count; i++) {
         FILL(cluster, members[i].keys.key);
         FILL(cluster, admissions.secret.key);
-        fill_permit(&cluster->admissions.permits[cluster->admissions.permit_count++]);
+        struct permit *permit = &cluster->admissions.permits[cluster->admissions.permit_count++];
+        fill_permit(permit);
+        for (; cluster->format >= 3 && permit->holder_count < i; permit->holder_count++)
+            FILL(permit, holders[permit->holder_count]);
     }
 }
 

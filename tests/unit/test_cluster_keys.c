@@ -127,6 +127,60 @@ static void an_invitation_ends(void)
     RIGHT(twin, RIGHT_WITHDRAWN, .pass = 60);
 }
 
+static enum join_right right_of_invitation(int key)
+{
+    return join_right_of_permit(cluster_permit(&cluster, (struct key[]){ key_of(key) }), 0);
+}
+
+static void a_new_secret_ends_invitations(void)
+{
+    for (uint32_t format = 2; format <= 3; format++) {
+        enum join_right ended = format == 2 ? RIGHT_GRANTED : RIGHT_WITHDRAWN; /* old logs are applied as they were */
+        begin();
+        cluster.format = format;
+        ACCEPTED(&cluster, permit_command(PERMIT_INVITE, 60, (struct permit){ 0 }));
+        for (int32_t node_id = A; node_id <= C; node_id++) {
+            CU_ASSERT_EQUAL(right_of_invitation(60), RIGHT_GRANTED);
+            ACCEPTED(&cluster, key_command(node_id, node_id, OTHER_SECRET));
+        }
+        CU_ASSERT_EQUAL(right_of_invitation(60), ended);
+        ACCEPTED(&cluster, permit_command(PERMIT_INVITE, 61, (struct permit){ 0 }));
+        ACCEPTED(&cluster, permit_command(PERMIT_NEW_SECRET, 70, (struct permit){ 0 }));
+        CU_ASSERT_EQUAL(right_of_invitation(61), ended);
+    }
+}
+
+static void a_removal_ends_the_invitations_of_its_node(void)
+{
+    enum { EARLIER = 60, JOINED_BY, GIVEN_BY, OTHER };
+
+    begin();
+    ACCEPTED(&cluster, permit_command(PERMIT_INVITE, EARLIER, (struct permit){ 0 }));
+    cluster.format = 3;
+    ACCEPTED(&cluster, permit_command(PERMIT_INVITE, JOINED_BY, (struct permit){ 0 }));
+    ACCEPTED(&cluster, permit_command(PERMIT_INVITE, OTHER, (struct permit){ 0 }));
+    struct command invite = permit_command(PERMIT_INVITE, GIVEN_BY, (struct permit){ 0 });
+    invite.raft_id = cluster_member(&cluster, C)->raft_id;
+    ACCEPTED(&cluster, invite);
+    struct command join = agreed_join(&cluster, D);
+    struct command late = agreed_join(&cluster, 30);
+    RIGHT(join, RIGHT_GRANTED, .pass = JOINED_BY);
+    RIGHT(late, RIGHT_GRANTED, .pass = JOINED_BY);
+    ACCEPTED(&cluster, join);
+    join = agreed_join(&cluster, D); /* once more, by its key */
+    RIGHT(join, RIGHT_GRANTED, .former = NEW_KEY);
+    ACCEPTED(&cluster, join);
+
+    ACCEPTED(&cluster, agreed_remove(&cluster, D, false));
+    REFUSED(&cluster, late);
+    CU_ASSERT_EQUAL(right_of_invitation(JOINED_BY), RIGHT_WITHDRAWN);
+    CU_ASSERT_EQUAL(right_of_invitation(EARLIER), RIGHT_WITHDRAWN); /* nobody knows who has it */
+    CU_ASSERT_EQUAL(right_of_invitation(GIVEN_BY), RIGHT_GRANTED);
+    ACCEPTED(&cluster, agreed_remove(&cluster, C, false));
+    CU_ASSERT_EQUAL(right_of_invitation(GIVEN_BY), RIGHT_WITHDRAWN);
+    CU_ASSERT_EQUAL(right_of_invitation(OTHER), RIGHT_GRANTED);
+}
+
 static void ended_invitations_make_room(void)
 {
     begin();
@@ -204,6 +258,9 @@ static const struct unit_test tests[] = {
     { "the secret changes by a command, or with the files of all data nodes",
       the_secret_changes_by_command_or_on_all_hosts },
     { "an invitation ends by its time, its use or its withdrawal", an_invitation_ends },
+    { "a new secret ends all invitations, also one that comes by the files", a_new_secret_ends_invitations },
+    { "a removal ends the invitations that its node has used or given out",
+      a_removal_ends_the_invitations_of_its_node },
     { "invitations that have ended make room, and open ones stay", ended_invitations_make_room },
     { "who may take a member's place", who_takes_a_members_place },
     { "nodes that were left behind join by their keys", nodes_left_behind_join_by_their_keys },

@@ -548,12 +548,12 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 75240);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 77544);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 8160);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_key), 129);
-    CU_ASSERT_EQUAL(sizeof(struct command_permit), 136);
+    CU_ASSERT_EQUAL(sizeof(struct command_permit), 208);
     CU_ASSERT_EQUAL(sizeof(struct command_register), 4);
     CU_ASSERT_EQUAL(sizeof(struct command_voter), 16);
     CU_ASSERT_EQUAL(sizeof(struct command_policy), 328);

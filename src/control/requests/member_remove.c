@@ -31,16 +31,19 @@ static const struct argument member_remove_arguments[] = {
     { ARGUMENT(member_remove, spare_readers, FLAG) }, { .name = NULL },
 };
 
-/* The host may still have the invitation by which it joined. Other hosts may need it too, so it is only named. */
+/* The removal ends the invitations that the node is known to have. Other hosts may need the rest, so it is only named.
+ */
 static void member_remove_tell_ways_back(struct request *request)
 {
     const struct member_remove *task = request->task;
-    const struct admissions *admissions = &manager_snapshot(request->control->manager).cluster->admissions;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    const struct admissions *admissions = &cluster->admissions;
     char id[KEY_ID_SIZE];
 
     for (const struct permit *permit = admissions->permits; permit < admissions->permits + admissions->permit_count;
          permit++)
-        if (permit->node_id == 0 && permit_admits(permit, clock_wall_us()))
+        if (permit->node_id == 0 && permit_admits(permit, clock_wall_us()) &&
+            !cluster_permit_is_held(cluster, permit, task->node_id))
             request_tell(request, "WARNING",
                          "an open invitation would admit node \"%s\" again. To end it: rmctl member withdraw %s",
                          task->name, key_id(&permit->pass.key, id));

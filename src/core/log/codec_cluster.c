@@ -147,6 +147,12 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
         walk_permit(walk, &cluster->admissions.permits[i]);
     if (walk->format < 3)
         return;
+    for (uint32_t i = 0; i < cluster->admissions.permit_count; i++) {
+        struct permit *permit = &cluster->admissions.permits[i];
+        walk_small(walk, &permit->holder_count, MEMBERS_MAX);
+        for (uint32_t k = 0; k < permit->holder_count; k++)
+            walk_i32(walk, &permit->holders[k]);
+    }
     walk_bool(walk, &cluster->inherited_rules);
     walk_u64(walk, &cluster->schedule.version);
     walk_small(walk, &cluster->schedule.count, JOBS_MAX);

@@ -16,6 +16,15 @@ bool permit_admits(const struct permit *permit, int64_t wall_us)
     return permit->state == PERMIT_OPEN && (permit->until_us == 0 || wall_us < permit->until_us);
 }
 
+bool cluster_permit_is_held(const struct cluster *cluster, const struct permit *permit, int32_t node_id)
+{
+    bool held = permit->holder_count == 0;
+
+    for (uint32_t i = 0; i < permit->holder_count; i++)
+        held = held || permit->holders[i] == node_id;
+    return held && !permit->left_behind && cluster->format >= 3;
+}
+
 bool cluster_keys_in_force(const struct cluster *cluster)
 {
     for (uint32_t i = 0; i < cluster->member_count; i++)

@@ -24,10 +24,12 @@ struct permit {
     enum permit_state state;
     bool left_behind;
     bool once;
-    bool witness;           /* it admits no node with data */
-    int32_t node_id;        /* it admits only this node, also in the place of a member; 0: any new one */
-    int64_t until_us;       /* wall clock; 0: for ever */
-    uint64_t foreign_above; /* left_behind: a higher raft id that its key admits is one of another epoch */
+    bool witness;                 /* it admits no node with data */
+    int32_t node_id;              /* it admits only this node, also in the place of a member; 0: any new one */
+    int64_t until_us;             /* wall clock; 0: for ever */
+    uint64_t foreign_above;       /* left_behind: a higher raft id that its key admits is one of another epoch */
+    uint32_t holder_count;        /* 0: the holders are not known, because it was made before format 3 */
+    int32_t holders[MEMBERS_MAX]; /* of an invitation: the node that gave it out, and those that it has admitted */
 };
 
 struct admissions {
@@ -56,6 +58,8 @@ struct command_permit {
 /* NULL: there is none with this key. */
 const struct permit *cluster_permit(const struct cluster *cluster, const struct key *key);
 bool permit_admits(const struct permit *permit, int64_t wall_us);
+/* This is an invitation that the node may have seen. Its removal ends it. */
+bool cluster_permit_is_held(const struct cluster *cluster, const struct permit *permit, int32_t node_id);
 /* Every member has a key in the log, so the secret only admits. */
 bool cluster_keys_in_force(const struct cluster *cluster);
 /* The certificate of every member has its name. */

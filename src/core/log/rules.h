@@ -70,8 +70,8 @@ enum apply_result rules_use_permit(struct cluster *cluster, const struct command
 /* BEGIN_ANEW leaves this member behind. It may join again with its key. */
 void rules_leave_key_behind(struct cluster *cluster, const struct command *command, const struct member *member,
                             uint64_t foreign_above);
-/* The node is removed: nothing that was given out for it admits any more. */
-void rules_withdraw_permits(struct cluster *cluster, int32_t node_id);
+/* The node is removed: nothing that was given out for it, to it or by it admits any more. */
+void rules_withdraw_permits(struct cluster *cluster, const struct command *command, int32_t node_id);
 
 /* rules_reinit.c: ends the member's open order. failure: why it was not carried out; NULL: it was. */
 void rules_end_reinit(struct cluster *cluster, const struct command *command, struct member *member,

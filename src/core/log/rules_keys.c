@@ -9,6 +9,25 @@ void fields_key(struct walk *walk, struct command *command)
     walk_bool(walk, &command->key.named);
 }
 
+static void permit_end(struct cluster *cluster, const struct command *command, struct permit *permit)
+{
+    char id[KEY_ID_SIZE];
+
+    permit->state = PERMIT_WITHDRAWN;
+    rules_record(cluster, command, 0, RECORD_INVITATION, "invitation %s withdrawn", key_id(&permit->pass.key, id));
+}
+
+/* Only this secret admits from now on. Before format 3, `rmctl secret rotate` has to end each invitation itself. */
+static void replace_secret(struct cluster *cluster, const struct command *command, const struct pass *secret)
+{
+    struct admissions *admissions = &cluster->admissions;
+
+    for (uint32_t i = 0; i < admissions->permit_count && cluster->format >= 3; i++)
+        if (!admissions->permits[i].left_behind && admissions->permits[i].state == PERMIT_OPEN)
+            permit_end(cluster, command, &admissions->permits[i]);
+    admissions->secret = *secret;
+}
+
 /* An operator may also change the secret by replacing its file on each host. */
 static bool all_files_have(const struct cluster *cluster, const struct key *secret)
 {
@@ -30,7 +49,7 @@ static void take_secret(struct cluster *cluster, const struct command *command, 
     if (!key_is_set(&agreed->key)) {
         *agreed = *secret;
     } else if (replaced && all_files_have(cluster, &secret->key) && !cluster_permit(cluster, &secret->key)) {
-        *agreed = *secret;
+        replace_secret(cluster, command, secret);
         rules_record(cluster, command, 0, RECORD_KEY, "%s",
                      "the nodes with data have a new secret, and only that one admits");
     }
@@ -117,7 +136,11 @@ static enum apply_result permit_invite(struct cluster *cluster, const struct com
     if (open >= INVITATIONS_MAX)
         return rules_refuse(reason, "%d invitations are open already: end some with 'rmctl member withdraw'",
                             INVITATIONS_MAX);
-    permit_append(&cluster->admissions, wanted, command->wall_us);
+    struct permit given = *wanted;
+    given.holder_count = 0;
+    if (cluster->format >= 3)
+        given.holders[given.holder_count++] = cluster_member_by_raft(cluster, command->raft_id)->node_id;
+    permit_append(&cluster->admissions, &given, command->wall_us);
     rules_record(cluster, command, 0, RECORD_INVITATION, "invitation %s given out", key_id(&wanted->pass.key, id));
     return APPLY_OK;
 }
@@ -125,20 +148,18 @@ static enum apply_result permit_invite(struct cluster *cluster, const struct com
 static enum apply_result permit_withdraw(struct cluster *cluster, const struct command *command, char *reason)
 {
     struct permit *permit = permit_find(cluster, &command->permit.permit.pass.key);
-    char id[KEY_ID_SIZE];
 
     if (!permit)
         return rules_refuse(reason, "there is no such invitation");
     if (permit->state == PERMIT_WITHDRAWN)
         return APPLY_NOTHING;
-    permit->state = PERMIT_WITHDRAWN;
-    rules_record(cluster, command, 0, RECORD_INVITATION, "invitation %s withdrawn", key_id(&permit->pass.key, id));
+    permit_end(cluster, command, permit);
     return APPLY_OK;
 }
 
 static enum apply_result permit_new_secret(struct cluster *cluster, const struct command *command, char *reason)
 {
-    struct pass *secret = &cluster->admissions.secret;
+    const struct pass *secret = &cluster->admissions.secret;
 
     if (key_is(&secret->key, &command->permit.permit.pass.key))
         return APPLY_NOTHING;
@@ -149,7 +170,7 @@ static enum apply_result permit_new_secret(struct cluster *cluster, const struct
         permit_append(&cluster->admissions,
                       &(struct permit){ .pass.key = secret->key, .state = PERMIT_WITHDRAWN, .left_behind = true },
                       command->wall_us);
-    *secret = command->permit.permit.pass;
+    replace_secret(cluster, command, &command->permit.permit.pass);
     rules_record(cluster, command, 0, RECORD_KEY, "%s", "the cluster has a new secret, and only that one admits");
     return APPLY_OK;
 }
@@ -168,6 +189,15 @@ enum apply_result rules_permit(struct cluster *cluster, const struct command *co
     return permit_new_secret(cluster, command, reason);
 }
 
+/* Only nodes that were left behind can make more holders than members. */
+static void permit_add_holder(struct permit *permit, int32_t node_id)
+{
+    if (permit->holder_count < ARRAY_LEN(permit->holders))
+        permit->holders[permit->holder_count++] = node_id;
+    else
+        permit->state = PERMIT_USED;
+}
+
 /*
  * A node that was left behind may have begun anew too. Its key lets the two clusters meet (R18), so it is kept if
  * another host takes the node id.
@@ -182,6 +212,8 @@ enum apply_result rules_use_permit(struct cluster *cluster, const struct command
         return rules_refuse(reason, "its invitation has ended");
     if (used && used->once)
         used->state = PERMIT_USED;
+    else if (used && used->holder_count > 0 && !cluster_permit_is_held(cluster, used, join->node_id))
+        permit_add_holder(used, join->node_id);
     for (uint32_t i = admissions->permit_count; i-- > 0;) {
         struct permit *permit = &admissions->permits[i];
         if (!permit->left_behind || permit_is_former_secret(permit))
@@ -212,9 +244,13 @@ void rules_leave_key_behind(struct cluster *cluster, const struct command *comma
     permit_append(&cluster->admissions, &permit, command->wall_us);
 }
 
-void rules_withdraw_permits(struct cluster *cluster, int32_t node_id)
+void rules_withdraw_permits(struct cluster *cluster, const struct command *command, int32_t node_id)
 {
-    for (uint32_t i = 0; i < cluster->admissions.permit_count; i++)
-        if (cluster->admissions.permits[i].node_id == node_id)
-            cluster->admissions.permits[i].state = PERMIT_WITHDRAWN;
+    for (uint32_t i = 0; i < cluster->admissions.permit_count; i++) {
+        struct permit *permit = &cluster->admissions.permits[i];
+        if (permit->node_id == node_id)
+            permit->state = PERMIT_WITHDRAWN;
+        else if (permit->state == PERMIT_OPEN && cluster_permit_is_held(cluster, permit, node_id))
+            permit_end(cluster, command, permit);
+    }
 }

@@ -50,7 +50,8 @@ const struct member *rules_find_stuck_removal(const struct cluster *cluster, con
     return NULL;
 }
 
-static enum apply_result removal_begin(struct cluster *cluster, struct member *member, char *reason)
+static enum apply_result removal_begin(struct cluster *cluster, const struct command *command, struct member *member,
+                                       char *reason)
 {
     const struct policy *policy = &cluster->policy;
 
@@ -63,6 +64,8 @@ static enum apply_result removal_begin(struct cluster *cluster, struct member *m
                             "'rmctl config set durability quorum' first",
                             policy->synchronous_count, member->node_id);
     member->being_removed = true;
+    if (cluster->format >= 3)
+        rules_withdraw_permits(cluster, command, member->node_id);
     return APPLY_OK;
 }
 
@@ -87,7 +90,7 @@ static enum apply_result removal_finish(struct cluster *cluster, const struct co
     rules_record(cluster, command, member->node_id, witness ? RECORD_WITNESS_UNREGISTER : RECORD_STANDBY_UNREGISTER,
                  "node \"%s\" (ID: %d) removed from the cluster", member->name, member->node_id);
     rules_drop_slot(cluster, member);
-    rules_withdraw_permits(cluster, member->node_id);
+    rules_withdraw_permits(cluster, command, member->node_id);
     size_t after = (size_t)(&cluster->members[--cluster->member_count] - member);
     memmove(member, member + 1, after * sizeof *member);
     memset(&cluster->members[cluster->member_count], 0, sizeof *member);
@@ -105,5 +108,6 @@ enum apply_result rules_remove(struct cluster *cluster, const struct command *co
         return rules_refuse(reason, "a failover or switchover is in progress: wait until it has ended");
     if (cluster->primary.node_id == member->node_id)
         return rules_refuse(reason, "node %d is the primary: run 'rmctl propose-switchover' first", member->node_id);
-    return remove->finish ? removal_finish(cluster, command, member, reason) : removal_begin(cluster, member, reason);
+    return remove->finish ? removal_finish(cluster, command, member, reason)
+                          : removal_begin(cluster, command, member, reason);
 }

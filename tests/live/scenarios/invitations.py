@@ -7,7 +7,7 @@ from trial import scenario
 
 @scenario(fresh=True, root=True, data=3, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
 def open_invitations(trial):
-    """a removal names the invitation that would admit the node again, and a new secret ends it"""
+    """a removal ends the invitation by which the node has joined, and names the others; a new secret ends those"""
     cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
     wait_in_force(cluster)
     trial.fault(now_us())
@@ -35,10 +35,14 @@ def open_invitations(trial):
     late.rmctl("secret", "create")
     late.start_daemon()
     cluster.wait_control(late)
-    register(late, invite(primary, "--witness"))
+    line = invite(primary, "--witness")
+    register(late, line)
     numbers = [member["node_id"] for member in keys_of(primary)["members"]]
     if numbers != sorted(numbers):
         raise Failure(f"member keys lists {numbers}")
     expect(init_joining(late, invite(primary, "--replace", late.name), "--witness").stderr, '"rmctl witness register --force"')
     primary.rmctl("member", "remove", late.name, timeout_s=2 * TOLD_S)
+    expect(register(late, line, "--force", check=False).stderr, "the invitation was withdrawn")
+    if [one["state"] for one in keys_of(primary)["invitations"]].count("open") != 1:
+        raise Failure(f"the invitation of the other witness should stay open, and no other: {keys_of(primary)}")
     cluster.place.remove(late.host)
