@@ -44,6 +44,18 @@ read_variable() {
     printf '%s' "${value:-$2}"
 }
 
+# A witness that has joined is known by its key. Only for its admission, a password can take the place of the secret.
+keep_witness_from_passwords() {
+    if [ -z "$CLUSTER_SECRET$ROLE_PASSWORD" ] && ! { [ -e "$REGISTERED" ] && [ -e "$STATE/keyring" ]; }; then
+        die "set RAFTMGR_SECRET or RAFTMGR_SECRET_FILE, to the same value on all nodes"
+    fi
+    for variable in $(env | sed -n -E 's/^((REPMGR|POSTGRESQL)_[A-Z_]*PASSWORD(_FILE)?)=.*/\1/p'); do
+        say "a witness needs no password of the database: remove $variable here," \
+            "once 'rmctl status --verbose' shows 'Keys: in force'"
+        unset "$variable"
+    done
+}
+
 read_variables() {
     NAME=$(read_variable REPMGR_NODE_NAME "$(uname -n)")
     HOST=$(read_variable REPMGR_NODE_NETWORK_NAME "$NAME")
@@ -57,11 +69,8 @@ read_variables() {
     CLUSTER_SECRET=$(read_variable RAFTMGR_SECRET '')
     if [ "$KIND" != witness ]; then
         [ -n "$ROLE_PASSWORD" ] || die "set REPMGR_PASSWORD or REPMGR_PASSWORD_FILE, to the same value on all nodes with data"
-    elif [ -n "$ROLE_PASSWORD" ]; then
-        say "a witness needs no password of the database: once all nodes are upgraded, set RAFTMGR_SECRET on all of them," \
-            "and remove REPMGR_PASSWORD here"
     else
-        [ -n "$CLUSTER_SECRET" ] || die "set RAFTMGR_SECRET or RAFTMGR_SECRET_FILE, to the same value on all nodes"
+        keep_witness_from_passwords
     fi
     [ -n "$PRIMARY" ] || die "set REPMGR_PRIMARY_HOST to the node that founds the cluster"
     ID=$(read_variable REPMGR_NODE_ID '')
@@ -97,9 +106,11 @@ settings() {
     done
 }
 
-# Without a secret of its own, the cluster uses one that is made from the password of its role.
+# Without a secret of its own, the cluster uses one that is made from the password of its role. A witness that has neither gets
+# one that admits nobody.
 write_secrets() {
-    secret=${CLUSTER_SECRET:-$(printf 'raftmgr %s' "$ROLE_PASSWORD" | sha256sum | cut -d ' ' -f 1)}
+    source=${ROLE_PASSWORD:-$(od -An -N32 -tx1 /dev/urandom)}
+    secret=${CLUSTER_SECRET:-$(printf 'raftmgr %s' "$source" | sha256sum | cut -d ' ' -f 1)}
     (umask 077 && printf '%s\n' "$secret" >"$SECRET")
     [ "$KIND" = witness ] ||
         (umask 077 && printf '*:*:*:%s:%s\n' "$ROLE" "$(printf '%s' "$ROLE_PASSWORD" | sed 's/[\\:]/\\&/g')" >"$PASSFILE")

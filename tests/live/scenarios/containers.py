@@ -142,7 +142,16 @@ def containers_without_secret(stage, note):
     wait_for("the containers to form a cluster", lambda: settled(nodes) == "pg-0", FOUND_S, 0.5)
     if os.path.exists(os.path.join(witness.root, "etc", "raftmgr", "pgpass")):
         raise Failure("the witness has a password file")
-    del witness.variables["REPMGR_PASSWORD_FILE"]
+    environment = witness.execute("sh", "-c", 'cat "/proc/$(grep -lx raftmgrd /proc/*/comm | cut -d / -f 3)/environ"').stdout
+    if "PASSWORD" in environment or "REPMGR_NODE_TYPE" not in environment:
+        raise Failure(f"the daemon of the witness should have its variables, and no password: {environment}")
+    witness.variables = {name: value for name, value in witness.variables.items() if "PASSWORD" not in name}
+    witness.order_stop()
+    witness.wait_stopped()
+    witness.start()
+    wait_for("the witness to return by its key alone", lambda: settled(nodes), FOUND_S, 0.5)
+    if len({node.execute("cat", "/etc/raftmgr/secret").stdout for node in nodes}) != 2:
+        raise Failure("only the nodes with data should have the secret that is made from the password")
     for node in reversed(nodes):
         node.variables["RAFTMGR_SECRET"] = example_variables(node.host.name)["RAFTMGR_SECRET"]
         node.order_stop()
