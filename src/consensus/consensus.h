@@ -23,6 +23,7 @@
 #define CONSENSUS_PROPOSAL_BYTES_MAX (64u << 10)
 #define CONSENSUS_IN_FLIGHT_MAX 64            /* proposals without an outcome; more are refused */
 #define CONSENSUS_STATE_BYTES_MAX (16u << 20) /* the largest state that snapshot() may write */
+#define CONSENSUS_SNAPSHOT_BYTES_MAX (CONSENSUS_STATE_BYTES_MAX + CONSENSUS_STATE_BYTES_MAX / 64 + 4096)
 
 enum consensus_role {
     CONSENSUS_DOWN,     /* stopped for good: problem says why; close it and end the process */
@@ -75,9 +76,9 @@ struct consensus_callbacks {
     /* Role, term, leader or members changed: read consensus_status. The call is deferred, and may stand for several
      * changes. */
     void (*changed)(void *ctx);
-    /* That member has asked for a vote in another one's name, and does not get it. Like apply(), it is called during
-     * libraft's work. May be NULL. */
-    void (*forged)(void *ctx, uint64_t id);
+    /* A message of that member is refused: it is malformed, or asks for a vote in another one's name. Like apply(), it
+     * is called during libraft's work. May be NULL. */
+    void (*forged)(void *ctx, uint64_t id, const char *what);
     /* Opens a raft stream to another member. Call done exactly once, later, with an fd (libraft closes it) or -1. */
     void (*dial)(void *ctx, uint64_t id, const char *address, void (*done)(void *dial_ctx, int fd), void *dial_ctx);
 };

@@ -2,8 +2,6 @@
 #include "consensus/envelope.h"
 #include "consensus/private.h"
 
-#define SNAPSHOT_BYTES_MAX (CONSENSUS_STATE_BYTES_MAX + CONSENSUS_STATE_BYTES_MAX / 64 + 4096)
-
 /* Stops this member. As in consensus_down(), only the first reason is kept. */
 static void fsm_report_unreadable(struct consensus *consensus, const char *what, const struct err *err)
 {
@@ -58,7 +56,7 @@ static int fsm_take_snapshot(struct raft_fsm *fsm, struct raft_buffer *ret_buffe
     AUTO(buf) snapshot;
 
     buf_init(&state, CONSENSUS_STATE_BYTES_MAX);
-    buf_init(&snapshot, SNAPSHOT_BYTES_MAX);
+    buf_init(&snapshot, CONSENSUS_SNAPSHOT_BYTES_MAX);
     if (consensus->down || consensus->callbacks.snapshot(consensus->callbacks.ctx, &state) < 0 || state.failed)
         return RAFT_BUSY;
     if (snapshot_encode(&snapshot, state.bytes, state.length, NULL))

@@ -155,7 +155,8 @@ void guard_receive(struct raft_io *io, struct raft_message *message)
     /* The stream proves server_id. libraft would give its vote to candidate_id. */
     if (message->type == RAFT_REQUEST_VOTE && message->request_vote.candidate_id != message->server_id) {
         if (consensus->callbacks.forged)
-            consensus->callbacks.forged(consensus->callbacks.ctx, message->server_id);
+            consensus->callbacks.forged(consensus->callbacks.ctx, message->server_id,
+                                        "a request for a vote in the name of another member");
         return;
     }
     if (message->type == RAFT_APPEND_ENTRIES || message->type == RAFT_INSTALL_SNAPSHOT)

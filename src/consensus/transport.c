@@ -3,16 +3,29 @@
  *
  * libraft takes each stream over: it sets its data, closes it and frees it with raft_free. So the handle must be the
  * start of a block of raft_malloc.
+ *
+ * libraft reads only the streams that other members have opened. What arrives there passes the check of wire.h first.
  */
 #include "consensus/private.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "consensus/wire.h"
+
+struct inlet {
+    uv_pipe_t pipe; /* must be first */
+    struct consensus *consensus;
+    uint64_t id;
+    uv_read_cb read; /* libraft's */
+    struct wire wire;
+    size_t arrived; /* bytes of the next part */
+};
+
 /* Takes fd. NULL when the loop cannot use it. */
 static struct uv_stream_s *transport_open_stream(struct consensus *consensus, int fd)
 {
-    uv_pipe_t *pipe = raft_malloc(sizeof *pipe);
+    uv_pipe_t *pipe = raft_malloc(sizeof(struct inlet));
 
     if (!pipe)
         abort();
@@ -109,6 +122,38 @@ void transport_init(struct consensus *consensus)
     };
 }
 
+/* libraft offers the rest of its buffer for one part. So the check needs no copy, and no system call of its own. */
+static void transport_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *rest)
+{
+    struct inlet *inlet = (struct inlet *)stream;
+    const struct consensus_callbacks *callbacks = &inlet->consensus->callbacks;
+    const char *fault = NULL;
+
+    assert(length <= 0 || rest->len == inlet->wire.length - inlet->arrived);
+    if (length > 0 && (size_t)length < rest->len) {
+        inlet->arrived += (size_t)length;
+    } else if (length > 0) {
+        fault = wire_take(&inlet->wire, (const uint8_t *)rest->base - inlet->arrived);
+        inlet->arrived = 0;
+    }
+    if (fault && callbacks->forged)
+        callbacks->forged(callbacks->ctx, inlet->id, fault);
+    inlet->read(stream, fault ? UV_EPROTO : length, rest); /* after an error, libraft closes the stream */
+}
+
+/* libraft has begun to read the stream, and has got nothing yet. */
+static void transport_check_stream(struct consensus *consensus, uint64_t id, uv_stream_t *stream)
+{
+    struct inlet *inlet = (struct inlet *)stream;
+
+    inlet->consensus = consensus;
+    inlet->id = id;
+    inlet->read = stream->read_cb;
+    inlet->arrived = 0;
+    wire_begin(&inlet->wire);
+    stream->read_cb = transport_read;
+}
+
 void consensus_accept(struct consensus *consensus, uint64_t id, const char *address, int fd)
 {
     if (!consensus->accept_stream || consensus->down || id == consensus->id || id == 0) {
@@ -116,6 +161,9 @@ void consensus_accept(struct consensus *consensus, uint64_t id, const char *addr
         return;
     }
     struct uv_stream_s *stream = transport_open_stream(consensus, fd);
-    if (stream)
-        consensus->accept_stream(&consensus->transport, id, address, stream);
+    if (!stream)
+        return;
+    consensus->accept_stream(&consensus->transport, id, address, stream);
+    if (!uv_is_closing((uv_handle_t *)stream))
+        transport_check_stream(consensus, id, stream);
 }

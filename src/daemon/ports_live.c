@@ -322,11 +322,11 @@ static void raft_moved(void *ctx)
     daemon_wake(daemon);
 }
 
-static void live_note_forged_vote(void *ctx, uint64_t raft_id)
+static void live_note_forgery(void *ctx, uint64_t raft_id, const char *what)
 {
     struct daemon *daemon = ctx;
 
-    refusals_note(&daemon->refusals, raft_id, "a request for a vote in the name of another member", clock_boot_us());
+    refusals_note(&daemon->refusals, raft_id, what, clock_boot_us());
 }
 
 static void live_dial_raft(void *ctx, uint64_t id, const char *address, void (*done)(void *dial_ctx, int fd),
@@ -348,7 +348,7 @@ struct consensus_callbacks live_consensus_callbacks(struct daemon *daemon)
         .restore = live_restore_snapshot,
         .logged = live_note_logged,
         .changed = raft_moved,
-        .forged = live_note_forged_vote,
+        .forged = live_note_forgery,
         .dial = live_dial_raft,
     };
 }

@@ -131,6 +131,7 @@ static inline void close_consensus(struct member *member)
 
 static inline void close_member(struct member *member)
 {
+    CU_ASSERT_EQUAL(member->forger, 0); /* a test that expects a refusal clears this */
     close_consensus(member);
     if (!member->net)
         return;

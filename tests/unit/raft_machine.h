@@ -25,7 +25,8 @@ struct member {
     unsigned applied, restored;
     struct consensus_status told; /* at the newest call of changed() */
     unsigned logged;              /* commands that the log held when it was opened, those in the snapshot included */
-    uint64_t forger;              /* has asked for a vote in another one's name */
+    uint64_t forger;              /* has sent a message that was refused, */
+    const char *forgery;          /* and what that was */
     bool net_closed, consensus_closed;
 };
 
@@ -36,9 +37,10 @@ static struct member members[4]; /* index 0 is member 1 */
 
 /* --- the state machine, and the network around a member --- */
 
-static inline void forged(void *ctx, uint64_t id)
+static inline void forged(void *ctx, uint64_t id, const char *what)
 {
     ((struct member *)ctx)->forger = id;
+    ((struct member *)ctx)->forgery = what;
 }
 
 static inline int apply(void *ctx, const uint8_t *bytes, size_t length, struct err *err)

@@ -97,6 +97,7 @@ static void a_vote_is_asked_for_the_sender(void)
     uint64_t term = status_of(&members[0]).term;
     int stream = ask_for_vote(&members[0], term + 5, 2);
     RUN_UNTIL(members[0].forger == 99);
+    members[0].forger = 0;
     commit_one();
     CU_ASSERT_EQUAL(status_of(&members[0]).term, term);
     (void)close(stream);
