@@ -7,7 +7,7 @@
  *
  * A heartbeat has two tasks: it carries the newest commit index, and it shows that the leader is alive. A new commit
  * index is never delayed. For the second task a few heartbeats in an election timeout are enough, however often libraft
- * requests them.
+ * requests them. A leader whose followers know everything sleeps until the next of these.
  */
 #include "consensus/private.h"
 
@@ -50,13 +50,45 @@ static int pace_start(struct raft_io *io, unsigned period_ms, raft_io_tick_cb ti
     return consensus->io_of_uv.start(io, UINT_MAX, tick_libraft, guard_receive);
 }
 
-/* When libraft must run next, by uv_now(). A leader always has heartbeats to send to some of its followers. */
-static uint64_t pace_due_at(const struct consensus *consensus)
+/* When a heartbeat has to be repeated to this member; 0: it may have something to learn. */
+static uint64_t pace_repeat_at(const struct consensus *consensus, raft_id id)
 {
     const struct raft *raft = &consensus->raft;
 
+    for (size_t i = 0; i < CONSENSUS_MEMBERS_MAX; i++) {
+        const struct appended *appended = &consensus->appended[i];
+        if (appended->to == id && appended->term == raft->current_term &&
+            appended->prev_log_index == raft->commit_index && appended->leader_commit == raft->commit_index)
+            return appended->at + raft->election_timeout / REPEATS_PER_ELECTION_TIMEOUT;
+    }
+    return 0;
+}
+
+uint64_t pace_leader_due_at(const struct consensus *consensus, raft_index last_index)
+{
+    const struct raft *raft = &consensus->raft;
+    uint64_t soonest = consensus->ticked_at + raft->heartbeat_timeout;
+    uint64_t due = consensus->ticked_at + raft->election_timeout / REPEATS_PER_ELECTION_TIMEOUT;
+
+    if (last_index != raft->commit_index || raft->transfer || consensus->change.active)
+        return soonest;
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        const struct raft_server *server = &raft->configuration.servers[i];
+        if (server->id == consensus->id || server->role == RAFT_SPARE)
+            continue;
+        uint64_t repeat_at = pace_repeat_at(consensus, server->id);
+        due = repeat_at < due ? repeat_at : due;
+    }
+    return due > soonest ? due : soonest;
+}
+
+/* When libraft must run next, by uv_now(). */
+static uint64_t pace_due_at(struct consensus *consensus)
+{
+    struct raft *raft = &consensus->raft;
+
     if (raft->state == RAFT_LEADER)
-        return consensus->ticked_at + raft->heartbeat_timeout;
+        return pace_leader_due_at(consensus, raft_last_index(raft));
     return pace_is_eager(consensus) ? consensus->ticked_at + EAGER_EVERY_MS : raft_timeout(raft);
 }
 

@@ -141,6 +141,8 @@ void guard_look(struct consensus *consensus);
 void pace_init(struct consensus *consensus);
 /* Puts our own timer in place of libraft's. After guard_io(), before raft_start(). */
 void pace_io(struct consensus *consensus);
+/* When a leader with this log must tick next, by uv_now(). */
+uint64_t pace_leader_due_at(const struct consensus *consensus, raft_index last_index);
 /* Sets the timer from libraft's state. Before each poll. */
 void pace_arm(struct consensus *consensus);
 /*

@@ -98,6 +98,7 @@ static int64_t turn_manager(struct daemon *daemon, int64_t now_us)
     int64_t guard_at_us = daemon->pg ? guard_keeper_turn(&daemon->guard_keeper, now_us) : INT64_MAX;
     int64_t wake_at_us = manager_turn(daemon->manager, now_us);
 
+    live_send_gathered(daemon);
     return guard_at_us < wake_at_us ? guard_at_us : wake_at_us;
 }
 

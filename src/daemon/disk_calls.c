@@ -63,6 +63,8 @@ static void disk_call_run(void *context, blocking_work *work, void *argument)
     struct disk_call call = { .work = work, .argument = argument };
     uv_thread_t thread;
 
+    if (daemon->net)
+        net_send_gathered(daemon->net);
     if (!daemon->consensus || daemon->stopping || daemon->closing || uv_mutex_init(&call.mutex) != 0) {
         work(argument);
         return;

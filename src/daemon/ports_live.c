@@ -16,6 +16,7 @@
 #include "core/log/apply.h"
 #include "core/log/codec.h"
 #include "daemon/common/event_log.h"
+#include "daemon/disk_calls.h"
 
 #include <stdlib.h>
 
@@ -27,6 +28,29 @@ _Static_assert(ADDRESS_SIZE <= NET_ADDRESS_MAX && ADDRESS_SIZE <= CONSENSUS_ADDR
 
 /* -- ports -------------------------------------------------------------------------------------------------------- */
 
+/*
+ * A renewal, or its answer, waits for the report at the end of the turn. It does so only while nothing is under way,
+ * and never behind a call that may wait for the disk (live_send_gathered()).
+ */
+static bool live_may_gather(const struct daemon *daemon, const struct message *message)
+{
+    const struct manager_snapshot seen = manager_snapshot(daemon->manager);
+
+    return (message->kind == MESSAGE_LEASE_ASK || message->kind == MESSAGE_LEASE_REPLY) &&
+           seen.cluster->operation.kind == OPERATION_NONE && !daemon->stopping && !disk_calls_are_waiting();
+}
+
+void live_send_gathered(struct daemon *daemon)
+{
+    if (daemon->net)
+        net_send_gathered(daemon->net);
+}
+
+static void port_send_held(void *ctx)
+{
+    live_send_gathered(ctx);
+}
+
 static void port_send(void *ctx, uint64_t raft_id, const struct message *message)
 {
     struct daemon *daemon = ctx;
@@ -34,7 +58,11 @@ static void port_send(void *ctx, uint64_t raft_id, const struct message *message
 
     buf_init(&bytes, MESSAGE_BYTES_MAX);
     message_encode(message, &bytes);
-    if (!bytes.failed && daemon->net)
+    if (bytes.failed || !daemon->net)
+        return;
+    if (live_may_gather(daemon, message))
+        net_gather(daemon->net, raft_id, bytes.bytes, bytes.length);
+    else
         net_send(daemon->net, raft_id, bytes.bytes, bytes.length);
 }
 
@@ -112,6 +140,7 @@ static void port_act(void *ctx, const struct pg_action *action)
 {
     struct daemon *daemon = ctx;
 
+    live_send_gathered(daemon);
     pg_act(daemon->pg, action);
 }
 
@@ -126,6 +155,7 @@ static void port_try_upstream(void *ctx, const char *conninfo)
 {
     struct daemon *daemon = ctx;
 
+    live_send_gathered(daemon);
     pg_try_upstream(daemon->pg, conninfo);
 }
 
@@ -204,6 +234,7 @@ static void port_event(void *ctx, enum event event, const char *text)
 
 static void port_work(void *ctx, const struct work_order *order, bool owns)
 {
+    live_send_gathered(ctx);
     work_keeper_begin(&((struct daemon *)ctx)->work_keeper, order, owns);
 }
 
@@ -217,6 +248,7 @@ struct ports live_ports(struct daemon *daemon)
     return (struct ports){
         .ctx = daemon,
         .send = port_send,
+        .send_held = port_send_held,
         .propose = port_propose,
         .flush = port_flush,
         .transfer = port_transfer,

@@ -14,6 +14,8 @@ struct ports {
     void *ctx;
     /* To one member, best effort; never called with the own raft id. */
     void (*send)(void *ctx, uint64_t raft_id, const struct message *message);
+    /* send() may hold a message back until the end of the turn. This sends it before slow work. May be NULL. */
+    void (*send_held)(void *ctx);
     /* Leader only: propose encoded bytes. manager_proposed() follows exactly once, never from inside. */
     void (*propose)(void *ctx, const uint8_t *bytes, size_t length, uint64_t ticket);
     /* Leader only: an empty entry, so that followers learn the commit index at once (R39). */

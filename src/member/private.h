@@ -45,6 +45,8 @@ struct manager {
     uint8_t reported[MESSAGE_BYTES_MAX]; /* and its encoding: they show changes */
     size_t reported_length;
     int64_t reported_at_us;
+    bool lease_spoken;                      /* a renewal or an answer was sent since the last turn, */
+    int64_t rode_at_us;                     /* and when a report last went with one */
     char overridden[NAME_SIZE];             /* the setting that another program has changed; "": none */
     int64_t as_written_us;                  /* when a status query last showed the settings as raftmgr wrote them */
     char problems[SOURCE_COUNT][TEXT_SIZE]; /* by source; "": none */

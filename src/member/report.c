@@ -8,6 +8,7 @@
 #include "core/node/wal_report.h"
 
 #define REPORTS_PER_TIMEOUT 4
+#define RENEWAL_LATE 16 /* a report waits one such part of its interval for the next renewal */
 
 const struct cluster *manager_known_cluster(const struct manager *manager)
 {
@@ -77,6 +78,7 @@ void manager_answer_lease(struct manager *manager, uint64_t from_raft_id, const 
     bool may =
         manager->node.hello && !alone_must_wait(&manager->lead.alone, &manager->cluster, manager->node.node_id, now_us);
     message.reply = lease_voter_answer(&manager->voter, &manager->cluster, manager->node.node_id, may, ask, now_us);
+    manager->lease_spoken = true;
     if (message.reply.granted) {
         lag_limit_granted(&manager->reported_lsn, ask);
         if (ask->healthy)
@@ -419,6 +421,27 @@ static bool report_has_changed(struct manager *manager, const struct message *es
 }
 
 /*
+ * Renewals come at least as often as reports. So the regular report goes with a renewal or its answer, and needs
+ * neither a wake-up nor a packet of its own.
+ */
+static bool report_rides(struct manager *manager, int64_t every_us, int64_t now_us)
+{
+    bool rides = manager->lease_spoken && now_us - manager->rode_at_us >= every_us * 3 / 4;
+
+    manager->lease_spoken = false;
+    if (rides)
+        manager->rode_at_us = now_us;
+    return rides;
+}
+
+static int64_t report_due_us(const struct manager *manager, int64_t every_us)
+{
+    bool rode = manager->reported_at_us == manager->rode_at_us;
+
+    return manager->reported_at_us + every_us + (rode ? every_us / RENEWAL_LATE : 0);
+}
+
+/*
  * A member that has started alone reports, too. If the majority is lost for good, the operator has to know which
  * members are left, and which of them has the most data.
  */
@@ -437,12 +460,14 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us)
     /* A switchover waits for the target's end of WAL, so a change of it is sent at once. */
     if (cluster->operation.kind == OPERATION_SWITCHOVER)
         message.report.end = manager->report.end;
-    if (!report_has_changed(manager, &message) && now_us < manager->reported_at_us + every_us)
-        return manager->reported_at_us + every_us;
+    int64_t due_us = report_due_us(manager, every_us);
+    bool rides = report_rides(manager, every_us, now_us);
+    if (!report_has_changed(manager, &message) && !rides && now_us < due_us)
+        return due_us;
     manager->reported_at_us = now_us;
     memcpy(&message.report, &manager->report, report_size(&manager->report));
     for (uint32_t i = 0; i < cluster->member_count; i++)
         if (cluster->members[i].raft_id != manager->node.raft_id)
             manager_send(manager, cluster->members[i].raft_id, &message);
-    return now_us + every_us;
+    return report_due_us(manager, every_us);
 }

@@ -507,8 +507,11 @@ int64_t manager_care_for_wal(struct manager *manager, int64_t now_us)
         work.care->next_at_us = now_us + REGULAR_US;
     for (enum care_step step = 0; step < CARE_STEPS; step++) {
         work.changes = 0;
-        if (work.plan.steps[step])
-            steps[step].run(&work);
+        if (!work.plan.steps[step])
+            continue;
+        if (manager->ports.send_held)
+            manager->ports.send_held(manager->ports.ctx);
+        steps[step].run(&work);
         if (work.changes > 0)
             manager_event(manager, EVENT_WAL_STEP, "node=%d step=\"%s\" changes=%u", manager->node.node_id,
                           steps[step].name, work.changes);

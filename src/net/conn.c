@@ -151,6 +151,7 @@ static void conn_flush(struct conn *conn)
 {
     const struct conn_ops *ops = current_ops(conn);
 
+    conn->gathers = false;
     while (conn->out_start < conn->out_end) {
         size_t length = conn->out_end - conn->out_start;
         ERR_clear_error();
@@ -197,18 +198,28 @@ static void conn_queue_bytes(struct conn *conn, const void *bytes, size_t length
     conn->out_end += length;
 }
 
-void conn_send_frame(struct conn *conn, const uint8_t *bytes, size_t length)
+void conn_gather_frame(struct conn *conn, const uint8_t *bytes, size_t length)
 {
     uint8_t header[FRAME_HEADER_BYTES] = { (uint8_t)length, (uint8_t)(length >> 8), (uint8_t)(length >> 16),
                                            (uint8_t)(length >> 24) };
-    bool idle = conn->out_start == conn->out_end;
 
     if (conn->phase != CONN_HELLO && conn->phase != CONN_UP)
         return;
+    conn->gathers = conn->gathers || conn->out_start == conn->out_end;
     conn_queue_bytes(conn, header, sizeof header);
     conn_queue_bytes(conn, bytes, length);
-    if (idle)
+}
+
+void conn_send_gathered(struct conn *conn)
+{
+    if (conn->gathers && conn->phase != CONN_DOWN)
         conn_flush(conn);
+}
+
+void conn_send_frame(struct conn *conn, const uint8_t *bytes, size_t length)
+{
+    conn_gather_frame(conn, bytes, length);
+    conn_send_gathered(conn);
 }
 
 void conn_send_bytes(struct conn *conn, const uint8_t *bytes, size_t length)

@@ -49,6 +49,7 @@ struct conn {
     bool inbound;
     bool held_up; /* the owner accepts no bytes now: do not read */
     bool close_when_drained;
+    bool gathers; /* the unsent bytes wait for conn_send_gathered(), and not for the socket */
     enum net_kind kind;
     uint64_t peer_id;       /* the member that we dialled, or the id in its hello */
     uint64_t source;        /* inbound: stands for the host that it comes from */
@@ -84,6 +85,9 @@ unsigned conn_time_left(const struct conn *conn);
 void conn_send_frame(struct conn *conn, const uint8_t *bytes, size_t length);
 /* The same for plain bytes. */
 void conn_send_bytes(struct conn *conn, const uint8_t *bytes, size_t length);
+/* Only queues a frame. It is sent with the next one, or by the second function. */
+void conn_gather_frame(struct conn *conn, const uint8_t *bytes, size_t length);
+void conn_send_gathered(struct conn *conn);
 size_t conn_unsent(const struct conn *conn);
 
 /* Stops reading, or continues. When it continues, it also delivers the bytes that TLS has already read. */

@@ -131,6 +131,9 @@ void net_peer_drop(struct net *net, uint64_t raft_id);
 /* Sends a message to a peer, without a guarantee: it is dropped when the peer is not connected, or when its queue
  * would exceed NET_QUEUE_BYTES_MAX. Length at most NET_MESSAGE_BYTES_MAX. */
 void net_send(struct net *net, uint64_t raft_id, const uint8_t *bytes, size_t length);
+/* The same, but the message waits to share a packet: until the next net_send() to this peer, or net_send_gathered(). */
+void net_gather(struct net *net, uint64_t raft_id, const uint8_t *bytes, size_t length);
+void net_send_gathered(struct net *net);
 
 /* Delivers the messages that have arrived, before it returns. For a caller that holds the loop up, also in a callback
  * other than peer_message. */

@@ -216,17 +216,35 @@ static bool peer_stalls(struct peer *peer)
     return now - peer->owed_since >= STALL_MS + STALL_ROUND_TRIPS * (uint64_t)info.tcpi_rtt / 1000;
 }
 
-void net_send(struct net *net, uint64_t raft_id, const uint8_t *bytes, size_t length)
+void net_gather(struct net *net, uint64_t raft_id, const uint8_t *bytes, size_t length)
 {
     struct peer *peer = peer_find(net, raft_id);
 
     assert(length <= NET_MESSAGE_BYTES_MAX);
     if (!peer || !conn_is_up(peer->conn))
         return;
-    if (!peer->spare && peer_stalls(peer))
+    if (!peer->spare && !peer->conn->gathers && peer_stalls(peer))
         peer->spare = dial(net, NET_PEER, raft_id, peer->address, &outgoing_ops, peer_up, peer);
     if (conn_unsent(peer->conn) + length <= NET_QUEUE_BYTES_MAX)
-        conn_send_frame(peer->conn, bytes, length);
+        conn_gather_frame(peer->conn, bytes, length);
+}
+
+static void peer_send_gathered(const struct peer *peer)
+{
+    if (peer && conn_is_up(peer->conn))
+        conn_send_gathered(peer->conn);
+}
+
+void net_send(struct net *net, uint64_t raft_id, const uint8_t *bytes, size_t length)
+{
+    net_gather(net, raft_id, bytes, length);
+    peer_send_gathered(peer_find(net, raft_id));
+}
+
+void net_send_gathered(struct net *net)
+{
+    for (const struct peer *peer = net->peers; peer; peer = peer->next)
+        peer_send_gathered(peer);
 }
 
 void net_receive_messages(struct net *net)

@@ -34,6 +34,26 @@ static void peers_exchange_messages(void)
     end_two_nodes(&first, &second);
 }
 
+static void gathered_messages_wait_for_the_next(void)
+{
+    struct node first, second;
+
+    two_nodes(&first, &second);
+    net_peer_set(first.net, 2, second.address);
+    RUN_UNTIL(first.ups == 1);
+    net_gather(first.net, 2, (const uint8_t *)"lease", 5);
+    net_receive_messages(second.net);
+    CU_ASSERT_EQUAL(second.messages, 0);
+    net_send(first.net, 2, (const uint8_t *)"report", 6);
+    RUN_UNTIL(second.messages == 2);
+    CU_ASSERT_EQUAL(memcmp(second.last_message, "report", 6), 0);
+    net_gather(first.net, 2, (const uint8_t *)"alone", 5);
+    net_gather(first.net, 3, (const uint8_t *)"nobody", 6);
+    net_send_gathered(first.net);
+    RUN_UNTIL(second.messages == 3);
+    end_two_nodes(&first, &second);
+}
+
 static void peer_reconnects(void)
 {
     struct node first, second, third;
@@ -333,6 +353,7 @@ static void late_answer_revives_nothing(void)
 
 static const struct unit_test tests[] = {
     { "peers exchange messages of any size in order", peers_exchange_messages },
+    { "gathered messages wait for the next one, and keep their order", gathered_messages_wait_for_the_next },
     { "a peer is dialled again after it went, moved, or we changed", peer_reconnects },
     { "a star is every address, of IPv4 and of IPv6", a_star_is_every_address },
     { "names are looked up", names_are_looked_up },

@@ -94,7 +94,33 @@ static void a_follower_hears_five_times_in_its_timeout(void)
     end_consensus();
 }
 
+static void a_leader_without_news_sleeps(void)
+{
+    struct raft_server servers[] = { { .id = 1, .role = RAFT_VOTER },
+                                     { .id = 2, .role = RAFT_VOTER },
+                                     { .id = 3, .role = RAFT_STANDBY },
+                                     { .id = 4, .role = RAFT_SPARE } };
+
+    begin_consensus();
+    uint64_t now = consensus.ticked_at = uv_now(&loop);
+    consensus.id = 1;
+    consensus.raft.configuration = (struct raft_configuration){ servers, ARRAY_LEN(servers) };
+    consensus.raft.current_term = 5;
+    consensus.raft.commit_index = 10;
+    CU_ASSERT_FALSE(kept_back(heartbeat(3, 5, 10, 10)));
+    CU_ASSERT_EQUAL(pace_leader_due_at(&consensus, 10), now + HEARTBEAT_MS); /* 2 lacks the commit index */
+    CU_ASSERT_FALSE(kept_back(heartbeat(2, 5, 10, 10)));
+    CU_ASSERT_EQUAL(pace_leader_due_at(&consensus, 10), now + ELECTION_MS / 5);
+    CU_ASSERT_EQUAL(pace_leader_due_at(&consensus, 11), now + HEARTBEAT_MS);
+    consensus.appended[0].at -= 10;
+    CU_ASSERT_EQUAL(pace_leader_due_at(&consensus, 10), now + ELECTION_MS / 5 - 10);
+    consensus.raft.current_term = 6;
+    CU_ASSERT_EQUAL(pace_leader_due_at(&consensus, 10), now + HEARTBEAT_MS);
+    end_consensus();
+}
+
 static const struct unit_test tests[] = {
+    { "a leader without news sleeps until it has to repeat a heartbeat", a_leader_without_news_sleeps },
     { "a heartbeat with news is always sent", a_heartbeat_with_news_is_sent },
     { "nothing but a heartbeat is kept back", only_heartbeats_are_kept_back },
     { "each member has its own pace", each_member_has_its_own_pace },

@@ -409,8 +409,8 @@ void conn_query(struct conn *conn, const char *sql, int64_t timeout_ms, conn_ans
     conn->sqlstate[0] = '\0';
     if (conn->state == CONN_IDLE && PQsendQuery(conn->pq, sql)) {
         conn->state = CONN_ASKING;
-        conn->sending = true;
-        if (!conn_poll_for(conn, UV_READABLE | UV_WRITABLE))
+        conn->sending = PQflush(conn->pq) != 0; /* an error comes again when the loop tries it */
+        if (!conn_poll_for(conn, conn->sending ? UV_READABLE | UV_WRITABLE : UV_READABLE))
             timeout_ms = MORE_MS;
     } else {
         conn->state = CONN_LOST;
