@@ -21,7 +21,8 @@ struct upstream_trials {
     uint64_t wanted, begun, done; /* numbers of rounds in which all others are tried at once */
     uint32_t due;                 /* members that the round has yet to try, as bits by index */
     int64_t next_at_us;
-    int64_t own_at_us; /* when the server from which this node streams is tried; 0: it does not stream */
+    int64_t passed_at_us; /* when the last trial has succeeded; 0: it has not */
+    int64_t own_at_us;    /* when the server from which this node streams is tried; 0: it does not stream */
     struct upstream_failure {
         int32_t node_id; /* members move up when another one is removed: the row counts for this node only */
         uint32_t count;  /* in a row */

@@ -15,6 +15,7 @@
 
 #define TRY_EVERY_US 10000000
 #define TRY_OWN_US 20000000
+#define PASSED_US 15000000   /* a primary with one standby leaves out the trial after one that has succeeded */
 #define NO_ANSWER_US 9000000 /* a trial is given up a moment later */
 #define TRY_AGAIN_US 2000000
 #define TRY_SOON_US 500000 /* the same while a switchover waits */
@@ -54,6 +55,16 @@ static uint32_t upstream_find_next(struct manager *manager, int64_t now_us)
     return next;
 }
 
+/* Then it is tried as often as each of two standbys would be. */
+static bool upstream_has_just_passed(const struct manager *manager, const struct member *member, int64_t now_us)
+{
+    const struct upstream_trials *trials = &manager->upstreams;
+
+    return cluster_is_primary(&manager->cluster, manager->node.node_id) && trials->done == trials->begun &&
+           trials->failures[trials->index].node_id == member->node_id && trials->passed_at_us != 0 &&
+           now_us - trials->passed_at_us < PASSED_US;
+}
+
 uint64_t manager_ask_for_trials(struct manager *manager)
 {
     return manager->ports.try_upstream ? ++manager->upstreams.wanted : 0;
@@ -85,6 +96,8 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
         return;
     }
     const struct member *member = &manager->cluster.members[next];
+    if (upstream_has_just_passed(manager, member, now_us))
+        return;
     if (trials->failures[next].node_id != member->node_id)
         trials->failures[next].count = 0;
     trials->failures[next].node_id = member->node_id;
@@ -109,6 +122,7 @@ void manager_tried_upstream(struct manager *manager, const char *reason, int64_t
     bool unreached = upstream_was_unreached(trials, reason, now_us);
 
     trials->trying = false;
+    trials->passed_at_us = reason[0] || unreached ? 0 : now_us;
     if (cluster_is_primary(&manager->cluster, failure->node_id))
         manager->node.service.report.shut_out = unreached;
     /* The present connection has its walsender, and would give it back. */

@@ -22,6 +22,7 @@
 #define FIRST_US INT64_C(3000000) /* a server that was just started or promoted has more urgent work */
 #define REST_FACTOR 50            /* a survey of very many files is repeated less often, */
 #define REST_MAX_US INT64_C(600000000)
+#define LIST_AT_REST_US INT64_C(50000000)
 #define QUERY_US INT64_C(5000000)
 #define PROGRAM_US INT64_C(60000000)
 #define SURVEY_US INT64_C(180000000)
@@ -163,6 +164,8 @@ static void survey_ended(void *ctx, const struct pg_result *result)
         survey_compare_limits(pg->probe.postmaster.pid, &survey->found);
         survey->traits = survey->found;
         survey->traits.known = true;
+    } else {
+        survey->listed_at_us = 0;
     }
     rest_us = complete && rest_us > EVERY_US ? rest_us : EVERY_US;
     survey->next_at_us = now_us + (rest_us < REST_MAX_US ? rest_us : REST_MAX_US);
@@ -221,12 +224,28 @@ static int survey_have_files(struct action *action, const struct child_end *end,
     return action_query_within(action, sql, QUERY_US, survey_have_unlogged);
 }
 
+/* Nobody has written since the last search. Only the end of a transaction that was open then may go unseen. */
+static bool survey_knows_unlogged(const struct pg *pg, int64_t now_us)
+{
+    const struct survey *survey = &pg->survey;
+
+    return survey->traits.known && survey->traits.round == survey->found.round && pg->probe.rest.resting &&
+           pg->probe.rest.since_us < survey->listed_at_us && now_us - survey->listed_at_us < LIST_AT_REST_US;
+}
+
 /* A program reads the directories: they may be large, or on a disk that hangs. */
 static int survey_find_unlogged(struct action *action, struct err *err)
 {
+    struct pg *pg = action->ctx;
+    int64_t now_us = clock_boot_us();
     const char *argv[] = { "sh", "-c", unlogged_script, "sh", action->config->data_directory, NULL };
 
     (void)err;
+    if (survey_knows_unlogged(pg, now_us)) {
+        memcpy(pg->survey.found.unlogged, pg->survey.traits.unlogged, sizeof pg->survey.found.unlogged);
+        return 0;
+    }
+    pg->survey.listed_at_us = now_us;
     action->run_limit_us = PROGRAM_US;
     return action_run(action, argv, NULL, survey_have_files);
 }
@@ -321,6 +340,7 @@ const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
     }
     if (changed) {
         action_drop(task);
+        survey->listed_at_us = 0;
         survey->next_at_us = now_us + FIRST_US;
     }
     bool runs =

@@ -73,6 +73,26 @@ static void one_after_the_other(void)
     CU_ASSERT_EQUAL(refusals()->count, 0);
 }
 
+static void the_only_standby_is_tried_as_often_as_one_of_two(void)
+{
+    begin();
+    ((struct member *)cluster_member(&world.manager.cluster, C))->registered = false;
+    pass(0);
+    expect_trial(B, "");
+    pass(10);
+    CU_ASSERT_EQUAL(trials, 0);
+    pass(10);
+    expect_trial(B, "");
+    (void)manager_ask_for_trials(&world.manager);
+    pass(1);
+    expect_trial(B, "no entry");
+    pass(1);
+    expect_trial(B, "no entry");
+    pass(0);
+    pass(10);
+    expect_trial(B, "");
+}
+
 static void a_refusal_is_told_when_it_lasts(void)
 {
     begin();
@@ -137,6 +157,7 @@ static void a_refusal_stays_with_its_node(void)
 static void a_standby_seldom_tries_its_own_upstream(void)
 {
     begin();
+    world.manager.cluster.primary.node_id = B;
     world.manager.node.pg.receiver_streaming = true;
     world.manager.node.pg.conf.upstream = B;
     pass(0);
@@ -157,6 +178,7 @@ static void a_standby_seldom_tries_its_own_upstream(void)
 
 static const struct unit_test tests[] = {
     { "the other data nodes are tried one after the other", one_after_the_other },
+    { "the only standby is tried as often as one of two", the_only_standby_is_tried_as_often_as_one_of_two },
     { "a refusal is told when it lasts, until the node is admitted", a_refusal_is_told_when_it_lasts },
     { "nothing is known of a member that is silent", nothing_is_known_of_a_silent_member },
     { "a refusal stays with its node when a member is removed", a_refusal_stays_with_its_node },

@@ -10,7 +10,7 @@ from trial import BOTH, scenario
 SWITCHOVER_S = 90
 ATTACH_S = 10
 SILENT_S = 30       # half of authentication_timeout
-TRIED_S = 30        # a node tries the others every ten seconds
+TRIED_S = 30        # a node tries each of the others every twenty seconds
 
 
 @scenario(quick=True, durability=BOTH)
