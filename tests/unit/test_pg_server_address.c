@@ -4,6 +4,7 @@
  */
 #include "pool_held.h"
 
+#include <arpa/inet.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -189,10 +190,14 @@ static void a_number_is_the_address(void)
     CU_ASSERT_STRING_EQUAL(address.target.hostaddr, "");
 }
 
+/* No other test has these addresses. The kernel finds a free port for one address, and another may have it in use. */
+#define LISTENS "127.77.0.1"
+#define SILENT "127.77.0.2"
+
 static void the_kernel_tells_who_listens(void)
 {
     struct server_address address = { 0 };
-    struct sockaddr_in own = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+    struct sockaddr_in own = { .sin_family = AF_INET, .sin_addr.s_addr = inet_addr(LISTENS) };
     socklen_t size = sizeof own;
     int listener = socket(AF_INET, SOCK_STREAM, 0);
 
@@ -200,14 +205,14 @@ static void the_kernel_tells_who_listens(void)
                     getsockname(listener, (struct sockaddr *)&own, &size) == 0);
     address.port = ntohs(own.sin_port);
     (void)text_copy(address.host, sizeof address.host, "db1");
-    (void)text_copy(address.target.hostaddr, sizeof address.target.hostaddr, "127.0.0.2");
+    (void)text_copy(address.target.hostaddr, sizeof address.target.hostaddr, SILENT);
     CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_UNKNOWN); /* the name has not resolved */
-    (void)text_copy(address.known[address.known_count++], sizeof address.known[0], "127.0.0.2");
+    (void)text_copy(address.known[address.known_count++], sizeof address.known[0], SILENT);
     CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_NOT);
     address.doubtful = true;
     CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_UNKNOWN);
     address.doubtful = false;
-    (void)text_copy(address.known[address.known_count++], sizeof address.known[0], "127.0.0.1");
+    (void)text_copy(address.known[address.known_count++], sizeof address.known[0], LISTENS);
     CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_YES);
     (void)close(listener);
     CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_NOT);
