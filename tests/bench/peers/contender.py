@@ -26,6 +26,7 @@ class Contender(ABC):
 
     programs: tuple[str, ...] = ()  # that have to be installed
     rejoins_by_hand = False
+    synchronous = True
 
     def __init__(self, place: Namespaces, build: str, database: Database, tuned: bool) -> None:
         self.place = place
@@ -97,7 +98,7 @@ class Contender(ABC):
     def is_redundant(self, primary: Node) -> bool:
         """Both other nodes stream and answer queries, and commits wait for one of them."""
         standbys = self.standbys(primary)
-        return len({node for node, _ in standbys}) == NODES - 1 and standbys[0][1] and \
+        return len({node for node, _ in standbys}) == NODES - 1 and standbys[0][1] == self.synchronous and \
             all(node.in_recovery() for node, _ in standbys)
 
     def wait_ready(self, deadline_s: float) -> Node:

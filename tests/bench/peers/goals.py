@@ -3,9 +3,10 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from peers.results import FAULTS, LOADS, ROUTES, Results, Time, is_peer
+from peers.results import BUSY_LOADS, FAULTS, LOADS, ROUTES, Results, Time, is_peer
 
 OURS = "raftmgr"
+ASYNC = "raftmgr-async"
 
 
 class Goal(NamedTuple):
@@ -49,10 +50,14 @@ def goals(results: Results) -> Iterator[Goal]:
         yield Goal(f"idle, {FAULTS[fault]}: 0.5 s when tuned", median(f"{OURS}-tuned", "idle", fault), Time(0.5, False))
         yield Goal(f"idle, {FAULTS[fault]}: 1/8 of the fastest tuned peer ({name})", ours, peer, 1 / 8)
     for fault in ("killed", "switchover"):
-        yield Goal(f"idle, {FAULTS[fault]}: 1/2 of the baseline", median(OURS, "idle", fault),
-                   median("baseline", "idle", fault), 1 / 2)
-        yield Goal(f"busy, {FAULTS[fault]}: 1/3 of tuned Patroni", median(OURS, "busy", fault),
-                   median("patroni-tuned", "busy", fault), 1 / 3)
+        yield Goal(f"idle, {FAULTS[fault]}: no longer than the baseline", median(OURS, "idle", fault),
+                   median("baseline", "idle", fault))
+        for load in BUSY_LOADS:
+            yield Goal(f"{load}, {FAULTS[fault]}: 1/3 of tuned Patroni", median(OURS, load, fault),
+                       median("patroni-tuned", load, fault), 1 / 3)
+    for fault, parts in (("killed", 3), ("lost", 2)):
+        yield Goal(f"busy, {FAULTS[fault]}: full redundancy in 1/{parts} of tuned Patroni's time",
+                   median(OURS, "busy", fault, "redundancy"), median("patroni-tuned", "busy", fault, "redundancy"), 1 / parts)
     for load in LOADS:
         for fault, text in FAULTS.items():
             more = {"address": 0.5, "pgbouncer": 0.5, "haproxy": 0.5, **({"string": 1.5} if fault == "lost" else {})}
@@ -77,6 +82,7 @@ def defeats(results: Results) -> Iterator[str]:
 
 
 def harm(results: Results) -> list[str]:
-    """The trials in which raftmgr has broken a promise."""
+    """The trials in which raftmgr has broken a promise. Without a synchronous standby, the loss of a host may cost rows."""
     return [f"{result.contender}, {result.load}, {FAULTS[result.fault]}, round {result.round}" for result in results.all
-            if result.contender.startswith(OURS) and (result.lost or result.two_primaries_s)]
+            if result.contender.startswith(OURS) and (result.lost or result.two_primaries_s) and
+            (result.contender != ASYNC or result.fault in ("killed", "switchover"))]

@@ -65,3 +65,13 @@ class Raftmgr(Contender):
         routes = {"address": f"host={VIRTUAL} {PLAIN} {KEEPALIVES}"} if self.has_address else {}
         return {**routes, "pgbouncer": f"{Pooler(self.cluster).conninfo} {PLAIN}",
                 "haproxy": self.start_haproxy(example_text(self.cluster, "haproxy.cfg"))}
+
+
+class RaftmgrAsync(Raftmgr):
+    """Commits wait for no standby."""
+
+    synchronous = False
+
+    def found(self) -> None:
+        self.cluster.settings["durability"] = "async"
+        super().found()
