@@ -9,6 +9,7 @@
 
 #include "core/holders.h"
 #include "core/pg_status.h"
+#include "core/tail.h"
 
 enum act_kind {
     ACT_NONE = 0,
@@ -46,6 +47,7 @@ struct pg_action {
     struct timeline seen;                /* the server's own, in the status that the action was decided on */
     bool consecutive;                    /* PROMOTE: it asks the archive for that number, and bridges skipped ones */
     bool no_bridge;                      /* PROMOTE: unless those are of an earlier generation */
+    struct tail_wish tail;               /* PROMOTE */
     struct token token;                  /* names the directory for a diverged tail: diverged/<token>/ */
     char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */
     bool from_standby;                   /* CLONE: or a standby that follows it */
@@ -79,6 +81,7 @@ struct pg_result {
     struct timeline taken;  /* nothing was done: the archive (PROMOTE) or a promotion by hand (START) has this one */
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */
     char held_by[HOLDERS_TEXT_SIZE]; /* CHECKPOINT, STOP, PROMOTE: what has held it up, and what became of that */
+    struct tail_result tail;         /* PROMOTE */
 };
 
 /* An errand for an operator. It leaves the server alone, so its failure is no problem of the node. */

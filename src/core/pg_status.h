@@ -118,8 +118,8 @@ struct pg_status {
     bool replay_paused;
     bool replay_delayed; /* STANDBY: startup waits for recovery_min_apply_delay, */
     bool replay_starved; /* or for more WAL: it has replayed all that it has found */
-    bool end_hidden;     /* STANDBY, STOPPED: a delayed server does not know the end of its WAL, because ACT_RECEIVE has
-                            added some, or because it has started since. ACT_STOP with read_end finds it */
+    bool end_hidden; /* STANDBY, STOPPED: the server does not know the end of its WAL: ACT_RECEIVE or a tail has added
+                        some, or it is delayed and has started since. ACT_STOP with read_end finds it */
     char low_parameter[NAME_SIZE]; /* replay has stopped, because this setting is lower than on the primary; "": no */
     bool receiver;                 /* a WAL receiver process is there */
     bool receiver_streaming;       /* and it streams */

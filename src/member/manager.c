@@ -528,6 +528,17 @@ static void note_held_stop(struct manager *manager, const struct pg_result *resu
                   act_name(result->kind), log_quoted(text, sizeof text, held->by));
 }
 
+static void note_tail(struct manager *manager, const struct tail_result *tail)
+{
+    char text[TEXT_SIZE * 2];
+
+    if (tail->node_id != 0)
+        manager_event(manager, tail->missed[0] ? EVENT_PG_TAIL_MISSED : EVENT_PG_TAIL_ADDED,
+                      "node=%d from=%d bytes=%" PRIu64 " ms=%" PRId64 "%s%s", manager->node.node_id, tail->node_id,
+                      tail->bytes, tail->waited_us / 1000, tail->missed[0] ? " reason=" : "",
+                      tail->missed[0] ? log_quoted(text, sizeof text, tail->missed) : "");
+}
+
 void manager_acted(struct manager *manager, const struct pg_result *result, int64_t now_us)
 {
     struct node_view *node = &manager->node;
@@ -536,6 +547,7 @@ void manager_acted(struct manager *manager, const struct pg_result *result, int6
     if (result->id != manager->action_id || node->acted_at_us != 0)
         return;
     note_held_stop(manager, result, now_us);
+    note_tail(manager, &result->tail);
     manager_change_identity(manager, node_observe_result(node, &manager->cluster, result, now_us));
     if (result->code == 0) {
         if (result->kind != ACT_SLOTS)

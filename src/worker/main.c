@@ -24,7 +24,7 @@ static const task_fn tasks[][2] = {
     [WORK_SETTLE] = { upgrade_settle, restore_settle },
     [WORK_CHORES] = { upgrade_chores, restore_chores },
     [WORK_FINISH] = { generation_finish, generation_finish },
-    [WORK_SEND] = { parcel_send, parcel_send },
+    [WORK_SEND] = { send_answer, send_answer },
     [WORK_LOOK] = { candidate_look, candidate_look },
 };
 

@@ -237,8 +237,3 @@ int parcel_serve(const char *home, int fd, struct err *err)
     buf_release(&sender.offer);
     return failed;
 }
-
-int parcel_send(struct work *work, struct err *err)
-{
-    return parcel_serve(work->home.text, STDIN_FILENO, err);
-}

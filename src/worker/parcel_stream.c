@@ -17,12 +17,17 @@ static const LZ4F_preferences_t preferences = {
                    .blockChecksumFlag = LZ4F_blockChecksumEnabled },
 };
 
-void parcel_stream_open(struct parcel_stream *stream, int fd)
+void parcel_stream_limit_silence(int fd)
 {
     const struct timeval silence = { .tv_sec = SILENCE_S };
 
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &silence, sizeof silence);
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &silence, sizeof silence);
+}
+
+void parcel_stream_open(struct parcel_stream *stream, int fd)
+{
+    parcel_stream_limit_silence(fd);
     *stream = (struct parcel_stream){ .fd = fd };
     stream->packed_size = LZ4F_compressBound(PARCEL_RECORD_BYTES_MAX, &preferences);
     stream->packed = malloc(stream->packed_size);

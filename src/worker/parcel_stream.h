@@ -33,7 +33,8 @@ struct parcel_stream {
     bool ended; /* the frame was read to its end */
 };
 
-/* A read or write that makes no progress for some minutes fails. */
+/* A read or write that makes no progress for some minutes fails. parcel_stream_open() does this too. */
+void parcel_stream_limit_silence(int fd);
 void parcel_stream_open(struct parcel_stream *stream, int fd);
 void parcel_stream_release(struct parcel_stream *stream);
 

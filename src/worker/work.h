@@ -60,7 +60,7 @@ int generation_discard(struct work *work, struct err *err);
 int generation_switch(struct work *work, struct err *err);
 int generation_finish(struct work *work, struct err *err);
 int candidate_look(struct work *work, struct err *err);
-int parcel_send(struct work *work, struct err *err);
+int send_answer(struct work *work, struct err *err);
 
 /* Parts of DISCARD, whatever the kind of the order. Each does nothing if no such task has touched the data. */
 int upgrade_undo(struct work *work, struct err *err);

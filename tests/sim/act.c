@@ -222,6 +222,7 @@ static int64_t step_promote(struct host *host)
             act->result.taken = act->action.timeline;
             return DONE;
         }
+        int64_t tail_us = tail_take(host);
         server->bridged =
             act->action.consecutive && !act->action.no_bridge && world->plant != PLANT_NO_BRIDGE &&
             history_may_bridge((struct timeline){ wal_timeline(world, server->wal) }, act->action.timeline);
@@ -230,7 +231,7 @@ static int64_t step_promote(struct host *host)
                 histories_add(server, timeline);
         server_load(host);
         act->step = 1;
-        return act_work_time(host, MS, 5 * MS);
+        return tail_us + act_work_time(host, MS, 5 * MS);
     }
     if (act->step == 1) {
         if (server->state != SERVER_STANDBY)

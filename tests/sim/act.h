@@ -20,4 +20,7 @@ void act_cancel(struct host *host);
 void act_step(struct host *host, const struct moment *moment);
 void act_abandon(struct host *host);
 
+/* tail.c: once in a promotion. Returns how long that takes. */
+int64_t tail_take(struct host *host);
+
 #endif

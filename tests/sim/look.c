@@ -51,15 +51,16 @@ static void look_at_standby(const struct host *host, struct pg_status *seen)
     seen->receiver = seen->receiver_streaming = server->receiver.running && !server->receiver.beside;
     seen->replay_delayed = held && !seen->replay_paused;
     seen->replay_starved = !held && !server->replaying && !seen->receiver;
-    seen->end_hidden = server->added_from != 0 || (seen->replay_delayed && !server->received && !seen->receiver);
+    uint64_t added_from = server->added_from != 0 || seen->receiver ? server->added_from : server->tail_from;
+    seen->end_hidden = added_from != 0 || (seen->replay_delayed && !server->received && !seen->receiver);
     /*
      * The flushed position is known if a receiver has run since the start. Otherwise only the replayed position is
      * known.
      */
     seen->end.at = server->received && !server->replaying ? server->wal.end : server->replayed;
-    if (server->added_from != 0)
-        seen->end.at = server->added_from > server->replayed ? server->added_from : server->replayed;
-    seen->end_final = !seen->receiver && !server->replaying && server->added_from == 0 &&
+    if (added_from != 0)
+        seen->end.at = added_from > server->replayed ? added_from : server->replayed;
+    seen->end_final = !seen->receiver && !server->replaying && added_from == 0 &&
                       (server->received || server->replayed == server->wal.end);
     struct wal known = { server->wal.branch, seen->end.at };
     seen->timeline.no = wal_timeline(host->world, known);

@@ -51,6 +51,9 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_OTHER_PASSES] = "replacements",
         [PLANT_FOLLOW_DIVERGED] = "forks",
         [PLANT_NO_CHECKPOINT] = "forks",
+        [PLANT_TAIL_TORN] = "tails",
+        [PLANT_TAIL_LATE] = "tails",
+        [PLANT_TAIL_FOREIGN] = "tails",
         [PLANT_NOT_OFF] = "pauses",
         [PLANT_MODULE_LETS_READ] = "thaws",
         [PLANT_ROLL_UNSEEN] = "rolling",
@@ -198,6 +201,12 @@ void plant_look(struct host *host, struct pg_status *seen)
     const struct cluster *cluster = &host->manager.cluster;
 
     switch (host->world->plant) {
+    case PLANT_TAIL_LATE:
+        if (seen->state == PG_PRIMARY && host->server.late_tail.end != 0 && cluster->primary.phase == PRIMARY_ACTIVE) {
+            host->server.wal = host->server.late_tail;
+            host->server.late_tail.end = 0;
+        }
+        break;
     case PLANT_NO_DETACH:
         if (seen->state == PG_STANDBY && seen->conf_present && seen->conf.upstream == 0) {
             seen->receiver = seen->receiver_streaming = false;

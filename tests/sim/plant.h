@@ -27,6 +27,9 @@
     PLANT(FOLLOW_DIVERGED, "follow-without-compare", "G3", "a diverged standby is pointed at the primary (R6)")        \
     PLANT(FOREIGN_PASSES, "foreign-passes", "G3 LIVE", "WAL made by hand passes for the newest given out (R36)")       \
     PLANT(NO_STAMPS, "no-stamps", "G3", "two timelines that begin at the same position pass for one (R36)")            \
+    PLANT(TAIL_TORN, "tail-torn", "G3", "a tail that breaks off takes the page with it in which it begins")            \
+    PLANT(TAIL_LATE, "tail-late", "G3", "a tail that comes after the promotion is still written")                      \
+    PLANT(TAIL_FOREIGN, "tail-foreign", "G3", "longer WAL of another timeline passes for a tail")                      \
     PLANT(NO_CHECKPOINT, "no-checkpoint", "G3",                                                                        \
           "a new primary claims a checkpoint that it lacks, a rewind that finds nothing counts (R6)")                  \
     PLANT(FORMER_PASSES, "former-passes", "G3", "who was left behind streams on as if it were its successor (R7)")     \

@@ -44,6 +44,10 @@ static const struct named_profile profiles[] = {
       .faults = FAULT(CUT_WAL), .every_ms = 10000, .hosts = 3 },
     { "forks", "a primary is cut off, and returns with WAL of its own as the only standby", .faults = FAULT(ISOLATE),
       .every_ms = 4000, .hosts = 3, .data = 2, .settings = "durability=strict" },
+    { "tails", "PostgreSQL crashes with WAL that the standbys lack, and its host lives",
+      .faults =
+          FAULT(POSTGRES) | FAULT(ORPHANS) | FAULT(SLOW_WAL) | FAULT(ACTIONS) | FAULT(DAEMON_CRASH) | FAULT(ISOLATE),
+      .every_ms = 1500, .hosts = 3, .data = 3 },
     { "last-wal", "in a bad network, a primary without a daemon writes until its guard stops it",
       .faults = FAULT(DAEMON_PAUSE) | FAULT(BAD_NET), .every_ms = 1500, .hosts = 3, .data = 3,
       .settings = "fence_wait=lease durability=strict synchronous_count=1 lease_ttl=4s failure_timeout=2s" },

@@ -185,6 +185,7 @@ void server_start(struct host *host, bool as_primary)
     server->deaf = server->localhost_only || world->now_us < server->no_address_until_us;
     server->started_us = clock_of(host);
     server->received = false;
+    server->tail_from = server->late_tail.end = 0;
     server->receiver = (struct receiver){ 0 };
     server->attaching = false;
     take_settings(host);

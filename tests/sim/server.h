@@ -106,9 +106,11 @@ struct server {
     uint64_t replayed;
     int64_t delayed_until_us; /* replay has come to the end of WAL then (apply_delay_us) */
     bool replaying, attaching;
-    bool received;       /* a receiver has run since the start: its flushed position is known */
-    bool needs_clone;    /* the upstream no longer has the WAL that ACT_RECEIVE asked for */
-    uint64_t added_from; /* ACT_RECEIVE has added WAL from here on, which the server has not seen yet; 0: no */
+    bool received;        /* a receiver has run since the start: its flushed position is known */
+    bool needs_clone;     /* the upstream no longer has the WAL that ACT_RECEIVE asked for */
+    uint64_t added_from;  /* ACT_RECEIVE has added WAL from here on, which the server has not seen yet; 0: no */
+    uint64_t tail_from;   /* likewise for a tail, until the server ends */
+    struct wal late_tail; /* PLANT_TAIL_LATE */
     struct receiver receiver;
     struct sender senders[SENDERS_MAX];
     struct client clients[CLIENTS];

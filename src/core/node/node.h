@@ -72,6 +72,9 @@ bool node_keep_slots(struct node_turn *turn, enum why why);
 /* Stops a standby that cannot replay with its present settings: the next start raises them. False: it can replay. */
 bool node_restart_for_parameters(struct node_turn *turn);
 
+/* What the elected node asks the old primary for, once its own end of WAL is known (tail.c). */
+struct tail_wish node_find_tail(const struct node_turn *turn);
+
 /* The primary's own report, if it is about the token and timeline that the log names; otherwise NULL. */
 const struct report *node_primary_report(const struct node_turn *turn);
 /* Plans a rewind or clone, or says what it waits for. Both give the directory a new identity. */

@@ -63,6 +63,7 @@ static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, 
         promote->consecutive = turn->cluster->format >= 3;
         promote->no_bridge = generation_begins(turn->cluster);
         promote->stopped = stopped;
+        promote->tail = node_find_tail(turn);
         elected_because_promote(turn);
     }
 }

@@ -32,6 +32,7 @@ static void promote_release(void *state)
 {
     struct promote *promote = state;
 
+    promote_release_tail(&promote->tail);
     bridge_release(&promote->bridge);
     start_release(&promote->start);
 }
@@ -242,7 +243,9 @@ static const struct step promote_steps[] = {
     { "waiting for the server to accept connections", start_await_server, promote_begins_stopped },
     { "checking synchronous_standby_names", promote_check_settings, promote_begins_stopped },
     { "finding the standby", promote_find_standby, ALWAYS },
+    { "asking the old primary for its last WAL", promote_ask_tail, promote_wants_tail },
     { "asking the archive for the timeline", promote_check_number, promote_is_consecutive },
+    { "adding the old primary's last WAL", promote_take_tail, promote_wants_tail },
     { "bridging skipped timelines", promote_bridge, promote_may_bridge },
     { "reserving the timeline", promote_reserve_timeline, promote_goes_on },
     { "limiting recovery_end_command", promote_limit_end_command, promote_may_have_end_command },

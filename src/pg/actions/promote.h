@@ -6,7 +6,15 @@
 #include "pg/files/archive_reader.h"
 #include "pg/files/bridge.h"
 
+struct promote_tail {
+    bool open;
+    int fd;
+    int64_t asked_us;
+    struct buf answer;
+};
+
 struct promote {
+    struct promote_tail tail;
     struct start start;       /* of a server that begins stopped */
     int64_t program_since_us; /* within the step: the startup process has run a program since */
     int64_t unblocked_us;     /* when the startup process was last freed, after the step's begin */
@@ -21,6 +29,12 @@ struct promote {
 int promote_check_number(struct action *action, struct err *err);
 /* After that step: fn gets no problem if the archive has this file. */
 int promote_ask_archive(struct action *action, const char *name, program_fn fn, struct err *err);
+
+/* promote_tail.c: the steps between these two run while the answer is under way. */
+bool promote_wants_tail(const struct action *action);
+int promote_ask_tail(struct action *action, struct err *err);
+int promote_take_tail(struct action *action, struct err *err);
+void promote_release_tail(struct promote_tail *tail);
 
 /* promote_bridge.c: has the server take the skipped numbers into its history. If it cannot, the promotion goes on. */
 bool promote_may_bridge(const struct action *action);

@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/file.h"
 #include "base/path.h"
+#include "pg/files/wal_page.h"
 
 _Static_assert(_Alignof(uint64_t) == 8, "PostgreSQL's files have other offsets on this architecture, such as i386");
 
@@ -38,15 +39,6 @@ static const struct {
     { 1905, 144 },
 };
 
-#define PAGE_BYTES 8192
-#define PAGE_ADDRESS 8             /* xlp_pageaddr: the position of the page in the WAL */
-#define PAGE_HEADER_BYTES 24       /* XLogPageHeaderData, aligned */
-#define PAGE_HEADER_FIRST_BYTES 40 /* the first page of a segment: XLogLongPageHeaderData */
-#define RECORD_BYTES_MAX (1u << 30)
-#define RECORD_BYTES_MIN 24 /* XLogRecord: length, transaction, previous record, info, resource manager, checksum */
-#define RECORD_INFO 16
-#define RECORD_MANAGER 17
-#define RECORD_SWITCH 0x40   /* XLOG_SWITCH of the resource manager 0 */
 #define RECORD_SHUTDOWN 0x00 /* this record or one of the next two begins a timeline, and has the time */
 #define RECORD_END_OF_RECOVERY 0x90
 #define RECORD_OVERWRITE 0xD0
@@ -104,7 +96,7 @@ int control_parse(const void *bytes, size_t length, struct control *ret, struct 
     return 0;
 }
 
-static int wal_read_at(const char *path, uint64_t offset, void *bytes, size_t length, struct err *err)
+int wal_read_at(const char *path, uint64_t offset, void *bytes, size_t length, struct err *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
 

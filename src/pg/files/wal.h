@@ -35,6 +35,9 @@ struct control {
     struct lsn backup_end; /* until recovery has come so far, the data of a rewind is not consistent; 0: it is */
 };
 
+/* Reads exactly so many bytes of a file. ERR_NOT_FOUND, ERR_CORRUPT if it is too short, ERR_SYSTEM. */
+int wal_read_at(const char *path, uint64_t offset, void *bytes, size_t length, struct err *err);
+
 /* Parses the first bytes of a control file of PostgreSQL 13 to 18. ERR_CORRUPT for anything else. */
 int control_parse(const void *bytes, size_t length, struct control *ret, struct err *err);
 

@@ -25,6 +25,7 @@
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/unfinished.h"
+#include "pg/files/wal_tail.h"
 #include "pg/status/control_data.h"
 #include "pg/status/health.h"
 #include "pg/status/server_log.h"
@@ -488,7 +489,8 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->room = answer->room;
     pg_status_find_system(probe);
     probe->came_to_end = !answer->in_recovery || answer->receiver_streaming;
-    status->end_hidden = (!probe->came_to_end && received_exists(probe->config->data_directory)) ||
+    status->end_hidden = (!probe->came_to_end && (received_exists(probe->config->data_directory) ||
+                                                  wal_tail_is_hidden(probe->config, probe->postmaster.pid))) ||
                          (answer->delayed && answer->received.at == 0 && !answer->receiver);
     if (answer->in_recovery) {
         pg_status_of_standby(probe, answer);
