@@ -15,7 +15,7 @@ RELEASE=$(sed -n 's/^VERSION_ID="\{0,1\}\([0-9]*\).*/\1/p' /etc/os-release)
 BUILD_PACKAGES="gcc libc6-dev make pkg-config libuv1-dev libjansson-dev libssl-dev liblz4-dev libpq-dev libmicrohttpd-dev libkrb5-dev"
 LIBRAFT_PACKAGES="dpkg-dev autoconf automake libtool ca-certificates debian-archive-keyring"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
-TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema mandoc curl openssl pgbackrest"
+TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema mandoc curl openssl pgbackrest e2fsprogs"
 CHECK_PACKAGES="clang libclang-rt-dev clang-format clang-tidy pylint mypy shellcheck clojure"
 ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java barman postgresql-postgis chromium chromium-driver"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"

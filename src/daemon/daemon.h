@@ -55,6 +55,8 @@ struct daemon {
     struct certificate_keeper certificate_keeper;
     struct consensus *consensus; /* NULL until founded or admitted */
     struct pg *pg;               /* NULL on a witness */
+    const char *step;            /* of its running action; NULL: none */
+    int64_t step_begun_us;
     struct guard_keeper guard_keeper;
     struct departure departure;
     struct manager *manager;

@@ -20,6 +20,8 @@
 
 #include <stdlib.h>
 
+#define LONG_STEP_MS 100
+
 _Static_assert(COMMAND_BYTES_MAX <= CONSENSUS_PROPOSAL_BYTES_MAX && SNAPSHOT_BYTES_MAX <= CONSENSUS_STATE_BYTES_MAX,
                "consensus must take every command and every state");
 _Static_assert(MESSAGE_BYTES_MAX <= NET_MESSAGE_BYTES_MAX, "the network must take every message");
@@ -398,9 +400,24 @@ static void pg_has_status(void *ctx, const struct pg_status *status)
     daemon_wake(daemon);
 }
 
+static void pg_end_step(struct daemon *daemon, enum act_kind kind)
+{
+    int64_t took_ms = (clock_boot_us() - daemon->step_begun_us) / 1000;
+    bool rejoins = kind == ACT_START_STANDBY || kind == ACT_STOP || kind == ACT_REWIND || kind == ACT_CLONE;
+
+    if (daemon->step && rejoins && took_ms >= LONG_STEP_MS)
+        event_log(EVENT_PG_STEP_DONE, "node=%" PRId32 " action=\"%s\" step=\"%s\" ms=%" PRId64,
+                  daemon->settings.node_id, act_name(kind), daemon->step, took_ms);
+    daemon->step = NULL;
+}
+
 static void pg_began_step(void *ctx, enum act_kind kind, const char *name)
 {
-    (void)ctx;
+    struct daemon *daemon = ctx;
+
+    pg_end_step(daemon, kind);
+    daemon->step = name;
+    daemon->step_begun_us = clock_boot_us();
     event_log(EVENT_PG_STEP, "action=\"%s\" step=\"%s\"", act_name(kind), name);
 }
 
@@ -408,6 +425,7 @@ static void pg_has_done(void *ctx, const struct pg_result *result)
 {
     struct daemon *daemon = ctx;
 
+    pg_end_step(daemon, result->kind);
     manager_acted(daemon->manager, result, clock_boot_us());
     daemon_wake(daemon);
 }

@@ -368,7 +368,7 @@ static int64_t step_copy(struct host *host)
     if (act->step == 1) {
         reinit_check_clone(host);
         server->incomplete = true;
-        server->rewound_in = rewind ? host->boot : 0;
+        server->by_rewind = rewind;
         server->end_read = false;
         server->wal.branch = -1;
         server->present = true;

@@ -144,7 +144,7 @@ static bool run_standby_clone(const struct advised *advised, const struct argume
     host_daemon_crash(host);
     server_kill(host, false);
     host->server.incomplete = true;
-    host->server.rewound_in = 0;
+    host->server.by_rewind = false;
     host->server.wal.branch = -1;
     check_data_lost(host);
     if (host->up && !host->daemon_up)

@@ -198,7 +198,7 @@ void server_start(struct host *host, bool as_primary)
 
 bool server_can_rewind_again(const struct host *host)
 {
-    return host->server.present && host->server.incomplete && host->server.rewound_in == host->boot;
+    return host->server.present && host->server.incomplete && host->server.by_rewind;
 }
 
 bool server_needs_wal(const struct host *host)

@@ -71,8 +71,7 @@ struct server {
     uint32_t major;
     enum lent lent;
     bool present, incomplete;
-    uint64_t
-        rewound_in;  /* the boot in which a rewind has made it incomplete: then another rewind can follow; 0: none */
+    bool by_rewind;  /* a rewind has made it incomplete, so another one can follow */
     uint64_t oldest; /* WAL before this position is removed */
     bool wal_gone;   /* the upstream has said that it no longer has the WAL that this standby needs */
     struct wal wal;

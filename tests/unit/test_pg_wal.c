@@ -226,6 +226,11 @@ static void a_rewound_server_lacks_wal_until_it_accepts_connections(void)
     fresh_directory("wal_rewound");
     (void)text_copy(config.data_directory, sizeof config.data_directory, data);
     (void)text_copy(config.runtime_directory, sizeof config.runtime_directory, data);
+    (void)text_copy(config.state_directory, sizeof config.state_directory, data);
+    CU_ASSERT_FALSE(rewound_lacks_wal(&config, &control));
+    CU_ASSERT_EQUAL(rewound_write(&config, &(struct rewound_note){ .minimum = control.minimum }, NULL), 0);
+    CU_ASSERT_TRUE(rewound_lacks_wal(&config, &control));
+    rewound_forget_end(&config);
     CU_ASSERT_FALSE(rewound_lacks_wal(&config, &control));
     make_text("rewound-3", "5087AC8\n");
     CU_ASSERT_TRUE(rewound_lacks_wal(&config, &control));

@@ -276,8 +276,9 @@ void node_change_beside(struct node_turn *turn)
 
     if (key.task == WORK_NONE)
         key = (struct work_key){ find_task_of_generation(turn), turn->cluster->generation.change_at };
-    /* A clone uses the same places. */
-    if (!is_same_task(memory->running, key) && key.task == WORK_FINISH && node_acts(turn->view, ACT_CLONE))
+    /* A clone uses the same places, and a rewind may go on as one. */
+    if (!is_same_task(memory->running, key) && key.task == WORK_FINISH &&
+        (node_acts(turn->view, ACT_CLONE) || node_acts(turn->view, ACT_REWIND)))
         return;
     work_want(turn, key, false);
 }

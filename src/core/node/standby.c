@@ -12,6 +12,7 @@
 
 #define RECEIVE_DELAY_MIN_MS 60000
 #define CONFIGURES_IN_VAIN 2
+#define REWIND_AT_ONCE_MAJOR 16       /* from this version on pg_rewind sees a promotion before its checkpoint */
 #define VERSION_NUMBERS_A_MAJOR 10000 /* server_version_num 150018 is PostgreSQL 15 */
 
 enum comparison { COMPARE_UNKNOWN, COMPARE_FOLLOW, COMPARE_DIVERGED };
@@ -132,7 +133,7 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
     const struct report *report = node_primary_report(turn);
     struct pg_conf conf;
 
-    if (kind == ACT_REWIND && standby_fork_is_hidden(turn)) {
+    if (kind == ACT_REWIND && !turn->view->pg.can_rewind_again && standby_fork_is_hidden(turn)) {
         if (turn->view->rejoin != REJOIN_CLONE) {
             node_because(turn, WHY_STANDBY_DIVERGED, "pg_rewind cannot remove what it wrote as a primary: " RUN_REINIT);
             return;
@@ -147,7 +148,8 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
         node_because(turn, WHY_STANDBY_MAJOR, NULL);
         return;
     }
-    if (kind == ACT_REWIND && !report->checkpointed) {
+    if (kind == ACT_REWIND && !report->checkpointed &&
+        report->version_number < REWIND_AT_ONCE_MAJOR * VERSION_NUMBERS_A_MAJOR) {
         node_because(turn, why, "waits for the first checkpoint of the new primary");
         return;
     }
@@ -323,6 +325,13 @@ static bool standby_awaits_identity(struct node_turn *turn)
     return true;
 }
 
+/* To read the WAL of a crashed primary is much faster than to replay it, and before a rewind the replay is in vain. */
+static bool standby_reads_first(const struct node_view *view)
+{
+    return view->pg.was_primary && !view->pg.end_final && !view->pg.unstarted_copy && view->failed_count == 0 &&
+           !node_acts(view, ACT_START_STANDBY);
+}
+
 static void standby_start_server(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
@@ -352,6 +361,10 @@ static void standby_start_server(struct node_turn *turn)
     } else if (node_closed(turn)) {
         if (node_read_stopped(turn, WHY_STANDBY_COMPARE))
             node_because(turn, WHY_STANDBY_COMPARE, NULL);
+        return;
+    } else if (standby_reads_first(view)) {
+        (void)node_read_stopped(turn, WHY_STANDBY_COMPARE);
+        node_because(turn, WHY_STANDBY_COMPARE, "reads the WAL of its crashed server from disk");
         return;
     } else {
         node_conf_detached(turn, &conf);

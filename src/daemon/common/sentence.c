@@ -46,6 +46,7 @@ static const struct {
     { EVENT_PG_STATE, "to=orphans", "the postmaster on {@} has ended, and has left processes behind" },
     { EVENT_PG_STATE, "", "PostgreSQL on {@} is {to}" },
     { EVENT_PG_ACTION, "", "{@} begins {!action}" },
+    { EVENT_PG_STEP_DONE, "", "{@} has spent {ms} ms {step}" },
     { EVENT_PG_DONE, "", "{@} has completed {!action}, in {ms} ms" },
     { EVENT_PG_FAILED, "", "{!action} on {@} has failed, and is tried again" },
     { EVENT_PG_HELD_UP, "", "{by} has held up {!action} on {@}" },

@@ -383,6 +383,17 @@ void action_setting(const struct child_end *end, char *value, size_t size)
 
 /* --- helpers --- */
 
+void action_go_over(struct action *action, const struct procedure *procedure)
+{
+    if (action->state && action->procedure->release)
+        action->procedure->release(action->state);
+    free(action->state);
+    action->state = calloc(1, procedure->state_size);
+    assert(action->state);
+    action->procedure = procedure;
+    action->step = 0;
+}
+
 void action_waits_for(struct action *action, const char *format, ...)
 {
     va_list args;

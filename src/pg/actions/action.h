@@ -124,6 +124,8 @@ void action_setting(const struct child_end *end, char *value, size_t size);
 
 /* --- for steps: other helpers --- */
 
+/* The action goes on with the first step of another procedure, when this step has returned 0. Its state is new. */
+void action_go_over(struct action *action, const struct procedure *procedure);
 /* Notes what the step waits for. The error at the deadline names it. */
 void action_waits_for(struct action *action, const char *format, ...) PRINTF_LIKE(2, 3);
 int64_t action_step_us(const struct action *action);

@@ -17,7 +17,9 @@
 #include "pg/clone/clone_job.h"
 #include "pg/connections/programs.h"
 #include "pg/connections/refusal.h"
+#include "pg/files/aside.h"
 #include "pg/files/clone_paths.h"
+#include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/unfinished.h"
@@ -253,6 +255,20 @@ static int clone_adapt_config(void *ctx, struct err *err)
     return clone_files_own(&clone->files, config, &own, err);
 }
 
+/* A clone in the place of pg_rewind keeps the logs, as that does. An earlier try may have moved some of them. */
+static int clone_move_logs_aside(const struct action *action, struct err *err)
+{
+    const struct pg_config *config = action->config;
+    char what[UNFINISHED_WHAT_SIZE];
+    struct token token;
+
+    if (unfinished_read(config, what, &token) && strcmp(what, "rewind") != 0)
+        return 0;
+    aside_put_back(config->data_directory);
+    int failed = preserve_files_begin(config, "rewind", action->what.token, true, &token, err);
+    return failed ? failed : preserve_files_clear_way(config, token, err);
+}
+
 static int clone_make_room(struct action *action, struct err *err)
 {
     struct clone *clone = action->state;
@@ -272,6 +288,9 @@ static int clone_make_room(struct action *action, struct err *err)
     if (failed)
         return failed;
     action->changed = true;
+    failed = action->what.kind == ACT_REWIND ? clone_move_logs_aside(action, err) : 0;
+    if (failed)
+        return failed;
     clone->job = (struct clone_job){ .config = config,
                                      .places = &clone->places,
                                      .token = action->what.token,
@@ -320,6 +339,8 @@ static int clone_make_standby(struct action *action, struct err *err)
     int failed = clone_job_end(&clone->job, &action->what.conf, err);
 
     preserve_wal_remove(action->config);
+    if (!failed)
+        rewound_forget(action->config);
     return failed;
 }
 

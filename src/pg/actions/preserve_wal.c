@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "pg/actions/file_list.h"
 #include "pg/actions/rewind.h"
 
@@ -26,12 +27,12 @@ static void preserve_wal_source(const struct pg_config *config, char *path)
     (void)snprintf(path, FILE_PATH_SIZE, "%s/pg_wal", config->data_directory);
 }
 
-static bool preserve_wal_is_in(const char *directory, const char *name)
+/* -1: there is no such file. */
+static off_t preserve_wal_size(const char *path)
 {
-    char path[FILE_PATH_SIZE + 256];
+    struct stat file;
 
-    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
-    return file_exists(path);
+    return stat(path, &file) == 0 ? file.st_size : -1;
 }
 
 /* Adds the segments in a directory that end at or before a position. */
@@ -56,18 +57,22 @@ static int preserve_wal_list_before(struct file_list *files, const char *directo
     return 0;
 }
 
-/* Adds the segments in `directory` that `other` lacks. Adds none if `directory` does not exist. */
-static void preserve_wal_list_missing(struct file_list *files, const char *directory, const char *other)
+/* Gives `to` the segments of `from` that it lacks or has in part, by a second name. Adds those that have to be copied.
+ * False: none was missing. */
+static bool preserve_wal_link_missing(struct file_list *files, const char *from, const char *to)
 {
-    struct dirent *entry;
-    DIR *listing = opendir(directory);
+    bool missing = false;
+    AUTO(folder) saved = { 0 };
 
-    while (listing && (entry = readdir(listing)) != NULL) {
-        if (entry->d_name[0] != '.' && !preserve_wal_is_in(other, entry->d_name))
-            file_list_add(files, directory, entry->d_name);
+    for ((void)folder_open(&saved, from, NULL); folder_next(&saved);) {
+        const struct path place = path_of("%s/%s", to, saved.name);
+        if (saved.name[0] == '.' || preserve_wal_size(place.text) >= preserve_wal_size(saved.path.text))
+            continue;
+        missing = true;
+        if (link(saved.path.text, place.text) < 0)
+            file_list_add(files, from, saved.name);
     }
-    if (listing)
-        (void)closedir(listing);
+    return missing;
 }
 
 void preserve_wal_remove(const struct pg_config *config)
@@ -97,7 +102,7 @@ static int preserve_wal_copied(struct action *action, const struct child_end *en
 static int preserve_wal_copy(struct action *action, const char *option, program_fn fn, struct err *err)
 {
     const struct rewind *rewind = action->state;
-    const char *const copy[] = { "cp", option, NULL };
+    const char *const copy[] = { "cp", option, "--preserve=mode", NULL };
     struct file_list files = { 0 };
     char to[FILE_PATH_SIZE];
     char from[FILE_PATH_SIZE];
@@ -131,21 +136,34 @@ int preserve_wal_save(struct action *action, struct err *err)
     return preserve_wal_copy(action, "--link", preserve_wal_linked, err);
 }
 
-static int preserve_wal_moved(struct action *action, const struct child_end *end, struct err *err)
+static int preserve_wal_synced(struct action *action, const struct child_end *end, struct err *err)
+{
+    int failed = file_list_check(end, err);
+
+    if (!failed)
+        preserve_wal_remove(action->config);
+    return failed;
+}
+
+/* The saved segments go only when pg_wal has them on disk: the two may be on different file systems. */
+static int preserve_wal_sync(struct action *action)
 {
     char wal[FILE_PATH_SIZE];
+    const char *const argv[] = { "sync", "--file-system", wal, NULL };
 
     preserve_wal_source(action->config, wal);
+    return action_run(action, argv, NULL, preserve_wal_synced);
+}
+
+static int preserve_wal_copied_back(struct action *action, const struct child_end *end, struct err *err)
+{
     int failed = file_list_check(end, err);
-    if (failed)
-        return failed;
-    preserve_wal_remove(action->config);
-    return file_list_sync(action, wal);
+    return failed ? failed : preserve_wal_sync(action);
 }
 
 int preserve_wal_restore(struct action *action, struct err *err)
 {
-    static const char *const move[] = { "mv", "--no-clobber", NULL };
+    static const char *const copy[] = { "cp", "--reflink=auto", "--preserve=mode,timestamps", NULL };
     struct file_list files = { 0 };
     char from[FILE_PATH_SIZE];
     char to[FILE_PATH_SIZE];
@@ -153,9 +171,11 @@ int preserve_wal_restore(struct action *action, struct err *err)
     (void)err;
     preserve_wal_directory(action->config, from);
     preserve_wal_source(action->config, to);
-    preserve_wal_list_missing(&files, from, to);
+    bool missing = preserve_wal_link_missing(&files, from, to);
     if (files.count > 0)
-        return file_list_run(action, &files, move, to, preserve_wal_moved);
+        return file_list_run(action, &files, copy, to, preserve_wal_copied_back);
+    if (missing)
+        return preserve_wal_sync(action);
     preserve_wal_remove(action->config);
     return 0;
 }

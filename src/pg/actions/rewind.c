@@ -3,22 +3,19 @@
  *
  * The order of the steps matters: after an interruption at any point, the data directory must not look better than it
  * is. Until the directory is marked as unfinished, the server can be started as it is. From then on the node counts as
- * having no data. If the rewind is interrupted, the next one undoes it first, and may have another source. After a boot
- * that is not possible, and a clone is the way out.
+ * having no data. If the rewind is interrupted, the next one undoes it first, and may have another source. Where that
+ * is not possible, or pg_rewind would take longer, a base backup takes its place (rewind_whole.c).
  *
  * If the server has applied none of the WAL beyond the fork, as a delayed standby, pg_rewind is not needed: that WAL is
  * cut off.
  */
 #include "pg/actions/rewind.h"
 
-#include <signal.h>
 #include <stdlib.h>
 
 #include "core/history.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
-#include "pg/actions/server.h"
-#include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
 #include "pg/files/aside.h"
 #include "pg/files/clone_paths.h"
@@ -29,9 +26,7 @@
 #include "pg/files/settings_text.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/unfinished.h"
-#include "pg/status/server_log.h"
 
-#define CHECK_EVERY_MS 10
 #define CONFIG_FILE_MAJOR 15 /* the first version whose pg_rewind has --config-file */
 
 static void rewind_release(void *state)
@@ -56,10 +51,8 @@ static int rewind_check_directory(struct action *action, struct err *err)
 {
     struct rewind *rewind = action->state;
     const struct pg_config *config = action->config;
-    char what[UNFINISHED_WHAT_SIZE];
-    struct token token;
     struct control control;
-    bool can_repeat = rewound_can_repeat(config);
+    struct rewound_note note;
 
     if (clone_paths_has_old(config->data_directory))
         return err_set(err, ERR_REJOIN,
@@ -70,15 +63,18 @@ static int rewind_check_directory(struct action *action, struct err *err)
         return err_set(err, ERR_REJOIN,
                        CLONE_OLD " beside its WAL or in a tablespace holds data of a restore, which pg_rewind would "
                                  "delete: run \"rmctl restore\" with --finish or --cancel");
-    rewind->interrupted = can_repeat && unfinished_read(config, what, &token) && strcmp(what, "rewind") == 0;
+    rewind->interrupted = rewound_is_interrupted(config);
+    if (rewind->interrupted && !rewind_again_is_safe(action, (struct lsn){ 0 }))
+        return rewind_whole(action, err);
     int failed = step_read_stopped(action, rewind->interrupted, &control, err);
     if (failed)
         return failed;
-    bool needs_wal = rewound_lacks_wal(config, &control);
-    if (needs_wal && !can_repeat)
-        return err_set(err, ERR_REJOIN,
-                       "it lacks WAL since an earlier rewind, and the primary has other WAL there: " RUN_REINIT);
-    rewind->again = rewind->interrupted || needs_wal;
+    rewind->again = rewind->interrupted || rewound_lacks_wal(config, &control);
+    if (rewind->again && !rewind_again_is_safe(action, (struct lsn){ 0 }))
+        return rewound_read(config, &note)
+                   ? rewind_whole(action, err)
+                   : err_set(err, ERR_REJOIN,
+                             "it lacks WAL since an earlier rewind, and the primary has other WAL there: " RUN_REINIT);
     if (!rewind->again && action->what.twin == TWIN_NO && rewind_is_unapplied(action->what.fork, &control)) {
         rewind->fork = REWIND_FORK_UNAPPLIED;
         rewind->fork_at = action->what.fork;
@@ -111,69 +107,6 @@ static int rewind_write_settings(struct action *action, struct err *err)
         failed = conninfo_for_program(action->what.source_conninfo, "", config->passfile, &rewind->conninfo,
                                       rewind->password, err);
     return failed;
-}
-
-/* --- recovery of a server that was not shut down: pg_rewind cannot do it beside standby.signal (R16) --- */
-
-static bool rewind_is_crashed(const struct action *action)
-{
-    const struct rewind *rewind = action->state;
-    return rewind->crashed;
-}
-
-static int rewind_await_recovery(struct action *action, struct err *err)
-{
-    struct postmaster_file file;
-    char reason[TEXT_SIZE];
-
-    if (server_ended(action)) {
-        server_log_explain(action->probe, reason, sizeof reason);
-        return err_set(err, ERR_REJOIN, "the server could not recover: %s", reason);
-    }
-    if (probe_find_postmaster(action->probe))
-        action_watch_replay(action);
-    if (action->probe->postmaster.pid && postmaster_read(action->config->data_directory, &file) &&
-        file.status == POSTMASTER_READY)
-        return 0;
-    return action_later(action, CHECK_EVERY_MS, rewind_await_recovery);
-}
-
-/* No client can connect to this server: it has no TCP address, and its socket is in raftmgr's own directory. The
- * archive may have the new primary's timeline already, which this server cannot follow. */
-static int rewind_recover(struct action *action, struct err *err)
-{
-    char sockets[FILE_PATH_SIZE];
-    const char *extra[] = { "-c", "listen_addresses=",
-                            "-c", sockets,
-                            "-c", "unix_socket_permissions=0700",
-                            "-c", "recovery_target_timeline=current",
-                            NULL };
-
-    action->replayed.at = 0; /* a primary's old position is its end */
-    action->copy_wait = COPY_WAITS_RECOVERY;
-    (void)snprintf(sockets, sizeof sockets, "unix_socket_directories=%s", action->config->runtime_directory);
-    int failed = server_start(action, extra, err);
-    return failed ? failed : rewind_await_recovery(action, err);
-}
-
-static int rewind_await_shutdown(struct action *action, struct err *err)
-{
-    struct control control;
-
-    if (!server_ended(action) || instance_count(&action->probe->instance, err) != 0)
-        return action_later(action, CHECK_EVERY_MS, rewind_await_shutdown);
-    int failed = control_read(action->config->data_directory, &control, err);
-    if (failed)
-        return failed;
-    if (control.state != CONTROL_SHUT_DOWN_IN_RECOVERY && control.state != CONTROL_SHUT_DOWN)
-        return err_set(err, ERR_REJOIN, "the server did not shut down in good order");
-    return 0;
-}
-
-static int rewind_shut_down(struct action *action, struct err *err)
-{
-    (void)probe_signal_postmaster(action->probe, SIGINT);
-    return rewind_await_shutdown(action, err);
 }
 
 /* --- the fork --- */
@@ -239,12 +172,16 @@ static bool rewind_misses_segment(const char *errors)
     return folder && folder < at + strcspn(at, "\n") && strstr(folder, "No such file");
 }
 
+static bool rewind_misses_wal(const char *errors)
+{
+    return strstr(errors, "could not find previous WAL record") || rewind_misses_segment(errors) ||
+           strstr(errors, "could not read WAL record") || strstr(errors, "could not find common ancestor");
+}
+
 /* Reports the error of pg_rewind, with the way out if there is one. */
 static int rewind_describe_failure(const struct child_end *end, struct err *err)
 {
-    bool gone = strstr(end->errors, "could not find previous WAL record") || rewind_misses_segment(end->errors) ||
-                strstr(end->errors, "could not read WAL record") ||
-                strstr(end->errors, "could not find common ancestor");
+    bool gone = rewind_misses_wal(end->errors);
 
     /* pg_rewind needs the extended protocol, so it cannot take a walsender's place. */
     if (strstr(end->errors, "remaining connection slots are reserved") || strstr(end->errors, "too many clients"))
@@ -371,9 +308,9 @@ static int rewind_not_required(struct action *action, struct err *err)
     struct control control;
 
     rewind->fork = REWIND_FORK_NONE;
-    /* The recovery in single-user mode has written WAL that no other server has. After an undone rewind, files are
-     * missing. */
-    if (rewind->wrote_checkpoint || rewind->again)
+    if (rewind->again) /* files are missing since the undo */
+        return rewind_whole(action, err);
+    if (rewind->wrote_checkpoint) /* the recovery in single-user mode has written WAL that no other server has */
         return err_set(err, ERR_REJOIN, "pg_rewind cannot tell this server's WAL from the primary's: " RUN_REINIT);
     int failed = control_read(action->config->data_directory, &control, err);
     if (!failed && rewind_is_unapplied(rewind->fork_at, &control))
@@ -390,6 +327,8 @@ static int rewind_have_fork(struct action *action, const struct child_end *end, 
         rewind->lacks_checkpoint = true;
         return 0;
     }
+    if (end->problem[0] && rewind->again && rewind_misses_wal(end->errors))
+        return rewind_whole(action, err);
     if (end->problem[0] && !rewind_met_link(end->errors))
         return rewind_describe_failure(end, err);
     rewind->fork_at = rewind_position_behind(end, "servers diverged at WAL location ");
@@ -402,12 +341,14 @@ static int rewind_have_fork(struct action *action, const struct child_end *end, 
     if (strstr(end->errors, "no rewind required") || strstr(end->output, "no rewind required"))
         return rewind_not_required(action, err);
     rewind->checkpoint_at = rewind_position_behind(end, "rewinding from last common checkpoint at ");
+    const char *line = strstr(end->errors, "rewinding from last common checkpoint");
+    rewind->checkpoint_timeline.no = line ? rewind_number_behind(line, " on timeline ") : 0;
     rewind->copied_bytes = (uint64_t)rewind_number_behind(end->errors, "need to copy") << 20;
     rewind->source_bytes = (uint64_t)rewind_number_behind(end->errors, "total source directory size is") << 20;
     if (rewind->fork_at.at == 0)
         return err_set(err, ERR_REJOIN, "pg_rewind did not say where the histories part");
     rewind->fork = REWIND_FORK_FOUND;
-    return 0;
+    return rewind->again && !rewind_again_is_safe(action, rewind->fork_at) ? rewind_whole(action, err) : 0;
 }
 
 static int rewind_find_fork(struct action *action, struct err *err)
@@ -484,8 +425,11 @@ static int rewind_mark(struct action *action, struct err *err)
 {
     struct rewind *rewind = action->state;
 
+    int failed = rewind_again_note(action, err);
+    if (failed)
+        return failed;
     action->changed = true;
-    int failed = preserve_files_begin(action->config, "rewind", action->what.token, false, &rewind->saved_confs, err);
+    failed = preserve_files_begin(action->config, "rewind", action->what.token, false, &rewind->saved_confs, err);
     return failed ? failed : preserve_files_clear_way(action->config, rewind->saved_confs, err);
 }
 
@@ -556,8 +500,12 @@ static const struct step rewind_steps[] = {
     { "finding what the last rewind has changed", rewind_again_find_changes, rewind_is_again },
     { "undoing the last rewind", rewind_again_undo, rewind_is_again },
     { "writing the settings file", rewind_write_settings, ALWAYS },
-    { "recovering the crashed server", rewind_recover, rewind_is_crashed },
-    { "shutting the recovered server down", rewind_shut_down, rewind_is_crashed },
+    { "asking the source whether a base backup is faster", rewind_whole_ask, rewind_whole_may_pay },
+    { "saving the diverged WAL before a base backup", save_diverged_wal, rewind_whole_pays },
+    { "going on with a base backup", rewind_whole, rewind_whole_pays },
+    { "noting the end of the crashed server's WAL", rewind_crashed_note_end, rewind_is_crashed },
+    { "recovering the crashed server", rewind_crashed_recover, rewind_is_crashed },
+    { "shutting the recovered server down", rewind_crashed_shut_down, rewind_is_crashed },
     { "asking for restore_command", rewind_ask_restore_command, rewind_lacks_fork },
     { "looking for a checkpoint on the newest timeline", rewind_find_checkpoint, rewind_lacks_fork },
     { "writing the missing checkpoint", rewind_write_checkpoint, rewind_lacks_checkpoint },
@@ -575,6 +523,7 @@ static const struct step rewind_steps[] = {
     { "saving the WAL that the server starts from", preserve_wal_save, rewind_has_fork },
     { "checking the room on the disk", rewind_room_check, rewind_has_fork },
     { "saving this node's own files", rewind_save_own_files, rewind_has_fork },
+    { "writing what is saved to disk", rewind_again_sync, rewind_has_fork },
     { "marking the data directory as unfinished", rewind_mark, rewind_has_fork },
     { "running pg_rewind", rewind_run, rewind_has_fork },
     { "restoring this node's own files", rewind_restore_own_files, rewind_has_fork },

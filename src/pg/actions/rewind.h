@@ -25,11 +25,13 @@ struct rewind {
     struct lsn fork_at;              /* where its history diverges from the source's */
     struct timeline shared_timeline; /* the source has this one too, so no older one has diverged WAL; 0: not known */
     struct lsn checkpoint_at;        /* the last checkpoint before; 0: pg_rewind did not name it */
-    uint64_t copied_bytes;           /* what pg_rewind would copy; 0: it did not say that */
-    uint64_t source_bytes;           /* the size of the source's data, likewise */
-    bool interrupted;                /* an earlier rewind was interrupted */
-    bool again;                      /* an earlier rewind is undone first */
-    bool saves;                      /* what no other rewind can do without has been saved so far */
+    struct timeline checkpoint_timeline; /* of that checkpoint */
+    uint64_t copied_bytes;               /* what pg_rewind would copy; 0: it did not say that */
+    uint64_t source_bytes;               /* the size of the source's data, likewise */
+    bool interrupted;                    /* an earlier rewind was interrupted */
+    bool again;                          /* an earlier rewind is undone first */
+    bool whole_pays;                     /* a base backup is faster */
+    bool saves;                          /* what no other rewind can do without has been saved so far */
 
     struct buf conninfo; /* of the source, for pg_rewind; the password is in the environment */
     char password[CONNINFO_ENV_SIZE];
@@ -43,6 +45,19 @@ struct rewind {
 int rewind_unlock(struct action *action, struct err *err);
 /* Has the server recover and end in single-user mode, with these options. They end with NULL. */
 int rewind_run_alone(struct action *action, const char *const *options);
+
+/* rewind_crashed.c: makes a server that was not shut down one that pg_rewind accepts. */
+bool rewind_is_crashed(const struct action *action);
+int rewind_crashed_note_end(struct action *action, struct err *err);
+int rewind_crashed_recover(struct action *action, struct err *err);
+int rewind_crashed_shut_down(struct action *action, struct err *err);
+
+/* rewind_whole.c: finds out whether a base backup is faster than pg_rewind. */
+bool rewind_whole_may_pay(const struct action *action);
+int rewind_whole_ask(struct action *action, struct err *err);
+bool rewind_whole_pays(const struct action *action);
+/* The action goes on as a clone that gives the data up, whose diverged WAL is saved. The rewind's state is gone. */
+int rewind_whole(struct action *action, struct err *err);
 
 /* rewind_twin.c: makes pg_rewind see a fork between two timelines of the same number. */
 bool rewind_twin_applies(const struct action *action);
@@ -59,10 +74,16 @@ bool rewind_has_room(const char *directory, uint64_t bytes);
 int rewind_room_check(struct action *action, struct err *err);
 
 /* rewind_again.c: saves what another rewind needs, should this one be interrupted or lose its source. */
+bool rewind_again_exists(const struct action *action);
 int rewind_again_clear(struct action *action, struct err *err);
 int rewind_again_save_wal(struct action *action, struct err *err);
 int rewind_again_link_wal(struct action *action, struct err *err);
 int rewind_again_save_files(struct action *action, struct err *err);
+int rewind_again_sync(struct action *action, struct err *err);
+/* Writes the note (rewound.h), before pg_rewind begins. */
+int rewind_again_note(const struct action *action, struct err *err);
+/* After the undo, pg_rewind leaves no page of an earlier try behind if it finds this fork. */
+bool rewind_again_is_safe(const struct action *action, struct lsn fork);
 /* rewind_again.c: makes the data directory one that pg_rewind can work on again. It is marked as unfinished then. */
 int rewind_again_find_changes(struct action *action, struct err *err);
 int rewind_again_undo(struct action *action, struct err *err);

@@ -14,8 +14,9 @@
  * They are the same on every server, so pg_rewind can only have removed or shortened them, and it fails if it finds
  * that.
  *
- * This holds until the host boots, since after a crash a changed file may have its old time. Therefore the list of the
- * relation files counts only while its mark in the runtime directory is there.
+ * After a power cut a changed file may have its old time. But if it has its old size too, pg_rewind has only written
+ * pages that the saved WAL names, and it copies these again for the same fork or an earlier one. So all that is saved
+ * is on disk before pg_rewind begins. The times of files that a server has changed count only until the host boots.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -46,15 +47,32 @@ static int rewind_again_copy_control(const struct action *action, const char *fr
     return failed ? failed : data_directory_write(action->config->data_directory, to, bytes.bytes, bytes.length, err);
 }
 
-/* Lists the relation files and when each was last changed. */
+/* Lists the relation files and when each was last changed. pg_rewind never replaces a PG_VERSION either, not even one
+ * that it has left empty. */
 static int rewind_again_list_files(struct action *action, const char *list, program_fn fn)
 {
     char base[FILE_PATH_SIZE];
     char global[FILE_PATH_SIZE];
     char tablespaces[FILE_PATH_SIZE];
     char path[AGAIN_PATH_SIZE];
-    const char *const argv[] = { "find",  "-L",     base,       global, tablespaces,          "-type", "f",
-                                 "-name", "[0-9]*", "-fprintf", path,   CHANGED_FILES_FORMAT, NULL };
+    const char *const argv[] = { "find",
+                                 "-L",
+                                 base,
+                                 global,
+                                 tablespaces,
+                                 "-type",
+                                 "f",
+                                 "(",
+                                 "-name",
+                                 "[0-9]*",
+                                 "-o",
+                                 "-name",
+                                 "PG_VERSION",
+                                 ")",
+                                 "-fprintf",
+                                 path,
+                                 CHANGED_FILES_FORMAT,
+                                 NULL };
 
     (void)snprintf(base, sizeof base, "%s/base", action->config->data_directory);
     (void)snprintf(global, sizeof global, "%s/global", action->config->data_directory);
@@ -73,6 +91,14 @@ static int rewind_again_cleared(struct action *action, const struct child_end *e
     return 0;
 }
 
+bool rewind_again_exists(const struct action *action)
+{
+    char path[AGAIN_PATH_SIZE];
+
+    rewind_again_path(action, "", path);
+    return file_exists(path);
+}
+
 int rewind_again_clear(struct action *action, struct err *err)
 {
     char path[AGAIN_PATH_SIZE];
@@ -85,10 +111,13 @@ int rewind_again_clear(struct action *action, struct err *err)
     return file_exists(path) ? action_run(action, argv, NULL, rewind_again_cleared) : 0;
 }
 
-/* Adds the segments from the last common checkpoint up to the fork. The later ones are among the diverged WAL. */
-static void rewind_again_add_wal(const struct rewind *rewind, struct file_list *files, const char *wal,
+/* Adds the segments from which the server starts, up to the fork. The later ones are among the diverged WAL. */
+static void rewind_again_add_wal(const struct action *action, struct file_list *files, const char *wal,
                                  uint64_t segment_bytes)
 {
+    const struct rewind *rewind = action->state;
+    struct lsn redo = wal_read_redo(action->config->data_directory, rewind->checkpoint_timeline, rewind->checkpoint_at,
+                                    segment_bytes);
     char first[WAL_NAME_SIZE];
     char last[WAL_NAME_SIZE];
     struct timeline timeline;
@@ -97,7 +126,7 @@ static void rewind_again_add_wal(const struct rewind *rewind, struct file_list *
     struct dirent *entry;
     DIR *directory = opendir(wal);
 
-    wal_name((struct timeline){ 0 }, rewind->checkpoint_at, segment_bytes, first);
+    wal_name((struct timeline){ 0 }, redo.at != 0 ? redo : rewind->checkpoint_at, segment_bytes, first);
     wal_name((struct timeline){ 0 }, rewind->fork_at, segment_bytes, last);
     while (directory && (entry = readdir(directory)) != NULL && files->count < FILE_LIST_MAX)
         if (wal_name_parse(entry->d_name, &timeline, &high, &low) && strcmp(entry->d_name + 8, first + 8) >= 0 &&
@@ -146,7 +175,7 @@ int rewind_again_save_wal(struct action *action, struct err *err)
     if (!rewind->saves)
         return 0;
     (void)snprintf(wal, sizeof wal, "%s/pg_wal", action->config->data_directory);
-    rewind_again_add_wal(rewind, &files, wal, segment_bytes);
+    rewind_again_add_wal(action, &files, wal, segment_bytes);
     if (files.count > 0 && rewind_has_room(to, files.count * segment_bytes))
         return file_list_run(action, &files, copy, to, rewind_again_saved_wal);
     file_list_release(&files);
@@ -187,7 +216,36 @@ int rewind_again_save_files(struct action *action, struct err *err)
     return rewind_again_list_files(action, "/files", rewind_again_listed);
 }
 
+int rewind_again_sync(struct action *action, struct err *err)
+{
+    (void)err;
+    return file_list_sync(action, action->config->state_directory);
+}
+
+int rewind_again_note(const struct action *action, struct err *err)
+{
+    const struct rewind *rewind = action->state;
+    struct rewound_note note;
+
+    (void)rewound_read(action->config, &note);
+    if (!rewind->again)
+        note.fork.at = rewound_times_hold(action->config) ? rewind->fork_at.at : 0;
+    else if (lsn_cmp(rewind->fork_at, note.fork) < 0)
+        note.fork = rewind->fork_at;
+    return rewound_write(action->config, &(struct rewound_note){ .fork = note.fork }, err);
+}
+
 /* --- before the next one: the data directory as it was --- */
+
+bool rewind_again_is_safe(const struct action *action, struct lsn fork)
+{
+    const struct rewind *rewind = action->state;
+    struct rewound_note note;
+
+    (void)rewound_read(action->config, &note);
+    return !note.whole && (rewound_times_hold(action->config) ||
+                           (rewind->interrupted && note.fork.at != 0 && lsn_cmp(fork, note.fork) <= 0));
+}
 
 static int rewind_again_found(struct action *action, const struct child_end *end, struct err *err)
 {
@@ -222,7 +280,10 @@ int rewind_again_undo(struct action *action, struct err *err)
     const char *const argv[] = { "cp", "--recursive", "--reflink=auto", "--", before, wal, NULL };
 
     action->changed = true;
-    int failed = preserve_files_begin(config, "rewind", action->what.token, true, &rewind->saved_confs, err);
+    /* After a rewind that has ended, the server may have run. */
+    int failed = rewind->interrupted ? 0 : rewound_write(config, &(struct rewound_note){ 0 }, err);
+    if (!failed)
+        failed = preserve_files_begin(config, "rewind", action->what.token, true, &rewind->saved_confs, err);
     if (!failed)
         failed = preserve_files_restore(config, rewind->saved_confs, err);
     rewind_again_path(action, "/files", before);

@@ -396,10 +396,20 @@ static int start_again(struct action *action, struct err *err)
     return failed ? failed : start_await_server(action, err);
 }
 
-/* The server is consistent now: the next rewind begins with the data as it is. */
-static bool start_can_rewind_again(const struct action *action)
+/* After a crash the server syncs all its files, and only then writes its control file. A step of its own shows how long
+ * that takes. */
+static int start_await_sync(struct action *action, struct err *err)
 {
-    return rewound_can_repeat(action->config);
+    const struct start *start = action->state;
+    struct postmaster_file file = { 0 };
+
+    (void)err;
+    start_open_lock_file(action);
+    bool ready =
+        start->has_lock_file && start_read_lock_file(start->lock_file, &file) && file.status == POSTMASTER_READY;
+    if (ready || server_ended(action) || start_control_changed_us(action) != start->control_changed_us)
+        return 0;
+    return action_later(action, CHECK_EVERY_MS, start_await_sync);
 }
 
 static const struct step start_standby_steps[] = {
@@ -412,8 +422,9 @@ static const struct step start_standby_steps[] = {
     { "reading the primary's parameters", start_read_parameters, ALWAYS },
     { "looking for the fence module", start_find_module, ALWAYS },
     { "starting the server", start_launch, ALWAYS },
+    { "waiting for the server to sync its files", start_await_sync, ALWAYS },
     { "waiting for the server to accept connections", start_await_server, ALWAYS },
-    { "removing what a rewind has saved", rewind_again_clear, start_can_rewind_again },
+    { "removing what a rewind has saved", rewind_again_clear, rewind_again_exists },
     { "confirming the settings", step_confirm_settings, ALWAYS },
 };
 

@@ -1,7 +1,10 @@
 /* clone_job.c - see clone_job.h. */
 #include "pg/clone/clone_job.h"
 
+#include <unistd.h>
+
 #include "base/file.h"
+#include "base/path.h"
 #include "pg/clone/clone.h"
 #include "pg/files/preserve_files.h"
 #include "pg/files/settings_file.h"
@@ -49,6 +52,8 @@ int clone_job_end(struct clone_job *job, const struct pg_conf *conf, struct err 
     job->has_own_config =
         keeps_own && !settings_file_config_is_apart(config) && preserve_files_has_main_conf(config, job->token);
     int failed = job->in_place ? 0 : clone_places_install(job->places, config, err);
+    if (!failed) /* the source's; that of this node comes back if a rewind has moved it aside */
+        (void)unlink(path_of("%s/raftmgr-server.log", config->data_directory).text);
     if (!failed && keeps_own)
         failed = preserve_files_restore(config, job->token, err);
     if (!failed && !job->has_own_config)

@@ -149,7 +149,7 @@ int clone_remove_tree(const char *path, struct err *err)
 
 int clone_finish(const struct pg_config *config, const struct pg_conf *conf, struct err *err)
 {
-    static const char *const foreign[] = { "raftmgr-server.log", "raftmgr.pg_hba.conf", "promote" };
+    static const char *const foreign[] = { "raftmgr.pg_hba.conf", "promote" };
     char path[FILE_PATH_SIZE];
     uint64_t written;
 

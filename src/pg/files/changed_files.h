@@ -4,11 +4,11 @@
 
 #include "base/err.h"
 
-/* How find(1) prints a line of a list: when the file was last changed in any way, and its path. */
-#define CHANGED_FILES_FORMAT "%C@ %p\n"
+/* How find(1) prints a line of a list: when the file was last changed in any way, its size, and its path. */
+#define CHANGED_FILES_FORMAT "%C@,%s %p\n"
 
-/* Removes each file of the list `now` that is not in the list `before` with the same time. The arguments are the paths
- * of the lists. ERR_NOT_FOUND, ERR_SYSTEM. */
+/* Removes each file of the list `now` that is not in the list `before` with the same time and size. The arguments are
+ * the paths of the lists. ERR_NOT_FOUND, ERR_SYSTEM. */
 int changed_files_remove(const char *before, const char *now, struct err *err);
 
 #endif

@@ -10,6 +10,7 @@
 #include "base/path.h"
 #include "base/state_file.h"
 #include "pg/files/data_directory.h"
+#include "pg/files/unfinished.h"
 
 #define LABEL_BYTES_MAX 4096
 #define MARKED_AT_S 1 /* the time of the last change of a marked segment */
@@ -28,44 +29,81 @@ bool rewound_needs_wal(const char *data_directory, const struct control *control
     return control->minimum.at != 0 && (control->backup_end.at != 0 || rewound_has_label(data_directory));
 }
 
-static void rewound_end_path(const struct pg_config *config, char *path)
+static struct path rewound_note_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/rewound-%" PRId32, config->runtime_directory, config->node_id);
+    return path_of("%s/rewind", config->state_directory);
+}
+
+bool rewound_read(const struct pg_config *config, struct rewound_note *ret)
+{
+    uint64_t whole = 0;
+    AUTO(buf) text = { 0 };
+
+    *ret = (struct rewound_note){ 0 };
+    if (state_file_read(rewound_note_path(config).text, &text, NULL) < 0)
+        return false;
+    (void)state_file_number(&text, "fork", &ret->fork.at);
+    (void)state_file_number(&text, "minimum", &ret->minimum.at);
+    ret->whole = state_file_number(&text, "whole", &whole) && whole != 0;
+    return true;
+}
+
+int rewound_write(const struct pg_config *config, const struct rewound_note *note, struct err *err)
+{
+    char text[96];
+
+    (void)snprintf(text, sizeof text, "fork %" PRIx64 "\nminimum %" PRIx64 "\nwhole %d\n", note->fork.at,
+                   note->minimum.at, note->whole);
+    return state_file_write(rewound_note_path(config).text, text, NULL, err);
+}
+
+bool rewound_is_interrupted(const struct pg_config *config)
+{
+    char what[UNFINISHED_WHAT_SIZE];
+    struct token token;
+    struct rewound_note note;
+
+    return unfinished_read(config, what, &token) &&
+           (strcmp(what, "rewind") == 0 || (rewound_read(config, &note) && note.whole));
+}
+
+/* Releases up to 0.2 note the minimum here. */
+static struct path rewound_end_path(const struct pg_config *config)
+{
+    return path_of("%s/rewound-%" PRId32, config->runtime_directory, config->node_id);
 }
 
 void rewound_note_end(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
-    char text[32];
     struct control control;
+    struct rewound_note note;
 
     if (control_read(config->data_directory, &control, NULL) < 0)
         return;
-    rewound_end_path(config, path);
-    (void)snprintf(text, sizeof text, "%" PRIX64 "\n", control.minimum.at);
-    (void)state_file_write(path, text, NULL, NULL); /* it counts only if the source is lost now */
+    (void)rewound_read(config, &note);
+    note.minimum = control.minimum;
+    (void)rewound_write(config, &note, NULL); /* it counts only if the source is lost now */
 }
 
 void rewound_forget_end(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
-
-    rewound_end_path(config, path);
-    (void)unlink(path); /* usually it does not exist */
+    (void)unlink(rewound_end_path(config).text); /* usually it does not exist */
+    if (file_exists(rewound_note_path(config).text))
+        (void)file_remove(rewound_note_path(config).text, NULL);
 }
 
 bool rewound_lacks_wal(const struct pg_config *config, const struct control *control)
 {
-    char path[FILE_PATH_SIZE];
     char text[32];
-    uint64_t minimum = 0;
+    struct rewound_note note;
 
     if (rewound_needs_wal(config->data_directory, control))
         return true;
-    rewound_end_path(config, path);
-    return lsn_cmp(control->minimum, control->checkpoint) > 0 &&
-           file_read_start(AT_FDCWD, path, text, sizeof text) > 0 && sscanf(text, "%" SCNx64, &minimum) == 1 &&
-           minimum == control->minimum.at;
+    if (lsn_cmp(control->minimum, control->checkpoint) <= 0)
+        return false;
+    if (!rewound_read(config, &note) && file_read_start(AT_FDCWD, rewound_end_path(config).text, text, sizeof text) > 0)
+        (void)sscanf(text, "%" SCNx64, &note.minimum.at);
+    return note.minimum.at == control->minimum.at;
 }
 
 /* Everything from the position to the end of its segment becomes zeroes: for PostgreSQL, WAL ends there. */
@@ -156,7 +194,7 @@ static void rewound_mark_path(const struct pg_config *config, char *path)
     (void)snprintf(path, FILE_PATH_SIZE, "%s/rewind-again-%" PRId32, config->runtime_directory, config->node_id);
 }
 
-bool rewound_can_repeat(const struct pg_config *config)
+bool rewound_times_hold(const struct pg_config *config)
 {
     char path[FILE_PATH_SIZE];
 
@@ -169,7 +207,7 @@ void rewound_remember(const struct pg_config *config)
     char path[FILE_PATH_SIZE];
 
     rewound_mark_path(config, path);
-    (void)state_file_write(path, "", NULL, NULL); /* without it the rewind cannot be repeated */
+    (void)state_file_write(path, "", NULL, NULL); /* without it the rewind cannot be undone */
 }
 
 void rewound_forget(const struct pg_config *config)
@@ -178,4 +216,5 @@ void rewound_forget(const struct pg_config *config)
 
     rewound_mark_path(config, path);
     (void)unlink(path); /* usually it does not exist */
+    rewound_forget_end(config);
 }

@@ -15,7 +15,7 @@ bool rewound_needs_wal(const char *data_directory, const struct control *control
 
 /*
  * Likewise. But PostgreSQL may forget that it recovers from a copy, though it still lacks WAL. Then only the minimum
- * that the rewind has left tells it, which is noted until the server accepts connections. False after a boot.
+ * that the rewind has left tells it, which is noted until the server accepts connections.
  */
 bool rewound_lacks_wal(const struct pg_config *config, const struct control *control);
 void rewound_note_end(const struct pg_config *config);
@@ -30,12 +30,27 @@ int rewound_cut_wal(const char *data_directory, const struct control *control, s
 /* Removes the WAL from this position on, durably. No page may depend on it. Only while no server runs. */
 int rewound_cut_wal_at(const char *data_directory, struct lsn from, struct err *err);
 
+/* The file "rewind" in the state directory. It is there from the first change of the data until the server is
+ * consistent. */
+struct rewound_note {
+    struct lsn fork;    /* all is saved for an undo, and only pg_rewind has changed files, for no earlier fork; 0: no */
+    struct lsn minimum; /* see rewound_lacks_wal() */
+    bool whole;         /* a base backup takes the place of pg_rewind */
+};
+/* False: there is none, and *ret is all zero. */
+bool rewound_read(const struct pg_config *config, struct rewound_note *ret);
+int rewound_write(const struct pg_config *config, const struct rewound_note *note, struct err *err);
+
+/* The data directory is unfinished because a rewind was interrupted, so another one may go on with it. */
+bool rewound_is_interrupted(const struct pg_config *config);
+
 /*
- * Another rewind can follow one that was interrupted, or that has left a server without the WAL that it needs
- * (actions/rewind_again.c). False after a boot.
+ * All was saved for an undo (actions/rewind_again.c), and the host has not booted since. So the time of a file shows
+ * each change of it.
  */
-bool rewound_can_repeat(const struct pg_config *config);
+bool rewound_times_hold(const struct pg_config *config);
 void rewound_remember(const struct pg_config *config);
+/* Also removes the note. */
 void rewound_forget(const struct pg_config *config);
 
 /*

@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/crc.h"
 #include "base/file.h"
 #include "base/path.h"
+#include "pg/files/data_directory.h"
 #include "pg/files/wal_page.h"
 
 _Static_assert(_Alignof(uint64_t) == 8, "PostgreSQL's files have other offsets on this architecture, such as i386");
@@ -26,6 +28,8 @@ _Static_assert(_Alignof(uint64_t) == 8, "PostgreSQL's files have other offsets o
 #define FROM_BACKUP_START 16
 #define FROM_BACKUP_END 24
 #define CONTROL_BYTES_NEEDED 176
+#define CONTROL_BYTES_USED_MAX 512
+#define CONTROL_BYTES_MAX 16384
 #define CONTROL_VERSION_MIN 1300
 #define CONTROL_VERSION_MAX 1999
 
@@ -43,6 +47,7 @@ static const struct {
 #define RECORD_END_OF_RECOVERY 0x90
 #define RECORD_OVERWRITE 0xD0
 #define RECORD_CHECKSUM 20
+#define RECORD_REDO 26 /* of a checkpoint: the first field of its data, behind a short data header */
 
 static uint32_t wal_u32_at(const uint8_t *bytes, size_t at)
 {
@@ -120,6 +125,40 @@ int control_read(const char *data_directory, struct control *ret, struct err *er
 
     int failed = wal_read_at(path_of("%s/global/pg_control", data_directory).text, 0, bytes, sizeof bytes, err);
     return failed ? failed : control_parse(bytes, sizeof bytes, ret, err);
+}
+
+/* The checksum is the last field, and covers all before it. 0: there is no such field. */
+static size_t control_find_checksum(const struct buf *file)
+{
+    for (size_t at = CONTROL_BYTES_NEEDED; at < CONTROL_BYTES_USED_MAX && at + 4 <= file->length; at += 4)
+        if (crc_of(file->bytes, at) == wal_u32_at(file->bytes, at))
+            return at;
+    return 0;
+}
+
+int control_note_recovered(const char *data_directory, struct lsn end, struct err *err)
+{
+    const struct path path = path_of("%s/global/pg_control", data_directory);
+    const uint32_t state = CONTROL_SHUT_DOWN_IN_RECOVERY;
+    struct control control = { 0 };
+    AUTO(buf) file;
+
+    buf_init(&file, CONTROL_BYTES_MAX);
+    int failed = file_read(path.text, &file, err);
+    if (!failed)
+        failed = control_parse(file.bytes, file.length, &control, err);
+    if (failed)
+        return failed;
+    size_t at_minimum = control_find_minimum(wal_u32_at(file.bytes, AT_VERSION));
+    size_t at_checksum = control_find_checksum(&file);
+    if (at_minimum == 0 || at_checksum == 0)
+        return err_set(err, ERR_CORRUPT, "the control file has an unknown version, or a wrong checksum");
+    memcpy(file.bytes + AT_STATE, &state, sizeof state);
+    memcpy(file.bytes + at_minimum, &end.at, sizeof end.at);
+    memcpy(file.bytes + at_minimum + FROM_MINIMUM_TIMELINE, &control.timeline.no, sizeof control.timeline.no);
+    uint32_t checksum = crc_of(file.bytes, at_checksum);
+    memcpy(file.bytes + at_checksum, &checksum, sizeof checksum);
+    return data_directory_write(data_directory, path.text, file.bytes, file.length, err);
 }
 
 void wal_name(struct timeline timeline, struct lsn at, uint64_t segment_bytes, char *name)
@@ -253,6 +292,19 @@ uint64_t wal_read_stamp(const char *data_directory, struct timeline timeline, st
     uint8_t info = kind[0] & 0xF0;
     bool begins = info == RECORD_SHUTDOWN || info == RECORD_END_OF_RECOVERY || info == RECORD_OVERWRITE;
     return kind[1] == 0 && begins ? checksum : 0;
+}
+
+struct lsn wal_read_redo(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes)
+{
+    uint8_t bytes[sizeof(uint64_t)];
+
+    /* A page header may lie between any two of them. */
+    for (size_t i = 0; i < sizeof bytes; i++)
+        if (wal_read_wal(data_directory, timeline, wal_record_end(at.at, RECORD_REDO + i + 1, segment_bytes) - 1,
+                         segment_bytes, &bytes[i], 1, NULL) < 0)
+            return (struct lsn){ 0 };
+    uint64_t redo = wal_u64_at(bytes, 0);
+    return (struct lsn){ redo <= at.at ? redo : 0 };
 }
 
 int wal_read_record_end(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes,

@@ -44,6 +44,10 @@ int control_parse(const void *bytes, size_t length, struct control *ret, struct 
 /* Reads global/pg_control. ERR_NOT_FOUND when there is none. */
 int control_read(const char *data_directory, struct control *ret, struct err *err);
 
+/* Makes the control file of a crashed primary what a recovery as a standby up to `end` and a shutdown would leave,
+ * durably. ERR_CORRUPT: its version is not known, or its checksum is wrong. */
+int control_note_recovered(const char *data_directory, struct lsn end, struct err *err);
+
 /* The end of the WAL record that begins at `at`, read from its segment file: where the next record may begin. */
 int wal_read_record_end(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes,
                         struct lsn *ret_end, struct err *err);
@@ -58,6 +62,9 @@ static inline bool control_was_primary(const struct control *control)
  * valid up to `end`. 0: the record is not there. */
 uint64_t wal_read_stamp(const char *data_directory, struct timeline timeline, struct lsn at, struct lsn end,
                         uint64_t segment_bytes);
+
+/* The redo position of the checkpoint whose record begins at `at`. 0: it cannot be read. */
+struct lsn wal_read_redo(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes);
 
 /* The end of the latest checkpoint's record, where new WAL begins. It is read from the segment file itself. */
 int control_end(const char *data_directory, const struct control *control, struct lsn *ret_end, struct err *err);

@@ -337,7 +337,7 @@ void pg_status_without_server(struct probe *probe)
             (void)text_copy(status->problem, sizeof status->problem, err.text);
     } else if (unfinished_read(probe->config, what, &token)) {
         status->state = PG_ABSENT;
-        status->can_rewind_again = strcmp(what, "rewind") == 0 && rewound_can_repeat(probe->config);
+        status->can_rewind_again = rewound_is_interrupted(probe->config);
         (void)snprintf(status->problem, sizeof status->problem, "an unfinished %s", what);
     } else if (unreadable) {
         status->state = PG_ABSENT;

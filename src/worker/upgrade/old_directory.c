@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/crc.h"
 #include "base/file.h"
 #include "base/state_file.h"
 #include "base/text.h"
@@ -35,7 +36,6 @@
 #define SLOT_CHECKSUM_AT 4
 #define SLOT_CHECKED_FROM 8
 #define SLOT_DATABASE_AT 80
-#define CRC32C_POLYNOMIAL 0x82F63B78U
 
 static struct path old_directory_file(const struct work *work, const char *name)
 {
@@ -75,19 +75,13 @@ static int old_directory_hide_slot(const struct work *work, const char *name, st
     const struct path path = path_of("%s/pg_replslot/%s/state", data, name);
     const struct path kept = path_of("%s/%s", old_directory_file(work, "slots").text, name);
     AUTO(buf) state = { .max = SLOT_BYTES_MAX };
-    uint32_t sum = UINT32_MAX;
 
     int failed = file_read(path.text, &state, err);
     if (failed || state.length < SLOT_DATABASE_AT + sizeof(uint32_t))
         return failed == -ERR_NOT_FOUND ? 0 : failed;
     failed = file_replace(kept.text, state.bytes, state.length, 0600, err);
     memset(state.bytes + SLOT_DATABASE_AT, 0, sizeof(uint32_t));
-    for (size_t i = SLOT_CHECKED_FROM; i < state.length; i++) {
-        sum ^= state.bytes[i];
-        for (int bit = 0; bit < 8; bit++)
-            sum = sum >> 1 ^ (sum & 1 ? CRC32C_POLYNOMIAL : 0);
-    }
-    sum = ~sum;
+    uint32_t sum = crc_of(state.bytes + SLOT_CHECKED_FROM, state.length - SLOT_CHECKED_FROM);
     memcpy(state.bytes + SLOT_CHECKSUM_AT, &sum, sizeof sum);
     return failed ? failed : data_directory_write(data, path.text, state.bytes, state.length, err);
 }

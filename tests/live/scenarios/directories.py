@@ -239,13 +239,14 @@ def rewind_without_room(stage, note):
 
 @scenario(durability=(), root=True)
 def rewind_interrupted_little_room(stage, note):
-    """rewinds are interrupted beside a small state directory, which holds their WAL or not: they are repeated"""
+    """rewinds are interrupted beside a small state directory, which holds their WAL or not: each comes to an end"""
     cluster = stage.new_cluster(data=2, witnesses=1)
     programs = Rewinds(cluster)
     for node in cluster.data_nodes:
         node.settings.update(pg_bindir=programs.directory)
     with trial_on(cluster, note, SmallDisks(cluster.data_nodes, cluster.place.owner, size_mb=REWIND_MB)) as trial:
-        for interrupt, segments in ((programs.cut_short, 1), (programs.fail_at_end, REWIND_MB // 32)):
+        for interrupt, segments in ((programs.cut_short, 1), (programs.fail_at_end, REWIND_MB // 32),
+                                    (programs.empty_wal, REWIND_MB // 16)):
             node, killed = trial.primary, programs.count_killed()
             node.sql("DROP TABLE IF EXISTS own", database="app")
             node.sql("CHECKPOINT", timeout_s=60)
@@ -259,6 +260,8 @@ def rewind_interrupted_little_room(stage, note):
             programs.hurry()
             wait_for(f"{node.name} to stream", lambda ends=(source, node): streams(*ends), SETTLE_S)
             trial.primary = cluster.wait_settled()
+        if not node.host.count_in("raftmgr base backup", "data", "backup_label.old"):
+            raise Failure(f"without the WAL for another pg_rewind, {node.name} should have taken a base backup")
         trial.finish(next_failure=False)
 
 

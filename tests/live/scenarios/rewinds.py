@@ -25,9 +25,9 @@ class Rewinds(Programs):
         os.mkdir(self.marks)
         os.chmod(self.marks, 0o777)
 
-    def hold(self):
+    def hold(self, options=""):
         """A dry run is not held. One that changes data says when it has ended, and waits."""
-        self.write(f'case "$*" in *--dry-run*) exec {self.real} "$@";; esac\n{self.real} "$@"\ncode=$?\n'
+        self.write(f'case "$*" in *--dry-run*) exec {self.real} "$@";; esac\n{self.real} "$@" {options}\ncode=$?\n'
                    f'touch {self.marks}/ended\nwhile [ ! -e {self.marks}/go ]; do sleep 0.05; done\nexit $code')
 
     def cut_short(self):
@@ -42,6 +42,11 @@ class Rewinds(Programs):
         """One that changes data does so, and then ends as if it had been killed."""
         self.write(f'case "$*" in *--dry-run*) exec {self.real} "$@";; esac\n'
                    f'{self.real} "$@"; echo >>{self.marks}/killed; exit 137')
+
+    def empty_wal(self):
+        """One that changes data is killed when it has emptied the segments, which it does before it copies them."""
+        self.write(f'case "$*" in *--dry-run*) exec {self.real} "$@";; esac\n'
+                   f'truncate --size 0 "$2"/pg_wal/{"?" * 24}; echo >>{self.marks}/killed; exit 137')
 
     def count_killed(self):
         path = os.path.join(self.marks, "killed")

@@ -1,0 +1,126 @@
+/*
+ * rewind_crashed.c - prepares a server that was not shut down for pg_rewind. See rewind.h.
+ *
+ * pg_rewind takes the end of the server's WAL from the control file, and so demands a shutdown. It cannot recover the
+ * server itself beside standby.signal (R16). A start as a standby and a shutdown do that, but they replay the WAL that
+ * the rewound server replays once more.
+ *
+ * For a former primary that replay is in vain. It meets no newer checkpoint, so its shutdown makes no restartpoint and
+ * writes no page. What it leaves is the synced files, and a control file with the end of the WAL. So if pg_waldump has
+ * found that end, both are made here without a server (G7.12).
+ */
+#include <signal.h>
+
+#include "pg/actions/rewind.h"
+#include "pg/actions/server.h"
+#include "pg/connections/postmaster.h"
+#include "pg/connections/programs.h"
+#include "pg/files/restored.h"
+#include "pg/status/server_log.h"
+#include "pg/status/wal_end.h"
+
+#define CHECK_EVERY_MS 10
+
+bool rewind_is_crashed(const struct action *action)
+{
+    const struct rewind *rewind = action->state;
+    return rewind->crashed;
+}
+
+/* --- without a server --- */
+
+/*
+ * A server without a checkpoint since its promotion has a minimum, and its pages may be older than the last common
+ * checkpoint. At the end of a segment, pg_waldump may have stopped within a record.
+ */
+static bool rewind_crashed_knows_end(const struct action *action)
+{
+    const char *data_directory = action->config->data_directory;
+    const struct wal_end *found = &action->probe->wal_end;
+    struct control control;
+    uint64_t segment_bytes = 1;
+
+    return action->what.twin == TWIN_NO && wal_end_of_stopped(action->probe) &&
+           control_read(data_directory, &control, NULL) == 0 && control.state == CONTROL_IN_PRODUCTION &&
+           control.minimum.at == 0 && control.backup_start.at == 0 && !restored_is_unstarted(action->config) &&
+           found->timeline.no == control.timeline.no && lsn_cmp(found->end, control.checkpoint) > 0 &&
+           wal_segment_bytes(data_directory, &segment_bytes, NULL) == 0 && found->end.at % segment_bytes != 0;
+}
+
+/* After a failure the server recovers. */
+static int rewind_crashed_synced(struct action *action, const struct child_end *end, struct err *err)
+{
+    struct rewind *rewind = action->state;
+
+    (void)err;
+    if (!end->problem[0] && rewind_crashed_knows_end(action))
+        rewind->crashed = control_note_recovered(action->config->data_directory, action->probe->wal_end.end, NULL) < 0;
+    return 0;
+}
+
+int rewind_crashed_note_end(struct action *action, struct err *err)
+{
+    char program[PROGRAM_PATH_SIZE];
+    const char *const argv[] = { action_program(action, "initdb", program), "--sync-only", "--pgdata",
+                                 action->config->data_directory, NULL };
+
+    (void)err;
+    return rewind_crashed_knows_end(action) ? action_run(action, argv, NULL, rewind_crashed_synced) : 0;
+}
+
+/* --- by a start as a standby --- */
+
+static int rewind_crashed_await_recovery(struct action *action, struct err *err)
+{
+    struct postmaster_file file;
+    char reason[TEXT_SIZE];
+
+    if (server_ended(action)) {
+        server_log_explain(action->probe, reason, sizeof reason);
+        return err_set(err, ERR_REJOIN, "the server could not recover: %s", reason);
+    }
+    if (probe_find_postmaster(action->probe))
+        action_watch_replay(action);
+    if (action->probe->postmaster.pid && postmaster_read(action->config->data_directory, &file) &&
+        file.status == POSTMASTER_READY)
+        return 0;
+    return action_later(action, CHECK_EVERY_MS, rewind_crashed_await_recovery);
+}
+
+/* No client can connect to this server: it has no TCP address, and its socket is in raftmgr's own directory. The
+ * archive may have the new primary's timeline already, which this server cannot follow. */
+int rewind_crashed_recover(struct action *action, struct err *err)
+{
+    char sockets[FILE_PATH_SIZE];
+    const char *extra[] = { "-c", "listen_addresses=",
+                            "-c", sockets,
+                            "-c", "unix_socket_permissions=0700",
+                            "-c", "recovery_target_timeline=current",
+                            NULL };
+
+    action->replayed.at = 0; /* a primary's old position is its end */
+    action->copy_wait = COPY_WAITS_RECOVERY;
+    (void)snprintf(sockets, sizeof sockets, "unix_socket_directories=%s", action->config->runtime_directory);
+    int failed = server_start(action, extra, err);
+    return failed ? failed : rewind_crashed_await_recovery(action, err);
+}
+
+static int rewind_crashed_await_shutdown(struct action *action, struct err *err)
+{
+    struct control control;
+
+    if (!server_ended(action) || instance_count(&action->probe->instance, err) != 0)
+        return action_later(action, CHECK_EVERY_MS, rewind_crashed_await_shutdown);
+    int failed = control_read(action->config->data_directory, &control, err);
+    if (failed)
+        return failed;
+    if (control.state != CONTROL_SHUT_DOWN_IN_RECOVERY && control.state != CONTROL_SHUT_DOWN)
+        return err_set(err, ERR_REJOIN, "the server did not shut down in good order");
+    return 0;
+}
+
+int rewind_crashed_shut_down(struct action *action, struct err *err)
+{
+    (void)probe_signal_postmaster(action->probe, SIGINT);
+    return rewind_crashed_await_shutdown(action, err);
+}
