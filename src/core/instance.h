@@ -57,6 +57,7 @@ struct pg_action {
     bool with_diverged;                          /* REMOVE_OLD: likewise */
     struct lsn fork; /* REWIND: WAL from here on is not the primary's; 0: not known. It is only cut off if the server
                         has not applied it */
+    bool may_copy;   /* REWIND: a base backup may take the place of pg_rewind because it is faster */
     struct history source_history; /* REWIND: the primary's */
     enum twin twin;                /* REWIND: how much the server's own timeline at `fork` looks like the primary's */
     uint32_t slot_count;

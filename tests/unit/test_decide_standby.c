@@ -180,19 +180,18 @@ static void a_crashed_primary_is_read_before_it_is_started(void)
     CU_ASSERT(bench.plan.action.kind == ACT_START_STANDBY && bench.plan.action.conf.upstream == 0);
 }
 
-static void only_an_old_pg_rewind_waits_for_a_checkpoint(void)
+static void only_rejoin_clone_lets_a_rewind_choose_a_copy(void)
 {
     static struct bench bench;
 
     begin_without_its_source(&bench, 0);
     bench.view.pg = (struct pg_status){ .state = PG_ABSENT, .can_rewind_again = true };
-    bench.primary.checkpointed = false;
-    bench.primary.version_number = 150018;
+    bench.view.rejoin = REJOIN_REWIND;
     node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
-    CU_ASSERT_EQUAL(bench.plan.action.kind, ACT_NONE);
-    bench.primary.version_number = 160000;
+    CU_ASSERT(bench.plan.action.kind == ACT_REWIND && !bench.plan.action.may_copy);
+    bench.view.rejoin = REJOIN_CLONE;
     node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
-    CU_ASSERT_EQUAL(bench.plan.action.kind, ACT_REWIND);
+    CU_ASSERT(bench.plan.action.kind == ACT_REWIND && bench.plan.action.may_copy);
 }
 
 /* A link that fails again and again must not end in "clone this node". */
@@ -265,7 +264,7 @@ static const struct unit_test tests[] = {
     { "a start that fails is not cancelled", a_start_that_fails_is_not_cancelled },
     { "a standby whose WAL is gone is cloned", a_standby_whose_wal_is_gone_is_cloned },
     { "a crashed primary is read before it is started", a_crashed_primary_is_read_before_it_is_started },
-    { "only an old pg_rewind waits for a checkpoint", only_an_old_pg_rewind_waits_for_a_checkpoint },
+    { "only rejoin = clone lets a rewind choose a copy", only_rejoin_clone_lets_a_rewind_choose_a_copy },
     { "an interrupted rewind is repeated", an_interrupted_rewind_is_repeated },
     { "a rewound server gets its WAL from the next primary", a_rewound_server_gets_its_wal_from_the_next_primary },
     { "a rewound server does not start for ever", a_rewound_server_does_not_start_for_ever },

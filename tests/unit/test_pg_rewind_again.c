@@ -99,6 +99,7 @@ static void a_refused_base_backup_leaves_the_data_to_pg_rewind(void)
     host_make_data();
     host_put("psql", "#!/bin/sh\ncase $* in *pg_ls_waldir*) echo t ;; *) exit 2 ;; esac\n");
     action.fork.at = 0x300028;
+    action.may_copy = true;
     struct pg *pg = host_open();
     host_run(pg, &action);
     CU_ASSERT_PTR_NOT_NULL(strstr(host.steps, "going on with a base backup\n"));
@@ -109,10 +110,26 @@ static void a_refused_base_backup_leaves_the_data_to_pg_rewind(void)
     host_close(pg);
 }
 
+static void a_faster_base_backup_needs_permission(void)
+{
+    struct pg_action action = host_action(ACT_REWIND);
+
+    host_begin("again-unasked");
+    host_make_data();
+    host_put("psql", "#!/bin/sh\necho t\n");
+    action.fork.at = 0x300028;
+    struct pg *pg = host_open();
+    host_run(pg, &action);
+    CU_ASSERT_PTR_NULL(strstr(host.steps, "base backup"));
+    CU_ASSERT_TRUE(host_has("data/rewound"));
+    host_close(pg);
+}
+
 static const struct unit_test tests[] = {
     { "after a boot only the earliest fork is safe", after_a_boot_only_the_earliest_fork_is_safe },
     { "without a note a base backup follows", without_a_note_a_base_backup_follows },
     { "a version file that was left empty goes", a_version_file_that_was_left_empty_goes },
+    { "a faster base backup needs permission", a_faster_base_backup_needs_permission },
     { "a refused base backup leaves the data to pg_rewind", a_refused_base_backup_leaves_the_data_to_pg_rewind },
 };
 

@@ -12,7 +12,6 @@
 
 #define RECEIVE_DELAY_MIN_MS 60000
 #define CONFIGURES_IN_VAIN 2
-#define REWIND_AT_ONCE_MAJOR 16       /* from this version on pg_rewind sees a promotion before its checkpoint */
 #define VERSION_NUMBERS_A_MAJOR 10000 /* server_version_num 150018 is PostgreSQL 15 */
 
 enum comparison { COMPARE_UNKNOWN, COMPARE_FOLLOW, COMPARE_DIVERGED };
@@ -148,8 +147,7 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
         node_because(turn, WHY_STANDBY_MAJOR, NULL);
         return;
     }
-    if (kind == ACT_REWIND && !report->checkpointed &&
-        report->version_number < REWIND_AT_ONCE_MAJOR * VERSION_NUMBERS_A_MAJOR) {
+    if (kind == ACT_REWIND && !report->checkpointed) {
         node_because(turn, why, "waits for the first checkpoint of the new primary");
         return;
     }
@@ -157,6 +155,7 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
     struct pg_action *action = node_want(turn, kind, REPLAY_TIMEOUT_US, &conf);
     const struct member *near = kind == ACT_CLONE ? node_find_near_source(turn, primary) : NULL;
     action->from_standby = near != NULL;
+    action->may_copy = turn->view->rejoin == REJOIN_CLONE;
     action->source_id = (near ? near : primary)->node_id;
     action->source_history = report->history;
     (void)text_copy(action->source_conninfo, sizeof action->source_conninfo, (near ? near : primary)->conninfo);

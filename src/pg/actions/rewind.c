@@ -4,7 +4,7 @@
  * The order of the steps matters: after an interruption at any point, the data directory must not look better than it
  * is. Until the directory is marked as unfinished, the server can be started as it is. From then on the node counts as
  * having no data. If the rewind is interrupted, the next one undoes it first, and may have another source. Where that
- * is not possible, or pg_rewind would take longer, a base backup takes its place (rewind_whole.c).
+ * is not possible, a base backup takes the place of pg_rewind (rewind_whole.c).
  *
  * If the server has applied none of the WAL beyond the fork, as a delayed standby, pg_rewind is not needed: that WAL is
  * cut off.

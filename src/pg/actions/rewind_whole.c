@@ -3,7 +3,8 @@
  *
  * pg_rewind copies all of the source's pg_wal, and the server then replays all WAL since the last common checkpoint. A
  * base backup copies the data, and needs only the WAL from its own beginning on. So it is faster where a busy server
- * has more WAL than data. It is also the way out of a rewind that cannot be repeated.
+ * has more WAL than data, but only rejoin = clone allows that choice. With rejoin = rewind it is no more than the way
+ * out of a pg_rewind that has made the data useless, and cannot be repeated.
  *
  * Either way the old data is given up, as pg_rewind would. The diverged WAL, the node's own files and its logs stay.
  */
@@ -44,7 +45,7 @@ bool rewind_whole_may_pay(const struct action *action)
     struct rewound_note note;
 
     (void)rewound_read(action->config, &note);
-    return !rewind->again && rewind->fork == REWIND_FORK_UNKNOWN && action->what.fork.at != 0 &&
+    return action->what.may_copy && !rewind->again && rewind->fork == REWIND_FORK_UNKNOWN && action->what.fork.at != 0 &&
            action->what.twin == TWIN_NO && !note.whole && !clone_is_restore(how) && !how->basebackup_options[0];
 }
 

@@ -94,12 +94,12 @@ class Disks:
 
 
 @contextmanager
-def trial_with_disks(stage, note):
+def trial_with_disks(stage, note, rejoin):
     """Two nodes and a witness. Yields the trial, the disks of each node, and the programs."""
-    cluster = stage.new_cluster(log_level="DEBUG")
+    cluster = stage.new_cluster(log_level="DEBUG", failure_timeout="3s", lease_ttl="5s")  # a cut primary has time to diverge
     programs = Rewinds(cluster)
     for node in cluster.data_nodes:
-        node.settings.update(pg_bindir=programs.directory)
+        node.settings.update(pg_bindir=programs.directory, rejoin=rejoin)
     disks = {node: Disks(node) for node in cluster.data_nodes}
     with trial_on(cluster, note, *disks.values()) as trial:
         trial.primary.sql(BULK, database="app", timeout_s=REJOIN_S)
@@ -169,7 +169,7 @@ def no_base_backup(node):
 @scenario(durability=(), root=True, program="mkfs.ext4", bare=OWN_DISKS)
 def rewind_power_cut(stage, note):
     """the power is cut when pg_rewind has written its pages, and again at each step of the rejoin: the rewind is repeated"""
-    with trial_with_disks(stage, note) as (trial, disks, programs):
+    with trial_with_disks(stage, note, "rewind") as (trial, disks, programs):
         node, word = trial.primary, diverge(trial, disks)
         programs.hold(options="--no-sync")
         node.boot()
@@ -192,8 +192,8 @@ def rewind_power_cut(stage, note):
 
 @scenario(durability=(), root=True, program="mkfs.ext4", bare=OWN_DISKS)
 def rewind_by_base_backup(stage, note):
-    """with more WAL than data, a base backup takes pg_rewind's place: across power cuts, and the node keeps its logs"""
-    with trial_with_disks(stage, note) as (trial, disks, _):
+    """with rejoin = clone and more WAL than data, a base backup takes pg_rewind's place, across power cuts"""
+    with trial_with_disks(stage, note, "clone") as (trial, disks, _):
         for node in trial.cluster.data_nodes:
             node.sql("ALTER SYSTEM SET wal_keep_size = '1GB'")
             node.sql("SELECT pg_reload_conf()")
