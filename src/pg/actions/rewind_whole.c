@@ -45,8 +45,9 @@ bool rewind_whole_may_pay(const struct action *action)
     struct rewound_note note;
 
     (void)rewound_read(action->config, &note);
-    return action->what.may_copy && !rewind->again && rewind->fork == REWIND_FORK_UNKNOWN && action->what.fork.at != 0 &&
-           action->what.twin == TWIN_NO && !note.whole && !clone_is_restore(how) && !how->basebackup_options[0];
+    return action->what.may_copy && !rewind->again && rewind->fork == REWIND_FORK_UNKNOWN &&
+           action->what.fork.at != 0 && action->what.twin == TWIN_NO && !note.whole && !clone_is_restore(how) &&
+           !how->basebackup_options[0];
 }
 
 /* Without an answer, pg_rewind does the work, or names the cause. */

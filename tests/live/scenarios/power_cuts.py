@@ -85,6 +85,10 @@ class Disks:
         moment = self.node.host.kill()
         for mount in self.mounts:
             wait_for(f"{mount} to be free", lambda mount=mount: run(["umount", mount], check=False).returncode == 0, REJOIN_S)
+            # A mount namespace may still hold the dead file system, and mount would use its loop device again.
+            if run(["losetup", "--associated", f"{mount}.img"]).stdout:
+                run(["cp", "--sparse=always", f"{mount}.img", f"{mount}.new"])
+                os.replace(f"{mount}.new", f"{mount}.img")
         self.mount()
         return moment
 
