@@ -31,12 +31,13 @@ STEPS = {
                                 "asking for restore_command", "waiting for the server to sync its files", REPLAYS),
     REWINDS: ("saving the diverged WAL", "saving WAL for another rewind", "noting when the data files were changed",
               "saving this node's own files", "writing what is saved to disk", "marking the data directory as unfinished"),
-    STARTS: (REWINDS, "undoing the last rewind", "finding the fork", "saving the WAL that the server starts from",
+    "restoring this node's own files": (REWINDS,),     # until now, a start may come before the rewind
+    STARTS: ("undoing the last rewind", "finding the fork", "saving the WAL that the server starts from",
              "restoring this node's own files", "making the server a standby", "clearing the mark"),
     "confirming the settings": (STARTS, REPLAYS),
 }
 COPY_STEPS = {
-    "copying": ("saving the diverged WAL before a base backup", "making room for the copy", "removing the data that is not kept"),
+    "copying": ("saving the diverged WAL before a base backup", "removing the data that is not kept"),
     STARTS: ("copying", "making a standby of the copy"),
     "confirming the settings": (REPLAYS,),
 }
@@ -190,6 +191,8 @@ def rewind_power_cut(stage, note):
         cut_in_each(disks, node, STEPS)
         rejoined(trial, node, word)
         no_base_backup(node)
+        if not began(node, "undoing the last rewind"):
+            raise Failure(f"no power cut has met the rewind of {node.name}")
         note(f"{began(node, 'undoing the last rewind')} undone rewinds")
         trial.finish(next_failure=False)
 
