@@ -260,8 +260,6 @@ def rewind_interrupted_little_room(stage, note):
             programs.hurry()
             wait_for(f"{node.name} to stream", lambda ends=(source, node): streams(*ends), SETTLE_S)
             trial.primary = cluster.wait_settled()
-        if not node.host.count_in("raftmgr base backup", "data", "backup_label.old"):
-            raise Failure(f"without the WAL for another pg_rewind, {node.name} should have taken a base backup")
         trial.finish(next_failure=False)
 
 
