@@ -4,7 +4,7 @@ import os
 from contextlib import contextmanager
 
 from cluster import Cluster
-from scenarios.rewinds import actions
+from scenarios.rewinds import slot_rounds
 from shell import Failure, wait_for
 
 BARE = "it has slots and an archive of its own"
@@ -32,7 +32,7 @@ class SmallWalCluster(Cluster):
 
 
 def new_cluster(stage, conf="", data=2, witnesses=1, kind=SmallWalCluster):
-    cluster = kind(stage.new_place(), stage.build, data, witnesses, stage.debug, **PATIENT)
+    cluster = kind(stage.new_place(), stage.build, data, witnesses, debug=True, **PATIENT)  # for slot_rounds()
     cluster.conf = conf
     return cluster
 
@@ -57,9 +57,9 @@ def position(node, name):
 
 def remove_unheld_wal(primary, standbys):
     """Lets raftmgrd move the standbys' slots. Then each server removes the WAL that no slot holds."""
-    before = {node: actions(node, "slots") for node in standbys}
+    before = {node: slot_rounds(node) for node in standbys}
     wait_for("the standbys to look after their slots",
-             lambda: all(actions(node, "slots") > count for node, count in before.items()), SAID_S, 0.5)
+             lambda: all(slot_rounds(node) > count for node, count in before.items()), SAID_S, 0.5)
     for node in (primary, *standbys) * 2:
         node.sql("CHECKPOINT", timeout_s=30)
 

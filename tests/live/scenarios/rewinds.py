@@ -151,7 +151,12 @@ def rewind_interrupted(stage, note):
         trial.stop()
 
 
-@scenario(data=3, witnesses=0)
+def slot_rounds(node):
+    """How often a daemon has begun to look after its slots. Only its log at DEBUG tells."""
+    return node.host.count_in('pg.step action="slots" step="connecting"', "daemon.log")
+
+
+@scenario(data=3, witnesses=0, log_level="DEBUG")
 def away_over_a_failover(trial):
     """a standby is away while its primary is replaced: the next primary has kept the WAL that it needs"""
     away, following = trial.standbys
@@ -162,8 +167,8 @@ def away_over_a_failover(trial):
     trial.writes_again()
     trial.primary.sql("CHECKPOINT", timeout_s=60)
     # The other standby looks after its slots twice. Then it removes all WAL that no slot holds.
-    done = actions(following, "slots")
-    wait_for(f"{following.name} to update its slots", lambda: actions(following, "slots") >= done + 2, SLOTS_S, 0.5)
+    done = slot_rounds(following)
+    wait_for(f"{following.name} to update its slots", lambda: slot_rounds(following) >= done + 2, SLOTS_S, 0.5)
     following.sql("CHECKPOINT", timeout_s=60)
     trial.fault(now_us())
     trial.primary.kill_postmaster()
