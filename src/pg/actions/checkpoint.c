@@ -122,7 +122,7 @@ static bool checkpoint_was_long(const struct action *action)
     const struct checkpoint *checkpoint = action->state;
 
     return action->what.hands_over && checkpoint->took_us >= SHORT_US &&
-           checkpoint_left_us(action) > 2 * checkpoint->took_us;
+           checkpoint_left_us(action) > checkpoint->took_us + checkpoint->took_us / 2;
 }
 
 /* --- the archiver --- */
