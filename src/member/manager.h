@@ -107,7 +107,7 @@ void manager_guard(struct manager *manager, bool alive, enum guard_wish mode, in
 /* A connection to another member has opened. It receives this member's report at once. */
 void manager_peer_up(struct manager *manager);
 /* From now on, a planned stop of the primary waits for manager_prepared(). */
-void manager_await_preparations(struct manager *manager);
+void manager_await_preparations(struct manager *manager, bool holds_clients);
 /* The preparations for a planned stop are over. refusal: why the server must not stop; NULL: it may. */
 void manager_prepared(struct manager *manager, const char *refusal, int64_t now_us);
 /* An operator restarts this node's PostgreSQL, and waits until until_us. */

@@ -48,9 +48,10 @@ void manager_peer_up(struct manager *manager)
     manager->hello_at_us = 0; /* one that was sent before had no way to the leader */
 }
 
-void manager_await_preparations(struct manager *manager)
+void manager_await_preparations(struct manager *manager, bool holds_clients)
 {
     manager->node.prepares_stop = true;
+    manager->node.holds_clients = holds_clients;
 }
 
 void manager_prepared(struct manager *manager, const char *refusal, int64_t now_us)

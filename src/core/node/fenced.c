@@ -334,6 +334,7 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
     action->stop_fast_us = kind == ACT_STOP ? fast_us : 0;
     action->rest_archiver = target && wal_report_takes_archive(turn->cluster, turn->view, operation->to);
     action->hands_over = action->read_end = target != NULL;
+    action->ends_idle = target && !turn->view->holds_clients;
     action->planned = true;
     action->clients_wait = target || turn->cluster->change.wish.kind == CHANGE_RESTORE;
     if (target)

@@ -131,6 +131,7 @@ struct node_view {
     enum restart_step restart;
     int64_t restart_until_us; /* the order ends then; from RESTART_STOP on: the server should serve again by then */
     bool host_stops;          /* the host shuts down: the server is stopped, and not started again */
+    bool holds_clients;       /* a pooler or pre_demote may make clients wait before the primary stops */
     bool prepares_stop;       /* raftmgrd has work to do before the primary stops: it pauses clients */
     uint64_t prepared_for;    /* operation.at of the switchover for which that is done */
     uint64_t refused_for;     /* likewise, for which it has failed, so that this node refuses the switchover */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 struct preparation {
+    const struct settings *settings;
     struct manager *manager;
     struct crank *crank;
     struct pre_demote *pre_demote;
@@ -16,6 +17,7 @@ struct preparation *preparation_new(uv_loop_t *loop, const struct settings *sett
     struct preparation *preparation = calloc(1, sizeof *preparation);
 
     assert(preparation);
+    preparation->settings = settings;
     preparation->manager = manager;
     preparation->crank = crank;
     preparation->pre_demote = pre_demote_new(loop, settings, manager, crank);
@@ -38,7 +40,7 @@ void preparation_turn(struct preparation *preparation, int64_t now_us)
     bool asked = manager_snapshot(manager).node->restart == RESTART_PREPARE;
     const char *refusal = NULL;
 
-    manager_await_preparations(manager);
+    manager_await_preparations(manager, preparation->settings->pgbouncer[0] || preparation->settings->pre_demote[0]);
     if (manager_snapshot(manager).prepare_stop) {
         asked = pre_demote_is_over(preparation->pre_demote, &refusal);
         pause_for = asked && !refusal ? manager_snapshot(manager).cluster->operation.at : 0;

@@ -2,8 +2,8 @@
  * idle_sessions.h - ends the idle sessions of a primary just before its shutdown, while the others still write.
  *
  * The shutdown checkpoint begins only when the last session has ended, and each needs a millisecond or two of a
- * processor for that. An idle client gets the same error as from the shutdown, a moment earlier. This comes after
- * pre_demote and the pause of the poolers, when nothing calls the switchover off any more.
+ * processor for that. An idle client gets the same error as from the shutdown, a moment earlier. Nothing calls
+ * the switchover off any more by then. Clients that a pooler holds would wait for this too, so it is left out for them.
  */
 #ifndef RAFTMGR_PG_ACTIONS_IDLE_SESSIONS_H
 #define RAFTMGR_PG_ACTIONS_IDLE_SESSIONS_H
