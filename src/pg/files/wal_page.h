@@ -2,6 +2,8 @@
 #ifndef RAFTMGR_PG_FILES_WAL_PAGE_H
 #define RAFTMGR_PG_FILES_WAL_PAGE_H
 
+#include <stdint.h>
+
 #define PAGE_BYTES 8192
 #define PAGE_TIMELINE 4            /* xlp_tli */
 #define PAGE_ADDRESS 8             /* xlp_pageaddr: the position of the page in the WAL */
