@@ -228,7 +228,8 @@ static void standby_rejoin_diverged(struct node_turn *turn)
     bool rewind_fails = view->failed_kind == ACT_REWIND && view->failed_count >= 2;
     /* pg_rewind sees no difference between two timelines with the same number, and changes nothing (R9). */
     struct token token = turn->cluster->primary.token;
-    bool in_vain = token_is(view->rewound_under, token) || token_is(view->unchanged_under, token);
+    bool in_vain = view->acting != ACT_REWIND && /* else the status is from before its end */
+                   (token_is(view->rewound_under, token) || token_is(view->unchanged_under, token));
 
     turn->plan->diverged_at = standby_find_fork(turn);
     turn->plan->diverged_under = turn->cluster->primary.token;
