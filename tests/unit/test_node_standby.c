@@ -182,6 +182,10 @@ static void the_end_is_final_before_it_is_compared(void)
     CU_ASSERT(plan.action.kind == ACT_START_STANDBY && plan.action.conf.upstream == A);
     view.pg.was_primary = true;
     node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_STOP && plan.action.read_end);
+    view.failed_kind = ACT_STOP; /* its WAL cannot be read from disk */
+    view.failed_count = 1;
+    node_decide(&cluster, &view, NOW, &plan);
     CU_ASSERT(plan.action.kind == ACT_START_STANDBY && plan.action.conf.upstream == 0);
 }
 
