@@ -214,8 +214,10 @@ static void changes_keep_maker_off(struct world *world)
 {
     struct changes *changes = &world->changes;
     const struct change *change = &world->check.reference.change;
+    const struct host *leader = operator_through(world, true);
 
-    if (operator_through(world, true))
+    /* The only voter of a pair decides nothing after an absence, until the other node has reported. */
+    if (leader && leader->manager.leader_plan.why != WHY_ALONE)
         changes->led_us = world->now_us;
     if (change->sealed && world->now_us - changes->led_us < LEADERLESS_US)
         return;
