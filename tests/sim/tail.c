@@ -34,14 +34,14 @@ static void tail_add(struct host *host, struct wal tail)
     world_trace(host, "pg: adds a tail up to %" PRIu64, tail.end);
 }
 
+/* The planted bug: the pages of another timeline take the place of the node's own. */
 static void tail_take_any(struct host *host)
 {
     const struct world *world = host->world;
 
     for (uint32_t i = 0; i < world->profile.data; i++) {
         struct wal other = world->hosts[i].server.wal;
-        if (other.branch >= 0 && other.end > host->server.wal.end &&
-            wal_timeline(world, other) != wal_timeline(world, host->server.wal))
+        if (other.branch >= 0 && wal_timeline(world, other) != wal_timeline(world, host->server.wal))
             tail_add(host, other);
     }
 }
