@@ -34,16 +34,13 @@ static void tail_add(struct host *host, struct wal tail)
     world_trace(host, "pg: adds a tail up to %" PRIu64, tail.end);
 }
 
-/* The planted bug: the pages of another timeline take the place of the node's own. */
-static void tail_take_any(struct host *host)
+/* The planted bug: the same segment of the timeline before is sent, and its pages take the place of the node's own. */
+static void tail_take_foreign(struct host *host)
 {
-    const struct world *world = host->world;
+    const struct branch *own = &host->world->branches[host->server.wal.branch];
 
-    for (uint32_t i = 0; i < world->profile.data; i++) {
-        struct wal other = world->hosts[i].server.wal;
-        if (other.branch >= 0 && wal_timeline(world, other) != wal_timeline(world, host->server.wal))
-            tail_add(host, other);
-    }
+    if (own->parent >= 0)
+        tail_add(host, (struct wal){ .branch = own->parent, .end = own->fork });
 }
 
 int64_t tail_take(struct host *host)
@@ -55,10 +52,10 @@ int64_t tail_take(struct host *host)
     const struct host *source = world_host(world, wish.node_id);
 
     act->action.tail.node_id = 0;
-    if (world->plant == PLANT_TAIL_FOREIGN)
-        tail_take_any(host);
     if (wish.node_id == 0)
         return 0;
+    if (world->plant == PLANT_TAIL_FOREIGN)
+        tail_take_foreign(host);
     act->result.tail.node_id = wish.node_id;
     if (!tail_source_answers(host, source)) {
         (void)text_copy(act->result.tail.missed, TEXT_SIZE, "it has not arrived in time");
