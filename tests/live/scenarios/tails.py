@@ -51,7 +51,7 @@ def check_missed(trial, reason, *statements):
         raise Failure(f"{trial.primary.name} was not rewound")
 
 
-@scenario(quick=True, durability=("async",))
+@scenario(quick=True, durability=("quorum", "async"))
 def tail_taken(trial):
     """the new primary has what no standby had received: no row is lost, and the old primary needs no rewind"""
     check_taken(trial, TABLE)
