@@ -177,7 +177,7 @@ def repmgr_standby_follow(trial):
 
 def found_without_checksums(stage):
     """A cluster whose first server is as initdb makes it: without checksums, and wal_log_hints waits for a restart."""
-    cluster = stage.new_cluster(data=2, witnesses=1)
+    cluster = stage.new_cluster(data=2, witnesses=1, fence_module="off")  # the module would need a restart
     first = cluster.nodes[0]
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])
