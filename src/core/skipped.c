@@ -3,12 +3,16 @@
 
 #include <stdlib.h>
 
-/* Gaps before the founding are PostgreSQL's: a restore has passed over the timelines that its archive had. */
+/*
+ * Gaps before the founding are PostgreSQL's: a restore has passed over the timelines that its archive had. An upgrade
+ * begins a new archive. `rmctl restore` also begins the list anew, but the archive and its backups go on.
+ */
 static uint32_t skipped_founded_on(const struct cluster *cluster)
 {
     const struct known_timeline *first = &cluster->known_timelines[0];
+    bool restored = cluster->generation.no != 0 && cluster->generation.wish.kind == CHANGE_RESTORE;
 
-    return cluster->epoch == 0 && first->parent.no == 0 ? first->timeline.no : 0;
+    return cluster->epoch == 0 && !restored && first->parent.no == 0 ? first->timeline.no : 0;
 }
 
 struct timeline skipped_last(const struct cluster *cluster, const struct history *history, struct timeline timeline)

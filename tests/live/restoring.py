@@ -153,4 +153,6 @@ def commit_code(node):
 def commit(cluster, node):
     """Commits the restore, and returns the new primary when all nodes follow it."""
     restore(node, "--commit", "--confirm", commit_code(node))
+    if cluster.lived_in:
+        cluster.receiver.restored = True
     return cluster.wait_settled(RESTORE_S)

@@ -395,6 +395,10 @@ static void gaps_of_a_history_are_found(void)
     CU_ASSERT_EQUAL(last_skipped(&cluster, "1 0/8\n2 0/8\n3 0/8\n4 0/8\n5 0/8\n6 0/8\n7 0/8\n8 0/8\n", 9), 0);
     cluster.known_timelines[0].timeline.no = 3; /* founded on a restored copy */
     CU_ASSERT_EQUAL(last_skipped(&cluster, "1 0/10\n3 0/20\n", 4), 0);
+    cluster.generation = (struct generation){ .no = 1, .wish.kind = CHANGE_UPGRADE };
+    CU_ASSERT_EQUAL(last_skipped(&cluster, "1 0/10\n3 0/20\n", 4), 0);
+    cluster.generation.wish.kind = CHANGE_RESTORE; /* it has given timeline 2 up */
+    CU_ASSERT_EQUAL(last_skipped(&cluster, "1 0/10\n3 0/20\n", 4), 2);
 }
 
 static const struct unit_test tests[] = {

@@ -20,9 +20,11 @@
 #define TIMELINE_DIGITS 8
 
 /*
- * Its arguments: the directory, the number after which the archive must have a timeline, and "yes" to write. A file for
- * Barman goes into `streaming`, from where Barman takes it into `wals`. A placeholder is never the newest history,
- * which a restore would follow.
+ * Each script gets the directory, the option's value, "yes" to write, the primary's history and the last skipped
+ * number.
+ *
+ * A file for Barman goes into `streaming`, from where Barman takes it into `wals`. A placeholder is never the newest
+ * history, which a restore would follow.
  */
 static const char script[] =
     "cd -- \"$1\" || exit 1\n"
@@ -41,10 +43,9 @@ static const char script[] =
     "    printf '1\\t0/28\\treserved\\n' >$to/$name.tmp && sync $to/$name.tmp && mv $to/$name.tmp $to/$name &&\n"
     "        sync $to || exit 1\n"
     "done\n"
-    "[ $last -gt \"$2\" ] || { echo \"$PWD ends at timeline $last: let its receiver catch up\" >&2; exit 1; }\n"
+    "[ $last -gt \"$5\" ] || { echo \"$PWD ends at timeline $last: let its receiver catch up\" >&2; exit 1; }\n"
     "[ $to = . ] || [ \"$3\" != yes ] || echo 'the next run of \"barman cron\" takes new files in' >&2\n";
 
-/* The next two get the directory, the option's value, "yes" to write, and the primary's history. */
 #define SET_ASIDE                                                                                                      \
     "cd -- \"$1\" || exit 1\n"                                                                                         \
     "writes=$3 top=$PWD\n"                                                                                             \
@@ -68,22 +69,29 @@ static const char take_out_script[] = SET_ASIDE
     "    printf '1\\t0/28\\treserved\\n' >\"$file\" && sync \"$file\" || exit 1\n"
     "done\n";
 
-/* pg_receivewal begins at its newest file, and fetches only the history of that timeline and of later ones. */
-static const char resume_script[] =
-    SET_ASIDE "[ -d streaming ] && [ -d wals ] && cd streaming && top=$PWD\n"
-              "from=${2%:*} at=${2#*:}\n"
-              "for file in $(LC_ALL=C ls | LC_ALL=C awk -v from=\"x$from\" '/^[0-9A-F]+([.]|$)/ && !/history/ && \"x\" "
-              "$0 >= from'); do\n"
-              "    aside \"./$file\"\n"
-              "done\n"
-              "[ $writes = yes ] || exit 0\n"
-              "for number in $(printf %s \"$4\" | cut -f 1 | tail -n +2); do\n"
-              "    name=$(printf %08X.history \"$number\")\n"
-              "    [ -e \"$name\" ] || [ -e \"../wals/$name\" ] || [ \"$number\" -ge $((0x${at%????????????????})) ] "
-              "&& continue\n"
-              "    printf %s \"$4\" | awk -v last=\"$number\" '$1 < last' >\"$name\" && sync \"$name\" || exit 1\n"
-              "done\n"
-              ": >\"$at.partial\" && sync .\n";
+/*
+ * pg_receivewal begins at its highest segment, of whichever timeline. It fetches only the history of that timeline and
+ * of the later ones that it streams. Each other number, up to the last skipped one ($5), gets the rows before it.
+ */
+static const char resume_script[] = SET_ASIDE
+    "[ -d streaming ] && [ -d wals ] && cd streaming && top=$PWD\n"
+    "from=${2%:*} at=${2#*:}\n"
+    "for file in $(LC_ALL=C ls | LC_ALL=C awk -v from=\"x$from\" '/^[0-9A-F]+([.]|$)/ && !/history/ &&\n"
+    "    (\"x\" $0 >= from || \"x\" substr($0, 9) >= \"x\" substr(from, 10))'); do\n"
+    "    aside \"./$file\"\n"
+    "done\n"
+    "[ $writes = yes ] || exit 0\n"
+    "for number in $(printf %s \"$4\" | awk -v at=$((0x${at%????????????????})) -v skipped=\"$5\" '\n"
+    "    NR > 1 && $2 != end { while (++n < $1 && n <= skipped) print n }\n"
+    "    NR > 1 && $1 < at { print $1 }\n"
+    "    { n = $1; end = $2 }\n"
+    "    END { while (NR && ++n <= skipped) print n }'); do\n"
+    "    name=$(printf %08X.history \"$number\")\n"
+    "    [ -e $name ] || [ -e ../wals/$name ] && continue\n"
+    "    printf %s \"$4\" | awk -v last=\"$number\" '$1 < last' >$name.tmp && sync $name.tmp && mv $name.tmp $name ||\n"
+    "        exit 1\n"
+    "done\n"
+    ": >\"$at.partial\" && sync .\n";
 
 static void put_quoted(struct buf *command, const char *word)
 {
@@ -107,13 +115,15 @@ static int run_there(const char *place, size_t host_length, const char *const *w
     return system_run((const char *const[]){ "ssh", "--", host, (const char *)command.bytes, NULL }, err);
 }
 
-static int run_script(const char *text, const char *place, const char *value, const char *history, bool writes,
-                      struct err *err)
+static int run_script(const char *text, const char *place, const char *value, const char *history, json_int_t skipped,
+                      bool writes, struct err *err)
 {
     size_t length = strcspn(place, ":/");
     bool remote = length > 0 && place[length] == ':';
     struct stat directory;
+    char number[24];
 
+    (void)snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, skipped);
     const char *words[] = { "runuser",
                             "-u",
                             NULL,
@@ -126,6 +136,7 @@ static int run_script(const char *text, const char *place, const char *value, co
                             value,
                             writes ? "yes" : "no",
                             history,
+                            number,
                             NULL };
     if (remote)
         return run_there(place, length, words + 4, err);
@@ -168,25 +179,28 @@ static int follow_advice(struct cli *cli, const char *place, struct err *err)
     const char *value = options->resume ? options->resume : options->take_out;
     char advice[TEXT_SIZE];
     json_t *result = NULL;
+    json_int_t skipped = 0;
 
     if (!place || (options->resume && options->take_out) || !is_advice(value, options->resume))
         return err_set(err, ERR_USAGE, "name the archive's directory, and one option as \"rmctl status\" prints it");
     (void)text_print(advice, sizeof advice, "--%s %s\"", options->resume ? "resume" : "take-out", value);
     int failed =
         control_command(cli, "archive_repair", json_pack("{s:s}", "advice", advice), CONTROL_WAIT_MS, &result, err);
+    if (!failed && options->resume)
+        failed = ask_cluster(cli, 0, &skipped, err);
     if (!failed && !result_true(result, "named"))
         failed = err_set(err, ERR_REFUSED, "\"rmctl status\" does not ask for this repair");
     (void)text_copy(cli->hint, sizeof cli->hint,
                     failed && !options->force ? "with --force, the cluster need not agree" : "");
     if (!failed || options->force)
         failed = run_script(options->resume ? resume_script : take_out_script, place, value,
-                            result_text(result, "history"), !options->dry_run, err);
+                            result_text(result, "history"), skipped, !options->dry_run, err);
     json_decref(result);
     if (!failed && !options->dry_run)
         say(SAY_NOTICE, "%s",
             options->resume ? "start the program if it does not run, and take a base backup"
                             : "the files are out of the archive");
-    return failed;
+    return failed || options->dry_run || skipped == 0 ? failed : ask_cluster(cli, skipped, &skipped, err);
 }
 
 int run_archive_repair(struct cli *cli, struct err *err)
@@ -203,9 +217,7 @@ int run_archive_repair(struct cli *cli, struct err *err)
     if (!place && !asked)
         return err->code;
     cli->hint[0] = '\0';
-    char number[24];
-    (void)snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, skipped);
-    int failed = place ? run_script(script, place, number, "", !cli->options.dry_run, err) : 0;
+    int failed = place ? run_script(script, place, "", "", skipped, !cli->options.dry_run, err) : 0;
     if (failed || cli->options.dry_run)
         return failed ? err_wrap(err, "the archive is not repaired") : 0;
     if (place)

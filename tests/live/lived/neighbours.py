@@ -50,6 +50,7 @@ class WalReceiver:
         self.directory = host.mkdir("streamed")
         self.process = None
         self.remedies = 0
+        self.restored = False   # the cluster has gone back by `rmctl restore`
 
     def start(self, primary):
         """It goes on where its directory ends, with the present hosts, and without its pause between two tries."""
@@ -104,11 +105,11 @@ class WalReceiver:
         except Failure:
             wait_for(what, lambda: arrived() or self.follow_remedy(primary), NAMED_S, 1)
             wait_for(f"{what}, after the remedy", arrived, DELIVERY_S, 0.1)
-        self.repair_after_new_epoch(primary)
+        self.repair_gap(primary)
 
-    def repair_after_new_epoch(self, primary):
-        """Only `standby promote` may leave a gap in the timeline numbers, and status has to name it."""
-        if self.cluster.status()["cluster"]["epoch"] and "rmctl archive repair" in primary.status_text():
+    def repair_gap(self, primary):
+        """Only `standby promote` and a restore may leave a gap in the timeline numbers, and status has to name it."""
+        if (self.restored or self.cluster.status()["cluster"]["epoch"]) and "rmctl archive repair" in primary.status_text():
             primary.rmctl("archive", "repair", self.directory, timeout_s=NAMED_S)
 
 

@@ -193,16 +193,18 @@ def restore_lived_in(stage, note):
     first, second = cluster.data_nodes
     load = Load(cluster, 0, pinned=False)
     target, *moments = loaded_mark(cluster, load, "a")
+    cluster.receiver.wait_segment(first, end_segment(first))
+    cluster.receiver.stop()  # it is ahead of the target, and never sees the timeline that the restore gives up
     switch_to(cluster, second)
     second.sql("DROP TABLE marks", database="app")
     expect(restore(first, "--to", target), "pgBackRest", f"will be ahead: {cluster.receiver.SLOT}")
     primary = commit(cluster, first)
     check_load(cluster, load, *moments, now_us())
     check_marks(cluster, "a")
+    target = mark(cluster, "b")  # before the segment ends: the next copy then has the WAL that pg_receivewal lacks
     primary.host.run(["pgbackrest", "check"], timeout_s=RESTORE_S)
     belongings.check(cluster)
     note("restored")
-    target = mark(cluster, "b")
     mark(cluster, "never")
     restore(first, "--to", target)
     commit(cluster, first)
@@ -210,6 +212,31 @@ def restore_lived_in(stage, note):
     restore(first, "--finish")
     expect(cluster.primary().host.run(["pgbackrest", "verify", "--log-level-console=info"], timeout_s=RESTORE_S).stdout,
            "completed successfully")
+    expect(cluster.primary().status_text(), "lacks the skipped timeline 2")
+
+
+@scenario(durability=(), lived_in=True, program="pgbackrest")
+def restore_twice_streamed(stage, _note):
+    """pg_receivewal is far ahead on a timeline that an earlier restore has given up; the remedy of status lets it go on"""
+    cluster = stage.new_cluster(**PATIENT)
+    cluster.found()
+    cluster.before_scenario()
+    make_marks(cluster)
+    first, second = cluster.data_nodes
+    target = mark(cluster, "a")
+    switch_to(cluster, second)
+    write_segments(second, 12)
+    cluster.receiver.wait_segment(second, end_segment(second))
+    restore(first, "--to", target)
+    primary = commit(cluster, first)
+    end_segment(primary)
+    primary.sql("CHECKPOINT")  # the next copy has no WAL from before it
+    target = mark(cluster, "b")
+    mark(cluster, "never")
+    restore(first, "--to", target)
+    primary = commit(cluster, first)
+    cluster.receiver.wait_segment(primary, end_segment(primary))
+    cluster.repository.back_up(primary)
 
 
 @scenario(durability=(), program="barman", bare=BARE)
