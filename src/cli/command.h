@@ -45,7 +45,7 @@ __extension__ typedef unsigned __int128 option_set;
      TAKES(TABLESPACE) | TAKES(JOIN) | TAKES(WITNESS) | TAKES(ADDRESS) | TAKES(TO) | TAKES(TO_LOCATION) |              \
      TAKES(CONFIRM) | TAKES(TIMEOUT) | TAKES(WATCH) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(EXPIRES) | TAKES(ONCE) |   \
      TAKES(REPLACE) | TAKES(JDBC) | TAKES(POSTGRESQL) | TAKES(AT) | TAKES(CANCEL) | TAKES(VALID_UNTIL) | TAKES(JSON) | \
-     TAKES_CHANGE)
+     TAKES(PENDING) | TAKES_CHANGE)
 
 #define OPTION_FIELD_FLAG(field) bool field;
 #define OPTION_FIELD_TEXT(field) const char *field;

@@ -315,7 +315,8 @@ static const struct command top_commands[] = {
       .topic = TOPIC_PLAN,
       .args = "[NODE]",
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(ALL) | TAKES(FORCE) | TAKES(AT) | TAKES(CANCEL) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = TAKES_CONFIG | TAKES(ALL) | TAKES(PENDING) | TAKES(FORCE) | TAKES(AT) | TAKES(CANCEL) | TAKES(DRY_RUN) |
+               TAKES(TIMEOUT),
       .brief = "restart PostgreSQL on a node, for settings that need it",
       .more =
           "Without NODE, it is this node. The primary stays the primary if it is back within 10 s. "
@@ -323,7 +324,7 @@ static const struct command top_commands[] = {
           "a standby takes over. With --all, the nodes restart one after the other, the primary last: a standby takes\n"
           "its role over first. If max_connections or the like was lowered, the primary restarts first instead.\n"
           "If some nodes wait for a restart by \"rmctl status\", --all leaves the others out, except with --force. So\n"
-          "the same command goes on after an interruption.",
+          "the same command goes on after an interruption. --pending is for scripts: if none waits, it restarts none.",
       .run = run_restart },
     { .name = "pause",
       .topic = TOPIC_PLAN,

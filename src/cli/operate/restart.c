@@ -83,6 +83,14 @@ static bool restart_all_wait(const struct status *status, void *ctx)
     return rolling_count_waiting(&view, ctx);
 }
 
+/* A change of a moment ago may not show on any node yet. */
+static bool restart_pending_wait(const struct status *status, void *ctx)
+{
+    const uint32_t *waiting = ctx;
+
+    return restart_all_wait(status, ctx) && *waiting > 0;
+}
+
 /* The state of the command between two restarts. */
 struct interval {
     struct rolling rolling;
@@ -122,15 +130,17 @@ static int restart_await(struct cli *cli, struct interval *interval, struct err 
                        : "the other nodes are not restarted: a standby does not stream from the primary");
 }
 
-static void restart_tell_omitted(const struct interval *interval)
+static void restart_tell_omitted(const struct cli *cli, const struct interval *interval)
 {
     for (uint32_t i = 0; i < interval->rolling.omitted_count; i++) {
         const char *name = interval_name(interval, interval->rolling.omitted[i].node_id);
         if (interval->rolling.omitted[i].why == ROLLING_SILENT)
             say(SAY_WARNING, "PostgreSQL on node \"%s\" does not answer, and is left out", name);
-        else
+        else if (!cli->options.pending)
             say(SAY_INFO, "node \"%s\" does not wait for a restart, and is left out: --force restarts it too", name);
     }
+    if (cli->options.pending && interval->rolling.count == 0 && !interval->moved)
+        say(SAY_NOTICE, "no node waits for a restart");
 }
 
 /* Says which nodes are left if the command ends early. begun: raftmgrd restarts the first of them, whatever happens. */
@@ -171,7 +181,7 @@ static int restart_in_order(struct cli *cli, const struct status *status, struct
     interval->first = status;
     interval->again = NULL;
     rolling_begin(rolling, &view);
-    restart_tell_omitted(interval);
+    restart_tell_omitted(cli, interval);
     for (; rolling->next < rolling->count; rolling_advance(rolling)) {
         restart_note_rest(interval, false);
         int failed = restart_await(cli, interval, err);
@@ -214,8 +224,9 @@ static int restart_all(struct cli *cli, struct err *err)
     if (loaded)
         return loaded;
     if (!cli->options.force)
-        (void)await_status(cli, RESTART_SETTLE_S, restart_all_wait, &waiting);
-    interval.rolling.every = waiting == 0;
+        (void)await_status(cli, RESTART_SETTLE_S, cli->options.pending ? restart_pending_wait : restart_all_wait,
+                           &waiting);
+    interval.rolling.every = waiting == 0 && !cli->options.pending;
     for (int i = 0; i < ROLLING_ATTEMPTS_MAX; i++) {
         AUTO(status) status = { 0 };
         if (interval.again)
@@ -238,6 +249,10 @@ int run_restart(struct cli *cli, struct err *err)
 {
     const char *node_name = cli->options.arguments[0];
 
+    if (cli->options.pending && (node_name || cli->options.force || schedule_is_meant(&cli->options)))
+        return err_set(err, ERR_USAGE, "--pending cannot be used with a node, --force, --at or --cancel");
+    if (cli->options.pending)
+        return restart_all(cli, err);
     if (cli->options.all && node_name)
         return err_set(err, ERR_USAGE, "--all restarts every node: leave the name out");
     if (!schedule_is_meant(&cli->options))

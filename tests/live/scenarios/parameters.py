@@ -24,9 +24,9 @@ def waits_for_restart(cluster, nodes, kinds=("needed", "in place")):
     wait_for("the status to ask for restarts", told, ASKED_S, 0.2)
 
 
-def restart_all(trial, expected):
+def restart_all(trial, expected, option="--all"):
     """Restarts all servers, and returns which node is the primary then."""
-    trial.primary.rmctl("restart", "--all", timeout_s=RESTARTS_S)
+    trial.primary.rmctl("restart", option, timeout_s=RESTARTS_S)
     trial.primary = trial.cluster.wait_settled()
     trial.writes_again()
     values = [shown(node) for node in trial.cluster.data_nodes]
@@ -58,6 +58,21 @@ def max_connections_for_all(trial):
     restart_all(trial, "70")
     trial.primary.rmctl("config", "reset", "max_connections")
     restart_all(trial, "60")
+
+
+@scenario()
+def restart_pending(trial):
+    """restart --pending sees a parameter that was set a moment ago, and restarts nothing when it is repeated"""
+    trial.fault(now_us())
+    share(trial, "max_connections", "150")
+    restart_all(trial, "150", "--pending")
+    before = [node.postmaster() for node in trial.cluster.data_nodes]
+    for more in (["--force"], [trial.primary.name], ["--at", "+1h"]):
+        if trial.primary.rmctl("restart", "--pending", *more, check=False).returncode != 1:
+            raise Failure(f"--pending was accepted with {more}")
+    said = trial.primary.rmctl("restart", "--pending", timeout_s=RESTARTS_S).stderr
+    if "no node waits" not in said or before != [node.postmaster() for node in trial.cluster.data_nodes]:
+        raise Failure(f"no restart was needed: {said}")
 
 
 @scenario()
