@@ -430,7 +430,7 @@ cover: ## how much of each file unit tests and some seeds reach
 # --- installing and packing ------------------------------------------------------------------------------------------
 
 INSTALL_ROOT := $(DESTDIR)$(PREFIX)
-UNITS := raftmgrd.service raftmgr-address.service
+UNITS := raftmgrd.service raftmgr-address.service raftmgrd@.service raftmgr-address@.service
 part = $(word $(1),$(subst :, ,$(file)))
 man_file = share/man/man$(subst .,,$(suffix $(1)))/$(notdir $(1))
 # What is installed: the file, its place below $(DESTDIR)$(PREFIX), its mode.
@@ -468,6 +468,7 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 test-hosts: deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
 	HOSTS="$(HOSTS)" tests/packages/run $(BUILD)/raftmgr_$(VERSION)_*.deb
 	HOSTS="$(HOSTS)" tests/packages/quick-start $(BUILD)/raftmgr_$(VERSION)_*.deb
+	HOSTS="$(HOSTS)" tests/packages/clusters $(BUILD)/raftmgr_$(VERSION)_*.deb
 
 test-hosts-major: deb ## a major upgrade and a restore on such hosts, whose apt has both versions (FROM=13 TO=15)
 	HOSTS="$(HOSTS)" tests/packages/major $(BUILD)/raftmgr_$(VERSION)_*.deb $(FROM) $(TO)

@@ -18,6 +18,7 @@
 #include "address/holder.h"
 #include "address/order.h"
 #include "base/clock.h"
+#include "base/host_cluster.h"
 #include "base/text.h"
 #include "core/settings.h"
 
@@ -40,6 +41,7 @@ static int read_addresses(const char *path, const char *told, struct err *err)
     struct ip_list addresses;
 
     settings_begin(&reader, &fresh);
+    host_cluster_put_defaults(path, fresh.state_directory, fresh.runtime_directory, sizeof fresh.state_directory);
     int failed = ini_load(path, settings_accept, &reader, err);
     if (failed)
         return failed;

@@ -219,3 +219,12 @@ bool file_exists(const char *path)
     struct stat found;
     return lstat(path, &found) == 0;
 }
+
+bool file_is_same(const char *left, const char *right)
+{
+    struct stat one;
+    struct stat two;
+
+    return strcmp(left, right) == 0 ||
+           (stat(left, &one) == 0 && stat(right, &two) == 0 && one.st_dev == two.st_dev && one.st_ino == two.st_ino);
+}

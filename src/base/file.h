@@ -37,5 +37,7 @@ int file_make_parents(const char *path, unsigned mode, struct err *err);
 
 /* True when something exists at path. */
 bool file_exists(const char *path);
+/* The two paths have the same text, or lead to the same file. */
+bool file_is_same(const char *left, const char *right);
 
 #endif

@@ -2,6 +2,7 @@
 #include "base/log.h"
 
 #include "base/clock.h"
+#include "base/host_cluster.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -100,9 +101,10 @@ void log_line(enum log_level level, const char *name, const char *format, ...)
     va_start(args, format);
     int body = vsnprintf(line + used, sizeof line - 1 - used, format, args);
     va_end(args);
-    used += (size_t)(body < 0 ? 0 : body);
-    if (used > sizeof line - 2)
-        used = sizeof line - 2;
+    if (body < 0)
+        line[used] = '\0';
+    host_cluster_advise_in(line, sizeof line - 1);
+    used = strlen(line);
     line[used] = '\n';
     if (lost > 0 && log_report_lost())
         lost = 0;

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/host_cluster.h"
+#include "cli/choice.h"
 #include "cli/command.h"
 #include "cli/old_path.h"
 #include "cli/repmgr.h"
@@ -35,6 +37,11 @@ static void print_notes(const struct settings_reader *reader, const char *path)
 
 static int find_config(struct cli *cli, const char *path, struct err *err)
 {
+    if (!path && (cli->cluster[0] || !file_exists(search[0])) && choice_make(cli, err) < 0)
+        return -(int)err->code;
+    const struct path chosen = host_cluster_config(cli->cluster);
+    if (!path && cli->cluster[0])
+        path = chosen.text;
     for (size_t i = 0; !path && i < (cli->as_repmgr ? ARRAY_LEN(search) : SEARCHED); i++)
         if (file_exists(search[i]))
             path = search[i];
@@ -49,6 +56,7 @@ static int find_config(struct cli *cli, const char *path, struct err *err)
         return failed;
     if (access(path, F_OK) < 0)
         return err_set(err, ERR_CONFIG, "configuration file '%s' cannot be found: %s", path, strerror(errno));
+    choice_follow_config(cli, cli->config_given);
     char *resolved = realpath(path, NULL); /* a pipe has no such path */
     bool fits = text_copy(cli->config_path, sizeof cli->config_path, resolved ? resolved : cli->config_given);
     free(resolved);
@@ -139,6 +147,8 @@ int cli_main(int argc, char **argv)
     cli.as_repmgr = argc > 0 && strcmp(basename(argv[0]), "repmgr") == 0;
     if (!failed)
         failed = configure_messages(&cli.options, &err);
+    if (!failed)
+        failed = choice_read(&cli, &err);
     if (failed)
         return usage_failed(&cli, &err);
     if (cli.options.version) {

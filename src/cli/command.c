@@ -392,6 +392,7 @@ int command_parse(struct cli *cli, int argc, char **argv, struct err *err)
     cli->ignored = 0;
     cli->hint[0] = '\0';
     cli->config_path[0] = '\0';
+    cli->cluster[0] = '\0';
     int failed = refuse_single_hyphens(argc, argv, err);
     if (!failed)
         failed = read_options(&cli->options, argc, argv, err);
@@ -423,9 +424,11 @@ void command_path(const struct command *command, char *text, size_t size)
     (void)find_path(&command_top, command, text, size, 0);
 }
 
-/* --all means something else to each command. */
+/* Some options mean something else to each command. */
 static const char *option_text_for(const struct command *command, int id)
 {
+    if (command->run == run_init && (id == OPTION_PORT || id == OPTION_NEW_BINDIR))
+        return id == OPTION_PORT ? "port of PostgreSQL on a host that joins" : option_rows[OPTION_BINDIR].text;
     if (id != OPTION_ALL)
         return option_rows[id].text;
     return command->run == run_restart           ? "all nodes, one after the other"

@@ -32,7 +32,7 @@ __extension__ typedef unsigned __int128 option_set;
 /* Options of all commands, and options of all commands that read raftmgr.conf. */
 #define TAKES_ALWAYS                                                                                                   \
     (TAKES(TERSE) | TAKES(QUIET) | TAKES(VERBOSE) | TAKES(LOG_LEVEL) | TAKES(HELP) | TAKES(VERSION) |                  \
-     TAKES(VERSION_NUMBER))
+     TAKES(VERSION_NUMBER) | TAKES(CLUSTER))
 #define TAKES_CONFIG (TAKES(CONFIG_FILE) | TAKES(JSON))
 /* Options of repmgr that all commands accept, and that change nothing here. */
 #define UNNEEDED_ALWAYS (TAKES(BINDIR) | TAKES(REMOTE_USER) | TAKES(LOG_TO_FILE) | TAKES(OLD_CHECK) | TAKES(OLD_CONFIG))
@@ -41,11 +41,11 @@ __extension__ typedef unsigned __int128 option_set;
 #define TAKES_CHANGE (TAKES(NEW_BINDIR) | TAKES(WITHOUT) | TAKES(LOOK) | TAKES(COMMIT) | TAKES(FINISH))
 /* Options that repmgr does not have. */
 #define TAKES_NEW                                                                                                      \
-    (TAKES(TAKE_OUT) | TAKES(RESUME) | TAKES(DISCARD) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS) | TAKES(WALDIR) |      \
-     TAKES(TABLESPACE) | TAKES(JOIN) | TAKES(WITNESS) | TAKES(ADDRESS) | TAKES(TO) | TAKES(TO_LOCATION) |              \
-     TAKES(CONFIRM) | TAKES(TIMEOUT) | TAKES(WATCH) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(EXPIRES) | TAKES(ONCE) |   \
-     TAKES(REPLACE) | TAKES(JDBC) | TAKES(POSTGRESQL) | TAKES(AT) | TAKES(CANCEL) | TAKES(VALID_UNTIL) | TAKES(JSON) | \
-     TAKES(PENDING) | TAKES_CHANGE)
+    (TAKES(PEER_PORT) | TAKES(OWNER) | TAKES(TAKE_OUT) | TAKES(RESUME) | TAKES(DISCARD) | TAKES(SET_ASIDE) |           \
+     TAKES(FORGET_MOUNTS) | TAKES(WALDIR) | TAKES(TABLESPACE) | TAKES(JOIN) | TAKES(WITNESS) | TAKES(ADDRESS) |        \
+     TAKES(TO) | TAKES(TO_LOCATION) | TAKES(CONFIRM) | TAKES(TIMEOUT) | TAKES(WATCH) | TAKES(READ_ONLY) | TAKES(URI) | \
+     TAKES(EXPIRES) | TAKES(ONCE) | TAKES(REPLACE) | TAKES(JDBC) | TAKES(POSTGRESQL) | TAKES(AT) | TAKES(CANCEL) |     \
+     TAKES(VALID_UNTIL) | TAKES(JSON) | TAKES(PENDING) | TAKES_CHANGE)
 
 #define OPTION_FIELD_FLAG(field) bool field;
 #define OPTION_FIELD_TEXT(field) const char *field;
@@ -73,6 +73,7 @@ struct cli {
     struct settings settings;
     char config_path[PATH_SIZE];  /* of the configuration file, without links */
     char config_given[PATH_SIZE]; /* the same with its links: by this path it is read */
+    char cluster[NAME_SIZE];      /* choice.h */
     bool as_repmgr;               /* the program was called as repmgr */
     bool members_follow;          /* rmctl migrate knows of nodes that will join later */
     char hint[HINT_SIZE];         /* advice, printed after an error */
@@ -132,7 +133,7 @@ const struct command *command_find(const char *name);
 /* Parses the command line, runs the command, and prints errors. Returns the exit status. */
 int cli_main(int argc, char **argv);
 
-/* Fills cli->config_path: -f FILE or the first of ./raftmgr.conf, /etc/raftmgr/raftmgr.conf, /etc/raftmgr.conf. */
+/* Fills cli->config_path: -f FILE, --cluster, ./raftmgr.conf, this host's cluster (choice.h), /etc/raftmgr.conf. */
 int cli_find_config(struct cli *cli, struct err *err);
 
 /* Fills cli->settings from that file. If -f names the configuration of repmgr, the raftmgr.conf of the same node

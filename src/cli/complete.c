@@ -4,6 +4,7 @@
  * The scripts in packaging/ pass the line up to the cursor and choose among the words that are printed here. The words
  * come from the tables of the commands and options, so the scripts never change.
  */
+#include "base/host_cluster.h"
 #include "cli/command.h"
 
 #define COMPLETE_LINE_MAX 4096
@@ -33,6 +34,7 @@ int run_debug_complete(struct cli *cli, struct err *err)
     char *rest = line;
     char *word;
     bool value = false;
+    bool cluster = false;
 
     if (!text_copy(line, sizeof line, cli->options.arguments[0]))
         return err_set(err, ERR_USAGE, "the line is too long");
@@ -41,6 +43,7 @@ int run_debug_complete(struct cli *cli, struct err *err)
     while ((word = strsep(&rest, " ")) && rest) {
         if (!*word)
             continue;
+        cluster = !value && strcmp(word, "--cluster") == 0;
         if (value)
             value = false;
         else if (word[0] == '-')
@@ -48,6 +51,8 @@ int run_debug_complete(struct cli *cli, struct err *err)
         else
             at = complete_descend(at, word);
     }
+    for (char name[HOST_CLUSTER_SIZE] = ""; cluster && host_cluster_next(name);)
+        printf("%s\t%s\n", name, host_cluster_config(name).text);
     if (word && !value)
         complete_list(at, word[0] == '-');
     return 0;

@@ -10,6 +10,7 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "base/host_cluster.h"
 #include "cli/revision.h"
 #include "cli/say.h"
 
@@ -288,14 +289,16 @@ int control_command(struct cli *cli, const char *name, json_t *arguments, int wa
     failed =
         control_ask(control_socket_path(&cli->settings, path), name, arguments, wait_ms, ret_result, cli->hint, err);
     if (!failed && cli->options.json) {
-        json_dumpf(*ret_result, stdout, JSON_INDENT(2));
-        putchar('\n');
+        char *text = json_dumps(*ret_result, JSON_INDENT(2));
+        char *advice = text && strcmp(name, "status") == 0 ? host_cluster_advise(text) : NULL;
+        (void)puts(advice ? advice : text ? text : "");
+        free(advice);
+        free(text);
     }
     return failed;
 }
 
-/* Takes the result over. failed: how the request has ended. */
-static int status_take(int failed, json_t *result, struct status *ret_status, char *ret_hint, struct err *err)
+int status_take(int failed, json_t *result, struct status *ret_status, char *ret_hint, struct err *err)
 {
     if (!failed && result_number(result, "version", 0) > STATUS_VERSION) {
         revision_add_hint(INT64_MAX, ret_hint);

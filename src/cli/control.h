@@ -36,6 +36,8 @@ int control_command(struct cli *cli, const char *name, json_t *arguments, int wa
 /* Ask for the status: as control_command() does, and as control_ask() does. After an error the status is empty. */
 int status_command(struct cli *cli, struct status *ret_status, struct err *err);
 int status_ask(const struct cli *cli, struct status *ret_status, char *ret_hint, struct err *err);
+/* Reads the result of such a request, and takes it over. failed: how the request has ended. */
+int status_take(int failed, json_t *result, struct status *ret_status, char *ret_hint, struct err *err);
 
 /*
  * Read a member of a small result; larger ones are in replies.def. If it is missing or has another type: "" (texts are

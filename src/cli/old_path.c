@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/host_cluster.h"
 #include "base/ini.h"
 #include "core/settings.h"
 
@@ -80,6 +81,11 @@ const char *old_path_replace(const char *path, char *ret_other)
                    { directory, "raftmgr/raftmgr.conf" },
                    { 0, "/etc/raftmgr/raftmgr.conf" } };
 
+    /* Several clusters may have the same node id here. */
+    for (char cluster[HOST_CLUSTER_SIZE] = ""; strcmp(name, "raftmgr.conf") != 0 && host_cluster_next(cluster);)
+        if (host_cluster_is_named(cluster) && host_cluster_is_set_up(cluster) &&
+            text_copy(ret_other, PATH_SIZE, host_cluster_config(cluster).text) && old_path_is_source(path, ret_other))
+            return ret_other;
     for (size_t i = 0; strcmp(name, "raftmgr.conf") != 0 && i < ARRAY_LEN(others); i++) {
         int length = snprintf(ret_other, PATH_SIZE, "%.*s%s", others[i].length, path, others[i].name);
         if (length > 0 && length < PATH_SIZE && old_path_is_of_node(path, strcmp(name, "repmgr.conf") == 0, ret_other))

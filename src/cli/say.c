@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "base/host_cluster.h"
 #include "cli/printable.h"
 
 static const char *const names[] = {
@@ -63,7 +64,9 @@ void say(enum say_level level, const char *format, ...)
         return;
     }
     printable_make(text, "\n\t");
-    fprintf(stderr, "%s: %s\n", names[level], text);
+    char *advice = host_cluster_advise(text);
+    fprintf(stderr, "%s: %s\n", names[level], advice ? advice : text);
+    free(advice);
     free(text);
 }
 

@@ -275,6 +275,14 @@ static const struct command top_commands[] = {
       .brief = "explain why a node is the primary, which one would be next, and what the loss of each host means",
       .more = "The answers come from the code that decides. Every user of this host may run it.",
       .run = run_why },
+    { .name = "clusters",
+      .topic = TOPIC_LOOK,
+      .takes = TAKES(JSON),
+      .brief = "show one row for each cluster of this host",
+      .more =
+          "The exit status is the worst of them: 0, 25 as for \"rmctl status\", or 27 if a daemon gives no status.\n"
+          "The first problem of each follows the table; --verbose prints all.",
+      .run = run_clusters },
     { .name = "dsn",
       .topic = TOPIC_LOOK,
       .takes = TAKES(CONFIG_FILE) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(JDBC) |
@@ -341,13 +349,14 @@ static const struct command top_commands[] = {
     { .name = "init",
       .topic = TOPIC_NODES,
       .takes = TAKES(JOIN) | TAKES(WITNESS) | TAKES(NODE_ID) | TAKES(NODE_NAME) | TAKES(ADDRESS) | TAKES(PGDATA) |
-               TAKES(FORCE) | TAKES(SUPERUSER),
+               TAKES(FORCE) | TAKES(SUPERUSER) | TAKES(NEW_BINDIR) | TAKES(BINDIR) | TAKES(PORT) | TAKES(PEER_PORT) |
+               TAKES(OWNER),
       .brief = "prepare this host for a cluster, and write its raftmgr.conf",
       .more =
           "Run it as root. Without --join it prepares the first host, whose PostgreSQL keeps its data. It asks before "
           "it\n"
           "disturbs clients of PostgreSQL; --force answers yes. A role repmgr that exists gets further rights\n"
-          "only with --superuser.",
+          "only with --superuser. With --cluster it adds a further cluster to this host.",
       .run = run_init },
     { .name = "primary",
       .topic = TOPIC_REPMGR,
@@ -367,7 +376,8 @@ static const struct command top_commands[] = {
       .topic = TOPIC_NODES,
       .args = "[FILE]",
       .args_max = 1,
-      .takes = TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(FORCE) | TAKES(TIMEOUT) | TAKES(SUPERUSER),
+      .takes =
+          TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(FORCE) | TAKES(TIMEOUT) | TAKES(SUPERUSER) | TAKES(PEER_PORT),
       .brief = "move this node from repmgr to raftmgr, while PostgreSQL goes on",
       .more = "FILE is the repmgr.conf of this node (/etc/repmgr.conf). Run it as root, on the primary first. It "
               "checks the\n"

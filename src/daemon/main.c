@@ -1,5 +1,6 @@
 /* main.c - raftmgrd: command line, configuration file, signals, the loop. */
 #include "base/clock.h"
+#include "base/host_cluster.h"
 #include "base/log.h"
 #include "base/no_core.h"
 #include "base/text.h"
@@ -273,11 +274,24 @@ static void main_print_remark(const char *text)
     (void)fprintf(stderr, "WARNING: %s\n", text);
 }
 
+/* An rmctl that a hook or an archive_command runs means this daemon's cluster. */
+static void main_name_cluster(const char *path)
+{
+    char name[HOST_CLUSTER_SIZE];
+
+    if (!host_cluster_of_config(path, name) || !host_cluster_is_set_up(name))
+        return;
+    (void)setenv(HOST_CLUSTER_VARIABLE, name, 1);
+    if (host_cluster_is_named(name))
+        host_cluster_use(name);
+}
+
 /* Prints what is wrong. check: also what would only stop the daemon later, or keep it from its PostgreSQL. */
 static int main_load_settings(struct daemon *daemon, const char *path, bool check, struct err *err)
 {
     int failed = node_config_path(path, daemon->config_path, err);
 
+    main_name_cluster(daemon->config_path);
     if (!failed)
         failed = read_settings(daemon, true, &daemon->settings, err);
     print_notes(check || failed ? NOTE_NOTICE : NOTE_LOST);

@@ -3,13 +3,14 @@
 
 #include <stdlib.h>
 
+#include "base/host_cluster.h"
 #include "http/checks.h"
 #include "view/last_failover.h"
 #include "view/patroni_json.h"
 
 struct metrics {
     FILE *out;
-    char labels[2 * NAME_SIZE];
+    char labels[3 * NAME_SIZE];
 };
 
 /* -- values ------------------------------------------------------------------------------------------------------- */
@@ -234,6 +235,8 @@ char *metrics_text(const struct status_facts *facts)
     overview_make(facts, &overview);
     (void)snprintf(metrics.labels, sizeof metrics.labels, "scope=\"%016" PRIx64 "\",name=\"%s\"",
                    overview.cluster->cluster_id, facts->settings->node_name); /* a plain name (name_is_plain()) */
+    if (host_cluster_used()[0])
+        (void)text_append(metrics.labels, sizeof metrics.labels, path_of(",cluster=\"%s\"", host_cluster_used()).text);
     if (overview.founded) {
         metrics_put_shared(&metrics, &overview);
         metrics_put_cluster(&metrics, &overview);

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/host_cluster.h"
 #include "http/checks.h"
 #include "http/metrics.h"
 #include "http/page.h"
@@ -118,7 +119,9 @@ static enum MHD_Result http_answer_document(struct http_server *server, struct M
     struct document *document = &server->documents[which];
 
     if (!document->response || facts->now_us - document->made_us >= DOCUMENT_US) {
-        char *text = http_make_text(server, which, facts);
+        char *plain = http_make_text(server, which, facts);
+        char *text = plain ? host_cluster_advise(plain) : NULL;
+        free(plain);
         if (document->response)
             MHD_destroy_response(document->response); /* connections that still send it keep it */
         document->response = text ? http_make_response(text, documents[which].type) : NULL;

@@ -8,6 +8,7 @@
 
 #include "base/exposed.h"
 #include "base/file.h"
+#include "base/host_cluster.h"
 #include "base/secret.h"
 #include "base/text.h"
 #include "pg/files/generation_file.h"
@@ -27,10 +28,16 @@ int node_config_path(const char *given, char *ret_path, struct err *err)
     return 0;
 }
 
+void node_config_begin(const char *path, struct settings_reader *reader, struct settings *ret)
+{
+    settings_begin(reader, ret);
+    host_cluster_put_defaults(path, ret->state_directory, ret->runtime_directory, sizeof ret->state_directory);
+}
+
 static int node_config_read_file(const char *path, struct settings *ret, struct settings_reader *reader,
                                  struct err *err)
 {
-    settings_begin(reader, ret);
+    node_config_begin(path, reader, ret);
     int failed = ini_load(path, settings_accept, reader, err);
     return failed ? failed : settings_finish(reader, err);
 }
@@ -50,7 +57,7 @@ static bool node_config_read_file_literally(const char *path, struct settings *r
 
     if (!reader)
         return false;
-    settings_begin(reader, ret);
+    node_config_begin(path, reader, ret);
     reader->literal = true;
     bool read = ini_load_literally(path, settings_accept, reader, &err) == 0 && settings_finish(reader, &err) == 0;
     free(reader);

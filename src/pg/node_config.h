@@ -8,6 +8,9 @@
  * looked for beside the link. Size PATH_SIZE. ERR_CONFIG. */
 int node_config_path(const char *given, char *ret_path, struct err *err);
 
+/* settings_begin(), with the directories of a named cluster as the defaults, if this is the file of one. */
+void node_config_begin(const char *path, struct settings_reader *reader, struct settings *ret);
+
 /* Reads the file as it is meant (base/ini_tidy.h, settings_doubt()). reader gets the notes. The paths of
  * the last upgrade or restore win (files/generation_file.h). */
 int node_config_read(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err);

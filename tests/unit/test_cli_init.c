@@ -133,9 +133,9 @@ static void address_for_peers(void)
 {
     char text[64];
 
-    host_address_for_peers("fd00::1", text, sizeof text);
+    host_address_for_peers("fd00::1", 0, text, sizeof text);
     CU_ASSERT_STRING_EQUAL(text, "[fd00::1]:7654");
-    host_address_for_peers("db1", text, sizeof text);
+    host_address_for_peers("db1", 0, text, sizeof text);
     CU_ASSERT_STRING_EQUAL(text, "db1:7654");
     CU_ASSERT(host_address_read("[fd00::1]", text, sizeof text, NULL) == 0 && !strcmp(text, "fd00::1"));
     CU_ASSERT(host_address_read("fd00::2", text, sizeof text, NULL) == 0 && !strcmp(text, "fd00::2"));

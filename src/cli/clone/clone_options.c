@@ -1,9 +1,14 @@
 /* clone_options.c - what `rmctl standby clone` copies, and to where: the command line and the settings. See
  * clone_call.h. */
+#include <fcntl.h>
+#include <stdlib.h>
 #include <time.h>
 
+#include "base/file.h"
+#include "base/path.h"
 #include "cli/clone/clone_call.h"
 #include "cli/say.h"
+#include "cli/setup/invitation.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/data_directory.h"
 
@@ -17,6 +22,13 @@ static int clone_options_refuse_no_host(struct cli *cli, struct err *err)
 static bool clone_options_is_conninfo(const char *text)
 {
     return strchr(text, '=') || !strncmp(text, "postgres://", 11) || !strncmp(text, "postgresql://", 13);
+}
+
+/* Until the node is a member, the port of its invitation is the default. */
+static bool clone_options_read_invited_port(const char *state_directory, char *ret, size_t size)
+{
+    return !getenv("PGPORT") && !file_exists(path_of("%s/member", state_directory).text) &&
+           file_read_start(AT_FDCWD, path_of("%s/" INVITED_PORT_FILE, state_directory).text, ret, size) > 0;
 }
 
 /* Makes the source's conninfo from the command line. A missing user or database comes from this node's conninfo. */
@@ -48,6 +60,9 @@ static int clone_options_make_source(struct clone_call *call, struct err *err)
         pairs[count++] = (struct conninfo_pair){ "host", options->host };
     if (options->port)
         pairs[count++] = (struct conninfo_pair){ "port", options->port };
+    else if (!given.port[0] &&
+             clone_options_read_invited_port(call->cli->settings.state_directory, given.port, sizeof given.port))
+        pairs[count++] = (struct conninfo_pair){ "port", given.port };
     if (options->username || !given.user[0])
         pairs[count++] = (struct conninfo_pair){ "user", options->username ? options->username : own.user };
     if (!whole || !given.dbname[0])

@@ -108,7 +108,9 @@ static int daemon_choose_command(struct cli *cli, bool up, const char **ret_comm
     const char *configured = daemon_configured(cli, up);
 
     if (!*configured || daemon_calls_repmgr(configured)) {
-        *ret_command = up ? "systemctl start raftmgrd" : "systemctl stop raftmgrd";
+        static struct path usual;
+        usual = path_of("systemctl %s %s", up ? "start" : "stop", system_service(cli->config_path).text);
+        *ret_command = usual.text;
         if (system_has_service(cli->config_path))
             return 0;
         (void)snprintf(cli->hint, sizeof cli->hint,

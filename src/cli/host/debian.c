@@ -1,7 +1,6 @@
 /* debian.c - finds Debian's PostgreSQL servers, and changes whether Debian starts them at a boot. See debian.h. */
 #include "cli/host/debian.h"
 
-#include <limits.h>
 #include <stdlib.h>
 
 #include "base/file.h"
@@ -44,47 +43,48 @@ static void debian_ask_path(const struct debian_server *server, const char *para
         (void)pclose(answer);
 }
 
-/* Also with a slash at the end, by a link, or relative. A directory that does not exist is compared by its name. */
-static bool debian_is_same_directory(const char *left, const char *right)
-{
-    char real_left[PATH_MAX];
-    char real_right[PATH_MAX];
-    size_t length = strlen(right);
-
-    if (realpath(left, real_left) && realpath(right, real_right))
-        return strcmp(real_left, real_right) == 0;
-    while (length > 1 && right[length - 1] == '/')
-        length--;
-    return strncmp(left, right, length) == 0 && left[length + strspn(left + length, "/")] == '\0';
-}
-
-int debian_find_server(const char *data_directory, struct debian_server *ret, struct err *err)
+void debian_list_servers(void (*found)(void *context, const struct debian_server *server), void *context)
 {
     struct debian_server server;
     char line[LINE_SIZE];
-    unsigned count = 0;
 
     FILE *list = popen(LIST, "re");
     while (list && fgets(line, sizeof line, list)) {
         if (!debian_read_line(line, &server))
             continue;
         debian_ask_path(&server, "data_directory", server.data_directory);
-        if (data_directory && !debian_is_same_directory(server.data_directory, data_directory))
-            continue;
-        debian_ask_path(&server, "hba_file", server.hba_file);
-        *ret = server;
-        count++;
+        found(context, &server);
     }
     if (list)
         (void)pclose(list);
-    if (count > 1)
-        return err_set(err, ERR_USAGE,
-                       "there are %u PostgreSQL servers on this host: name the data directory of one with "
-                       "--pgdata",
-                       count);
-    if (!count)
-        return err_set(err, ERR_NOT_FOUND, "pg_lsclusters shows no PostgreSQL server%s%s", data_directory ? " in " : "",
-                       data_directory ? data_directory : "");
+}
+
+struct debian_search {
+    const char *data_directory;
+    struct debian_server *server;
+    unsigned count;
+};
+
+static void debian_compare(void *context, const struct debian_server *server)
+{
+    struct debian_search *search = context;
+
+    if (search->data_directory &&
+        strcmp(system_real_path(server->data_directory).text, system_real_path(search->data_directory).text) != 0)
+        return;
+    *search->server = *server;
+    search->count++;
+}
+
+int debian_find_server(const char *data_directory, struct debian_server *ret, struct err *err)
+{
+    struct debian_search search = { data_directory, ret, 0 };
+
+    debian_list_servers(debian_compare, &search);
+    if (search.count != 1)
+        return err_set(err, search.count ? ERR_USAGE : ERR_NOT_FOUND, "pg_lsclusters shows %u such servers",
+                       search.count);
+    debian_ask_path(ret, "hba_file", ret->hba_file);
     return 0;
 }
 

@@ -16,6 +16,9 @@ struct debian_server {
     bool runs;
 };
 
+/* Calls found() for each server. Its hba_file is only the usual one. */
+void debian_list_servers(void (*found)(void *context, const struct debian_server *server), void *context);
+
 /* Finds the server with this data directory, or, if that is NULL, the only one. ERR_NOT_FOUND, ERR_USAGE. */
 int debian_find_server(const char *data_directory, struct debian_server *ret, struct err *err);
 

@@ -12,11 +12,13 @@
 #include "base/text.h"
 #include "cli/command.h"
 #include "cli/host/system.h"
+#include "cli/host/units.h"
 #include "cli/say.h"
 #include "pg/files/package.h"
 
 /* With PIDFile, systemd would remove the file by which Debian's tools know that the server runs. */
-static const char harmless_stop[] = "[Service]\nExecStop=\nExecStopPost=\nPIDFile=\nKillMode=none\n";
+static const char harmless_stop[] =
+    "[Service]\nExecStop=\nExecStopPost=\nPIDFile=\nKillMode=none\nRuntimeDirectoryPreserve=yes\n";
 
 static int node_claim_stop_unit(const char *unit, struct err *err)
 {
@@ -51,10 +53,12 @@ static bool node_claim_may_be_root(void)
 int node_claim_server(const char *data_directory, struct err *err)
 {
     struct system_user owner;
-    char unit[PACKAGE_UNIT_SIZE];
+    struct server_unit other;
+    const char *unit = other.name;
     bool as_root = geteuid() == 0;
 
-    if (!package_find_unit(data_directory, unit))
+    bool active = units_find(data_directory, &other) ? other.active : package_find_unit(data_directory, other.name);
+    if (!active && !other.enabled)
         return 0;
     if (!node_claim_may_be_root())
         return err_set(err, ERR_REFUSED, "only root can take the server out of %s: run \"rmctl node claim\" as root",
@@ -63,9 +67,11 @@ int node_claim_server(const char *data_directory, struct err *err)
     if (failed)
         return failed;
     system_act_as_root();
-    failed = node_claim_stop_unit(unit, err);
+    failed = units_take(&other, data_directory, err);
+    if (!failed && active)
+        failed = node_claim_stop_unit(unit, err);
     int lost = as_root ? 0 : system_act_as(&owner, failed ? NULL : err);
-    if (!failed)
+    if (!failed && active)
         say(SAY_INFO, "PostgreSQL goes on outside of %s, so an upgrade of its package does not stop it", unit);
     return failed ? failed : lost;
 }

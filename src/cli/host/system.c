@@ -2,14 +2,18 @@
 #include "cli/host/system.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdlib.h>
+#include <sys/fsuid.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/text.h"
 
 #define SYSTEMD_RUNS "/run/systemd/system"
@@ -74,7 +78,7 @@ int system_become_owner(const char *directory, struct err *err)
     return 0;
 }
 
-int system_run(const char *const *argv, struct err *err)
+static int system_run_into(const char *const *argv, int output, struct err *err)
 {
     union {
         const char *const *borrowed;
@@ -87,7 +91,9 @@ int system_run(const char *const *argv, struct err *err)
     if (child < 0)
         return err_set_errno(err, errno, "could not fork");
     if (child == 0) {
-        (void)dup2(STDERR_FILENO, STDOUT_FILENO);
+        (void)dup2(output, STDOUT_FILENO);
+        if (output != STDERR_FILENO)
+            (void)dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
         (void)execvp(argv[0], words.given);
         _exit(127);
     }
@@ -98,30 +104,108 @@ int system_run(const char *const *argv, struct err *err)
     return err_set(err, ERR_COMMAND, "'%s %s' failed", argv[0], argv[1]);
 }
 
+int system_run(const char *const *argv, struct err *err)
+{
+    return system_run_into(argv, STDERR_FILENO, err);
+}
+
+FILE *system_read(const char *const *argv)
+{
+    int output = memfd_create("output", MFD_CLOEXEC);
+
+    if (output < 0)
+        return NULL;
+    (void)system_run_into(argv, output, NULL);
+    (void)lseek(output, 0, SEEK_SET);
+    return fdopen(output, "r");
+}
+
+bool system_has_systemd(void)
+{
+    return access(SYSTEMD_RUNS, F_OK) == 0;
+}
+
+int system_write_beside_unit(const char *unit, const char *name, const char *text, struct err *err)
+{
+    const struct path folder = path_of(SYSTEM_UNITS "/%s.d", unit);
+
+    int failed = file_make_directory(folder.text, 0755, err);
+    return failed ? failed : file_replace(path_of("%s/%s", folder.text, name).text, text, strlen(text), 0644, err);
+}
+
+struct path system_real_path(const char *path)
+{
+    char real[PATH_MAX];
+    struct path done = path_of("%s", path[0] != '/' && getcwd(real, sizeof real) ? real : "/");
+
+    for (path += strspn(path, "/"); *path; path += strspn(path, "/")) {
+        int length = (int)strcspn(path, "/");
+        if (length > 2 || strncmp(path, "..", (size_t)length) != 0)
+            done = path_of("%s/%.*s", done.text[1] ? done.text : "", length, path);
+        else if (length == 2)
+            done = path_parent(done.text);
+        if (realpath(done.text, real))
+            done = path_of("%s", real);
+        path += length;
+    }
+    return done;
+}
+
+struct path system_process_link(pid_t pid, const char *name)
+{
+    const struct path link = path_of("/proc/%d/%s", (int)pid, name);
+    struct path target = { "" };
+    struct stat owner;
+
+    if (readlink(link.text, target.text, sizeof target.text - 1) > 0 || lstat(link.text, &owner) < 0)
+        return target;
+    /* In a container, root may look at a process only as its user. */
+    (void)setfsgid(owner.st_gid);
+    (void)setfsuid(owner.st_uid);
+    if (readlink(link.text, target.text, sizeof target.text - 1) < 0)
+        target.text[0] = '\0';
+    (void)setfsuid(geteuid());
+    (void)setfsgid(getegid());
+    return target;
+}
+
+bool system_server_runs(const char *data_directory, struct postmaster_file *ret)
+{
+    return postmaster_read(data_directory, ret) &&
+           file_is_same(system_process_link(ret->pid, "cwd").text, data_directory);
+}
+
 int system_control(const char *verb, const char *unit, struct err *err)
 {
     const char *const argv[] = { "systemctl", verb, "--quiet", unit, NULL };
 
-    return access(SYSTEMD_RUNS, F_OK) < 0 ? 0 : system_run(argv, err);
+    return system_has_systemd() ? system_run(argv, err) : 0;
+}
+
+struct path system_service(const char *config_path)
+{
+    char name[HOST_CLUSTER_SIZE];
+
+    (void)host_cluster_of_config(config_path, name);
+    return host_cluster_unit(name, "raftmgrd");
 }
 
 bool system_has_service(const char *config_path)
 {
-    char target[PATH_MAX];
+    char name[HOST_CLUSTER_SIZE];
 
-    return !strcmp(config_path, realpath(SYSTEM_SERVICE_CONFIG, target) ? target : SYSTEM_SERVICE_CONFIG) ||
-           !strcmp(config_path, SYSTEM_SERVICE_CONFIG);
+    return host_cluster_of_config(config_path, name);
 }
 
 static bool system_runs_service(const char *config_path)
 {
-    return system_has_service(config_path) && access(SYSTEMD_RUNS, F_OK) == 0;
+    return system_has_service(config_path) && system_has_systemd();
 }
 
 const char *system_start_command(const char *config_path, char ret[SYSTEM_START_SIZE])
 {
     if (system_runs_service(config_path))
-        (void)text_copy(ret, SYSTEM_START_SIZE, "sudo systemctl start raftmgrd");
+        (void)text_print(ret, SYSTEM_START_SIZE, "sudo systemctl start %s", system_service(config_path).text);
     else
         (void)text_print(ret, SYSTEM_START_SIZE, "%sraftmgrd -f %s", geteuid() == 0 ? "sudo -u postgres " : "",
                          config_path);
@@ -135,5 +219,5 @@ bool system_can_start_daemon(const char *config_path)
 
 bool system_start_daemon(const char *config_path)
 {
-    return system_can_start_daemon(config_path) && system_control("start", "raftmgrd", NULL) == 0;
+    return system_can_start_daemon(config_path) && system_control("start", system_service(config_path).text, NULL) == 0;
 }

@@ -10,9 +10,12 @@
 #include <sys/types.h>
 
 #include "base/err.h"
+#include "base/host_cluster.h"
 #include "core/types.h"
+#include "pg/connections/postmaster.h"
 
-#define SYSTEM_CONFIG_DIRECTORY "/etc/raftmgr"
+#define SYSTEM_UNITS "/etc/systemd/system"
+#define SYSTEM_CONFIG_DIRECTORY HOST_CLUSTER_ROOT
 #define SYSTEM_SERVICE_CONFIG SYSTEM_CONFIG_DIRECTORY "/raftmgr.conf" /* packaging/raftmgrd.service */
 
 struct system_user {
@@ -41,7 +44,23 @@ int system_control(const char *verb, const char *unit, struct err *err);
 /* Runs a program and waits. Its output goes to standard error. ERR_COMMAND when it cannot be run or fails. */
 int system_run(const char *const *argv, struct err *err);
 
-/* The service raftmgrd uses this configuration. A host may have other daemons, too. */
+/* The same for its standard output, which the caller closes. Its messages are dropped. NULL: there is none. */
+FILE *system_read(const char *const *argv);
+
+bool system_has_systemd(void);
+/* Writes a file into the unit's directory for drop-ins. */
+int system_write_beside_unit(const char *unit, const char *name, const char *text, struct err *err);
+
+/* The absolute path without links. Its end need not exist. */
+struct path system_real_path(const char *path);
+/* Where a link of /proc/PID leads, such as "cwd". "": that is not known. */
+struct path system_process_link(pid_t pid, const char *name);
+/* The process of postmaster.pid lives, and works in this directory. */
+bool system_server_runs(const char *data_directory, struct postmaster_file *ret);
+
+/* The unit that uses this configuration: "raftmgrd@NAME", or else "raftmgrd". */
+struct path system_service(const char *config_path);
+/* A unit of raftmgrd uses this configuration. A host may have other daemons, too. */
 bool system_has_service(const char *config_path);
 
 /* Root starts the service raftmgrd, if it is the one that uses this configuration. True: it runs now. */

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "cli/control.h"
+#include "cli/host/neighbours.h"
 #include "cli/say.h"
 #include "cli/table.h"
 #include "core/common_settings.h"
@@ -92,14 +93,16 @@ static int set_parameter(struct cli *cli, const char *value, struct err *err)
     return 0;
 }
 
-int config_check_value(const char *name, const char *value, struct err *err)
+int config_check_value(struct cli *cli, const char *name, const char *value, struct err *err)
 {
     struct conninfo_facts facts = { 0 };
 
     if (common_find(name) == COMMON_POOLERS && conninfo_read(value, &facts, err) < 0)
         return err_wrap(err, "%s", name);
-    return facts.several ? err_set(err, ERR_CONFIG, "%s names several hosts: give each PgBouncer its own value", name)
-                         : 0;
+    if (facts.several)
+        return err_set(err, ERR_CONFIG, "%s names several hosts: give each PgBouncer its own value", name);
+    int failed = common_find(name) == COMMON_COUNT ? 0 : cli_load_settings(cli, err);
+    return failed || !cli->cluster[0] ? failed : neighbours_check_setting(cli->cluster, name, value, err);
 }
 
 static int set_setting(struct cli *cli, const char *value, struct err *err)
@@ -148,7 +151,7 @@ int run_config_set(struct cli *cli, struct err *err)
     if (options->postgresql)
         return set_parameter(cli, options->arguments[1], err);
     for (int i = 1; i < options->argument_count; i++) {
-        if (config_check_value(options->arguments[0], options->arguments[i], err) < 0)
+        if (config_check_value(cli, options->arguments[0], options->arguments[i], err) < 0)
             return -(int)ERR_CONFIG;
         if (i > 1 && !strstr(options->arguments[i], "host") && !strstr(options->arguments[i], "://"))
             return err_set(err, ERR_USAGE, "'%s' names no host: put each connection string in quotes",

@@ -41,6 +41,7 @@ static int import_read(const char *path, const char *name, struct buf *text, str
 }
 
 struct import_copy {
+    struct cli *cli;
     struct buf *text;
     uint32_t lines;
 };
@@ -53,8 +54,9 @@ static int import_copy_line(void *context, const struct ini_entry *entry, struct
     while (++copy->lines < entry->line)
         buf_put_u8(copy->text, '\n');
     manifest_write_line(copy->text, entry->name, entry->value);
-    return config_check_value(entry->name, entry->value, err) < 0 ? err_wrap(err, "%s:%u", entry->file, entry->line)
-                                                                  : 0;
+    return config_check_value(copy->cli, entry->name, entry->value, err) < 0
+               ? err_wrap(err, "%s:%u", entry->file, entry->line)
+               : 0;
 }
 
 /* A file in another encoding would bring other values. An export writes such bytes as escapes. */
@@ -73,11 +75,11 @@ static int import_check_encoding(const struct buf *tidy, const char *name, struc
     return 0;
 }
 
-static int import_prepare(const char *path, const char *name, struct buf *plain, struct err *err)
+static int import_prepare(struct cli *cli, const char *path, const char *name, struct buf *plain, struct err *err)
 {
     AUTO(buf) text = { .max = INI_BYTES_MAX };
     AUTO(buf) tidy = { .max = 2 * INI_BYTES_MAX + 2 };
-    struct import_copy copy = { .text = plain };
+    struct import_copy copy = { .cli = cli, .text = plain };
 
     int failed = import_read(path, name, &text, err);
     if (!failed)
@@ -124,7 +126,7 @@ int run_config_import(struct cli *cli, struct err *err)
                    !path                        ? STANDARD_INPUT
                    : strlen(path) < sizeof name ? path
                                                 : basename(path));
-    int failed = import_prepare(path, name, &plain, err);
+    int failed = import_prepare(cli, path, name, &plain, err);
     if (failed)
         return failed;
     json_t *shown = json_string(name);

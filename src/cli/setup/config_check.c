@@ -1,4 +1,5 @@
 /* config_check.c - rmctl config check: errors of a configuration file, and what becomes of repmgr's parameters. */
+#include "cli/host/neighbours.h"
 #include "cli/repmgr.h"
 #include "cli/say.h"
 #include "cli/setup/migrate.h"
@@ -105,6 +106,7 @@ static const char *config_check_judge(struct cli *cli, struct config_check *chec
         config_check_remark(outdated);
     if (!check->repmgrs &&
         (generation_file_apply(&cli->settings, &check->problem) < 0 ||
+         (cli->cluster[0] && neighbours_check(cli->cluster, &cli->settings, &check->problem) < 0) ||
          node_config_check_host(cli->config_given, &cli->settings, config_check_remark, &check->problem) < 0))
         return "raftmgrd cannot work with this configuration on this host";
     *ret_well = true;
@@ -124,7 +126,7 @@ int run_config_check(struct cli *cli, struct err *err)
     int failed = cli_find_config(cli, err);
     if (failed)
         return failed;
-    settings_begin(&check.reader, &cli->settings);
+    node_config_begin(cli->config_given, &check.reader, &cli->settings);
     failed = ini_load(cli->config_given, config_check_accept, &check, err);
     if (failed)
         return failed;

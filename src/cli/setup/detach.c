@@ -20,7 +20,9 @@
 
 #include "base/file.h"
 #include "cli/host/debian.h"
+#include "cli/host/neighbours.h"
 #include "cli/host/system.h"
+#include "cli/host/units.h"
 #include "cli/say.h"
 #include "cli/setup/detach_host.h"
 #include "pg/clone/clone.h"
@@ -228,8 +230,8 @@ static int detach_server(const struct settings *settings, const char *note, bool
     return 0;
 }
 
-/* raftmgrd does not run any more. */
-static int detach_finish(struct cli *cli, struct err *err)
+/* raftmgrd does not run any more. acted: the user as whom root acts; NULL: this is not root. */
+static int detach_finish(struct cli *cli, const struct system_user *acted, struct err *err)
 {
     const struct settings *settings = &cli->settings;
     bool witness = settings->node_kind == NODE_WITNESS;
@@ -243,7 +245,12 @@ static int detach_finish(struct cli *cli, struct err *err)
     int failed = witness ? 0 : detach_server(settings, path, cli->options.dry_run, err);
     if (failed || cli->options.dry_run)
         return failed;
-    failed = detach_forget_cluster(settings->state_directory, err);
+    if (acted)
+        system_act_as_root();
+    units_give_back(settings->data_directory);
+    failed = acted ? system_act_as(acted, err) : 0;
+    if (!failed)
+        failed = detach_forget_cluster(settings->state_directory, err);
     if (!failed)
         failed = file_remove(path, err);
     if (failed)
@@ -265,17 +272,17 @@ static int detach_node(struct cli *cli, struct err *err)
     if (!failed && root)
         failed = system_act_as(&owner, err);
     if (failed || detach_lock(&cli->settings))
-        return failed ? failed : detach_finish(cli, err);
+        return failed ? failed : detach_finish(cli, root ? &owner : NULL, err);
     failed = detach_prepare(cli, err);
     if (failed || cli->options.dry_run)
         return failed;
     if (root && system_has_service(cli->config_path)) {
         system_act_as_root();
-        (void)system_control("disable", "raftmgrd", NULL);
-        (void)system_control("stop", "raftmgrd", NULL);
+        (void)system_control("disable", system_service(cli->config_path).text, NULL);
+        (void)system_control("stop", system_service(cli->config_path).text, NULL);
         failed = system_act_as(&owner, err);
         if (failed || detach_lock(&cli->settings))
-            return failed ? failed : detach_finish(cli, err);
+            return failed ? failed : detach_finish(cli, root ? &owner : NULL, err);
         (void)text_copy(cli->hint, sizeof cli->hint, "stop it, then run \"rmctl detach\" again");
         return err_set(err, ERR_COMMAND, "this node is not detached: raftmgrd still runs after \"systemctl stop\"");
     }
@@ -289,19 +296,10 @@ static int detach_find_node(struct cli *cli, struct err *err)
 {
     int failed = cli_load_settings(cli, err);
 
-    if (failed && (cli->options.config_file || cli->config_path[0]))
+    if (failed && (cli->options.config_file || cli->config_path[0] || cli->cluster[0] || failed == -(int)ERR_USAGE))
         return failed;
     cli->hint[0] = '\0';
     return 0;
-}
-
-static bool detach_is_of_node(const struct settings *settings, const char *directory)
-{
-    struct stat own;
-    struct stat copy;
-
-    return stat(settings->data_directory, &own) == 0 && stat(directory, &copy) == 0 && own.st_dev == copy.st_dev &&
-           own.st_ino == copy.st_ino;
 }
 
 /* The host has a configuration for this directory in another place. */
@@ -311,7 +309,7 @@ static bool detach_is_configured(const struct settings *settings, const char *di
     struct pg_config config = { 0 };
 
     pg_config_take(&config, settings);
-    return (detach_is_of_node(settings, directory) && settings_file_config_is_apart(&config)) ||
+    return (file_is_same(settings->data_directory, directory) && settings_file_config_is_apart(&config)) ||
            debian_find_server(directory, &server, NULL) == 0;
 }
 
@@ -345,13 +343,15 @@ static int detach_copy(struct cli *cli, const char *directory, struct err *err)
     enum clone_directory found;
 
     int failed = detach_find_node(cli, err);
+    if (!failed && cli->cluster[0])
+        failed = neighbours_check_directory(cli->cluster, directory, err);
     if (!failed && geteuid() == 0)
         failed = system_become_owner(directory, err);
     if (!failed)
         failed = clone_directory(directory, &found, err);
     if (failed)
         return failed;
-    if (detach_is_of_node(&cli->settings, directory) && !detach_lock(&cli->settings))
+    if (file_is_same(cli->settings.data_directory, directory) && !detach_lock(&cli->settings))
         return err_set(err, ERR_REFUSED, "raftmgrd runs on this host, and '%s' is the data directory of its node",
                        directory);
     if (found == CLONE_DIRECTORY_RUNNING)

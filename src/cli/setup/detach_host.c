@@ -58,7 +58,7 @@ bool detach_is_started_by_daemon(pid_t postmaster)
 
     (void)snprintf(path, sizeof path, "/proc/%d/cgroup", (int)postmaster);
     return file_read_text(path, CGROUP_BYTES_MAX, &text, NULL) == 0 &&
-           strstr((const char *)text.bytes, "/raftmgrd.service") != NULL;
+           (strstr((const char *)text.bytes, "/raftmgrd.service") || strstr((const char *)text.bytes, "/raftmgrd@"));
 }
 
 static int detach_move(const char *from, const char *to, const char *name, struct err *err)

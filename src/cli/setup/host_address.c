@@ -63,17 +63,15 @@ int host_address_read(const char *given, char *ret, size_t size, struct err *err
     const char *colon = strchr(given, ':');
 
     if (!brackets && (given[0] == '[' || (colon && !strchr(colon + 1, ':'))))
-        return err_set(err, ERR_USAGE,
-                       "--address takes a host without a port, not '%s': for another port than %d, change peer_listen "
-                       "and peer_advertise in raftmgr.conf afterwards",
-                       given, PEER_PORT_DEFAULT);
+        return err_set(err, ERR_USAGE, "--address takes a host without a port, not '%s': --peer-port names the port",
+                       given);
     if (length == 0 || length >= size)
         return err_set(err, ERR_USAGE, "--address takes from 1 to %zu characters", size - 1);
     (void)snprintf(ret, size, "%.*s", (int)length - 2 * brackets, given + brackets);
     return 0;
 }
 
-void host_address_for_peers(const char *host, char *ret, size_t size)
+void host_address_for_peers(const char *host, int port, char *ret, size_t size)
 {
-    (void)snprintf(ret, size, strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, PEER_PORT_DEFAULT);
+    (void)snprintf(ret, size, strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port ? port : PEER_PORT_DEFAULT);
 }

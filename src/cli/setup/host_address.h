@@ -11,7 +11,7 @@ bool host_address_find(const char *host_name, char *ret, size_t size);
 /* Reads the value of --address: a name or an address, that of IPv6 with or without brackets. ERR_USAGE. */
 int host_address_read(const char *given, char *ret, size_t size, struct err *err);
 
-/* "host:7654", for peer_advertise and join; an IPv6 address in brackets. */
-void host_address_for_peers(const char *host, char *ret, size_t size);
+/* "host:7654", for peer_advertise and join; an IPv6 address in brackets. port 0: this usual one. */
+void host_address_for_peers(const char *host, int port, char *ret, size_t size);
 
 #endif

@@ -5,38 +5,42 @@
  * run again: raftmgr.conf comes last, and a host that has one is refused.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/rand.h"
+#include "base/text.h"
+#include "cli/choice.h"
 #include "cli/command.h"
-#include "cli/host/debian.h"
-#include "cli/host/system.h"
+#include "cli/host/neighbours.h"
 #include "cli/say.h"
 #include "cli/setup/host_address.h"
+#include "cli/setup/init_host.h"
 #include "cli/setup/invitation.h"
 #include "pg/actions/prepare.h"
 #include "pg/files/fence_module.h"
 
-#define CONFIG_DIRECTORY "/etc/raftmgr"
-#define CONFIG_FILE CONFIG_DIRECTORY "/raftmgr.conf"
-#define SECRET_FILE CONFIG_DIRECTORY "/secret"
-#define PASSFILE CONFIG_DIRECTORY "/pgpass"
+#define LOCK_FILE "/run/raftmgr.init.lock"
 #define PASSFILE_START "*:*:*:" PREPARE_ROLE ":"
 #define CONFIG_BYTES_MAX 16384
 #define PORT_DEFAULT 5432
+#define PORT_MIN 1024 /* lower ones are for root */
 
 struct init {
     struct cli *cli;
-    struct system_user owner; /* of PostgreSQL and of the daemon */
-    struct debian_server server;
+    struct path config_file, secret_file, passfile;
+    struct path pgdata, bindir;   /* of the options, made absolute */
+    struct host_server server;    /* a witness has only the owner */
     struct prepare_facts facts;   /* of the server, if it runs */
     struct invitation invitation; /* the founder has only user and dbname */
     char address[ADDRESS_SIZE];   /* of this host, as the other hosts see it */
     char node_name[NAME_SIZE];
     int32_t node_id;
+    int port, peer_port;
 };
 
 /* -- looking and asking ------------------------------------------------------------------------------------------- */
@@ -52,14 +56,55 @@ static bool init_ask(const char *question, char *answer, size_t size)
     return answer[0] != '\0';
 }
 
-static int init_refuse_early(struct cli *cli, struct err *err)
+static int init_read_options(struct init *init, struct err *err)
 {
+    struct options *options = &init->cli->options;
+    const char *bindir = options->new_bindir ? options->new_bindir : options->bindir;
+    char *end = NULL;
+    long port = options->port ? strtol(options->port, &end, 10) : PORT_DEFAULT;
+
+    if ((end && *end) || port < PORT_MIN || port > UINT16_MAX || options->peer_port > UINT16_MAX ||
+        (options->peer_port && options->peer_port < PORT_MIN))
+        return err_set(err, ERR_USAGE, "a port is a number from %d to %d", PORT_MIN, UINT16_MAX);
+    if ((options->pgdata && !options->pgdata[0]) || (bindir && !bindir[0]))
+        return err_set(err, ERR_USAGE, "--pgdata and --bindir each need a directory");
+    if (options->witness && (options->port || options->new_bindir))
+        return err_set(err, ERR_USAGE,
+                       "a witness has no PostgreSQL: --port and --bindir are not for it. See --peer-port");
+    if (options->pgdata) {
+        init->pgdata = system_real_path(options->pgdata);
+        options->pgdata = init->pgdata.text;
+    }
+    if (bindir) { /* a link stays: it may lead to a later minor version one day */
+        init->bindir = bindir[0] == '/' ? path_of("%s", bindir) : system_real_path(bindir);
+        options->new_bindir = init->bindir.text;
+    }
+    init->config_file = host_cluster_config(init->cli->cluster);
+    init->secret_file = host_cluster_file(init->cli->cluster, "secret");
+    init->passfile = host_cluster_file(init->cli->cluster, "pgpass");
+    return 0;
+}
+
+/* The lock lasts until this process ends. Two calls at once would take the same port or server. */
+static int init_begin(struct init *init, struct err *err)
+{
+    struct cli *cli = init->cli;
+
     if (geteuid() != 0)
         return err_set(err, ERR_REFUSED, "run this command as root: it prepares this host, and PostgreSQL on it");
-    if (!file_exists(CONFIG_FILE))
+    (void)umask(022);
+    int lock = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) < 0)
+        say(SAY_INFO, "waiting for another rmctl init on this host");
+    if (lock < 0 || flock(lock, LOCK_EX) < 0 || chdir("/") < 0)
+        return err_set_errno(err, errno, "could not lock '" LOCK_FILE "'");
+    if (!host_cluster_is_named(cli->cluster))
+        choice_follow_config(cli, init->config_file.text);
+    if (!file_exists(init->config_file.text))
         return 0;
-    (void)snprintf(cli->hint, sizeof cli->hint, "edit the file, or move it away to begin again");
-    return err_set(err, ERR_REFUSED, "this host has a '%s' already", CONFIG_FILE);
+    (void)text_copy(cli->hint, sizeof cli->hint,
+                    "edit the file, or move it away to begin again. --cluster with a new name adds a further cluster");
+    return err_set(err, ERR_REFUSED, "this host has a '%s' already", init->config_file.text);
 }
 
 /* The number is the one at the end of the host's name, as in "db2". */
@@ -93,9 +138,10 @@ static int init_find_names(struct init *init, struct err *err)
 
 static int init_find_witness_user(struct init *init, struct err *err)
 {
-    int failed = system_find_user("postgres", &init->owner, err);
+    const char *name = init->cli->options.owner;
+    int failed = system_find_user(name ? name : "postgres", &init->server.owner, err);
 
-    if (failed)
+    if (failed && !name)
         (void)text_copy(init->cli->hint, sizeof init->cli->hint,
                         "raftmgrd runs as this user. After \"make install\", \"systemd-sysusers\" makes it; so does "
                         "\"useradd --system --user-group postgres\"");
@@ -104,17 +150,44 @@ static int init_find_witness_user(struct init *init, struct err *err)
 
 static int init_find_server(struct init *init, struct err *err)
 {
-    const struct options *options = &init->cli->options;
+    int failed =
+        init->cli->options.witness ? init_find_witness_user(init, err) : servers_find(init->cli, &init->server, err);
 
-    if (options->witness)
-        return init_find_witness_user(init, err);
-    int failed = debian_find_server(options->pgdata, &init->server, err);
-    if (failed == -(int)ERR_NOT_FOUND)
-        (void)snprintf(init->cli->hint, sizeof init->cli->hint,
-                       "on Debian, install the package postgresql; elsewhere, write %s by hand: raftmgr.conf(5). For a "
-                       "witness, use --witness",
-                       CONFIG_FILE);
-    return failed ? failed : system_find_user(init->server.owner, &init->owner, err);
+    return !failed && init->server.owner.uid == 0 ? err_set(err, ERR_USAGE, "raftmgrd does not run as root") : failed;
+}
+
+/* A clone gets the port of conninfo, so a host that joins is free to choose. */
+static int init_choose_server_port(struct init *init, struct err *err)
+{
+    const struct cli *cli = init->cli;
+    const struct host_server *server = &init->server;
+    bool has_port = server->runs || server->is_debian;
+
+    init->port = cli->options.port ? (int)strtol(cli->options.port, NULL, 10) : server->port;
+    if (cli->options.witness)
+        return 0;
+    if (has_port && init->port == server->port)
+        return neighbours_check_port(cli->cluster, init->port, err);
+    if (!cli->options.join)
+        return err_set(err, ERR_USAGE, "PostgreSQL has port %d, which --port does not change", server->port);
+    if (cli->options.port)
+        return neighbours_check_free_port(cli->cluster, init->port, err);
+    int wish = server->port ? server->port : (int)strtol(init->invitation.port, NULL, 10);
+    init->port = neighbours_find_port(cli->cluster, wish, PORT_DEFAULT, err);
+    return init->port < 0 ? init->port : 0;
+}
+
+/* One port for all members makes rules for a firewall simple. The usual one is kept for the default cluster. */
+static int init_choose_peer_port(struct init *init, struct err *err)
+{
+    const struct cli *cli = init->cli;
+    int wish = host_cluster_is_named(cli->cluster) ? neighbours_port_of(init->invitation.join) : PEER_PORT_DEFAULT;
+
+    init->peer_port = cli->options.peer_port ? cli->options.peer_port
+                                             : neighbours_find_port(cli->cluster, wish, PEER_PORT_DEFAULT + 1, err);
+    if (init->peer_port == init->port)
+        return err_set(err, ERR_REFUSED, "PostgreSQL has port %d: name another with --peer-port", init->port);
+    return init->peer_port < 0 ? init->peer_port : neighbours_check_free_port(cli->cluster, init->peer_port, err);
 }
 
 static int init_take_invitation(struct init *init, struct err *err)
@@ -147,7 +220,38 @@ static int init_confirm(struct init *init, const char *consequence, struct err *
 
 static const char *init_superuser(const struct init *init)
 {
-    return init->cli->options.superuser ? init->cli->options.superuser : init->owner.name;
+    return init->cli->options.superuser ? init->cli->options.superuser : init->server.owner.name;
+}
+
+/* Only a server that Debian does not know is asked for its places. */
+static int init_ask_server(struct init *init, struct err *err)
+{
+    struct host_server *server = &init->server;
+    const char *socket = server->postmaster.socket_directory;
+    const char *address = server->postmaster.listen_address;
+
+    if (!server->is_debian) {
+        (void)unsetenv("PGHOSTADDR");
+        (void)setenv("PGHOST", socket[0] ? socket : address[0] == '*' ? "localhost" : address, 1);
+    }
+    int failed = prepare_read(server->port, init_superuser(init), &init->facts, err);
+    if (failed == -(int)ERR_DB_CONN)
+        (void)text_print(
+            init->cli->hint, HINT_SIZE,
+            "user %s has to log in as a superuser: --superuser names the role, and PGPASSWORD its password",
+            server->owner.name);
+    if (failed || server->is_debian)
+        return failed;
+    if (!file_is_same(init->facts.data_directory, server->data_directory))
+        return err_set(err, ERR_REFUSED, "the server that answers is that of '%s'", init->facts.data_directory);
+    const struct path directory = path_parent(init->facts.config_file);
+    const char *name = path_name(init->facts.config_file);
+    if (strcmp(name, "postgresql.conf") != 0 && strncmp(name, "raftmgr.", strlen("raftmgr.")) != 0)
+        return err_set(err, ERR_REFUSED, "PostgreSQL runs with '%s': that file must be named postgresql.conf",
+                       init->facts.config_file);
+    if (!file_is_same(directory.text, server->data_directory))
+        (void)text_copy(server->config_directory, sizeof server->config_directory, directory.text);
+    return 0;
 }
 
 static int init_look_at_server(struct init *init, struct err *err)
@@ -155,21 +259,21 @@ static int init_look_at_server(struct init *init, struct err *err)
     bool joins = init->cli->options.join;
 
     if (init->server.runs) {
-        int failed = prepare_read(init->server.port, init_superuser(init), &init->facts, err);
+        int failed = init_ask_server(init, err);
         if (failed)
             return failed;
     } else if (!joins) {
-        (void)snprintf(init->cli->hint, sizeof init->cli->hint, "start it: pg_ctlcluster %s %s start",
-                       init->server.version, init->server.name);
+        servers_name_start(&init->server, init->cli->hint);
         return err_set(err, ERR_REFUSED, "PostgreSQL does not run: its data becomes the cluster's");
     }
     if (!joins && init->facts.is_standby)
         return err_set(err, ERR_REFUSED, "PostgreSQL is a standby here: begin on the host of its primary");
-    if (!joins && init->facts.has_role && !file_exists(PASSFILE))
+    if (!joins && init->facts.has_role && !file_exists(init->passfile.text))
         return err_set(err, ERR_REFUSED,
-                       "PostgreSQL has a role " PREPARE_ROLE " already: put its password into " PASSFILE
-                       ", owned by %s and with mode 0600, in a line " PASSFILE_START "PASSWORD",
-                       init->owner.name);
+                       "PostgreSQL has a role " PREPARE_ROLE
+                       " already: put its password into %s, owned by %s and with mode 0600, in a line " PASSFILE_START
+                       "PASSWORD",
+                       init->passfile.text, init->server.owner.name);
     if (joins && (init->facts.clients || init->facts.databases))
         return init_confirm(init, "it will be stopped, and replaced by a copy of the primary", err);
     if (!joins && init->facts.needs_restart && init->facts.clients)
@@ -192,39 +296,24 @@ static int init_tell_file(int failed, const char *what, const char *path)
     return failed;
 }
 
-/* As in packaging/raftmgr.tmpfiles, which a package has put into effect. */
-static int init_make_directories(const struct init *init, struct err *err)
-{
-    static const struct {
-        const char *path;
-        mode_t mode;
-    } rows[] = { { CONFIG_DIRECTORY, 0755 }, { "/run/raftmgr", 0755 }, { "/var/lib/raftmgr", 0700 } };
-
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        if (mkdir(rows[i].path, rows[i].mode) < 0 ? errno != EEXIST
-                                                  : lchown(rows[i].path, init->owner.uid, init->owner.gid) < 0)
-            return err_set_errno(err, errno, "could not make '%s'", rows[i].path);
-    }
-    return 0;
-}
-
 /* Returns the password in ret: that of the file, or a new one. */
-static int init_make_password(char *ret, size_t size, struct err *err)
+static int init_make_password(const struct init *init, char *ret, size_t size, struct err *err)
 {
     AUTO(buf) text = { 0 };
     int failed = 0;
 
-    if (!file_exists(PASSFILE)) {
+    if (!file_exists(init->passfile.text)) {
         int length = snprintf(ret, size, PASSFILE_START "%016" PRIx64 "%016" PRIx64 "%016" PRIx64 "\n", rand_identity(),
                               rand_identity(), rand_identity());
-        failed = init_tell_file(file_replace(PASSFILE, ret, (size_t)length, 0600, err), "a new password", PASSFILE);
+        failed = init_tell_file(file_replace(init->passfile.text, ret, (size_t)length, 0600, err), "a new password",
+                                init->passfile.text);
     }
     if (!failed)
-        failed = file_read_text(PASSFILE, PASSFILE_BYTES_MAX, &text, err);
+        failed = file_read_text(init->passfile.text, PASSFILE_BYTES_MAX, &text, err);
     if (failed)
         return failed;
     if (!invitation_find_password((const char *)text.bytes, PASSFILE_START, ret, size))
-        return err_set(err, ERR_CONFIG, PASSFILE " has no line " PASSFILE_START "PASSWORD");
+        return err_set(err, ERR_CONFIG, "%s has no line " PASSFILE_START "PASSWORD", init->passfile.text);
     return 0;
 }
 
@@ -233,28 +322,31 @@ static int init_write_secrets(const struct init *init, struct err *err)
     const struct invitation *invitation = &init->invitation;
 
     if (!init->cli->options.join)
-        return invitation_leaves_secret(SECRET_FILE, false)
+        return invitation_leaves_secret(init->secret_file.text, false)
                    ? 0
-                   : init_tell_file(secret_create(SECRET_FILE, err), "the cluster's secret", SECRET_FILE);
-    int failed =
-        init_tell_file(file_replace(SECRET_FILE, invitation->secret, strlen(invitation->secret), 0600, err),
-                       invitation_ends(invitation->secret) ? "the invitation" : "the cluster's secret", SECRET_FILE);
+                   : init_tell_file(secret_create(init->secret_file.text, err), "the cluster's secret",
+                                    init->secret_file.text);
+    int failed = init_tell_file(
+        file_replace(init->secret_file.text, invitation->secret, strlen(invitation->secret), 0600, err),
+        invitation_ends(invitation->secret) ? "the invitation" : "the cluster's secret", init->secret_file.text);
     if (!failed && !init->cli->options.witness && invitation->passfile[0])
-        failed = init_tell_file(file_replace(PASSFILE, invitation->passfile, strlen(invitation->passfile), 0600, err),
-                                "the password", PASSFILE);
+        failed = init_tell_file(
+            file_replace(init->passfile.text, invitation->passfile, strlen(invitation->passfile), 0600, err),
+            "the password", init->passfile.text);
     return failed;
 }
 
 static int init_change_files(const struct init *init, struct err *err)
 {
-    const struct debian_server *server = &init->server;
-    int added = prepare_hba(server->hba_file, init->invitation.dbname, init->invitation.user, err);
+    const struct host_server *server = &init->server;
+    const char *hba_file = server->is_debian ? server->debian.hba_file : init->facts.hba_file;
+    int added = !hba_file[0] ? 0 : prepare_hba(hba_file, init->invitation.dbname, init->invitation.user, err);
 
     if (added > 0)
         say(SAY_NOTICE,
             "added a rule at the top of '%s': role \"%s\" may log in with its password from the networks of this host",
-            server->hba_file, init->invitation.user);
-    if (added < 0 || !init->cli->options.join)
+            hba_file, init->invitation.user);
+    if (added < 0 || !init->cli->options.join || !server->is_debian)
         return added < 0 ? added : 0;
     int failed = debian_keep_from_starting(server->config_directory, err);
     if (!failed)
@@ -263,14 +355,16 @@ static int init_change_files(const struct init *init, struct err *err)
     return failed;
 }
 
-/* On the first host, Debian starts the server at a boot until "rmctl primary register" has handed it over. */
+/* On the first host, the system starts the server at a boot until "rmctl primary register" has handed it over. */
 static int init_change_server(const struct init *init, struct err *err)
 {
-    const struct debian_server *server = &init->server;
+    const struct host_server *server = &init->server;
     bool joins = init->cli->options.join;
     char password[PASSFILE_SIZE];
 
-    int failed = joins ? 0 : init_make_password(password, sizeof password, err);
+    int failed = joins ? 0 : init_make_password(init, password, sizeof password, err);
+    if (!failed && !joins && !server->is_debian)
+        failed = prepare_keep_options(server->port, init_superuser(init), init_tell_sql, err);
     if (!failed && !joins)
         failed = prepare_server(server->port, init_superuser(init), password, init_tell_sql, err);
     if (!failed && !joins && init->facts.has_role && init->cli->options.superuser)
@@ -280,14 +374,13 @@ static int init_change_server(const struct init *init, struct err *err)
     if (failed)
         return failed;
     system_act_as_root();
-    const char *action = joins ? "stop" : init->facts.needs_restart ? "restart" : "reload";
-    if (server->runs)
-        failed = debian_control(server, action, err);
+    if (joins)
+        failed = units_take(&server->unit, server->data_directory, err);
     if (!failed && server->runs)
-        say(SAY_NOTICE, "ran \"pg_ctlcluster %s %s %s\"", server->version, server->name, action);
-    if (!failed)
+        failed = servers_control(server, joins ? "stop" : init->facts.needs_restart ? "restart" : "reload", err);
+    if (!failed && server->is_debian)
         failed = system_control("daemon-reload", NULL, err);
-    return failed ? failed : system_act_as(&init->owner, err);
+    return failed ? failed : system_act_as(&init->server.owner, err);
 }
 
 static void init_put(struct buf *text, const char *name, const char *value)
@@ -313,7 +406,7 @@ static int init_find_module(const struct init *init, struct err *err)
 {
     char path[PATH_SIZE];
 
-    return fence_module_find((unsigned)strtoul(init->server.version, NULL, 10), path, err);
+    return fence_module_find(init->server.major, path, err);
 }
 
 static void init_make_config(const struct init *init, struct buf *text)
@@ -325,8 +418,8 @@ static void init_make_config(const struct init *init, struct buf *text)
     char number[32];
     char port[32] = "";
 
-    if (init->server.port != PORT_DEFAULT)
-        (void)snprintf(port, sizeof port, " port=%d", init->server.port);
+    if (init->port != PORT_DEFAULT)
+        (void)snprintf(port, sizeof port, " port=%d", init->port);
     (void)snprintf(conninfo, sizeof conninfo, "host=%s%s user=%s dbname=%s connect_timeout=2", init->address, port,
                    invitation->user, invitation->dbname);
     (void)snprintf(number, sizeof number, "%" PRId32, init->node_id);
@@ -337,20 +430,26 @@ static void init_make_config(const struct init *init, struct buf *text)
         init_put(text, "node_kind", "witness");
     } else {
         init_put(text, "conninfo", conninfo);
-        init_put(text, "passfile", invitation->join[0] && !invitation->passfile[0] ? "" : PASSFILE);
+        init_put(text, "passfile", invitation->join[0] && !invitation->passfile[0] ? "" : init->passfile.text);
         init_put(text, "data_directory", init->server.data_directory);
         init_put(text, "config_directory", init->server.config_directory);
+        init_put(text, "pg_bindir", init->server.bindir);
         init_put(text, "fence_module", init_find_module(init, NULL) == 0 ? "on" : "");
     }
-    host_address_for_peers(init->address, address, sizeof address);
-    init_put(text, "peer_listen", "*"); /* the default is IPv4 alone, which this host may not have */
+    host_address_for_peers(init->address, init->peer_port, address, sizeof address);
+    /* The default is IPv4 alone, which this host may not have. */
+    init_put(text, "peer_listen", init->peer_port == PEER_PORT_DEFAULT ? "*" : path_of("*:%d", init->peer_port).text);
     init_put(text, "peer_advertise", address);
     init_put(text, "join", invitation->join);
-    init_put(text, "secret_file", SECRET_FILE);
+    init_put(text, "secret_file", init->secret_file.text);
+    if (host_cluster_is_named(init->cli->cluster)) {
+        init_put(text, "state_directory", host_cluster_state(init->cli->cluster).text);
+        init_put(text, "runtime_directory", host_cluster_runtime(init->cli->cluster).text);
+    }
 }
 
 /* Names come from options and from the host: raftmgrd has to accept them before anything is changed. */
-static int init_check_config(const struct buf *text, struct err *err)
+static int init_check_config(const struct init *init, const struct buf *text, struct err *err)
 {
     struct settings_reader *reader = calloc(1, sizeof *reader);
     struct settings *settings = calloc(1, sizeof *settings);
@@ -358,10 +457,13 @@ static int init_check_config(const struct buf *text, struct err *err)
     int failed = reader && settings && !text->failed ? 0 : err_set(err, ERR_MEMORY, "out of memory");
     if (!failed) {
         settings_begin(reader, settings);
-        failed = ini_parse((const char *)text->bytes, text->length, CONFIG_FILE, settings_accept, reader, err);
+        failed =
+            ini_parse((const char *)text->bytes, text->length, init->config_file.text, settings_accept, reader, err);
     }
     if (!failed)
         failed = settings_finish(reader, err);
+    if (!failed)
+        failed = neighbours_check(init->cli->cluster, settings, err);
     free(reader);
     free(settings);
     return failed;
@@ -372,18 +474,24 @@ static void init_say_next(const struct init *init)
     const struct options *options = &init->cli->options;
     char command[INVITED_COMMAND_SIZE];
     const char *force = init->invitation.replaces ? " --force" : "";
+    const struct path unit = host_cluster_unit(init->cli->cluster, "raftmgrd");
     struct err absent = { 0 };
 
     system_act_as_root();
-    if (!system_can_start_daemon(CONFIG_FILE) || system_control("enable", "raftmgrd", NULL) < 0)
+    if (!system_can_start_daemon(init->config_file.text) || system_control("enable", unit.text, NULL) < 0)
         say(SAY_WARNING, "raftmgrd will not start at a boot: this host has no unit for it");
     else
-        say(SAY_NOTICE, "enabled the service raftmgrd, which starts at a boot");
+        say(SAY_NOTICE, "enabled the service %s, which starts at a boot", unit.text);
     if (options->join && !options->witness && !init->invitation.passfile[0])
         say(SAY_WARNING, "put the password of role \"%s\" into ~%s/.pgpass, as on the other hosts",
-            init->invitation.user, init->owner.name);
+            init->invitation.user, init->server.owner.name);
     if (!options->witness && init_find_module(init, &absent) < 0)
         say(SAY_NOTICE, "PostgreSQL will run without the fence module: %s", absent.text);
+    if (!options->witness)
+        say(SAY_NOTICE, "PostgreSQL %u has its data in '%s', and port %d", init->server.major,
+            init->server.data_directory, init->port);
+    if (init->peer_port != PEER_PORT_DEFAULT)
+        say(SAY_NOTICE, "the other members must reach raftmgrd at port %d", init->peer_port);
     say(SAY_NOTICE, "this host is ready as node \"%s\" (ID: %d), at the address %s", init->node_name,
         (int)init->node_id, init->address);
     if (options->witness)
@@ -395,42 +503,77 @@ static void init_say_next(const struct init *init)
         say(SAY_HINT, "next: \"rmctl primary register\"");
 }
 
-int run_init(struct cli *cli, struct err *err)
+/* Changes nothing. */
+static int init_look(struct init *init, struct buf *config, struct err *err)
 {
-    struct init *init = calloc(1, sizeof *init);
-    AUTO(buf) config;
+    int failed = init_read_options(init, err);
 
-    buf_init(&config, CONFIG_BYTES_MAX);
-    if (!init)
-        return err_set(err, ERR_MEMORY, "out of memory");
-    init->cli = cli;
-    int failed = init_refuse_early(cli, err);
+    if (!failed)
+        failed = init_begin(init, err);
     if (!failed)
         failed = init_find_names(init, err);
     if (!failed)
         failed = init_find_server(init, err);
     if (!failed)
         failed = init_take_invitation(init, err);
-    if (!failed)
-        init_make_config(init, &config);
-    if (!failed)
-        failed = init_check_config(&config, err);
-    if (!failed)
-        failed = init_make_directories(init, err);
-    if (!failed)
-        failed = system_act_as(&init->owner, err);
-    if (!failed && !cli->options.witness)
+    if (failed)
+        return failed;
+    failed = system_act_as(&init->server.owner, err);
+    if (!failed && !init->cli->options.witness)
         failed = init_look_at_server(init, err);
+    system_act_as_root();
+    if (!failed)
+        failed = init_choose_server_port(init, err);
+    if (!failed)
+        failed = init_choose_peer_port(init, err);
+    if (!failed)
+        init_make_config(init, config);
+    return failed ? failed : init_check_config(init, config, err);
+}
+
+static int init_note_inviter(const struct init *init, struct err *err)
+{
+    const struct path path = path_of("%s/" INVITED_PORT_FILE, host_cluster_state(init->cli->cluster).text);
+    const char *port = init->invitation.port;
+
+    return port[0] ? file_replace(path.text, port, strlen(port), 0600, err) : file_remove(path.text, err);
+}
+
+static int init_change(const struct init *init, const struct buf *config, struct err *err)
+{
+    bool has_data = !init->cli->options.witness;
+
+    int failed = init_host_make_directories(init->cli->cluster, &init->server.owner, err);
+    if (!failed && has_data)
+        failed = init_host_make_data_directory(&init->server, err);
+    if (!failed)
+        failed = init_host_adapt_units(init->cli->cluster, &init->server, err);
+    if (!failed)
+        failed = system_act_as(&init->server.owner, err);
     if (!failed)
         failed = init_write_secrets(init, err);
-    if (!failed && !cli->options.witness)
+    if (!failed && has_data)
+        failed = init_note_inviter(init, err);
+    if (!failed && has_data)
         failed = init_change_server(init, err);
+    if (failed)
+        return failed;
+    return init_tell_file(file_replace(init->config_file.text, config->bytes, config->length, 0644, err),
+                          "the configuration", init->config_file.text);
+}
+
+int run_init(struct cli *cli, struct err *err)
+{
+    static struct init init; /* too large for the stack */
+    AUTO(buf) config;
+
+    buf_init(&config, CONFIG_BYTES_MAX);
+    init.cli = cli;
+    int failed = init_look(&init, &config, err);
     if (!failed)
-        failed = init_tell_file(file_replace(CONFIG_FILE, config.bytes, config.length, 0644, err), "the configuration",
-                                CONFIG_FILE);
+        failed = init_change(&init, &config, err);
     if (!failed)
-        init_say_next(init);
-    explicit_bzero(init, sizeof *init);
-    free(init);
+        init_say_next(&init);
+    explicit_bzero(&init, sizeof init);
     return failed;
 }

@@ -12,6 +12,7 @@
 #include "pg/connections/passwords.h"
 
 #define INVITED_COMMAND_SIZE (ADDRESS_SIZE + 64)
+#define INVITED_PORT_FILE "inviter-port" /* in the state directory: the port for the first clone */
 
 struct invitation {
     char join[ADDRESS_SIZE]; /* host:port of a member */

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "cli/choice.h"
 #include "cli/control.h"
 #include "cli/say.h"
 #include "cli/setup/register.h"
@@ -33,8 +34,10 @@ static int migrate_find_files(struct migration *migration, struct err *err)
 {
     const struct options *options = &migration->cli->options;
     const char *source = options->argument_count > 0 ? options->arguments[0] : NULL;
-    const char *target = options->config_file ? options->config_file : SYSTEM_SERVICE_CONFIG;
+    const struct path usual = host_cluster_config(migration->cli->cluster);
+    const char *target = options->config_file ? options->config_file : usual.text;
 
+    choice_follow_config(migration->cli, target);
     for (size_t i = 0; !source && i < ARRAY_LEN(sources); i++)
         if (file_exists(sources[i]))
             source = sources[i];

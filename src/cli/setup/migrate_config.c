@@ -4,6 +4,7 @@
  * Settings with a common name are copied. Values that did something in repmgr and have no effect here become comments
  * with the reason. Some settings have the same name and are about repmgrd: they stay behind.
  */
+#include "cli/host/neighbours.h"
 #include "cli/setup/migrate.h"
 
 #include <errno.h>
@@ -23,6 +24,7 @@
 #include "pg/connections/programs.h"
 #include "pg/files/fence_module.h"
 #include "pg/files/settings_text.h"
+#include "pg/node_config.h"
 
 #define CONFIG_BYTES_MAX (256u << 10)
 
@@ -206,7 +208,7 @@ static void migrate_put_join(const struct migration *migration, struct buf *text
         const struct repmgr_node *node = &migration->old.nodes[i];
         if (node->node_id == migration->settings.node_id || !node->active)
             continue;
-        host_address_for_peers(node->host, address, sizeof address);
+        host_address_for_peers(node->host, migration->cli->options.peer_port, address, sizeof address);
         (void)text_append(list, sizeof list, list[0] ? "," : "");
         (void)text_append(list, sizeof list, address);
     }
@@ -262,8 +264,9 @@ static void migrate_put_text(const struct migration *migration, const char *host
         migrate_put_setting(text, "node_kind", "witness");
     else
         migrate_put_setting(text, "failover", migrate_is_automatic(migration) ? "automatic" : "manual");
-    host_address_for_peers(host, address, sizeof address);
-    migrate_put_setting(text, "peer_listen", "*"); /* as rmctl init does */
+    host_address_for_peers(host, migration->cli->options.peer_port, address, sizeof address);
+    migrate_put_setting(text, "peer_listen",
+                        migration->cli->options.peer_port ? path_of("*%s", strrchr(address, ':')).text : "*");
     migrate_put_setting(text, "peer_advertise", address);
     migrate_put_setting(text, "secret_file", migration->secret);
     if (migration->self.role != REPMGR_ROLE_PRIMARY)
@@ -278,7 +281,7 @@ static int migrate_check_text(const struct buf *text, const char *path, struct s
 
     if (!reader)
         return err_set(err, ERR_MEMORY, "out of memory");
-    settings_begin(reader, ret);
+    node_config_begin(path, reader, ret);
     int failed = ini_parse((const char *)text->bytes, text->length, path, settings_accept, reader, err);
     if (!failed)
         failed = settings_finish(reader, err);
@@ -305,9 +308,13 @@ int migrate_write_config(struct migration *migration, struct err *err)
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "the text of '%s' is too long", migration->target);
     failed = migrate_check_text(&text, migration->target, &migration->written, err);
+    if (!failed && migration->cli->cluster[0])
+        failed = neighbours_check(migration->cli->cluster, &migration->written, err);
     if (!failed && file_exists(migration->target))
         failed = err_set(err, ERR_REFUSED, "'%s' exists already", migration->target);
-    if (!failed && !writable_path(migration->target, false))
+    bool would_make =
+        migration->root && migration->cli->options.dry_run && host_cluster_is_named(migration->cli->cluster);
+    if (!failed && !would_make && !writable_path(migration->target, false))
         failed = err_set(err, ERR_SYSTEM, "this user cannot write '%s': make its directory, owned by this user",
                          migration->target);
     if (!failed && !migration->cli->options.dry_run)

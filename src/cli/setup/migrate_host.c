@@ -1,4 +1,5 @@
 /* migrate_host.c - what rmctl migrate does with the services of this host, if root runs it. */
+#include "cli/setup/init_host.h"
 #include "cli/setup/migrate.h"
 
 #include <unistd.h>
@@ -14,6 +15,8 @@ int migrate_act_as_owner(struct migration *migration, struct err *err)
     if (!migration->root)
         return 0;
     int failed = system_find_owner(migration->settings.data_directory, &migration->owner, err);
+    if (!failed && host_cluster_is_named(migration->cli->cluster) && !migration->cli->options.dry_run)
+        failed = init_host_make_directories(migration->cli->cluster, &migration->owner, err);
     return failed ? failed : system_act_as(&migration->owner, err);
 }
 
@@ -22,9 +25,9 @@ int migrate_start_daemon(struct migration *migration, struct err *err)
     system_act_as_root();
     int failed = system_control("daemon-reload", NULL, err);
     if (!failed)
-        failed = system_control("enable", "raftmgrd", err);
+        failed = system_control("enable", system_service(migration->target).text, err);
     if (!failed)
-        failed = system_control("start", "raftmgrd", err);
+        failed = system_control("start", system_service(migration->target).text, err);
     int lost = system_act_as(&migration->owner, failed ? NULL : err);
     if (failed || lost)
         return failed ? failed : lost;

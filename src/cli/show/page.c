@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/host_cluster.h"
 #include "cli/printable.h"
 
 #define INDENT_MAX 20
@@ -60,6 +61,7 @@ void page_put(const struct page *page, enum page_colour colour, const char *firs
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
+    host_cluster_advise_in(text, sizeof text);
     printable_make(text, "\n\t");
     (void)text_copy(label, sizeof label, first);
     printable_make(label, "");

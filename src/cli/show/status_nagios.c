@@ -7,6 +7,7 @@
  */
 #include "cli/show/status_nagios.h"
 
+#include "base/host_cluster.h"
 #include "base/text.h"
 #include "cli/control.h"
 #include "core/hindrance.h"
@@ -72,6 +73,7 @@ enum check_status status_nagios(const struct status *status, const struct err *e
         reachable += status->members.at[i].reachable;
     if (status->given)
         (void)snprintf(metrics, sizeof metrics, "members=%zu reachable=%zu", status->members.count, reachable);
+    host_cluster_advise_in(text, sizeof text);
     check_nagios_line("RAFTMGR", result, text, metrics, out);
     return result;
 }

@@ -55,6 +55,19 @@ static int prepare_check_setting(PGconn *connection, size_t i, bool *ret_wrong, 
     return failed;
 }
 
+static int prepare_read_paths(PGconn *connection, struct prepare_facts *ret, struct err *err)
+{
+    char *const paths[] = { ret->config_file, ret->hba_file, ret->data_directory };
+    AUTO_ROWS rows = client_query(
+        connection,
+        "SELECT current_setting('config_file'), current_setting('hba_file'), current_setting('data_directory')", 0,
+        NULL, "PostgreSQL refused a command", err);
+
+    for (int i = 0; rows && i < (int)ARRAY_LEN(paths); i++)
+        (void)text_copy(paths[i], PATH_SIZE, PQgetvalue(rows, 0, i));
+    return rows ? 0 : -(int)ERR_DB_QUERY;
+}
+
 int prepare_read(int port, const char *user, struct prepare_facts *ret, struct err *err)
 {
     unsigned roles = 0;
@@ -85,7 +98,7 @@ int prepare_read(int port, const char *user, struct prepare_facts *ret, struct e
         failed = prepare_run(connection, "SELECT count(*) WHERE pg_is_in_recovery()", &standby, err);
     ret->is_standby = standby > 0;
     ret->has_role = roles > 0;
-    return failed;
+    return failed ? failed : prepare_read_paths(connection, ret, err);
 }
 
 static int prepare_change(PGconn *connection, const char *sql, prepare_told_fn *told, struct err *err)
@@ -151,6 +164,28 @@ int prepare_server(int port, const char *user, const char *password, prepare_tol
         if (wrong)
             failed = prepare_change(connection, prepare_settings[i].change, told, err);
     }
+    return failed;
+}
+
+int prepare_keep_options(int port, const char *user, prepare_told_fn *told, struct err *err)
+{
+    /* Each item of a list of paths needs its own quotes. The options of an earlier raftmgrd are not the operator's. */
+    static const char sql[] =
+        "SELECT format('ALTER SYSTEM SET %s = %s', name, CASE WHEN name ~ '_(libraries|directories|tablespaces)$'"
+        " THEN regexp_replace(quote_literal(setting), ' *, *', ''', ''', 'g') ELSE quote_literal(setting) END)"
+        " FROM pg_settings, substring(current_setting('config_file'), '(.*/)postgresql[.]conf$') AS folder"
+        " WHERE folder IS NOT NULL AND setting <> '' AND (source = 'command line'"
+        " OR name = 'port' AND source = 'environment variable' OR name IN ('hba_file', 'ident_file')"
+        " AND setting <> folder || 'pg_' || replace(name, '_file', '.conf')"
+        " AND name NOT IN (SELECT f.name FROM pg_file_settings f))";
+    AUTO_CONNECTION connection = prepare_connect(port, user, "postgres", err);
+
+    if (!connection)
+        return -(int)ERR_DB_CONN;
+    AUTO_ROWS rows = client_query(connection, sql, 0, NULL, "PostgreSQL refused a command", err);
+    int failed = rows ? 0 : -(int)ERR_DB_QUERY;
+    for (int i = 0; !failed && i < PQntuples(rows); i++)
+        failed = prepare_change(connection, PQgetvalue(rows, i, 0), told, err);
     return failed;
 }
 

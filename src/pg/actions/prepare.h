@@ -7,6 +7,7 @@
 #define RAFTMGR_PG_ACTIONS_PREPARE_H
 
 #include "base/err.h"
+#include "core/types.h"
 
 #define PREPARE_ROLE "repmgr" /* the role and the database */
 
@@ -16,6 +17,7 @@ struct prepare_facts {
     unsigned clients;   /* other connections */
     unsigned databases; /* besides those that each new server has */
     bool needs_restart; /* a setting has to change that takes effect at a start only */
+    char config_file[PATH_SIZE], hba_file[PATH_SIZE], data_directory[PATH_SIZE];
 };
 
 /* user: the owner of the server, which is its first superuser. ERR_DB_CONN, ERR_DB_QUERY. */
@@ -27,6 +29,9 @@ typedef void prepare_told_fn(const char *change);
 /* Makes the role and the database if they are missing, and changes the settings that prepare_read() looked at. A
  * new role is no superuser, and gets the rights of rights.h. The server gets only a hash of the password. */
 int prepare_server(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err);
+
+/* Puts the settings of the server's command line, and PGPORT, into postgresql.auto.conf: raftmgrd gives it neither. */
+int prepare_keep_options(int port, const char *user, prepare_told_fn *told, struct err *err);
 
 /* Gives a role that was there before the rights that it lacks. */
 int prepare_rights(int port, const char *user, prepare_told_fn *told, struct err *err);

@@ -1,0 +1,334 @@
+/*
+ * servers.c - see servers.h.
+ *
+ * Debian's list, the units, the processes and the usual places each offer data directories. The most likely one is
+ * taken if it is the only one of its rank. Root never runs PostgreSQL's programs: their owner may have chosen them.
+ */
+#include "cli/host/servers.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "cli/host/neighbours.h"
+#include "cli/say.h"
+#include "pg/connections/programs.h"
+
+#define SYSTEM_UID_MAX 999
+#define PGDG_PROGRAMS "/usr/pgsql-"
+#define SOURCE_PREFIX "/usr/local/pgsql"
+
+enum rank { RANK_NONE, RANK_USUAL, RANK_OF_UNIT, RANK_HAS_DATA, RANK_RUNS, RANK_DEBIAN, RANK_SAME_NAME };
+
+struct search {
+    const struct cli *cli;
+    enum rank rank;
+    bool several;
+    struct path best;
+    char list[HINT_SIZE / 2];
+    struct err passed; /* why a server was passed over */
+};
+
+/* A host that joins loses its data, so there a server is no better for running. */
+static void servers_offer(struct search *search, const char *directory, enum rank rank)
+{
+    const struct path real = system_real_path(directory);
+    struct postmaster_file postmaster;
+
+    if (rank < RANK_RUNS && programs_major(directory))
+        rank = !search->cli->options.join && system_server_runs(directory, &postmaster) ? RANK_RUNS : RANK_HAS_DATA;
+    if (rank < search->rank || neighbours_check_directory(search->cli->cluster, directory, &search->passed) < 0)
+        return;
+    if (rank > search->rank) {
+        search->rank = rank;
+        search->best = real;
+        search->list[0] = '\0';
+        search->several = false;
+    }
+    search->several = search->several || strcmp(real.text, search->best.text) != 0;
+    const struct path item = path_of(" '%s'", real.text);
+    if (!strstr(search->list, item.text))
+        (void)text_append(search->list, sizeof search->list, item.text);
+}
+
+static void servers_offer_debian(void *context, const struct debian_server *server)
+{
+    struct search *search = context;
+
+    servers_offer(search, server->data_directory,
+                  strcmp(server->name, search->cli->cluster) == 0 ? RANK_SAME_NAME
+                  : server->runs || search->cli->options.join     ? RANK_DEBIAN
+                                                                  : RANK_HAS_DATA);
+}
+
+/* Any user can start a server. raftmgrd gets that user's name and some of root's rights, so root has to ask for it. */
+static void servers_offer_running(struct search *search)
+{
+    AUTO(folder) processes = { 0 };
+    struct postmaster_file postmaster;
+    struct system_user usual = { 0 };
+    struct stat owner;
+
+    (void)system_find_user(search->cli->options.owner ? search->cli->options.owner : "postgres", &usual, NULL);
+    bool opened = folder_open(&processes, "/proc", NULL) == 0;
+    while (opened && folder_next(&processes)) {
+        pid_t pid = (pid_t)strtol(processes.name, NULL, 10);
+        const struct path directory = system_process_link(pid, "cwd");
+        if (stat(directory.text, &owner) < 0 || !S_ISDIR(owner.st_mode))
+            continue;
+        if (owner.st_uid > SYSTEM_UID_MAX && owner.st_uid != usual.uid) {
+            if (file_exists(path_of("%s/postmaster.pid", directory.text).text))
+                (void)err_set(&search->passed, ERR_REFUSED, "that in '%s' belongs to an ordinary user", directory.text);
+        } else if (owner.st_uid != 0 && system_server_runs(directory.text, &postmaster) && postmaster.pid == pid) {
+            servers_offer(search, directory.text, RANK_HAS_DATA);
+        }
+    }
+}
+
+/* Where the packages of PGDG and of Red Hat, and PostgreSQL's manual, have the data of these programs. */
+static struct path servers_usual_data(const char *bindir)
+{
+    if (strncmp(bindir, PGDG_PROGRAMS, strlen(PGDG_PROGRAMS)) == 0)
+        return path_of("/var/lib/pgsql/%lu/data", strtoul(bindir + strlen(PGDG_PROGRAMS), NULL, 10));
+    return path_of("%s", strcmp(bindir, "/usr/bin") == 0 ? "/var/lib/pgsql/data" : SOURCE_PREFIX "/data");
+}
+
+static void servers_list_programs(glob_t *ret)
+{
+    *ret = (glob_t){ 0 };
+    (void)glob("{/usr," SOURCE_PREFIX "," PGDG_PROGRAMS "[1-9][0-9]}/bin/pg_ctl", GLOB_BRACE, NULL, ret);
+}
+
+static void servers_offer_installed(struct search *search)
+{
+    const char *wanted = search->cli->options.new_bindir;
+    struct server_unit unit;
+    glob_t programs;
+    FILE *shown = units_open();
+
+    while (units_next(shown, &unit))
+        if (unit.data_directory[0] && (!wanted || file_is_same(wanted, unit.bindir)))
+            servers_offer(search, unit.data_directory, RANK_OF_UNIT);
+    if (shown)
+        (void)fclose(shown);
+    servers_list_programs(&programs);
+    for (size_t i = 0; i < programs.gl_pathc; i++) {
+        const struct path bindir = path_parent(programs.gl_pathv[i]);
+        if (!wanted || file_is_same(wanted, bindir.text))
+            servers_offer(search, servers_usual_data(bindir.text).text, RANK_USUAL);
+    }
+    globfree(&programs);
+}
+
+static int servers_choose(struct cli *cli, struct path *ret, struct err *err)
+{
+    struct search search = { .cli = cli };
+    const char *variable = getenv("PGDATA");
+
+    debian_list_servers(servers_offer_debian, &search);
+    if (search.rank < RANK_DEBIAN) {
+        servers_offer_running(&search);
+        servers_offer_installed(&search);
+        if (variable && variable[0] == '/')
+            servers_offer(&search, variable, RANK_OF_UNIT);
+    }
+    *ret = search.best;
+    if (search.several) {
+        (void)text_print(cli->hint, sizeof cli->hint, "they are in%s", search.list);
+        return err_set(
+            err, ERR_USAGE,
+            "there are several PostgreSQL servers on this host: name the data directory of one with --pgdata");
+    }
+    if (search.rank != RANK_NONE)
+        return 0;
+    (void)text_print(cli->hint, sizeof cli->hint,
+                     "%s, or name a data directory with --pgdata. For a witness, use --witness",
+                     search.passed.text[0] ? "make another server (Debian: pg_createcluster)" : "install PostgreSQL");
+    return err_set(err, ERR_NOT_FOUND, "found no PostgreSQL server for this cluster%s%s",
+                   search.passed.text[0] ? ": " : "", search.passed.text);
+}
+
+/* "": programs_find() has to look. */
+static struct path servers_guess_programs(const struct host_server *server)
+{
+    struct path found = path_of("%s", server->unit.bindir);
+    unsigned major = programs_major(server->data_directory);
+    char command[PATH_SIZE];
+    glob_t programs;
+
+    if (!found.text[0] && file_read_start(AT_FDCWD, path_of("%s/postmaster.opts", server->data_directory).text, command,
+                                          sizeof command) > 0) {
+        command[strcspn(command, "\"\n")] = '\0';
+        found = path_parent(command);
+    }
+    if (found.text[0] == '/' && file_exists(path_of("%s/pg_ctl", found.text).text))
+        return found;
+    found.text[0] = '\0';
+    servers_list_programs(&programs);
+    for (size_t i = 0; i < programs.gl_pathc; i++) {
+        found = path_parent(programs.gl_pathv[i]);
+        if (strcmp(system_real_path(servers_usual_data(found.text).text).text, server->data_directory) == 0 ||
+            strcmp(found.text, path_of(PGDG_PROGRAMS "%u/bin", major).text) == 0)
+            break;
+    }
+    globfree(&programs);
+    return found;
+}
+
+static int servers_ask_port(const struct host_server *server)
+{
+    const struct path program = path_of("%s/postgres", server->bindir);
+    const char *const argv[] = { program.text, "-C", "port", "-D", server->data_directory, NULL };
+    char line[16];
+    FILE *answer = system_read(argv);
+
+    int port = answer && fgets(line, sizeof line, answer) ? (int)strtol(line, NULL, 10) : 0;
+    if (answer)
+        (void)fclose(answer);
+    return port;
+}
+
+/* As the owner. */
+static int servers_ask_programs(struct cli *cli, struct host_server *server, struct err *err)
+{
+    const struct path guess = servers_guess_programs(server);
+    const char *given = cli->options.new_bindir;
+    unsigned of_data = programs_major(server->data_directory);
+
+    int failed = programs_find(given ? given : guess.text, server->data_directory, server->bindir, err);
+    if (failed && !given && !guess.text[0])
+        (void)err_set(err, ERR_CONFIG, "PostgreSQL's programs were not found");
+    if (!failed)
+        failed = programs_version(server->bindir, &server->major, err);
+    if (!failed && of_data && of_data != server->major)
+        failed = err_set(err, ERR_CONFIG, "'%s' is of PostgreSQL %u, but the programs in '%s' are of PostgreSQL %u",
+                         server->data_directory, of_data, server->bindir, server->major);
+    if (failed)
+        (void)text_print(cli->hint, sizeof cli->hint,
+                         "--bindir names the directory of pg_ctl, which user %s must be able to run",
+                         server->owner.name);
+    else if (!server->port && of_data)
+        server->port = servers_ask_port(server);
+    return failed;
+}
+
+static int servers_find_owner(const struct cli *cli, struct host_server *server, struct err *err)
+{
+    const char *name = cli->options.owner;
+    AUTO(folder) folder = { 0 };
+
+    if (server->is_debian)
+        return system_find_user(server->debian.owner, &server->owner, err);
+    if (programs_major(server->data_directory))
+        return system_find_owner(server->data_directory, &server->owner, err);
+    if (!cli->options.join)
+        return err_set(err, ERR_NOT_FOUND,
+                       "there is no data directory at '%s': the first host needs a server that runs",
+                       server->data_directory);
+    int failed = folder_open(&folder, server->data_directory, err);
+    while (!failed && folder_next(&folder))
+        if (strcmp(folder.name, "lost+found") != 0)
+            return err_set(err, ERR_REFUSED, "'%s' is neither empty nor a data directory", server->data_directory);
+    if (failed && (failed != -(int)ERR_NOT_FOUND || file_exists(server->data_directory)))
+        return failed;
+    if (!name && system_find_owner(server->data_directory, &server->owner, NULL) == 0)
+        return 0;
+    return system_find_user(name ? name : server->unit.user[0] ? server->unit.user : "postgres", &server->owner, err);
+}
+
+static void servers_describe(struct host_server *server)
+{
+    const struct debian_server *debian = &server->debian;
+
+    server->runs = system_server_runs(server->data_directory, &server->postmaster);
+    server->is_debian = debian_find_server(server->data_directory, &server->debian, NULL) == 0;
+    if (!server->is_debian) {
+        (void)units_find(server->data_directory, &server->unit);
+        server->port = server->runs ? server->postmaster.port : server->unit.port;
+        return;
+    }
+    (void)text_copy(server->data_directory, sizeof server->data_directory, debian->data_directory);
+    (void)text_copy(server->config_directory, sizeof server->config_directory, debian->config_directory);
+    server->major = (unsigned)strtoul(debian->version, NULL, 10);
+    server->port = debian->port;
+    server->runs = debian->runs;
+}
+
+int servers_find(struct cli *cli, struct host_server *ret, struct err *err)
+{
+    const struct options *options = &cli->options;
+    struct path directory = system_real_path(options->pgdata ? options->pgdata : "/");
+
+    *ret = (struct host_server){ 0 };
+    int failed = options->pgdata ? neighbours_check_directory(cli->cluster, directory.text, err)
+                                 : servers_choose(cli, &directory, err);
+    if (failed)
+        return failed;
+    if (!text_copy(ret->data_directory, sizeof ret->data_directory, directory.text) || !text_is_line(directory.text))
+        return err_set(err, ERR_USAGE, "the path of the data directory is too long, or has several lines");
+    servers_describe(ret);
+    failed = servers_find_owner(cli, ret, err);
+    if (!failed && options->owner && strcmp(options->owner, ret->owner.name) != 0)
+        failed = err_set(err, ERR_REFUSED, "'%s' belongs to user %s, and raftmgrd has to run as that user",
+                         ret->data_directory, ret->owner.name);
+    if (failed || (ret->is_debian && !options->new_bindir))
+        return failed;
+    failed = system_act_as(&ret->owner, err);
+    if (!failed)
+        failed = servers_ask_programs(cli, ret, err);
+    system_act_as_root();
+    return failed;
+}
+
+/* The server goes on with its log file. Without one it would hold the output of this command open. Its former options
+ * are in its configuration by now, and may have had a relative path. */
+static int servers_run_pg_ctl(const struct host_server *server, const char *action, struct err *err)
+{
+    const struct path program = path_of("%s/pg_ctl", server->bindir);
+    const struct path options = server->config_directory[0]
+                                    ? path_of("--config-file='%s/postgresql.conf'", server->config_directory)
+                                    : (struct path){ "" };
+    struct path log = system_process_link(server->postmaster.pid, "fd/2");
+    const char *const argv[] = { program.text,           action, "-s",     "-t", "3600",       "-D",
+                                 server->data_directory, "-l",   log.text, "-o", options.text, NULL };
+    struct stat found;
+
+    int failed = system_act_as(&server->owner, err);
+    if (stat(log.text, &found) < 0 || !S_ISREG(found.st_mode) || access(log.text, W_OK) < 0)
+        log = path_of("%s/raftmgr-server.log", server->data_directory);
+    if (!failed)
+        failed = system_run(argv, err);
+    system_act_as_root();
+    if (!failed)
+        say(SAY_NOTICE, "ran \"%s %s -D %s\"", program.text, action, server->data_directory);
+    return failed;
+}
+
+int servers_control(const struct host_server *server, const char *action, struct err *err)
+{
+    if (!server->is_debian && (!server->unit.active || strcmp(action, "reload") == 0))
+        return servers_run_pg_ctl(server, action, err);
+    int failed = server->is_debian ? debian_control(&server->debian, action, err)
+                                   : system_control(action, server->unit.name, err);
+    if (!failed && server->is_debian)
+        say(SAY_NOTICE, "ran \"pg_ctlcluster %s %s %s\"", server->debian.version, server->debian.name, action);
+    else if (!failed)
+        say(SAY_NOTICE, "ran \"systemctl %s %s\"", action, server->unit.name);
+    return failed;
+}
+
+void servers_name_start(const struct host_server *server, char *ret)
+{
+    if (server->is_debian)
+        (void)text_print(ret, HINT_SIZE, "start it: pg_ctlcluster %s %s start", server->debian.version,
+                         server->debian.name);
+    else if (server->unit.name[0])
+        (void)text_print(ret, HINT_SIZE, "start it: systemctl start %s", server->unit.name);
+    else
+        (void)text_print(ret, HINT_SIZE, "start it: runuser -u %s -- %s/pg_ctl start -D '%s'", server->owner.name,
+                         server->bindir, server->data_directory);
+}

@@ -1,0 +1,31 @@
+/* servers.h - finds the PostgreSQL server that rmctl init is meant for, however it was installed. For root. */
+#ifndef RAFTMGR_CLI_SERVERS_H
+#define RAFTMGR_CLI_SERVERS_H
+
+#include "cli/command.h"
+#include "cli/host/debian.h"
+#include "cli/host/system.h"
+#include "cli/host/units.h"
+
+struct host_server {
+    struct system_user owner;
+    char data_directory[PATH_SIZE];   /* on a host that joins, it may be missing */
+    char config_directory[PATH_SIZE]; /* "": the data directory */
+    char bindir[PATH_SIZE];           /* "": Debian's */
+    unsigned major;
+    int port; /* 0: not known */
+    bool runs, is_debian;
+    struct postmaster_file postmaster; /* if it runs */
+    struct debian_server debian;
+    struct server_unit unit;
+};
+
+/* The server of --pgdata, or else the only one that no other cluster has. Changes nothing. May fill cli->hint. */
+int servers_find(struct cli *cli, struct host_server *ret, struct err *err);
+
+/* Runs "stop", "restart" or "reload" by what has started the server: Debian's tool, its unit, or pg_ctl. */
+int servers_control(const struct host_server *server, const char *action, struct err *err);
+/* The command by which root starts it. Size HINT_SIZE. */
+void servers_name_start(const struct host_server *server, char *ret);
+
+#endif

@@ -1,0 +1,159 @@
+/* units.c - see units.h. The note of a disabled unit lies where only root writes, since root enables what it names. */
+#include "cli/host/units.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "cli/host/system.h"
+#include "cli/say.h"
+#include "pg/connections/postmaster.h"
+
+#define NOTE "disabled-by-raftmgr"
+#define LINE_SIZE 8192
+/* A pattern finds only loaded units, and a disabled one that does not run is not loaded. */
+#define SHOW                                                                                                           \
+    "systemctl show -p Id,User,MainPID,ExecStart,Environment,RuntimeDirectory,UnitFileState,ActiveState -- "           \
+    "'*.service' $(systemctl list-unit-files --no-legend '*postgres*.service' 'pg*.service' | sed '/@[.]/d; s/ .*//')"
+
+FILE *units_open(void)
+{
+    const char *const argv[] = { "/bin/sh", "-c", SHOW, NULL };
+
+    return system_has_systemd() ? system_read(argv) : NULL;
+}
+
+/* Copies the word that follows `key`. systemctl puts a variable with blanks in quotes. "${PGDATA}" is no value. */
+static void units_take_word(const char *line, const char *key, char *ret, size_t size)
+{
+    const char *at = strstr(line, key);
+
+    if (!at)
+        return;
+    bool quoted = at > line && at[-1] == '"';
+    at += strlen(key);
+    at += strspn(at, " =");
+    if (*at != '$')
+        (void)text_print(ret, size, "%.*s", (int)strcspn(at, quoted ? "\"" : " "), at);
+}
+
+static void units_take_command(const char *command, const char *environment, struct server_unit *unit)
+{
+    char program[PATH_SIZE] = "";
+    char port[16] = "";
+
+    units_take_word(command, "path=", program, sizeof program);
+    const char *name = path_name(program);
+    if (strcmp(name, "postgres") != 0 && strcmp(name, "postmaster") != 0 && strcmp(name, "pg_ctl") != 0)
+        return;
+    (void)text_copy(unit->bindir, sizeof unit->bindir, program[0] == '/' ? path_parent(program).text : "");
+    units_take_word(environment, "PGDATA=", unit->data_directory, sizeof unit->data_directory);
+    units_take_word(command, " -D", unit->data_directory, sizeof unit->data_directory);
+    units_take_word(command, " --pgdata", unit->data_directory, sizeof unit->data_directory);
+    if (unit->data_directory[0] != '/')
+        unit->data_directory[0] = '\0';
+    units_take_word(environment, "PGPORT=", port, sizeof port);
+    units_take_word(command, " -p", port, sizeof port);
+    unit->port = (int)strtol(port, NULL, 10);
+}
+
+bool units_next(FILE *shown, struct server_unit *ret)
+{
+    char line[LINE_SIZE];
+    char command[LINE_SIZE] = "";
+    char environment[LINE_SIZE] = "";
+    char pid[16] = "";
+    const struct {
+        const char *key;
+        char *value;
+        size_t size;
+    } fields[] = {
+        { "Id=", ret->name, sizeof ret->name },
+        { "User=", ret->user, sizeof ret->user },
+        { "RuntimeDirectory=", ret->runtime_directory, sizeof ret->runtime_directory },
+        { "MainPID=", pid, sizeof pid },
+        { "ExecStart=", command, sizeof command },
+        { "Environment=", environment, sizeof environment },
+    };
+
+    *ret = (struct server_unit){ 0 };
+    while (shown && fgets(line, sizeof line, shown) && (line[0] != '\n' || !ret->name[0])) {
+        line[strcspn(line, "\n")] = '\0';
+        for (size_t i = 0; i < ARRAY_LEN(fields); i++)
+            if (strncmp(line, fields[i].key, strlen(fields[i].key)) == 0)
+                (void)text_copy(fields[i].value, fields[i].size, line + strlen(fields[i].key));
+        ret->enabled = ret->enabled || strcmp(line, "UnitFileState=enabled") == 0;
+        ret->active = ret->active || strcmp(line, "ActiveState=active") == 0;
+    }
+    ret->main_pid = (int)strtol(pid, NULL, 10);
+    if (strstr(command, "pg_ctlcluster"))
+        ret->main_pid = -1; /* Debian's */
+    units_take_command(command, environment, ret);
+    return ret->name[0] != '\0';
+}
+
+bool units_find(const char *data_directory, struct server_unit *ret)
+{
+    struct postmaster_file postmaster;
+    struct server_unit unit;
+    char around[PACKAGE_UNIT_SIZE] = "";
+    int best = 0;
+    FILE *shown = units_open();
+    bool runs = shown && system_server_runs(data_directory, &postmaster);
+
+    *ret = (struct server_unit){ 0 };
+    if (runs && !package_find_unit(data_directory, around)) /* a unit that runs a script has no main process */
+        around[0] = '\0';
+    while (units_next(shown, &unit)) {
+        bool has_server = runs && (unit.main_pid == postmaster.pid || strcmp(unit.name, around) == 0);
+        bool names = unit.data_directory[0] &&
+                     strcmp(system_real_path(unit.data_directory).text, system_real_path(data_directory).text) == 0;
+        int rank = has_server ? 3 : names ? 1 + unit.enabled : 0;
+        if (rank > best && unit.main_pid >= 0) {
+            best = rank;
+            *ret = unit;
+        }
+    }
+    if (shown)
+        (void)fclose(shown);
+    return best > 0;
+}
+
+int units_take(const struct server_unit *unit, const char *data_directory, struct err *err)
+{
+    if (!unit->enabled)
+        return 0;
+    int failed = system_write_beside_unit(unit->name, NOTE, data_directory, err);
+    if (!failed)
+        failed = system_control("disable", unit->name, err);
+    if (!failed)
+        say(SAY_NOTICE, "disabled %s: raftmgrd starts this PostgreSQL from now on", unit->name);
+    return failed;
+}
+
+void units_give_back(const char *data_directory)
+{
+    char noted[PATH_SIZE];
+    glob_t notes = { 0 };
+
+    (void)glob(SYSTEM_UNITS "/*.service.d/" NOTE, 0, NULL, &notes);
+    for (size_t i = 0; i < notes.gl_pathc; i++) {
+        const struct path folder = path_parent(notes.gl_pathv[i]);
+        const char *name = path_name(folder.text);
+        const struct path unit = path_of("%.*s", (int)(strlen(name) - strlen(".d")), name);
+        if (file_read_start(AT_FDCWD, notes.gl_pathv[i], noted, sizeof noted) <= 0 ||
+            !file_is_same(noted, data_directory))
+            continue;
+        if (geteuid() != 0 || system_control("enable", unit.text, NULL) < 0) {
+            say(SAY_WARNING, "nothing starts PostgreSQL at a boot: as root, run \"systemctl enable %s\"", unit.text);
+            continue;
+        }
+        say(SAY_NOTICE, "enabled %s again, which starts PostgreSQL at a boot", unit.text);
+        (void)unlink(notes.gl_pathv[i]);
+        (void)rmdir(folder.text);
+    }
+    globfree(&notes);
+}

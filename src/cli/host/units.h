@@ -1,0 +1,33 @@
+/* units.h - the units of systemd that start a PostgreSQL server, other than Debian's. */
+#ifndef RAFTMGR_CLI_UNITS_H
+#define RAFTMGR_CLI_UNITS_H
+
+#include "base/err.h"
+#include "pg/files/package.h"
+
+/* What a unit does not say is "" or 0. */
+struct server_unit {
+    char name[PACKAGE_UNIT_SIZE];
+    char user[NAME_SIZE];
+    char data_directory[PATH_SIZE];
+    char bindir[PATH_SIZE];
+    char runtime_directory[TEXT_SIZE]; /* which systemd makes for it below /run */
+    int port;
+    int main_pid;
+    bool enabled, active;
+};
+
+/* The output of "systemctl show" for the services of this host, which the caller closes. NULL: there is no systemd. */
+FILE *units_open(void);
+/* Reads the next service of that output. False: there is none. */
+bool units_next(FILE *shown, struct server_unit *ret);
+
+/* The unit that runs the server of this directory, or would start it. */
+bool units_find(const char *data_directory, struct server_unit *ret);
+
+/* For root. Disables the unit, if it is enabled, and notes that for units_give_back(). */
+int units_take(const struct server_unit *unit, const char *data_directory, struct err *err);
+/* Enables the units that were taken for this directory. Tells another user how root does that. */
+void units_give_back(const char *data_directory);
+
+#endif
