@@ -11,6 +11,7 @@
 # PL/Perl, and the test suites of the source package in suites/. The system's own major gets such a copy too, because
 # installing these packages would upgrade and restart its server.
 set -eu
+umask 022
 
 MAJOR=${1:-}
 NAME=postgres
@@ -122,6 +123,14 @@ if [ -z "$EXTENDED" ] && [ -x "/usr/lib/postgresql/$MAJOR/bin/pg_rewind" ]; then
     PREFIX=/usr/lib/postgresql/$MAJOR
 elif [ ! -x "$PREFIX/bin/pg_rewind" ] || [ -z "$("$HERE/tools/server-headers.sh" find "$PREFIX/bin/pg_config")" ]; then
     rm -rf "$PREFIX" "$TREE"
+    mkdir -p "$HERE/build/deps"
+    # Root's tests run the servers as another user, who cannot enter /root, for example.
+    if [ "$(id -u)" -eq 0 ] && ! setpriv --reuid=65534 --regid=65534 --clear-groups test -x "$HERE/build/deps"; then
+        TREE=$(mktemp -d /var/tmp/raftmgr-postgresql.XXXXXX)/tree
+        chmod 755 "${TREE%/*}"
+        ROOT=$TREE/download
+        say "other users cannot reach build/deps, so the programs go to $TREE"
+    fi
     if [ -n "$releases" ]; then
         unpack_from_debian
     else

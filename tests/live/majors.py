@@ -9,7 +9,7 @@ from shell import Failure, wait_for
 UPGRADE_S = 300
 CHORES_S = 120
 QUERY_S = 120
-BACKUP_MAJOR = 18   # its pgBackRest knows all versions
+BACKUP_MAJORS = (17, 18)    # these come with a pgBackRest, which also knows the versions before them
 STANZA_UPGRADE = '[ "$RAFTMGR_ROLE" = standby ] || pgbackrest stanza-upgrade'
 ODD_DATABASE = "odd name's"
 
@@ -54,7 +54,7 @@ def new_cluster(stage, major, data=3, witnesses=0, **settings):
         del os.environ["PG_BINDIR"]
         os.environ.update({"PG_BINDIR": before} if before else {})
     if cluster.lived_in:
-        cluster.repository.use_programs(bindir_of_major(BACKUP_MAJOR))
+        cluster.repository.use_programs(bindir_of_major(max(set(BACKUP_MAJORS) & set(bindirs()), default=major)))
         cluster.settings.setdefault("post_upgrade", STANZA_UPGRADE.replace("'", "''"))
     return cluster
 

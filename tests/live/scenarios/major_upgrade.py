@@ -13,6 +13,7 @@ from lived.neighbours import FAILOVER_SLOTS_MAJOR, has_slot
 from scenarios.poolers import Bench, Pooler
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import Trial, scenario
+from wal import PATIENT
 
 DELAY_S = 40
 WAIT_S = 120
@@ -23,7 +24,7 @@ def needs(*versions):
     def decorate(function):
         @functools.wraps(function)
         def run(stage, note):
-            lacking = majors.lacking(*versions, majors.BACKUP_MAJOR)
+            lacking = majors.lacking(*versions)
             return note(lacking) if lacking else function(stage, note)
         return run
     return decorate
@@ -81,8 +82,8 @@ def wait_nothing_left(cluster, new):
     wait_for("the candidates to go", gone, WAIT_S, 0.2)
 
 
-def upgrade_lived_in(stage, note, old, new, pooled=False):
-    cluster = majors.found(stage, old)
+def upgrade_lived_in(stage, note, old, new, pooled=False, **shape):
+    cluster = majors.found(stage, old, **shape)
     inodes = [inode(node) for node in cluster.data_nodes if wait_caught_up(cluster, [node])]
     slots_move = old >= FAILOVER_SLOTS_MAJOR
     with under_load(cluster, note) as trial:
@@ -115,6 +116,13 @@ def upgrade_lived_in(stage, note, old, new, pooled=False):
 def major_13_to_15(stage, note):
     """from 13 to 15 under load: equal data on all nodes, no damage, a failover, and a restore from a new backup"""
     upgrade_lived_in(stage, note, 13, 15)
+
+
+@scenario(durability=None, root=True, lived_in=True)
+@needs(15, 17)
+def major_15_to_17(stage, note):
+    """the same from 15 to 17, with two nodes and a witness; `make test` runs it"""
+    upgrade_lived_in(stage, note, 15, 17, data=2, witnesses=1, **PATIENT)
 
 
 @scenario(durability=None, root=True, lived_in=True, program="pgbouncer")
