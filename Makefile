@@ -13,7 +13,7 @@ SANITIZE ?=
 JOBS ?= $(shell nproc)
 # One suite of unit tests, or one live test, by name.
 T ?=
-# How many clusters `make test-all` runs side by side.
+# How many clusters `make test-all` and `make test-release` run side by side.
 CLUSTERS ?= 2
 # The major versions of PostgreSQL that `make test-matrix` tests.
 MAJORS ?= 13 15 17 18 19
@@ -369,29 +369,32 @@ bench-peers: deps ## measure raftmgr beside Patroni, repmgr and pg_auto_failover
 PARALLEL = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
 test test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
-LINT_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin" "purity=$(MAKE) purity" "circles=$(MAKE) circles" \
-	"observers=$(MAKE) observers" \
-	"hardening=$(MAKE) hardening" "hdr-check=$(MAKE) $(PARALLEL) hdr-check" "format-check=$(MAKE) format-check" \
-	"limits=$(MAKE) limits" "man-check=$(MAKE) man-check" "references=$(MAKE) references" "texts=$(MAKE) texts" \
-	$(foreach goal,schemas monitoring commands $(LINTERS),"$(goal)=$(MAKE) --keep-going $(PARALLEL) $(goal)")
-# The unit tests run with sanitizers. One suite takes only a sample there, and so runs without them, too.
-CORE_STEPS = "build-asan=$(MAKE) sanitized" "unit-walk&=$(MAKE) unit T=decide_node" "unit=$(MAKE) unit-asan" \
-	"fuzz=$(MAKE) fuzz-seeded" "stories=$(MAKE) stories" "jepsen-check=$(MAKE) jepsen-check"
+BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
+LINT_GOALS = purity circles observers hardening hdr-check format-check limits man-check references texts schemas monitoring \
+	commands $(LINTERS)
+# $(call idle_steps,SEEDS) have no time limits, and use the processors while the later steps wait (tools/tally.sh).
+# One suite of unit tests takes only a sample with sanitizers, and so runs without them, too.
+idle_steps = $(foreach goal,$(LINT_GOALS) stories jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)") \
+	"unit-walk&=$(MAKE) unit T=decide_node" "sim&=$(MAKE) sim-many N=$(1)"
+# Meanwhile no other make may read or write their build directory.
+MAKE_BESIDE = $(MAKE) BUILD=$(SANITIZED) SANITIZED=$(SANITIZED)
+UNIT_STEPS = "build-asan=$(MAKE_BESIDE) sanitized" "unit=$(MAKE_BESIDE) unit-asan" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
+	"runners=tests/release/self-test"
+FETCH_STEP = "postgres=tools/postgres.sh 15 && tools/postgres.sh 17 || echo 'postgres: skipped, it could not be fetched'"
+TEST_STEPS = $(subst "build=,"build&=,$(BUILD_STEPS)) $(FETCH_STEP) wait "build-fences=$(MAKE) $(PARALLEL) helpers" \
+	$(call idle_steps,1000) "plants&=$(MAKE) sim-self-test" $(UNIT_STEPS) "live-asan=$(MAKE_BESIDE) live-asan"
 
 test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 1000 seeds, planted bugs, the short live tests
-	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000" \
-		"plants=$(MAKE) sim-self-test" "live-asan=$(MAKE) live-asan" "live=tests/live/run --quick"
+	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "live-upgrade=tests/live/run major-15-to-17" "live=tests/live/run --quick"
 
 test-all: deps-all ## the same with all live tests
-	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=1000" \
-		"plants=$(MAKE) sim-self-test" "live-asan=$(MAKE) live-asan" "live=tests/live/run --jobs $(CLUSTERS)"
+	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "live=tests/live/run --jobs $(CLUSTERS)"
 
 test-fresh: ## the README's commands, each in a new Debian (root); T="demo test deb install" picks some, SUITE=trixie a release
 	@tools/fresh.sh $(T)
 
 check: ## before a commit: lint, a build with clang, unit tests, stories, 200 seeds
-	+@tools/tally.sh $(BUILD)/log $(LINT_STEPS) $(CORE_STEPS) "sim=$(MAKE) sim-many N=200" \
-		"clang=$(MAKE) $(PARALLEL) clang"
+	+@tools/tally.sh $(BUILD)/log $(BUILD_STEPS) $(call idle_steps,200) $(UNIT_STEPS) wait "clang=$(MAKE) $(PARALLEL) clang"
 
 # Without optimization: it compiles in half the time, and no faulty access is optimized away.
 SANITIZED := $(BUILD)/sanitized
@@ -481,5 +484,5 @@ dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 clean: ## remove what was built, but for the fetched libraft
 	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb sanitized asan clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
-include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/jepsen.mk tools/upgrade.mk
+include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)

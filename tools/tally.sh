@@ -5,7 +5,8 @@
 # step is one test, which is skipped if it prints a line "NAME: skipped, WHY". A step that fails without having counted a
 # failure is one failure. What a step printed is kept in LOGS/NAME.log.
 #
-# NAME&=COMMAND runs beside the next step, and is shown after it. That is for a long step that uses one core.
+# A row of steps NAME&=COMMAND runs one by one beside the steps that follow, with the processor time that these leave. The
+# word "wait", or the end, waits for them and shows them. That is for steps that compute, and have no time limit.
 set -u
 
 logs=$1
@@ -14,11 +15,14 @@ mkdir -p "$logs"
 passed=0
 failed=0
 skipped=0
-beside=
+culprits=
+queued=()
+beside=()
+groups=()
 
-# count NAME STATUS BEGAN
+# count NAME STATUS SECONDS
 count() {
-    local name=$1 status=$2 began=$3 counted good bad left
+    local name=$1 status=$2 seconds=$3 counted good bad left
     counted=$(grep -oE '[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?' "$logs/$name.log" | tail -n 1)
     read -r good _ bad _ left _ <<<"${counted:-0 passed, 0 failed}"
     left=${left:-0}
@@ -28,31 +32,81 @@ count() {
     elif [ "$status" -eq 0 ] && [ -z "$counted" ]; then
         if grep -qE '^[a-z-]+: skipped, ' "$logs/$name.log"; then left=1; else good=1; fi
     fi
+    [ "$bad" -eq 0 ] || culprits="$culprits $name"
     passed=$((passed + good))
     failed=$((failed + bad))
     skipped=$((skipped + left))
-    echo "== $name: $good passed, $bad failed, $left skipped, $((SECONDS - began)) s"
+    echo "== $name: $good passed, $bad failed, $left skipped, $seconds s"
 }
 
-for step in "$@"; do
+# run_idle LOGS STEP... - in a session of its own, since Linux may share the processors out by session first.
+run_idle() {
+    local logs=$1 step name began
+    shift
+    { echo 19 >/proc/self/autogroup; chrt --idle --pid 0 $$; } 2>/dev/null
+    for step in "$@"; do
+        name=${step%%&=*}
+        began=$SECONDS
+        bash -c "${step#*=}" >"$logs/$name.log" 2>&1
+        echo "$? $((SECONDS - began))" >"$logs/$name.end"
+    done
+}
+
+start_queued() {
+    [ ${#queued[@]} -gt 0 ] || return 0
+    setsid bash -c "$(declare -f run_idle); run_idle \"\$@\"" tally "$logs" "${queued[@]}" &
+    groups+=("-$!")
+    queued=()
+}
+
+# Once only they are left, the machine's other work must not starve them.
+end_idling() {
+    local group pid
+    for group in "${groups[@]}"; do
+        echo 0 >"/proc/${group#-}/autogroup"
+        for pid in $(pgrep --session "${group#-}"); do
+            chrt --other --pid 0 "$pid"
+        done
+    done
+}
+
+show_beside() {
+    local name status seconds
+    end_idling 2>/dev/null
+    wait
+    groups=()
+    for name in "${beside[@]}"; do
+        echo "== $name"
+        cat "$logs/$name.log"
+        read -r status seconds <"$logs/$name.end" || status=1 seconds=0
+        count "$name" "$status" "$seconds"
+    done
+    beside=()
+}
+
+trap '[ ${#groups[@]} -eq 0 ] || kill -- "${groups[@]}" 2>/dev/null' EXIT
+trap 'exit 130' INT
+for step in "$@" wait; do
     name=${step%%=*}
     if [ "$name" != "${name%&}" ]; then
-        beside=${name%&}
-        bash -c "${step#*=}" >"$logs/$beside.log" 2>&1 &
+        rm -f "$logs/${name%&}".{log,end}
+        queued+=("$step")
+        beside+=("${name%&}")
+        continue
+    fi
+    start_queued
+    if [ "$step" = wait ]; then
+        show_beside
         continue
     fi
     echo "== $name"
     began=$SECONDS
     bash -c "${step#*=}" 2>&1 | tee "$logs/$name.log"
-    count "$name" "${PIPESTATUS[0]}" "$began"
-    if [ -n "$beside" ]; then
-        echo "== $beside"
-        wait $!
-        status=$?
-        cat "$logs/$beside.log"
-        count "$beside" "$status" "$began"
-        beside=
-    fi
+    count "$name" "${PIPESTATUS[0]}" $((SECONDS - began))
+done
+for name in $culprits; do
+    echo "== $name has failed; the end of $logs/$name.log:"
+    tail -n 25 "$logs/$name.log" | sed 's/^/    /'
 done
 echo "$passed passed, $failed failed, $skipped skipped"
 [ "$failed" -eq 0 ]

@@ -1,0 +1,187 @@
+"""Runs all tests that have not passed on this commit, and prints what is proved. Stop it at any time: it goes on there.
+
+NAME is a part (live), a test (live/switchover), or a pattern ('live/rewind-*'). The exit status is 0 if each chosen test
+has passed or was skipped.
+"""
+
+import argparse
+import collections
+import contextlib
+import fnmatch
+import os
+import re
+import signal
+import subprocess
+import time
+
+from ledger import FAILED, NOT_RUN, PASSED, SKIPPED, VERDICTS, Ledger, Result, line_of, present_commit
+
+POLL_S = 0.05
+CLEAN_UP_S = 120    # for a test that is told to end
+STOPPED = 130
+
+# prepare: commands that run once for all tests that name them. beside: it may run beside others of its kind.
+# lacks: why it cannot run here.
+Test = collections.namedtuple("Test", "name command prepare beside lacks limit_s", defaults=((), False, "", 4 * 3600))
+
+
+def judge(status, output):
+    """The verdict and a note, by the conventions of tools/tally.sh. A test that has skipped a part is skipped."""
+    counts = re.findall(r"(\d+) passed, (\d+) failed(?:, (\d+) skipped)?", output)
+    passed, failed, skipped = (int(count or 0) for count in counts[-1]) if counts else (1, 0, 0)
+    why = re.search(r"(?:^|: )skipped, (.*)|left out: ([^;\n]*)", output, re.MULTILINE)
+    if status != 0 or failed or passed + skipped == 0:
+        return FAILED, ""
+    if skipped or (why and not counts):
+        return SKIPPED, (why.group(1) or why.group(2)) if why else f"{skipped} of {passed + skipped}"
+    return PASSED, ""
+
+
+class Job:
+    """A command in a process group of its own, with its output in a file."""
+
+    def __init__(self, test, logs):
+        self.test = test
+        self.log = os.path.join(logs, re.sub(r"[^\w.]+", "-", test.name) + ".log")
+        self.begun = time.monotonic()
+        with open(self.log, "wb") as log:
+            self.process = subprocess.Popen(["bash", "-c", test.command], stdin=subprocess.DEVNULL, stdout=log,
+                                            stderr=subprocess.STDOUT, start_new_session=True)
+
+    def end(self):
+        """Gives all its processes the time to take their clusters down."""
+        until = time.monotonic() + CLEAN_UP_S
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.process.pid, signal.SIGINT)
+            while time.monotonic() < until:
+                time.sleep(POLL_S)
+                self.process.poll()
+                os.killpg(self.process.pid, 0)
+            os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
+
+    def result(self, commit):
+        """None while it runs."""
+        seconds = time.monotonic() - self.begun
+        if self.process.poll() is not None:
+            with open(self.log, encoding="utf-8", errors="replace") as log:
+                verdict, note = judge(self.process.returncode, log.read())
+        elif seconds > self.test.limit_s:
+            self.end()
+            verdict, note = FAILED, "it did not end: "
+        else:
+            return None
+        if verdict == FAILED:  # the next try must not overwrite the evidence
+            kept = f"{self.log.removesuffix('.log')}.failed.log"
+            os.replace(self.log, kept)
+            note += kept
+        return Result(self.test.name, verdict, commit, round(seconds), note)
+
+
+class Run:
+    """One go through a list of tests. A test that is cut off gets no result."""
+
+    def __init__(self, ledger, logs, commit):
+        self.ledger = ledger
+        self.logs = logs
+        self.commit = commit
+        self.jobs = []
+        self.prepared = {}  # the result by the command
+        self.stopped = False
+
+    def stop(self, *_):
+        self.stopped = True
+
+    def record(self, result):
+        self.ledger.add(result)
+        print(line_of(result), flush=True)
+
+    def wait(self, most, take=None):
+        """Until at most so many jobs run."""
+        while len(self.jobs) > most and not self.stopped:
+            time.sleep(POLL_S)
+            for job in list(self.jobs):
+                if result := job.result(self.commit):
+                    self.jobs.remove(job)
+                    (take or self.record)(result)
+        if self.stopped:
+            raise KeyboardInterrupt
+
+    def prepare(self, command):
+        if command not in self.prepared:
+            self.wait(0)
+            print(f"== {command}", flush=True)
+            self.jobs.append(Job(Test(command, command), self.logs))
+            self.wait(0, lambda result: self.prepared.update({command: result}))
+        return self.prepared[command]
+
+    def start(self, test, width):
+        if test.lacks:
+            self.record(Result(test.name, SKIPPED, self.commit, 0, test.lacks))
+            return
+        for result in map(self.prepare, test.prepare):
+            if result.verdict == FAILED:
+                self.record(Result(test.name, FAILED, self.commit, 0, f"its preparation has failed: {result.note}"))
+                return
+        others = width - 1 if test.beside else 0
+        self.wait(others)
+        self.jobs.append(Job(test, self.logs))
+        self.wait(others)
+
+    def all(self, tests, width):
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # nohup
+                signal.signal(number, self.stop)
+        try:
+            with contextlib.suppress(KeyboardInterrupt):
+                for test in tests:
+                    self.start(test, width)
+                self.wait(0)
+        finally:
+            for job in self.jobs:
+                job.end()
+
+
+def parse(tests):
+    """The options, and the tests that they choose, in the order of the names."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--table", action="store_true", help="run nothing, and only print the table")
+    parser.add_argument("--jobs", type=int, default=1, metavar="N", help="run so many clusters side by side")
+    parser.add_argument("--again", action="store_true", help="also run what has passed")
+    parser.add_argument("--any-commit", action="store_true", help="a pass on another commit counts too")
+    parser.add_argument("--share", default="1/1", metavar="K/N", help="the K-th of N equal shares, for N machines")
+    parser.add_argument("names", nargs="*", metavar="NAME")
+    options = parser.parse_intermixed_args()
+    share = re.fullmatch(r"(\d+)/(\d+)", options.share)
+    if not share or not 1 <= int(share[1]) <= int(share[2]):
+        parser.error("--share needs K/N, with K from 1 to N")
+    if options.jobs < 1:
+        parser.error("--jobs needs 1 or more")
+    chosen = {}
+    for name in options.names or ["*"]:
+        found = {test.name: test for test in tests if fnmatch.fnmatchcase(test.name + "/", name + "/*")}
+        if not found:
+            parser.error(f"there is no test {name}; --table lists them")
+        chosen.update(found)
+    return options, list(chosen.values())[int(share[1]) - 1::int(share[2])]
+
+
+def main(list_tests, directory):
+    """list_tests(commit) gives all tests. Results and logs are kept in the directory. Returns the exit status."""
+    commit = present_commit()
+    options, tests = parse(list_tests(commit))
+    ledger = Ledger(directory)
+    run = Run(ledger, directory, commit)
+
+    def verdict(test):
+        result = ledger.get(test.name)
+        return result.verdict if options.any_commit or result.commit == commit else NOT_RUN
+    if not options.table:
+        due = [test for test in tests if options.again or verdict(test) != PASSED]
+        print(f"{len(due)} of {len(tests)} tests are to run on {commit}", flush=True)
+        run.all(sorted(due, key=lambda test: verdict(test) != NOT_RUN), options.jobs)
+        print()
+    counts = collections.Counter(map(verdict, tests))
+    print(ledger.table([test.name for test in tests]))
+    print(f"on {'any commit' if options.any_commit else commit}: {', '.join(f'{counts[each]} {each}' for each in VERDICTS)}")
+    return STOPPED if run.stopped else int(counts[FAILED] + counts[NOT_RUN] > 0)
