@@ -15,6 +15,7 @@ x-node: &node
 x-variables: &variables
   # Make your own: openssl rand -hex 32
   RAFTMGR_SECRET: a-long-random-secret-of-32-characters-or-more
+  # pg-0 founds the cluster when all partners have said that they are new. So list every node, and let none wait for pg-0's health.
   REPMGR_PRIMARY_HOST: pg-0
   REPMGR_PARTNER_NODES: pg-0,pg-1,pg-2
 

@@ -2,14 +2,14 @@
 # entrypoint.sh - runs one node of a cluster in a container. docs/reference/container.md has its variables.
 #
 # The variables are those of Bitnami's image for repmgr. The first start makes the data: the node that REPMGR_PRIMARY_HOST names
-# founds the cluster, and the others join it. Later starts only run raftmgrd, which knows the rest.
+# founds the cluster when all nodes are new, and the others join it. Later starts only run raftmgrd, which knows the rest.
 set -eu
 
 VOLUME=${POSTGRESQL_VOLUME_DIR:-/bitnami/postgresql}
 DATA=${POSTGRESQL_DATA_DIR:-$VOLUME/data}
 STATE=$VOLUME/raftmgr
 REGISTERED=$VOLUME/registered # exists when the first start is complete
-FOUNDS=$VOLUME/founds         # exists on the node that founds the cluster
+FOUNDS=$VOLUME/founds         # exists on the node that founds the cluster; an operator may make it
 FENCED=$VOLUME/fenced         # exists in a volume whose server gets the fence module
 MEMBER=$STATE/member          # exists when this node belongs to a cluster
 MANAGED=$DATA/raftmgr.postgresql.conf # exists when raftmgrd has taken the server over, and in restored data
@@ -181,21 +181,75 @@ ask() {
         2>/dev/null
 }
 
-# Whether raftmgrd runs on another node. It runs only on nodes that have joined a cluster.
-is_member() {
-    timeout 2 bash -c ": </dev/tcp/${1%%:*}/$PEER_PORT" 2>/dev/null
+# A node with neither data nor a cluster says so on raftmgrd's port, while it waits.
+begin_greeting() {
+    greeter=
+    [ ! -e "$REGISTERED" ] && [ ! -e "$MEMBER" ] && [ ! -e "$DATA/PG_VERSION" ] || return 0
+    perl -MIO::Socket::IP -e '
+        $SIG{PIPE} = "IGNORE";
+        my %options = (LocalPort => $ARGV[0], Listen => 64, ReuseAddr => 1, GetAddrInfoFlags => 0);
+        my $port = IO::Socket::IP->new(%options, LocalHost => "::", V6Only => 0)
+            || IO::Socket::IP->new(%options, LocalHost => "0.0.0.0") or die "entrypoint: cannot listen on port $ARGV[0]: $@\n";
+        while (1) {
+            my $caller = $port->accept or next;
+            print $caller "new $ARGV[1]\n";
+        }' $PEER_PORT "$ID" &
+    greeter=$!
+}
+
+end_greeting() {
+    [ -z "$greeter" ] || { kill "$greeter" && wait "$greeter"; } 2>/dev/null || true
+}
+
+# state_of HOST[:PORT]: "new ID", "member", or nothing. raftmgrd, which runs only where there is a cluster, hangs up on a silent
+# caller after 2 s. A proxy with nothing behind it does so at once, and a frozen node never.
+state_of() {
+    # shellcheck disable=SC2016 # bash expands it
+    timeout 10 bash -c 'exec <"/dev/tcp/$0/$1" || exit
+        read -r -t 1 line || { [ $? -gt 128 ] && { read -r line || line=member; }; }
+        echo "$line"' "${1%%:*}" $PEER_PORT 2>/dev/null || true
 }
 
 reaches_member() {
     for other in $(others); do
-        ! is_member "$other" || return 0
+        [ "$(state_of "$other")" != member ] || return 0
     done
     return 1
 }
 
-# A node that has lost its volume founds no second cluster while it reaches a member of the first one.
+# The first partner that may belong to a cluster, and why. Nothing if all are new. An address may have passed to another
+# container, so no answer counts twice.
+find_doubt() {
+    answers=
+    for partner in $(for entry in $PARTNERS; do echo "${entry#*://}"; done | cut -d : -f 1 | sort -u); do
+        state="new $ID"
+        [ "$partner" = "$HOST" ] || state=$(state_of "$partner")
+        case $state in
+        member) echo "$partner belongs to a cluster" && return ;;
+        "new "*) ;;
+        *) echo "$partner has not said that it is new. If there has never been a cluster, 'touch $FOUNDS' founds one" && return ;;
+        esac
+        case $answers in
+        *"[$state]"*) echo "$partner has answered with the id of another node" && return ;;
+        esac
+        answers="${answers}[$state]"
+    done
+}
+
+# An empty volume may be a new or a lost one, and only the other nodes know which. So this waits until each has said that it is
+# new, or until there is a primary to join. Silence proves nothing, however long it lasts.
 founds_cluster() {
-    [ "$HOST" = "$PRIMARY" ] && [ "$KIND" = data ] && ! reaches_member
+    [ "$HOST" = "$PRIMARY" ] && [ ! -e "$MEMBER" ] || return 1
+    told=
+    until find_primary >/dev/null; do
+        doubt=$(find_doubt) || die "cannot ask the other nodes"
+        [ -n "$doubt" ] && [ ! -e "$FOUNDS" ] || return 0
+        [ "$doubt" = "$told" ] || say "waiting, and founding no cluster: $doubt"
+        told=$doubt
+        sleep $PAUSE_S
+    done
+    rm -f "$FOUNDS"
+    return 1
 }
 
 literal() {
@@ -351,6 +405,7 @@ role=standby
 if [ -e "$FOUNDS" ] && [ -e "$MEMBER" ] && [ -e "$MANAGED" ]; then
     : >"$REGISTERED" # the container was killed before it could note this
 fi
+begin_greeting
 if [ -e "$REGISTERED" ]; then
     role=
 elif [ "$KIND" = witness ]; then
@@ -360,12 +415,14 @@ elif [ -e "$FOUNDS" ] || founds_cluster; then
 fi
 if [ "$role" = primary ]; then
     : >"$FOUNDS"
+    end_greeting
     write_raftmgr_conf founds
     prepare_founder
 else
     write_raftmgr_conf joins
     [ "$role" != witness ] || await "the cluster" reaches_member # or the founder would take this daemon for one
     [ "$role" != standby ] || await "the primary" find_primary
+    end_greeting
     [ "$role" != standby ] || prepare_standby
 fi
 [ -z "$role" ] || register "$role" &

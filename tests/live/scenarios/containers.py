@@ -63,9 +63,24 @@ def settled(containers):
     status = json.loads(done.stdout or "{}")
     if done.returncode != 0 or len(status["members"]) != len(containers) or \
             not all(member["registered"] for member in status["members"]) or \
-            not status["survivable"]["one_more_failure"]:
+            not status["survivable"] or not status["survivable"]["one_more_failure"]:
         raise Failure(done.stdout[-1000:] + done.stderr[-1000:])
     return status["primary"]["node_name"]
+
+
+def start_in_doubt(founder, doubt):
+    """Starts the founder, which must name this reason to found no cluster."""
+    log = founder.host.path("container.log")
+    before = os.path.getsize(log) if os.path.exists(log) else 0
+    mark = os.path.join(founder.root, "bitnami", "postgresql", "founds")
+
+    def has_decided():
+        with open(log, "rb") as file:
+            return os.path.exists(mark) or f"founding no cluster: {doubt}".encode() in file.read()[before:]
+    founder.start()
+    wait_for(f"the founder to say: {doubt}", has_decided, FOUND_S)
+    if os.path.exists(mark):
+        raise Failure(f"a cluster was founded, although the founder should have said: {doubt}")
 
 
 def forget_registration(founder):
@@ -172,7 +187,8 @@ def container_on_old_data(stage, _note):
     volume = os.path.join(node.root, "bitnami", "postgresql")
 
     def found():
-        node.start()
+        start_in_doubt(node, "pg-1 has not said")
+        node.execute("touch", "/bitnami/postgresql/founds")
         wait_for("the founder to note its registration", lambda: os.path.exists(os.path.join(volume, "registered")), FOUND_S)
     found()
     node.execute("rmctl", "config", "set", "--postgresql", "archive_command", "true")
@@ -185,3 +201,46 @@ def container_on_old_data(stage, _note):
     expect(node.execute("rmctl", "hba", "list").stdout, RULE)
     expect(node.execute("rmctl", "config", "show").stdout, "archive_command")
     wait_for("the module to be in force", lambda: node.sql("SHOW raftmgr.fence").startswith("on"), GOES_ON_S, 0.5)
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def founder_loses_volume(stage, _note):
+    """the founder has lost its volume, and the others are down, frozen or partly empty: it founds nothing, and joins later"""
+    _, nodes = make_containers(stage, example_variables)
+    founder, standby, witness = nodes[0], nodes[1], nodes[2]
+    for node in nodes:
+        node.start()
+    wait_for("the containers to form a cluster", lambda: settled(nodes) == "pg-0", FOUND_S, 0.5)
+    founder.sql("CREATE TABLE kept AS SELECT 'first cluster' AS line")
+
+    def lose_founder(doubt):
+        founder.host.kill()
+        founder.lose_volume()
+        start_in_doubt(founder, doubt)
+
+    def rejoins():
+        wait_for("the founder to join", lambda: settled(nodes) == "pg-1", FOUND_S, 0.5)
+        expect(founder.sql("TABLE kept"), "first cluster")
+
+    for node in nodes:
+        node.host.kill()
+    lose_founder("pg-1 has not said")
+    standby.start()
+    witness.start()
+    rejoins()
+
+    standby.host.freeze()
+    witness.host.freeze()
+    lose_founder("pg-1 has not said")
+    standby.host.thaw()
+    witness.host.thaw()
+    rejoins()
+
+    # A majority of new nodes is not enough.
+    for node in nodes:
+        node.host.kill()
+    standby.lose_volume()
+    standby.start()
+    lose_founder("pg-2 has not said")
+    witness.start()
+    lose_founder("pg-2 belongs to a cluster")
