@@ -3,6 +3,7 @@
 #
 # Debian 13 packages it. For Debian 12 this fetches the source package of Debian 13; debian.sh says how. Why no older
 # libraft is good enough: docs/decisions/0001-libraft.md.
+# With "unpacked VERSION" it builds the source in build/deps/src/tree, on any system.
 set -eu
 # What raftmgr's own make was told is not meant for libraft's.
 unset MAKEFLAGS MFLAGS MAKELEVEL BUILD CFLAGS LDFLAGS
@@ -62,6 +63,11 @@ build() {
     echo "$version" >"$PREFIX/version"
 }
 
+if [ "${1-}" = unpacked ]; then
+    version=$2
+    build
+    exit
+fi
 have=$(pkg-config --modversion raft 2>/dev/null || true)
 if [ -n "$have" ] && usable "$have"; then
     say "libraft $have is installed"

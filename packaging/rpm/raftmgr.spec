@@ -1,0 +1,126 @@
+# For Rocky Linux 9 with PostgreSQL from PGDG. "make rpm" sets the version and makes the sources.
+# It uses no macros of Red Hat's, so Debian's rpm builds the same scriptlets, and tests/packages/rpm can run them.
+
+# The PostgreSQL whose libpq is linked. The fence module is built for each one whose headers are installed.
+%{!?pgmajorversion:%global pgmajorversion 17}
+%global raft_version 0.22.1
+# systemd and raftmgrd look here on every architecture.
+%global lib %{_exec_prefix}/lib
+%global units raftmgr-address.service 'raftmgr-address@*.service' raftmgrd.service 'raftmgrd@*.service'
+# The Makefile has its own hardening, and links the guard statically.
+%undefine _auto_set_build_flags
+%global __provides_exclude_from ^%{lib}/raftmgr/
+
+Name:           raftmgr
+Version:        0.3.0
+Release:        1%{?dist}
+Summary:        Failover manager for PostgreSQL streaming replication
+Group:          Applications/Databases
+License:        PostgreSQL AND LGPL-3.0-only WITH LGPL-3.0-linking-exception
+Source0:        raftmgr-%{version}.tar.gz
+Source1:        https://github.com/cowsql/raft/archive/v%{raft_version}/raft-%{raft_version}.tar.gz
+
+BuildRequires:  autoconf
+BuildRequires:  automake
+BuildRequires:  gcc
+BuildRequires:  glibc-static
+BuildRequires:  jansson-devel
+BuildRequires:  krb5-devel
+BuildRequires:  libmicrohttpd-devel
+BuildRequires:  libtool
+BuildRequires:  libuv-devel
+BuildRequires:  lz4-devel
+BuildRequires:  make
+BuildRequires:  openssl-devel
+BuildRequires:  pkgconfig
+BuildRequires:  postgresql%{pgmajorversion}-devel
+Requires(post): systemd
+Requires(preun): coreutils
+Requires(preun): grep
+Requires(preun): sed
+Requires(preun): systemd
+Requires(postun): systemd
+Recommends:     logrotate
+Provides:       bundled(raft) = %{raft_version}
+
+%description
+A daemon runs on every PostgreSQL host and on a witness. The daemons form one
+Raft group and agree on the primary. Each one starts, stops, promotes and
+rewinds the PostgreSQL of its own host. With the default settings no
+acknowledged commit is lost.
+
+%prep
+%setup -q
+mkdir -p build/deps/src/tree
+tar -xzf %{SOURCE1} -C build/deps/src/tree --strip-components=1
+cp build/deps/src/tree/LICENSE LICENSE.raft
+%{?server_headers:ln -s %{server_headers} build/deps}
+sed '1d; s/^#DEBHELPER#$/stop_units/; s/deb-systemd-invoke/systemctl/; s/%%/&&/g' packaging/debian/raftmgr.prerm >build/preun
+
+%build
+export PKG_CONFIG_PATH=%{_prefix}/pgsql-%{pgmajorversion}/lib/pkgconfig
+[ -e build/deps/libraft/version ] || tools/libraft.sh unpacked %{raft_version}
+%make_build all RAFT_SYSTEM=
+
+%install
+export PKG_CONFIG_PATH=%{_prefix}/pgsql-%{pgmajorversion}/lib/pkgconfig
+%make_install PREFIX=%{_prefix} RAFT_SYSTEM=
+chmod 755 %{buildroot}%{lib}/raftmgr/*.so
+%{!?_enable_debug_packages:strip %{buildroot}%{_bindir}/* %{buildroot}%{lib}/raftmgr/*.so}
+gzip -9n %{buildroot}%{_mandir}/man?/*
+(cd %{buildroot}%{_docdir}/raftmgr/examples &&
+    ln -sf monitoring/alerts.yml monitoring/prometheus.yml monitoring/grafana-dashboard.json ../reference/raftmgr.conf.sample .)
+mkdir -p %{buildroot}%{_sysconfdir}/logrotate.d
+mv %{buildroot}%{_docdir}/raftmgr/examples/logrotate %{buildroot}%{_sysconfdir}/logrotate.d/raftmgr
+# The user and its home are those of PGDG's package, which may be installed later.
+sed -i 's,^u postgres - ,u postgres 26 ,; s,/postgresql ,/pgsql ,' %{buildroot}%{lib}/sysusers.d/raftmgr.conf
+sed -i 's,var-lib-postgresql.mount,var-lib-pgsql.mount,' %{buildroot}%{lib}/systemd/system/*.service
+
+%check
+%{buildroot}%{_bindir}/rmctl --version | grep -F %{version}
+
+%post
+systemd-sysusers raftmgr.conf || :
+systemd-tmpfiles --create raftmgr.conf || :
+# The unit starts nothing before rmctl init has written a configuration.
+[ "$1" -gt 1 ] || systemctl --quiet enable raftmgrd.service || :
+[ -d /run/systemd/system ] || exit 0
+systemctl daemon-reload || :
+if [ "$1" -gt 1 ]; then
+    # Each daemon is back while its lease is valid: PostgreSQL goes on.
+    systemctl try-restart %{units} || :
+else
+    for unit in %{_sysconfdir}/systemd/system/multi-user.target.wants/raftmgrd*.service; do
+        [ ! -L "$unit" ] || systemctl start "${unit##*/}" || :
+    done
+fi
+
+%preun -f build/preun
+[ "$1" -eq 0 ] || exit 0
+stop_units() {
+    [ ! -d /run/systemd/system ] || systemctl stop %{units} || :
+    systemctl --quiet --no-reload disable raftmgrd.service || :
+}
+# The rest is the script of the Debian package: it hands each primary over, stops the units, and warns of what is left.
+set -- remove
+
+%postun
+[ ! -d /run/systemd/system ] || systemctl daemon-reload || :
+
+%files
+%license LICENSE LICENSE.raft
+%{_docdir}/raftmgr
+%config(noreplace) %{_sysconfdir}/logrotate.d/raftmgr
+%{_bindir}/raftmgr*
+%{_bindir}/rmctl
+%{lib}/raftmgr
+%{lib}/systemd/system/raftmgr*.service
+%{lib}/sysusers.d/raftmgr.conf
+%{lib}/tmpfiles.d/raftmgr.conf
+%{_datadir}/bash-completion
+%{_datadir}/zsh
+%{_mandir}/man[158]/*
+
+%changelog
+* Mon Dec 28 2026 The raftmgr developers - 0.3.0-1
+- CHANGELOG.md lists the changes.

@@ -1,0 +1,109 @@
+#!/bin/sh
+# rpm.sh VERSION [RELEASE...] - builds an rpm and its source rpm from this tree, below build/rpm, and checks them with rpmlint.
+#
+# On Rocky Linux 9 it installs what the spec file asks for; the repositories of PGDG and CRB must be enabled. PG_MAJOR names
+# another PostgreSQL than 17. On Debian the package needs Debian's libraries, and serves only tests/packages/rpm.
+# The source of libraft is fetched, unless build/rpm/SOURCES has it.
+set -eu
+# What raftmgr's own make was told is not meant for the package's.
+unset MAKEFLAGS MFLAGS MAKELEVEL BUILD CFLAGS LDFLAGS
+
+VERSION=$1
+shift
+RELEASES=${*:-1}
+NAME=rpm
+HERE=$(cd "$(dirname "$0")/.." && pwd)
+ROOT=$HERE/build/rpm
+SPEC=$ROOT/raftmgr.spec
+# Of the files in libraft's archive, which Debian and its authors may compress differently.
+RAFT_SHA256=0f8e1255c825bc59aa7f8cc949c5c3db6dc85b963de044355a85f0e610d26513
+# shellcheck source=tools/debian.sh
+. "$HERE/tools/debian.sh"
+
+is_debian() {
+    [ -e /etc/debian_version ]
+}
+
+# with_macros PROGRAM ARGUMENT...
+with_macros() {
+    "$@" --define "_topdir $ROOT" --define "pgmajorversion ${PG_MAJOR:-17}"
+}
+
+install_tools() {
+    if is_debian; then
+        "$HERE/tools/deps.sh" package
+        absent=$(missing rpm rpmlint autoconf automake libtool)
+        # shellcheck disable=SC2086 # a list of words
+        [ -z "$absent" ] || install $absent
+    else
+        dnf_install rpm-build rpmlint
+    fi
+}
+
+dnf_install() {
+    rpm -q --quiet --whatprovides "$@" || as_root dnf install -y "$@" ||
+        die "could not install $*: docs/reference/rpm.md names the repositories"
+}
+
+pack_tree() {
+    rm -rf "$ROOT/BUILD" "$ROOT/BUILDROOT" "$ROOT/RPMS" "$ROOT/SRPMS"
+    mkdir -p "$ROOT/SOURCES"
+    tar -C "$HERE" -czf "$ROOT/SOURCES/raftmgr-$VERSION.tar.gz" --exclude=./build --exclude=./.git --exclude=./jepsen/store \
+        --owner=0 --group=0 --transform "s,^\.,raftmgr-$VERSION,S" .
+}
+
+# write_spec RELEASE
+write_spec() {
+    sed "s/^\(Version: *\).*/\1$VERSION/; s/^\(Release: *\)1/\1$1/; s/^\(\* .* - \).*/\1$VERSION-$1/" \
+        "$HERE/packaging/rpm/raftmgr.spec" >"$SPEC"
+}
+
+# Rocky Linux 9 has rpmlint 1, with other options and other checks.
+lint() {
+    if rpmlint --help | grep -q -e --strict; then
+        rpmlint --strict --ignore-unused-rpmlintrc --rpmlintrc "$HERE/packaging/rpm/rpmlintrc" "$@"
+    else
+        rpmlint --file "$HERE/packaging/rpm/rpmlintrc" "$@"
+    fi
+}
+
+fetch_libraft() {
+    url=$(with_macros rpmspec --parse "$SPEC" | sed -n 's/^Source1: *//p')
+    archive=$ROOT/SOURCES/${url##*/}
+    if [ ! -e "$archive" ] && is_debian; then
+        fetch_source trixie raft
+        mv "$ROOT"/src/raft_*.orig.tar.gz "$archive"
+    elif [ ! -e "$archive" ]; then
+        curl -fsSL -o "$archive.new" "$url" || die "could not fetch $url: put it into $ROOT/SOURCES"
+        mv "$archive.new" "$archive"
+    fi
+    [ "$(tar -xzOf "$archive" | sha256sum)" = "$RAFT_SHA256  -" ] || die "$archive has other files than expected: remove it"
+}
+
+install_tools
+pack_tree
+write_spec 1
+fetch_libraft
+if is_debian; then
+    # rpm does not know what dpkg has installed.
+    set -- --nodeps --define "dist .debian"
+    headers=$(find "$HERE/build/deps/" -maxdepth 1 -name 'headers-*' -printf '%p ' 2>/dev/null) || :
+    [ -z "$headers" ] || set -- "$@" --define "server_headers $headers"
+else
+    set --
+    # shellcheck disable=SC2046 # a list of words
+    dnf_install $(with_macros rpmspec -q --buildrequires "$SPEC")
+fi
+for release in $RELEASES; do
+    write_spec "$release"
+    with_macros rpmbuild -ba --noclean "$@" "$SPEC" >"$ROOT/log" 2>&1 || {
+        tail -n 30 "$ROOT/log" >&2
+        die "could not build the package, see $ROOT/log"
+    }
+    set -- "$@" --noprep # a further release packs the same programs
+done
+for package in "$ROOT"/RPMS/*/"raftmgr-$VERSION"-*.rpm; do
+    cp "$package" "$HERE/build"
+    echo "$HERE/build/${package##*/}"
+done
+lint "$SPEC" "$package"
