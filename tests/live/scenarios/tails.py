@@ -2,9 +2,10 @@
 
 import glob
 
+from lived.neighbours import has_slot
 from scenarios.hands import actions, log_lines
-from shell import Failure, now_us
-from trial import scenario
+from shell import Failure, now_us, wait_for
+from trial import SETTLE_S, scenario
 
 LONG_US = 4_000_000
 SWITCH = "SELECT pg_switch_wal()"
@@ -60,19 +61,19 @@ def tail_taken(trial):
 @scenario(durability=("strict",), data=3, witnesses=0, failure_timeout="2s", lease_ttl="5s")
 def tail_of_segments(trial):
     """likewise for a tail over several segments that ends with a switch, whose file is then the same on both nodes"""
-    for node in trial.cluster.data_nodes:
-        node.sql("SELECT pg_create_physical_replication_slot('keeps', true)")
+    trial.primary.sql("SELECT pg_create_physical_replication_slot('keeps', true)")
+    wait_for("the copies of the slot", lambda: all(has_slot(node, "keeps") for node in trial.standbys), SETTLE_S, 0.2)
     new = check_taken(trial, SWITCH, filler(17), TABLE, SWITCH)
     with open(max(glob.glob(f"{new.data}/pg_wal/*.history")), encoding="ascii") as history:
         timeline, fork = history.read().strip().splitlines()[-1].split("\t")[:2]
     last = new.value(f"SELECT pg_walfile_name('{fork}'::pg_lsn - 1)")
     name = f"{int(timeline):08X}{last[8:]}"
     new.host.run(["cmp", *(f"{node.data}/pg_wal/{name}" for node in (new, trial.primary))])
-    for node in trial.cluster.data_nodes:
-        node.sql("SELECT pg_drop_replication_slot('keeps')")
+    new.sql("SELECT pg_drop_replication_slot('keeps')")
 
 
-@scenario(durability=("async",), data=3, witnesses=0)
+# With the default limit of the lag, one report of the filler has the old primary elected again.
+@scenario(durability=("async",), data=3, witnesses=0, maximum_lag_on_failover="1GB")
 def tail_too_long(trial):
     """a tail over the limit: the failover goes on with its first part, and the old primary is rewound"""
     check_missed(trial, "it has more than 32 MB", filler(40), TABLE)
