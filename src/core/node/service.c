@@ -147,7 +147,9 @@ static uint32_t service_find_waiting(struct service *service, const struct node_
     const char *remedy = ": their synchronous standbys do not confirm them. Repair or restart these, or run \"rmctl "
                          "config set durability async\"";
 
-    if (!service_commits_wait(service, view))
+    bool wait = service_commits_wait(service, view);
+    /* A finding that flickers stays, and its remedy has to follow the settings. */
+    if (!wait && service->findings[HINDRANCE_WAITING].since_us == 0)
         return 0;
     if (cluster->policy.durability == DURABILITY_ASYNC)
         remedy = " until this server has loaded durability = async, which raftmgrd is about to do";
@@ -157,7 +159,8 @@ static uint32_t service_find_waiting(struct service *service, const struct node_
     else if (cluster->policy.durability == DURABILITY_STRICT && service->confirmed.at < view->pg.end.at)
         remedy = ": with durability = strict, synchronous standbys must confirm them, and too few do. Bring a standby "
                  "back, or run \"rmctl config set durability quorum\"";
-    return service_find(service, HINDRANCE_WAITING, "commits wait", remedy);
+    uint32_t found = service_find(service, HINDRANCE_WAITING, "commits wait", remedy);
+    return wait ? found : 0;
 }
 
 /* Another member has a virtual address, and this one has none. That member names it (traits.h). */
