@@ -20,6 +20,7 @@ static const struct {
     { "member_set", "dry_run", 2 },
     { "pause", "dry_run", 2 },
     { "unpause", "dry_run", 2 },
+    { "member_invite", "untrusted", 3 },
 };
 
 int64_t revision_of_status(const struct status *status)

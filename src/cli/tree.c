@@ -3,7 +3,7 @@
 
 static const struct command member_commands[] = {
     { .name = "invite",
-      .takes = TAKES(CONFIG_FILE) | TAKES(EXPIRES) | TAKES(ONCE) | TAKES(WITNESS) | TAKES(REPLACE),
+      .takes = TAKES(CONFIG_FILE) | TAKES(EXPIRES) | TAKES(ONCE) | TAKES(WITNESS) | TAKES(UNTRUSTED) | TAKES(REPLACE),
       .brief = "print what a new host needs to join the cluster",
       .more = "It is one line, for \"rmctl init --join\": keep it secret. With any of these options it ends, by "
               "default after 1h.\n"
@@ -46,7 +46,8 @@ static const struct command member_commands[] = {
       .more = "The settings are priority, failover, location, nosync, recovery_min_apply_delay,\n"
               "upstream_node_id, vote (automatic, voter, learner) and address (peer_advertise).\n"
               "The change is in effect at once. The node may be down. The address lasts until\n"
-              "raftmgrd restarts there, and the other settings stay.",
+              "raftmgrd restarts there, and the other settings stay.\n"
+              "\"untrusted yes\" leaves a witness only its vote, for good, and gives the cluster a new secret.",
       .run = run_member_set },
     END,
 };

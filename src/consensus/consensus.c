@@ -29,6 +29,7 @@
 #define CATCH_UP_ROUNDS 4
 #define LEADER_SILENT 3 /* in election timeouts; a voter begins an election after less than two */
 #define CATCH_UP_ROUND_MS 5000
+#define GIVE_WAY 4 /* in election timeouts: this leader steps down, and another member is elected */
 
 void *consensus_alloc(size_t size)
 {
@@ -310,8 +311,13 @@ int consensus_transfer(struct consensus *consensus, uint64_t id, struct err *err
         return err_set(err, ERR_NOT_LEADER, "this node is not the Raft leader");
     if (status.changing)
         return err_set(err, ERR_REFUSED, "the Raft members or the leader are being changed: try again later");
+    if (id != 0 && untrusted_is(consensus, id)) {
+        consensus->untrusted.silent_until = uv_now(consensus->loop) + GIVE_WAY * consensus->raft.election_timeout;
+        return 0;
+    }
+    raft_id next = id != 0 ? id : untrusted_find_successor(consensus);
     consensus->transfer = (struct raft_transfer){ .data = consensus };
-    int failed = raft_transfer(&consensus->raft, &consensus->transfer, id, transfer_ended);
+    int failed = next ? raft_transfer(&consensus->raft, &consensus->transfer, next, transfer_ended) : RAFT_NOTFOUND;
     if (failed == RAFT_BADID || failed == RAFT_NOTFOUND)
         return err_set(err, ERR_NOT_FOUND, "there is no other voter%s to hand leadership to", id ? " of that id" : "");
     return failed ? err_set(err, ERR_REFUSED, "%s", raft_strerror(failed)) : 0;
@@ -323,6 +329,7 @@ static void consensus_free(struct consensus *consensus)
 {
     if (consensus->lock_fd >= 0)
         (void)close(consensus->lock_fd);
+    copies_release(consensus);
     free(consensus->directory);
     free(consensus->address);
     free(consensus);

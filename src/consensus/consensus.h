@@ -14,6 +14,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "consensus/trust.h"
 
 #include <uv.h>
 
@@ -81,6 +82,7 @@ struct consensus_callbacks {
     void (*forged)(void *ctx, uint64_t id, const char *what);
     /* Opens a raft stream to another member. Call done exactly once, later, with an fd (libraft closes it) or -1. */
     void (*dial)(void *ctx, uint64_t id, const char *address, void (*done)(void *dial_ctx, int fd), void *dial_ctx);
+    struct consensus_trust trust;
 };
 
 struct consensus;
@@ -153,7 +155,8 @@ int consensus_remove(struct consensus *consensus, uint64_t id,
                      void (*done)(void *ctx, int status, const struct err *err), void *ctx, struct err *err);
 
 /* Leader: hands leadership over to a voter (0: the most up-to-date voter). Proposals are refused meanwhile.
- * changed() reports the end, within an election timeout. ERR_NOT_LEADER, ERR_REFUSED, ERR_NOT_FOUND. */
+ * changed() reports the end, within an election timeout. ERR_NOT_LEADER, ERR_REFUSED, ERR_NOT_FOUND.
+ * An untrusted voter cannot take over: this member falls silent for a while, so that it can elect another one. */
 int consensus_transfer(struct consensus *consensus, uint64_t id, struct err *err);
 
 /* Takes a raft stream that the member with this id has opened to this node. Takes fd. */

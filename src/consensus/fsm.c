@@ -1,12 +1,20 @@
 /* fsm.c - passes agreed entries and snapshots between libraft and the daemon. */
 #include "consensus/envelope.h"
 #include "consensus/private.h"
+#include "consensus/wire.h"
 
 /* Stops this member. As in consensus_down(), only the first reason is kept. */
 static void fsm_report_unreadable(struct consensus *consensus, const char *what, const struct err *err)
 {
     consensus->outdated = consensus->outdated || (!consensus->down && err->code == ERR_STALE);
     consensus_down(consensus, "could not %s: %s", what, err->text);
+}
+
+static int fsm_decode(const struct raft_buffer *entry, const uint8_t **ret_bytes, size_t *ret_length, struct err *err)
+{
+    size_t size = wire_find_copy(RAFT_COMMAND, cursor_of(entry->base, entry->len), NULL);
+
+    return entry_decode(entry->base, size, ret_bytes, ret_length, err);
 }
 
 /* Always returns 0: after an error libraft would offer the same entry for ever. An unreadable entry stops this
@@ -21,7 +29,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *entry, void
     *ret_result = NULL;
     if (consensus->down)
         return 0;
-    int failed = entry_decode(entry->base, entry->len, &bytes, &length, &err);
+    int failed = fsm_decode(entry, &bytes, &length, &err);
     if (!failed && length > 0)
         failed = consensus->callbacks.apply(consensus->callbacks.ctx, bytes, length, &err);
     if (failed)
@@ -100,6 +108,8 @@ static int fsm_load(struct raft_io *io, raft_term *term, raft_id *voted_for, str
     size_t length = 0;
 
     int failed = consensus->io_of_uv.load(io, term, voted_for, snapshot, start_index, entries, n_entries);
+    if (!failed)
+        copies_keep(consensus, *start_index, *entries, *n_entries);
     if (failed || !consensus->callbacks.logged)
         return failed;
     if (*snapshot && (*snapshot)->n_bufs == 1)
@@ -109,8 +119,7 @@ static int fsm_load(struct raft_io *io, raft_term *term, raft_id *voted_for, str
         /* The log keeps some entries that the snapshot includes. */
         if (*snapshot && *start_index + i <= (*snapshot)->index)
             continue;
-        if (entry->type == RAFT_COMMAND && entry_decode(entry->buf.base, entry->buf.len, &bytes, &length, NULL) == 0 &&
-            length > 0)
+        if (entry->type == RAFT_COMMAND && fsm_decode(&entry->buf, &bytes, &length, NULL) == 0 && length > 0)
             consensus->callbacks.logged(consensus->callbacks.ctx, bytes, length, false);
     }
     return 0;

@@ -59,6 +59,7 @@ static int set_term(struct raft_io *io, raft_term term)
 {
     struct consensus *consensus = OF_IO(io);
 
+    term = untrusted_own_term(consensus, term);
     /* Returns success also after a failure: an error makes libraft abort, and it is enough that this node sends
      * nothing. */
     if (!consensus->down && ballot_write((struct ballot){ io, consensus->io_of_uv.set_term, term, 0 }))
@@ -132,7 +133,7 @@ static void guard_receive_set_back(struct consensus *consensus, struct raft_io *
         return;
     consensus->set_back_at = uv_now(consensus->loop);
     consensus->set_back_count = since_last < SET_BACK_GAP_MS ? consensus->set_back_count + 1 : 1;
-    if (consensus->set_back_count < SET_BACK_REFUSALS)
+    if (consensus->set_back_count < SET_BACK_REFUSALS || !untrusted_may_end_term(consensus, message->server_id))
         return;
     consensus->set_back_count = 0;
     message->append_entries_result.term++;
@@ -140,7 +141,7 @@ static void guard_receive_set_back(struct consensus *consensus, struct raft_io *
 }
 
 /* libraft's handlers write the term of a message before they check the rest of it. */
-void guard_receive(struct raft_io *io, struct raft_message *message)
+static void guard_pass_on(struct raft_io *io, struct raft_message *message)
 {
     struct consensus *consensus = OF_IO(io);
     raft_term own = consensus->raft.current_term;
@@ -171,6 +172,11 @@ void guard_receive(struct raft_io *io, struct raft_message *message)
         consensus->receive(io, message);
 }
 
+void guard_receive(struct raft_io *io, struct raft_message *message)
+{
+    untrusted_receive(OF_IO(io), message, guard_pass_on);
+}
+
 /* Returns no error, because that makes libraft abort. Raft treats a message that was not sent as lost, and repeats
  * it if needed. */
 static int send_message(struct raft_io *io, struct raft_io_send *request, const struct raft_message *message,
@@ -182,7 +188,7 @@ static int send_message(struct raft_io *io, struct raft_io_send *request, const 
         done(request, RAFT_CANCELED);
         return 0;
     }
-    int failed = consensus->io_of_uv.send(io, request, message, done);
+    int failed = untrusted_send(consensus, request, message, done);
     if (failed)
         done(request, failed);
     return 0;
@@ -228,6 +234,7 @@ static int guard_append(struct raft_io *io, struct raft_io_append *request, cons
         earlier = &entries[i].buf;
         earlier_index = *change = first + i;
     }
+    copies_keep(consensus, first, entries, count);
     return consensus->io_of_uv.append(io, request, entries, count, done);
 }
 

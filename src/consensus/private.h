@@ -3,6 +3,7 @@
 #define RAFTMGR_CONSENSUS_PRIVATE_H
 
 #include "consensus/consensus.h"
+#include "consensus/untrusted.h"
 
 #include <pthread.h>
 #include <raft.h>
@@ -94,6 +95,7 @@ struct consensus {
     unsigned in_flight;
     struct change change;
     struct raft_transfer transfer;
+    struct untrusted untrusted;
 
     int seen_state;
     uint64_t seen_term, seen_leader;

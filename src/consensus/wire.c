@@ -10,6 +10,7 @@
 #define ROW_BYTES (2 * WORD_BYTES)
 #define HEADER_BYTES_MAX (32u << 10)
 #define MEMBERS_ENCODING 1
+#define COPY_MAGIC 0x31434d52u        /* "RMC1" */
 #define INDEX_MAX (UINT64_C(1) << 63) /* far from an overflow */
 
 struct row {
@@ -50,7 +51,13 @@ static const char *wire_read_address(struct cursor *from)
     return NULL;
 }
 
-static bool wire_members_are_sound(struct cursor from)
+static size_t wire_padded(size_t length)
+{
+    return (length + WORD_BYTES - 1) / WORD_BYTES * WORD_BYTES;
+}
+
+/* The length of the list of members at the beginning; 0: it is damaged. */
+static size_t wire_measure_members(struct cursor from)
 {
     uint64_t ids[CONSENSUS_MEMBERS_MAX];
     const char *addresses[CONSENSUS_MEMBERS_MAX];
@@ -58,18 +65,54 @@ static bool wire_members_are_sound(struct cursor from)
     uint64_t count = cursor_u64(&from);
 
     if (encoding != MEMBERS_ENCODING || count == 0 || count > CONSENSUS_MEMBERS_MAX)
-        return false;
+        return 0;
     for (size_t i = 0; i < count; i++) {
         ids[i] = cursor_u64(&from);
         addresses[i] = wire_read_address(&from);
         uint8_t role = cursor_u8(&from);
         if (ids[i] == 0 || !addresses[i] || (role != RAFT_STANDBY && role != RAFT_VOTER && role != RAFT_SPARE))
-            return false;
+            return 0;
         for (size_t k = 0; k < i; k++)
             if (ids[k] == ids[i] || strcmp(addresses[k], addresses[i]) == 0)
-                return false;
+                return 0;
     }
-    return !from.failed && from.length - from.at < WORD_BYTES;
+    return from.failed ? 0 : from.at;
+}
+
+static bool wire_members_are_sound(struct cursor from)
+{
+    size_t length = wire_measure_members(from);
+
+    return length > 0 && from.length - length < WORD_BYTES;
+}
+
+void wire_put_copy(struct buf *to, const uint8_t *copy, size_t length)
+{
+    static const uint8_t padding[WORD_BYTES];
+
+    buf_put_u32(to, COPY_MAGIC);
+    buf_put_u32(to, (uint32_t)length);
+    buf_put(to, copy, length);
+    buf_put(to, padding, wire_padded(length) - length);
+}
+
+size_t wire_find_copy(unsigned type, struct cursor entry, struct cursor *ret_copy)
+{
+    size_t own = type == RAFT_CHANGE ? wire_padded(wire_measure_members(entry)) : WORD_BYTES;
+
+    if (type == RAFT_COMMAND) {
+        struct cursor header = entry;
+        (void)cursor_u64(&header); /* magic and version */
+        own = entry_size(cursor_u32(&header));
+    }
+    (void)wire_cut(&entry, own);
+    bool marked = cursor_u32(&entry) == COPY_MAGIC;
+    struct cursor copy = wire_cut(&entry, cursor_u32(&entry));
+    if (!marked || entry.failed || wire_padded(entry.at) != entry.length)
+        return entry.length;
+    if (ret_copy)
+        *ret_copy = copy;
+    return own;
 }
 
 static const char *wire_take_preamble(struct wire *wire, struct cursor from)
@@ -127,6 +170,7 @@ static const char *wire_take_entries(struct cursor rows, struct cursor from)
     while (!cursor_done(&rows)) {
         struct row row = wire_read_row(&rows);
         struct cursor entry = wire_cut(&from, row.length);
+        entry.length = wire_find_copy(row.type, entry, NULL);
         if (row.type == RAFT_CHANGE && !wire_members_are_sound(entry))
             return "a Raft entry with a damaged list of members";
         if (row.type == RAFT_COMMAND &&

@@ -29,4 +29,9 @@ void wire_begin(struct wire *wire);
  */
 const char *wire_take(struct wire *wire, const uint8_t *part);
 
+/* An entry for an untrusted member has a copy behind it (trust.h): a magic, the length, and the padded bytes. */
+void wire_put_copy(struct buf *to, const uint8_t *copy, size_t length);
+/* The length of an entry of this type without its copy. *ret_copy, if not NULL, is set where there is one. */
+size_t wire_find_copy(unsigned type, struct cursor entry, struct cursor *ret_copy);
+
 #endif

@@ -176,6 +176,25 @@ bool request_knows_cluster(struct request *request)
     return false;
 }
 
+bool request_is_trusted(struct request *request)
+{
+    const struct manager *manager = request->control->manager;
+    const struct cluster *cluster = manager_known_cluster(manager);
+    char hint[TEXT_SIZE] = "";
+
+    if (!manager_distrusts(manager, manager_snapshot(manager).node->raft_id))
+        return true;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        if (cluster->members[i].kind != NODE_DATA)
+            continue;
+        (void)text_append(hint, sizeof hint, hint[0] ? " or " : "run this command on ");
+        (void)text_append(hint, sizeof hint, cluster->members[i].name);
+    }
+    request_refuse(request, ERR_REFUSED, hint,
+                   "this node is an untrusted witness: it changes nothing, and knows no secrets");
+    return false;
+}
+
 bool request_try(struct request *request, const struct command *command)
 {
     struct err err = { 0 };
@@ -349,7 +368,8 @@ static void request_give_up(struct request *request)
 void request_turn(struct request *request, int64_t now_us)
 {
     request->now_us = now_us;
-    request->kind->step(request);
+    if (request->kind->only_looks || request->kind->harmless || request_is_trusted(request))
+        request->kind->step(request);
     if (!request->open)
         return;
     if (request_is_late(request))

@@ -24,6 +24,7 @@ struct request_kind {
     bool only_looks;                  /* it changes nothing, and is not logged */
     bool may_have_secrets;            /* in its arguments, which are not logged */
     bool everyone;                    /* every local user may make it */
+    bool harmless;                    /* an untrusted witness takes it, like one that only looks */
     const struct argument *arguments; /* ends with a row without a name; NULL: it takes none */
     size_t task_size;                 /* size of the request's own struct, with the arguments; 0: it has none */
     void (*step)(struct request *request);
@@ -94,6 +95,8 @@ bool request_is_of_member(const struct request *request);
  * cluster, the request is refused. */
 bool request_knows_cluster(struct request *request);
 
+/* False: this node is an untrusted witness, and the request is refused with the nodes that take it. */
+bool request_is_trusted(struct request *request);
 /* Whether the state, as known to this node, would accept the command. False: the request is refused with the reason. */
 bool request_try(struct request *request, const struct command *command);
 /* Proposes the command. Call it in each step: it proposes again at intervals. False as above. */

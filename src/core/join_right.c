@@ -26,6 +26,7 @@ static enum join_right right_by_permit(const struct permit *permit, const struct
     if (permit->node_id == 0 && same && same->start_no != 0)
         return RIGHT_ONLY_NEW;
     join->permit = permit->pass.key;
+    join->untrusted = join->untrusted || permit->untrusted;
     return RIGHT_GRANTED;
 }
 
@@ -35,7 +36,8 @@ static enum join_right right_by_secret(const struct cluster *cluster, const stru
 {
     const struct key *secret = &cluster->admissions.secret.key;
 
-    if (!(key_is_set(secret) ? key_is(secret, &papers->proof->pass) : papers->proof->secret))
+    if (cluster->admissions.spoiled ||
+        !(key_is_set(secret) ? key_is(secret, &papers->proof->pass) : papers->proof->secret))
         return RIGHT_NONE;
     return same && key_is_set(&same->keys.key) && join->force && papers->place_taken ? RIGHT_PLACE_TAKEN
                                                                                      : RIGHT_GRANTED;
@@ -51,6 +53,7 @@ enum join_right join_right_find(const struct cluster *cluster, const struct join
 
     join->key = proof->key;
     join->named = papers->named;
+    join->untrusted = invitation && invitation->untrusted && join->kind == NODE_WITNESS;
     if (proof->certificate) {
         if (same && same->keys.named && join->force && papers->place_taken && !text_is_same(same->name, join->name))
             return RIGHT_PLACE_TAKEN;
@@ -60,8 +63,10 @@ enum join_right join_right_find(const struct cluster *cluster, const struct join
     if (!key_is_set(&proof->key) && cluster_keys_in_force(cluster))
         return RIGHT_NO_KEY;
     if (same && papers->former && key_is(&same->keys.key, papers->former) && !same->being_removed &&
-        same->kind == join->kind)
+        same->kind == join->kind) {
+        join->untrusted = join->untrusted || same->keys.untrusted;
         return RIGHT_GRANTED;
+    }
     if (left && left->left_behind && right_by_permit(left, same, papers->wall_us, join) == RIGHT_GRANTED)
         return RIGHT_GRANTED;
     if (invitation && !invitation->left_behind)

@@ -1,6 +1,8 @@
 /* keyring.c - see keyring.h. */
 #include "core/keyring.h"
 
+_Static_assert(KEYRING_ROWS_MAX <= 64, "one number has a bit for each untrusted row");
+
 static void keyring_fill(struct keyring *ring, const struct cluster *cluster)
 {
     bool any = false;
@@ -10,6 +12,7 @@ static void keyring_fill(struct keyring *ring, const struct cluster *cluster)
         row->raft_id = member->raft_id;
         row->node_id = member->node_id;
         row->key = member->keys.key;
+        row->untrusted = member->keys.untrusted;
         (void)text_copy(row->name, sizeof row->name, member->keys.named ? member->name : "");
         any = any || key_is_set(&member->keys.key) || member->keys.named;
     }
@@ -19,6 +22,7 @@ static void keyring_fill(struct keyring *ring, const struct cluster *cluster)
             continue;
         ring->rows[ring->count].node_id = permit->node_id;
         ring->rows[ring->count].foreign_above = permit->foreign_above;
+        ring->rows[ring->count].untrusted = permit->untrusted;
         ring->rows[ring->count++].key = permit->pass.key;
     }
     ring->cluster_id = cluster->cluster_id;
@@ -33,7 +37,8 @@ static bool keyring_is(const struct keyring *left, const struct keyring *right)
         const struct keyring_row *one = &left->rows[i];
         const struct keyring_row *other = &right->rows[i];
         if (one->raft_id != other->raft_id || one->foreign_above != other->foreign_above ||
-            !key_is(&one->key, &other->key) || strcmp(one->name, other->name) != 0)
+            one->untrusted != other->untrusted || !key_is(&one->key, &other->key) ||
+            strcmp(one->name, other->name) != 0)
             return false;
     }
     return left->count == right->count && left->raft_id_last == right->raft_id_last;
@@ -64,6 +69,7 @@ bool keyring_is_in_force(const struct keyring *ring)
 struct descent {
     uint64_t raft_id;  /* the member that is looked for, */
     int32_t node_id;   /* or the node; both 0: anybody */
+    bool untrusted;    /* anybody among the untrusted, in place of the trusted */
     uint64_t admitted; /* the newest admission on the way; 0: there were only new keys of one node */
     uint64_t lowest;   /* the lowest raft id of the admissions on the way; 0: the same */
     bool outdated;     /* an admission on the way is one that the keyring has seen. Its key may be revoked since */
@@ -73,6 +79,8 @@ static bool descent_ends_at(const struct descent *descent, const struct keyring_
 {
     if (descent->node_id != 0)
         return descent->admitted == 0 && row->node_id == descent->node_id;
+    if ((descent->raft_id == 0 || descent->admitted != 0) && row->untrusted != descent->untrusted)
+        return false;
     /* A node that was left behind may have an epoch of its own, which gives out the same raft ids as this one. */
     if (descent->raft_id == 0)
         return !descent->outdated || (row->raft_id == 0 && descent->lowest > row->foreign_above);
@@ -113,13 +121,19 @@ static const struct keyring_row *keyring_descend(const struct keyring *ring, con
     return NULL;
 }
 
+const struct keyring_row *keyring_row(const struct keyring *ring, uint64_t raft_id)
+{
+    for (uint32_t i = 0; i < ring->count && raft_id != 0; i++)
+        if (ring->rows[i].raft_id == raft_id)
+            return &ring->rows[i];
+    return NULL;
+}
+
 enum key_verdict keyring_judge(const struct keyring *ring, uint64_t raft_id, const struct key_proof *proof,
                                const struct key_checks *checks)
 {
-    const struct keyring_row *row = NULL;
+    const struct keyring_row *row = keyring_row(ring, raft_id);
 
-    for (uint32_t i = 0; i < ring->count; i++)
-        row = ring->rows[i].raft_id == raft_id ? &ring->rows[i] : row;
     if (raft_id == 0)
         return KEY_NOT_ADMITTED;
     if (!row && raft_id <= ring->raft_id_last)
@@ -141,6 +155,12 @@ bool keyring_knows(const struct keyring *ring, const struct key_proof *proof, co
            keyring_descend(ring, proof, (struct descent){ 0 }, checks);
 }
 
+const struct keyring_row *keyring_find_untrusted(const struct keyring *ring, const struct key_proof *proof,
+                                                 const struct key_checks *checks)
+{
+    return keyring_descend(ring, proof, (struct descent){ .untrusted = true }, checks);
+}
+
 const struct key *keyring_find_node(const struct keyring *ring, int32_t node_id, const struct key_proof *proof,
                                     const struct key_checks *checks)
 {
@@ -152,6 +172,8 @@ const struct key *keyring_find_node(const struct keyring *ring, int32_t node_id,
 
 void keyring_encode(const struct keyring *ring, struct buf *to)
 {
+    uint64_t untrusted = 0;
+
     buf_put_u64(to, ring->cluster_id);
     buf_put_u64(to, ring->version);
     buf_put_u64(to, ring->raft_id_last);
@@ -163,7 +185,10 @@ void keyring_encode(const struct keyring *ring, struct buf *to)
         buf_put_u32(to, (uint32_t)row->node_id);
         buf_put(to, &row->key, sizeof row->key);
         buf_put_text(to, row->name);
+        untrusted |= (uint64_t)row->untrusted << (row - ring->rows);
     }
+    if (untrusted != 0) /* format 2 reads every other keyring */
+        buf_put_u64(to, untrusted);
 }
 
 bool keyring_decode(const uint8_t *bytes, size_t length, struct keyring *ret_ring)
@@ -182,7 +207,12 @@ bool keyring_decode(const uint8_t *bytes, size_t length, struct keyring *ret_rin
         cursor_get(&from, &row->key, sizeof row->key);
         cursor_text(&from, row->name, sizeof row->name);
     }
-    bool whole = cursor_done(&from) && ret_ring->count <= KEYRING_ROWS_MAX;
+    bool flagged = !cursor_done(&from);
+    uint64_t untrusted = flagged ? cursor_u64(&from) : 0;
+    for (uint32_t i = 0; i < KEYRING_ROWS_MAX; i++)
+        ret_ring->rows[i].untrusted = untrusted >> i & 1;
+    bool whole = cursor_done(&from) && ret_ring->count <= KEYRING_ROWS_MAX && flagged == (untrusted != 0) &&
+                 untrusted >> ret_ring->count == 0;
     if (!whole)
         memset(ret_ring, 0, sizeof *ret_ring);
     return whole;

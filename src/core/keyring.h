@@ -14,7 +14,7 @@
 #include "core/log/cluster.h"
 
 #define KEYRING_ROWS_MAX (MEMBERS_MAX + PERMITS_MAX)
-#define KEYRING_BYTES_MAX (32 + KEYRING_ROWS_MAX * (24 + KEY_BYTES + NAME_SIZE))
+#define KEYRING_BYTES_MAX (40 + KEYRING_ROWS_MAX * (24 + KEY_BYTES + NAME_SIZE))
 
 /* It is empty as long as no member has a key or a named certificate. */
 struct keyring {
@@ -28,6 +28,7 @@ struct keyring {
         int32_t node_id;
         struct key key;
         char name[NAME_SIZE]; /* that its certificate must have; "": any */
+        bool untrusted;       /* its key proves only that witness itself */
     } rows[KEYRING_ROWS_MAX];
 };
 
@@ -54,8 +55,13 @@ bool keyring_is_in_force(const struct keyring *ring);
 
 enum key_verdict keyring_judge(const struct keyring *ring, uint64_t raft_id, const struct key_proof *proof,
                                const struct key_checks *checks);
-/* It is some member, of this epoch or of another one. */
+/* It is some trusted member, of this epoch or of another one. */
 bool keyring_knows(const struct keyring *ring, const struct key_proof *proof, const struct key_checks *checks);
+/* The other side is this untrusted witness, or shows an admission by it; NULL: neither. */
+const struct keyring_row *keyring_find_untrusted(const struct keyring *ring, const struct key_proof *proof,
+                                                 const struct key_checks *checks);
+/* NULL: it has no such member. */
+const struct keyring_row *keyring_row(const struct keyring *ring, uint64_t raft_id);
 /* The key that the keyring has for this node, if the other side has that one or a successor of it; else NULL. */
 const struct key *keyring_find_node(const struct keyring *ring, int32_t node_id, const struct key_proof *proof,
                                     const struct key_checks *checks);

@@ -188,6 +188,7 @@ enum repmgr_meaning settings_repmgr_meaning(const char *name, const char *value,
 bool settings_read_size(const char *text, uint64_t *ret_bytes);
 /* Reads a time with its unit, such as "90min". */
 bool settings_read_duration(const char *text, uint64_t *ret_ms);
+int settings_read_flag(const char *value); /* 1 or 0, or -1 if it is no boolean */
 
 /* Reads "host", "host:port" or "[v6]:port", and writes it with a port. False: it is none
  * of these, or it does not fit. */

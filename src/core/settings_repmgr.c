@@ -42,8 +42,7 @@ const char *settings_repmgr_row(size_t index, const char **ret_why)
     return parameters[index].name;
 }
 
-/* 1 or 0, or -1 if it is no boolean of repmgr. */
-static int flag_of(const char *value)
+int settings_read_flag(const char *value)
 {
     static const char *const words[] = { "0", "1", "false", "true", "off", "on", "no", "yes" };
 
@@ -132,7 +131,7 @@ static bool repmgr_value_is_default(const struct repmgr_parameter *parameter, co
     case REPMGR_NUMBER:
         return numbers_are_equal(value, parameter->fallback);
     case REPMGR_FLAG:
-        return flag_of(value) == flag_of(parameter->fallback);
+        return settings_read_flag(value) == settings_read_flag(parameter->fallback);
     case REPMGR_WORD:
         return text_is_same(value, parameter->fallback);
     case REPMGR_CALL:

@@ -29,6 +29,11 @@ bool shared_value_is_valid(const char *value)
     return strlen(value) < SHARED_VALUE_SIZE;
 }
 
+bool shared_may_be_secret(const char *name)
+{
+    return strchr(name, '.') || strstr(name, "_command");
+}
+
 const char *shared_next(const char *at, struct shared_parameter *ret)
 {
     const char *equals = strchr(at, '=');

@@ -27,6 +27,8 @@ struct shared_parameter {
 bool shared_name_is_valid(const char *name);
 /* One line of text without control characters, which fits into a shared_parameter. */
 bool shared_value_is_valid(const char *value);
+/* Its value may contain a password. */
+bool shared_may_be_secret(const char *name);
 
 /* Reads the line at `at`, and returns where the next one begins. NULL: there is no further line, or it is damaged. */
 const char *shared_next(const char *at, struct shared_parameter *ret);

@@ -7,6 +7,7 @@
 #include "core/member_settings.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/manager_begin.h"
+#include "daemon/membership/distrust.h"
 #include "daemon/membership/new_epoch.h"
 #include "daemon/run.h"
 #include "pg/files/wal_records.h"
@@ -155,6 +156,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             consensus_flush(daemon->consensus);
         daemon->flush_wanted = false;
         keys_turn(&daemon->keys, now_us);
+        distrust_turn(&daemon->keys, now_us);
         live_keep_peers(daemon);
         note_policy(daemon);
         end_detach(daemon);
@@ -247,6 +249,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
     bool data = config.self.kind == NODE_DATA;
     if (data) {
         config.archive = wal_records_read_archive(daemon->settings.state_directory);
+        config.trail = distrust_read_mark(&daemon->identity);
         int failed = identity_read_directory(&daemon->identity, &cluster_id, &config.directory, err);
         if (failed)
             return failed;

@@ -40,6 +40,13 @@ static bool live_find_answer(void *ctx, const struct key *pass, struct key_seed 
     return keys_find_answer(&daemon->keys, pass, ret_answer);
 }
 
+/* A witness that has joined again has a raft id that this node may not know yet, but shows no admission for it. */
+static bool live_is_posing(const struct daemon *daemon, const struct net_hello *hello)
+{
+    return hello->epoch == daemon->identity.epoch &&
+           (keyring_row(&daemon->keys.ring, hello->raft_id) || hello->proof->chain.count > 0);
+}
+
 static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_reason, size_t size)
 {
     struct daemon *daemon = ctx;
@@ -49,6 +56,10 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
         refusals_note(&daemon->refusals, hello->raft_id, hello->doubt, clock_boot_us());
     if (hello->kind == NET_REQUEST)
         return true;
+    if (hello->kind == NET_RELAY)
+        keys_accuse(&daemon->keys, hello->proof, "a request for files");
+    else if (ours && hello->doubt && live_is_posing(daemon, hello))
+        keys_accuse(&daemon->keys, hello->proof, "a call as another member");
     if (ours && !hello->doubt &&
         !older_peers_admit(&daemon->older_peers, daemon->net, hello, clock_boot_us(), ret_reason, size))
         return false;
@@ -160,8 +171,11 @@ void live_open_relays(struct daemon *daemon)
 static void live_take_request(void *ctx, struct net_reply *reply, const uint8_t *bytes, size_t length)
 {
     struct daemon *daemon = ctx;
+    const struct key_proof *proof = net_reply_proof(reply);
 
-    if (!password_keeper_answer(&daemon->password_keeper, reply, cursor_of(bytes, length)))
+    if (password_keeper_answer(&daemon->password_keeper, reply, cursor_of(bytes, length)))
+        keys_accuse(&daemon->keys, proof, "a request for the passwords");
+    else
         admission_request(&daemon->admission, reply, bytes, length);
 }
 

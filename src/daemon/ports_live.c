@@ -17,13 +17,15 @@
 #include "core/log/codec.h"
 #include "daemon/common/event_log.h"
 #include "daemon/disk_calls.h"
+#include "daemon/membership/distrust.h"
 
 #include <stdlib.h>
 
 #define LONG_STEP_MS 100
 
-_Static_assert(COMMAND_BYTES_MAX <= CONSENSUS_PROPOSAL_BYTES_MAX && SNAPSHOT_BYTES_MAX <= CONSENSUS_STATE_BYTES_MAX,
-               "consensus must take every command and every state");
+_Static_assert(2 * COMMAND_BYTES_MAX + 1024 <= CONSENSUS_PROPOSAL_BYTES_MAX &&
+                   SNAPSHOT_BYTES_MAX <= CONSENSUS_STATE_BYTES_MAX,
+               "consensus must take every command with its copy, and every state");
 _Static_assert(MESSAGE_BYTES_MAX <= NET_MESSAGE_BYTES_MAX, "the network must take every message");
 _Static_assert(MEMBERS_MAX <= CONSENSUS_MEMBERS_MAX, "the Raft group must have room for every member");
 _Static_assert(ADDRESS_SIZE <= NET_ADDRESS_MAX && ADDRESS_SIZE <= CONSENSUS_ADDRESS_MAX, "addresses must not be cut");
@@ -216,6 +218,14 @@ static int port_save_directory(void *ctx, struct directory_id directory)
     return failed;
 }
 
+static bool port_save_trail(void *ctx, const struct trail_mark *mark)
+{
+    struct daemon *daemon = ctx;
+
+    live_send_gathered(daemon);
+    return distrust_write_mark(&daemon->identity, mark);
+}
+
 static uint64_t port_identity(void *ctx)
 {
     (void)ctx;
@@ -264,6 +274,7 @@ struct ports live_ports(struct daemon *daemon)
         .guard = port_guard,
         .note_pause = port_note_pause,
         .save_directory = port_save_directory,
+        .save_trail = port_save_trail,
         .identity = port_identity,
         .wall_us = port_wall,
         .event = port_event,
@@ -361,6 +372,7 @@ static void live_note_forgery(void *ctx, uint64_t raft_id, const char *what)
     struct daemon *daemon = ctx;
 
     refusals_note(&daemon->refusals, raft_id, what, clock_boot_us());
+    manager_accuse(daemon->manager, raft_id, what, clock_boot_us());
 }
 
 static void live_dial_raft(void *ctx, uint64_t id, const char *address, void (*done)(void *dial_ctx, int fd),
@@ -384,6 +396,7 @@ struct consensus_callbacks live_consensus_callbacks(struct daemon *daemon)
         .changed = raft_moved,
         .forged = live_note_forgery,
         .dial = live_dial_raft,
+        .trust = distrust_callbacks(&daemon->keys),
     };
 }
 

@@ -57,6 +57,7 @@ void manager_init(struct manager *manager, const struct manager_config *config, 
     manager->node.pause_noted = config->pause_noted;
     manager->lead.disconnect_after_us = config->disconnect_after_s * INT64_C(1000000);
     manager->node.directory = config->directory;
+    manager->node.trail = config->trail;
     manager->node.pg.wal.archive.mark = config->archive.mark;
     manager->node.pg.wal.archive.own = config->archive.own;
     manager->node.guard_mode = WISH_LEAVE;
@@ -301,6 +302,7 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
     manager->turned_at_us = now_us;
     say_hello(manager, now_us);
     manager_link_reports(manager, now_us);
+    manager_heed_witnesses(manager, now_us);
     int64_t care_at_us = manager_care_for_wal(manager, now_us);
     decide_node(manager, now_us);
     manager_decide_lead(manager, now_us);

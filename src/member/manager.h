@@ -20,6 +20,7 @@ struct manager_config {
     int32_t disconnect_after_s;    /* child_nodes_check_interval */
     struct directory_id directory; /* found in the data directory; 0: none */
     struct archive_record archive; /* found in the state directory */
+    struct trail_mark trail;       /* likewise */
     int32_t daemon_pid;            /* for people */
     uint32_t epoch;                /* of the cluster, as this daemon knows it from its own files (R18) */
     bool removed;                  /* the cluster has removed this member: only its server is cared for */
@@ -93,6 +94,10 @@ void manager_proposed(struct manager *manager, uint64_t ticket, bool committed, 
 struct admit_answer manager_admit(const struct manager *manager, const struct admit_call *call, int64_t now_us);
 /* A message of another daemon. It is dropped if the sender is not a member, or claims to be another member. */
 void manager_message(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us);
+/* That member is an untrusted witness, by the applied state or by this member's log. */
+bool manager_distrusts(const struct manager *manager, uint64_t raft_id);
+/* If it is one: tells by an event and a problem what it has tried, such as "a request for a password". */
+void manager_accuse(struct manager *manager, uint64_t raft_id, const char *attempt, int64_t now_us);
 void manager_pg_status(struct manager *manager, const struct pg_status *seen, int64_t now_us);
 void manager_acted(struct manager *manager, const struct pg_result *result, int64_t now_us);
 /* What the worker's task does now, for people; and its end. */

@@ -47,6 +47,10 @@ void manager_build_report(struct manager *manager, int64_t now_us);
 /* Sends this member's report when it has changed or is due. Returns when it is due next. */
 int64_t manager_send_report(struct manager *manager, int64_t now_us);
 
+/* untrusted.c. Before a turn decides: saves this node's mark, and forgets the attempts of removed witnesses. */
+void manager_heed_witnesses(struct manager *manager, int64_t now_us);
+void manager_list_distrust(const struct manager *manager, struct problems *problems);
+
 /* Writes the identity of the data directory durably; 0 removes it. False: the disk refused it. */
 bool manager_save_identity(struct manager *manager, struct directory_id directory);
 /*

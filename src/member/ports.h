@@ -48,6 +48,8 @@ struct ports {
     bool (*note_pause)(void *ctx, bool noted);
     /* The data directory's identity, durably; 0 removes it. Returns 0 or a negative error code. */
     int (*save_directory)(void *ctx, struct directory_id directory);
+    /* This node's mark, durably. False: that has failed. */
+    bool (*save_trail)(void *ctx, const struct trail_mark *mark);
     /* 64 unpredictable bits, never 0. */
     uint64_t (*identity)(void *ctx);
     int64_t (*wall_us)(void *ctx);

@@ -30,6 +30,15 @@ struct upstream_trials {
     } failures[MEMBERS_MAX]; /* by index of the member */
 };
 
+#define ATTEMPTS_MAX 64 /* also the most events about them in a minute */
+
+/* What this member has refused an untrusted witness. */
+struct attempt {
+    int32_t node_id; /* 0: the row is free */
+    int64_t at_us;
+    char what[NAME_SIZE];
+};
+
 struct manager {
     struct ports ports;
     struct manager_config config;
@@ -59,6 +68,9 @@ struct manager {
     struct value_check check;
     struct common_report common;
     struct password_report password;
+    struct attempt attempts[ATTEMPTS_MAX];
+    int64_t mark_at_us; /* when a mark that could not be saved is tried again */
+    bool split_told;
     uint64_t action_id;
     int64_t refusal_at_us;            /* last event about a command that may not be proposed; 0: never */
     int64_t hello_at_us;              /* when HELLO was last proposed */

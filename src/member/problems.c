@@ -230,6 +230,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     const struct member *self = cluster_member_by_raft(&manager->cluster, manager->node.raft_id);
 
     problems->count = problems->unlisted = 0;
+    manager_list_distrust(manager, problems);
     if (manager->node.work.failure[0])
         problems_add(problems, PROBLEM_OTHER, WORK_FAILS ": %s", manager->node.work.failure);
     /* What its old data directory looks like meanwhile is nothing to repair. */

@@ -6,6 +6,7 @@
 
 #include "core/leader/memory.h"
 #include "core/node/wal_report.h"
+#include "core/untrusted.h"
 
 #define REPORTS_PER_TIMEOUT 4
 #define RENEWAL_LATE 16 /* a report waits one such part of its interval for the next renewal */
@@ -105,8 +106,21 @@ static void take_forward(struct manager *manager, uint64_t from_raft_id, const s
 
 void manager_message(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us)
 {
+    struct message taken;
+    char attempt[NAME_SIZE];
+
     if (!manager_believes(manager, from_raft_id, message, now_us))
         return;
+    if (manager_distrusts(manager, from_raft_id)) {
+        const struct member *sender = cluster_member_by_raft(manager_known_cluster(manager), from_raft_id);
+        if (!sender)
+            return;
+        if (!untrusted_take(sender, message, &taken, attempt)) {
+            manager_accuse(manager, from_raft_id, attempt, now_us);
+            return;
+        }
+        message = &taken;
+    }
     switch (message->kind) {
     case MESSAGE_REPORT:
         manager_note_release(manager, from_raft_id, message->report.start_no,

@@ -66,6 +66,8 @@ bool manager_believes(struct manager *manager, uint64_t from_raft_id, const stru
     if (forgery && trust_may_tell(manager, now_us))
         manager_event(manager, EVENT_PEER_REFUSED, "raft_id=%" PRIu64 " reason=\"%s in the name of another member\"",
                       from_raft_id, forgery);
+    if (forgery)
+        manager_accuse(manager, from_raft_id, "a message in the name of another member", now_us);
     return sender && !forgery;
 }
 

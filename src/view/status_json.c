@@ -153,6 +153,7 @@ static void put_registered(json_t *part, const struct overview_member *row)
     json_put_number(part, "node_id", member->node_id);
     json_put_text(part, "node_name", member->name);
     json_put_text(part, "kind", witness ? "witness" : "data");
+    json_put_flag(part, "untrusted", member->keys.untrusted);
     json_put_text(part, "location", member->location);
     json_put_number(part, "priority", witness ? 0 : member->priority);
     json_put_flag(part, "nosync", member->replication.nosync);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "consensus/private.h"
+#include "consensus/wire.h"
 #include "unit/raft_wire.h"
 
 #define TURNS_MAX 10000
@@ -101,6 +102,9 @@ static void hear_entries(const struct raft_append_entries *append)
         assert(entry->term > 0 && entry->term >= term && entry->buf.base == (uint8_t *)entry->batch + length);
         term = entry->term;
         length += entry->buf.len;
+        struct cursor copy = { 0 };
+        size_t own = wire_find_copy(entry->type, cursor_of(entry->buf.base, entry->buf.len), &copy);
+        assert(own + copy.length <= entry->buf.len);
         if (entry->type != RAFT_CHANGE)
             continue;
         int failed = raft_configuration_decode(&entry->buf, &members);
@@ -219,9 +223,13 @@ static void make_seeds(void)
         put_message(&all, type);
         fuzz_seed_for(0, all.bytes + begin, all.length - begin);
     }
+    PUT_WORDS(&all, RAFT_APPEND_ENTRIES, 64, SENDER_TERM, 0, 0, HANDED_BACK, 1);
+    PUT_WORDS(&all, 1, RAFT_CHANGE | (uint64_t)(MEMBERS_BYTES + 16) << 32, 0);
+    put_members(&all);
+    wire_put_copy(&all, (const uint8_t *)"copy", 4);
     fuzz_seed(all.bytes, all.length);
     run(all.bytes, all.length);
-    assert(heard == RAFT_TIMEOUT_NOW && refused == 0);
+    assert(heard == RAFT_TIMEOUT_NOW + 1 && refused == 0);
 }
 
 const struct fuzz_target target_raft = { make_seeds, run };

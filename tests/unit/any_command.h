@@ -90,6 +90,10 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return any_change(chance, cluster, kind, on);
     case COMMAND_FILE_VALUES:
         return (struct command){ .kind = kind, .file_values.priority = 100 };
+    case COMMAND_DISTRUST:
+        return (struct command){ .kind = kind, .distrust.raft_id = cluster_member(cluster, coin ? W : on)->raft_id };
+    case COMMAND_LOG_KEY:
+        return (struct command){ .kind = kind, .log_key = { .no = cluster->log_key.no, .made = true } };
     case COMMAND_FORMAT:
     case COMMAND_DETACH:
         return (struct command){ .kind = kind };

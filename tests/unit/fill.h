@@ -91,6 +91,11 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
         fill_text(cluster->common.pgbouncer, sizeof cluster->common.pgbouncer);
         FILL2(&cluster->password, offered.id, current.id);
         FILL(&cluster->password, done_under);
+        FILL2(cluster, log_key.no, log_key.key);
+        cluster->admissions.spoiled = number_to(1);
+        cluster->members[0].keys.untrusted = number_to(1);
+        for (; cluster->trail.count < cluster->member_count; cluster->trail.count++)
+            FILL(cluster, trail.stamps[cluster->trail.count]);
         for (uint32_t i = 0; i < cluster->member_count; i++)
             cluster->members[i].given_back = number_to(MEMBER_SET_LASTING);
         if (members_max > 2)

@@ -92,6 +92,12 @@ static inline void fill_keys(struct command *command)
         command->permit.change = (enum permit_change)number_to(PERMIT_NEW_SECRET);
         fill_permit(&command->permit.permit);
         FILL(command, permit.former);
+        command->permit.permit.untrusted = command->format >= 3 && command->permit.permit.witness;
+    } else if (command->kind == COMMAND_DISTRUST) {
+        FILL(command, distrust.raft_id);
+    } else if (command->kind == COMMAND_LOG_KEY) {
+        FILL2(command, log_key.no, log_key.key);
+        command->log_key.made = number_to(1);
     } else {
         CU_FAIL_FATAL("a command that this test does not know");
     }

@@ -16,6 +16,8 @@
 #define ELECTION_MS 150
 #define HEARTBEAT_MS 20
 
+static struct consensus_trust group_trust; /* for members that are opened from now on */
+
 static inline void changed(void *ctx)
 {
     consensus_status(((struct member *)ctx)->consensus, &((struct member *)ctx)->told);
@@ -86,7 +88,8 @@ static inline int open_consensus(struct member *member, struct err *err)
                                              .logged = logged,
                                              .changed = changed,
                                              .forged = forged,
-                                             .dial = dial };
+                                             .dial = dial,
+                                             .trust = group_trust };
 
     member->log_length = member->applied = member->restored = 0;
     return consensus_open(&member->consensus, &loop, &config, &callbacks, err);

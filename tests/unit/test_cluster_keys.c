@@ -253,7 +253,38 @@ static void a_certificate_needs_the_name_when_all_have_theirs(void)
     CU_ASSERT_EQUAL(join_right_find(&cluster, &papers, &join.join), RIGHT_PLACE_TAKEN);
 }
 
+static void distrust_lasts(void)
+{
+    begin();
+    struct command distrust = agreed_by(&cluster, A, COMMAND_DISTRUST);
+    struct command invite =
+        permit_command(PERMIT_INVITE, INVITATION, (struct permit){ .once = true, .witness = true, .untrusted = true });
+    struct command join = agreed_join(&cluster, D);
+
+    distrust.distrust.raft_id = cluster_member(&cluster, W)->raft_id;
+    REFUSED(&cluster, distrust);
+    REFUSED(&cluster, invite);
+    cluster.format = 3;
+    ACCEPTED(&cluster, invite);
+    RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+    ACCEPTED(&cluster, distrust);
+    RIGHT(join, RIGHT_NONE, .pass = SECRET);
+    RIGHT(join, RIGHT_WITHDRAWN, .pass = INVITATION);
+    ACCEPTED(&cluster, permit_command(PERMIT_NEW_SECRET, OTHER_SECRET, (struct permit){ 0 }));
+    RIGHT(join, RIGHT_GRANTED, .pass = OTHER_SECRET);
+
+    join = agreed_rejoin(&cluster, W);
+    RIGHT(join, RIGHT_GRANTED, .former = W);
+    CU_ASSERT(join.join.untrusted);
+    ACCEPTED(&cluster, agreed_begin_anew(&cluster, A, epoch_next(0, 1)));
+    join = agreed_join(&cluster, W);
+    RIGHT(join, RIGHT_GRANTED, .former = W);
+    ACCEPTED(&cluster, join);
+    CU_ASSERT(cluster_member(&cluster, W)->keys.untrusted && !cluster.admissions.spoiled);
+}
+
 static const struct unit_test tests[] = {
+    { "distrust ends the secret, and outlasts each new admission", distrust_lasts },
     { "a late command does not bring a former key back", a_late_key_does_not_come_back },
     { "the secret changes by a command, or with the files of all data nodes",
       the_secret_changes_by_command_or_on_all_hosts },

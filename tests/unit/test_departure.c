@@ -23,12 +23,18 @@ static void a_primary_without_a_leader_stops(void)
     static struct manager manager;
     static struct settings settings;
     struct crank crank = { 0 };
+    static const struct control control = { .manager = &manager };
     struct departure departure = {
         .settings = &settings,
         .manager = &manager,
         .crank = &crank,
         .step = DEPARTURE_HAND_OVER,
-        .request = { .kind = &kind, .open = true, .begun_us = NOW, .told_us = NOW, .timeout_ms = 20000 },
+        .request = { .kind = &kind,
+                     .control = &control,
+                     .open = true,
+                     .begun_us = NOW,
+                     .told_us = NOW,
+                     .timeout_ms = 20000 },
     };
 
     agreed_four(&manager.cluster, 1);
@@ -77,6 +83,7 @@ static void the_last_voter_stays(void)
 {
     static struct manager manager;
     struct crank crank = { 0 };
+    static const struct control control = { .manager = &manager };
     struct departure departure = open_pair(&manager, &crank);
 
     departure_turn(&departure, NOW);
@@ -97,6 +104,7 @@ static void the_last_voter_does_not_stay_for_ever(void)
 {
     static struct manager manager;
     struct crank crank = { 0 };
+    static const struct control control = { .manager = &manager };
     struct departure departure = open_pair(&manager, &crank);
 
     for (int64_t age_us = 0; age_us <= 16 * SECOND; age_us += 16 * SECOND) {

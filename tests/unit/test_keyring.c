@@ -288,6 +288,29 @@ static void an_older_state_takes_nothing_back(void)
     CU_ASSERT_EQUAL(judge(holders[0], 1), KEY_PROVEN);
 }
 
+static void an_untrusted_key_proves_only_itself(void)
+{
+    AUTO(buf) file = { .max = KEYRING_BYTES_MAX };
+
+    begin(4);
+    holders[3] = signed_by(&holders[0], 4);
+    cluster.members[3].keys.key = holders[3].proof.key;
+    follow();
+    const struct holder admitted = signed_by(&holders[3], 5);
+    CU_ASSERT_EQUAL(judge(admitted, 5), KEY_PROVEN);
+    cluster.members[3].keys.untrusted = true;
+    follow();
+    keyring_encode(&ring, &file);
+    memset(&ring, 0, sizeof ring);
+    CU_ASSERT(keyring_decode(file.bytes, file.length, &ring));
+    CU_ASSERT_EQUAL(judge(holders[3], 4), KEY_PROVEN);
+    CU_ASSERT_EQUAL(judge(signed_by(&holders[3], 0), 4), KEY_PROVEN);
+    CU_ASSERT_EQUAL(judge(admitted, 5), KEY_NOT_ADMITTED);
+    CU_ASSERT(!keyring_knows(&ring, &holders[3].proof, &checks) && !keyring_knows(&ring, &admitted.proof, &checks));
+    CU_ASSERT_PTR_EQUAL(keyring_find_untrusted(&ring, &admitted.proof, &checks), keyring_row(&ring, 4));
+    CU_ASSERT_PTR_NULL(keyring_find_untrusted(&ring, &holders[0].proof, &checks));
+}
+
 static const struct unit_test tests[] = {
     { "the secret opens only the connections of members without a key", the_secret_opens_only_what_has_no_key },
     { "a member that was away follows the chain", a_member_that_was_away_follows_the_chain },
@@ -299,5 +322,6 @@ static const struct unit_test tests[] = {
     { "a key that returns is not left behind", a_key_that_returns_is_not_left_behind },
     { "a certificate needs the name once it has had it", a_name_is_needed_once_it_was_shown },
     { "an older state takes nothing back", an_older_state_takes_nothing_back },
+    { "an untrusted key proves only itself", an_untrusted_key_proves_only_itself },
 };
 const struct unit_suite suite_keyring = UNIT_SUITE("keyring", tests);

@@ -54,12 +54,42 @@ int run_config_show(struct cli *cli, struct err *err)
     return 0;
 }
 
+/* What the witness has read so far would let it admit nodes, so a new secret follows. */
+static int set_untrusted(struct cli *cli, struct err *err)
+{
+    const char *const *values = cli->options.arguments;
+    json_t *result = NULL;
+    int untrusted = settings_read_flag(values[2]);
+
+    if (untrusted < 0)
+        return err_set(err, ERR_CONFIG, "untrusted is yes or no, not '%s'", values[2]);
+    json_t *arguments = json_pack("{s:s, s:b}", "node_name", values[0], "untrusted", untrusted);
+    if (!arguments)
+        return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
+    int failed = control_command(cli, "member_distrust", arguments, CONTROL_WAIT_MS, &result, err);
+    if (failed)
+        return failed;
+    say(SAY_NOTICE, "untrusted of node \"%s\" is %s (was %s)", result_text(result, "node_name"),
+        result_text(result, "value"), result_text(result, "old"));
+    bool spoiled = untrusted && result_true(result, "secret_spoiled");
+    json_decref(result);
+    if (!spoiled)
+        return 0;
+    say(SAY_WARNING, "it keeps what it has read. Change the passwords in shared parameters and rules, and run \"rmctl "
+                     "role password\" if its invitation had no end");
+    cli->options.arguments[0] = NULL;
+    cli->options.json = false;
+    return run_secret_rotate(cli, err);
+}
+
 int run_member_set(struct cli *cli, struct err *err)
 {
     const char *const *values = cli->options.arguments;
     json_t *result = NULL;
-    json_t *arguments = json_pack("{s:s, s:s, s:s}", "node_name", values[0], "name", values[1], "value", values[2]);
 
+    if (strcmp(values[1], "untrusted") == 0)
+        return set_untrusted(cli, err);
+    json_t *arguments = json_pack("{s:s, s:s, s:s}", "node_name", values[0], "name", values[1], "value", values[2]);
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
     int failed = control_command(cli, "member_set", arguments, CONTROL_WAIT_MS, &result, err);

@@ -12,7 +12,7 @@ static void keys_show_members(const json_t *members)
         const json_t *member = json_array_get(members, i);
         table_put(&table, "%" PRId64, result_number(member, "node_id", 0));
         table_put(&table, "%s", result_text(member, "node_name"));
-        table_put(&table, "%s", result_text(member, "proof"));
+        table_put(&table, "%s%s", result_text(member, "proof"), result_true(member, "untrusted") ? ", untrusted" : "");
         table_put(&table, "%s", result_text(member, "key"));
         table_put(&table, "%s", result_true(member, "has_secret") ? "yes" : "no");
     }
@@ -27,6 +27,8 @@ static void keys_put_admitted(struct table *table, const json_t *invitation)
     if (node_id != 0)
         table_put(table, "node %" PRId64 "%s", node_id,
                   result_true(invitation, "left_behind") ? ", by its former key" : "");
+    else if (result_true(invitation, "untrusted"))
+        table_put(table, "%s", "one untrusted witness");
     else if (result_true(invitation, "once"))
         table_put(table, "one new %s", witness ? "witness" : "node");
     else

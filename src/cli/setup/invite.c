@@ -61,9 +61,9 @@ static int invite_for_a_while(struct cli *cli, struct invitation *invitation, st
                        expires);
     passes_make_secret(KEY_INVITATION_PREFIX, invitation->secret);
     json_t *arguments = passes_arguments(invitation->secret);
-    if (json_object_update_new(arguments, json_pack("{s:i, s:b, s:b, s:s*}", "expires_s", (int)(expires_ms / 1000),
-                                                    "once", options->once, "witness", options->witness, "replace",
-                                                    options->replace)) < 0) {
+    if (json_object_update_new(arguments, json_pack("{s:i, s:b, s:b, s:b, s:s*}", "expires_s", (int)(expires_ms / 1000),
+                                                    "once", options->once, "witness", options->witness, "untrusted",
+                                                    options->untrusted, "replace", options->replace)) < 0) {
         json_decref(arguments);
         return err_set(err, ERR_USAGE, "the name of the node is not valid (UTF-8)");
     }
@@ -72,7 +72,10 @@ static int invite_for_a_while(struct cli *cli, struct invitation *invitation, st
         failed = invitation_print(invitation, result_text(result, "expires"), err);
     if (!failed) {
         say(SAY_NOTICE, "invitation %s admits %s until %s", result_text(result, "id"),
-            result_true(result, "once") ? "one node" : "new nodes", result_text(result, "expires"));
+            result_true(result, "untrusted") ? "one untrusted witness"
+            : result_true(result, "once")    ? "one node"
+                                             : "new nodes",
+            result_text(result, "expires"));
         if (options->replace)
             say(SAY_HINT,
                 "give this line to \"rmctl %s register --force --join\" on that node, or to \"rmctl init --join\" on "
@@ -93,7 +96,7 @@ int run_member_invite(struct cli *cli, struct err *err)
     int failed = passes_begin(cli, err);
     if (!failed)
         failed = invite_describe_member(&cli->settings, &invitation, err);
-    if (!failed && (options->expires || options->once || options->witness || options->replace))
+    if (!failed && (options->expires || options->once || options->witness || options->untrusted || options->replace))
         failed = invite_for_a_while(cli, &invitation, err);
     else if (!failed)
         failed = invite_for_ever(cli, &invitation, err);

@@ -58,7 +58,7 @@ static void config_export_step(struct request *request)
 {
     char text[MANIFEST_BYTES_MAX];
 
-    if (!request_knows_cluster(request))
+    if (!request_is_trusted(request) || !request_knows_cluster(request))
         return;
     config_write(config_cluster(request), text);
     request_answer(request, json_pack("{s:s}", "text", text));

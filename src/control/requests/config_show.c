@@ -110,6 +110,6 @@ static void config_show_step(struct request *request)
 }
 
 const struct request_kind requests_config_show[] = {
-    { .name = "config_show", .timeout_ms = REQUEST_QUICK_MS, .step = config_show_step },
+    { .name = "config_show", .harmless = true, .timeout_ms = REQUEST_QUICK_MS, .step = config_show_step },
     { .name = NULL },
 };

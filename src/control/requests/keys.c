@@ -10,7 +10,7 @@
 struct keys_task {
     char key[KEY_TEXT_SIZE], answer[KEY_TEXT_SIZE]; /* a struct pass, which rmctl has derived */
     int32_t expires_s;
-    bool once, witness;
+    bool once, witness, untrusted;
     char replace[NAME_SIZE]; /* a node */
     char id[KEY_TEXT_SIZE];  /* of an invitation */
     bool all;
@@ -79,10 +79,10 @@ static json_t *keys_describe(const struct permit *permit)
     char until[TIME_SIZE];
 
     clock_wall_text(permit->until_us, until, sizeof until);
-    return json_pack("{s:s, s:s, s:s?, s:b, s:b, s:b, s:i}", "id", key_id(&permit->pass.key, id), "state",
+    return json_pack("{s:s, s:s, s:s?, s:b, s:b, s:b, s:b, s:i}", "id", key_id(&permit->pass.key, id), "state",
                      states[join_right_of_permit(permit, clock_wall_us())], "expires", permit->until_us ? until : NULL,
-                     "once", permit->once, "witness", permit->witness, "left_behind", permit->left_behind, "node_id",
-                     (int)permit->node_id);
+                     "once", permit->once, "witness", permit->witness, "untrusted", permit->untrusted, "left_behind",
+                     permit->left_behind, "node_id", (int)permit->node_id);
 }
 
 static void member_keys_step(struct request *request)
@@ -105,10 +105,11 @@ static void member_keys_step(struct request *request)
                json_integer_value(json_object_get(json_array_get(members, place), "node_id")) < member->node_id)
             place++;
         (void)json_array_insert_new(members, place,
-                                    json_pack("{s:I, s:i, s:s, s:s, s:s?, s:b}", "raft_id", (json_int_t)member->raft_id,
-                                              "node_id", (int)member->node_id, "node_name", member->name, "proof",
-                                              proof, "key", keyed ? key_id(&member->keys.key, id) : NULL, "has_secret",
-                                              !certificates && (!keyed || holds)));
+                                    json_pack("{s:I, s:i, s:s, s:s, s:s?, s:b, s:b}", "raft_id",
+                                              (json_int_t)member->raft_id, "node_id", (int)member->node_id, "node_name",
+                                              member->name, "proof", proof, "key",
+                                              keyed ? key_id(&member->keys.key, id) : NULL, "has_secret",
+                                              !certificates && (!keyed || holds), "untrusted", member->keys.untrusted));
     }
     for (uint32_t i = 0; i < cluster->admissions.permit_count; i++) {
         const struct permit *permit = &cluster->admissions.permits[i];
@@ -131,7 +132,14 @@ static bool member_invite_begin(struct request *request)
                        "the cluster has no node \"%s\"", task->replace);
         return false;
     }
-    task->wanted.permit = (struct permit){ .once = task->once || replaced,
+    if (task->untrusted && (replaced ? replaced->kind != NODE_WITNESS : !task->witness)) {
+        request_refuse(request, ERR_USAGE, replaced ? NULL : "add --witness", "only a witness can be untrusted");
+        return false;
+    }
+    if (task->untrusted && keys_cluster(request)->format < command_since(COMMAND_DISTRUST))
+        return request_try(request, &(struct command){ .kind = COMMAND_DISTRUST }); /* refuses */
+    task->wanted.permit = (struct permit){ .once = task->once || replaced || task->untrusted,
+                                           .untrusted = task->untrusted || (replaced && replaced->keys.untrusted),
                                            .witness = task->witness || (replaced && replaced->kind == NODE_WITNESS),
                                            .node_id = replaced ? replaced->node_id : 0,
                                            .until_us = clock_wall_us() + task->expires_s * INT64_C(1000000) };
@@ -256,6 +264,7 @@ static const struct argument invite_arguments[] = {
     { ARGUMENT(keys_task, expires_s, NUMBER), .needed = true },
     { ARGUMENT(keys_task, once, FLAG) },
     { ARGUMENT(keys_task, witness, FLAG) },
+    { ARGUMENT(keys_task, untrusted, FLAG) },
     { ARGUMENT(keys_task, replace, TEXT) },
     { .name = NULL },
 };
@@ -283,7 +292,7 @@ const struct request_kind requests_keys[] = {
       .arguments = invite_arguments,
       .step = member_invite_step },
     { .name = "member_withdraw", KEYS_REQUEST, .arguments = withdraw_arguments, .step = member_withdraw_step },
-    { .name = "member_new_key", KEYS_REQUEST, .step = member_new_key_step },
+    { .name = "member_new_key", KEYS_REQUEST, .harmless = true, .step = member_new_key_step },
     { .name = "secret_rotate",
       KEYS_REQUEST,
       .may_have_secrets = true,

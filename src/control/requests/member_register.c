@@ -317,6 +317,6 @@ static void witness_register_step(struct request *request)
 
 const struct request_kind requests_member_register[] = {
     { .name = "standby_register", MEMBER_REGISTER, .step = standby_register_step },
-    { .name = "witness_register", MEMBER_REGISTER, .step = witness_register_step },
+    { .name = "witness_register", .harmless = true, MEMBER_REGISTER, .step = witness_register_step },
     { .name = NULL },
 };

@@ -33,10 +33,14 @@ static void outlook_say(struct outlook *outlook, const char *format, ...)
 static bool majority_without(const struct outlook *outlook, uint32_t lost)
 {
     uint32_t left = 0;
+    bool led = false;
 
-    for (uint32_t i = 0; i < outlook->members->count; i++)
-        left += !(lost >> i & 1) && outlook->cluster->members[i].voter && outlook->members->members[i].report;
-    return left >= cluster_majority(outlook->cluster);
+    for (uint32_t i = 0; i < outlook->members->count; i++) {
+        bool stays = !(lost >> i & 1) && outlook->members->members[i].report;
+        left += stays && outlook->cluster->members[i].voter;
+        led = led || (stays && member_may_lead(&outlook->cluster->members[i]));
+    }
+    return led && left >= cluster_majority(outlook->cluster);
 }
 
 /* The same in the Raft group, as each member that is left knows it. It differs for a moment while a vote moves. */

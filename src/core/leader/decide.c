@@ -202,13 +202,14 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
  * Finds another voter that receives messages from the primary and reports to this leader. If it leads, log entries
  * reach the primary (R34).
  */
-static uint64_t who_reaches_primary(const struct leader_turn *turn)
+static uint64_t who_reaches_primary(const struct leader_turn *turn, bool untrusted)
 {
     const struct cluster *cluster = turn->cluster;
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = turn->plan->members.members[i].report;
-        if (report && cluster->members[i].voter && cluster->members[i].node_id != cluster->primary.node_id &&
+        if (report && cluster->members[i].voter && cluster->members[i].keys.untrusted == untrusted &&
+            cluster->members[i].node_id != cluster->primary.node_id &&
             cluster->members[i].node_id != turn->view->node_id && report->primary_seen_us >= 0 &&
             report->primary_seen_us < leader_failure_us(turn) / 2)
             return cluster->members[i].raft_id;
@@ -265,7 +266,11 @@ static bool watch_primary(struct leader_turn *turn)
         silent_us = turn->now_us - view->policy_since_us;
     if (own || silent_us < leader_failure_us(turn) / 2)
         return false;
-    uint64_t other = who_reaches_primary(turn);
+    uint64_t other = who_reaches_primary(turn, false);
+    /* An untrusted witness cannot lead. If this leader gives way, it can elect the primary (consensus_transfer()). */
+    if (other == 0 && silent_us >= leader_failure_us(turn) && !primary_is_replaceable(turn) &&
+        cluster_member(turn->cluster, turn->cluster->primary.node_id)->voter)
+        other = who_reaches_primary(turn, true);
     if (other != 0 && turn->now_us - view->transfer_at_us > leader_failure_us(turn)) {
         turn->plan->transfer_to = other;
         leader_because(turn, WHY_PRIMARY_UNREACHED, NULL);
@@ -326,7 +331,7 @@ static bool may_lead_too(const struct leader_turn *turn, uint32_t index)
     const struct member *member = &turn->cluster->members[index];
     const struct report *report = turn->plan->members.members[index].report;
 
-    return report && member->voter && !member->being_removed && member->node_id != turn->view->node_id &&
+    return report && member_may_lead(member) && !member->being_removed && member->node_id != turn->view->node_id &&
            report->hello && report->primary_seen_us >= 0 && report->primary_seen_us <= leader_failure_us(turn) &&
            report->applied + 16 >= turn->cluster->version;
 }
@@ -465,7 +470,7 @@ static void give_away(struct leader_turn *turn)
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         uint32_t index = (first + i) % cluster->member_count;
         const struct member *other = &cluster->members[index];
-        if (!other->voter || other->raft_id == view->raft_id ||
+        if (!member_may_lead(other) || other->raft_id == view->raft_id ||
             leader_raft_role(turn, other->raft_id) != RAFT_ROLE_VOTER)
             continue;
         if (next == 0 || turn->plan->members.members[index].report)
@@ -507,7 +512,7 @@ void leader_decide(const struct cluster *cluster, const struct leader_view *view
         leader_because(&turn, WHY_NOT_FOUNDED, NULL);
         return;
     }
-    if (!view->hello) {
+    if (!view->hello || cluster_distrusts(cluster, view->raft_id)) {
         give_away(&turn);
         return;
     }

@@ -91,7 +91,8 @@ static bool leave_leadership(struct leader_turn *turn)
         return false;
     for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
         const struct member *member = &turn->cluster->members[i];
-        if (!member->voter || !turn->plan->members.members[i].report || member->raft_id == turn->view->raft_id)
+        if (!member_may_lead(member) || !turn->plan->members.members[i].report ||
+            member->raft_id == turn->view->raft_id)
             continue;
         turn->plan->transfer_to = member->raft_id;
         leader_because(turn, WHY_MEMBERSHIP, NULL);

@@ -15,12 +15,12 @@ static uint32_t votes_count(uint32_t set)
 /*
  * How bad these voters are: the lower, the better. First, a voter that is gone is useless. Second, the setting `vote`
  * counts. Then, one location should not have many votes. Last, a witness is a better voter than a data node, since its
- * host never becomes the primary's.
+ * host never becomes the primary's. An untrusted one is a worse voter, and such voters should never be a majority.
  */
 static uint32_t votes_cost(const struct cluster *cluster, uint32_t voters, uint32_t gone)
 {
     static const uint32_t reluctance[] = { [VOTE_VOTER] = 0, [VOTE_AUTOMATIC] = 1, [VOTE_LEARNER] = 2 };
-    uint32_t unwanted = 0, together = 0, data = 0;
+    uint32_t unwanted = 0, together = 0, data = 0, untrusted = 0;
 
     if (votes_count(voters) == 1)
         return cluster->members[__builtin_ctz(voters)].node_id != cluster->primary.node_id;
@@ -29,16 +29,26 @@ static uint32_t votes_cost(const struct cluster *cluster, uint32_t voters, uint3
             continue;
         unwanted += reluctance[cluster->members[i].replication.vote];
         data += cluster->members[i].kind == NODE_DATA;
+        untrusted += cluster->members[i].keys.untrusted;
         for (uint32_t j = 0; j < i; j++)
             together += (voters >> j & 1) && strcmp(cluster->members[i].location, cluster->members[j].location) == 0;
     }
     unwanted += votes_count(voters & gone) * 2 * MEMBERS_MAX;
-    return (unwanted * MEMBERS_MAX * MEMBERS_MAX + together) * MEMBERS_MAX + data;
+    unwanted += 2 * untrusted > votes_count(voters) ? MEMBERS_MAX : 0;
+    return (unwanted * MEMBERS_MAX * MEMBERS_MAX + together) * 2 * MEMBERS_MAX + data + 2 * untrusted;
 }
 
 static bool votes_have_majority(uint32_t voters, uint32_t here)
 {
     return votes_count(voters & here) > votes_count(voters) / 2;
+}
+
+static bool votes_can_elect(const struct cluster *cluster, uint32_t voters)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (voters >> i & 1 && !cluster->members[i].keys.untrusted)
+            return true;
+    return false;
 }
 
 /*
@@ -56,6 +66,8 @@ static struct votes_change votes_choose(const struct cluster *cluster, uint32_t 
         if (!(among >> i & 1) || (votes_have_majority(voters, here) && !votes_have_majority(voters ^ 1u << i, here)))
             continue;
         bool votes = !(voters >> i & 1);
+        if (votes_can_elect(cluster, voters & here) && !votes_can_elect(cluster, (voters ^ 1u << i) & here))
+            continue;
         uint32_t cost = 2 * votes_cost(cluster, voters ^ 1u << i, gone) + (member->node_id == cluster->primary.node_id);
         if (cost < least)
             change = (struct votes_change){ member->node_id, votes };

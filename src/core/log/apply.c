@@ -41,6 +41,9 @@ static enum apply_result apply_run_rule(struct cluster *cluster, const struct co
     /* An earlier format cannot store their effects. What format 2 has added is applied as that release did. */
     if (command_since(command->kind) >= 3 && cluster->format < 3)
         return rules_refuse(reason, "this command needs format 3");
+    const struct member *sender = cluster_member_by_raft(cluster, command->raft_id);
+    if (sender && sender->keys.untrusted && !command_is_harmless(command, sender))
+        return rules_refuse(reason, "an untrusted witness changes nothing: run this command on a node with data");
     return rule(cluster, command, reason);
 }
 
@@ -79,6 +82,8 @@ enum apply_result cluster_apply(struct cluster *cluster, const struct command *c
     }
     if (result != APPLY_OK)
         apply_copy_state(cluster, &before);
+    else if (cluster->requirement_version != before.requirement_version)
+        trail_extend(cluster, command);
     return result;
 }
 

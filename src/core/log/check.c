@@ -22,6 +22,8 @@ static const char *check_member(const struct cluster *cluster, const struct memb
         return "a witness, or a member whose daemon has never started, has a data directory";
     if (member->voter && !member->registered)
         return "a member that is not registered is a voter";
+    if (member->keys.untrusted && member->kind != NODE_WITNESS)
+        return "a member with data is untrusted";
     return NULL;
 }
 

@@ -14,6 +14,7 @@
 #include "core/log/requirement.h"
 #include "core/log/schedule.h"
 #include "core/log/timelines.h"
+#include "core/log/trail.h"
 #include "core/password.h"
 #include "core/policy.h"
 #include "core/shared_parameters.h"
@@ -94,6 +95,8 @@ struct cluster {
     struct schedule schedule;
     struct generation generation; /* format 3 */
     struct change change;         /* format 3 */
+    struct log_key log_key;       /* format 3 */
+    struct trail trail;           /* format 3 */
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */
     struct record records[RECORDS_MAX];
 };

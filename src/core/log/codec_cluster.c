@@ -164,6 +164,11 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     walk_token(walk, &cluster->password.done_under);
     walk_generation(walk, &cluster->generation);
     walk_change(walk, &cluster->change);
+    walk_bool(walk, &cluster->admissions.spoiled);
+    walk_log_key(walk, &cluster->log_key);
+    walk_u64(walk, &cluster->trail.count);
+    for (uint64_t i = 0; i < cluster->trail.count && i < TRAIL_STAMPS_MAX; i++)
+        walk_u64(walk, &cluster->trail.stamps[i]);
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)

@@ -268,6 +268,7 @@ void walk_member(struct walk *walk, struct member *member)
     walk_reinit(walk, &member->reinit);
     walk_small(walk, &member->given_back, MEMBER_SET_LASTING);
     walk_part(walk, &member->part);
+    walk_bool(walk, &member->keys.untrusted);
 }
 
 static void walk_key_bytes(struct walk *walk, uint8_t *bytes)
@@ -283,10 +284,15 @@ void walk_key(struct walk *walk, struct key *key)
     walk_key_bytes(walk, key->bytes);
 }
 
+void walk_seed(struct walk *walk, struct key_seed *seed)
+{
+    walk_key_bytes(walk, seed->bytes);
+}
+
 void walk_pass(struct walk *walk, struct pass *pass)
 {
     walk_key(walk, &pass->key);
-    walk_key_bytes(walk, pass->answer.bytes);
+    walk_seed(walk, &pass->answer);
 }
 
 void walk_permit(struct walk *walk, struct permit *permit)
@@ -300,6 +306,8 @@ void walk_permit(struct walk *walk, struct permit *permit)
     walk_i64(walk, &permit->until_us);
     if (permit->left_behind && permit->node_id != 0)
         walk_u64(walk, &permit->foreign_above);
+    if (walk->format >= 3)
+        walk_bool(walk, &permit->untrusted);
 }
 
 void walk_requirement(struct walk *walk, struct requirement *requirement)

@@ -64,6 +64,8 @@ void walk_lsn(struct walk *walk, struct lsn *lsn);
 void walk_timeline(struct walk *walk, struct timeline *timeline);
 void walk_directory(struct walk *walk, struct directory_id *directory);
 void walk_key(struct walk *walk, struct key *key);
+void walk_seed(struct walk *walk, struct key_seed *seed);
+void walk_log_key(struct walk *walk, struct log_key *key);
 void walk_pass(struct walk *walk, struct pass *pass);
 void walk_permit(struct walk *walk, struct permit *permit);
 void walk_policy(struct walk *walk, struct policy *policy);

@@ -17,6 +17,13 @@ uint32_t command_since(enum command_kind kind)
     return kind < COMMAND_FORMAT ? 1 : kind <= COMMAND_PERMIT ? 2 : 3;
 }
 
+bool command_is_harmless(const struct command *command, const struct member *sender)
+{
+    return command->kind == COMMAND_HELLO || command->kind == COMMAND_FILE_VALUES ||
+           (command->kind == COMMAND_KEY && !command->key.named) ||
+           (command->kind == COMMAND_REGISTER && command->registration.node_id == sender->node_id);
+}
+
 int32_t command_about(const struct command *command)
 {
     switch (command->kind) {

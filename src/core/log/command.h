@@ -149,6 +149,8 @@ struct command {
         struct command_change change;
         struct command_advance advance;
         struct command_part part;
+        struct command_distrust distrust;
+        struct log_key log_key;
     };
     uint32_t format; /* in which it is written. FOUND and FORMAT: also the cluster's from now on */
 };
@@ -165,6 +167,8 @@ enum apply_result {
 const char *command_name(enum command_kind kind);
 /* The oldest format that has this command. */
 uint32_t command_since(enum command_kind kind);
+/* An untrusted witness may send it: it is about that witness alone. */
+bool command_is_harmless(const struct command *command, const struct member *sender);
 /* The node id of the member that the command is about, for people; 0: the whole cluster, or the proposer. */
 int32_t command_about(const struct command *command);
 

@@ -37,6 +37,7 @@ struct command_join {
     struct key key;
     struct key permit; /* by which it joins; none: it needs none */
     bool named;
+    bool untrusted; /* format 3 */
 };
 
 /* The member may be elected, or votes as a witness, from now on. */

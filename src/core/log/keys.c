@@ -25,6 +25,21 @@ bool cluster_permit_is_held(const struct cluster *cluster, const struct permit *
     return held && !permit->left_behind && cluster->format >= 3;
 }
 
+const struct member *cluster_find_untrusted(const struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].keys.untrusted)
+            return &cluster->members[i];
+    return NULL;
+}
+
+bool cluster_distrusts(const struct cluster *cluster, uint64_t raft_id)
+{
+    const struct member *member = cluster_member_by_raft(cluster, raft_id);
+
+    return member && member->keys.untrusted;
+}
+
 bool cluster_keys_in_force(const struct cluster *cluster)
 {
     for (uint32_t i = 0; i < cluster->member_count; i++)

@@ -86,6 +86,12 @@ struct member {
     struct part part; /* format 3 */
 };
 
+/* It can become the Raft leader. */
+static inline bool member_may_lead(const struct member *member)
+{
+    return member->voter && !member->keys.untrusted;
+}
+
 /* All its values, with `which` for those that an operator has set. */
 struct member_values member_values_of(const struct member *member);
 void member_take_values(struct member *member, const struct member_values *values);

@@ -70,7 +70,8 @@ void member_take_profile(struct member *member, const struct node_profile *profi
     member->manual = profile->manual;
     member->replication = profile->replication;
     (void)text_copy(member->address, sizeof member->address, profile->address);
-    (void)text_copy(member->conninfo, sizeof member->conninfo, profile->conninfo);
+    /* A data node would log in there, with its password. */
+    (void)text_copy(member->conninfo, sizeof member->conninfo, member->keys.untrusted ? "" : profile->conninfo);
     (void)text_copy(member->location, sizeof member->location, profile->location);
     (void)text_copy(member->replication_user, sizeof member->replication_user, profile->replication_user);
     (void)text_copy(member->config_file, sizeof member->config_file, profile->config_file);

@@ -72,6 +72,13 @@ void rules_leave_key_behind(struct cluster *cluster, const struct command *comma
                             uint64_t foreign_above);
 /* The node is removed: nothing that was given out for it, to it or by it admits any more. */
 void rules_withdraw_permits(struct cluster *cluster, const struct command *command, int32_t node_id);
+/* Each open invitation ends. */
+void rules_end_invitations(struct cluster *cluster, const struct command *command);
+
+/* rules_trust.c: the witness is untrusted from now on. has_read: it knows the secrets of the log. */
+void rules_mark_untrusted(struct cluster *cluster, const struct command *command, struct member *member, bool has_read);
+/* A host that is not trusted any more may know the log key. */
+void rules_drop_log_key(struct cluster *cluster);
 
 /* rules_reinit.c: ends the member's open order. failure: why it was not carried out; NULL: it was. */
 void rules_end_reinit(struct cluster *cluster, const struct command *command, struct member *member,

@@ -17,15 +17,22 @@ static void permit_end(struct cluster *cluster, const struct command *command, s
     rules_record(cluster, command, 0, RECORD_INVITATION, "invitation %s withdrawn", key_id(&permit->pass.key, id));
 }
 
-/* Only this secret admits from now on. Before format 3, `rmctl secret rotate` has to end each invitation itself. */
-static void replace_secret(struct cluster *cluster, const struct command *command, const struct pass *secret)
+void rules_end_invitations(struct cluster *cluster, const struct command *command)
 {
     struct admissions *admissions = &cluster->admissions;
 
-    for (uint32_t i = 0; i < admissions->permit_count && cluster->format >= 3; i++)
+    for (uint32_t i = 0; i < admissions->permit_count; i++)
         if (!admissions->permits[i].left_behind && admissions->permits[i].state == PERMIT_OPEN)
             permit_end(cluster, command, &admissions->permits[i]);
-    admissions->secret = *secret;
+}
+
+/* Only this secret admits from now on. Before format 3, `rmctl secret rotate` has to end each invitation itself. */
+static void replace_secret(struct cluster *cluster, const struct command *command, const struct pass *secret)
+{
+    if (cluster->format >= 3)
+        rules_end_invitations(cluster, command);
+    cluster->admissions.secret = *secret;
+    cluster->admissions.spoiled = false;
 }
 
 /* An operator may also change the secret by replacing its file on each host. */
@@ -129,6 +136,8 @@ static enum apply_result permit_invite(struct cluster *cluster, const struct com
         return APPLY_NOTHING;
     if (wanted->left_behind || wanted->until_us == 0 || !permit_admits(wanted, command->wall_us))
         return rules_refuse(reason, "an invitation needs an end, which must be in the future");
+    if (wanted->untrusted && (cluster->format < 3 || !wanted->witness || !wanted->once))
+        return rules_refuse(reason, "an untrusted member needs format 3, and an invitation for one witness");
     for (uint32_t i = 0; i < cluster->admissions.permit_count; i++) {
         const struct permit *permit = &cluster->admissions.permits[i];
         open += !permit->left_behind && permit_admits(permit, command->wall_us);
@@ -233,6 +242,7 @@ void rules_leave_key_behind(struct cluster *cluster, const struct command *comma
                                    .left_behind = true,
                                    .once = true,
                                    .witness = member->kind == NODE_WITNESS,
+                                   .untrusted = member->keys.untrusted,
                                    .node_id = member->node_id,
                                    .foreign_above = foreign_above };
     const struct permit *earlier = cluster_permit(cluster, &permit.pass.key);

@@ -141,6 +141,8 @@ void fields_join(struct walk *walk, struct command *command)
     walk_key(walk, &join->key);
     walk_key(walk, &join->permit);
     walk_bool(walk, &join->named);
+    if (walk->format >= 3)
+        walk_bool(walk, &join->untrusted);
 }
 
 static enum apply_result join_refused(const struct cluster *cluster, const struct command *command, char *reason)
@@ -200,6 +202,7 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
     bool left = cluster->removed_count > 0 || (cluster->format >= 2 && cluster->epoch != 0);
     bool anew = join->kind == NODE_DATA &&
                 (member ? member->start_no != 0 || member->slot_no != 0 : left); /* perhaps it was this node */
+    bool was_trusted = member && !member->keys.untrusted;
     if (!member)
         member = &cluster->members[cluster->member_count++];
     else if (member->voter)
@@ -214,6 +217,10 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
     member_take_profile(member, &join->profile);
     if (member->kind == NODE_WITNESS)
         member->priority = 0;
+    if (join->untrusted && cluster->format >= 3)
+        rules_mark_untrusted(cluster, command, member, was_trusted && !key_is_set(&join->permit));
+    else if (was_trusted)
+        rules_drop_log_key(cluster);
     rules_record(cluster, command, member->node_id, RECORD_JOIN, "node \"%s\" (ID: %d) admitted under raft id %" PRIu64,
                  member->name, member->node_id, member->raft_id);
     return APPLY_OK;

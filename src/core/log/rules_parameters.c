@@ -23,7 +23,7 @@ static const char *parameter_shown(const char *name, const char *value)
 {
     if (!value)
         return "(each node's own value)";
-    return strchr(name, '.') || strstr(name, "_command") ? "(not shown)" : value;
+    return shared_may_be_secret(name) ? "(not shown)" : value;
 }
 
 /* The same holds for the options of a rule. */

@@ -91,6 +91,8 @@ static enum apply_result removal_finish(struct cluster *cluster, const struct co
                  "node \"%s\" (ID: %d) removed from the cluster", member->name, member->node_id);
     rules_drop_slot(cluster, member);
     rules_withdraw_permits(cluster, command, member->node_id);
+    if (!member->keys.untrusted)
+        rules_drop_log_key(cluster);
     size_t after = (size_t)(&cluster->members[--cluster->member_count] - member);
     memmove(member, member + 1, after * sizeof *member);
     memset(&cluster->members[cluster->member_count], 0, sizeof *member);

@@ -7,6 +7,8 @@
  */
 #include "core/log/rules.h"
 
+#include "core/log/blank.h"
+
 static void walk_values(struct walk *walk, struct member_values *values)
 {
     walk_u64(walk, &values->raft_id);
@@ -55,6 +57,14 @@ static bool settings_are_stale(const struct cluster *cluster, const struct comma
     return stale;
 }
 
+/* An untrusted witness cannot see whether a secret has changed, and must come to the same result. */
+static bool shared_may_differ(const struct cluster *cluster, const struct command_settings *settings)
+{
+    struct shared_parameters copy = cluster->shared;
+
+    return strcmp(copy.text, settings->shared) != 0 || blank_shared(copy.text);
+}
+
 enum apply_result rules_settings(struct cluster *cluster, const struct command *command, char *reason)
 {
     const struct command_settings *settings = &command->settings;
@@ -73,7 +83,7 @@ enum apply_result rules_settings(struct cluster *cluster, const struct command *
         member->set_by_operator = (member->set_by_operator & MEMBER_SET_ADDRESS) | values->which;
         member->set_version = cluster->version;
     }
-    if (strcmp(cluster->shared.text, settings->shared) != 0) {
+    if (shared_may_differ(cluster, settings)) {
         cluster->shared = (struct shared_parameters){ .version = cluster->version };
         (void)text_copy(cluster->shared.text, sizeof cluster->shared.text, settings->shared);
     }

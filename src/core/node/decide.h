@@ -73,4 +73,7 @@ bool node_follows(const struct cluster *cluster, const struct pg_status *pg);
 /* This server's WAL is of a timeline that the applied state has not reserved (R26). */
 bool node_timeline_unknown(const struct cluster *cluster, const struct pg_status *pg);
 
+/* The node has to save the end of the cluster's trail as its mark, before it acts on this state. */
+bool node_moves_mark(const struct cluster *cluster, const struct node_view *view);
+
 #endif

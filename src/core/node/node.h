@@ -79,6 +79,10 @@ struct tail_wish node_find_tail(const struct node_turn *turn);
 const struct report *node_primary_report(const struct node_turn *turn);
 /* Plans a rewind or clone, or says what it waits for. Both give the directory a new identity. */
 void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why why);
+/* trail.c: neither may begin without an operator's order, and the plan says why. */
+bool node_keeps_data(struct node_turn *turn);
+/* attached.c */
+void node_keep_standby(struct node_turn *turn);
 
 /* Puts the operator's order for this node before the plan of its role (reinit.c). */
 void node_follow_order(struct node_turn *turn);

@@ -10,8 +10,6 @@
 
 #include "core/history.h"
 
-#define RECEIVE_DELAY_MIN_MS 60000
-#define CONFIGURES_IN_VAIN 2
 #define VERSION_NUMBERS_A_MAJOR 10000 /* server_version_num 150018 is PostgreSQL 15 */
 
 enum comparison { COMPARE_UNKNOWN, COMPARE_FOLLOW, COMPARE_DIVERGED };
@@ -132,6 +130,8 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
     const struct report *report = node_primary_report(turn);
     struct pg_conf conf;
 
+    if (node_keeps_data(turn))
+        return;
     if (kind == ACT_REWIND && !turn->view->pg.can_rewind_again && standby_fork_is_hidden(turn)) {
         if (turn->view->rejoin != REJOIN_CLONE) {
             node_because(turn, WHY_STANDBY_DIVERGED, "pg_rewind cannot remove what it wrote as a primary: " RUN_REINIT);
@@ -233,6 +233,8 @@ static void standby_rejoin_diverged(struct node_turn *turn)
 
     turn->plan->diverged_at = standby_find_fork(turn);
     turn->plan->diverged_under = turn->cluster->primary.token;
+    if (node_keeps_data(turn))
+        return;
     if (view->rejoin == REJOIN_FOLLOW) {
         node_because(turn, WHY_STANDBY_DIVERGED,
                      "its WAL differs from the primary's, and rejoin=follow allows no repair: " RUN_REINIT);
@@ -338,7 +340,8 @@ static void standby_start_server(struct node_turn *turn)
     struct pg_conf conf;
     enum comparison comparison = standby_is_attached(turn) ? COMPARE_FOLLOW : standby_compare_wal(turn);
 
-    if (comparison == COMPARE_DIVERGED) {
+    /* Data that is kept is started without an upstream, so that an operator can read it. */
+    if (comparison == COMPARE_DIVERGED && (!node_keeps_data(turn) || view->pg.needs_wal || node_closed(turn))) {
         standby_rejoin_diverged(turn);
         return;
     }
@@ -346,7 +349,7 @@ static void standby_start_server(struct node_turn *turn)
         return;
     bool rewound =
         token_is(view->rewound_under, turn->cluster->primary.token) && !directory_is_unpermitted(view->directory);
-    bool follow = comparison == COMPARE_FOLLOW || rewound;
+    bool follow = comparison == COMPARE_FOLLOW || (rewound && comparison != COMPARE_DIVERGED);
     if (!follow && view->pg.needs_wal) {
         node_because(turn, WHY_STANDBY_COMPARE, "needs WAL from a primary after its rewind");
         return;
@@ -419,78 +422,6 @@ static void follow_or_rework(struct node_turn *turn)
         turn->plan->query_status = true;
         node_because(turn, WHY_STANDBY_COMPARE, NULL);
         break;
-    }
-}
-
-/* A delayed server that has lost its connection asks for another one only when it has applied all its WAL. */
-static bool standby_waits_for_delay(const struct node_turn *turn)
-{
-    return !turn->view->pg.receiver_streaming && turn->view->pg.replay_delayed;
-}
-
-/*
- * With a short delay the server soon asks for WAL by itself. Otherwise raftmgrd receives in its place, until the server
- * waits for WAL: if the cluster is never idle, that is for ever.
- */
-static bool standby_needs_receiver(const struct node_turn *turn)
-{
-    const struct pg_status *pg = &turn->view->pg;
-
-    if (pg->receiver_streaming)
-        return false;
-    if (turn->view->acting == ACT_RECEIVE)
-        return !pg->replay_starved;
-    return standby_waits_for_delay(turn) && turn->self->replication.apply_delay_ms >= RECEIVE_DELAY_MIN_MS &&
-           node_primary_report(turn);
-}
-
-/*
- * A server that takes no login never confirms its settings, and nothing shows whether its WAL has left the primary's
- * history. While it also receives nothing, it is stopped. Then its WAL is compared on disk, and it starts with the new
- * settings.
- */
-static bool standby_read_closed(struct node_turn *turn)
-{
-    const struct node_view *view = turn->view;
-
-    /* No restart brings a session to a server that does not listen, so one for each primary is enough. */
-    if (listening_fault(&view->listening) != LISTENING_UNKNOWN && view->stop_watched &&
-        view->stopped_at >= turn->cluster->primary.permitted_at && node_follows(turn->cluster, &view->pg))
-        return false;
-    return view->pg.from_files && !view->pg.receiver_streaming && view->failed_kind == ACT_CONFIGURE &&
-           view->failed_count >= CONFIGURES_IN_VAIN && node_primary_report(turn) &&
-           !token_is(view->wal_gone_under, turn->cluster->primary.token) &&
-           !node_read_stopped(turn, WHY_STANDBY_COMPARE);
-}
-
-static void keep_standby(struct node_turn *turn)
-{
-    const struct node_view *view = turn->view;
-    const struct pg_status *pg = &turn->view->pg;
-    struct pg_conf conf;
-
-    node_conf_stream(turn, &conf);
-    bool level = pg->conf.requirement_version == conf.requirement_version && pg->conf.sync_count == conf.sync_count &&
-                 pg->conf.sync_name_count == conf.sync_name_count && strcmp(pg->conf.slot, conf.slot) == 0 &&
-                 pg->conf.source == conf.source && pg->conf.apply_delay_ms == conf.apply_delay_ms &&
-                 pg->conf.copy_slots == conf.copy_slots;
-    bool receives = view->acting == ACT_RECEIVE && standby_needs_receiver(turn);
-    if (standby_read_closed(turn))
-        return;
-    if (!level || !pg->conf_loaded) {
-        (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
-        node_because(turn, WHY_STANDBY_FOLLOW, "loads new settings");
-    } else if (!receives && node_keep_slots(turn, WHY_STANDBY_SLOTS)) {
-        return; /* while it receives, the slots wait until that action ends by itself */
-    } else if (receives || standby_needs_receiver(turn)) {
-        (void)node_want(turn, ACT_RECEIVE, REPLAY_TIMEOUT_US, &conf);
-        node_because(turn, WHY_STANDBY_RECEIVE, NULL);
-    } else {
-        /* The switchover waits until its target, this node, has received the shutdown checkpoint. */
-        turn->plan->query_status =
-            turn->cluster->operation.kind == OPERATION_SWITCHOVER &&
-            (turn->cluster->operation.to == view->node_id || turn->cluster->change.phase == PHASE_STOPPING);
-        node_because(turn, standby_waits_for_delay(turn) ? WHY_STANDBY_DELAYED : WHY_STANDBY, NULL);
     }
 }
 
@@ -582,7 +513,7 @@ void node_standby(struct node_turn *turn)
         if (node_restart_for_parameters(turn))
             break;
         if (standby_is_attached(turn))
-            keep_standby(turn);
+            node_keep_standby(turn);
         else
             follow_or_rework(turn);
         break;

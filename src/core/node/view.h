@@ -61,6 +61,7 @@ struct node_view {
     bool hello;   /* own HELLO applied */
     bool removed; /* the cluster has removed this member: its server is stopped and stays so */
     enum rejoin rejoin;
+    struct trail_mark trail;       /* as on its disk */
     struct pg_status pg;           /* newest status query */
     struct directory_id directory; /* identity found in the data directory; 0: none, or an unfinished clone or rewind */
     bool foreign_shown;            /* its history shows the foreign WAL, so pg_rewind can find the fork */

@@ -128,6 +128,8 @@ static bool admission_is_entitled(const struct admission *admission, const struc
                             reason);
     else
         join_right_explain(right, reason, TEXT_SIZE);
+    if (!papers.former || wanted->kind == NODE_DATA)
+        keys_accuse(admission->keys, proof, "a request to admit a node");
     refusals_note(admission->refusals, 0, join_right_reason(right), now_us);
     return false;
 }
@@ -171,10 +173,14 @@ void admission_request(struct admission *admission, struct net_reply *reply, con
     const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
     const struct member *leader = cluster_member_by_raft(cluster, raft->leader_id);
     struct admit_asker asker = { 0 };
+    const struct key_proof *proof = net_reply_proof(reply);
 
     if (invited_answer(admission->identity->settings, admission->manager, admission->refusals, reply,
-                       cursor_of(bytes, length)))
+                       cursor_of(bytes, length))) {
+        keys_accuse(admission->keys, proof,
+                    "a request for what a new host gets"); /* rmctl asks with a key of its own */
         return;
+    }
     struct command *command = malloc(sizeof *command);
     if (!command || !join_message_read(bytes, length, command, &asker.id, &asker.format_max))
         admission_refuse(reply, "the request cannot be read: check that both nodes run the same version of raftmgr");

@@ -1,6 +1,7 @@
 /* keys.c - see keys.h. */
 #include "daemon/membership/keys.h"
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/rand.h"
 #include "base/text.h"
@@ -132,7 +133,8 @@ static bool keys_believe_request(const struct keys *keys, const struct net_claim
     struct key_seed answer;
 
     if (claim->proof->secret || (claim->inbound && keys_find_answer(keys, &claim->proof->pass, &answer)) ||
-        keyring_knows(&keys->ring, claim->proof, &keys_checks))
+        keyring_knows(&keys->ring, claim->proof, &keys_checks) ||
+        (claim->inbound && keyring_find_untrusted(&keys->ring, claim->proof, &keys_checks)))
         return true;
     if (claim->inbound)
         join_right_explain(RIGHT_NONE, ret_reason, size);
@@ -168,6 +170,14 @@ bool keys_believe(const struct keys *keys, const struct net_claim *claim, char *
     return verdict == KEY_PROVEN;
 }
 
+void keys_accuse(const struct keys *keys, const struct key_proof *proof, const char *attempt)
+{
+    const struct keyring_row *row = keyring_find_untrusted(&keys->ring, proof, &keys_checks);
+
+    if (row)
+        manager_accuse(keys->manager, row->raft_id, attempt, clock_boot_us());
+}
+
 /* -- changes ------------------------------------------------------------------------------------------------------ */
 
 int keys_renew(struct keys *keys, struct err *err)
@@ -201,7 +211,8 @@ void keys_vouch(const struct keys *keys, const struct member *member, char ret_c
     struct key_chain chain = { 0 };
     struct keyring ring = { 0 };
 
-    if (key_is_set(&member->keys.key)) {
+    /* A member that was away would take an untrusted witness for any new member, and follow it as its leader. */
+    if (key_is_set(&member->keys.key) && !member->keys.untrusted) {
         chain = keys->own.chain;
         sign_extend_chain(&chain, &keys->own.seed, cluster->cluster_id, member->raft_id, &member->keys.key);
     }

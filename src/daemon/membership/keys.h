@@ -37,6 +37,8 @@ void keys_turn(struct keys *keys, int64_t now_us);
 /* The callbacks believes() and find_answer() of the network. */
 bool keys_believe(const struct keys *keys, const struct net_claim *claim, char *ret_reason, size_t size);
 bool keys_find_answer(const struct keys *keys, const struct key *pass, struct key_seed *ret_answer);
+/* manager_accuse(), if an untrusted witness is behind this proof. */
+void keys_accuse(const struct keys *keys, const struct key_proof *proof, const char *attempt);
 
 /* Makes a new key, which the former one signs. It is durable, and in use, before the log has it. */
 int keys_renew(struct keys *keys, struct err *err);

@@ -1,0 +1,102 @@
+/* blank.c - see blank.h. */
+#include "core/log/blank.h"
+
+#include "core/log/codec.h"
+#include "core/shared_rules.h"
+
+#define OWN_PREFIX "raftmgr."
+
+/* `value` is the place of row->value. What stays is what the events show to every user of a host. */
+static bool blank_value(const struct shared_parameter *row, char *value)
+{
+    size_t length = strlen(row->value);
+    size_t shown = length;
+
+    if (shared_is_rule(row->name))
+        shown = strcspn(row->value, "=") + 1;
+    else if (shared_may_be_secret(row->name) && strncmp(row->name, OWN_PREFIX, strlen(OWN_PREFIX)) != 0)
+        shown = 0;
+    if (shown < length)
+        memset(value + shown, '*', length - shown);
+    return shown < length;
+}
+
+bool blank_shared(char *text)
+{
+    struct shared_parameter row;
+    bool any = false;
+
+    for (const char *next = shared_next(text, &row); next; next = shared_next(next, &row))
+        if (shared_value_is_valid(row.value) && blank_value(&row, text + (next - text) - 1 - strlen(row.value)))
+            any = true;
+    return any;
+}
+
+/* With the answer to a secret or an invitation, a witness could pose as the cluster to a host that joins. */
+static void blank_seed(struct key_seed *seed)
+{
+    memset(seed, 0, sizeof *seed);
+}
+
+void blank_cluster(struct cluster *cluster)
+{
+    (void)blank_shared(cluster->shared.text);
+    blank_seed(&cluster->log_key.key);
+    blank_seed(&cluster->admissions.secret.answer);
+    for (uint32_t i = 0; i < cluster->admissions.permit_count; i++)
+        blank_seed(&cluster->admissions.permits[i].pass.answer);
+}
+
+/* False: it has no secret. */
+static bool blank_command(struct command *command)
+{
+    struct shared_parameter *row = &command->parameter.row;
+
+    switch (command->kind) {
+    case COMMAND_FOUND:
+        return blank_shared(command->found.shared);
+    case COMMAND_SETTINGS:
+        return blank_shared(command->settings.shared);
+    case COMMAND_PARAMETER:
+        return shared_value_is_valid(row->value) && blank_value(row, row->value);
+    case COMMAND_KEY:
+        blank_seed(&command->key.secret.answer);
+        return true;
+    case COMMAND_PERMIT:
+        blank_seed(&command->permit.permit.pass.answer);
+        return true;
+    case COMMAND_LOG_KEY:
+        blank_seed(&command->log_key.key);
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool blank_encoded_state(const uint8_t *bytes, size_t length, struct buf *to)
+{
+    struct cluster cluster;
+
+    if (cluster_decode(bytes, length, &cluster, NULL) < 0)
+        return false;
+    blank_cluster(&cluster);
+    cluster_encode(&cluster, to);
+    return true;
+}
+
+bool blank_encoded(const uint8_t *bytes, size_t length, bool state, struct buf *to)
+{
+    struct command command;
+
+    if (state)
+        return blank_encoded_state(bytes, length, to);
+    bool read = command_decode(bytes, length, &command, NULL) == 0;
+    /* Format 0 has a codec of its own, and no secrets. */
+    if (!read && format_of(bytes, length) > 1)
+        return false;
+    if (read && blank_command(&command))
+        command_encode(&command, to);
+    else
+        buf_put(to, bytes, length);
+    return true;
+}

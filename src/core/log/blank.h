@@ -1,0 +1,18 @@
+/*
+ * blank.h - commands and snapshots without their secrets, for an untrusted witness.
+ *
+ * Blanked commands must lead to the blanked state, with the same results. So a text keeps its length, and no rule may
+ * depend on what is blanked.
+ */
+#ifndef RAFTMGR_CORE_LOG_BLANK_H
+#define RAFTMGR_CORE_LOG_BLANK_H
+
+#include "core/log/command.h"
+
+/* Overwrites the secrets in a text of shared parameters. True: it has any. */
+bool blank_shared(char *text);
+void blank_cluster(struct cluster *cluster);
+/* Appends an encoded command, or an encoded state, without its secrets. False: the bytes cannot be read. */
+bool blank_encoded(const uint8_t *bytes, size_t length, bool state, struct buf *to);
+
+#endif

@@ -1,0 +1,77 @@
+/* attached.c - a standby that is pointed at the primary: its settings, its slots, and WAL in place of a delayed one. */
+#include "core/node/node.h"
+
+#define RECEIVE_DELAY_MIN_MS 60000
+#define CONFIGURES_IN_VAIN 2
+
+/* A delayed server that has lost its connection asks for another one only when it has applied all its WAL. */
+static bool standby_waits_for_delay(const struct node_turn *turn)
+{
+    return !turn->view->pg.receiver_streaming && turn->view->pg.replay_delayed;
+}
+
+/*
+ * With a short delay the server soon asks for WAL by itself. Otherwise raftmgrd receives in its place, until the server
+ * waits for WAL: if the cluster is never idle, that is for ever.
+ */
+static bool standby_needs_receiver(const struct node_turn *turn)
+{
+    const struct pg_status *pg = &turn->view->pg;
+
+    if (pg->receiver_streaming)
+        return false;
+    if (turn->view->acting == ACT_RECEIVE)
+        return !pg->replay_starved;
+    return standby_waits_for_delay(turn) && turn->self->replication.apply_delay_ms >= RECEIVE_DELAY_MIN_MS &&
+           node_primary_report(turn);
+}
+
+/*
+ * A server that takes no login never confirms its settings, and nothing shows whether its WAL has left the primary's
+ * history. While it also receives nothing, it is stopped. Then its WAL is compared on disk, and it starts with the new
+ * settings.
+ */
+static bool standby_read_closed(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+
+    /* No restart brings a session to a server that does not listen, so one for each primary is enough. */
+    if (listening_fault(&view->listening) != LISTENING_UNKNOWN && view->stop_watched &&
+        view->stopped_at >= turn->cluster->primary.permitted_at && node_follows(turn->cluster, &view->pg))
+        return false;
+    return view->pg.from_files && !view->pg.receiver_streaming && view->failed_kind == ACT_CONFIGURE &&
+           view->failed_count >= CONFIGURES_IN_VAIN && node_primary_report(turn) &&
+           !token_is(view->wal_gone_under, turn->cluster->primary.token) &&
+           !node_read_stopped(turn, WHY_STANDBY_COMPARE);
+}
+
+void node_keep_standby(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    const struct pg_status *pg = &turn->view->pg;
+    struct pg_conf conf;
+
+    node_conf_stream(turn, &conf);
+    bool level = pg->conf.requirement_version == conf.requirement_version && pg->conf.sync_count == conf.sync_count &&
+                 pg->conf.sync_name_count == conf.sync_name_count && strcmp(pg->conf.slot, conf.slot) == 0 &&
+                 pg->conf.source == conf.source && pg->conf.apply_delay_ms == conf.apply_delay_ms &&
+                 pg->conf.copy_slots == conf.copy_slots;
+    bool receives = view->acting == ACT_RECEIVE && standby_needs_receiver(turn);
+    if (standby_read_closed(turn))
+        return;
+    if (!level || !pg->conf_loaded) {
+        (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
+        node_because(turn, WHY_STANDBY_FOLLOW, "loads new settings");
+    } else if (!receives && node_keep_slots(turn, WHY_STANDBY_SLOTS)) {
+        return; /* while it receives, the slots wait until that action ends by itself */
+    } else if (receives || standby_needs_receiver(turn)) {
+        (void)node_want(turn, ACT_RECEIVE, REPLAY_TIMEOUT_US, &conf);
+        node_because(turn, WHY_STANDBY_RECEIVE, NULL);
+    } else {
+        /* The switchover waits until its target, this node, has received the shutdown checkpoint. */
+        turn->plan->query_status =
+            turn->cluster->operation.kind == OPERATION_SWITCHOVER &&
+            (turn->cluster->operation.to == view->node_id || turn->cluster->change.phase == PHASE_STOPPING);
+        node_because(turn, standby_waits_for_delay(turn) ? WHY_STANDBY_DELAYED : WHY_STANDBY, NULL);
+    }
+}

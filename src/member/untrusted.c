@@ -1,0 +1,93 @@
+/* untrusted.c - what a member remembers because of untrusted witnesses: their attempts, and its mark on the trail. */
+#include "member/parts.h"
+
+#include "base/text.h"
+
+#define ATTEMPT_AGAIN_US INT64_C(60000000)
+#define SAVE_AGAIN_US 1000000
+
+bool manager_distrusts(const struct manager *manager, uint64_t raft_id)
+{
+    return cluster_distrusts(&manager->cluster, raft_id) || cluster_distrusts(manager_known_cluster(manager), raft_id);
+}
+
+void manager_accuse(struct manager *manager, uint64_t raft_id, const char *attempt, int64_t now_us)
+{
+    const struct member *witness = cluster_member_by_raft(manager_known_cluster(manager), raft_id);
+    struct attempt *oldest = manager->attempts;
+
+    if (!witness || !witness->keys.untrusted)
+        return;
+    for (struct attempt *row = manager->attempts; row < manager->attempts + ATTEMPTS_MAX; row++) {
+        if (row->node_id == witness->node_id && strncmp(row->what, attempt, sizeof row->what - 1) == 0) {
+            oldest = row;
+            break;
+        }
+        oldest = row->at_us < oldest->at_us ? row : oldest;
+    }
+    if (oldest->node_id != 0 && now_us - oldest->at_us < ATTEMPT_AGAIN_US)
+        return;
+    *oldest = (struct attempt){ .node_id = witness->node_id, .at_us = now_us };
+    (void)text_copy(oldest->what, sizeof oldest->what, attempt);
+    manager_event(manager, EVENT_WITNESS_REFUSED, "node=%d attempt=\"%s\"", witness->node_id, attempt);
+}
+
+/* Before its HELLO, a node applies old entries again, so its state is behind its mark. */
+static bool trail_is_broken(const struct manager *manager)
+{
+    return manager->node.hello && trail_judge(&manager->cluster, &manager->node.trail) == TRAIL_MISSED;
+}
+
+void manager_heed_witnesses(struct manager *manager, int64_t now_us)
+{
+    const struct cluster *cluster = manager_known_cluster(manager);
+    const struct trail_mark end = trail_end(&manager->cluster);
+
+    /* By the node id, since a witness can join again by itself. */
+    for (struct attempt *row = manager->attempts; row < manager->attempts + ATTEMPTS_MAX; row++)
+        if (row->node_id != 0 && !cluster_member(cluster, row->node_id))
+            *row = (struct attempt){ 0 };
+    if (trail_is_broken(manager) && !manager->split_told)
+        manager_event(manager, EVENT_WITNESS_SPLIT, "node=%d", manager->node.node_id);
+    manager->split_told = trail_is_broken(manager);
+    if (!node_moves_mark(&manager->cluster, &manager->node) || now_us < manager->mark_at_us)
+        return;
+    if (manager->ports.save_trail(manager->ports.ctx, &end))
+        manager->node.trail = end;
+    else
+        manager->mark_at_us = now_us + SAVE_AGAIN_US;
+}
+
+static void problems_of_witness(const struct manager *manager, const struct member *witness, struct problems *problems)
+{
+    const struct admissions *admissions = &manager->cluster.admissions;
+    const struct attempt *last = NULL;
+
+    for (const struct attempt *row = manager->attempts; row < manager->attempts + ATTEMPTS_MAX; row++)
+        if (row->node_id == witness->node_id && (!last || row->at_us >= last->at_us))
+            last = row;
+    if (last)
+        problems_add(problems, PROBLEM_OTHER,
+                     "has refused %s from an untrusted witness, whose host may be in other hands: run \"rmctl member "
+                     "remove %s\"",
+                     last->what, witness->name);
+    if (trail_is_broken(manager))
+        problems_add(problems, PROBLEM_OTHER,
+                     "the cluster has lost a decision that this node has followed, so an untrusted witness has broken "
+                     "its vote: run \"rmctl member remove %s\"",
+                     witness->name);
+    bool holds = key_is_set(&witness->keys.secret) && key_is(&witness->keys.secret, &admissions->secret.key);
+    if ((holds || admissions->spoiled) && cluster_is_primary(&manager->cluster, manager->node.node_id))
+        problems_add(problems, PROBLEM_OTHER,
+                     "the untrusted witness %s may know the cluster's secret: run \"rmctl secret rotate\"",
+                     witness->name);
+}
+
+void manager_list_distrust(const struct manager *manager, struct problems *problems)
+{
+    const struct cluster *cluster = manager_known_cluster(manager);
+
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].keys.untrusted)
+            problems_of_witness(manager, &cluster->members[i], problems);
+}
