@@ -1,6 +1,7 @@
 /* check.c - the checkers of leases, tokens and writers. See check.h. The checkers of commits are in check_data.c. */
 #include "core/epoch.h"
 #include "core/log/apply.h"
+#include "core/log/blank.h"
 #include "core/log/codec.h"
 #include "core/node/address.h"
 #include "log.h"
@@ -142,6 +143,7 @@ static void on_commit(struct host *host, const struct command *command)
     if (command->kind == COMMAND_FENCE && check_is_calm(world))
         check_fail(world, "CALM", "a healthy cluster replaces its primary: %s", command->fence.reason);
     check->commands[command->kind]++;
+    untrusted_check_command(host, command);
     override_committed(world, command);
     check_change_committed(world, command);
     versions_committed(world, command);
@@ -189,6 +191,11 @@ void check_before_apply(struct host *host, uint64_t index, uint32_t entry)
         on_commit(host, &command);
     if (index % 8 == 0)
         check->hashes[index] = state_hash(&check->reference);
+    if (index % 8 == 0 && profile_has(world, FAMILY_UNTRUSTED, false)) {
+        struct cluster blanked = check->reference;
+        blank_cluster(&blanked);
+        check->blanked_hashes[index] = state_hash(&blanked);
+    }
 }
 
 static void note_token(struct host *host)
@@ -205,7 +212,8 @@ void check_applied(struct host *host, uint64_t index)
 
     if (host->epoch != check->epoch)
         return;
-    if (index < INDEXES_MAX && check->hashes[index] != 0 && check->hashes[index] != state_hash(&host->manager.cluster))
+    const uint64_t *hashes = untrusted_host(host) ? check->blanked_hashes : check->hashes;
+    if (index < INDEXES_MAX && check->hashes[index] != 0 && hashes[index] != state_hash(&host->manager.cluster))
         check_fail(host->world, "STATE", "n%u differs after entry %" PRIu64, host->index + 1, index);
     note_token(host);
 }

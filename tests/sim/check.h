@@ -24,6 +24,7 @@
  *   CLAIM   "one more failure: survivable" was not true (claim.c)
  *   STALE   a server with the fence module answered without a lease, or after its successor had opened (module.c);
  *           a reader on an open connection missed a commit that a successor had acknowledged (reader.c)
+ *   TRUST   an untrusted witness learns a secret, or its command takes effect; an honest one is accused (untrusted.c)
  *   STATE   two nodes differ after the same entry
  *   FORMAT  a newer format is written before every member can read it (versions.c)
  *   RAFT    the simulator's own small Raft is wrong
@@ -38,7 +39,7 @@
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
     "G1", "G2", "G3", "READ", "G4", "G5", "G7", "G8", "ROOM", "GEN", "SEAL", "COPIES", "BACK", "LIVE", "CALM", "ROLL", \
-        "ADVICE", "CLAIM", "STALE", "STATE", "FORMAT", "RAFT", "CIRCLE"
+        "ADVICE", "CLAIM", "STALE", "TRUST", "STATE", "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */
@@ -98,6 +99,7 @@ struct check {
     uint64_t reference_index;
     uint32_t committed[INDEXES_MAX]; /* entry by index, + 1 */
     uint64_t hashes[INDEXES_MAX];
+    uint64_t blanked_hashes[INDEXES_MAX];
     struct cluster reference; /* the log, applied as soon as any host has applied it */
 };
 

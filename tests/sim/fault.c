@@ -121,6 +121,7 @@ static void fault_submit_command(struct host *host, struct command *command)
 {
     struct err err = { 0 };
 
+    host = untrusted_redirect(host, command);
     /* A request waits until the daemon knows its cluster: request_knows_cluster(). */
     if (!host->daemon_up || host_frozen(host) || host->world->now_us < host->paused_until_us ||
         host->manager.cluster.cluster_id == 0)

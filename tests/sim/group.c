@@ -163,7 +163,7 @@ void group_election(struct host *host)
     }
     deadline_draw(host);
     world_put(host, AT_ELECTION, raft->deadline_us - world->now_us, 0, 0);
-    if (is_voter(host, raft->raft_id))
+    if (is_voter(host, raft->raft_id) && !untrusted_host(host))
         group_begin_election(host, true, false);
     else if (raft->leader_id != 0) {
         raft->leader_id = 0;
@@ -234,6 +234,8 @@ static void on_vote(struct host *host, const struct raft_message *message)
     }
     if (!reply.ok)
         reply.term = raft->term;
+    if (untrusted_host(host) && !up_to_date(host, message))
+        untrusted_hand_back(host, message);
     net_send_raft(host, &reply);
 }
 
@@ -294,6 +296,13 @@ void group_message(struct host *host, const struct raft_message *message)
         if (message->term == raft->term && raft->state == RAFT_FOLLOWER && is_voter(host, raft->raft_id))
             group_begin_election(host, false, true);
         break;
+    case RAFT_HANDED_BACK:
+        if (raft->state == RAFT_PRE_CANDIDATE && log_take_back(host, message)) {
+            group_become_follower(host, log_term(host, raft->last), 0);
+            if (is_voter(host, raft->raft_id))
+                group_begin_election(host, true, false);
+        }
+        break;
     case RAFT_VOTE:
         break;
     }
@@ -326,6 +335,12 @@ void group_transfer(struct host *host, uint64_t raft_id)
     if (host->removed || raft->state != RAFT_LEADER || raft->transfer_id != 0 || raft->changing ||
         raft_id == raft->raft_id || !is_voter(host, raft_id))
         return;
+    const struct host *to = world_host_by_raft(host, raft_id);
+    if (to && untrusted_host(to)) {
+        group_become_follower(host, raft->term, 0);
+        raft->deadline_us = host->world->now_us + 4 * election_us(host);
+        return;
+    }
     raft->transfer_id = raft_id;
     raft->transfer_until_us = host->world->now_us + election_us(host);
     log_send_all(host, true);

@@ -42,7 +42,15 @@ struct raft_snapshot {
     uint32_t servers;
 };
 
-enum raft_message_kind { RAFT_APPEND, RAFT_APPEND_REPLY, RAFT_VOTE, RAFT_VOTE_REPLY, RAFT_INSTALL, RAFT_TIMEOUT_NOW };
+enum raft_message_kind {
+    RAFT_APPEND,
+    RAFT_APPEND_REPLY,
+    RAFT_VOTE,
+    RAFT_VOTE_REPLY,
+    RAFT_INSTALL,
+    RAFT_TIMEOUT_NOW,
+    RAFT_HANDED_BACK
+};
 
 struct raft_message {
     enum raft_message_kind kind;

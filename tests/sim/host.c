@@ -116,8 +116,15 @@ static void port_event(void *ctx, enum event event, const char *text)
 {
     const struct host *host = ctx;
 
+    untrusted_check_event(host, event);
     if (host->world->trace)
         world_trace(host, "%s %s", event_name(event), text);
+}
+
+static bool port_save_trail(void *ctx, const struct trail_mark *mark)
+{
+    ((struct host *)ctx)->trail = *mark;
+    return true;
 }
 
 static struct ports ports_of(struct host *host)
@@ -137,6 +144,7 @@ static struct ports ports_of(struct host *host)
         .guard = port_guard,
         .note_pause = port_note_pause,
         .save_directory = port_save_directory,
+        .save_trail = port_save_trail,
         .identity = port_identity,
         .wall_us = port_wall_us,
         .event = port_event,
@@ -330,6 +338,7 @@ void host_daemon_start(struct host *host)
     config.now_us = clock_of(host);
     ports.wal = disk_ports(host, &config.archive);
     config.removed = host->removed;
+    config.trail = host->trail;
     config.release = versions_start(host);
     world_trace(host, "daemon starts, life %" PRIu64, host->start_no);
     manager_init(&host->manager, &config, &ports);
@@ -397,6 +406,7 @@ void host_lose_disks(struct host *host)
     host->start_no = 0;
     host->left_behind = 0;
     memset(&host->logged, 0, sizeof host->logged);
+    host->trail = (struct trail_mark){ 0 };
     host->wiped_raft_id = host->raft.raft_id;
     host->raft.exists = host->joined = host->removed = false;
 }

@@ -169,8 +169,8 @@ static void log_restore_snapshot(struct host *host)
     const struct raft_snapshot *snapshot = &host->raft.snapshot;
     struct err err = { 0 };
 
-    if (manager_restore(&host->manager, host->world->store + snapshot->at, snapshot->length, clock_of(host), &err) <
-        0) {
+    struct cursor state = untrusted_read(host, snapshot->at, snapshot->length, true);
+    if (manager_restore(&host->manager, state.bytes, state.length, clock_of(host), &err) < 0) {
         versions_stop(host, err.text);
         return;
     }
@@ -246,7 +246,8 @@ static void log_apply_committed(struct host *host)
         if (entry->kind == ENTRY_COMMAND) {
             check_before_apply(host, index, number);
             struct err err;
-            if (manager_apply(&host->manager, world->store + entry->at, entry->length, clock_of(host), &err) < 0) {
+            struct cursor command = untrusted_read(host, entry->at, entry->length, false);
+            if (manager_apply(&host->manager, command.bytes, command.length, clock_of(host), &err) < 0) {
                 versions_stop(host, err.text);
                 return;
             }
@@ -397,6 +398,36 @@ static void log_install_snapshot(struct host *host, const struct raft_message *m
     host_turn(host);
 }
 
+static bool log_take_entries(struct host *host, const struct raft_message *message)
+{
+    struct raft_node *raft = &host->raft;
+
+    for (uint32_t i = 0; i < message->count; i++) {
+        uint64_t index = message->index + 1 + i;
+        if (index < raft->first || index <= raft->snapshot.index ||
+            (index <= raft->last && entry_at(host, index) == message->entries[i]))
+            continue;
+        if (index <= raft->last)
+            log_truncate(host, index - 1);
+        if (!log_append_entry(host, message->entries[i]))
+            return false;
+        raft->durable = raft->last;
+    }
+    return true;
+}
+
+bool log_take_back(struct host *host, const struct raft_message *message)
+{
+    const struct raft_node *raft = &host->raft;
+    uint64_t term = host->world->entries[message->entries[message->count - 1]].term;
+    uint64_t own = log_term(host, raft->last);
+
+    if (message->index > raft->last ||
+        (message->index >= raft->first && log_term(host, message->index) != message->index_term))
+        return false;
+    return (term != own ? term > own : message->index + message->count > raft->last) && log_take_entries(host, message);
+}
+
 void log_receive(struct host *host, const struct raft_message *message)
 {
     struct raft_node *raft = &host->raft;
@@ -425,17 +456,8 @@ void log_receive(struct host *host, const struct raft_message *message)
         net_send_raft(host, &reply);
         return;
     }
-    for (uint32_t i = 0; i < message->count; i++) {
-        uint64_t index = message->index + 1 + i;
-        if (index < raft->first || index <= raft->snapshot.index ||
-            (index <= raft->last && entry_at(host, index) == message->entries[i]))
-            continue;
-        if (index <= raft->last)
-            log_truncate(host, index - 1);
-        if (!log_append_entry(host, message->entries[i]))
-            return;
-        raft->durable = raft->last;
-    }
+    if (!log_take_entries(host, message))
+        return;
     reply.ok = true;
     reply.index = message->index + message->count;
     net_send_raft(host, &reply);

@@ -17,6 +17,8 @@ void log_forget_pending(struct host *host);
 /* Leader: sends what each server lacks; heartbeats too where wanted. */
 void log_send_all(struct host *host, bool heartbeat);
 void log_receive(struct host *host, const struct raft_message *message);
+/* Entries from an untrusted witness. True: they have made this log a later one. */
+bool log_take_back(struct host *host, const struct raft_message *message);
 void log_reply(struct host *host, const struct raft_message *message, uint32_t from);
 /* Leader: the next step of a membership change. */
 void log_watch_change(struct host *host);

@@ -122,6 +122,7 @@ void net_arrived(struct host *host, const struct moment *moment)
 
     /* A real connection is admitted once, here each message is. So a member that is refused for ever is noticed. */
     if (host->up && host->daemon_up && net_open(world, (uint32_t)moment->b, host->index, traffic) &&
+        !untrusted_is_unknown(host, &world->hosts[moment->b]) &&
         host_admit(host, &world->hosts[moment->b], slot->from, traffic == TRAFFIC_RAFT).verdict == ADMIT_WELCOME) {
         if (moment->kind == AT_RAFT) {
             if (!host->removed)

@@ -120,6 +120,7 @@ bool operator_submit(struct host *through, struct command *command)
     struct world *world = through->world;
     struct err err = { 0 };
 
+    through = untrusted_redirect(through, command);
     if (!through->daemon_up || host_frozen(through) || world->now_us < through->paused_until_us)
         return false;
     bool done = manager_submit(&through->manager, command, clock_of(through), &err) == 0;
@@ -189,6 +190,7 @@ static void operator_join_member(struct world *world, struct host *host)
                                             .replication = world->profile.replication[host->index] },
                                .system_identifier = through->manager.cluster.system_identifier,
                                .force = host->wiped_raft_id != 0,
+                               .untrusted = untrusted_host(host) && world->plant != PLANT_WITNESS_TRUSTED,
                                .config_version = through->manager.cluster.config_version };
     (void)text_copy(wanted->name, sizeof wanted->name, host->name);
     (void)text_copy(wanted->profile.conninfo, sizeof wanted->profile.conninfo, host->conninfo);
@@ -278,6 +280,7 @@ void operator_moment(struct world *world)
         planned_moment(world);
         advice_moment(world);
         changes_moment(world);
+        untrusted_moment(world);
     }
     if (!world->complete)
         operator_check_complete(world);

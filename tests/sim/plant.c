@@ -74,6 +74,8 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_EARLY_FINISH] = "plain-changes",
         [PLANT_HOLD_UNNAMED] = "plain-changes",
         [PLANT_MAKER_AWAITED] = "majors",
+        [PLANT_WITNESS_TRUSTED] = "untrusted",
+        [PLANT_SNAPSHOT_TELLS] = "untrusted",
     };
 
     return profile_by_name(names[plant] ? names[plant] : "all");

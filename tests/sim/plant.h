@@ -56,6 +56,8 @@
     PLANT(EARLY_FINISH, "early-finish", "BACK", "the old data is removed without the operator's word")                 \
     PLANT(MAKER_AWAITED, "maker-awaited", "LIVE", "nothing calls an upgrade off whose maker is lost")                  \
     PLANT(HOLD_UNNAMED, "hold-unnamed", "ADVICE", "status does not name the option by which a held change goes on")    \
+    PLANT(WITNESS_TRUSTED, "witness-trusted", "TRUST", "JOIN does not record that a witness is untrusted")             \
+    PLANT(SNAPSHOT_TELLS, "snapshot-tells", "TRUST", "an untrusted witness gets a snapshot with its secrets")          \
     PLANT(MUTE_FENCE, "mute-fence", "LIVE", "nobody is ever fenced")                                                   \
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \
     PLANT(STATE_DIFFERS, "state-differs", "STATE", "one node applies an entry in its own way")                         \

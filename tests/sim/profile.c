@@ -4,6 +4,7 @@
 
 #define EVERY_FAMILY UINT32_MAX
 #define BASIC (FAMILY_OVERRIDES | FAMILY_PAUSES | FAMILY_KEEPER_LOST | FAMILY_REMOVALS)
+#define WITH_UNTRUSTED (EVERY_FAMILY & ~(uint32_t)FAMILY_VERSIONS)
 #define FAULT(name) (1U << FAULT_##name)
 
 #define ARCHIVE_FAULTS                                                                                                 \
@@ -74,6 +75,9 @@ static const struct named_profile profiles[] = {
     { "majors", "upgrades of PostgreSQL, while replay stops, tasks fail and other programs start servers",
       .always = FAMILY_CHANGES | FAMILY_MAJORS, .faults = FAULT(REPLAY) | FAULT(ACTIONS) | FAULT(AUTOSTART),
       .every_ms = 3000, .hosts = 3, .data = 3 },
+    { "untrusted", "two nodes and an untrusted witness, which is hostile in half of the runs",
+      .always = FAMILY_UNTRUSTED, .may = WITH_UNTRUSTED, .hosts = 3, .data = 2 },
+    { "untrusted-any", "the same with any number of both", .always = FAMILY_UNTRUSTED, .may = WITH_UNTRUSTED },
     { "archives", "primaries change while WAL is archived and streamed, and both archives are restored",
       .always = FAMILY_ARCHIVES, .may = FAMILY_VERSIONS | FAMILY_COPIES, .faults = ARCHIVE_FAULTS, .every_ms = 3000 },
     { "full-disks", "archives, on disks that WAL and other files fill", .always = FAMILY_ARCHIVES | FAMILY_SMALL_DISKS,

@@ -37,6 +37,7 @@ enum family {
     FAMILY_TWINS = 1 << 23,       /* twins.c; likewise */
     FAMILY_CHANGES = 1 << 24,     /* changes.c */
     FAMILY_MAJORS = 1 << 25,      /* all its changes are upgrades; no seed adds it */
+    FAMILY_UNTRUSTED = 1 << 26,   /* untrusted.c; likewise */
 };
 
 /* From `faults` on, 0 or NULL leaves the choice to the seed. */

@@ -26,6 +26,7 @@
 #include "reader.h"
 #include "server.h"
 #include "stream.h"
+#include "untrusted.h"
 #include "versions.h"
 
 #define SLOTS_MAX 4096
@@ -81,6 +82,7 @@ struct host {
     int64_t returns_us;            /* when a removed member joins again, or a host that is held off comes back */
     uint64_t start_no;             /* on disk */
     struct directory_id directory; /* on disk, as the daemon saved it */
+    struct trail_mark trail;       /* likewise */
     int64_t timer_at_us;           /* true time of the timer under way; 0: none */
     int64_t wake_at_us;            /* when the manager wants to be cranked */
     bool cranking;
