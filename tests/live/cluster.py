@@ -300,6 +300,7 @@ class Cluster:
     node_type = Node
     lived_in = False
     superuser = bool(os.environ.get("LIVE_SUPERUSER"))  # raftmgr's role is one
+    untrusted = bool(os.environ.get("LIVE_UNTRUSTED"))  # its witnesses are
 
     def __init__(self, place, build, data=2, witnesses=1, debug=False, **settings):
         self.place = place
@@ -461,6 +462,9 @@ class Cluster:
         """Clones (a data node), starts the daemon and registers the node."""
         if node.is_data:
             self.clone(node, self.primary() or self.nodes[0], "--fast-checkpoint")
+        elif self.untrusted:
+            line = self.primary().rmctl("member", "invite", "--witness", "--untrusted").stdout
+            write_file(node.host.path("secret"), json.loads(line)["secret"], 0o600, self.place.owner)
         return self.register(node)
 
     def register(self, node):

@@ -69,10 +69,12 @@ class Impostor:
         self.key = node.host.path("kept-key")
         node.host.run(["cp", node.host.path("state", "key"), self.key])
 
-    def call(self, callee, action, number=0, key=None, raft_id=None):
+    def call(self, callee, action, number=0, key=None, raft_id=None, **more):
+        """more: start_no, and the bytes that it sends."""
         return self.node.host.run([
             self.cluster.program("impostor"), callee.peer, self.node.host.path("secret"), key or self.key, self.cluster_id,
-            str(raft_id or self.member["raft_id"]), str(self.member["start_no"]), action, str(number)]).stdout
+            str(raft_id or self.member["raft_id"]), str(more.get("start_no", self.member["start_no"])), action, str(number)],
+            input=more.get("sends", b"").hex()).stdout
 
 
 def refused_in_all(hostile, callee, key):
