@@ -83,7 +83,6 @@ static void the_last_voter_stays(void)
 {
     static struct manager manager;
     struct crank crank = { 0 };
-    static const struct control control = { .manager = &manager };
     struct departure departure = open_pair(&manager, &crank);
 
     departure_turn(&departure, NOW);
@@ -104,7 +103,6 @@ static void the_last_voter_does_not_stay_for_ever(void)
 {
     static struct manager manager;
     struct crank crank = { 0 };
-    static const struct control control = { .manager = &manager };
     struct departure departure = open_pair(&manager, &crank);
 
     for (int64_t age_us = 0; age_us <= 16 * SECOND; age_us += 16 * SECOND) {
