@@ -246,7 +246,8 @@ static int route_ask(uint16_t type, uint16_t flags, const struct interface *inte
 /* The route that the prefix asks for. life_s 0: none. */
 static int route_keep(const struct interface *interface, const struct ip *ip, uint32_t life_s)
 {
-    struct route route = { ip->prefix, ROUTE_METRIC, life_s };
+    /* Each address has a route of its own, which stays when that of another cluster leaves this host. */
+    struct route route = { ip->prefix, ROUTE_METRIC + ip->bytes[ip_length(ip) - 1], life_s };
 
     if (ip->prefix == 8 * ip_length(ip))
         return 0;
