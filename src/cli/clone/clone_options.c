@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "base/file.h"
-#include "base/path.h"
+#include "base/host_cluster.h"
 #include "cli/clone/clone_call.h"
 #include "cli/say.h"
 #include "cli/setup/invitation.h"
@@ -24,11 +24,16 @@ static bool clone_options_is_conninfo(const char *text)
     return strchr(text, '=') || !strncmp(text, "postgres://", 11) || !strncmp(text, "postgresql://", 13);
 }
 
-/* Until the node is a member, the port of its invitation is the default. */
-static bool clone_options_read_invited_port(const char *state_directory, char *ret, size_t size)
+/* A new node takes the port of its invitation, and a member of a named cluster its own: 5432 may be another's. */
+static bool clone_options_guess_port(const struct cli *cli, const char *own, char *ret, size_t size)
 {
-    return !getenv("PGPORT") && !file_exists(path_of("%s/member", state_directory).text) &&
-           file_read_start(AT_FDCWD, path_of("%s/" INVITED_PORT_FILE, state_directory).text, ret, size) > 0;
+    const char *state = cli->settings.state_directory;
+
+    if (getenv("PGPORT"))
+        return false;
+    if (!file_exists(path_of("%s/member", state).text))
+        return file_read_start(AT_FDCWD, path_of("%s/" INVITED_PORT_FILE, state).text, ret, size) > 0;
+    return host_cluster_is_named(cli->cluster) && own[0] && text_copy(ret, size, own);
 }
 
 /* Makes the source's conninfo from the command line. A missing user or database comes from this node's conninfo. */
@@ -60,8 +65,7 @@ static int clone_options_make_source(struct clone_call *call, struct err *err)
         pairs[count++] = (struct conninfo_pair){ "host", options->host };
     if (options->port)
         pairs[count++] = (struct conninfo_pair){ "port", options->port };
-    else if (!given.port[0] &&
-             clone_options_read_invited_port(call->cli->settings.state_directory, given.port, sizeof given.port))
+    else if (!given.port[0] && clone_options_guess_port(call->cli, own.port, given.port, sizeof given.port))
         pairs[count++] = (struct conninfo_pair){ "port", given.port };
     if (options->username || !given.user[0])
         pairs[count++] = (struct conninfo_pair){ "user", options->username ? options->username : own.user };

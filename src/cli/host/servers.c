@@ -6,6 +6,7 @@
  */
 #include "cli/host/servers.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
@@ -76,6 +77,10 @@ static void servers_offer_running(struct search *search)
     (void)system_find_user(search->cli->options.owner ? search->cli->options.owner : "postgres", &usual, NULL);
     bool opened = folder_open(&processes, "/proc", NULL) == 0;
     while (opened && folder_next(&processes)) {
+        char name[sizeof "post"] = ""; /* postgres or postmaster. Another process may be in a directory that hangs */
+        if (file_read_start(AT_FDCWD, path_of("%s/comm", processes.path.text).text, name, sizeof name) <= 0 ||
+            strcmp(name, "post") != 0)
+            continue;
         pid_t pid = (pid_t)strtol(processes.name, NULL, 10);
         const struct path directory = system_process_link(pid, "cwd");
         if (stat(directory.text, &owner) < 0 || !S_ISDIR(owner.st_mode))
@@ -199,6 +204,8 @@ static int servers_ask_programs(struct cli *cli, struct host_server *server, str
     const char *given = cli->options.new_bindir;
     unsigned of_data = programs_major(server->data_directory);
 
+    if (access(server->data_directory, F_OK) < 0 && errno == EACCES)
+        return err_set(err, ERR_REFUSED, "user %s cannot reach '%s'", server->owner.name, server->data_directory);
     int failed = programs_find(given ? given : guess.text, server->data_directory, server->bindir, err);
     if (failed && !given && !guess.text[0])
         (void)err_set(err, ERR_CONFIG, "PostgreSQL's programs were not found");
@@ -299,7 +306,7 @@ static int servers_run_pg_ctl(const struct host_server *server, const char *acti
 
     int failed = system_act_as(&server->owner, err);
     if (stat(log.text, &found) < 0 || !S_ISREG(found.st_mode) || access(log.text, W_OK) < 0)
-        log = path_of("%s/raftmgr-server.log", server->data_directory);
+        (void)text_print(log.text, sizeof log.text, "%s/raftmgr-server.log", server->data_directory);
     if (!failed)
         failed = system_run(argv, err);
     system_act_as_root();

@@ -137,6 +137,7 @@ int units_take(const struct server_unit *unit, const char *data_directory, struc
 void units_give_back(const char *data_directory)
 {
     char noted[PATH_SIZE];
+    struct server_unit left = { 0 };
     glob_t notes = { 0 };
 
     (void)glob(SYSTEM_UNITS "/*.service.d/" NOTE, 0, NULL, &notes);
@@ -148,7 +149,7 @@ void units_give_back(const char *data_directory)
             !file_is_same(noted, data_directory))
             continue;
         if (geteuid() != 0 || system_control("enable", unit.text, NULL) < 0) {
-            say(SAY_WARNING, "nothing starts PostgreSQL at a boot: as root, run \"systemctl enable %s\"", unit.text);
+            (void)text_copy(left.name, sizeof left.name, unit.text);
             continue;
         }
         say(SAY_NOTICE, "enabled %s again, which starts PostgreSQL at a boot", unit.text);
@@ -156,4 +157,7 @@ void units_give_back(const char *data_directory)
         (void)rmdir(folder.text);
     }
     globfree(&notes);
+    /* That of a host which has joined, or of a newer major version, may never have been enabled. */
+    if (left.name[0] || (data_directory[0] && units_find(data_directory, &left) && !left.enabled))
+        say(SAY_WARNING, "nothing starts PostgreSQL at a boot: as root, run \"systemctl enable %s\"", left.name);
 }

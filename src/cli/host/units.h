@@ -27,7 +27,7 @@ bool units_find(const char *data_directory, struct server_unit *ret);
 
 /* For root. Disables the unit, if it is enabled, and notes that for units_give_back(). */
 int units_take(const struct server_unit *unit, const char *data_directory, struct err *err);
-/* Enables the units that were taken for this directory. Tells another user how root does that. */
+/* Enables the units that were taken for this directory. Warns of one that stays disabled. */
 void units_give_back(const char *data_directory);
 
 #endif

@@ -131,8 +131,12 @@ int config_check_value(struct cli *cli, const char *name, const char *value, str
         return err_wrap(err, "%s", name);
     if (facts.several)
         return err_set(err, ERR_CONFIG, "%s names several hosts: give each PgBouncer its own value", name);
-    int failed = common_find(name) == COMMON_COUNT ? 0 : cli_load_settings(cli, err);
-    return failed || !cli->cluster[0] ? failed : neighbours_check_setting(cli->cluster, name, value, err);
+    if (common_find(name) == COMMON_COUNT)
+        return 0;
+    int failed = cli_load_settings(cli, err);
+    if (failed || !cli->cluster[0] || settings_in_file(&cli->settings, settings_find(common_name(common_find(name)))))
+        return failed; /* this node's file wins over the new value */
+    return neighbours_check_setting(cli->cluster, name, value, err);
 }
 
 static int set_setting(struct cli *cli, const char *value, struct err *err)

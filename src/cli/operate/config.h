@@ -4,7 +4,7 @@
 
 #include "cli/command.h"
 
-/* The check of a setting that needs libpq, which the requests of the daemon do not have. ERR_CONFIG. */
+/* What the daemon cannot check: it needs libpq, or this host's other clusters. ERR_CONFIG, ERR_REFUSED. */
 int config_check_value(struct cli *cli, const char *name, const char *value, struct err *err);
 
 #endif

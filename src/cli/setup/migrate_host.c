@@ -38,7 +38,7 @@ int migrate_start_daemon(struct migration *migration, struct err *err)
 
 bool migrate_disable_repmgrd(struct migration *migration)
 {
-    if (!migration->root)
+    if (!migration->root || host_cluster_is_named(migration->cli->cluster)) /* that unit may be another cluster's */
         return false;
     system_act_as_root();
     int failed = system_control("disable", "repmgrd", NULL);

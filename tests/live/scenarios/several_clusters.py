@@ -124,6 +124,7 @@ def two_clusters(stage, _note):
     fetch = "import http.client as h; c = h.HTTPConnection('127.0.0.1:8010'); c.request('GET', '/metrics')"
     expect(witness.host.inside(["python3", "-c", f"{fetch}; print(c.getresponse().read())"]).stdout,
            f'name="{witness.node.name}",cluster="shop"}}')
+    expect(machines[1].rmctl("--cluster", "shop", "config", "check"), "is valid")
     witness.rows()
     disturb(machines, "shop")
 
