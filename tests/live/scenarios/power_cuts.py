@@ -139,7 +139,8 @@ def rejoined(trial, node, word):
 
 
 def began(node, step):
-    return log_lines(node, f'step="{step}"')
+    """A step that takes long has a second line, with its duration."""
+    return log_lines(node, f'step="{step}"') - log_lines(node, f'step="{step}" ms=')
 
 
 def boot_until(node, *steps):

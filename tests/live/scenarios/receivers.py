@@ -99,6 +99,13 @@ def switch_wal(node, receiver):
     return end
 
 
+def pass_segment(node, receiver):
+    """Barman takes a segment in only when the next one has begun."""
+    name = "?" * 16 + f"{switch_wal(node, receiver) // SEGMENT_BYTES:08X}*"
+    node.sql("SELECT pg_logical_emit_message(true, 'live', 'the next segment')")
+    wait_for("the program to begin the next segment", lambda: glob.glob(os.path.join(receiver.folder, name)), WAIT_S)
+
+
 def lose_beyond(cluster, receiver, primary):
     """The primary loses the other members, but not the program."""
     primary.host.cut([node.host for node in cluster.others(primary)])
@@ -159,14 +166,14 @@ def strand_twice(stage, note, kind):
     receiver.lead_to(first)
     wait_for("the program to stream", lambda: first.value(f"SELECT active FROM pg_replication_slots WHERE slot_name = '{SLOT}'")
              == "t", WAIT_S, 0.2)
-    switch_wal(first, receiver)
+    pass_segment(first, receiver)
     receiver.back_up(first)
     for lose in (lose_beyond, lose_at_boundary):
         primary = strand(cluster, receiver, lose)
         follow_remedy(receiver, primary)
         note(lose.__name__)
     write_segments(primary, 1)
-    switch_wal(primary, receiver)
+    pass_segment(primary, receiver)
     copy = cluster.stranger(11, "copy")
     check_copy(cluster, copy, primary, receiver.restore(copy))
 
