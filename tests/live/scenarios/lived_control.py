@@ -28,7 +28,7 @@ def deny_writes(cluster, _primary):
     writer = cluster.application.writer
     wait_for("writes", lambda: writer.acks() and writer.acks()[-1].sent_us - writer.acks()[0].sent_us > application.DENIED_US,
              DAMAGE_S, 0.5)
-    cluster.application.lines["liar"] = [(0, application.DENIES), (now_us(), application.DENIES)]
+    cluster.application.lines["liar"] = [(0, application.DENIES[0]), (now_us(), application.DENIES[0])]
     return [("status", "while liar said")]
 
 
