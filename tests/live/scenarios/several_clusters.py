@@ -14,6 +14,7 @@ from trial import scenario
 
 PATIENCE_S = 120
 MEASURED_S = 30
+SCATTER = 1.25  # daemons share no work, so ten times the processor time is the mean of the trials, and not their limit
 END = "end = 'of settings'\n"
 PATIENT = "lease_ttl = 6s\nfailure_timeout = 3s\n" + END
 BARE = "it follows a first user"
@@ -162,5 +163,5 @@ def ten_clusters(stage, note):
     note(f"one: {one[0]:.2f} % of a core, {one[1]:.1f} MB; ten: {ten[0]:.2f} %, {ten[1]:.1f} MB")
     rows = machines[2].rows()
     disturb(machines, next(name for name in rows if rows[name]["primary"] == machines[0].node.name))
-    if ten[0] > 10 * one[0] or ten[1] > 10 * one[1]:
+    if ten[0] > 10 * one[0] * SCATTER or ten[1] > 10 * one[1]:
         raise Failure(f"one costs {one}, and ten cost {ten}")
