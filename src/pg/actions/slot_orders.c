@@ -262,7 +262,7 @@ bool slot_orders_want_checkpoint(const struct action *action)
 int slot_orders_checkpoint(struct action *action, struct err *err)
 {
     (void)err;
-    conn_drop_after(action->conn, rights_checkpoint_sql(action->conn));
+    conn_drop_after(action->conn, rights_checkpoint_sql(action->conn, false));
     action->conn = NULL;
     return 0;
 }

@@ -210,10 +210,12 @@ bool rights_is_superuser(const PGconn *connection)
 }
 
 /* The function also serves a server that was upgraded from a version without pg_checkpoint. */
-const char *rights_checkpoint_sql(struct conn *conn)
+const char *rights_checkpoint_sql(struct conn *conn, bool plain)
 {
-    if (rights_is_superuser(conn_pq(conn)))
+    if (rights_is_superuser(conn_pq(conn)) || (plain && PQserverVersion(conn_pq(conn)) >= 150000))
         return "SET statement_timeout = 0; CHECKPOINT";
+    if (plain)
+        return "SET statement_timeout = 0; SELECT raftmgr.checkpoint()";
     return "SET statement_timeout = 0; DO $do$ BEGIN IF " RIGHTS_MAY_CALL(
         "current_user", "checkpoint") " THEN PERFORM raftmgr.checkpoint(); ELSE CHECKPOINT; END IF; END $do$";
 }

@@ -56,7 +56,7 @@ void rights_summary(const struct rights *rights, enum right right, char ret[TEXT
 void rights_tell(const struct rights *rights, struct lacking_rights *ret);
 
 bool rights_is_superuser(const PGconn *connection);
-/* What writes a checkpoint in this session. */
-const char *rights_checkpoint_sql(struct conn *conn);
+/* What writes a checkpoint in this session. plain: without PL/pgSQL, by the usual right of this version. */
+const char *rights_checkpoint_sql(struct conn *conn, bool plain);
 
 #endif

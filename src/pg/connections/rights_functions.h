@@ -19,15 +19,15 @@
     " AND has_schema_privilege(" role ", n.oid, 'USAGE') AND has_function_privilege(" role ", p.oid, 'EXECUTE'))"
 
 /* A function that is replaced would keep its owner. */
-#define RIGHTS_FUNCTION(signature, returns, body)                                                                      \
+#define RIGHTS_FUNCTION(signature, returns, language, body)                                                            \
     "CREATE SCHEMA IF NOT EXISTS raftmgr; GRANT USAGE ON SCHEMA raftmgr TO $role;"                                     \
     " DROP FUNCTION IF EXISTS raftmgr." signature "; CREATE FUNCTION raftmgr." signature " RETURNS " returns           \
-    " LANGUAGE plpgsql STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $body$" body "$body$;"         \
+    " LANGUAGE " language " STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $body$" body "$body$;"    \
     " REVOKE ALL ON FUNCTION raftmgr." signature " FROM PUBLIC;"                                                       \
     " GRANT EXECUTE ON FUNCTION raftmgr." signature " TO $role"
 
 /* PostgreSQL 13 and 14 have no role pg_checkpoint. */
-#define RIGHTS_CHECKPOINT_FUNCTION RIGHTS_FUNCTION("checkpoint()", "void", "BEGIN CHECKPOINT; END")
+#define RIGHTS_CHECKPOINT_FUNCTION RIGHTS_FUNCTION("checkpoint()", "void", "sql", "CHECKPOINT")
 
 /*
  * A clone copies the configuration, which Debian keeps outside of the data directory. pg_read_server_files would also
@@ -37,7 +37,7 @@
  */
 #define RIGHTS_CONFIGURATION_FUNCTION                                                                                  \
     RIGHTS_FUNCTION(                                                                                                   \
-        "read_configuration(path text)", "TABLE (name text, content bytea)",                                           \
+        "read_configuration(path text)", "TABLE (name text, content bytea)", "plpgsql",                                \
         "\nDECLARE"                                                                                                    \
         "\n  hba text := current_setting('hba_file');"                                                                 \
         "\n  head bytea := pg_read_binary_file(hba, 0, 4096, true);"                                                   \

@@ -314,3 +314,17 @@ def init_makes_role(stage, _note):
     node.sql("REVOKE pg_monitor FROM repmgr; ALTER ROLE repmgr SUPERUSER")
     if "changed in PostgreSQL" in init(node, "--superuser", "postgres") or not is_superuser(node):
         raise Failure("a superuser was changed")
+
+
+@scenario(fresh=True, bare="the lived-in application needs PL/pgSQL", **WIDE)
+def plpgsql_not_loadable(trial):
+    """a server cannot load PL/pgSQL, as after a minor update of its package: a standby becomes synchronous all the same"""
+    cluster, standby = trial.cluster, trial.standbys[0]
+    library = "UPDATE pg_proc SET probin = '$libdir/{}' WHERE proname LIKE 'plpgsql%'"
+    trial.primary.sql(library.format("gone"))
+    trial.fault(standby.host.kill())
+    trial.writes_again()
+    standby.boot()
+    cluster.wait_settled()
+    trial.no_failover()
+    trial.primary.sql(library.format("plpgsql"))
