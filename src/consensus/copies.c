@@ -7,12 +7,14 @@
 
 #define HAND_EVERY_MS 50
 #define PLACE_BYTES 32
+#define LETTERS_MAX 128 /* for a member that reads slowly: libraft's queue has no end */
 
 /* A message with bytes of its own, which live until it is sent. */
 struct letter {
     struct raft_io_send request; /* must be first: libraft returns its address */
     struct raft_io_send *theirs; /* NULL: libraft has not asked for it */
     raft_io_send_cb done;
+    unsigned *waiting; /* counts it */
     struct buf bytes;
     struct raft_entry entries[];
 };
@@ -31,6 +33,7 @@ static void letter_sent(struct raft_io_send *request, int status)
 {
     struct letter *letter = (struct letter *)request;
 
+    --*letter->waiting;
     if (letter->theirs)
         letter->done(letter->theirs, status);
     buf_release(&letter->bytes);
@@ -50,7 +53,8 @@ static void copies_point_at(struct raft_entry *entries, unsigned count, uint8_t 
 
 static void letter_send(struct consensus *consensus, struct letter *letter, struct raft_message message)
 {
-    int failed = letter->bytes.failed ? RAFT_CANCELED : 0;
+    letter->waiting = &consensus->untrusted.letters[message.server_id % ARRAY_LEN(consensus->untrusted.letters)];
+    int failed = ++*letter->waiting > LETTERS_MAX || letter->bytes.failed ? RAFT_CANCELED : 0;
 
     if (!failed && message.type == RAFT_INSTALL_SNAPSHOT) {
         message.install_snapshot.data = (struct raft_buffer){ letter->bytes.bytes, letter->bytes.length };
@@ -137,7 +141,8 @@ int copies_send(struct consensus *consensus, struct raft_io_send *request, const
     const struct consensus_trust *trust = &consensus->callbacks.trust;
     unsigned count = message->type == RAFT_APPEND_ENTRIES ? message->append_entries.n_entries : 0;
     struct letter *letter = letter_new(count, request, done);
-    bool whole = count > 0 || copies_put_snapshot(trust, &message->install_snapshot.data, &letter->bytes);
+    bool whole = message->type == RAFT_APPEND_ENTRIES ||
+                 copies_put_snapshot(trust, &message->install_snapshot.data, &letter->bytes);
 
     for (unsigned i = 0; i < count && whole; i++)
         whole = copies_put_entry(trust, &message->append_entries, i, letter);
@@ -148,24 +153,11 @@ int copies_send(struct consensus *consensus, struct raft_io_send *request, const
 
 /* -- on the untrusted member -------------------------------------------------------------------------------------- */
 
-/* 0: the log has no such entry. Each record of the trail names the last entry of a term. */
-static raft_term copies_term_at(const struct raft *raft, raft_index index)
-{
-    const struct raft_trail *trail = &raft->trail;
-
-    if (index == trail->snapshot.index)
-        return trail->snapshot.term;
-    for (unsigned at = trail->front; at != trail->back && index > trail->offset; at = (at + 1) % trail->size)
-        if (index <= trail->records[at].index)
-            return trail->records[at].term;
-    return 0;
-}
-
 /* Raft's order of two logs: negative if the one with this end is behind this member's, and 0 if they are the same. */
 static int copies_compare_end(struct raft *raft, raft_term term, raft_index index)
 {
     raft_index last = raft_last_index(raft);
-    raft_term own = copies_term_at(raft, last);
+    raft_term own = guard_term_at(raft, last);
 
     return term != own ? (term > own) - (term < own) : (index > last) - (index < last);
 }
@@ -199,9 +191,9 @@ static const struct raft_entry *copies_find_kept(const struct consensus *consens
 {
     const struct kept_entry *kept = consensus->untrusted.kept ? &consensus->untrusted.kept[index % COPIES_KEPT] : NULL;
 
-    if (!kept || index == 0 || kept->index != index || kept->entry.term != copies_term_at(&consensus->raft, index))
+    if (!kept || index == 0 || kept->index != index || kept->entry.term != guard_term_at(&consensus->raft, index))
         return NULL;
-    return copies_term_at(&consensus->raft, index - 1) != 0 ? &kept->entry : NULL;
+    return guard_term_at(&consensus->raft, index - 1) != 0 ? &kept->entry : NULL;
 }
 
 void copies_hand_back(struct consensus *consensus, const struct raft_message *request)
@@ -217,13 +209,13 @@ void copies_hand_back(struct consensus *consensus, const struct raft_message *re
         return;
     consensus->untrusted.hand_at = uv_now(consensus->loop) + HAND_EVERY_MS;
     while (behind && copies_find_kept(consensus, before) &&
-           (before != vote->last_log_index || copies_term_at(raft, before) != vote->last_log_term))
+           (before != vote->last_log_index || guard_term_at(raft, before) != vote->last_log_term))
         before--;
     struct raft_message message = *request;
     message.type = RAFT_APPEND_ENTRIES;
     message.append_entries = (struct raft_append_entries){ .term = raft->current_term,
                                                            .prev_log_index = before,
-                                                           .prev_log_term = copies_term_at(raft, before),
+                                                           .prev_log_term = guard_term_at(raft, before),
                                                            .leader_commit = HANDED_BACK,
                                                            .n_entries = (unsigned)(last - before) };
     struct letter *letter = letter_new(message.append_entries.n_entries, NULL, NULL);
@@ -278,11 +270,11 @@ struct raft_append_entries copies_take(struct consensus *consensus, const struct
     unsigned first = 0;
 
     for (; first < append->n_entries; first++, before++)
-        if (before >= raft->commit_index && copies_term_at(raft, before + 1) != append->entries[first].term)
+        if (before >= raft->commit_index && guard_term_at(raft, before + 1) != append->entries[first].term)
             break;
     unsigned count = append->n_entries - first;
     if (count == 0 || !copies_decrypt(&consensus->callbacks.trust, message, first, entries, &bytes) ||
-        raft->state != RAFT_CANDIDATE || copies_term_at(raft, before) != copies_term_before(append, first) ||
+        raft->state != RAFT_CANDIDATE || guard_term_at(raft, before) != copies_term_before(append, first) ||
         copies_compare_end(raft, append->entries[append->n_entries - 1].term, before + count) <= 0)
         return (struct raft_append_entries){ 0 };
     copies_point_at(entries, count, copies_for_libraft(bytes.bytes, bytes.length));

@@ -96,11 +96,42 @@ static void guard_vote(struct consensus *consensus, struct raft_io *io, struct r
     consensus->receive(io, message);
 }
 
+/* Each record of the trail names the last entry of a term. */
+raft_term guard_term_at(const struct raft *raft, raft_index index)
+{
+    const struct raft_trail *trail = &raft->trail;
+
+    if (index == trail->snapshot.index)
+        return trail->snapshot.term;
+    for (unsigned at = trail->front; at != trail->back && index > trail->offset; at = (at + 1) % trail->size)
+        if (index <= trail->records[at].index)
+            return trail->records[at].term;
+    return 0;
+}
+
+/* A leader has another entry where this member has a committed one. libraft would free the message twice, and abort. */
+static bool guard_is_split(const struct raft *raft, const struct raft_append_entries *append)
+{
+    for (unsigned i = 0; i <= append->n_entries && append->prev_log_index + i <= raft->commit_index; i++) {
+        raft_term own = guard_term_at(raft, append->prev_log_index + i);
+        if (own != 0 && own != (i > 0 ? append->entries[i - 1].term : append->prev_log_term))
+            return append->term >= raft->current_term;
+    }
+    return false;
+}
+
 /* The entries may replace a configuration that is not known to be committed. guard_append() still needs it then. */
 static void guard_receive_entries(struct consensus *consensus, struct raft_io *io, struct raft_message *message)
 {
     const struct raft *raft = &consensus->raft;
 
+    if (consensus->raft_phase == RAFT_OPEN && guard_is_split(raft, &message->append_entries)) {
+        consensus_down(consensus,
+                       "the Raft leader lacks entries that were committed here, so a member has broken its vote. If "
+                       "this repeats at each start, stop raftmgrd and copy its data directory. Then run 'rmctl node "
+                       "forget', and join again");
+        message->append_entries.term = 0; /* libraft refuses an old term */
+    }
     if (raft->configuration_uncommitted_index != 0 &&
         raft_configuration_encode(&raft->configuration, &consensus->open_change) == 0)
         consensus->open_change_index = raft->configuration_uncommitted_index;

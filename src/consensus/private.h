@@ -136,6 +136,8 @@ void fsm_io(struct consensus *consensus);
 void guard_io(struct consensus *consensus);
 /* Passes a message to libraft. Refuses a message whose term is higher than any election can have reached. */
 void guard_receive(struct raft_io *io, struct raft_message *message);
+/* The term of this entry; 0: the log has none there. */
+raft_term guard_term_at(const struct raft *raft, raft_index index);
 /* Checks for writes that hang and for committed entries that are not applied. Does so only now and then. */
 void guard_look(struct consensus *consensus);
 

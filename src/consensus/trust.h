@@ -9,6 +9,9 @@
 
 #include "base/buf.h"
 
+/* Beside such a member, a term ends with the last digits of its leader's id. Trusted members must differ in these. */
+#define CONSENSUS_TERM_OWNERS 1000
+
 enum consensus_copy {
     CONSENSUS_COPY_TRUE,
     CONSENSUS_COPY_OTHER_KEY, /* this member cannot tell */

@@ -1,9 +1,9 @@
 /* untrusted.c - which Raft messages an untrusted member sends, and which of its messages count (G10.1). */
 #include "consensus/private.h"
 
-#define TERM_EVERY 10    /* election timeouts: the trusted members have most of the time for their work */
-#define TERM_OWNERS 1000 /* the last three digits of a term are those of its leader's id */
-#define TERM_STEP 16000  /* so that it cannot use up the terms, or take two members far apart */
+#define TERM_EVERY 10 /* election timeouts: the trusted members have most of the time for their work */
+#define REFUSAL_EVERY_MS 10
+#define TERM_STEP 16000 /* so that it cannot use up the terms, or take two members far apart */
 
 bool untrusted_is(const struct consensus *consensus, raft_id id)
 {
@@ -31,7 +31,9 @@ raft_term untrusted_own_term(struct consensus *consensus, raft_term term)
 
     if (raft->state != RAFT_CANDIDATE || raft->candidate_state.in_pre_vote || !untrusted_is_any(consensus))
         return term;
-    raft->current_term = term + (consensus->id % TERM_OWNERS + TERM_OWNERS - term % TERM_OWNERS) % TERM_OWNERS;
+    raft->current_term =
+        term + (consensus->id % CONSENSUS_TERM_OWNERS + CONSENSUS_TERM_OWNERS - term % CONSENSUS_TERM_OWNERS) %
+                   CONSENSUS_TERM_OWNERS;
     return raft->current_term;
 }
 
@@ -43,8 +45,7 @@ static bool untrusted_is_answer(const struct raft_message *message)
 int untrusted_send(struct consensus *consensus, struct raft_io_send *request, const struct raft_message *message,
                    raft_io_send_cb done)
 {
-    bool has_log = message->type == RAFT_INSTALL_SNAPSHOT ||
-                   (message->type == RAFT_APPEND_ENTRIES && message->append_entries.n_entries > 0);
+    bool has_log = message->type == RAFT_INSTALL_SNAPSHOT || message->type == RAFT_APPEND_ENTRIES;
 
     if (!untrusted_is_answer(message) &&
         (untrusted_is(consensus, consensus->id) || uv_now(consensus->loop) < consensus->untrusted.silent_until))
@@ -97,6 +98,14 @@ static raft_term untrusted_next_term(struct consensus *consensus, raft_id id, ra
     return named - own > TERM_STEP ? own + TERM_STEP : named;
 }
 
+static void untrusted_forget_leader(struct raft *raft)
+{
+    if (raft->state != RAFT_FOLLOWER)
+        return;
+    raft->follower_state.current_leader.id = 0;
+    raft->follower_state.match = 0; /* entries that are still being written are confirmed to nobody */
+}
+
 /* libraft takes entries and a term from a leader. So the sender passes for one during the call, and no longer. */
 static void untrusted_catch_up(struct consensus *consensus, const struct raft_message *cause,
                                struct raft_append_entries append, raft_io_recv_cb receive)
@@ -107,10 +116,7 @@ static void untrusted_catch_up(struct consensus *consensus, const struct raft_me
     message.type = RAFT_APPEND_ENTRIES;
     message.append_entries = append;
     receive(&consensus->io, &message);
-    if (raft->state != RAFT_FOLLOWER)
-        return;
-    raft->follower_state.current_leader.id = 0;
-    raft->follower_state.match = 0;
+    untrusted_forget_leader(raft);
     consensus->eager_until = uv_now(consensus->loop) + raft->election_timeout;
 }
 
@@ -148,6 +154,11 @@ static bool untrusted_may_say(struct consensus *consensus, struct raft_message *
 
     switch (message->type) {
     case RAFT_APPEND_ENTRIES_RESULT:
+        if (message->append_entries_result.rejected != 0) {
+            if (uv_now(consensus->loop) < consensus->untrusted.refusal_at)
+                return false;
+            consensus->untrusted.refusal_at = uv_now(consensus->loop) + REFUSAL_EVERY_MS;
+        }
         if (raft->state != RAFT_LEADER || *term <= raft->current_term)
             return raft->state == RAFT_LEADER;
         *term = untrusted_next_term(consensus, message->server_id, *term);
@@ -174,8 +185,7 @@ static void untrusted_hear_candidate(struct consensus *consensus, const struct r
     if (raft->state == RAFT_LEADER ||
         uv_now(consensus->loop) - consensus->leader_heard_at < raft->election_timeout * 3 / 4)
         return;
-    if (raft->state == RAFT_FOLLOWER)
-        raft->follower_state.current_leader.id = 0;
+    untrusted_forget_leader(raft);
     copies_hand_back(consensus, message);
 }
 

@@ -16,6 +16,8 @@ struct untrusted {
     uint64_t silent_until; /* this member neither leads nor asks for votes */
     uint64_t term_at;      /* before then, no untrusted member ends a term */
     uint64_t hand_at;      /* before then, this member hands nothing back */
+    uint64_t refusal_at;   /* before then, no untrusted member makes this leader send again */
+    unsigned letters[64];  /* messages that wait to be sent, by the end of the id */
     struct kept_entry {    /* libraft shows nobody its log */
         raft_index index;
         struct raft_entry entry;

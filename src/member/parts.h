@@ -49,6 +49,8 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us);
 
 /* untrusted.c. Before a turn decides: saves this node's mark, and forgets the attempts of removed witnesses. */
 void manager_heed_witnesses(struct manager *manager, int64_t now_us);
+/* The leader takes a harmless command of an untrusted witness, with its own time and at its own pace. */
+void manager_propose_for_untrusted(struct manager *manager, struct command *command, int64_t now_us);
 void manager_list_distrust(const struct manager *manager, struct problems *problems);
 
 /* Writes the identity of the data directory durably; 0 removes it. False: the disk refused it. */

@@ -101,7 +101,10 @@ static void take_forward(struct manager *manager, uint64_t from_raft_id, const s
         return;
     /* This may be the HELLO of an older program, before its first report. */
     manager_note_release(manager, from_raft_id, command.start_no, NULL);
-    manager->ports.propose(manager->ports.ctx, message->forward.bytes, message->forward.length, 0);
+    if (manager_distrusts(manager, from_raft_id))
+        manager_propose_for_untrusted(manager, &command, now_us);
+    else
+        manager->ports.propose(manager->ports.ctx, message->forward.bytes, message->forward.length, 0);
 }
 
 void manager_message(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us)

@@ -5,6 +5,8 @@
 
 #define ATTEMPT_AGAIN_US INT64_C(60000000)
 #define SAVE_AGAIN_US 1000000
+#define COMMAND_EVERY_US INT64_C(1000000)
+#define COMMANDS_AT_ONCE 20
 
 bool manager_distrusts(const struct manager *manager, uint64_t raft_id)
 {
@@ -30,6 +32,20 @@ void manager_accuse(struct manager *manager, uint64_t raft_id, const char *attem
     *oldest = (struct attempt){ .node_id = witness->node_id, .at_us = now_us };
     (void)text_copy(oldest->what, sizeof oldest->what, attempt);
     manager_event(manager, EVENT_WITNESS_REFUSED, "node=%d attempt=\"%s\"", witness->node_id, attempt);
+}
+
+void manager_propose_for_untrusted(struct manager *manager, struct command *command, int64_t now_us)
+{
+    const struct member *sender = cluster_member_by_raft(&manager->cluster, command->raft_id);
+    int64_t *used_us = &manager->forwarded_us[sender - manager->cluster.members];
+    AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
+
+    if (*used_us >= now_us + COMMANDS_AT_ONCE * COMMAND_EVERY_US)
+        return;
+    *used_us = (*used_us > now_us ? *used_us : now_us) + COMMAND_EVERY_US;
+    command->wall_us = manager->ports.wall_us(manager->ports.ctx); /* it would go into repmgr.events */
+    command_encode(command, &bytes);
+    manager->ports.propose(manager->ports.ctx, bytes.bytes, bytes.length, TICKET_OTHER);
 }
 
 /* Before its HELLO, a node applies old entries again, so its state is behind its mark. */

@@ -192,6 +192,10 @@ static void operator_join_member(struct world *world, struct host *host)
                                .force = host->wiped_raft_id != 0,
                                .untrusted = untrusted_host(host) && world->plant != PLANT_WITNESS_TRUSTED,
                                .config_version = through->manager.cluster.config_version };
+    if (profile_has(world, FAMILY_UNTRUSTED, false))
+        wanted->key.bytes[0] = (uint8_t)host->node_id;
+    if (wanted->untrusted && !untrusted_invite(through, host, &wanted->permit))
+        return;
     (void)text_copy(wanted->name, sizeof wanted->name, host->name);
     (void)text_copy(wanted->profile.conninfo, sizeof wanted->profile.conninfo, host->conninfo);
     (void)snprintf(wanted->profile.address, sizeof wanted->profile.address, "%s:7654", host->name);

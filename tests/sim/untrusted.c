@@ -17,6 +17,43 @@ static bool untrusted_are_hostile(const struct world *world)
     return profile_permille(world, FAMILY_UNTRUSTED, 500);
 }
 
+/* The simulator's members need their keys only for this. False: one is missing, and on its way. */
+static bool untrusted_give_keys(struct host *through)
+{
+    const struct cluster *cluster = &through->manager.cluster;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        struct command command = { COMMAND_KEY, .key.key = { { (uint8_t)cluster->members[i].node_id } } };
+        if (!key_is_set(&cluster->members[i].keys.key))
+            (void)operator_submit(world_host(through->world, cluster->members[i].node_id), &command);
+    }
+    return cluster_keys_in_force(cluster);
+}
+
+bool untrusted_invite(struct host *through, struct host *host, struct key *ret_permit)
+{
+    const struct cluster *cluster = &through->manager.cluster;
+    struct command command = { COMMAND_PERMIT, .permit.permit = { .pass.answer = { SECRET },
+                                                                  .once = true,
+                                                                  .witness = true,
+                                                                  .untrusted = true,
+                                                                  .node_id = host->node_id,
+                                                                  .until_us = INT64_MAX } };
+
+    for (uint32_t i = 0; i < cluster->admissions.permit_count; i++) {
+        const struct permit *permit = &cluster->admissions.permits[i];
+        *ret_permit = permit->pass.key;
+        if (permit->node_id == host->node_id && permit->state == PERMIT_OPEN)
+            return true;
+    }
+    host->asked_us = 0;
+    uint64_t number = rand_next(&host->world->rand);
+    memcpy(command.permit.permit.pass.key.bytes, &number, sizeof number);
+    if (untrusted_give_keys(through))
+        (void)operator_submit(through, &command);
+    return false;
+}
+
 struct host *untrusted_redirect(struct host *through, const struct command *command)
 {
     struct world *world = through->world;

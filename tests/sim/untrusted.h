@@ -11,6 +11,8 @@
 #include "group.h"
 
 bool untrusted_host(const struct host *host);
+/* The invitation for this witness. False: it is being made. */
+bool untrusted_invite(struct host *through, struct host *host, struct key *ret_permit);
 /* Where an operator runs this command: an untrusted witness names the data nodes. */
 struct host *untrusted_redirect(struct host *through, const struct command *command);
 /* No admission is signed for it, so only a member that has its JOIN lets it in. */

@@ -32,7 +32,34 @@ static void a_removal_that_waits_says_what_helps(void)
     close_leads(fd);
 }
 
+static void an_untrusted_witness_does_not_get_away(void)
+{
+    open_leads();
+    int fd = dial();
+    struct cluster *cluster = &served.manager.cluster;
+    struct member *witness = &cluster->members[cluster_member(cluster, W) - cluster->members];
+
+    witness->keys.untrusted = true;
+    served.manager.node.node_id = served.settings.node_id = B;
+    served.manager.node.raft_id = cluster_member(cluster, B)->raft_id;
+    hear_all();
+    say(fd, "{\"command\":\"member_remove\",\"node_name\":\"9\"}\n");
+    for (int i = 0; i < 100 && !witness->being_removed; i++) {
+        (void)uv_run(&served.loop, UV_RUN_NOWAIT);
+        served_turn();
+    }
+    CU_ASSERT(witness->being_removed);
+    witness->being_removed = false; /* as if its JOIN had come first */
+    witness->raft_id = ++cluster->raft_id_last;
+    served_now_us += 2000000;
+    served_turn();
+    served_turn();
+    CU_ASSERT(witness->being_removed);
+    close_leads(fd);
+}
+
 static const struct unit_test tests[] = {
     { "a removal that waits says what helps", a_removal_that_waits_says_what_helps },
+    { "an untrusted witness does not get away", an_untrusted_witness_does_not_get_away },
 };
 const struct unit_suite suite_control_remove = UNIT_SUITE("control_remove", tests);

@@ -7,6 +7,7 @@
 
 struct heard_here {
     uint32_t proposals;
+    int64_t wall_us; /* of the last one */
     uint32_t refusals, forgeries;
     struct lease_reply reply;
 };
@@ -23,8 +24,11 @@ static void note_reply(void *ctx, uint64_t raft_id, const struct message *messag
 static void count_proposal(void *ctx, const uint8_t *bytes, size_t length, uint64_t ticket)
 {
     struct heard_here *here = ctx;
+    struct command command;
 
-    (void)bytes, (void)length, (void)ticket;
+    (void)ticket;
+    if (command_decode(bytes, length, &command, NULL) == 0)
+        here->wall_us = command.wall_us;
     here->proposals++;
 }
 
@@ -276,7 +280,29 @@ static void a_removed_member_is_told_in_time(void)
     CU_ASSERT_FALSE(expels(manager, gone));
 }
 
+static void an_untrusted_witness_sets_neither_time_nor_pace(void)
+{
+    static struct world world;
+    static struct message message = { .kind = MESSAGE_FORWARD };
+    struct cluster *cluster = &world.manager.cluster;
+    struct heard_here here;
+    AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
+
+    make_world(&world, &here);
+    world.manager.lead.raft.leader = true;
+    cluster->members[cluster_member(cluster, W) - cluster->members].keys.untrusted = true;
+    struct command hello = agreed_hello(cluster, W, 2);
+    hello.wall_us = INT64_MAX;
+    command_encode(&hello, &bytes);
+    message.forward.length = (uint32_t)bytes.length;
+    memcpy(message.forward.bytes, bytes.bytes, bytes.length);
+    for (int i = 0; i < 100; i++)
+        receive_message(&world, raft_id_of(&world, W), &message);
+    CU_ASSERT(here.proposals == 20 && here.wall_us == 0);
+}
+
 static const struct unit_test tests[] = {
+    { "an untrusted witness sets neither time nor pace", an_untrusted_witness_sets_neither_time_nor_pace },
     { "a removed member is told when Raft does not need it", a_removed_member_is_told_in_time },
     { "a grant counts for its sender alone", a_grant_counts_for_its_sender },
     { "only the holder asks for a lease", only_the_holder_asks_for_a_lease },

@@ -99,6 +99,32 @@ static void it_changes_only_itself(void)
     }
 }
 
+static void joining_again_gains_it_nothing(void)
+{
+    begin();
+    struct command join = agreed_rejoin(&cluster, W);
+    join.join.untrusted = true;
+    struct command renamed = join;
+    (void)text_copy(renamed.join.name, NAME_SIZE, "other");
+    REFUSED(&cluster, renamed);
+    renamed.join.permit.bytes[0] = 7;
+    cluster.admissions.permits[cluster.admissions.permit_count++] = (struct permit){ .pass.key = renamed.join.permit };
+    other = cluster;
+    ACCEPTED(&other, renamed);
+    for (const char *const *name = (const char *const[]){ "w;id", "2", "--all", NULL }; *name; name++) {
+        (void)text_copy(renamed.join.name, NAME_SIZE, *name);
+        REFUSED(&cluster, renamed);
+    }
+    other = cluster;
+    other.raft_id_last = RAFT_ID_ENDINGS;
+    ACCEPTED(&other, join);
+    CU_ASSERT_EQUAL(other.raft_id_last, RAFT_ID_ENDINGS + cluster.raft_id_last + 1);
+    struct command removal = agreed_by(&cluster, A, COMMAND_REMOVE);
+    removal.remove = (struct command_remove){ W, cluster_member(&cluster, W)->raft_id, false };
+    ACCEPTED(&cluster, removal);
+    REFUSED(&cluster, join);
+}
+
 static void its_messages_say_only_what_a_voter_knows(void)
 {
     static struct message message;
@@ -201,6 +227,7 @@ static void a_copy_needs_its_key_and_its_place(void)
 static const struct unit_test tests[] = {
     { "blanked commands give the blanked state", blanked_commands_give_the_blanked_state },
     { "it changes only itself", it_changes_only_itself },
+    { "joining again gains it nothing", joining_again_gains_it_nothing },
     { "its messages say only what a voter knows", its_messages_say_only_what_a_voter_knows },
     { "a split log costs no data", a_split_log_costs_no_data },
     { "a data node is the better voter", a_data_node_is_the_better_voter },

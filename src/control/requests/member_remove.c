@@ -196,6 +196,10 @@ static void member_remove_step(struct request *request)
         member_remove_begin(request);
     if (!request->open)
         return;
+    /* An untrusted witness may join again to get away. */
+    const struct member *present = cluster_member(manager_snapshot(manager).cluster, task->node_id);
+    if (present && present->keys.untrusted && !task->seen)
+        task->raft_id = present->raft_id;
     const struct member *member = cluster_member_by_raft(manager_snapshot(manager).cluster, task->raft_id);
     if (!member ||
         (manager_snapshot(manager).node->removed && task->raft_id == manager_snapshot(manager).node->raft_id)) {

@@ -7,6 +7,7 @@
 
 #define PERMITS_MAX (2 * MEMBERS_MAX)
 #define INVITATIONS_MAX MEMBERS_MAX /* that admit at the same time */
+#define RAFT_ID_ENDINGS 1000        /* see rules_next_raft_id() */
 
 struct cluster;
 

@@ -77,6 +77,10 @@ void rules_end_invitations(struct cluster *cluster, const struct command *comman
 
 /* rules_trust.c: the witness is untrusted from now on. has_read: it knows the secrets of the log. */
 void rules_mark_untrusted(struct cluster *cluster, const struct command *command, struct member *member, bool has_read);
+/* What JOIN refuses an untrusted witness. */
+enum apply_result rules_check_untrusted(const struct cluster *cluster, const struct command_join *join, char *reason);
+/* Gives one out. Such a witness can use ids up by joining again, and no two members may share their terms (G10.4). */
+uint64_t rules_next_raft_id(struct cluster *cluster);
 /* A host that is not trusted any more may know the log key. */
 void rules_drop_log_key(struct cluster *cluster);
 

@@ -192,6 +192,8 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
     enum apply_result refused = join_refused(cluster, command, reason);
     const struct command_join *join = &command->join;
 
+    if (refused == APPLY_OK && cluster->format >= 3 && join->untrusted)
+        refused = rules_check_untrusted(cluster, join, reason);
     if (refused == APPLY_OK && cluster->format >= 2)
         refused = rules_use_permit(cluster, command, reason);
     if (refused != APPLY_OK)
@@ -202,6 +204,7 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
     bool left = cluster->removed_count > 0 || (cluster->format >= 2 && cluster->epoch != 0);
     bool anew = join->kind == NODE_DATA &&
                 (member ? member->start_no != 0 || member->slot_no != 0 : left); /* perhaps it was this node */
+    uint64_t raft_id = rules_next_raft_id(cluster);
     bool was_trusted = member && !member->keys.untrusted;
     if (!member)
         member = &cluster->members[cluster->member_count++];
@@ -209,7 +212,7 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
         cluster->config_version = cluster->version;
     /* The member is not registered, does not vote, and has no directory yet. DIRECTORY sets the directory, because it
      * compares it with those of all other members (R20). */
-    *member = (struct member){ .node_id = join->node_id, .kind = join->kind, .raft_id = ++cluster->raft_id_last };
+    *member = (struct member){ .node_id = join->node_id, .kind = join->kind, .raft_id = raft_id };
     member->slot_no = anew ? member->raft_id : 0;
     if (cluster->format >= 2)
         member->keys = (struct member_keys){ .key = join->key, .named = join->named };

@@ -1,6 +1,9 @@
 /* rules_trust.c - DISTRUST: a witness becomes untrusted. LOG_KEY: the key that such witnesses lack. See keys.h. */
 #include "core/log/rules.h"
 
+#define DIGITS "0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
 void rules_drop_log_key(struct cluster *cluster)
 {
     if (cluster->log_key.no != 0 || cluster_find_untrusted(cluster))
@@ -19,6 +22,32 @@ void rules_mark_untrusted(struct cluster *cluster, const struct command *command
         return;
     rules_end_invitations(cluster, command);
     cluster->admissions.spoiled = true;
+}
+
+enum apply_result rules_check_untrusted(const struct cluster *cluster, const struct command_join *join, char *reason)
+{
+    const struct member *same = cluster_member(cluster, join->node_id);
+    const char *name = join->name;
+    bool keeps_name = same && strcmp(same->name, name) == 0;
+
+    if (!key_is_set(&join->permit) && (!keeps_name || same->being_removed))
+        return rules_refuse(reason, "an untrusted witness needs an invitation for another name, or after its removal");
+    /* Status puts the name into commands that operators paste. */
+    if (!keeps_name && (name[0] == '-' || name[strspn(name, LETTERS DIGITS "_.-")] || !name[strspn(name, DIGITS)]))
+        return rules_refuse(reason, "the name of an untrusted witness has only letters, digits, '_', '.' and '-', and "
+                                    "is no number: choose another node_name");
+    return APPLY_OK;
+}
+
+uint64_t rules_next_raft_id(struct cluster *cluster)
+{
+    for (bool taken = true; taken;) {
+        taken = false;
+        cluster->raft_id_last++;
+        for (uint32_t i = 0; i < cluster->member_count && cluster->log_key.no != 0; i++)
+            taken = taken || (cluster->raft_id_last - cluster->members[i].raft_id) % RAFT_ID_ENDINGS == 0;
+    }
+    return cluster->raft_id_last;
 }
 
 void fields_distrust(struct walk *walk, struct command *command)

@@ -12,6 +12,9 @@
 #define PROPOSE_AGAIN_US 300000
 #define MARK_PATH_SIZE (PATH_SIZE + 8)
 
+_Static_assert(RAFT_ID_ENDINGS % CONSENSUS_TERM_OWNERS == 0 && CONSENSUS_TERM_OWNERS % RAFT_ID_ENDINGS == 0,
+               "each member needs terms of its own");
+
 /* The keyring knows it before the log is applied. What a removed member has sent last may still wait to be read. */
 static bool distrust_asks(void *ctx, uint64_t raft_id)
 {

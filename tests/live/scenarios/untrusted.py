@@ -259,7 +259,7 @@ def untrusted_hostile(trial):
     trial.no_failover()
 
 
-@scenario(durability=None, bare=DAEMONS_ONLY)
+@scenario(durability=None, root=True, bare=DAEMONS_ONLY)
 def untrusted_breaks_its_vote(stage, _note):
     """it denies that the primary has committed alone, and lets the standby win: the primary keeps these commits"""
     cluster = stage.new_cluster(failure_timeout="3s", lease_ttl="6s", rejoin="clone")
@@ -272,14 +272,16 @@ def untrusted_breaks_its_vote(stage, _note):
     witness.start_daemon()
     wait_for("a commit without the standby", lambda: not primary.sql("CREATE TABLE IF NOT EXISTS alone AS SELECT 7") and
              [row["k"] for row in primary.status()["requirements"]] == [0], REGISTER_S)
-    for node in (primary, witness):
-        node.host.kill()
+    primary.host.link(False)
+    witness.host.kill()
     shutil.rmtree(witness.host.path("state", "raft"))
     os.rename(witness.host.path("earlier"), witness.host.path("state", "raft"))
     for node in (standby, witness):
         node.boot()
     cluster.wait_primary(not_node=primary, deadline_s=REGISTER_S)
 
+    primary.host.link(True)
+    wait_event(primary, "a member has broken its vote")
     for _ in range(2):
         primary.host.kill()
         primary.boot()
