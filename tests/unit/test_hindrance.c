@@ -111,7 +111,24 @@ static void a_copy_is_cut_after_a_word(void)
     CU_ASSERT_STRING_EQUAL(text, "/one/long/path/of/a");
 }
 
+static void a_wait_that_flickers_follows_the_settings(void)
+{
+    static struct cluster cluster;
+    static struct node_view view = { .node_id = A, .hello = true };
+    const struct finding *finding = &view.service.findings[HINDRANCE_WAITING];
+
+    agreed_four(&cluster, 1);
+    view.pg = (struct pg_status){ .state = PG_PRIMARY, .from_files = true, .conf_present = true, .conf.sync_count = 1 };
+    service_observe(&view, &cluster, WORLD_NOW_US);
+    CU_ASSERT_PTR_NOT_NULL(strstr(finding->text, "config set durability async"));
+    cluster.policy.durability = DURABILITY_ASYNC;
+    view.pg.conf.sync_count = 0;
+    service_observe(&view, &cluster, WORLD_NOW_US + 1);
+    CU_ASSERT(finding->since_us != 0 && !strstr(finding->text, "config set"));
+}
+
 static const struct unit_test tests[] = {
+    { "a wait that flickers follows the settings", a_wait_that_flickers_follows_the_settings },
     { "only known refusals concern raftmgr alone", only_known_refusals_concern_raftmgr_alone },
     { "handovers have no circle", handovers_have_no_circle },
     { "a primary that serves some clients stays in the balancer", a_primary_that_serves_some_stays_in_the_balancer },
