@@ -484,5 +484,6 @@ dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 clean: ## remove what was built, but for the fetched libraft
 	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image sanitized asan clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
+include tools/ansible.mk
 include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)

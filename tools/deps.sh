@@ -1,5 +1,5 @@
 #!/bin/sh
-# deps.sh [demo|package|routes|peers] - installs what building and testing needs, with apt, and has libraft built. Quick when nothing
+# deps.sh [ansible|demo|package|routes|peers] - installs what building and testing needs, with apt, and has libraft built. Quick when nothing
 # is missing. With "demo", only what the demonstration needs. With "package", only what building a package needs. With "routes",
 # only promtool, Barman, Chromium, and the programs by which clients find the primary in a live test: they are large, so only
 # `make test-all` installs them. With "peers", only the other failover managers and what else `make bench-peers` needs.
@@ -91,6 +91,11 @@ if [ "${1-}" = routes ]; then
     exec "$HERE/tools/vip-manager.sh"
 fi
 
+if [ "${1-}" = ansible ]; then
+    [ -z "$(missing ansible-core ansible-lint)" ] || install ansible-core ansible-lint
+    exit
+fi
+
 if [ "${1-}" = peers ]; then
     absent=$(missing python3-etcd python3-matplotlib openssh-client pg-auto-failover-cli "postgresql-$(newest_major)-auto-failover")
     # shellcheck disable=SC2086 # a list of words
@@ -106,7 +111,7 @@ case ${1-} in
 "") wanted="$BUILD_PACKAGES $DEMO_PACKAGES $TEST_PACKAGES $CHECK_PACKAGES" ;;
 demo) wanted="$BUILD_PACKAGES $DEMO_PACKAGES" ;;
 package) wanted="$BUILD_PACKAGES $DEBIAN_PACKAGES" ;;
-*) die "'$1' is none of demo, package, routes and peers" ;;
+*) die "'$1' is none of ansible, demo, package, routes and peers" ;;
 esac
 case $RELEASE in
 13) wanted="$wanted libraft-dev" ;;

@@ -1,0 +1,140 @@
+"""look.py REQUEST - prints what this host has of the clusters in REQUEST, as JSON. It changes nothing.
+
+It runs before raftmgr is installed, too. Its output is in Ansible's log, so it has no values of settings.
+"""
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import time
+from pathlib import Path
+from typing import Any
+
+Json = dict[str, Any]
+
+SETTLE_S = 20  # for a daemon that starts, or a failover under way
+FIRST_USER_OID = 16384
+MEMBER_KEYS = ("node_id", "node_name", "kind", "role", "registered", "reachable", "restart")
+DURABILITY = ("durability", "synchronous_count", "synchronous_locations")
+
+
+def output(*words: str) -> str:
+    if not shutil.which(words[0]):
+        return ""
+    return subprocess.run(words, capture_output=True, encoding="utf-8", errors="replace", check=False, timeout=120,
+                          stdin=subprocess.DEVNULL, env={**os.environ, "LC_ALL": "C"}).stdout
+
+
+def read(path: Path) -> str:
+    return path.read_text(encoding="utf-8", errors="replace") if path.exists() else ""
+
+
+def pairs(text: str, separator: str) -> dict[str, str]:
+    return dict(line.strip().partition(separator)[::2] for line in text.splitlines())
+
+
+def package(name: str, wanted: str) -> Json:
+    """wanted: "" for any version, "newest", a package file, or the least version."""
+    state, _, version = output("dpkg-query", "-Wf", "${db:Status-Status} ${Version}", name).partition(" ")
+    present = state not in ("", "not-installed", "config-files", "half-installed")
+    if wanted == "newest":
+        wanted = pairs(output("apt-cache", "policy", name), ": ").get("Candidate", "")
+    elif wanted.startswith("/"):
+        wanted = output("dpkg-deb", "--field", wanted, "Version").strip()
+    older = present and subprocess.call(["dpkg", "--compare-versions", version, "lt", wanted]) == 0
+    return {"present": present, "older": older, "unfinished": present and state != "installed"}
+
+
+def content(directory: Path) -> str:
+    """"none"; "fresh", a server without tables and databases of users; or "data", which is all else."""
+    if not directory.exists() or not set(os.listdir(directory)) - {"lost+found"}:
+        return "none"
+    if not (directory / "global/pg_control").exists() or (directory / "backup_label").exists():
+        return "data"
+    numbers = (path.name for pattern in ("base/*", "pg_tblspc/*", "base/*/*") for path in directory.glob(pattern))
+    return "data" if any(name.isdigit() and int(name) >= FIRST_USER_OID for name in numbers) else "fresh"
+
+
+def server(node: Json, configured: str) -> Json:
+    """The server of raftmgr.conf, or else Debian's server on the cluster's port."""
+    servers = json.loads(output("pg_lsclusters", "--json") or "[]")
+    found: Json = next((row for row in servers
+                        if (row.get("pgdata") == configured if configured else int(row["port"]) == node["port"])), {})
+    directory = Path(configured or found.get("pgdata") or node["data_directory"])
+    control = directory / "global/pg_control"
+    return {
+        "name": found.get("cluster"),
+        "major": str(found.get("version", node["major"])),
+        "directory": str(directory),
+        "content": content(directory),
+        "runs": bool(found.get("running")),
+        "debian_starts": found.get("start") == "auto",
+        "system": str(int.from_bytes(control.read_bytes()[:8], sys.byteorder)) if control.exists() else None,
+        "standby": (directory / "standby.signal").exists(),
+        "of_cluster": (directory / "raftmgr.id").exists(),
+    }
+
+
+def status(node: Json) -> Json:
+    deadline = time.monotonic() + SETTLE_S
+    while True:
+        whole = json.loads(output(*node["rmctl"], "status", "--json") or "{}")
+        serves = bool(whole.get("writable") and not whole.get("operation") and whole["node"]["hello_applied"])
+        if serves or whole.get("state", "member") != "member" or time.monotonic() > deadline:
+            break
+        time.sleep(0.5)
+    return {
+        "state": whole.get("state"),
+        "serves": serves,
+        "paused": whole.get("paused"),
+        "changing": (whole.get("change") or {}).get("open"),
+        "system": (whole.get("cluster") or {}).get("system_identifier"),
+        "survivable": (whole.get("survivable") or {}).get("one_more_failure"),
+        "members": [{key: row.get(key) for key in MEMBER_KEYS} for row in whole.get("members") or []],
+    }
+
+
+def instance(node: Json) -> Json:
+    config = Path(node["config"])
+    settings, unit, exported = {}, {}, {}
+    if config.exists():
+        settings = pairs(output(*node["rmctl"], "--dump-config"), "|")
+        unit = pairs(output("systemctl", "show", "--timestamp=unix", node["unit"]), "=")
+        exported = pairs(output(*node["rmctl"], "config", "export"), " = ")
+    state = Path(settings.get("state_directory") or node["state_directory"])
+    member = pairs(read(state / "member"), " ")
+    active = unit.get("ActiveState") in ("active", "activating", "reloading")
+    started = unit.get("ExecMainStartTimestamp", "").lstrip("@")
+    return {
+        "configured": config.exists(),
+        "identity": [int(settings["node_id"]), settings["node_name"], settings["node_kind"]] if settings else None,
+        "joins": bool(settings.get("join")),
+        "source": dict(re.findall(r"\b(host|port)\s*=\s*'?([^\s']+)", settings.get("conninfo", ""))),
+        "has_block": "# BEGIN Ansible" in read(config),
+        "cluster_id": member.get("cluster", "").lstrip("0"),
+        "removed": member.get("removed") == "1",
+        "cloning": read(state / "unfinished").startswith("clone"),
+        "active": active,
+        "enabled": unit.get("UnitFileState") == "enabled",
+        "stale": active and started.isdigit() and int(config.stat().st_mtime) > int(started),
+        "durability": {name: exported.get(name, "").strip("'") or None for name in DURABILITY},
+        "status": status(node) if active else {},
+        "server": {} if node["witness"] else server(node, settings.get("data_directory", "")),
+    }
+
+
+def main() -> None:
+    request = json.loads(sys.argv[1])
+    if request["nodes"] and not shutil.which("apt-get"):
+        sys.exit("the role raftmgr needs Debian, and this host has no apt-get")
+    print(json.dumps({
+        "layout": request["layout"],
+        "packages": {name: package(name, wanted) | {"wanted": wanted} for name, wanted in request["packages"].items()},
+        "nodes": {node["cluster"]: instance(node) for node in request["nodes"]},
+    }))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,405 @@
+"""Decides what the role does, from raftmgr_clusters and from what files/look.py has seen. It acts on nothing.
+
+A cluster whose state is in doubt gets no step, and a sentence that says why. A plan has no values of settings.
+"""
+import hashlib
+import json
+import re
+from dataclasses import dataclass, field
+from typing import Any
+
+Json = dict[str, Any]
+
+STEPS = ("install", "start", "found", "prepare", "join", "remove", "retire", "configure", "manage")
+CLUSTER_KEYS: Json = {"postgresql": (int, str), "port": int, "peer_port": int, "nodes": dict, "node_settings": dict,
+                      "settings": dict, "parameters": dict, "hba": list}
+NODE_KEYS: Json = {"id": int, "witness": bool, "state": str, "name": str, "address": str, "data_directory": str,
+                   "settings": dict}
+FIXED_SETTINGS = {"node_id", "node_name", "node_kind", "data_directory", "state_directory", "runtime_directory",
+                  "control_socket", "join"}
+
+
+class Refused(ValueError):
+    """The message is for the operator."""
+
+
+def require(condition: object, message: str) -> None:
+    if not condition:
+        raise Refused(message)
+
+
+def names(nodes: list[Json]) -> str:
+    return ", ".join(node["host"] for node in nodes)
+
+
+# -- the variables ------------------------------------------------------------------------------------------------------------
+
+def check_keys(where: str, given: Any, known: Json, required: tuple[str, ...]) -> None:
+    require(isinstance(given, dict) and all(given.get(key) for key in required), f"{where} needs {' and '.join(required)}")
+    for key, value in given.items():
+        require(key in known, f"{where}.{key} is unknown: the keys are {', '.join(known)}")
+        # Ansible makes a text of a number that a template gives.
+        require(str(value).isdigit() and int(value) > 0 if known[key] is int else isinstance(value, known[key]),
+                f"{where}.{key} has a wrong type or value" + (": put it in quotes" if isinstance(value, float) else ""))
+
+
+def read_node(name: str, cluster: Json, host: str) -> Json:
+    where, given = f"raftmgr_clusters.{name}.nodes.{host}", cluster["nodes"][host]
+    check_keys(where, given, NODE_KEYS, ("id",))
+    require(given.get("state", "present") in ("present", "absent"), f"{where}.state is neither present nor absent")
+    settings = {*cluster.get("node_settings", {}), *given.get("settings", {})}
+    require(not settings & FIXED_SETTINGS, f"{where}: settings cannot change {', '.join(settings & FIXED_SETTINGS)}")
+    named = name != "default"
+    config = f"/etc/raftmgr/{name}/raftmgr.conf" if named else "/etc/raftmgr/raftmgr.conf"
+    version = str(cluster["postgresql"])
+    major, server = version.partition(".")[0], name if named else "main"
+    return {
+        "cluster": name, "host": host, "id": int(given["id"]),
+        "name": given.get("name", host if re.fullmatch(r"[\d.]+", host) else host.partition(".")[0]),
+        "witness": given.get("witness", False), "absent": given.get("state") == "absent", "has_settings": bool(settings),
+        "address": given.get("address"), "port": int(cluster.get("port", 5432)), "peer_port": cluster.get("peer_port"),
+        "major": major, "minor": version if version != major else "", "server_name": server,
+        "data_directory": given.get("data_directory", f"/var/lib/postgresql/{major}/{server}"),
+        "config": config, "state_directory": f"/var/lib/raftmgr-{name}" if named else "/var/lib/raftmgr",
+        "unit": f"raftmgrd@{name}" if named else "raftmgrd",
+        "rmctl": ["rmctl", "--cluster", name] if named else ["rmctl", "-f", config],
+    }
+
+
+def read_nodes(clusters: Json) -> list[Json]:
+    require(isinstance(clusters, dict) and clusters, "raftmgr_clusters has no cluster for this host: set it for all hosts")
+    nodes = []
+    for name, cluster in clusters.items():
+        where = f"raftmgr_clusters.{name}"
+        require(isinstance(name, str) and re.fullmatch(r"[A-Za-z0-9][\w-]{0,39}", name, re.ASCII),
+                f"{where}: a name is a text of up to 40 letters, digits, _ and -")
+        check_keys(where, cluster, CLUSTER_KEYS, ("postgresql", "nodes"))
+        require(re.fullmatch(r"\d+(\.\d+)?", str(cluster["postgresql"])), f'{where}.postgresql is not like 15 or "15.8"')
+        own = [read_node(name, cluster, host) for host in cluster["nodes"]]
+        for key in ("id", "name"):
+            require(len({str(node[key]).lower() for node in own}) == len(own), f"{where}: two nodes have the same {key}")
+        require(any(not node["witness"] and not node["absent"] for node in own), f"{where} needs a node with data")
+        nodes += own
+    ports: dict[tuple[str, int], str] = {}
+    for node in nodes:
+        if not node["witness"] and not node["absent"]:
+            other = ports.setdefault((node["host"], node["port"]), node["cluster"])
+            require(other == node["cluster"], f"{other} and {node['cluster']} have the same port on {node['host']}")
+    return nodes
+
+
+def digest(nodes: list[Json]) -> str:
+    return hashlib.sha256(json.dumps(nodes).encode()).hexdigest()[:16]
+
+
+def request(clusters: Json, host: str, raftmgr: str, newest: bool) -> Json:
+    """The argument of look.py. raftmgr: its package file on the host, its version, or ""."""
+    nodes = read_nodes(clusters)
+    own = [node for node in nodes if node["host"] == host]
+    packages = {}
+    for node in own:
+        if node["absent"]:
+            continue
+        packages["raftmgr"] = raftmgr
+        if not node["witness"]:
+            require(packages.setdefault(f"postgresql-{node['major']}", node["minor"]) == node["minor"],
+                    f"the clusters on {host} ask for different minor versions of PostgreSQL {node['major']}")
+    return {"layout": digest(nodes), "nodes": own,
+            "packages": {name: wanted or ("newest" if newest else "") for name, wanted in packages.items()}}
+
+
+# -- one cluster --------------------------------------------------------------------------------------------------------------
+
+@dataclass
+class Cluster:
+    """Each of `nodes` has what its host has seen, too. The hosts of `unseen` are not in the play, or have failed."""
+    nodes: list[Json]
+    unseen: list[Json]
+    imports: bool
+    status: Json = field(default_factory=dict)
+    steps: list[Json] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+    refused: list[str] = field(default_factory=list)
+
+    def add(self, step: str, node: Json, text: str = "", **more: Any) -> None:
+        kept = {key: node[key] for key in ("cluster", "host", "rmctl", "unit", "config", "witness")}
+        kept["configures"] = node["has_settings"] or node["has_block"]
+        self.steps.append({"step": step, "text": text and f"{node['cluster']}: {text}", **kept, **more})
+
+    def member(self, node: Json) -> Json:
+        return next((row for row in self.status.get("members", []) if row["node_id"] == node["id"]), {})
+
+    def is_complete(self) -> bool:
+        return bool(self.status) and all(row["reachable"] for row in self.status["members"])
+
+    def present(self) -> list[Json]:
+        return [node for node in self.nodes if not node["absent"]]
+
+
+def identity(node: Json) -> list[Any]:
+    return [node["id"], node["name"], "witness" if node["witness"] else "data"]
+
+
+def is_admitted(node: Json) -> bool:
+    return bool(node["cluster_id"]) and not node["removed"]
+
+
+def check_host(node: Json) -> None:
+    host, server = node["host"], node["server"]
+    if node["configured"]:
+        require(node["identity"], f"rmctl is missing on {host}, or cannot read {node['config']}: run rmctl config check")
+        require(node["identity"] == identity(node), f"{host} is node {node['identity']}, but {identity(node)} in the variables")
+    else:
+        require(not node["cluster_id"], f"{host} has the state of a member, but no {node['config']}: restore that file")
+    if server and not node["absent"]:
+        require(server["major"] == node["major"],
+                f"the server on {host} is PostgreSQL {server['major']}, not {node['major']}: correct postgresql or port")
+
+
+def setup(node: Json) -> Json:
+    """The commands that make server and raftmgr.conf; empty where these exist."""
+    server = node["server"]
+    if node["configured"]:
+        return {"create": [], "init": []}
+    create = []
+    if server and not server["name"]:
+        require(server["content"] == "none",
+                f"{server['directory']} on {node['host']} is not empty, and is no server of Debian on port {node['port']}")
+        create = ["pg_createcluster", node["major"], node["server_name"], f"--port={node['port']}",
+                  f"--datadir={server['directory']}"]
+    options = {"cluster": node["cluster"], "node-id": node["id"], "node-name": node["name"], "address": node["address"],
+               "peer-port": node["peer_port"], "pgdata": server.get("directory")}
+    return {"create": create, "init": ["rmctl", "init", *(f"--{key}={value}" for key, value in options.items() if value)]}
+
+
+def plan_founding(cluster: Cluster) -> None:
+    """No host that was seen is a member. That proves nothing about the others."""
+    require(not cluster.unseen, f"it may exist on {names(cluster.unseen)}, which this run does not reach: it is not founded")
+    former = [node for node in cluster.nodes
+              if node["joins"] or node["server"].get("of_cluster") or node["server"].get("standby")]
+    require(not former, f"files on {names(former)} are of an earlier cluster or of a standby: it is not founded again")
+    begun = [node for node in cluster.nodes if node["configured"] or node["server"].get("content") == "data"]
+    require(len(begun) <= 1, f"each of {names(begun)} has data or a raftmgr.conf, and only one can be the founder")
+    founder = (begun or [node for node in cluster.present() if not node["witness"]])[0]
+    require(not founder["absent"] and not founder["witness"],
+            f"{founder['host']} has data or a raftmgr.conf, but is to be absent or a witness")
+    server = founder["server"]
+    start = [] if server["runs"] else ["pg_ctlcluster", founder["major"], server["name"] or founder["server_name"], "start"]
+    cluster.add("found", founder, f"found it on {founder['host']}", start=start, **setup(founder))
+    for node in cluster.present():
+        if node is not founder:
+            cluster.add("later", node, f"join {node['host']}", **setup(node))
+
+
+def clone_command(cluster: Cluster, node: Json, contact: Json) -> list[str]:
+    """Only a server without data is moved aside. rmctl knows its own unfinished copy without --force."""
+    server = node["server"]
+    if not server:
+        return []
+    if server["content"] == "data" and not node["cloning"]:
+        require(node["configured"] and server["standby"] and server["system"] == cluster.status["system"],
+                f"{node['host']} has data in {server['directory']}, and does not join: move it away if it is not needed")
+        return []
+    force = [] if server["content"] == "data" else ["--force"]
+    return [*node["rmctl"], "standby", "clone", "--fast-checkpoint", *force,
+            *(f"--{key}={value}" for key, value in contact["source"].items())]
+
+
+def plan_join(cluster: Cluster, node: Json, contact: Json) -> None:
+    member = cluster.member(node)
+    register = [*node["rmctl"], "witness" if node["witness"] else "standby", "register"]
+    invite = []
+    if not is_admitted(node):
+        require(not member.get("reachable") and member.get("role") != "primary",
+                f"node {node['name']} runs on another host than {node['host']}")
+        require(node["joins"] or node["removed"] or not node["configured"],
+                f"{node['host']} was prepared as a founder, but the cluster exists: remove its {node['config']}")
+        invite = [*contact["rmctl"], "member", "invite", "--once", *([f"--replace={node['name']}"] if member else [])]
+        register += ["--force"] if member or node["removed"] else []
+        register += ["--join"] if node["configured"] else []
+    cluster.add("join", node, f"{'replace' if member and invite else 'join'} {node['host']}", contact=contact["host"],
+                invite=invite, clone=clone_command(cluster, node, contact), register=register, **setup(node))
+
+
+def plan_membership(cluster: Cluster, contact: Json | None) -> None:
+    cluster.notes += [f"the member {row['node_name']} is not in the variables, and stays" for row in cluster.status["members"]
+                      if row["node_id"] not in [node["id"] for node in cluster.nodes + cluster.unseen]]
+    for node in cluster.nodes + [node for node in cluster.unseen if node["absent"]]:
+        member = cluster.member(node)
+        require(not member or [member["node_id"], member["node_name"], member["kind"]] == identity(node),
+                f"node {node['id']} is {member.get('node_name')} ({member.get('kind')}), but {identity(node)} in the variables")
+        if node["absent"] and (node.get("active") or node.get("enabled")):
+            stops = node["active"] and node["cluster_id"] and node["server"].get("runs")
+            cluster.add("later" if member else "retire", node, f"stop raftmgrd on {node['host']}",
+                        directory=node["server"]["directory"] if stops else "")
+        if not member if node["absent"] else member.get("registered") and is_admitted(node):
+            continue
+        if not contact:
+            cluster.refused.append(f"to add or remove {node['host']}, the run needs a member with data that stays")
+        elif node["absent"]:
+            cluster.add("remove", contact, f"remove {node['host']}", name=node["name"], primary=member["role"] == "primary",
+                        successor=contact["name"])
+        else:
+            try:
+                plan_join(cluster, node, contact)
+            except Refused as refusal:
+                cluster.refused.append(str(refusal))
+
+
+def plan_existing(cluster: Cluster) -> None:
+    known = [node for node in cluster.nodes if node["cluster_id"]]
+    require(len({node["cluster_id"] for node in known}) == 1, f"{names(known)} are members of different clusters")
+    require(not any(node["status"].get("paused") for node in known if not node["removed"]), "it is paused: run rmctl unpause")
+    for node in cluster.present():
+        if is_admitted(node) and not (node["active"] and node["enabled"]) and not node["cloning"]:
+            cluster.add("start", node, f"start and enable raftmgrd on {node['host']}")
+    serving = [node for node in known if node["status"].get("serves") and node["status"]["state"] == "member"]
+    if not serving:
+        cluster.refused.append("it exists, but no host of this run says that it accepts writes: see rmctl status")
+        return
+    require(len({row["node_id"] for node in serving for row in node["status"]["members"] if row["role"] == "primary"}) == 1,
+            f"{names(serving)} do not name the same primary: see rmctl status")
+    cluster.status = min(serving, key=lambda node: bool(node["witness"]))["status"]
+    require(not cluster.status["changing"], "an upgrade or a restore is open: see rmctl status")
+    # A witness may be untrusted, so a node with data runs all commands that change the cluster.
+    contact = min((node for node in serving if not node["witness"] and not node["absent"]),
+                  key=lambda node: bool(cluster.member(node)["role"] != "primary"), default=None)
+    plan_membership(cluster, contact)
+    for node in cluster.present():
+        if is_admitted(node):
+            cluster.add("configure", node)
+    if contact:
+        plan_contact(cluster, contact)
+
+
+def plan_contact(cluster: Cluster, contact: Json) -> None:
+    steps = {step["step"] for step in cluster.steps}
+    if contact["server"]["debian_starts"] and cluster.member(contact)["role"] == "primary":
+        cluster.add("found", contact, f"finish the founding on {contact['host']}", start=[], **setup(contact))
+    # A new node may need a rule of pg_hba.conf, and a removal a lower durability. A higher one needs the new nodes first.
+    if cluster.imports and steps & {"join", "remove"}:
+        cluster.add("prepare", contact, kept=contact["durability"] if "join" in steps else {})
+    lacking = any(not cluster.member(node).get("registered") for node in cluster.nodes + cluster.unseen
+                  if not node["absent"] and not node["witness"])
+    pending = any(row["restart"] for row in cluster.status["members"])
+    cluster.add("manage", contact, imports=cluster.imports, kept=contact["durability"] if lacking else {}, pending=pending,
+                complete=cluster.is_complete())
+    if pending and not cluster.is_complete():
+        cluster.notes.append("PostgreSQL is not restarted while a member is down")
+    if lacking and cluster.imports:
+        cluster.notes.append("the durability does not change until all nodes with data have joined")
+
+
+def plan_cluster(cluster: Cluster) -> None:
+    try:
+        for node in cluster.nodes:
+            check_host(node)
+        if any(node["cluster_id"] for node in cluster.nodes):
+            plan_existing(cluster)
+        elif cluster.present():
+            plan_founding(cluster)
+    except Refused as refusal:
+        cluster.steps, cluster.status = [], {}
+        cluster.refused.append(str(refusal))
+
+
+# -- all hosts ----------------------------------------------------------------------------------------------------------------
+
+def apt_arguments(packages: Json) -> list[Json]:
+    """For the module apt, which takes either names or a file."""
+    listed, files = [], []
+    for name, package in packages.items():
+        wanted = package["wanted"]
+        if wanted.startswith("/"):
+            files.append({"deb": wanted})
+            continue
+        version = "" if wanted in ("", "newest") else f"={wanted}" + ("" if name == "raftmgr" else "-*")
+        listed.append({"name": [each + version for each in dict.fromkeys((name, name.replace("-", "-client-")))],
+                       "state": "present" if version else "latest"})
+    return listed + files
+
+
+def plan_host(host: str, packages: Json, clusters: list[Cluster], result: Json) -> None:
+    """Packages belong to the host, so an update waits for all of its clusters."""
+    own = [(cluster, node) for cluster in clusters for node in cluster.present() if node["host"] == host]
+    members = [(cluster, node) for cluster, node in own if is_admitted(node)]
+    due = {name: row for name, row in packages.items() if not row["present"] or (row["older"] and not members)}
+    unfinished = any(row["unfinished"] for row in packages.values())
+    if unfinished or (due and any(step["host"] == host for cluster, _ in own for step in cluster.steps)):
+        result["install"][host] = {"apt": apt_arguments(due), "postgresql": bool(set(due) - {"raftmgr"}),
+                                   "unfinished": unfinished}
+        result["todo"].append(f"{host}: install {', '.join(due or packages)}")
+    older = {name: row for name, row in packages.items() if row["older"]}
+    units = [node["unit"] for _, node in members if node["stale"] and "raftmgr" not in older]
+    if not members or not (older or units):
+        return
+    text = " and ".join([f"update {name}" for name in older] + [f"restart {unit}" for unit in units])
+    weak = [node["cluster"] for cluster, node in members if not cluster.is_complete()]
+    if weak:
+        result["refused"].append(f"{host}: cannot {text} while {', '.join(weak)} is not complete")
+        return
+    result["todo"].append(f"{host}: {text}")
+    result["update"].append({
+        "host": host, "apt": apt_arguments(older), "units": units,
+        "rank": max(("witness", "standby", "primary").index(cluster.member(node).get("role", "standby"))
+                    for cluster, node in members),
+        "clusters": [{"cluster": node["cluster"], "rmctl": node["rmctl"], "survivable": cluster.status["survivable"],
+                      "new_server": not node["witness"] and f"postgresql-{node['major']}" in older,
+                      "pending": any(row["restart"] for row in cluster.status["members"])}
+                     for cluster, node in members]})
+
+
+def harmless(value: Any) -> Any:
+    """Ansible would run a template in a text that a host has sent."""
+    if isinstance(value, dict):
+        return {harmless(key): harmless(each) for key, each in value.items()}
+    if isinstance(value, list):
+        return [harmless(each) for each in value]
+    return value.replace("{", "(") if isinstance(value, str) else value
+
+
+def plan(variable: Json, outputs: dict[str, str]) -> Json:
+    """For each of STEPS, the work by host. "update" has hosts in their order; "todo", "notes" and "refused" are texts."""
+    nodes = read_nodes(variable)
+    looks = {host: harmless(json.loads(text)) for host, text in outputs.items()}
+    require({look["layout"] for look in looks.values()} <= {digest(nodes)}, "raftmgr_clusters is not the same for all hosts")
+    result: Json = {**{step: {} for step in STEPS}, "update": [], "todo": [], "notes": [], "refused": []}
+    clusters = {}
+    for name, given in variable.items():
+        own = [node for node in nodes if node["cluster"] == name]
+        clusters[name] = Cluster([looks[node["host"]]["nodes"][name] | node for node in own if node["host"] in looks],
+                                 [node for node in own if node["host"] not in looks],
+                                 imports=bool({"settings", "parameters", "hba"} & set(given)))
+        plan_cluster(clusters[name])
+    for host, look in looks.items():
+        plan_host(host, look["packages"], list(clusters.values()), result)
+    result["update"].sort(key=lambda turn: turn["rank"])
+    for name, cluster in clusters.items():
+        result["notes"] += [f"{name}: {text}" for text in cluster.notes]
+        result["refused"] += [f"{name}: {text}" for text in cluster.refused]
+        result["todo"] += [step["text"] for step in cluster.steps if step["text"]]
+        for step in cluster.steps:
+            if step["step"] in STEPS:
+                result[step["step"]].setdefault(step["host"], []).append(step)
+    return result
+
+
+def is_complete(text: str, survivable: bool) -> bool:
+    """By `rmctl status --json`, a host may be updated. Its exit status would count a pending restart against that."""
+    status = json.loads(text or "{}")
+    return bool(status.get("writable") and not status["operation"] and status["node"]["hello_applied"]
+                and (status["survivable"]["one_more_failure"] or not survivable)
+                and all(row["reachable"] and (row["role"] != "standby" or row["streaming"] or row["apply_delay_ms"])
+                        for row in status["members"]))
+
+
+def can_hand_over(text: str) -> bool:
+    """By `rmctl status --json`, this node is the primary, and another one could be."""
+    status = json.loads(text)
+    return status["primary"]["node_id"] == status["node"]["node_id"] and any(row["rank"] for row in status["candidates"])
+
+
+class FilterModule:
+    def filters(self) -> Json:
+        return {"raftmgr_request": request, "raftmgr_plan": plan, "raftmgr_is_complete": is_complete,
+                "raftmgr_can_hand_over": can_hand_over}

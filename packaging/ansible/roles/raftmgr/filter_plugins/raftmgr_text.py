@@ -1,0 +1,62 @@
+"""Writes settings in raftmgr's syntax, and takes their values out of what the role prints: any of them may be a secret."""
+import re
+from typing import Any
+
+Json = dict[str, Any]
+
+
+def words(value: Any) -> list[str]:
+    values = value if isinstance(value, list) else [] if value is None else [value]
+    return [("on" if each else "off") if isinstance(each, bool) else str(each) for each in values]
+
+
+def lines(settings: Json) -> str:
+    text = ""
+    for name, value in settings.items():
+        for word in words(value):
+            quoted = re.sub(r"['\\\x00-\x1f]", lambda found: f"\\{ord(found[0]):03o}", word)
+            text += f"{name} = '{quoted}'\n"
+    return text
+
+
+def manifest(cluster: Json, kept: Json) -> str:
+    """For `rmctl config import`. The rules come first, so that the line of an error is the number of the rule."""
+    parameters = {f"postgresql.{name}": ", ".join(words(value))
+                  for name, value in cluster.get("parameters", {}).items() if value is not None}
+    return lines({"hba": cluster.get("hba")}) + lines({**cluster.get("settings", {}), **kept, **parameters, "end": "of settings"})
+
+
+def node_lines(cluster: Json, host: str) -> str:
+    return lines({**cluster.get("node_settings", {}), **cluster["nodes"][host].get("settings", {})})
+
+
+def changes(result: Json) -> list[str]:
+    """The names in the difference that `rmctl config import` has printed."""
+    return re.findall(r"^[+-] [\w.]+", result.get("stdout", ""), re.MULTILINE)
+
+
+def hide(text: str, cluster: Json) -> str:
+    """A message may quote a value, a word of it, or a part that was cut."""
+    tables = [cluster.get(key, {}) for key in ("settings", "parameters", "node_settings")]
+    tables += [node.get("settings", {}) for node in cluster["nodes"].values()]
+    values = " ".join([word for table in tables for value in table.values() for word in words(value)] +
+                      [rule.partition("=")[2] for rule in words(cluster.get("hba"))])
+    for piece in sorted(re.findall(r"[^\s'\"=,\\]{3,}", values), key=len, reverse=True):
+        text = re.sub(rf"(?<!\w){re.escape(piece)}(?!\w)", "***", text)
+    return re.sub(r"\w{5,}", lambda found: "***" if found[0] in values else found[0], text)
+
+
+def errors(result: Json, clusters: Json) -> list[str]:
+    """What a loop over steps of the plan has failed with. Standard output may be an invitation, and is left out."""
+    said = []
+    for each in result.get("results", []):
+        if each.get("failed"):
+            name = each["item"]["cluster"]
+            said += [f"{name}: {line}" for line in hide(each.get("stderr") or each["msg"], clusters[name]).splitlines() if line]
+    return said or ["see the task that has failed above"]
+
+
+class FilterModule:
+    def filters(self) -> Json:
+        return {"raftmgr_manifest": manifest, "raftmgr_node_lines": node_lines, "raftmgr_changes": changes,
+                "raftmgr_errors": errors}

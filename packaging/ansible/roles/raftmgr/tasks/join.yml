@@ -1,0 +1,90 @@
+---
+- name: Join the clusters
+  vars:
+    raftmgr_steps: "{{ raftmgr_plan.join[inventory_hostname] | default([]) }}"
+  block:
+    - name: Make the server
+      ansible.builtin.command:
+        argv: "{{ item.create + raftmgr_createcluster_options }}"
+      loop: "{{ raftmgr_steps }}"
+      loop_control:
+        label: "{{ item.cluster }}"
+      when: item.create | length > 0
+      changed_when: true
+
+    - name: Get an invitation
+      ansible.builtin.command:
+        argv: "{{ item.invite + ['--expires=' ~ raftmgr_invitation_expires] + (raftmgr_for_witness if item.witness else []) }}"
+      loop: "{{ raftmgr_steps }}"
+      loop_control:
+        label: "{{ item.cluster }}"
+      when: item.invite | length > 0
+      changed_when: true
+      vars:
+        raftmgr_for_witness: "{{ ['--witness'] + (['--untrusted'] if raftmgr_witness_untrusted | bool else []) }}"
+      delegate_to: "{{ item.contact }}"
+      register: raftmgr_invitations
+      no_log: true
+
+    # Without the filter string, Ansible would make a dictionary of the invitation.
+    - name: Prepare the node
+      ansible.builtin.command:
+        argv: "{{ item.init + ['--join'] + (['--witness'] if item.witness else []) }}"
+        stdin: "{{ raftmgr_invitations.results[raftmgr_index].stdout | default('') | string }}"
+      loop: "{{ raftmgr_steps }}"
+      loop_control:
+        label: "{{ item.cluster }}"
+        index_var: raftmgr_index
+      when: item.init | length > 0
+      changed_when: true
+      no_log: true
+
+    - name: Configure
+      ansible.builtin.import_tasks: configure.yml
+
+    - name: Stop a raftmgrd that a boot has started before the clone
+      ansible.builtin.systemd:
+        name: "{{ item.unit }}"
+        state: stopped
+      loop: "{{ raftmgr_steps }}"
+      loop_control:
+        label: "{{ item.cluster }}"
+      when: item.clone | length > 0 and item.init | length == 0
+
+    # It prints clone_command.
+    - name: Clone
+      ansible.builtin.command:
+        argv: "{{ item.clone }}"
+      loop: "{{ raftmgr_steps }}"
+      loop_control:
+        label: "{{ item.cluster }}"
+      when: item.clone | length > 0
+      changed_when: true
+      no_log: true
+
+    - name: Enable raftmgrd again
+      ansible.builtin.systemd:
+        name: "{{ item.unit }}"
+        enabled: true
+      loop: "{{ raftmgr_steps }}"
+      loop_control:
+        label: "{{ item.cluster }}"
+      when: item.init | length == 0
+
+    - name: Register the node
+      ansible.builtin.command:
+        argv: "{{ item.register + ['--timeout=' ~ raftmgr_timeout] }}"
+        stdin: "{{ raftmgr_invitations.results[raftmgr_index].stdout | default('') | string }}"
+      loop: "{{ raftmgr_steps }}"
+      loop_control:
+        label: "{{ item.cluster }}"
+        index_var: raftmgr_index
+      changed_when: true
+      throttle: 1
+      no_log: true
+  rescue:
+    - name: Fail
+      ansible.builtin.import_tasks: fail.yml
+
+- name: Look
+  ansible.builtin.import_tasks: look.yml

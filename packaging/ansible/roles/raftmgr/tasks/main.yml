@@ -1,0 +1,97 @@
+---
+# The role looks at the hosts, and makes a plan (filter_plugins/raftmgr_plan.py). It looks again after each change of the members.
+# Nothing is remembered from an earlier run, and the next run goes on where one was cut off.
+- name: Copy the package
+  ansible.builtin.copy:
+    src: "{{ raftmgr_package_file }}"
+    dest: "{{ raftmgr_package_copy }}"
+    mode: "0644"
+  when: raftmgr_request.packages | length > 0 and raftmgr_package_file | length > 0
+
+- name: Fetch the lists of packages
+  ansible.builtin.apt:
+    update_cache: true
+  changed_when: false
+  when: raftmgr_update | bool and not ansible_check_mode and raftmgr_request.packages | length > 0
+
+- name: Look
+  ansible.builtin.import_tasks: look.yml
+
+- name: Show the plan
+  ansible.builtin.debug:
+    msg: "{{ raftmgr_plan.todo + raftmgr_plan.notes }}"
+  changed_when: ansible_check_mode and raftmgr_plan.todo | length > 0
+  when: inventory_hostname == ansible_play_batch[0] and (raftmgr_plan.todo + raftmgr_plan.notes) | length > 0
+
+- name: Change the members
+  when: not ansible_check_mode
+  block:
+    - name: Install
+      ansible.builtin.include_tasks: install.yml
+      when: raftmgr_plan.install | length > 0
+
+    - name: Start
+      ansible.builtin.include_tasks: start.yml
+      when: raftmgr_plan.start | length > 0
+
+    - name: Found
+      ansible.builtin.include_tasks: found.yml
+      when: raftmgr_plan.found | length > 0
+
+    - name: Import the settings that a change of the members needs
+      ansible.builtin.include_tasks: import.yml
+      vars:
+        raftmgr_steps: "{{ raftmgr_plan.prepare[inventory_hostname] | default([]) }}"
+      when: raftmgr_plan.prepare | length > 0
+
+    - name: Join
+      ansible.builtin.include_tasks: join.yml
+      when: raftmgr_plan.join | length > 0
+
+    - name: Remove
+      ansible.builtin.include_tasks: remove.yml
+      when: raftmgr_plan.remove | length > 0 or raftmgr_plan.retire | length > 0
+
+- name: Configure the nodes
+  vars:
+    raftmgr_steps: "{{ raftmgr_plan.configure[inventory_hostname] | default([]) }}"
+  block:
+    - name: Configure
+      ansible.builtin.import_tasks: configure.yml
+  rescue:
+    - name: Fail
+      ansible.builtin.import_tasks: fail.yml
+
+- name: Look for daemons that have old settings
+  ansible.builtin.include_tasks: look.yml
+  when: ansible_play_batch | map('extract', hostvars, 'raftmgr_configured') | select('changed') | list | length > 0
+
+- name: Update one host after the other
+  ansible.builtin.include_tasks: update.yml
+  loop: "{{ [] if ansible_check_mode else raftmgr_plan['update'] }}"
+  loop_control:
+    loop_var: raftmgr_turn
+    label: "{{ raftmgr_turn.host }}"
+
+- name: Import
+  ansible.builtin.import_tasks: import.yml
+  vars:
+    raftmgr_steps: "{{ raftmgr_plan.manage[inventory_hostname] | default([]) | selectattr('imports') | list }}"
+
+- name: Restart the servers that wait for it, one after the other
+  ansible.builtin.command:
+    argv: "{{ item.rmctl + ['restart', '--pending', '--timeout=' ~ raftmgr_timeout] + (['--dry-run'] if ansible_check_mode else []) }}"
+  loop: "{{ raftmgr_plan.manage[inventory_hostname] | default([]) }}"
+  loop_control:
+    label: "{{ item.cluster }}"
+  when:
+    - raftmgr_restart | bool and item.complete
+    - item.pending or (not ansible_check_mode and raftmgr_imported is changed)
+  check_mode: false
+  register: raftmgr_restarted
+  changed_when: "'no node waits for a restart' not in raftmgr_restarted.stderr"
+
+- name: Say what was refused
+  ansible.builtin.fail:
+    msg: "{{ raftmgr_plan.refused }}"
+  when: raftmgr_plan.refused | length > 0 and inventory_hostname == ansible_play_batch[0]

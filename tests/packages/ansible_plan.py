@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""The plan of the Ansible role founds no second cluster, moves no data aside, and updates in order. This needs no Ansible."""
+import itertools
+import json
+import runpy
+import unittest
+from pathlib import Path
+
+FILTERS = Path(__file__).resolve().parents[2] / "packaging/ansible/roles/raftmgr/filter_plugins"
+PLAN = runpy.run_path(str(FILTERS / "raftmgr_plan.py"))
+TEXT = runpy.run_path(str(FILTERS / "raftmgr_text.py"))
+NODES = {"a": {"id": 1}, "b": {"id": 2}, "w": {"id": 3, "witness": True}}
+KINDS = {"a": "data", "b": "data", "w": "witness"}
+
+
+def seen(host, state, down):
+    """What look.py says of a host in this state. b is the primary."""
+    member = state in ("member", "stopped", "stranger")
+    configured = member or state in ("invited", "invited with data")
+    rows = [{"node_id": NODES[name]["id"], "node_name": name, "kind": KINDS[name], "role": role, "registered": True,
+             "reachable": name not in down, "restart": None} for name, role in zip(NODES, ("standby", "primary", "witness"))]
+    status = {"state": "member", "serves": True, "changing": False, "system": "7", "survivable": True, "members": rows}
+    server = {"name": "shop", "major": "15", "directory": "/data", "runs": True, "debian_starts": False, "standby": member,
+              "content": "fresh" if state in ("empty", "invited") else "data", "system": "7" if member else "8",
+              "of_cluster": member or state == "old disk"}
+    return {"configured": configured, "identity": [NODES[host]["id"], host, KINDS[host]], "joins": configured and not member,
+            "source": {"host": host}, "has_block": False, "removed": False, "cloning": False, "stale": False, "durability": {},
+            "cluster_id": "f" if state == "stranger" else "c" if member else "", "enabled": configured,
+            "active": state == "member", "status": status if state == "member" else {}, "server": {} if host == "w" else server}
+
+
+def plan(*states, older=False, **more):
+    clusters = {"shop": {"postgresql": 15, "nodes": NODES, **more}}
+    hosts = dict(zip(NODES, states))
+    down = [host for host, state in hosts.items() if state != "member"]
+    look = {"layout": PLAN["request"](clusters, "a", "", False)["layout"],
+            "packages": {"raftmgr": {"present": True, "older": older, "unfinished": False, "wanted": "newest"}}}
+    return PLAN["plan"](clusters, {host: json.dumps({**look, "nodes": {"shop": seen(host, state, down)}})
+                                   for host, state in hosts.items() if state != "unseen"})
+
+
+def all_plans():
+    witness = ("unseen", "empty", "invited", "member", "stopped", "stranger")
+    data = (*witness, "data", "old disk", "invited with data")
+    return {states: plan(*states) for states in itertools.product(data, data, witness)}
+
+
+class Plan(unittest.TestCase):
+    def test_founds_only_without_any_sign_of_a_cluster(self):
+        self.assertEqual({states: list(made["found"]) for states, made in all_plans().items() if made["found"]},
+                         {("empty", "empty", "empty"): ["a"], ("data", "empty", "empty"): ["a"],
+                          ("empty", "data", "empty"): ["b"]})
+
+    def test_clones_only_over_a_server_without_data_and_never_the_primary(self):
+        self.assertEqual({(host, *states[:2]) for states, made in all_plans().items()
+                          for host, steps in made["join"].items() if steps[0]["clone"]},
+                         {("a", "empty", "member"), ("a", "invited", "member")})
+
+    def test_a_witness_changes_nothing(self):
+        for made in all_plans().values():
+            self.assertNotIn("w", [*made["manage"], *(steps[0]["contact"] for steps in made["join"].values())])
+
+    def test_members_of_two_clusters(self):
+        made = plan("stranger", "member", "empty")
+        self.assertIn("different clusters", made["refused"][0])
+        self.assertFalse(made["todo"] or made["manage"])
+
+    def test_updates_the_primary_last_and_only_in_a_complete_cluster(self):
+        self.assertEqual([turn["host"] for turn in plan("member", "member", "member", older=True)["update"]], ["w", "a", "b"])
+        made = plan("unseen", "member", "member", older=True)
+        self.assertTrue(made["refused"] and not made["update"])
+
+    def test_removes_a_lost_node_but_none_that_is_only_left_out(self):
+        made = plan("unseen", "member", "member", nodes={**NODES, "a": {"id": 1, "state": "absent"}})
+        self.assertEqual(made["remove"]["b"][0]["name"], "a")
+        made = plan("unseen", "member", "member", nodes={"b": NODES["b"], "w": NODES["w"]})
+        self.assertTrue(made["notes"] and not made["remove"])
+
+    def test_mistakes_in_the_variables(self):
+        for wrong, words in (({"postgresql": 15.20}, "quotes"), ({"paramters": {}}, "unknown"), ({"hba": "host"}, "hba"),
+                             ({"nodes": {"a": None}}, "needs id"), ({"nodes": {"a": {"id": 1}, "b": {"id": 1}}}, "same id"),
+                             ({"nodes": {"w": NODES["w"]}}, "with data"), ({"node_settings": {"node_id": 4}}, "node_id")):
+            with self.assertRaisesRegex(ValueError, words):
+                plan(**wrong)
+
+    def test_a_value_stays_one_line(self):
+        self.assertEqual(TEXT["manifest"]({"parameters": {"jit": False, "a.b": "'\n\\", "c.d": ["x", 1]}}, {}).splitlines(),
+                         ["postgresql.jit = 'off'", r"postgresql.a.b = '\047\012\134'", "postgresql.c.d = 'x, 1'",
+                          "end = 'of settings'"])
+
+    def test_errors_have_no_values(self):
+        cluster = {"nodes": NODES, "hba": ['host all all all ldap ldapbindpasswd="a$b#c"'], "parameters": {"x": "longsecret"}}
+        self.assertEqual(TEXT["hide"]('rule "a$b#c", x = longsec...', cluster), 'rule "***", x = ***...')
+
+
+if __name__ == "__main__":
+    unittest.main()
