@@ -383,9 +383,12 @@ UNIT_STEPS = "build-asan=$(MAKE_BESIDE) sanitized" "unit=$(MAKE_BESIDE) unit-asa
 FETCH_STEP = "postgres=tools/postgres.sh 15 && tools/postgres.sh 17 || echo 'postgres: skipped, it could not be fetched'"
 TEST_STEPS = $(subst "build=,"build&=,$(BUILD_STEPS)) $(FETCH_STEP) wait "build-fences=$(MAKE) $(PARALLEL) helpers" \
 	$(call idle_steps,1000) "plants&=$(MAKE) sim-self-test" $(UNIT_STEPS) "live-asan=$(MAKE_BESIDE) live-asan"
+# `make test` has 20 minutes on two cores. It runs the first of these short live tests with the sanitizers.
+NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden
 
 test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 1000 seeds, planted bugs, the short live tests
-	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "live-upgrade=tests/live/run major-15-to-17" "live=tests/live/run --quick"
+	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "live-upgrade=tests/live/run major-15-to-17" \
+		"live=tests/live/run --quick $(addprefix --without=,$(NOT_IN_TEST))"
 
 test-all: deps-all ## the same with all live tests
 	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "live=tests/live/run --jobs $(CLUSTERS)"
