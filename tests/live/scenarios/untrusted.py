@@ -115,7 +115,16 @@ def untrusted_by_member_set(trial):
     witness.rmctl("witness", "register", "--force", timeout_s=REGISTER_S)
     knows_none(witness, primary, secrets)
     lose_state(witness)
-    register(witness, invite(primary, "--replace", witness.name), "--force")
+    line = invite(primary, "--replace", witness.name)
+
+    def admitted():
+        """The leader keeps a node id for some seconds for the daemon that has joined with it."""
+        done = register(witness, line, "--force", check=False)
+        if done.returncode != 0:
+            expect(done.stderr, "has joined a moment ago")
+        return done.returncode == 0
+
+    wait_for("the new daemon to be admitted", admitted, REGISTER_S)
     knows_none(witness, primary, secrets)
     unsuspected(cluster)
     trial.no_failover()
