@@ -392,7 +392,7 @@ def restore_all_lost(stage, note):
     mark(cluster, "a")
     switch_to(cluster, second)
     mark(cluster, "b")
-    cluster.wait_archived()
+    cluster.wait_gapless()
     before = checksums(cluster.archive)
     lose_all_data(cluster)
     restore(first, "--to", "latest", "--backup", backup)
@@ -417,7 +417,7 @@ def restore_on_new_hosts(stage, note):
     mark(lost, "a")
     switch_to(lost, lost.data_nodes[1])
     mark(lost, "b")
-    lost.wait_archived()
+    lost.wait_gapless()
     before = checksums(lost.archive)
     for node in lost.nodes:
         node.host.kill()
