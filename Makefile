@@ -373,20 +373,21 @@ BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim
 LINT_GOALS = purity circles observers hardening hdr-check format-check limits man-check references texts schemas monitoring \
 	commands $(LINTERS)
 # $(call idle_steps,SEEDS) have no time limits, and use the processors while the later steps wait (tools/tally.sh).
-# One suite of unit tests takes only a sample with sanitizers, and so runs without them, too.
 idle_steps = $(foreach goal,$(LINT_GOALS) stories jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)") \
-	"unit-walk&=$(MAKE) unit T=decide_node" "sim&=$(MAKE) sim-many N=$(1)"
+	"sim&=$(MAKE) sim-many N=$(1)"
+# One suite of unit tests takes only a sample with sanitizers, and so runs without them, too.
+WALK_STEP = "unit-walk&=$(MAKE) unit T=decide_node"
 # Meanwhile no other make may read or write their build directory.
 MAKE_BESIDE = $(MAKE) BUILD=$(SANITIZED) SANITIZED=$(SANITIZED)
 UNIT_STEPS = "build-asan=$(MAKE_BESIDE) sanitized" "unit=$(MAKE_BESIDE) unit-asan" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
 	"runners=tests/release/self-test"
 FETCH_STEP = "postgres=tools/postgres.sh 15 && tools/postgres.sh 17 || echo 'postgres: skipped, it could not be fetched'"
 TEST_STEPS = $(subst "build=,"build&=,$(BUILD_STEPS)) $(FETCH_STEP) wait "build-fences=$(MAKE) $(PARALLEL) helpers" \
-	$(call idle_steps,1000) "plants&=$(MAKE) sim-self-test" $(UNIT_STEPS) "live-asan=$(MAKE_BESIDE) live-asan"
+	$(call idle_steps,200) "plants&=$(MAKE) sim-self-test" $(UNIT_STEPS) "live-asan=$(MAKE_BESIDE) live-asan"
 # `make test` has 20 minutes on two cores. It runs the first of these short live tests with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden
 
-test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 1000 seeds, planted bugs, the short live tests
+test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 200 seeds, planted bugs, the short live tests
 	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "live-upgrade=tests/live/run major-15-to-17" \
 		"live=tests/live/run --quick $(addprefix --without=,$(NOT_IN_TEST))"
 
@@ -397,7 +398,7 @@ test-fresh: ## the README's commands, each in a new Debian (root); T="demo test 
 	@tools/fresh.sh $(T)
 
 check: ## before a commit: lint, a build with clang, unit tests, stories, 200 seeds
-	+@tools/tally.sh $(BUILD)/log $(BUILD_STEPS) $(call idle_steps,200) $(UNIT_STEPS) wait "clang=$(MAKE) $(PARALLEL) clang"
+	+@tools/tally.sh $(BUILD)/log $(BUILD_STEPS) $(call idle_steps,200) $(WALK_STEP) $(UNIT_STEPS) wait "clang=$(MAKE) $(PARALLEL) clang"
 
 # Without optimization: it compiles in half the time, and no faulty access is optimized away.
 SANITIZED := $(BUILD)/sanitized

@@ -8,7 +8,7 @@
 
 /*
  * With sanitizers the whole walk takes minutes, so it takes a sample there. The stride shares no factor with VIEWS.
- * `make test` runs this suite without sanitizers, too.
+ * `make check` runs this suite without sanitizers, too.
  */
 #ifdef __SANITIZE_ADDRESS__
 #define STRIDE 29
