@@ -5,9 +5,11 @@ As a program: acks.py FILE [FROM_US [TO_US]] prints the acknowledgements in that
 longest time without one, in milliseconds.
 """
 
+import contextlib
 import os
 import signal
 import sys
+import threading
 from collections import Counter, namedtuple
 
 from shell import Failure, now_us, wait_for
@@ -23,18 +25,26 @@ def parse_row(line):
     return Row(int(number), int(sent), int(done), outcome, host, server, int(timeline), code)
 
 
-def read_rows(path):
-    """(rows, events) of a writer's record; a last line that is not complete yet is left out."""
-    rows, events = [], []
-    try:
-        with open(path, encoding="ascii") as file:
-            text = file.read()
-    except FileNotFoundError:
-        return rows, events
-    for line in text[:text.rfind("\n") + 1].splitlines():
-        row = parse_row(line)
-        (rows if row.id else events).append(row)
-    return rows, events
+class Record:
+    """The file of a writer. It only grows, so each line is read once."""
+
+    def __init__(self, path):
+        self.path = path
+        self.size = 0
+        self.rows, self.events = [], []
+        self.lock = threading.Lock()
+
+    def read(self):
+        """(rows, events); a last line that is not complete yet is left out."""
+        with self.lock:
+            with contextlib.suppress(FileNotFoundError), open(self.path, "rb") as file:
+                file.seek(self.size)
+                text = file.read().decode("ascii")
+                for line in text[:text.rfind("\n") + 1].splitlines(keepends=True):
+                    row = parse_row(line)
+                    (self.rows if row.id else self.events).append(row)
+                    self.size += len(line)
+            return list(self.rows), list(self.events)
 
 
 def acknowledged(rows):
@@ -57,6 +67,7 @@ class Client:
         self.name = name
         self.host = host
         self.record = host.path(f"{self.name}.acks")
+        self.read = Record(self.record).read
         self.process = None
 
     def start(self, argv):
@@ -71,10 +82,10 @@ class Client:
         self.start(argv)
 
     def rows(self):
-        return read_rows(self.record)[0]
+        return self.read()[0]
 
     def events(self):
-        return read_rows(self.record)[1]
+        return self.read()[1]
 
     def acks(self):
         return acknowledged(self.rows())
@@ -204,7 +215,7 @@ def main():
     if len(sys.argv) < 2 or not os.path.exists(sys.argv[1]):
         sys.exit(__doc__)
     window = [int(text) for text in sys.argv[2:4]] + [None, None]
-    rows, _ = read_rows(sys.argv[1])
+    rows, _ = Record(sys.argv[1]).read()
     length, begin = longest_gap(rows, window[0], window[1])
     print(f"{outcomes(rows)}; longest gap {length / 1000:.1f} ms from {begin} us")
 

@@ -7,6 +7,7 @@ import sys
 import time
 
 POLL_S = 0.05
+SLOWEST_POLL_S = 0.5
 
 
 class Failure(Exception):
@@ -25,9 +26,11 @@ def now_us():
 def wait_for(what, condition, deadline_s, poll_s=POLL_S):
     """Returns condition()'s first true value; raises Failure, with its last complaint, after deadline_s.
 
-    A condition complains by raising Failure or by returning something false.
+    A condition complains by raising Failure or by returning something false. A long wait asks less often, unless poll_s is
+    below the default: most conditions start programs.
     """
-    end = time.monotonic() + deadline_s
+    begun = time.monotonic()
+    end = begun + deadline_s
     while True:
         complaint = ""
         try:
@@ -40,7 +43,7 @@ def wait_for(what, condition, deadline_s, poll_s=POLL_S):
             complaint = f": {failure}"
         if time.monotonic() >= end:
             raise Failure(f"waited {deadline_s:g} s in vain for {what}{complaint}")
-        time.sleep(poll_s)
+        time.sleep(poll_s if poll_s < POLL_S else max(poll_s, min((time.monotonic() - begun) / 10, SLOWEST_POLL_S)))
 
 
 def stays(what, condition, duration_s, poll_s=POLL_S):

@@ -38,7 +38,8 @@
 #define USAGE                                                                                                          \
     "writer --out FILE --host NAME=CONNINFO... [--first ID] [--pause-ms N] [--limit-ms N] [--pinned | --application]"
 #define PATIENCE_US 8000000
-#define ROUND_PAUSE_US 20000 /* between two rounds over hosts that all refused */
+#define ROUND_PAUSE_US 20000   /* between two rounds over hosts that all refused */
+#define LONG_OUTAGE_US 5000000 /* after that, rounds are five times as far apart: each makes every server fork */
 
 struct host {
     char name[TEXT_SIZE];
@@ -283,6 +284,8 @@ static bool visit(struct writer *writer, struct host *host)
 /* Goes round the hosts until one takes rows. Rows that are still in flight elsewhere are then unknown. */
 static struct host *find_host(struct writer *writer)
 {
+    int64_t long_us = writer->pinned ? INT64_MAX : now_us() + LONG_OUTAGE_US;
+
     while (!stop) {
         for (int i = 0; i < writer->count && !stop; i++) {
             struct host *host = &writer->hosts[(writer->current + 1 + i) % writer->count];
@@ -295,7 +298,7 @@ static struct host *find_host(struct writer *writer)
             writer->current = (int)(host - writer->hosts);
             return host;
         }
-        pause_us(ROUND_PAUSE_US);
+        pause_us(now_us() < long_us ? ROUND_PAUSE_US : 5 * ROUND_PAUSE_US);
     }
     return NULL;
 }

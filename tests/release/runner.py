@@ -8,6 +8,7 @@ import argparse
 import collections
 import contextlib
 import fnmatch
+import itertools
 import os
 import re
 import signal
@@ -19,10 +20,13 @@ from ledger import FAILED, NOT_RUN, PASSED, SKIPPED, VERDICTS, Ledger, Result, l
 POLL_S = 0.05
 CLEAN_UP_S = 120    # for a test that is told to end
 STOPPED = 130
+BATCH = 6           # tests of a group in one command
 
 # prepare: commands that run once for all tests that name them. beside: it may run beside others of its kind.
-# lacks: why it cannot run here.
-Test = collections.namedtuple("Test", "name command prepare beside lacks limit_s", defaults=((), False, "", 4 * 3600))
+# lacks: why it cannot run here. group: the commands of one group differ in their last word, and one command can take
+# several of these words. It then prints a line "WORD VERDICT SECONDS s" for each, as tests/live/run does.
+Test = collections.namedtuple("Test", "name command prepare beside lacks limit_s group",
+                              defaults=((), False, "", 4 * 3600, ""))
 
 
 def judge(status, output):
@@ -37,15 +41,39 @@ def judge(status, output):
     return PASSED, ""
 
 
+def word_of(test):
+    return test.command.split()[-1]
+
+
+def judge_lines(tests, status, output):
+    """(verdict, note, seconds) of each test of a batch. All have failed if the command did, and no line says why."""
+    explained = status == 0 or re.search(r"^\S+ +FAILED ", output, re.MULTILINE)
+    for test in tests:
+        line = re.search(rf"^{re.escape(word_of(test))} +(ok|skipped|FAILED) +([\d.]+) s(?:.*left out: ([^;\n]*))?",
+                         output, re.MULTILINE)
+        if line and explained:
+            yield {"ok": PASSED, "skipped": SKIPPED}.get(line[1], FAILED), line[3] or "", float(line[2])
+        else:
+            yield FAILED, "", 0
+
+
+def batches(tests):
+    for _, neighbours in itertools.groupby(tests, lambda test: test.group or test.name):
+        while batch := list(itertools.islice(neighbours, BATCH)):
+            yield batch
+
+
 class Job:
     """A command in a process group of its own, with its output in a file."""
 
-    def __init__(self, test, logs):
-        self.test = test
+    def __init__(self, tests, logs):
+        test = tests[0]
+        command = " ".join([test.command, *map(word_of, tests[1:])])
+        self.tests = tests
         self.log = os.path.join(logs, re.sub(r"[^\w.]+", "-", test.name) + ".log")
         self.begun = time.monotonic()
         with open(self.log, "wb") as log:
-            self.process = subprocess.Popen(["bash", "-c", test.command], stdin=subprocess.DEVNULL, stdout=log,
+            self.process = subprocess.Popen(["bash", "-c", command], stdin=subprocess.DEVNULL, stdout=log,
                                             stderr=subprocess.STDOUT, start_new_session=True)
 
     def end(self):
@@ -60,22 +88,23 @@ class Job:
             os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
 
-    def result(self, commit):
+    def results(self, commit):
         """None while it runs."""
         seconds = time.monotonic() - self.begun
-        if self.process.poll() is not None:
+        if (status := self.process.poll()) is not None:
             with open(self.log, encoding="utf-8", errors="replace") as log:
-                verdict, note = judge(self.process.returncode, log.read())
-        elif seconds > self.test.limit_s:
+                output = log.read()
+            judged = list(judge_lines(self.tests, status, output)) if self.tests[1:] else [(*judge(status, output), seconds)]
+        elif seconds > self.tests[0].limit_s:
             self.end()
-            verdict, note = FAILED, "it did not end: "
+            judged = [(FAILED, "it did not end: ", seconds)] * len(self.tests)
         else:
             return None
-        if verdict == FAILED:  # the next try must not overwrite the evidence
-            kept = f"{self.log.removesuffix('.log')}.failed.log"
+        kept = f"{self.log.removesuffix('.log')}.failed.log"
+        if any(verdict == FAILED for verdict, _, _ in judged):  # the next try must not overwrite the evidence
             os.replace(self.log, kept)
-            note += kept
-        return Result(self.test.name, verdict, commit, round(seconds), note)
+        return [Result(test.name, verdict, commit, round(took), note + (kept if verdict == FAILED else ""))
+                for test, (verdict, note, took) in zip(self.tests, judged)]
 
 
 class Run:
@@ -101,9 +130,10 @@ class Run:
         while len(self.jobs) > most and not self.stopped:
             time.sleep(POLL_S)
             for job in list(self.jobs):
-                if result := job.result(self.commit):
+                if results := job.results(self.commit):
                     self.jobs.remove(job)
-                    (take or self.record)(result)
+                    for result in results:
+                        (take or self.record)(result)
         if self.stopped:
             raise KeyboardInterrupt
 
@@ -111,21 +141,26 @@ class Run:
         if command not in self.prepared:
             self.wait(0)
             print(f"== {command}", flush=True)
-            self.jobs.append(Job(Test(command, command), self.logs))
+            self.jobs.append(Job([Test(command, command)], self.logs))
             self.wait(0, lambda result: self.prepared.update({command: result}))
         return self.prepared[command]
 
-    def start(self, test, width):
+    def record_all(self, tests, verdict, note):
+        for test in tests:
+            self.record(Result(test.name, verdict, self.commit, 0, note))
+
+    def start(self, tests, width):
+        test = tests[0]
         if test.lacks:
-            self.record(Result(test.name, SKIPPED, self.commit, 0, test.lacks))
+            self.record_all(tests, SKIPPED, test.lacks)
             return
         for result in map(self.prepare, test.prepare):
             if result.verdict == FAILED:
-                self.record(Result(test.name, FAILED, self.commit, 0, f"its preparation has failed: {result.note}"))
+                self.record_all(tests, FAILED, f"its preparation has failed: {result.note}")
                 return
         others = width - 1 if test.beside else 0
         self.wait(others)
-        self.jobs.append(Job(test, self.logs))
+        self.jobs.append(Job(tests, self.logs))
         self.wait(others)
 
     def all(self, tests, width):
@@ -134,8 +169,8 @@ class Run:
                 signal.signal(number, self.stop)
         try:
             with contextlib.suppress(KeyboardInterrupt):
-                for test in tests:
-                    self.start(test, width)
+                for batch in batches(tests):
+                    self.start(batch, width)
                 self.wait(0)
         finally:
             for job in self.jobs:

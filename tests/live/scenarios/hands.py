@@ -83,6 +83,7 @@ def interrupted(trial):
         primary.sql("SET synchronous_commit = local; CREATE TABLE IF NOT EXISTS mine AS SELECT 1 AS n;"
                     " INSERT INTO mine VALUES (2)")
         interrupt(winner, "promote", primary.host.kill, number)
+        cluster.wait_primary(not_node=primary)  # until then the winner would fetch the rest of the old primary's WAL
         primary.host.heal()
         interrupt(primary, "rewind", primary.boot, number)
         trial.note(f"the primary is {cluster.wait_settled(SETTLE_S).name}")
