@@ -152,6 +152,11 @@ FILENAME ~ /plant\.h$/ && /PLANT\([A-Z_]+, "/ {
     plants[quoted[2]] = 1
 }
 
+/^@variant/ {
+    split($0, quoted, "\"")
+    scenarios[quoted[2]] = 1
+}
+
 /^@scenario/ {
     scenario = 1
 }

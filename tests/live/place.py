@@ -10,9 +10,11 @@ Loopback (anybody): the hosts share 127.0.0.1 and differ by their ports. What ru
 directory, its arguments and a mark in its environment.
 """
 
+import ctypes
 import fcntl
 import os
 import pwd
+import re
 import shutil
 import signal
 import subprocess
@@ -26,6 +28,7 @@ from shell import Failure, now_us, run, wait_for
 MARK = "RAFTMGR_LIVE_HOST"
 KILL_S = 10
 CAP_SYS_NICE = 23
+IPC_RMID = 0
 
 
 def account():
@@ -62,6 +65,15 @@ def send(pid, number):
         os.kill(pid, number)
     except ProcessLookupError:
         pass
+
+
+def shared_memory(pid):
+    """(path, number) of what a process of PostgreSQL has mapped."""
+    try:
+        with open(f"/proc/{pid}/maps", encoding="utf-8", errors="replace") as file:
+            return [(path, number) for number, path in re.findall(r" (\d+) +(/SYSV|/dev/shm/PostgreSQL\.\d+)", file.read())]
+    except OSError:
+        return []
 
 
 class Host:
@@ -359,8 +371,14 @@ class Place:
 
     def close(self, keep=False):
         """Ends everything that runs, and removes the directory unless it is to be kept."""
+        shared = {each for host in self.hosts for pid in host.pids() for each in shared_memory(pid)}
         for host in self.hosts:
             host.close()
+        for path, number in shared:  # a server that is killed leaves it behind, and the system has a limit
+            if path.startswith("/SYSV"):
+                ctypes.CDLL(None).shmctl(int(number), IPC_RMID, None)
+            elif os.path.exists(path):
+                os.unlink(path)
         self.hosts = []
         self.close_network()
         if not keep:

@@ -1,5 +1,6 @@
 """One scenario on one cluster: the load, the fault, what must hold, and what to print."""
 
+import functools
 import glob
 import signal
 import time
@@ -43,7 +44,12 @@ class Scenario:
 def scenario(quick=False, long=False, durability=("quorum",), data=2, witnesses=1, fresh=False, root=False, majors=1,
              repmgr=False, program=None, bare=None, lived_in=False, unfenced=None, **settings):
     """Makes a function a scenario. Without `durability` it gets the stage, not a trial, and founds what it needs."""
+    options = {"long": long, "durability": durability, "data": data, "witnesses": witnesses, "fresh": fresh, "root": root,
+               "majors": majors, "repmgr": repmgr, "program": program, "bare": bare, "lived_in": lived_in,
+               "unfenced": unfenced, **settings}
+
     def register(function):
+        function.options = options
         entry = Scenario(function, quick, long, durability, data, witnesses, fresh, root, majors, repmgr,
                          program, bare, lived_in, unfenced, settings)
         if not all(isinstance(why, str) and why for why in (bare, unfenced) if why is not None) or \
@@ -53,6 +59,16 @@ def scenario(quick=False, long=False, durability=("quorum",), data=2, witnesses=
             raise ValueError(f"{SCENARIOS[entry.name].function.__module__} and {function.__module__} both define the "
                              f"scenario {entry.name}: rename one")
         SCENARIOS[entry.name] = entry
+        return function
+    return register
+
+
+def variant(name, difference, given=None, **options):
+    """Above @scenario: the same under another name, with other options, or with more arguments (given)."""
+    def register(function):
+        other = functools.update_wrapper(functools.partial(function, **given or {}), function)
+        other.__name__, other.__doc__ = name, f"{function.__name__.replace('_', '-')} {difference}"
+        scenario(**{**function.options, **options})(other)
         return function
     return register
 

@@ -5,7 +5,7 @@ import signal
 
 from scenarios.rewinds import streams
 from shell import Failure, ms, now_us, wait_for
-from trial import BOTH, LEASE_S, SETTLE_S, scenario
+from trial import BOTH, LEASE_S, SETTLE_S, scenario, variant
 
 CUT_S = 12                 # long enough for lease, fence and promotion
 FROZEN_S = 30
@@ -14,6 +14,9 @@ UNFIT_S = 20               # a silent standby leaves the synchronous set after 1
 SMART_S = 5                # a smart shutdown and what follows
 RESTART_US = 1_000_000     # a writer that waits longer has noticed a restart of the daemon
 GUARD_ALONE = "it tests the guard alone"
+# The defaults leave the fast shutdown 125 ms, which a busy machine may exceed.
+KEEPS_ALL = {"given": {"keeps_all": True}, "durability": ("async",), "lease_ttl": "8s", "guard_kill_time": "1s",
+             "unfenced": GUARD_ALONE}
 
 
 @scenario(quick=True, durability=BOTH)
@@ -71,6 +74,7 @@ def host_lost(trial):
     trial.failover()
 
 
+@variant("host-frozen-unfenced", "without the fence module: its guard stops the server at the thaw", unfenced=GUARD_ALONE)
 @scenario(durability=BOTH, root=True)
 def host_frozen(trial):
     """the primary's host stands still for 30 s and goes on: its server must not acknowledge what nobody will keep"""
@@ -81,6 +85,8 @@ def host_frozen(trial):
     trial.primary.host.thaw()
 
 
+@variant("partitioned-unfenced", "without the fence module: only the guard keeps it from writing",
+         quick=True, unfenced=GUARD_ALONE)
 @scenario(quick=True, durability=BOTH, root=True)
 def partitioned(trial):
     """the primary is cut off from everybody: it stops before its lease ends, and never promotes"""
@@ -92,18 +98,6 @@ def partitioned(trial):
     trial.silence(max(0, CUT_S - (now_us() - cut_us) / 1e6))
     if any(row.sent_us > cut_us + 2 * LEASE_S * 1_000_000 for row in trial.load.pinned(trial.primary).acks()):
         raise Failure(f"{trial.primary.name} acknowledged writes long after its lease")
-
-
-@scenario(quick=True, durability=BOTH, root=True, unfenced=GUARD_ALONE)
-def partitioned_unfenced(trial):
-    """the same without the fence module: only the guard keeps it from writing"""
-    partitioned(trial)
-
-
-@scenario(durability=BOTH, root=True, unfenced=GUARD_ALONE)
-def host_frozen_unfenced(trial):
-    """the primary's host stands still and goes on, without the fence module: its guard stops the server at the thaw"""
-    host_frozen(trial)
 
 
 @scenario(durability=BOTH, root=True)
@@ -140,43 +134,28 @@ def standby_cut(trial):
     trial.no_failover()
 
 
+@variant("daemon-killed-keeps-all", "with time for a fast shutdown: the connected standby gets everything", **KEEPS_ALL)
 @scenario(durability=BOTH)
-def daemon_killed(trial):
+def daemon_killed(trial, keeps_all=False):
     """SIGKILL of the primary's daemon, which stays away: the guard stops PostgreSQL, another takes over"""
+    trial.keeps_all = keeps_all
     trial.fault(now_us())
     trial.primary.stop_daemon(signal.SIGKILL)
     trial.failover()
     trial.all_silent(trial.primary)
 
 
-@scenario(durability=("async",), lease_ttl="8s", guard_kill_time="1s", unfenced=GUARD_ALONE)
-def daemon_killed_keeps_all(trial):
-    """the same with time for a fast shutdown: the connected standby gets everything, also without synchronous commits"""
-    trial.keeps_all = True
-    daemon_killed(trial)
-
-
+@variant("daemon-stopped-unfenced", "without the fence module", unfenced=GUARD_ALONE)
+@variant("daemon-stopped-keeps-all", "with time for a fast shutdown: the connected standby gets everything", **KEEPS_ALL)
 @scenario(quick=True, durability=BOTH)
-def daemon_stopped(trial):
+def daemon_stopped(trial, keeps_all=False):
     """SIGSTOP of the primary's daemon with PostgreSQL healthy: the guard stops it, another takes over"""
+    trial.keeps_all = keeps_all
     trial.fault(now_us())
     trial.primary.daemon.send_signal(signal.SIGSTOP)
     trial.failover()
     trial.all_silent(trial.primary)
     trial.primary.daemon.send_signal(signal.SIGCONT)
-
-
-@scenario(durability=BOTH, unfenced=GUARD_ALONE)
-def daemon_stopped_unfenced(trial):
-    """the same without the fence module"""
-    daemon_stopped(trial)
-
-
-@scenario(durability=("async",), lease_ttl="8s", guard_kill_time="1s", unfenced=GUARD_ALONE)
-def daemon_stopped_keeps_all(trial):
-    """the same with time for a fast shutdown: the connected standby gets everything, also without synchronous commits"""
-    trial.keeps_all = True  # the defaults leave the fast shutdown 125 ms, which a busy machine may exceed
-    daemon_stopped(trial)
 
 
 @scenario(durability=BOTH)
@@ -343,6 +322,7 @@ def shut_down_no_switchover(trial):
         raise Failure(f"a failover without a switchover was expected, but the events are {events}")
 
 
+@variant("two-nodes-shut-down", "without a witness", witnesses=0)
 @scenario()
 def all_shut_down(trial):
     """all hosts shut down together: no daemon waits long for the others, and the cluster comes back by itself"""
@@ -355,12 +335,6 @@ def all_shut_down(trial):
         node.host.kill()
     trial.heal()
     trial.writes_again(deadline_s=60)
-
-
-@scenario(data=2, witnesses=0)
-def two_nodes_shut_down(trial):
-    """the same of two data nodes without a witness"""
-    all_shut_down(trial)
 
 
 @scenario(durability=BOTH)

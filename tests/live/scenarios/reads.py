@@ -3,7 +3,7 @@
 import signal
 
 from shell import Failure, wait_for
-from trial import scenario
+from trial import scenario, variant
 
 WRITERS = 8
 READERS = 3
@@ -50,8 +50,11 @@ class LocalSessions:
                 process.send_signal(signal.SIGKILL)
 
 
-def read_during_cuts(trial, cuts):
-    """Cuts the primary off from everything but its local clients, again and again. Compares what they have read."""
+@variant("reads-last-long", "with 50 cuts", given={"cuts": 50}, long=True)
+@scenario(root=True, **LEASE, unfenced="it tests the order in which the guard ends processes")
+def reads_last(trial, cuts=6):
+    """a primary that is cut off shows its local clients no row that the failover loses"""
+    # Cuts the primary off from everything but its local clients, again and again. Compares what they have read.
     cluster = trial.cluster
     trial.primary.sql(MAKE_TABLE, database="app")
     for number in range(cuts):
@@ -69,15 +72,3 @@ def read_during_cuts(trial, cuts):
                           f"{sorted(lost)}")
         primary.host.heal()
     trial.note(f"{cuts} cuts")
-
-
-@scenario(root=True, **LEASE, unfenced="it tests the order in which the guard ends processes")
-def reads_last(trial):
-    """a primary that is cut off shows its local clients no row that the failover loses"""
-    read_during_cuts(trial, 6)
-
-
-@scenario(root=True, long=True, **LEASE, unfenced="it tests the order in which the guard ends processes")
-def reads_last_long(trial):
-    """the same with 50 cuts; it runs only by its name"""
-    read_during_cuts(trial, 50)

@@ -6,7 +6,7 @@ import time
 
 from scenarios.told import wait_told
 from shell import Failure, now_us, wait_for, write_file
-from trial import BOTH, scenario
+from trial import BOTH, scenario, variant
 
 RESTART_S = 10          # daemon_restart_time
 QUICK_STOP_US = 3_000_000
@@ -70,6 +70,7 @@ def planned_restart_of_only_voter(trial):
     restart_slowly(trial)
 
 
+@variant("planned-cut-off-unfenced", "without the fence module", unfenced="it tests the guard alone")
 @scenario(durability=BOTH, root=True)
 def planned_restart_cut_off(trial):
     """the primary's host is cut off while its daemon is away: its server is silent before another one writes"""
@@ -84,12 +85,6 @@ def planned_restart_cut_off(trial):
     if trial.primary.in_recovery() is not None:
         raise Failure(f"{trial.primary.name} still answers")
     trial.all_silent(trial.primary)
-
-
-@scenario(durability=BOTH, root=True, unfenced="it tests the guard alone")
-def planned_cut_off_unfenced(trial):
-    """the same without the fence module: its server is stopped before another one writes"""
-    planned_restart_cut_off(trial)
 
 
 @scenario()

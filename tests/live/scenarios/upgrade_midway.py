@@ -9,7 +9,7 @@ from scenarios.clones import Backups
 from scenarios.restarts import RESTART_S, daemon_log
 from scenarios.rewinds import Rewinds
 from shell import Failure, stays, wait_for
-from trial import scenario
+from trial import scenario, variant
 
 BARE = "it is founded by an earlier release"
 WIDE = {"failure_timeout": "4s", "lease_ttl": "8s"}
@@ -37,8 +37,11 @@ def upgrade_all(cluster, release, first):
         wait_for("the end of the pause", lambda: primary.rmctl("unpause"), PATIENCE_S, 0.5)
 
 
-def upgrade_in_rewind(stage, note, release):
-    """pg_rewind has changed the data, and its daemon does not know it yet."""
+@variant("upgrade-0-in-rewind", "from 02c6a0d: the node may be cloned", given={"release": FORMAT_0})
+@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
+def upgrade_1_in_rewind(stage, note, release=FORMAT_1):
+    """33cd4d1 is replaced in the middle of a rewind: the node is rewound again"""
+    # pg_rewind has changed the data, and its daemon does not know it yet.
     cluster, programs = found(stage, release, Rewinds)
     node = cluster.primary()
     programs.hold()
@@ -78,18 +81,6 @@ def end_clone(cluster, node, note):
     if left:
         raise Failure(f"left beside the data directory: {left}")
     note(cluster.check_rows())
-
-
-@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
-def upgrade_1_in_rewind(stage, note):
-    """33cd4d1 is replaced in the middle of a rewind: the node is rewound again"""
-    upgrade_in_rewind(stage, note, FORMAT_1)
-
-
-@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
-def upgrade_0_in_rewind(stage, note):
-    """02c6a0d is replaced in the middle of a rewind: the node gets its data by itself"""
-    upgrade_in_rewind(stage, note, FORMAT_0)
 
 
 @scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
