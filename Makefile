@@ -472,12 +472,12 @@ deb: ## build a Debian package in build/; installs what that needs
 tarball: ## build programs for other distributions with glibc 2.31 or newer, in a Debian 11 below build/deps (root)
 	@tools/tarball.sh $(VERSION)
 
-test-hosts: deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
+test-hosts: current-deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
 	HOSTS="$(HOSTS)" tests/packages/run $(BUILD)/raftmgr_$(VERSION)_*.deb
 	HOSTS="$(HOSTS)" tests/packages/quick-start $(BUILD)/raftmgr_$(VERSION)_*.deb
 	HOSTS="$(HOSTS)" tests/packages/clusters $(BUILD)/raftmgr_$(VERSION)_*.deb
 
-test-hosts-major: deb ## a major upgrade and a restore on such hosts, whose apt has both versions (FROM=13 TO=15)
+test-hosts-major: current-deb ## a major upgrade and a restore on such hosts, whose apt has both versions (FROM=13 TO=15)
 	HOSTS="$(HOSTS)" tests/packages/major $(BUILD)/raftmgr_$(VERSION)_*.deb $(FROM) $(TO)
 
 dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz

@@ -2,7 +2,7 @@
 # deb.sh VERSION - builds a Debian package from this tree, in a copy of it below build/deb, and checks it with lintian.
 #
 # DEBFULLNAME and DEBEMAIL name the maintainer, as for Debian's own tools. Without them the package names this host, which lintian
-# accepts from nobody who publishes a package.
+# accepts from nobody who publishes a package. With REUSE=1 it packs what `make` has compiled in build, without Debian's flags.
 set -eu
 # What raftmgr's own make was told is not meant for the package's.
 unset MAKEFLAGS MFLAGS MAKELEVEL BUILD CFLAGS LDFLAGS
@@ -39,6 +39,9 @@ fi
 
 copy_tree
 [ ! -d "$HERE/build/deps" ] || ln -s "$HERE/build/deps" "$TREE/build/deps"
+[ -z "${REUSE-}" ] || cp -a "$HERE/build/gen" "$HERE/build/obj" "$HERE/build/bin" "$TREE/build"
+# The package of debug symbols would not be kept.
+export DEB_BUILD_OPTIONS="${DEB_BUILD_OPTIONS-} noautodbgsym"
 (cd "$TREE" && dpkg-buildpackage --build=binary --no-sign "$profile") >"$ROOT/log" 2>&1 || {
     tail -n 30 "$ROOT/log" >&2
     echo "deb: could not build the package, see $ROOT/log" >&2

@@ -1,6 +1,14 @@
-# The rpm, and the tests of it and of the container image.
+# The rpm, and the tests of the packages and of the container image.
 
-.PHONY: rpm test-hosts-rpm test-image
+.PHONY: current-deb rpm test-hosts-rpm test-image
+
+deb rpm test-hosts-rpm: $(if $(REUSE),all)
+
+# The tests on hosts share one package, until something that is in it changes.
+BUILT_DEB = $(firstword $(wildcard build/raftmgr_$(VERSION)_*.deb))
+DEB_SOURCES = Makefile src docs packaging tools $(wildcard *.md build/deps/postgresql-* build/deps/headers-*)
+current-deb:
+	+@[ -n "$(BUILT_DEB)" ] && [ -z "$$(find $(DEB_SOURCES) -newer $(BUILT_DEB) -print -quit)" ] || $(MAKE) deb
 
 rpm: ## build an rpm in build/, for Rocky Linux 9 with PGDG (PG_MAJOR=17); installs what that needs
 	@tools/rpm.sh $(VERSION) $(RPM_RELEASE)

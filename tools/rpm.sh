@@ -3,7 +3,7 @@
 #
 # On Rocky Linux 9 it installs what the spec file asks for; the repositories of PGDG and CRB must be enabled. PG_MAJOR names
 # another PostgreSQL than 17. On Debian the package needs Debian's libraries, and serves only tests/packages/rpm.
-# The source of libraft is fetched, unless build/rpm/SOURCES has it.
+# The source of libraft is fetched, unless build/rpm/SOURCES has it. With REUSE=1 it packs what `make` has compiled in build.
 set -eu
 # What raftmgr's own make was told is not meant for the package's.
 unset MAKEFLAGS MFLAGS MAKELEVEL BUILD CFLAGS LDFLAGS
@@ -94,6 +94,7 @@ else
     # shellcheck disable=SC2046 # a list of words
     dnf_install $(with_macros rpmspec -q --buildrequires "$SPEC")
 fi
+[ -z "${REUSE-}" ] || set -- "$@" --define "reused $HERE/build"
 for release in $RELEASES; do
     write_spec "$release"
     with_macros rpmbuild -ba --noclean "$@" "$SPEC" >"$ROOT/log" 2>&1 || {

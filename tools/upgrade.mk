@@ -35,6 +35,6 @@ test-upgrade: deps ## build the earlier releases, compare their rules with today
 	+@$(MAKE) $(PARALLEL) all helpers releases unit-bin T=format_steps
 	@tools/tally.sh $(BUILD)/log "steps=tests/upgrade/steps" "upgrades=tests/live/run $(UPGRADE_TRIALS)"
 
-test-upgrade-hosts: deb ## the same with Debian packages on new hosts, which HOSTS=PROGRAM lends
+test-upgrade-hosts: current-deb $(BUILD)/bin/writer ## the same with Debian packages on new hosts, which HOSTS=PROGRAM lends
 	+@$(MAKE) $(PARALLEL) releases
 	HOSTS="$(HOSTS)" tests/packages/upgrade $(BUILD)/raftmgr_$(VERSION)_*.deb $(RELEASES_DIR)

@@ -55,6 +55,7 @@ mkdir -p build/deps/src/tree
 tar -xzf %{SOURCE1} -C build/deps/src/tree --strip-components=1
 cp build/deps/src/tree/LICENSE LICENSE.raft
 %{?server_headers:ln -s %{server_headers} build/deps}
+%{?reused:cp -a %{reused}/gen %{reused}/obj %{reused}/bin build && ln -s %{reused}/deps/libraft build/deps}
 sed '1d; s/^#DEBHELPER#$/stop_units/; s/deb-systemd-invoke/systemctl/; s/%%/&&/g' packaging/debian/raftmgr.prerm >build/preun
 
 %build
