@@ -41,8 +41,8 @@ copy_tree
 [ ! -d "$HERE/build/deps" ] || ln -s "$HERE/build/deps" "$TREE/build/deps"
 [ -z "${REUSE-}" ] || cp -a "$HERE/build/gen" "$HERE/build/obj" "$HERE/build/bin" "$TREE/build"
 # The package of debug symbols would not be kept.
-export DEB_BUILD_OPTIONS="${DEB_BUILD_OPTIONS-} noautodbgsym"
-(cd "$TREE" && dpkg-buildpackage --build=binary --no-sign "$profile") >"$ROOT/log" 2>&1 || {
+export DEB_BUILD_OPTIONS="noautodbgsym ${DEB_BUILD_OPTIONS-}"
+(cd "$TREE" && dpkg-buildpackage --build=binary --no-sign --no-pre-clean --check-builddeps "$profile") >"$ROOT/log" 2>&1 || {
     tail -n 30 "$ROOT/log" >&2
     echo "deb: could not build the package, see $ROOT/log" >&2
     exit 1
