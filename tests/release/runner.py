@@ -88,12 +88,15 @@ class Job:
             os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
 
+    def output(self):
+        with open(self.log, encoding="utf-8", errors="replace") as log:
+            return log.read()
+
     def results(self, commit):
         """None while it runs."""
         seconds = time.monotonic() - self.begun
         if (status := self.process.poll()) is not None:
-            with open(self.log, encoding="utf-8", errors="replace") as log:
-                output = log.read()
+            output = self.output()
             judged = list(judge_lines(self.tests, status, output)) if self.tests[1:] else [(*judge(status, output), seconds)]
         elif seconds > self.tests[0].limit_s:
             self.end()
@@ -174,7 +177,12 @@ class Run:
                 self.wait(0)
         finally:
             for job in self.jobs:
+                lines = list(judge_lines(job.tests, 0, job.output())) if job.tests[1:] else []
                 job.end()
+                for test, (verdict, note, seconds) in zip(job.tests, lines):
+                    if seconds:
+                        self.record(Result(test.name, verdict, self.commit, round(seconds),
+                                           job.log if verdict == FAILED else note))
 
 
 def parse(tests):
