@@ -4,6 +4,7 @@
 #define REGULAR_US INT64_C(1000000)
 #define HURRY_EVERY_US INT64_C(20000)    /* while history files are queued, */
 #define HURRY_US INT64_C(3000000)        /* and the archiver has taken one within this time */
+#define CLAIM_AFTER_US INT64_C(250000)   /* the first turns of a new primary */
 #define WAKE_EVERY_US INT64_C(5000000)   /* after three failures the archiver would sleep for a minute */
 #define RETRY_EVERY_US INT64_C(45000000) /* each offer of a doubted file holds the archiver up for seconds */
 #define RETRY_NEXT_US INT64_C(3000000)   /* the archive has taken one, so an operator is at work */
@@ -193,7 +194,8 @@ static bool step_claim_histories(struct work *work, const struct archive_debt *d
     return true;
 }
 
-static void step_claim(struct work *work)
+/* False: some are left. */
+static bool step_claim_segments(struct work *work)
 {
     struct archive_debt *debt = &work->care->debt;
     const struct generation *generation = &work->manager->cluster.generation;
@@ -206,9 +208,25 @@ static void step_claim(struct work *work)
         const struct wal_file file = work_look_at(work, debt->from);
         enum archive_note note = archive_claim_segment(debt, &file, work->segment_bytes);
         if (note != NOTE_NONE && !work_owe(work, &file, note))
-            return;
+            break;
     }
-    if (debt->from.at < debt->to.at)
+    if (work->changes > 0)
+        work_wake(work);
+    return debt->from.at >= debt->to.at;
+}
+
+/* Standbys, the address and the poolers wait for this turn. So nothing is synced before the claim. */
+static void step_offer_debt(struct work *work)
+{
+    (void)step_claim_segments(work);
+    work->care->next_at_us = work->now_us + CLAIM_AFTER_US;
+}
+
+static void step_claim(struct work *work)
+{
+    struct archive_debt *debt = &work->care->debt;
+
+    if (!step_claim_segments(work))
         return;
     step_restore_passed(work);
     if (step_claim_histories(work, debt) && work_commit(work, &debt->mark))
@@ -484,6 +502,7 @@ static const struct {
 } steps[CARE_STEPS] = {
     [CARE_SPARE] = { "keeping spare copies of doubted segments", step_spare },
     [CARE_MAKE_ROOM] = { "making room", step_make_room },
+    [CARE_OFFER_DEBT] = { "offering WAL that is not archived", step_offer_debt },
     [CARE_CLAIM] = { "taking over WAL that is not archived", step_claim },
     [CARE_FILL_GAP] = { "filling the gap", step_fill_gap },
     [CARE_TAKE_DOUBT] = { "taking over doubted segments", step_take_doubt },

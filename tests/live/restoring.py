@@ -48,16 +48,6 @@ class ArchivingCluster(SmallWalCluster):
             f"SELECT name FROM pg_ls_archive_statusdir() WHERE name !~ 'done$' AND name COLLATE \"C\" < '{segment}'"),
                  ARCHIVE_S, 0.2)
 
-    def wait_gapless(self):
-        """The same, also for the last segments of the primary before: its successor takes them over a moment later."""
-        def gapless():
-            numbers = {int(name[16:], 16) for name in os.listdir(self.archive) if re.fullmatch("[0-9A-F]{24}", name)}
-            return len(numbers) == max(numbers) - min(numbers) + 1
-
-        self.wait_archived()
-        wait_for("an archive without a gap", gapless, ARCHIVE_S, 0.1)
-        self.wait_archived()
-
     def marks_by_plain_tools(self, backup):
         """Recovers a backup to the end of the archive, with PostgreSQL's defaults."""
         self.wait_archived()

@@ -14,6 +14,7 @@ static struct manager manager;
 static struct pg adapter;
 static struct pg_status *const pg = &manager.node.pg;
 static int64_t now_us;
+static unsigned wakes;
 
 static void drop_event(void *ctx, enum event event, const char *text)
 {
@@ -25,6 +26,7 @@ static void drop_event(void *ctx, enum event event, const char *text)
 static void wake_nobody(void *ctx)
 {
     (void)ctx;
+    wakes++;
 }
 
 static enum archiver_answer ask_nobody(void *ctx, struct archiver_counts *ret_counts)
@@ -126,6 +128,24 @@ static void without_a_mark_few_files_are_ready_at_a_time(void)
     CU_ASSERT_EQUAL(pg->wal.archive.mark.wal.at, 10 * MB);
 }
 
+static void a_new_primary_offers_its_debt_at_once(void)
+{
+    for (int regular = 0; regular <= 1; regular++) {
+        begin_care(regular ? "steps-due" : "steps-early",
+                   (struct archive_mark){ .timeline = { 4 }, .wal = { 31 * MB } });
+        put_segment(30, NOTE_DONE);
+        put_segment(31, NOTE_DONE);
+        manager.wal_care.next_at_us = regular ? now_us : now_us + SECOND;
+        wakes = 0;
+        (void)manager_care_for_wal(&manager, now_us);
+        CU_ASSERT(look(name_of(30)).notes[NOTE_DONE] && look(name_of(31)).notes[NOTE_READY] && wakes == 1);
+        CU_ASSERT_EQUAL(archive_is_unclaimed(pg), !regular);
+        CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, name_of(31), NOTE_READY, NOTE_DONE, NULL), 0);
+        turn();
+        CU_ASSERT(!archive_is_unclaimed(pg) && look(name_of(31)).notes[NOTE_DONE]); /* it is not offered twice */
+    }
+}
+
 static void fill_disk(void)
 {
     pg->wal.room.total_bytes = 100 * MB;
@@ -199,6 +219,7 @@ static void barman_gets_time_for_a_file_that_it_has(void)
 static const struct unit_test tests[] = {
     { "a timeline within one segment is served", a_timeline_within_one_segment_is_served },
     { "without a mark few files are ready at a time", without_a_mark_few_files_are_ready_at_a_time },
+    { "a new primary offers its debt at once", a_new_primary_offers_its_debt_at_once },
     { "a full disk loses no WAL that the archive needs", a_full_disk_loses_no_wal_that_the_archive_needs },
     { "only the right word ends a doubt", only_the_right_word_ends_a_doubt },
     { "a doubted history file costs no spare copy", a_doubted_history_file_costs_no_spare_copy },

@@ -43,13 +43,17 @@ static void wal_care_decide_room(const struct node_view *view, const struct wal_
     plan->steps[CARE_MAKE_ROOM] = plan->remove_before.at > pg->wal.room.oldest.at;
 }
 
-static void wal_care_decide_primary(const struct pg_status *pg, struct care_plan *plan)
+static void wal_care_decide_primary(const struct pg_status *pg, const struct wal_care *care, struct care_plan *plan)
 {
     const struct archive_mark *mark = &pg->wal.archive.mark;
     bool unclaimed = archive_is_unclaimed(pg);
 
     if (pg->wal.room.oldest.at == 0 || (pg->timeline.no > 1 && pg->history.count == 0))
         return;
+    if (!plan->regular) {
+        plan->steps[CARE_OFFER_DEBT] = unclaimed && care->debt.mark.timeline.no != pg->timeline.no;
+        return;
+    }
     plan->steps[CARE_CLAIM] = unclaimed;
     plan->steps[CARE_FILL_GAP] = !unclaimed && mark->gap_to.at != 0;
     plan->steps[CARE_TAKE_DOUBT] = !unclaimed && mark->doubter.no != pg->timeline.no && archive_find_spares(pg).all;
@@ -74,8 +78,8 @@ void wal_care_decide(const struct node_view *view, const struct wal_care *care, 
     /* The copy is made before the slot for the archive follows the mark. */
     ret_plan->steps[CARE_SPARE] = ret_plan->regular || (standby && archive->mark.doubted[0] && !archive->has_spare &&
                                                         pg->at_us != care->status_at_us);
-    if (ret_plan->regular && primary)
-        wal_care_decide_primary(pg, ret_plan);
+    if (primary)
+        wal_care_decide_primary(pg, care, ret_plan);
     ret_plan->steps[CARE_TICK_OFF] = ret_plan->regular && standby && wal_report_heard_mark(view);
     ret_plan->steps[CARE_TEND_NOTES] = ret_plan->regular && watches;
     ret_plan->steps[CARE_HEAR] = watches && care->asks;

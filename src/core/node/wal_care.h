@@ -20,7 +20,8 @@
 enum care_step {
     CARE_SPARE,      /* copies of doubted segments are made, and dropped */
     CARE_MAKE_ROOM,  /* segments are removed in place of a server that has no room to do so */
-    CARE_CLAIM,      /* a new primary takes over what its predecessors have left */
+    CARE_OFFER_DEBT, /* a new primary gives its archiver the segments of its predecessors at once, before its own */
+    CARE_CLAIM,      /* it takes over all that they have left, durably */
     CARE_FILL_GAP,   /* segments that were put into pg_wal go to the archiver */
     CARE_TAKE_DOUBT, /* a primary that has all doubted segments cares for them from now on */
     CARE_TICK_OFF,   /* a standby notes as archived what the primary has archived */

@@ -4,6 +4,7 @@ import glob
 import os
 import re
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import majors
 from acks import Load
@@ -383,6 +384,47 @@ def restore_later_tablespace(stage, note):
         raise Failure("a link of a later tablespace is left, or the archive has changed")
 
 
+class NotingCluster(ArchivingCluster):
+    """Its archive notes the order of the files, and takes none from a data directory with the file `mute`."""
+
+    archive_command = "test ! -f mute && " + STRICT + " && echo %f >>{archive}/../order"
+
+
+@scenario(durability=(), bare=BARE)
+def archive_in_order(stage, _note):
+    """after a switchover and a failover, the old primary's last segments reach the archive before the new one's first"""
+    cluster = new_cluster(stage, kind=NotingCluster, failure_timeout="3s", lease_ttl="6s")
+    first, second = cluster.data_nodes
+
+    def check_order(primary):
+        def promoted():
+            status = primary.ask("status")
+            return status["primary"]["node_name"] == primary.name and not status["operation"]
+        wait_for(f"the promotion of {primary.name}", promoted, 60, 0.01)
+        segment = primary.value("SELECT pg_walfile_name(pg_switch_wal())")
+
+        def order():
+            with open(cluster.store.path("order"), encoding="ascii") as file:
+                names = re.findall("^[0-9A-F]{24}$", file.read(), re.MULTILINE)
+            return segment in names and [int(name[16:], 16) for name in names]
+        numbers = wait_for(f"the archive to have {segment}", order, ARCHIVE_S, 0.1)
+        if numbers != list(range(numbers[0], numbers[0] + len(numbers))):
+            raise Failure(f"the archive has got its segments in this order: {numbers}")
+
+    for target in (second, first):
+        wait_for(f"{target.name} to be ready", lambda node=target: node.rmctl("switchover", node.name, "--dry-run"), 60, 0.5)
+        with ThreadPoolExecutor() as pool:
+            switched = pool.submit(target.rmctl, "switchover", target.name, timeout_s=60)
+            check_order(target)
+            switched.result()
+        cluster.wait_settled()
+    first.host.run(["touch", os.path.join(first.data, "mute")])
+    end_segment(first)
+    wait_for("the archiver to fail", lambda: first.value("SELECT failed_count > 2 FROM pg_stat_archiver") == "t", 30)
+    first.host.kill()
+    check_order(second)
+
+
 @scenario(durability=(), bare=BARE)
 def restore_all_lost(stage, note):
     """the data directories of all nodes are gone, with their configuration: a backup and its archive bring them back"""
@@ -392,7 +434,7 @@ def restore_all_lost(stage, note):
     mark(cluster, "a")
     switch_to(cluster, second)
     mark(cluster, "b")
-    cluster.wait_gapless()
+    cluster.wait_archived()
     before = checksums(cluster.archive)
     lose_all_data(cluster)
     restore(first, "--to", "latest", "--backup", backup)
@@ -417,7 +459,7 @@ def restore_on_new_hosts(stage, note):
     mark(lost, "a")
     switch_to(lost, lost.data_nodes[1])
     mark(lost, "b")
-    lost.wait_gapless()
+    lost.wait_archived()
     before = checksums(lost.archive)
     for node in lost.nodes:
         node.host.kill()
