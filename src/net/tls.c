@@ -272,6 +272,14 @@ int tls_failure(const struct tls *tls, SSL *ssl, int result, struct err *err)
         ERR_clear_error();
         return err_set(err, ERR_SYSTEM, "the other side closed the connection");
     }
+    if (handshaking && !SSL_is_server(ssl) &&
+        (ERR_GET_REASON(error) == SSL_R_WRONG_VERSION_NUMBER ||
+         ERR_GET_REASON(error) == SSL_R_PACKET_LENGTH_TOO_LONG)) {
+        ERR_clear_error();
+        return err_set(err, ERR_SYSTEM,
+                       "no raftmgrd answers there: it is another program, or a new container that waits for its "
+                       "partners or the primary");
+    }
     if (handshaking && tls->by_secret)
         return err_set(err, ERR_REFUSED, "TLS handshake failed, most likely because the secrets differ: %s",
                        library_reason());

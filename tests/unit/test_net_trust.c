@@ -66,6 +66,32 @@ static void programs_without_access_get_no_answer(void)
     loop_end();
 }
 
+/* As the entry point of a container does, while it waits. */
+static void a_plain_answer_does_not_blame_the_secret(void)
+{
+    struct sockaddr_in own = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+    socklen_t length = sizeof own;
+    int port = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), fd = -1;
+    char address[32];
+    struct node node;
+
+    CU_ASSERT_FATAL(bind(port, (struct sockaddr *)&own, length) == 0 && listen(port, 1) == 0 &&
+                    getsockname(port, (struct sockaddr *)&own, &length) == 0);
+    (void)snprintf(address, sizeof address, "127.0.0.1:%u", ntohs(own.sin_port));
+    loop_start();
+    open_node(&node, 1, "secret");
+    net_peer_set(node.net, 2, address);
+    RUN_UNTIL(fd >= 0 || (fd = accept(port, NULL, NULL)) >= 0);
+    CU_ASSERT_EQUAL(write(fd, "new 1000\n", 9), 9);
+    RUN_UNTIL(node.downs == 1);
+    CU_ASSERT_PTR_NOT_NULL(strstr(node.reason, "waits for its partners or the primary"));
+    CU_ASSERT_FALSE(net_is_refused(node.net));
+    (void)close(fd);
+    (void)close(port);
+    close_node(&node);
+    loop_end();
+}
+
 static void idle_connections_do_not_lock_members_out(void)
 {
     struct node first, second;
@@ -385,6 +411,7 @@ static const struct unit_test tests[] = {
     { "a node with another secret gets nowhere", another_secret_gets_nowhere },
     { "a TLS client without the secret gets nowhere", tls_clients_without_the_secret_fail },
     { "programs without access get no answer, not a byte", programs_without_access_get_no_answer },
+    { "a plain answer does not blame the secret", a_plain_answer_does_not_blame_the_secret },
     { "idle connections do not lock members out", idle_connections_do_not_lock_members_out },
     { "a flood displaces its own connections, and not a slow member", a_flood_displaces_itself },
     { "groups that cost the loop time are refused", costly_groups_are_refused },
