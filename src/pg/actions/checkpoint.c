@@ -29,7 +29,7 @@ struct checkpoint {
     int64_t least_bytes; /* the smallest lag in this step, */
     int64_t least_at_us; /* and when it was seen, within the step */
     struct hurry hurry;
-    bool plain;
+    const char *sql;
 };
 
 static int64_t checkpoint_left_us(const struct action *action)
@@ -61,16 +61,17 @@ static int checkpoint_send(struct action *action, answer_fn fn)
 
     checkpoint->begun_us = clock_boot_us();
     (void)action_later(action, LOOK_EVERY_MS, checkpoint_look);
-    return action_query_patiently(action, rights_checkpoint_sql(action->conn, checkpoint->plain), fn);
+    return action_query_patiently(action, checkpoint->sql, fn);
 }
 
-/* Between an update of its package and its restart, a server may be unable to load PL/pgSQL. */
-static int checkpoint_tried(struct action *action, const struct conn_answer *answer, struct err *err)
+static int checkpoint_have_right(struct action *action, const struct conn_answer *answer, struct err *err)
 {
     struct checkpoint *checkpoint = action->state;
 
-    checkpoint->plain = answer->sqlstate[0] && PQstatus(conn_pq(action->conn)) == CONNECTION_OK;
-    return checkpoint->plain ? checkpoint_send(action, checkpoint_answered) : checkpoint_answered(action, answer, err);
+    if (!conn_is_idle(action->conn))
+        return err_set(err, ERR_DB_QUERY, "%s", answer->problem);
+    checkpoint->sql = rights_checkpoint_sql(answer->rows);
+    return checkpoint_send(action, checkpoint_answered);
 }
 
 static int checkpoint_run(struct action *action, struct err *err)
@@ -79,7 +80,7 @@ static int checkpoint_run(struct action *action, struct err *err)
 
     (void)err;
     hurry_begin(&checkpoint->hurry, action->config->data_directory, &action->what, &action->probe->status);
-    return checkpoint_send(action, checkpoint_tried);
+    return action_query(action, rights_checkpoint_question(), checkpoint_have_right);
 }
 
 /* --- the target --- */

@@ -81,12 +81,15 @@ int slot_orders_answered(struct action *action, const struct conn_answer *answer
     return 0;
 }
 
-/* A client may have taken or dropped the slot since it was seen. Then the order does not apply any more. */
+bool slot_orders_is_outdated(const struct conn_answer *answer)
+{
+    return strcmp(answer->sqlstate, OBJECT_IN_USE) == 0 || strcmp(answer->sqlstate, UNDEFINED_OBJECT) == 0;
+}
+
+/* An outdated order does not apply any more. */
 static int slot_orders_judge(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    bool outdated = strcmp(answer->sqlstate, OBJECT_IN_USE) == 0 || strcmp(answer->sqlstate, UNDEFINED_OBJECT) == 0;
-
-    return outdated ? 0 : slot_orders_answered(action, answer, err);
+    return slot_orders_is_outdated(answer) ? 0 : slot_orders_answered(action, answer, err);
 }
 
 /* --- notes --- */
@@ -259,12 +262,18 @@ bool slot_orders_want_checkpoint(const struct action *action)
 }
 
 /* It may take minutes, and other actions must not wait for it. */
+static int slot_orders_send_checkpoint(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    (void)err;
+    conn_drop_after(action->conn, rights_checkpoint_sql(answer->rows));
+    action->conn = NULL;
+    return 0;
+}
+
 int slot_orders_checkpoint(struct action *action, struct err *err)
 {
     (void)err;
-    conn_drop_after(action->conn, rights_checkpoint_sql(action->conn, false));
-    action->conn = NULL;
-    return 0;
+    return action_query(action, rights_checkpoint_question(), slot_orders_send_checkpoint);
 }
 
 int slot_orders_end(struct action *action, struct err *err)

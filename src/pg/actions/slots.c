@@ -15,6 +15,8 @@
  * A standby drops the logical failover slots that it had as the primary. It gets copies of the new primary's.
  *
  * The action also ends a walsender that uses a member's name without its slot.
+ *
+ * Nothing here uses PL/pgSQL: between an update of its package and its restart, a server may be unable to load it.
  */
 #include "base/buf.h"
 #include "pg/actions/common_steps.h"
@@ -26,6 +28,9 @@
 #include <stdlib.h>
 
 #define SQL_MAX 8192
+#define NAMES "@" /* in a statement: see slots_query() */
+#define DROP_TRIES 500
+#define DROP_EVERY_MS 2 /* a standby whose walsender has ended connects again at once */
 
 /*
  * The slot for this node's own rewind. pg_rewind begins at the last checkpoint before the fork. If an isolated primary
@@ -44,48 +49,35 @@
     "  OR NOT EXISTS (SELECT FROM pg_replication_slots AS o WHERE o.slot_name ~ '^repmgr_slot_'"                       \
     "   AND o.restart_lsn <= checkpoint_lsn))"
 
-/*
- * A walsender may still use the slot. That of a superuser refuses pg_terminate_backend(), so the step before has sent
- * it a signal. The pauses are short, because its standby connects again at once.
- */
-#define HOLDERS_SQL "SELECT active_pid FROM pg_replication_slots, unnest(ARRAY["
-#define DROP_SQL(slot)                                                                                                 \
-    " FOR i IN 1..500 LOOP BEGIN"                                                                                      \
-    "  PERFORM pg_drop_replication_slot(" slot ");"                                                                    \
-    "  EXIT;"                                                                                                          \
-    "  EXCEPTION WHEN undefined_object THEN EXIT; WHEN object_in_use THEN"                                             \
-    "   IF i = 500 THEN RAISE; END IF;"                                                                                \
-    "   BEGIN PERFORM pg_terminate_backend(active_pid) FROM pg_replication_slots"                                      \
-    "    WHERE slot_name = " slot " AND active_pid IS NOT NULL;"                                                       \
-    "   EXCEPTION WHEN insufficient_privilege THEN NULL; END;"                                                         \
-    "   PERFORM pg_sleep(0.002);"                                                                                      \
-    " END; END LOOP;"
-
 /* Slots of nodes that were admitted anew. Base backups through a former slot go on: they acknowledge nothing. */
 #define ANEW_PATTERN "'^repmgr_slot_[0-9]+_[0-9]+$'"
-#define FORMER_OF_N                                                                                                    \
-    "slot_type = 'physical' AND NOT temporary"                                                                         \
-    " AND slot_name <> n AND slot_name ~ ('^' || substring(n from '^repmgr_slot_[0-9]+') || '(_[0-9]+)?$')"            \
+#define FORMER_SLOTS                                                                                                   \
+    " FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary AND slot_name <> " NAMES                \
+    " AND slot_name ~ ('^' || substring(" NAMES " from '^repmgr_slot_[0-9]+') || '(_[0-9]+)?$')"                       \
     " AND (active_pid IS NULL OR active_pid NOT IN (SELECT pid FROM pg_stat_replication"                               \
     " WHERE application_name = 'pg_basebackup'))"
-#define ANEW_SQL                                                                                                       \
-    "]::name[] LOOP"                                                                                                   \
-    " CONTINUE WHEN n !~ " ANEW_PATTERN ";"                                                                            \
-    " kept := false;"                                                                                                  \
-    " FOR f IN SELECT slot_name, restart_lsn FROM pg_replication_slots WHERE " FORMER_OF_N                             \
-    " ORDER BY restart_lsn LOOP"                                                                                       \
-    "  IF NOT kept AND f.restart_lsn IS NOT NULL THEN BEGIN"                                                           \
-    "   PERFORM pg_copy_physical_replication_slot(f.slot_name, 'raftmgr_kept', true);"                                 \
-    "   kept := true;"                                                                                                 \
-    "   EXCEPTION WHEN OTHERS THEN RAISE NOTICE 'slot %: %', f.slot_name, SQLERRM;"                                    \
-    "  END; END IF;" DROP_SQL(                                                                                         \
-        "f.slot_name") " END LOOP;"                                                                                    \
-                       " IF NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = n) THEN"                    \
-                       "  IF kept THEN PERFORM pg_copy_physical_replication_slot('raftmgr_kept', n, false);"           \
-                       "  ELSE PERFORM pg_create_physical_replication_slot(n, true); END IF;"                          \
-                       " END IF;"                                                                                      \
-                       " IF kept THEN PERFORM pg_drop_replication_slot('raftmgr_kept'); END IF;"                       \
-                       " END LOOP; END $raftmgr$"
+#define NO_SLOT(name) "NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = " name ")"
+
+/* clang-format off */
+/* A temporary copy holds the WAL between the former slots and the new one. Any error of the session drops it. */
+#define KEPT "'raftmgr_kept'"
+#define KEEP_SQL                                                                                                       \
+    "SELECT pg_copy_physical_replication_slot(slot_name, " KEPT ", true) FROM (SELECT slot_name" FORMER_SLOTS          \
+    " AND restart_lsn IS NOT NULL AND wal_status <> 'lost' ORDER BY restart_lsn LIMIT 1) AS oldest"                    \
+    " WHERE " NO_SLOT(KEPT)
+#define UNKEEP_SQL "SELECT pg_drop_replication_slot(" KEPT ") WHERE NOT " NO_SLOT(KEPT)
+
+/* These two give no row when the work is done. Otherwise they name the processes that use the slots. */
+#define REPLACE_SQL                                                                                                    \
+    "SELECT pg_drop_replication_slot(slot_name)" FORMER_SLOTS " AND NOT active;"                                       \
+    "SELECT CASE WHEN " NO_SLOT(KEPT) " THEN pg_create_physical_replication_slot(" NAMES ", true)"                     \
+    " ELSE pg_copy_physical_replication_slot(" KEPT ", " NAMES ", false) END"                                          \
+    " WHERE " NO_SLOT(NAMES) " AND NOT EXISTS (SELECT" FORMER_SLOTS ");"                                               \
+    "SELECT active_pid" FORMER_SLOTS " UNION ALL SELECT 0 WHERE " NO_SLOT(NAMES)
+#define REMOVE_SQL                                                                                                     \
+    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name IN (" NAMES ")"              \
+    " AND NOT active; SELECT active_pid FROM pg_replication_slots WHERE slot_name IN (" NAMES ")"
+/* clang-format on */
 
 /*
  * A logical slot that this standby had as the primary. Its name is taken then, and the slot of the new primary could
@@ -115,16 +107,19 @@ static void slots_put_names(struct action *action, struct buf *sql, char (*names
         slots_put(sql, "''");
 }
 
-/* Runs a statement with the names in its middle. */
-static int slots_query(struct action *action, const char *before, char (*names)[NAME_SIZE], uint32_t count,
-                       const char *after, answer_fn answered)
+/* Runs a query with the names in place of each NAMES. */
+static int slots_query(struct action *action, const char *text, char (*names)[NAME_SIZE], uint32_t count,
+                       answer_fn answered)
 {
     AUTO(buf) sql;
 
     buf_init(&sql, SQL_MAX);
-    slots_put(&sql, before);
-    slots_put_names(action, &sql, names, count);
-    slots_put(&sql, after);
+    for (; *text; text++) {
+        if (*text == NAMES[0])
+            slots_put_names(action, &sql, names, count);
+        else
+            buf_put(&sql, text, 1);
+    }
     buf_put_u8(&sql, 0);
     assert(!sql.failed);
     return action_query(action, (const char *)sql.bytes, answered);
@@ -141,11 +136,11 @@ static int slots_end_found(struct action *action, const struct conn_answer *answ
 static int slots_make(struct action *action, struct err *err)
 {
     (void)err;
-    return slots_query(action, "SELECT pg_create_physical_replication_slot(n, true) FROM unnest(ARRAY[",
-                       action->what.slots, action->what.slot_count,
+    return slots_query(action,
+                       "SELECT pg_create_physical_replication_slot(n, true) FROM unnest(ARRAY[" NAMES
                        "]::name[]) AS n WHERE n <> '' AND n !~ " ANEW_PATTERN
                        " AND n NOT IN (SELECT slot_name FROM pg_replication_slots)",
-                       slot_orders_answered);
+                       action->what.slots, action->what.slot_count, slot_orders_answered);
 }
 
 /* Without other nodes it is not made, but a slot from before must not hold WAL for ever. */
@@ -156,28 +151,61 @@ static int slots_keep_for_rewind(struct action *action, struct err *err)
                         slot_orders_answered);
 }
 
-static bool slots_any_anew(const struct action *action)
+/* Ends the walsenders that have kept slots from being dropped. STEP_WAITS: `again` is called when they may be gone. */
+static int slots_await_unused(struct action *action, const struct conn_answer *answer, step_fn again, struct err *err)
 {
-    const struct pg_action *what = &action->what;
+    static const struct conn_answer in_use = { .problem = "a replication slot that has to go stays in use" };
+    struct slot_work *work = action->state;
+    bool left = answer->rows ? PQntuples(answer->rows) > 0 : slot_orders_is_outdated(answer);
 
-    for (uint32_t i = 0; i < what->slot_count && i < MEMBERS_MAX; i++)
-        if (strchr(what->slots[i] + strcspn(what->slots[i], "0123456789"), '_'))
-            return true;
-    return false;
+    if (left && ++work->tries < DROP_TRIES) {
+        if (answer->rows)
+            (void)slots_end_found(action, answer, err);
+        return action_later(action, DROP_EVERY_MS, again);
+    }
+    work->tries = 0;
+    return slot_orders_answered(action, left ? &in_use : answer, err);
 }
 
-static int slots_end_former(struct action *action, struct err *err)
+static int slots_replace_former(struct action *action, struct err *err);
+
+static int slots_replace_next(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    (void)err;
-    return slots_query(action, HOLDERS_SQL, action->what.slots, action->what.slot_count,
-                       "]::name[]) AS n WHERE active AND n ~ " ANEW_PATTERN " AND " FORMER_OF_N, slots_end_found);
+    struct slot_work *work = action->state;
+    int failed = slot_orders_answered(action, answer, err);
+
+    work->replaced++;
+    return failed ? failed : slots_replace_former(action, err);
+}
+
+static int slots_replaced(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    int result = slots_await_unused(action, answer, slots_replace_former, err);
+
+    return result != 0 ? result : action_query(action, UNKEEP_SQL, slots_replace_next);
+}
+
+/* The former slots have to go, also if there is no room for the copy. */
+static int slots_kept(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    const struct slot_work *work = action->state;
+
+    if (!conn_is_idle(action->conn))
+        return err_set(err, ERR_DB_QUERY, "%s", answer->problem);
+    return slots_query(action, REPLACE_SQL, &action->what.slots[work->replaced], 1, slots_replaced);
 }
 
 static int slots_replace_former(struct action *action, struct err *err)
 {
+    struct slot_work *work = action->state;
+
     (void)err;
-    return slots_query(action, "DO $raftmgr$ DECLARE n name; f record; kept boolean; BEGIN FOREACH n IN ARRAY ARRAY[",
-                       action->what.slots, action->what.slot_count, ANEW_SQL, slot_orders_answered);
+    for (; work->replaced < action->what.slot_count && work->replaced < MEMBERS_MAX; work->replaced++) {
+        const char *name = action->what.slots[work->replaced];
+        if (strchr(name + strcspn(name, "0123456789"), '_'))
+            return slots_query(action, KEEP_SQL, &action->what.slots[work->replaced], 1, slots_kept);
+    }
+    return 0;
 }
 
 static bool slots_any_removed(const struct action *action)
@@ -185,19 +213,17 @@ static bool slots_any_removed(const struct action *action)
     return action->what.dropped_count > 0;
 }
 
-static int slots_end_removed(struct action *action, struct err *err)
+static int slots_drop_removed(struct action *action, struct err *err);
+
+static int slots_dropped(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    (void)err;
-    return slots_query(action, HOLDERS_SQL, action->what.dropped, action->what.dropped_count,
-                       "]::name[]) AS n WHERE active AND slot_name = n", slots_end_found);
+    return slots_await_unused(action, answer, slots_drop_removed, err);
 }
 
 static int slots_drop_removed(struct action *action, struct err *err)
 {
     (void)err;
-    return slots_query(action, "DO $raftmgr$ DECLARE n name; BEGIN FOREACH n IN ARRAY ARRAY[", action->what.dropped,
-                       action->what.dropped_count, "]::name[] LOOP" DROP_SQL("n") " END LOOP; END $raftmgr$",
-                       slot_orders_answered);
+    return slots_query(action, REMOVE_SQL, action->what.dropped, action->what.dropped_count, slots_dropped);
 }
 
 /* While the new primary has no such slots, the former ones stay: they may be the last ones. */
@@ -236,9 +262,7 @@ static const struct step slots_steps[] = {
     { "releasing WAL", slot_orders_run, ALWAYS },
     { "making the slots", slots_make, ALWAYS },
     { "keeping WAL for a rewind of this node", slots_keep_for_rewind, ALWAYS },
-    { "ending the former walsenders of nodes that were admitted anew", slots_end_former, slots_any_anew },
-    { "replacing the former slots of nodes that were admitted anew", slots_replace_former, slots_any_anew },
-    { "ending the walsenders of removed nodes", slots_end_removed, slots_any_removed },
+    { "replacing the former slots of nodes that were admitted anew", slots_replace_former, ALWAYS },
     { "dropping the slots of removed nodes", slots_drop_removed, slots_any_removed },
     { "dropping logical slots from this node's time as the primary", slots_drop_former_logical, slots_are_copied },
     { "ending a foreign walsender", slots_end_foreign_walsender, slots_has_foreign_walsender },

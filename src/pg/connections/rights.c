@@ -52,6 +52,11 @@ static const struct right_row {
     [RIGHT_CHECKPOINT_FUNCTION] = { WEIGHT_NEEDED, "cannot write the checkpoint that follows a promotion",
         BEFORE("150000") " AND NOT " RIGHTS_MAY_CALL("me.oid", "checkpoint"),
         RIGHTS_CHECKPOINT_FUNCTION, "CREATE FUNCTION raftmgr.checkpoint(), for " ROLE " alone" },
+    /* Version 0.2 made it in PL/pgSQL. */
+    [RIGHT_CHECKPOINT_IN_SQL] = { WEIGHT_SILENT, "",
+        "EXISTS (SELECT FROM pg_proc AS p JOIN pg_language AS l ON l.oid = prolang WHERE lanname = 'plpgsql'"
+        " AND proname = 'checkpoint' AND pronamespace = to_regnamespace('raftmgr'))",
+        RIGHTS_CHECKPOINT_FUNCTION, "CREATE FUNCTION raftmgr.checkpoint(), for " ROLE " alone" },
     [RIGHT_REWIND] = { WEIGHT_NEEDED, "cannot run pg_rewind",
         NO_CALL(LIST) " OR " NO_CALL(STAT) " OR " NO_CALL(READ_FILE) " OR " NO_CALL(READ_PART),
         "GRANT EXECUTE ON FUNCTION " LIST ", " STAT ", " READ_FILE ", " READ_PART " TO " ROLE, NULL },
@@ -81,7 +86,8 @@ static const struct right_row {
         " OR " NO_CALL("pg_show_all_file_settings()") " OR " NO_CALL("pg_hba_file_rules()"),
         "GRANT SELECT ON pg_file_settings, pg_hba_file_rules TO " ROLE
         "; GRANT EXECUTE ON FUNCTION pg_show_all_file_settings, pg_hba_file_rules TO " ROLE, NULL },
-    [RIGHT_SIGNAL] = { WEIGHT_USEFUL, "cannot end the replication of a removed node",
+    /* A member of an earlier release ends walsenders by it. */
+    [RIGHT_SIGNAL] = { WEIGHT_SILENT, "",
         NO_MEMBER("pg_signal_backend"),
         "GRANT pg_signal_backend TO " ROLE INHERITED, NULL },
     [RIGHT_SUBSCRIPTIONS] = { WEIGHT_SILENT, "",
@@ -210,12 +216,14 @@ bool rights_is_superuser(const PGconn *connection)
 }
 
 /* The function also serves a server that was upgraded from a version without pg_checkpoint. */
-const char *rights_checkpoint_sql(struct conn *conn, bool plain)
+const char *rights_checkpoint_question(void)
 {
-    if (rights_is_superuser(conn_pq(conn)) || (plain && PQserverVersion(conn_pq(conn)) >= 150000))
-        return "SET statement_timeout = 0; CHECKPOINT";
-    if (plain)
-        return "SET statement_timeout = 0; SELECT raftmgr.checkpoint()";
-    return "SET statement_timeout = 0; DO $do$ BEGIN IF " RIGHTS_MAY_CALL(
-        "current_user", "checkpoint") " THEN PERFORM raftmgr.checkpoint(); ELSE CHECKPOINT; END IF; END $do$";
+    return "SELECT FROM pg_roles AS me WHERE rolname = current_user AND NOT rolsuper"
+           " AND (" BEFORE("150000") " OR " NO_MEMBER("pg_checkpoint") ") AND " RIGHTS_MAY_CALL("me.oid", "checkpoint");
+}
+
+const char *rights_checkpoint_sql(const PGresult *answer)
+{
+    return answer && PQntuples(answer) > 0 ? "SET statement_timeout = 0; SELECT raftmgr.checkpoint()"
+                                           : "SET statement_timeout = 0; CHECKPOINT";
 }

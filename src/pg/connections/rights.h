@@ -21,6 +21,7 @@ enum right {
     RIGHT_MONITOR,
     RIGHT_CHECKPOINT,
     RIGHT_CHECKPOINT_FUNCTION,
+    RIGHT_CHECKPOINT_IN_SQL,
     RIGHT_REWIND,
     RIGHT_REWIND_TABLE,
     RIGHT_TEST_COMMIT,
@@ -56,7 +57,9 @@ void rights_summary(const struct rights *rights, enum right right, char ret[TEXT
 void rights_tell(const struct rights *rights, struct lacking_rights *ret);
 
 bool rights_is_superuser(const PGconn *connection);
-/* What writes a checkpoint in this session. plain: without PL/pgSQL, by the usual right of this version. */
-const char *rights_checkpoint_sql(struct conn *conn, bool plain);
+/* What writes a checkpoint in a session, by its answer to the question; NULL: it has given none. Neither needs
+ * PL/pgSQL, which a server may be unable to load between an update of its package and its restart. */
+const char *rights_checkpoint_question(void);
+const char *rights_checkpoint_sql(const PGresult *answer);
 
 #endif

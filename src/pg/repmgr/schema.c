@@ -1,7 +1,7 @@
 /*
  * schema.c - makes the repmgr schema equal to the committed state, over a connection of its own. See pg.h, schema.h.
  *
- * A run has up to five queries: the server's role, the objects (once for each connection), the rows, the progress of
+ * A run has up to five parts: the server's role, the objects (once for each connection), the rows, the progress of
  * the standbys, the deletion of old progress. The last three are transactions of their own. No commit waits for a
  * standby (conn.h), and no run waits long for a lock.
  */
@@ -103,13 +103,27 @@ static void schema_made(void *ctx, const struct conn_answer *answer)
     schema_store(pg);
 }
 
+static void schema_make_missing(void *ctx, const struct conn_answer *answer)
+{
+    struct pg *pg = ctx;
+    AUTO(buf) sql;
+
+    buf_init(&sql, SCHEMA_SQL_MAX);
+    if (!answer->problem[0])
+        schema_objects_sql(answer->rows, &sql);
+    if (sql.length > 1)
+        conn_query(pg->schema.conn, (const char *)sql.bytes, QUERY_MS, schema_made, pg);
+    else
+        schema_made(pg, answer);
+}
+
 static void schema_make(struct pg *pg)
 {
     AUTO(buf) sql;
 
     buf_init(&sql, SCHEMA_SQL_MAX);
-    schema_objects_sql(&sql);
-    conn_query(pg->schema.conn, (const char *)sql.bytes, QUERY_MS, schema_made, pg);
+    schema_objects_question(&sql);
+    conn_query(pg->schema.conn, (const char *)sql.bytes, QUERY_MS, schema_make_missing, pg);
 }
 
 #define ROLE_SQL                                                                                                       \

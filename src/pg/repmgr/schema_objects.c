@@ -14,15 +14,18 @@
 
 #include "pg/status/status_query.h"
 
-#define OBJECT(missing, make) "IF " missing " THEN EXECUTE $make$" make "$make$; END IF; "
+#define OBJECT(missing, make)                                                                                          \
+    {                                                                                                                  \
+        missing, make ";"                                                                                              \
+    }
 
 /* Replaces an older version of our own function, but no function of the extension or of another role. */
 #define FUNCTION(signature, returns, language, body)                                                                   \
-    "IF NOT EXISTS (SELECT FROM pg_proc JOIN pg_language AS l ON l.oid = prolang"                                      \
-    " WHERE pg_proc.oid = to_regprocedure('" signature "')"                                                            \
-    " AND (lanname = 'c' OR prosrc = $body$" body "$body$ OR NOT pg_has_role(proowner, 'usage')))"                     \
-    " THEN EXECUTE $make$CREATE OR REPLACE FUNCTION " signature " RETURNS " returns " LANGUAGE " language              \
-    " AS $body$" body "$body$$make$; END IF; "
+    OBJECT("NOT EXISTS (SELECT FROM pg_proc JOIN pg_language AS l ON l.oid = prolang"                                  \
+           " WHERE pg_proc.oid = to_regprocedure('" signature "')"                                                     \
+           " AND (lanname = 'c' OR prosrc = $body$" body "$body$ OR NOT pg_has_role(proowner, 'usage')))",             \
+           "CREATE OR REPLACE FUNCTION " signature " RETURNS " returns " LANGUAGE " language " AS $body$" body         \
+           "$body$")
 
 /* A connection by the conninfo of a witness leads to another node's server. Its application_name has the process id of
  * the witness' daemon. */
@@ -34,7 +37,10 @@
 #define DAEMON_FIELD(number) "(regexp_match(application_name, '" DAEMON_NAME_PATTERN "'))[" number "]"
 
 /* clang-format off */
-static const char *const objects[] = {
+static const struct {
+    const char *missing;
+    const char *make;
+} objects[] = {
     OBJECT("to_regnamespace('repmgr') IS NULL", "CREATE SCHEMA repmgr"),
     OBJECT("to_regclass('repmgr.nodes') IS NULL",
            "CREATE TABLE repmgr.nodes ("
@@ -118,12 +124,20 @@ static const char *const objects[] = {
 };
 /* clang-format on */
 
-void schema_objects_sql(struct buf *ret)
+void schema_objects_question(struct buf *ret)
 {
-    static const char begin[] = "DO $raftmgr$ BEGIN ";
+    for (size_t i = 0; i < ARRAY_LEN(objects); i++) {
+        const char *before = i == 0 ? "SELECT " : ", ";
+        buf_put(ret, before, strlen(before));
+        buf_put(ret, objects[i].missing, strlen(objects[i].missing));
+    }
+    buf_put_u8(ret, 0);
+}
 
-    buf_put(ret, begin, strlen(begin));
+void schema_objects_sql(const PGresult *answer, struct buf *ret)
+{
     for (size_t i = 0; i < ARRAY_LEN(objects); i++)
-        buf_put(ret, objects[i], strlen(objects[i]));
-    buf_put(ret, "END $raftmgr$;", sizeof "END $raftmgr$;");
+        if (PQgetvalue(answer, 0, (int)i)[0] == 't')
+            buf_put(ret, objects[i].make, strlen(objects[i].make));
+    buf_put_u8(ret, 0);
 }

@@ -9,8 +9,10 @@
 
 #define SCHEMA_SQL_MAX (1024 * 1024)
 
-/* Appends the statement that makes the tables, views and functions that are missing (schema_objects.c). */
-void schema_objects_sql(struct buf *ret);
+/* Appends the query for the tables, views and functions that are missing (schema_objects.c). It needs no PL/pgSQL. */
+void schema_objects_question(struct buf *ret);
+/* Appends the statements that make them, by the answer; "" if all are there. */
+void schema_objects_sql(const PGresult *answer, struct buf *ret);
 
 /* Appends statements that set the rows of the tables. They are sent as one query, which is one transaction. Literals
  * are quoted by this connection. Nothing is written where the rows are as they should be. */

@@ -5,12 +5,13 @@ import re
 import shutil
 
 from cluster import Cluster, server_major
-from scenarios import migration
+from scenarios import members, migration
 from scenarios.layout import FreshHosts, lose_daemon, went_well
 from scenarios.settings import named, problems
 from scenarios.sick import take_connections
 from shell import Failure, now_us, run, wait_for, write_file
 from trial import Trial, scenario
+from wal import switch_to
 
 SURVEY_S = 45       # the daemon looks at the rights every 15 s
 WIDE = {"failure_timeout": "3s", "lease_ttl": "8s"}
@@ -318,13 +319,33 @@ def init_makes_role(stage, _note):
 
 @scenario(fresh=True, bare="the lived-in application needs PL/pgSQL", **WIDE)
 def plpgsql_not_loadable(trial):
-    """a server cannot load PL/pgSQL, as after a minor update of its package: a standby becomes synchronous all the same"""
-    cluster, standby = trial.cluster, trial.standbys[0]
+    """no server can load PL/pgSQL, as after a minor update: a failover, a switchover, a new admission and a removal work"""
+    cluster, first, second = trial.cluster, trial.primary, trial.standbys[0]
     library = "UPDATE pg_proc SET probin = '$libdir/{}' WHERE proname LIKE 'plpgsql%'"
-    trial.primary.sql(library.format("gone"))
-    trial.fault(standby.host.kill())
+    first.sql(library.format("gone"))
+    trial.fault(first.host.kill())
     trial.writes_again()
-    standby.boot()
+    first.boot()
     cluster.wait_settled()
-    trial.no_failover()
-    trial.primary.sql(library.format("plpgsql"))
+    wait_for("repmgr.nodes to name the new primary", lambda: second.value(
+        "SELECT node_name FROM repmgr.nodes WHERE type = 'primary' AND active") == second.name, 30)
+    switch_to(cluster, first)
+
+    second.stop_daemon()    # its server goes on streaming through the former slot
+    shutil.rmtree(second.host.path("state"))
+    second.configure(join=cluster.others(second))
+    second.start_daemon()
+    cluster.wait_control(second)
+    members.returns(trial, second)
+    slots = first.value("SELECT string_agg(slot_name, ' ') FROM pg_replication_slots WHERE slot_name ~ '^repmgr|kept'")
+    if not re.fullmatch(rf"repmgr_slot_{second.number}_\d+", slots):
+        raise Failure(f"the slots are: {slots}")
+
+    second.stop_daemon()
+    first.rmctl("member", "remove", second.name, timeout_s=members.REMOVE_S)
+    members.gone(trial, second)
+    second.start_daemon()
+    members.told(trial, second)
+    members.returns(trial, second)
+    members.no_problem(trial)
+    first.sql(library.format("plpgsql"))
