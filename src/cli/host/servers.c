@@ -20,6 +20,7 @@
 #include "pg/connections/programs.h"
 
 #define SYSTEM_UID_MAX 999
+#define FIRST_USER_OID 16384
 #define PGDG_PROGRAMS "/usr/pgsql-"
 #define SOURCE_PREFIX "/usr/local/pgsql"
 
@@ -129,6 +130,30 @@ static void servers_offer_installed(struct search *search)
     globfree(&programs);
 }
 
+static bool servers_has_databases(const char *directory)
+{
+    AUTO(folder) base = { 0 };
+    bool opened = folder_open(&base, path_of("%s/base", directory).text, NULL) == 0;
+
+    while (opened && folder_next(&base))
+        if (strtoul(base.name, NULL, 10) >= FIRST_USER_OID)
+            return true;
+    return false;
+}
+
+/* The operator may have forgotten to make a server for a further cluster. Then the only one has another purpose. */
+static int servers_check_guess(struct cli *cli, const char *directory, struct err *err)
+{
+    bool managed = file_exists(path_of("%s/raftmgr.id", directory).text);
+
+    if (!host_cluster_is_named(cli->cluster) || !(managed || (cli->options.join && servers_has_databases(directory))))
+        return 0;
+    (void)text_copy(cli->hint, sizeof cli->hint,
+                    "make another server (Debian: pg_createcluster), or name this one with --pgdata");
+    return err_set(err, ERR_REFUSED, "the server in '%s' %s", directory,
+                   managed ? "has belonged to a cluster before" : "has databases, which a clone would replace");
+}
+
 static int servers_choose(struct cli *cli, struct path *ret, struct err *err)
 {
     struct search search = { .cli = cli };
@@ -149,7 +174,7 @@ static int servers_choose(struct cli *cli, struct path *ret, struct err *err)
             "there are several PostgreSQL servers on this host: name the data directory of one with --pgdata");
     }
     if (search.rank != RANK_NONE)
-        return 0;
+        return search.rank == RANK_SAME_NAME ? 0 : servers_check_guess(cli, ret->text, err);
     (void)text_print(cli->hint, sizeof cli->hint,
                      "%s, or name a data directory with --pgdata. For a witness, use --witness",
                      search.passed.text[0] ? "make another server (Debian: pg_createcluster)" : "install PostgreSQL");

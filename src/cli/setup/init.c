@@ -223,27 +223,28 @@ static const char *init_superuser(const struct init *init)
     return init->cli->options.superuser ? init->cli->options.superuser : init->server.owner.name;
 }
 
-/* Only a server that Debian does not know is asked for its places. */
+/* Root's environment must not lead to another server. Only one that Debian does not know is asked for its places. */
 static int init_ask_server(struct init *init, struct err *err)
 {
     struct host_server *server = &init->server;
     const char *socket = server->postmaster.socket_directory;
     const char *address = server->postmaster.listen_address;
 
-    if (!server->is_debian) {
-        (void)unsetenv("PGHOSTADDR");
-        (void)setenv("PGHOST", socket[0] ? socket : address[0] == '*' ? "localhost" : address, 1);
-    }
+    (void)unsetenv("PGSERVICE");
+    (void)unsetenv("PGHOSTADDR");
+    (void)setenv("PGHOST", socket[0] ? socket : address[0] == '*' ? "localhost" : address, 1);
     int failed = prepare_read(server->port, init_superuser(init), &init->facts, err);
     if (failed == -(int)ERR_DB_CONN)
         (void)text_print(
             init->cli->hint, HINT_SIZE,
             "user %s has to log in as a superuser: --superuser names the role, and PGPASSWORD its password",
             server->owner.name);
-    if (failed || server->is_debian)
+    if (failed)
         return failed;
     if (!file_is_same(init->facts.data_directory, server->data_directory))
         return err_set(err, ERR_REFUSED, "the server that answers is that of '%s'", init->facts.data_directory);
+    if (server->is_debian)
+        return 0;
     const struct path directory = path_parent(init->facts.config_file);
     const char *name = path_name(init->facts.config_file);
     if (strcmp(name, "postgresql.conf") != 0 && strncmp(name, "raftmgr.", strlen("raftmgr.")) != 0)

@@ -274,16 +274,18 @@ def migrate_plain_role(stage, _note):
         raise Failure("the role is a superuser")
 
 
-def init(node, *words):
+def init(node, *words, check=True):
     """Runs rmctl init as root, and takes its configuration away again. Returns what it says."""
     line = f"{server_major()} main {node.pg_port} online postgres {node.data}"
     for name, text in {"pg_lsclusters": f"echo '{line}'", "pg_ctlcluster": "",
                        "pg_conftool": f'[ "$5" != hba_file ] || echo {node.data}/pg_hba.conf'}.items():
         write_file(os.path.join(node.host.mkdir("tools"), name), f"#!/bin/sh\n{text}\n", 0o755)
-    command = ["unshare", "--mount", "sh", "-c", OWN_ROOT, "sh", node.cluster.program("rmctl"), "init", "--force",
+    astray = ["env", f"PGHOST={node.host.path('elsewhere')}", "PGSERVICE=other"]    # init must not follow these
+    command = ["unshare", "--mount", "sh", "-c", OWN_ROOT, "sh", *astray, node.cluster.program("rmctl"), "init", "--force",
                "--node-id=1", "--node-name=n1", "--address", node.host.address, *words]
-    said = run(node.host.wrap(command, as_root=True), cwd=node.host.directory).stderr
-    os.unlink(node.host.path("root", "etc", "raftmgr", "raftmgr.conf"))
+    said = run(node.host.wrap(command, as_root=True), cwd=node.host.directory, check=check).stderr
+    if check:
+        os.unlink(node.host.path("root", "etc", "raftmgr", "raftmgr.conf"))
     return " ".join(said.split())
 
 
@@ -315,6 +317,9 @@ def init_makes_role(stage, _note):
     node.sql("REVOKE pg_monitor FROM repmgr; ALTER ROLE repmgr SUPERUSER")
     if "changed in PostgreSQL" in init(node, "--superuser", "postgres") or not is_superuser(node):
         raise Failure("a superuser was changed")
+    migration.expect(init(node, "--cluster=shop", "--join", check=False), "has databases", "--pgdata")
+    node.host.run(["touch", os.path.join(node.data, "raftmgr.id")])
+    migration.expect(init(node, "--cluster=shop", check=False), "has belonged to a cluster", "--pgdata")
 
 
 @scenario(fresh=True, bare="the lived-in application needs PL/pgSQL", **WIDE)
