@@ -425,16 +425,38 @@ void command_path(const struct command *command, char *text, size_t size)
 }
 
 /* Some options mean something else to each command. */
+static const struct {
+    int (*run)(struct cli *cli, struct err *err);
+    int id;
+    const char *text;
+} own_texts[] = {
+    { run_cluster_event, OPTION_ALL, "all events" },
+    { run_init, OPTION_FORCE, "do not ask before clients of PostgreSQL are disturbed" },
+    { run_init, OPTION_NEW_BINDIR, "directory of PostgreSQL's programs" },
+    { run_init, OPTION_PORT, "port of PostgreSQL on a host that joins" },
+    { run_member_withdraw, OPTION_ALL, "all invitations" },
+    { run_node_cleanup, OPTION_ALL, "also the WAL that rewinds have saved" },
+    { run_node_cleanup, OPTION_FORCE, "also on a node that does not stream" },
+    { run_node_reinit, OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" },
+    { run_restart, OPTION_ALL, "all nodes, one after the other" },
+    { run_restart, OPTION_FORCE, "with --all: also nodes that need no restart" },
+    { run_restore, OPTION_DBNAME, "the database for --look" },
+    { run_restore, OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" },
+    { run_restore, OPTION_TO, "a time, an LSN, the name of a restore point, or \"latest\"" },
+    { run_role_password, OPTION_FORCE, "go on although a node is away" },
+    { run_role_password, OPTION_USERNAME, "the replication user, in the place of raftmgr's role" },
+    { run_upgrade, OPTION_DBNAME, "the database for --look" },
+    { run_upgrade, OPTION_FORCE, "accept what the checks name as lost" },
+    { run_upgrade, OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" },
+    { run_upgrade, OPTION_TO, "the new major version" },
+};
+
 static const char *option_text_for(const struct command *command, int id)
 {
-    if (command->run == run_init && (id == OPTION_PORT || id == OPTION_NEW_BINDIR))
-        return id == OPTION_PORT ? "port of PostgreSQL on a host that joins" : option_rows[OPTION_BINDIR].text;
-    if (id != OPTION_ALL)
-        return option_rows[id].text;
-    return command->run == run_restart           ? "all nodes, one after the other"
-           : command->run == run_cluster_event   ? "all events"
-           : command->run == run_member_withdraw ? "all invitations"
-                                                 : option_rows[id].text;
+    for (size_t i = 0; i < ARRAY_LEN(own_texts); i++)
+        if (own_texts[i].run == command->run && own_texts[i].id == id)
+            return own_texts[i].text;
+    return option_rows[id].text;
 }
 
 static void help_options(const struct command *command, option_set takes, FILE *out)

@@ -176,6 +176,9 @@ static void every_help(const struct command *command)
     CU_ASSERT_EQUAL(fclose(out), 0);
     CU_ASSERT_EQUAL(strncmp(text, "Usage: rmctl", 12), 0);
     CU_ASSERT_PTR_NOT_NULL(strstr(text, "--config-file=FILE") ? strstr(text, "--help") : text);
+    CU_ASSERT_PTR_NULL(strstr(text, "all events, nodes or invitations"));
+    if (command->run == run_upgrade || command->run == run_restore || command->run == run_node_reinit)
+        CU_ASSERT_PTR_NULL(strstr(text, "seconds (60)")); /* they watch until the end */
     free(text);
     CU_ASSERT(command == &command_top || strlen(command->brief) > 5);
     CU_ASSERT(!command->run != !command->children);
