@@ -4,6 +4,9 @@
 
 deb rpm test-hosts-rpm: $(if $(REUSE),all)
 
+# In `make -j2 pg18 deb`, the package waits for the headers.
+deb: $(filter pg1%,$(MAKECMDGOALS))
+
 # The tests on hosts share one package, until something that is in it changes.
 BUILT_DEB = $(firstword $(wildcard build/raftmgr_$(VERSION)_*.deb))
 DEB_SOURCES = Makefile src docs packaging tools $(wildcard *.md build/deps/postgresql-* build/deps/headers-*)

@@ -102,13 +102,14 @@ static void source_tell_progress(void *ctx)
     struct copying *copying = ctx;
     const struct backup *backup = &copying->restore->copy.backup;
     uint64_t left = source_free_bytes(copying->restore->places.data.text);
+    uint64_t copied = left < copying->free_before ? copying->free_before - left : 0; /* others may write there too */
     char whole[NAME_SIZE] = "";
 
     source_end_if_full(copying);
     if (backup->bytes)
         (void)text_print(whole, sizeof whole, " of %" PRIu64 " MB", backup->bytes >> 20);
     work_progress("copies %s: about %" PRIu64 " MB%s", backup->name,
-                  left < copying->free_before ? (copying->free_before - left) >> 20 : 0, whole);
+                  (backup->bytes && copied > backup->bytes ? backup->bytes : copied) >> 20, whole);
 }
 
 int source_run(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err)

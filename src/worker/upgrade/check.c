@@ -131,14 +131,15 @@ static int check_fence_module(struct work *work, struct err *err)
 
     if (!work->config.fence_module || fence_module_find(major, path, err) == 0)
         return 0;
-    work_note(work, "PostgreSQL %u will run without the fence module: %s.", major, err->text);
-    if (work->order.wish.force)
+    if (work->order.wish.force) {
+        work_note(work, "PostgreSQL %u will run without the fence module: %s.", major, err->text);
         return 0;
+    }
     const struct err cause = *err;
     return err_set(err, ERR_REFUSED,
-                   "the fence module %s: install a raftmgr that was built with the headers of PostgreSQL %u, or go on "
-                   "without the module by --force",
-                   cause.text, major);
+                   "the fence module %s: install a raftmgr that was built with the headers of PostgreSQL %u "
+                   "(Debian: \"make pg%u deb\"), or go on without the module by --force",
+                   cause.text, major, major);
 }
 
 static int check_extensions(struct check *check, PGconn *database, struct err *err)
