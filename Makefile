@@ -251,6 +251,7 @@ references: ## what comments and documents refer to exists: rules (R9), function
 texts: ## tables of texts, documents and manual pages are plain English
 	@awk -f tests/lint/texts.awk tests/lint/texts.txt $(sort $(wildcard src/*/*.def src/*/*/*.def)) README.md CHANGELOG.md \
 		$(sort $(wildcard docs/*.md docs/internals/*.md docs/reference/*.md)) $(MAN_PAGES)
+	@tests/lint/figures.py
 
 examples: schemas monitoring commands ## JSON in tests/golden fits its schemas; docs/examples is valid, and its scripts run
 
