@@ -182,6 +182,7 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     assert(!action->running && procedure->step_count > 0);
     action->running = true;
     action->what = *what;
+    action->calm_us = what->timeout_us;
     if (what->kind == ACT_DETACH || what->kind == ACT_CONFIGURE)
         action->what.timeout_us *= crowd_factor(&action->probe->crowd);
     if (action_writes_all_pages(action))

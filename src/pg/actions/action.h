@@ -55,6 +55,7 @@ struct action {
     void *state;
     int64_t counts_from_us; /* the time limit counts from here: the beginning, or the last sign of progress */
     int64_t ends_us;        /* when the time is up */
+    int64_t calm_us;        /* what.timeout_us before a crowd has lengthened it */
     int64_t step_begun_us;
     int64_t begun_us;
     enum copy_wait copy_wait; /* what this step of a rewind or clone waits for */

@@ -104,6 +104,9 @@ static int confirm_connected(struct action *action, const struct conn_answer *an
     (void)err;
     if (answer->problem[0]) {
         action_waits_for(action, "a connection: %s", answer->problem);
+        /* A crowd excuses a server that is slow, and not one that says no. */
+        if (action->calm_us < action->what.timeout_us && action->probe->status.login_refused && !action->probe->conn)
+            action_limit_step(action, action->calm_us);
         return confirm_again(action);
     }
     return action_query(action,

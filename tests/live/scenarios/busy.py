@@ -1,5 +1,6 @@
 """What keeps an outage short on a busy server, and the daemon out of the way on an idle one."""
 
+import contextlib
 import os
 import signal
 from pathlib import Path
@@ -133,18 +134,23 @@ def daemon_goes_first(trial):
         raise Failure(f"the nice values of daemon and postmaster are {found}")
 
 
+@contextlib.contextmanager
 def crowd(node):
     """Starts many processes that want a processor, and get only what nobody else needs."""
-    return [node.host.start(["chrt", "--idle", "0", "sh", "-c", "while :; do :; done"], "crowd")
-            for _ in range(6 * os.cpu_count())]
+    processes = [node.host.start(["chrt", "--idle", "0", "sh", "-c", "while :; do :; done"], "crowd")
+                 for _ in range(6 * os.cpu_count())]
+    try:
+        yield
+    finally:
+        for process in processes:
+            process.kill()
 
 
 @scenario(fresh=True, lease_ttl="8s")
 def slow_in_a_crowd(trial):
     """on an overloaded host the postmaster needs 3 s for an answer: it stays the primary, until it stops for good"""
     primary = trial.primary
-    processes = crowd(primary)
-    try:
+    with crowd(primary):
         trial.silence(2 * SLOW_S)
         trial.fault(primary.kill_postmaster(signal.SIGSTOP))
         trial.silence(3)
@@ -152,9 +158,6 @@ def slow_in_a_crowd(trial):
         trial.no_failover()
         trial.fault(primary.kill_postmaster(signal.SIGSTOP))
         trial.failover()
-    finally:
-        for process in processes:
-            process.kill()
 
 
 @scenario(fresh=True, root=True)

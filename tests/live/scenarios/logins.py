@@ -1,5 +1,8 @@
 """The standbys take no new connection, and the primary's host is lost: the failover must not need one."""
 
+import re
+
+from scenarios.busy import crowd
 from scenarios.settings import ORDINARY_US, named
 from scenarios.sick import Session, restart_daemon
 from shell import Failure, wait_for
@@ -7,6 +10,7 @@ from trial import scenario
 
 HELD_S = 600
 KEPT_S = 12
+REFUSED_MS = 4000
 
 
 def hold(node, statement, database="postgres"):
@@ -60,7 +64,12 @@ def role_without_login(trial):
     wait_for("the standby to replay it", lambda: standby.value(
         "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'repmgr'", database="postgres") == "f", 10)
     restart_daemon(standby)
-    lose_primary(trial)
+    with crowd(standby):  # it gives a slow server four times as long
+        lose_primary(trial)
+    with open(standby.host.path("daemon.log"), encoding="utf-8", errors="replace") as file:
+        waited_ms = int(re.findall(r'pg.failed .* action="(?:detach|configure)" ms=(\d+) error="time is up', file.read())[-1])
+    if waited_ms > REFUSED_MS:
+        raise Failure(f"{standby.name} has asked for {waited_ms} ms, though its server refused each login")
     kept_without_login(trial, 'ALTER ROLE "repmgr" LOGIN')
     trial.primary.sql("ALTER ROLE repmgr LOGIN", database="postgres")
 
