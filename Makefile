@@ -383,8 +383,14 @@ MAKE_BESIDE = $(MAKE) BUILD=$(SANITIZED) SANITIZED=$(SANITIZED)
 UNIT_STEPS = "build-asan=$(MAKE_BESIDE) sanitized" "unit=$(MAKE_BESIDE) unit-asan" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
 	"runners=tests/release/self-test"
 FETCH_STEP = "postgres=tools/postgres.sh 15 && tools/postgres.sh 17 || echo 'postgres: skipped, it could not be fetched'"
-TEST_STEPS = $(subst "build=,"build&=,$(BUILD_STEPS)) $(FETCH_STEP) wait "build-fences=$(MAKE) $(PARALLEL) helpers" \
-	$(call idle_steps,200) "plants&=$(MAKE) sim-self-test" $(UNIT_STEPS) "live-asan=$(MAKE_BESIDE) live-asan"
+# These suites only compute. The others mostly wait, and meanwhile the programs are built.
+PURE_SUITES = $(filter cluster_% decide_% node_% sync_set% manager% codec lag_limit lease,$(UNIT_NAMES))
+RUN_SUITES = BUILD=$(SANITIZED) tools/sanitized.sh $(SANITIZED) unit
+TEST_STEPS = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(FETCH_STEP) wait \
+	"build&=$(MAKE) $(PARALLEL) all helpers sim-bin" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
+	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure&=$(RUN_SUITES) $(PURE_SUITES)" \
+	"unit=$(RUN_SUITES) $(filter-out $(PURE_SUITES),$(UNIT_NAMES))" "runners=tests/release/self-test" wait \
+	$(call idle_steps,200) "plants&=$(MAKE) sim-self-test"
 # `make test` has 20 minutes on two cores. It runs the first of these short live tests with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden
 
@@ -404,7 +410,7 @@ check: ## before a commit: lint, a build with clang, unit tests, stories, 200 se
 # Without optimization: it compiles in half the time, and no faulty access is optimized away.
 SANITIZED := $(BUILD)/sanitized
 # Without optimisation, gcc does not know how long the texts can be.
-SANITIZED_OPTIONS := BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g -Wno-format-truncation"
+SANITIZED_OPTIONS := BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g1 -Wno-format-truncation"
 sanitized:
 	+@$(MAKE) $(PARALLEL) $(SANITIZED_OPTIONS) all helpers unit-bin
 
