@@ -60,7 +60,7 @@ def max_connections_for_all(trial):
     restart_all(trial, "60")
 
 
-@scenario()
+@scenario(fresh=True)
 def restart_pending(trial):
     """restart --pending sees a parameter that was set a moment ago, and restarts nothing when it is repeated"""
     trial.fault(now_us())

@@ -117,7 +117,7 @@ def use_address(trial):
     for node in trial.cluster.data_nodes:
         path = example(trial, "vip-manager.yml", node.host.directory)
         node.host.start([VIP_MANAGER, "--config", path], "vip-manager.log", as_root=True)
-    return [Application(trial, "address").write_to(f"host={VIRTUAL} user=writer dbname=app")], lambda: None
+    return [Application(trial, "address").write_to(f"host={VIRTUAL} user=writer dbname=app connect_timeout=2")], lambda: None
 
 
 WAYS = ((use_libpq, "libpq", lambda: True),

@@ -119,7 +119,7 @@ def restart_in_place(trial, node):
     trial.cluster.wait_settled()
 
 
-@scenario()
+@scenario(fresh=True)
 def max_connections_raised(trial):
     """max_connections is raised on the primary alone: the standbys follow by themselves, and a failover works"""
     primary, standby = trial.primary, trial.standbys[0]
@@ -136,7 +136,6 @@ def max_connections_raised(trial):
     trial.writes_again()
     trial.heal()
     trial.cluster.wait_settled()
-    primary.sql("ALTER SYSTEM RESET max_connections")  # the next scenario finds the file as it was
 
 
 @scenario()
