@@ -57,9 +57,28 @@ prepare() {
     date +%s >"$HERE/began"
 }
 
-# The empty server that Debian's package makes when it is installed.
+# create-server [NEXT]: the empty server that Debian's package makes, of the newest version, or the newest before NEXT.
 create-server() {
-    pg_createcluster --start "$(find /usr/lib/postgresql -mindepth 1 -maxdepth 1 -printf '%f\n' | sort -n | tail -n 1)" main
+    local major
+    [ $# -eq 0 ] || [ -x "/usr/lib/postgresql/$1/bin/postgres" ] || die "PostgreSQL $1 is not installed"
+    major=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | awk -F/ -v limit="${1-100}" '$5 < limit { print $5 }' | sort -n | tail -n 1)
+    pg_createcluster --start "${major:?no PostgreSQL is installed to begin with}" main
+}
+
+# archive-to DIRECTORY [COMMAND]: from the next start on, so the empty server of a standby archives nothing.
+# The command overwrites no file, and a power cut leaves no half one.
+archive-to() {
+    local part="$1/wal/part.\$(uname -n)"
+    install -d -o postgres "$1"/{wal,backups}
+    pg_conftool set archive_mode on
+    pg_conftool set archive_command "${2-test ! -f $1/wal/%f && cp %p $part && mv $part $1/wal/%f}"
+    pg_conftool set restore_command "cp $1/wal/%f %p"
+}
+
+# back-up DIRECTORY
+back-up() {
+    cd /
+    timeout 120 runuser -u postgres -- pg_basebackup --checkpoint fast --format tar --pgdata "$1/backups/$(date +%s)"
 }
 
 # configure NAME VALUE...
@@ -125,6 +144,11 @@ thaw-server-first() {
 halt() {
     tell_units cgroup.kill 1
     systemctl stop raftmgrd raftmgr-address || true
+}
+
+lose-data() {
+    is_loop_disk postgresql || die "/var/lib/postgresql is no disk of the suite"
+    rm -r /var/lib/postgresql/*/main
 }
 
 hang-disk() {

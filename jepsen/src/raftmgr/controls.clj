@@ -23,7 +23,10 @@
             :options  {:workload :append, :fence false, :model :strict-serializable, :faults [:freeze-host]}}
    :cancel {:expected "an insert that was repeated after a cancel is lost"
             :found?   lost?
-            :options  {:workload :repeat, :fence false, :faults [:partition]}}})
+            :options  {:workload :repeat, :fence false, :faults [:partition]}}
+   :archive {:expected "the restore lacks what archive_command has thrown away"
+             :found?   #(and (pos? (get-in % [:restore :lost-count] 0)) (true? (get-in % [:workload :durable :valid?])))
+             :options  {:workload :ledger, :faults [], :time-limit 15, :restore true, :archive-command "/bin/true"}}})
 
 (defn options [control]
-  (merge {:aim :primary, :at-once 1} (:options (all control))))
+  (merge {:aim :primary, :at-once 1, :restore false} (:options (all control))))

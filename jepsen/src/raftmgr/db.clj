@@ -27,6 +27,9 @@
   [seconds f]
   (util/await-fn f {:timeout (* 1000 seconds), :retry-interval 1000, :log-interval (* 1000 seconds)}))
 
+(defn await-primary [test]
+  (patiently 30 #(or (primary test (:nodes test)) (throw (ex-info "no node accepts writes" {})))))
+
 (defn await-whole!
   "Returns this host's status, as soon as it shows no problem."
   [seconds]
@@ -47,19 +50,19 @@
     (not (or (:fence test) (:upgrade-from test))) (assoc :fence_module "off")
     true                           (merge (:set test))))
 
+(defn- invite! [test role]
+  (str (hosts/shell! (manual/invite (slurp (:readme test)) role) "") "\n"))
+
 (defn- join!
-  "Runs a member's commands after the installation. Returns the invitation."
+  "Runs a member's commands after the installation."
   [test member invitation]
-  (reduce (fn [invitation command]
-            (info (str (:host member) "# " command))
-            (let [output (hosts/shell! command (str invitation "\n"))]
-              (when (= :init (manual/step command))
-                (apply hosts/node! :configure (mapcat identity (settings test member)))
-                (when (:pgbouncer (settings test member))
-                  (routes/allow-console!)))
-              (if (= :invite (manual/step command)) output invitation)))
-          invitation
-          (remove #(= :install (manual/step %)) (commands test member))))
+  (doseq [command (remove (comp #{:install :invite} manual/step) (commands test member))]
+    (info (str (:host member) "# " command))
+    (hosts/shell! command invitation)
+    (when (= :init (manual/step command))
+      (apply hosts/node! :configure (mapcat identity (settings test member)))
+      (when (:pgbouncer (settings test member))
+        (routes/allow-console!)))))
 
 (defn- clone! [source]
   (c/exec :systemctl :stop :raftmgrd)
@@ -74,10 +77,9 @@
   (let [leading  (or (primary test (:nodes test)) (throw (ex-info "no node accepts writes" {})))
         kind     (if (some #{host} (plan/data-hosts (:members test))) "standby" "witness")
         register #(hosts/on test host (hosts/shell! (str "timeout 30 rmctl " kind " register --force" %1) %2))
-        invite   (first (filter #(= :invite (manual/step %)) (commands test (first (:members test)))))
         admit    #(try (register "" "")
                        (catch Exception _
-                         (register " --join" (str (hosts/on test leading (hosts/shell! invite "")) "\n"))))]
+                         (register " --join" (hosts/on test leading (invite! test (keyword kind))))))]
     (when (not= host leading)
       (try (admit)
            (catch Exception e
@@ -87,7 +89,7 @@
              (hosts/on test host (clone! leading))
              (admit))))))
 
-(defn- psql! [database & statements]
+(defn psql! [database & statements]
   (hosts/shell! (str "runuser -u postgres -- psql -XqAt -v ON_ERROR_STOP=1 -d " database) (str/join ";\n" statements)))
 
 (def ^:private rule "host shop app samenet scram-sha-256")
@@ -106,7 +108,7 @@
         (psql! "postgres" "SELECT pg_reload_conf()"))
     (patiently 30 #(c/exec :rmctl :hba :add rule))))
 
-(defn- check-fence!
+(defn check-fence!
   "A test must not pass, or fail, with another fence than it claims."
   [test]
   (doseq [host (plan/data-hosts (:members test))]
@@ -114,17 +116,22 @@
       (when (not= (:fence test) (str/starts-with? shown "on"))
         (throw (ex-info (str "raftmgr.fence is '" shown "' on " host) {:fence (:fence test)}))))))
 
+(defn back-up! [test]
+  (when (:archive test)
+    (hosts/on test (await-primary test) (hosts/node! :back-up (:archive test)))))
+
 (defn- found! [test]
-  (let [[founder & others] (:members test)
-        invitation         (join! test founder "")]
+  (let [[founder & others] (:members test)]
+    (join! test founder "")
     (create-application! test)
     ;; This loads the fence module, and leaves every server in raftmgr's unit.
     (patiently 60 #(c/exec :rmctl :restart))
-    (doseq [member others]
+    (doseq [member others, :let [invitation (invite! test (:role member))]]
       (hosts/on test (:host member) (join! test member invitation)))
     (routes/start-proxies! test)
     (info (str "\n" (await-whole! 120)))
     (check-fence! test)
+    (back-up! test)
     (deliver (:dsn test) (c/exec :rmctl :dsn :--jdbc :-U :app :-d :shop))))
 
 (defrecord Cluster []
@@ -133,7 +140,9 @@
     (let [member (first (filter #(= host (:host %)) (:members test)))]
       (hosts/node! :prepare)
       (when (not= :witness (:role member))
-        (hosts/node! :create-server))
+        (hosts/node! :create-server (:upgrade-to test))
+        (when (:archive test)
+          (hosts/node! :archive-to (:archive test) (:archive-command test))))
       (upload-package! (or (:upgrade-from test) (:package test)))
       (doseq [command (commands test member), :when (= :install (manual/step command))]
         (hosts/shell! command ""))))

@@ -15,6 +15,7 @@
             [raftmgr.nemesis :as nemesis]
             [raftmgr.plan :as plan]
             [raftmgr.routes :as routes]
+            [raftmgr.verdicts :as verdicts]
             [raftmgr.workloads :as workloads]))
 
 (defn- by-route
@@ -24,10 +25,19 @@
     (check [_ test history options]
       (checker/check (checker/stats) test (h/map #(assoc % :f (:route %)) (h/filter :route history)) options))))
 
+(defn- if-wanted
+  "A checker of raftmgr.verdicts, for the tests that have this option."
+  [option verdict]
+  (reify checker/Checker
+    (check [_ test history _]
+      (if (option test) (verdict test history) {:valid? true, :wanted? false}))))
+
 (defn- checkers [workload]
   (checker/compose
     {:workload   (:checker workload)
      :recovery   (nemesis/recovery)
+     :upgrade    (if-wanted :upgrade-to verdicts/major-upgrade)
+     :restore    (if-wanted :archive verdicts/restore)
      :routes     (by-route)
      :exceptions (checker/unhandled-exceptions)
      :daemon     (checker/log-file-pattern #"Assertion .* failed|/(SEGV|ABRT|BUS)" "raftmgrd.log")
@@ -42,12 +52,14 @@
   (let [local?  (= :namespaces (:hosts options))
         members (plan/members shape (if local? (map #(str "db" %) (range 1 10)) (:nodes options)))
         fence   (and (:fence options) (not upgrade-from))
+        shared  (or (:shared options) (when local? (System/getenv "JEPSEN_SHARED")))
+        archive (when (and shared (:restore options) (not upgrade-from)) (str shared "/jepsen-" (System/currentTimeMillis)))
         address (or (:virtual-address options) (when local? (System/getenv "JEPSEN_SPARE_ADDRESS")))]
     (merge {:model  (if fence :strict-serializable :serializable)
             :faults (cond->> (keys plan/faults) (not= :sites shape) (remove #{:partition-site}))
             :routes (cond upgrade-from [:dsn], address routes/all, :else (remove #{:address} routes/all))}
            options
-           {:members members, :nodes (mapv :host members), :fence fence, :virtual-address address})))
+           {:members members, :nodes (mapv :host members), :fence fence, :virtual-address address, :archive archive})))
 
 (defn raftmgr-test [options]
   (let [options  (complete options)
@@ -73,7 +85,10 @@
                                            (gen/nemesis (nemesis/generator options)
                                                         (workloads/generator workload seats (:rate options))))
                            (gen/nemesis (nemesis/final-generator options))
-                           (workloads/final-generator workload))
+                           (workloads/final-generator workload :final?)
+                           (when (:archive options)
+                             (gen/phases (gen/nemesis {:type :info, :f :restore})
+                                         (workloads/final-generator workload :restored?))))
             :nonserializable-keys [:dsn]}
            ;; These hosts vanish after the test.
            (when (= :namespaces (:hosts options)) {:leave-db-running? true}))))
@@ -98,6 +113,10 @@
   [(choice "--hosts KIND" "Where the hosts are" [:ssh :namespaces] :default :ssh)
    (file "--package FILE" "raftmgr's Debian package")
    (file "--upgrade-from FILE" "An older package to begin with. Each round upgrades one host")
+   (number "--upgrade-to MAJOR" "A version of PostgreSQL that the hosts have. The cluster is upgraded to it once" nil)
+   [nil "--shared DIRECTORY" "One that all hosts have mounted, for the archive and the backups"
+    :validate [#(re-matches #"/[\w/.-]+" %) "Must be an absolute path of plain characters"]]
+   [nil "--[no-]restore" "Whether a test with a shared directory ends with a restore" :default true]
    (file "--readme FILE" "The README whose commands found the cluster" :default "../README.md")
    (choice "--workload NAME" "The workload" (keys workloads/all) :default :append)
    (choice "--shape NAME" "The cluster" (keys plan/shapes) :default :witness)
@@ -119,7 +138,7 @@
 (defn- check-options
   "A test wipes its hosts. So it never falls back on Jepsen's default names."
   [{:keys [options] :as parsed}]
-  (let [{:keys [shape nodes package routes virtual-address at-once] kind :hosts} options
+  (let [{:keys [shape nodes package routes virtual-address at-once upgrade-from upgrade-to] kind :hosts} options
         needed (count (plan/shapes shape))
         named? (some #(str/starts-with? % "--node") (replace {"-n" "--node"} (:argv options ["--node"])))]
     (update parsed :errors concat
@@ -129,6 +148,7 @@
                    [(and (= :ssh kind) (or (not named?) (< (count nodes) needed)))
                     (str "Name " needed " hosts with --nodes. The test deletes their PostgreSQL data")]
                    [(and (= :ssh kind) (some #{:address} routes) (nil? virtual-address)) "That route needs --virtual-address"]
+                   [(and upgrade-from upgrade-to) "Choose --upgrade-from or --upgrade-to"]
                    [(= [] routes) "Name at least one route"]
                    [(< 2 at-once) "--at-once is 1 or 2"]]))))
 

@@ -26,6 +26,19 @@
       (throw (ex-info (str "the README lacks a command for the " (name role)) {:needed needed, :found found})))
     found))
 
+(defn invite
+  "The README's command that invites a member of this role. A witness may have one of its own."
+  [readme role]
+  (let [all (filter #(= :invite (step %)) (commands readme :founder "db1"))]
+    (or (first (filter #(= (= :witness role) (str/includes? % "--witness")) all))
+        (first all))))
+
+(defn confirmation
+  "The option with the code that rmctl asks for."
+  [output]
+  (or (re-find #"--confirm=[\w-]+" output)
+      (throw (ex-info "rmctl names no code" {:out output}))))
+
 (defn asks-for-clone?
   "Whether rmctl has refused a node because its data directory is not complete."
   [message]

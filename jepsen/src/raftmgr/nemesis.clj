@@ -6,6 +6,7 @@
             [jepsen.generator :as gen]
             [jepsen.history :as h]
             [jepsen.nemesis :as nemesis]
+            [raftmgr.changes :as changes]
             [raftmgr.db :as db]
             [raftmgr.hosts :as hosts :refer [node! on]]
             [raftmgr.plan :as plan])
@@ -29,8 +30,11 @@
                   (apply node! :drop (table fault) (for [peer (grudge host)] (str "ip saddr " (address peer) " " packets)))))
     {:grudge grudge, :packets packets}))
 
-(defn- rmctl! [& arguments]
-  (apply c/exec :timeout 30 :rmctl arguments)
+(defn- rmctl!
+  "On this host, or on another one if this is the witness: an untrusted one gives no orders."
+  [test running & arguments]
+  (on test (some (set (plan/data-hosts (:members test))) (cons c/*host* running))
+    (apply c/exec :timeout 30 :rmctl arguments))
   nil)
 
 (defn- begin!
@@ -45,8 +49,8 @@
                                   disk  (if data? (rand-nth [:postgresql :postgresql :raftmgr]) :raftmgr)]
                               (node! fault disk)
                               {:disk disk})
-    :switchover                                    (rmctl! :propose-switchover)
-    :member                                        (rmctl! :member :remove victim)
+    :switchover                                    (rmctl! test running :propose-switchover)
+    :member                                        (rmctl! test running :member :remove victim)
     (cut! test fault victim running)))
 
 (defn- end! [test fault {:keys [victim disk grudge]}]
@@ -80,9 +84,6 @@
         (hosts/shell! "apt-get install -y ./raftmgr_*.deb" ""))
       (swap! upgraded conj host)
       host)))
-
-(defn- await-writes [test]
-  (db/patiently 30 #(or (db/primary test (:nodes test)) (throw (ex-info "no node accepts writes" {})))))
 
 (defn- await-whole [test]
   (on test (first (:nodes test))
@@ -118,11 +119,13 @@
       (setup! [this _] this)
 
       (invoke! [_ test {:keys [f value] :as op}]
-        (assoc op :value (cond (plan/faults f)    (begin test f value)
-                               (ended-by f)       (end test (ended-by f))
-                               (= f :upgrade)      (tolerantly #(upgrade! test upgraded))
-                               (= f :await-writes) (tolerantly #(await-writes test))
-                               (= f :await-whole)  (await-whole test))))
+        (assoc op :value (cond (plan/faults f)      (begin test f value)
+                               (ended-by f)         (end test (ended-by f))
+                               (= f :upgrade)       (tolerantly #(upgrade! test upgraded))
+                               (= f :major-upgrade) (tolerantly #(changes/upgrade! test))
+                               (= f :restore)       (tolerantly #(changes/restore! test))
+                               (= f :await-writes)  (tolerantly #(db/await-primary test))
+                               (= f :await-whole)   (await-whole test))))
 
       (teardown! [_ test]
         (run! (partial end test) (plan/ending-order (keys @active)))))))
@@ -133,10 +136,11 @@
 
 (defn generator
   "Rounds: some quiet seconds, the faults, their end, and the wait until a node accepts writes."
-  [{:keys [faults at-once aim quiet-time fault-time upgrade-from]}]
-  (for [round (if (seq faults) (plan/rounds faults at-once) (repeat []))]
+  [{:keys [faults at-once aim quiet-time fault-time upgrade-from] :as options}]
+  (for [[number round] (map-indexed vector (if (seq faults) (plan/rounds faults at-once) (repeat [])))]
     [(gen/sleep quiet-time)
      (when upgrade-from (op :upgrade))
+     (when (= number (plan/upgrade-round options)) [(op :major-upgrade) (gen/sleep quiet-time)])
      (interpose (gen/sleep (rand 2))
                 (for [fault round] (op fault (or aim (rand-nth [:primary :primary :any])))))
      (gen/sleep fault-time)
@@ -155,7 +159,7 @@
      :color color
      :start (set faults)
      :stop  (set (map plan/end-of faults))
-     :fs    (when (= :operator row) #{:upgrade})}))
+     :fs    (when (= :operator row) #{:upgrade :major-upgrade :restore})}))
 
 (defn recovery
   "Valid if the cluster was whole again at the end, and if each fault could be brought about. Only rmctl may refuse."

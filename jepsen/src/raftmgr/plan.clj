@@ -41,6 +41,12 @@
                 (cons round (from (drop (count round) waiting))))))]
     (from (mapcat shuffle (repeat (vec chosen))))))
 
+(defn upgrade-round
+  "How many rounds come before the major upgrade. It is early, since the restore replays only the WAL after it."
+  [{:keys [upgrade-to time-limit quiet-time fault-time]}]
+  (when upgrade-to
+    (max 1 (quot time-limit (* 5 (+ quiet-time fault-time))))))
+
 (defn ending-order
   "A host must be on before anything is repaired there, and a member can join only a cluster that works."
   [round]

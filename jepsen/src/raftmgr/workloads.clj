@@ -141,7 +141,7 @@
    :perform (fn [session op]
               (case (:f op)
                 :transfer (transfer! session op)
-                :entries  (assoc op :type :ok, :value (mapv first (query session "SELECT id FROM ledger")))
+                :entries  (assoc op :type :ok, :value (mapv first (query session "SELECT id FROM ledger ORDER BY id")))
                 :read     (let [sql (str "SELECT a, " balance " FROM unnest(?) a")]
                             (assoc op :type :ok, :value (into {} (query session sql (long-array accounts)))))))})
 
@@ -155,8 +155,10 @@
                (gen/stagger (/ rate) (:mixed workload))
                (gen/each-thread (gen/stagger 0.25 (:read workload)))))
 
-(defn final-generator [workload]
-  (->> (fn [] (assoc ((:final workload)) :final? true))
+(defn final-generator
+  "One read of everything, which has the key mark."
+  [workload mark]
+  (->> (fn [] (assoc ((:final workload)) mark true))
        gen/until-ok
        (gen/on-threads #{0})
        (gen/time-limit 60)))

@@ -1,10 +1,11 @@
 (ns raftmgr.parts-test
-  "The parts that decide without Jepsen: the README's commands, the plan of faults, outcomes, and the verdicts of the controls."
+  "The parts that decide without Jepsen: the README's commands, the plan of faults, outcomes, and the verdicts."
   (:require [clojure.test :refer [are deftest is]]
             [raftmgr.controls :as controls]
             [raftmgr.manual :as manual]
             [raftmgr.outcome :as outcome]
-            [raftmgr.plan :as plan]))
+            [raftmgr.plan :as plan]
+            [raftmgr.verdicts :as verdicts]))
 
 (def hosts ["n1" "n2" "n3" "n4" "n5"])
 
@@ -17,6 +18,14 @@
       :witness #"^rmctl witness register")
     (doseq [role [:founder :standby :witness]]
       (is (= [:install :init] (take 2 (map manual/step (manual/commands readme role "n1"))))))))
+
+(deftest a-standby-gets-no-invitation-of-a-witness
+  (let [one  "  db1# apt-get install x\n  db1# rmctl init\n  db1# rmctl member invite\n"
+        both (str one "  db1# rmctl member invite --witness\n")]
+    (are [command readme role] (= command (manual/invite readme role))
+      "rmctl member invite"           one  :witness
+      "rmctl member invite"           both :standby
+      "rmctl member invite --witness" both :witness)))
 
 (deftest a-readme-without-the-commands-is-refused
   (is (thrown? Exception (manual/commands "    db1# apt-get install x\n    db1# rmctl init\n" :founder "n1"))))
@@ -80,11 +89,41 @@
     true  "40001" false
     false "08006" true))
 
+(deftest an-upgrade-must-happen-amid-writes-and-faults
+  (let [write   {:type :ok, :f :txn, :value [[:r 1 nil] [:append 1 1]]}
+        read    {:type :ok, :f :txn, :value [[:r 1 nil]]}
+        fault   {:type :info, :f :loss, :value {:victim "n1"}}
+        upgrade (fn [value] {:type :info, :f :major-upgrade, :value value})
+        done    (upgrade {:versions {"n1" 18, "n2" 18}})]
+    (are [valid? history] (= valid? (:valid? (verdicts/major-upgrade {:upgrade-to 18, :faults [:loss]} history)))
+      true  [write fault (upgrade nil) done write fault]
+      false [write fault write fault]
+      false [write fault (upgrade {:error "refused"}) write fault]
+      false [write fault (upgrade {:versions {"n1" 18, "n2" 15}}) write fault]
+      false [write fault done read (assoc write :type :info) fault]
+      false [write done write fault]
+      false [write fault done write])))
+
+(deftest a-restore-must-equal-the-final-read
+  (let [final    (fn [value] {:type :ok, :final? true, :value value})
+        restored (fn [value] {:type :ok, :restored? true, :value value})
+        done     {:type :info, :f :restore, :value {:host "n1"}}]
+    (are [verdict history] (= verdict ((juxt :valid? :lost) (verdicts/restore {} history)))
+      [true []]   [(final [1 2]) done (restored [1 2])]
+      [false [2]] [(final [1 2]) done (restored [1])]
+      [false []]  [(final [1 2]) done (restored [1 2 3])]
+      [false nil] [(final [1 2]) done (assoc (restored [1 2]) :type :fail)]
+      [false nil] [(final [1 2]) (assoc done :value {:error "refused"}) (restored [1 2])]
+      [false nil] [(final [1 2]) (restored [1 2])]
+      [false nil] [(final []) done (restored [])])))
+
 (deftest a-control-needs-its-own-anomaly
   (let [lost  {:workload {:durable {:valid? false, :lost-count 3}, :elle {:anomaly-types [:G-single-item-realtime]}}}
         stale {:workload {:durable {:valid? true, :lost-count 0}, :elle {:anomaly-types [:G-single-item-realtime]}}}
+        gap   {:workload {:durable {:valid? true, :lost-count 0}}, :restore {:valid? false, :lost-count 3}}
         crash {:workload {:durable {:valid? :unknown}, :elle {:valid? :unknown}}}]
-    (are [control verdicts] (= verdicts (map (:found? (controls/all control)) [lost stale crash]))
-      :async  [true false false]
-      :cancel [true false false]
-      :thaw   [false true false])))
+    (are [control verdicts] (= verdicts (map (:found? (controls/all control)) [lost stale gap crash]))
+      :async   [true false false false]
+      :cancel  [true false false false]
+      :thaw    [false true false false]
+      :archive [false false true false])))

@@ -1,0 +1,46 @@
+(ns raftmgr.changes
+  "The major upgrade and the restore, with the commands of docs/upgrading.md and docs/backups.md."
+  (:require [clojure.tools.logging :refer [info]]
+            [jepsen.control :as c]
+            [raftmgr.db :as db]
+            [raftmgr.hosts :as hosts :refer [node! on]]
+            [raftmgr.manual :as manual]
+            [raftmgr.plan :as plan]))
+
+(defn- rmctl! [& arguments]
+  (info (hosts/shell! (str "timeout 300 rmctl " (c/escape arguments) " 2>&1") "")))
+
+(defn- on-servers [test f]
+  (c/on-nodes test (plan/data-hosts (:members test)) (fn [_ _] (f))))
+
+(defn upgrade!
+  "Waits until the cluster is whole, and then has one try. Returns the version of each server."
+  [test]
+  (on test (rand-nth (plan/data-hosts (:members test)))
+    (db/await-whole! 120)
+    (rmctl! :upgrade :--to (:upgrade-to test))
+    (db/await-whole! 120)
+    (db/check-fence! test)
+    (db/back-up! test)
+    (rmctl! :upgrade :--finish))
+  {:versions (on-servers test #(quot (parse-long (db/psql! "postgres" "SHOW server_version_num")) 10000))})
+
+(defn- await-archive! []
+  (db/psql! "postgres" "SELECT pg_switch_wal()")
+  (db/patiently 120 #(when-let [left (not-empty (db/psql! "postgres" "SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$'"))]
+                       (throw (ex-info "the archive lacks WAL" {:out (str "not archived: " left)})))))
+
+(defn restore!
+  "All nodes lose their data first. Otherwise rmctl restore would take from a node's pg_wal what the archive lacks."
+  [test]
+  (on test (db/await-primary test) (await-archive!))
+  (on-servers test #(node! :halt))
+  (on-servers test #(node! :lose-data))
+  (on-servers test #(c/exec :systemctl :start :raftmgrd))
+  (on test (rand-nth (plan/data-hosts (:members test)))
+    (let [order [:restore :--to :latest :--backup (str (:archive test) "/backups")]]
+      (db/patiently 60 #(apply rmctl! (conj order :--dry-run)))
+      (apply rmctl! order))
+    (rmctl! :restore :--commit (manual/confirmation (:out (c/ssh* {:cmd "timeout 60 rmctl restore --commit 2>&1"}))))
+    (db/await-whole! 120)
+    {:host c/*host*}))
