@@ -8,7 +8,7 @@
             [raftmgr.plan :as plan]))
 
 (defn- rmctl! [& arguments]
-  (info (hosts/shell! (str "timeout 300 rmctl " (c/escape arguments) " 2>&1") "")))
+  (info (hosts/shell! (str "timeout 600 rmctl " (c/escape arguments) " 2>&1") "")))
 
 (defn- on-servers [test f]
   (c/on-nodes test (plan/data-hosts (:members test)) (fn [_ _] (f))))

@@ -81,9 +81,9 @@
             :nemesis     (nemesis/nemesis)
             :checker     (checkers workload)
             :generator   (gen/phases
-                           (gen/time-limit (:time-limit options)
-                                           (gen/nemesis (nemesis/generator options)
-                                                        (workloads/generator workload seats (:rate options))))
+                           (nemesis/time-limit (:time-limit options)
+                                               (gen/nemesis (nemesis/generator options)
+                                                            (workloads/generator workload seats (:rate options))))
                            (gen/nemesis (nemesis/final-generator options))
                            (workloads/final-generator workload :final?)
                            (when (:archive options)

@@ -147,6 +147,24 @@
      (map (comp op plan/end-of) (plan/ending-order round))
      (op :await-writes)]))
 
+;; limited is Jepsen's time limit around a generator. Both events of the upgrade move its cutoff.
+(defrecord Stopwatch [limited left]
+  gen/Generator
+  (op [this test context]
+    (when-let [[next-op limited] (gen/op limited test context)]
+      [next-op (assoc this :limited limited)]))
+
+  (update [_ test context {:keys [f time] :as event}]
+    (let [limited (gen/update limited test context event)]
+      (cond (not= :major-upgrade f) (Stopwatch. limited left)
+            left                    (Stopwatch. (assoc limited :cutoff (+ time left)) nil)
+            :else                   (Stopwatch. (assoc limited :cutoff Long/MAX_VALUE) (- (:cutoff limited) time))))))
+
+(defn time-limit
+  "The major upgrade does not count: on a slow machine it would leave no time for faults."
+  [seconds generator]
+  (->Stopwatch (gen/time-limit seconds generator) nil))
+
 (defn final-generator [{:keys [faults upgrade-from nodes]}]
   [(map (comp op plan/end-of) (plan/ending-order faults))
    (when upgrade-from (repeat (count nodes) (op :upgrade)))
