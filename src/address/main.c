@@ -17,8 +17,11 @@
 
 #include "address/holder.h"
 #include "address/order.h"
+#include "address/server.h"
 #include "base/clock.h"
 #include "base/host_cluster.h"
+#include "base/path.h"
+#include "base/state_file.h"
 #include "base/text.h"
 #include "core/settings.h"
 
@@ -33,16 +36,40 @@ static bool file_decides(const struct settings *file)
     return settings_in_file(file, settings_find("virtual_address"));
 }
 
-/* told: the addresses of raftmgrd. A mistake in another setting does not matter here. */
-static int read_addresses(const char *path, const char *told, struct err *err)
+/* A mistake in a setting that is not needed does not matter here. */
+static int read_settings(const char *path, struct settings *ret, struct err *err)
 {
     static struct settings_reader reader;
+
+    settings_begin(&reader, ret);
+    host_cluster_put_defaults(path, ret->state_directory, ret->runtime_directory, sizeof ret->state_directory);
+    return ini_load(path, settings_accept, &reader, err);
+}
+
+/* An upgrade or a restore may move the data. raftmgr.conf may keep the former path: see pg/files/generation_file.h. */
+static void follow_data(const char *path)
+{
+    static struct settings fresh;
+    char moved[PATH_SIZE];
+    AUTO(buf) text = { 0 };
+    struct err err;
+
+    if (holder.postmaster >= 0 || server_runs(settings.data_directory))
+        return;
+    if (state_file_read(path_of("%s/generation", settings.state_directory).text, &text, NULL) == 0 &&
+        state_file_text(&text, "data_directory", moved, sizeof moved) && server_runs(moved))
+        (void)text_copy(settings.data_directory, sizeof settings.data_directory, moved);
+    else if (read_settings(path, &fresh, &err) == 0 && server_runs(fresh.data_directory))
+        (void)text_copy(settings.data_directory, sizeof settings.data_directory, fresh.data_directory);
+}
+
+/* told: the addresses of raftmgrd. */
+static int read_addresses(const char *path, const char *told, struct err *err)
+{
     static struct settings fresh;
     struct ip_list addresses;
 
-    settings_begin(&reader, &fresh);
-    host_cluster_put_defaults(path, fresh.state_directory, fresh.runtime_directory, sizeof fresh.state_directory);
-    int failed = ini_load(path, settings_accept, &reader, err);
+    int failed = read_settings(path, &fresh, err);
     if (failed)
         return failed;
     if (!file_decides(&fresh))
@@ -112,6 +139,7 @@ static void take_order(int fd, const char *path)
     if ((doubts || strcmp(rest, settings.virtual_address) != 0) && read_addresses(path, rest, &err) == 0 &&
         strcmp(rest, settings.virtual_address) != 0)
         (void)err_set(&err, ERR_CONFIG, "'%s' names other addresses than raftmgrd has: reload raftmgrd", path);
+    follow_data(path);
     holder_order(&holder, until_us);
     (void)holder_turn(&holder, clock_boot_us());
     size_t used = text_print(text, sizeof text, "%d %s", holder.held, err.text[0] ? err.text : holder.problem.text);

@@ -9,11 +9,12 @@
 
 #include "base/linux.h"
 
-enum { LINE_PID = 1, LINE_PORT = 4, LINE_STATUS = 8 };
+enum { LINE_PID = 1, LINE_PORT = 4, LINE_ADDRESS = 6, LINE_STATUS = 8 };
 
 struct server {
     long pid;
     long port;
+    bool local;   /* it has no address at all, as under pg_upgrade */
     bool started; /* it has opened its sockets, and not begun to stop */
 };
 
@@ -31,6 +32,8 @@ static struct server server_read(const char *data_directory)
             server.pid = strtol(text, NULL, 10);
         else if (line == LINE_PORT)
             server.port = strtol(text, NULL, 10);
+        else if (line == LINE_ADDRESS)
+            server.local = text[0] == '\n';
         else if (line == LINE_STATUS)
             server.started = strncmp(text, "ready", 5) == 0 || strncmp(text, "standby", 7) == 0;
     }
@@ -43,6 +46,15 @@ int server_open_postmaster(const char *data_directory)
     struct server server = server_read(data_directory);
 
     return server.pid > 0 ? pidfd_open((pid_t)server.pid, 0) : -1;
+}
+
+bool server_runs(const char *data_directory)
+{
+    int postmaster = server_open_postmaster(data_directory); /* the file may be left from a crash */
+
+    if (postmaster >= 0)
+        (void)close(postmaster);
+    return postmaster >= 0;
 }
 
 /* With SO_REUSEADDR, only a listener stands in the way of this socket, and it stands in nobody's way. */
@@ -69,12 +81,9 @@ int server_check_listening(const char *data_directory, const struct ip *ip, stru
 {
     struct server server = server_read(data_directory);
 
-    if (!server.started || !server_port_is_free(ip, (uint16_t)server.port))
+    if (!server.started || server.local || !server_port_is_free(ip, (uint16_t)server.port) ||
+        !server_runs(data_directory))
         return 0;
-    int postmaster = server_open_postmaster(data_directory); /* the file may be left from a crash */
-    if (postmaster < 0)
-        return 0;
-    (void)close(postmaster);
     return err_set(err, ERR_CONFIG,
                    "PostgreSQL does not listen at %s: set listen_addresses = '*', and run 'rmctl restart'", ip->text);
 }

@@ -6,6 +6,7 @@
 
 /* A pidfd of the postmaster, or -1. */
 int server_open_postmaster(const char *data_directory);
+bool server_runs(const char *data_directory);
 /* ERR_CONFIG if a server runs that would refuse connections to this address. */
 int server_check_listening(const char *data_directory, const struct ip *ip, struct err *err);
 
