@@ -178,8 +178,9 @@ static void ask_lease(struct manager *manager, int64_t now_us)
 {
     struct cluster *cluster = &manager->cluster;
     struct node_view *node = &manager->node;
-    struct message message = { .kind = MESSAGE_LEASE_ASK };
+    struct message message; /* not cleared: a renewal is a small part of it */
 
+    message.kind = MESSAGE_LEASE_ASK;
     lease_renew(&node->lease, cluster, node->node_id, node->start_no, manager->node_plan.healthy, now_us, &message.ask);
     manager->lease_spoken = true;
     message.ask.lsn = lag_limit_report(&manager->lag, cluster, &node->pg, now_us);

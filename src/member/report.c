@@ -74,8 +74,9 @@ static void take_report(struct manager *manager, uint64_t from_raft_id, const st
 
 void manager_answer_lease(struct manager *manager, uint64_t from_raft_id, const struct lease_ask *ask, int64_t now_us)
 {
-    struct message message = { .kind = MESSAGE_LEASE_REPLY };
+    struct message message; /* not cleared: a reply is a small part of it */
 
+    message.kind = MESSAGE_LEASE_REPLY;
     bool may =
         manager->node.hello && !alone_must_wait(&manager->lead.alone, &manager->cluster, manager->node.node_id, now_us);
     message.reply = lease_voter_answer(&manager->voter, &manager->cluster, manager->node.node_id, may, ask, now_us);

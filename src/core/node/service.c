@@ -270,7 +270,7 @@ void service_list_problems(const struct node_view *view, struct problems *proble
         shown &= ~(HINDERED(SESSION) | HINDERED(COMMIT) | HINDERED(TABLESPACE) | HINDERED(OWN_FILES));
     if (shown & (HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(RULES)))
         shown &= ~(HINDERED(WAITING) | HINDERED(LOGIN) | HINDERED(POOLER));
-    for (uint32_t i = 0; i < HINDRANCE_COUNT; i++) {
+    for (uint32_t i = 0; shown != 0 && i < HINDRANCE_COUNT; i++) {
         const struct hindrance_row *row = hindrance_first(shown & 1U << i);
         enum problem_kind kind = i == HINDRANCE_POOLER ? PROBLEM_POOLER : PROBLEM_OTHER;
         if (!row || !view->service.findings[i].text[0])
