@@ -116,7 +116,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .SUFFIXES:
 .PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
 .PHONY: layers circles observers purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands unit unit-bin sim sim-bin \
-	sim-many sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
+	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
 
 include tools/fence.mk
@@ -314,6 +314,25 @@ stories: sim-bin ## play the stories of tests/stories, or those named T=power; A
 
 sim-bin: $(SIM_BIN)
 
+# For long searches: optimized as a whole, by the counts of some runs. Assertions and the checks of lengths stay.
+# The counts are taken once. Those of a function that has changed since then are ignored.
+FAST := $(BUILD)/fast
+FAST_OPT = -O2 -fno-plt $(if $(filter x86_64,$(shell uname -m)),-mstringop-strategy=libcall)
+FAST_USE := -flto=auto -fprofile-use -Wno-coverage-mismatch -Wno-missing-profile
+fast_options = $(PARALLEL) BUILD=$(FAST) CC=gcc WARN= HARDEN="$(filter -U% -D%,$(HARDEN))" OPT="$(FAST_OPT) $(1)" \
+	LDFLAGS="$(FAST_OPT) $(1)"
+
+sim-fast: $(FAST)/counted ## build a faster simulator for long searches: build/fast/bin/raftmgr-sim
+	+@$(MAKE) $(call fast_options,$(FAST_USE)) sim-bin
+
+$(FAST)/counted:
+	@rm -rf $(FAST)
+	+@$(MAKE) $(call fast_options,-fprofile-generate) sim-bin
+	@seed=0; for profile in all all all all full-disks changes upgrades untrusted-any; do for run in 1 2 3 4; do \
+		seed=$$((seed + 1)); $(FAST)/bin/raftmgr-sim --seed $$seed --profile $$profile; done; done >$@.new || :
+	@find $(FAST) -name '*.o' -delete
+	@mv $@.new $@
+
 $(SIM_BIN): $(SIM_OBJECTS)
 	@mkdir -p $(@D)
 	$(call says,LD)
@@ -493,7 +512,7 @@ dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 	@echo $(BUILD)/raftmgr-$(VERSION).tar.gz
 
 clean: ## remove what was built, but for the fetched libraft
-	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image sanitized asan clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
+	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image sanitized asan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
 include tools/ansible.mk
 include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk

@@ -34,7 +34,7 @@ static void slot_release(struct world *world, uint16_t number)
         world->free_slots[world->free_count++] = number;
 }
 
-static size_t message_size(const struct message *message)
+size_t net_message_size(const struct message *message)
 {
     switch (message->kind) {
     case MESSAGE_REPORT:
@@ -82,7 +82,7 @@ void net_send(struct host *host, uint64_t raft_id, const struct message *message
     if (!to || !(slot = slot_take(host->world, &number)))
         return;
     slot->from = host->raft.raft_id;
-    memcpy(&slot->message, message, message_size(message));
+    memcpy(&slot->message, message, net_message_size(message));
     if (message->kind == MESSAGE_LEASE_ASK)
         check_asked(host, &message->ask);
     send_slot(host, to, number, TRAFFIC_PEER, 0);

@@ -126,7 +126,11 @@ bool versions_carry(const struct host *to, struct message *message)
     if (message->format > reads || (reads == 1 && message->kind == MESSAGE_RELEASE))
         return false;
     message_encode(message, &bytes);
-    return message_decode(bytes.bytes, bytes.length, message, NULL) == 0;
+    struct message decoded;
+    if (message_decode(bytes.bytes, bytes.length, &decoded, NULL) < 0)
+        return false;
+    memcpy(message, &decoded, net_message_size(&decoded));
+    return true;
 }
 
 void versions_committed(struct world *world, const struct command *command)
