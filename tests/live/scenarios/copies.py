@@ -207,7 +207,7 @@ def clone_from_barman(stage, note):
     barman("check", "main", check=False)  # makes its directories
     first.sql("CREATE TABLE public.used AS SELECT generate_series(1, 1000) AS n; SELECT pg_switch_wal()")
     wait_for("Barman to get the first WAL", lambda: os.listdir(os.path.join(home, "main", "incoming")), 30)
-    barman("cron")
+    barman("archive-wal", "main")  # "cron" would return before that is done
     barman("backup", "main")
     first.sql("INSERT INTO public.used VALUES (0); SELECT pg_switch_wal()")
     refused = cluster.clone(second, first, "--waldir", second.host.path("wal"), check=False)

@@ -122,6 +122,8 @@ def promoted_apart(trial):
     """an operator promotes two nodes that cannot reach each other: when they meet, one goes on, and the others rejoin"""
     cluster = trial.cluster
     trial.load.stop()  # two of three sides lose what is written there
+    if cluster.lived_in:
+        cluster.application.stop()  # it reaches all sides, and the status of one side cannot know the others
     for node in trial.standbys:
         wait_for(f"{node.name} to have every row", lambda node=node: node.value(
             f"SELECT pg_last_wal_replay_lsn() >= '{trial.primary.value('SELECT pg_current_wal_flush_lsn()')}'") == "t", 30)
