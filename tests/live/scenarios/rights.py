@@ -314,6 +314,8 @@ def init_makes_role(stage, _note):
     init(node, "--superuser", "postgres")
     if "changed in PostgreSQL" in init(node, "--superuser", "postgres"):
         raise Failure("a role with NOINHERIT has not got its rights")
+    node.sql("CREATE OR REPLACE FUNCTION raftmgr.checkpoint() RETURNS void LANGUAGE plpgsql AS 'BEGIN CHECKPOINT; END'")
+    migration.expect(init(node, "--superuser", "postgres"), "CREATE FUNCTION raftmgr.checkpoint()")
     node.sql("REVOKE pg_monitor FROM repmgr; ALTER ROLE repmgr SUPERUSER")
     if "changed in PostgreSQL" in init(node, "--superuser", "postgres") or not is_superuser(node):
         raise Failure("a superuser was changed")
