@@ -29,6 +29,17 @@ $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
 
 .PRECIOUS: $(RELEASES_DIR)/%/Makefile $(RELEASES_DIR)/%/build/recorder.o
 
+# The same for this tree, whose format has no release yet.
+RECORDED_SUITES := cluster_settings cluster_keys cluster_change manifest reinit schedule untrusted
+LINK_RECORDED = $(CC) $(LDFLAGS_ALL) -Wl,--wrap=cluster_apply $(BUILD)/test/upgrade/recorder.o
+
+.PHONY: recorders
+recorders: $(BUILD)/test/upgrade/recorder.o sim-bin
+	+@$(MAKE) unit-bin T=recorded UNIT_NAMES="$(RECORDED_SUITES)"
+	$(Q)$(LINK_RECORDED) -o $(BUILD)/bin/recorded-sim $(SIM_OBJECTS) $(LIB_PQ)
+	$(Q)$(LINK_RECORDED) -o $(BUILD)/bin/recorded-unit $(REPORTS) $(RECORDED_SUITES:%=$(BUILD)/test/unit/test_%.o) \
+		$(addprefix $(BUILD)/test/unit-recorded/,main.o libraftmgr.a) -lcunit $(LIBS_ALL)
+
 releases: $(patsubst %,$(RELEASES_DIR)/%/built,$(RELEASES))
 
 test-upgrade: deps ## build the earlier releases, compare their rules with today's, and upgrade real clusters of them

@@ -17,6 +17,8 @@
 #define FORMAT_0_COMMANDS 20
 #define FORMAT_1_COMMANDS 29
 #define FORMAT_2_COMMANDS 33
+#define FORMAT_3_COMMANDS 43
+#define RECORDED_ANEW 2 /* the newest format that `make test-upgrade` records */
 
 enum field { FIELD_MARK, FIELD_CLASS, FIELD_STATE, FIELD_COMMAND, FIELD_RESULT, FIELD_HASH, FIELD_COUNT };
 
@@ -67,7 +69,7 @@ static const char *repeat_step(uint32_t format, char *const fields[FIELD_COUNT],
 /* Returns how many kinds of commands have taken effect. */
 static uint32_t repeat_steps(uint32_t format)
 {
-    const char *directory = getenv("RAFTMGR_STEPS");
+    const char *directory = format <= RECORDED_ANEW ? getenv("RAFTMGR_STEPS") : NULL;
     bool applied_kinds[UINT8_MAX + 1] = { false };
     uint32_t different = 0, kinds = 0;
     char path[PATH_SIZE];
@@ -111,10 +113,16 @@ static void format_2_keeps_its_rules(void)
     CU_ASSERT_EQUAL(repeat_steps(2), FORMAT_2_COMMANDS);
 }
 
+static void format_3_keeps_its_rules(void)
+{
+    CU_ASSERT_EQUAL(repeat_steps(3), FORMAT_3_COMMANDS);
+}
+
 static const struct unit_test tests[] = {
     { "each command of format 0 does what it did in its release", format_0_keeps_its_rules },
     { "each command of format 1 does what it did in its release", format_1_keeps_its_rules },
     { "each command of format 2 does what it did in its release", format_2_keeps_its_rules },
+    { "each command of format 3 does what it did in its release", format_3_keeps_its_rules },
 };
 
 const struct unit_suite suite_format_steps = UNIT_SUITE("format_steps", tests);

@@ -11,8 +11,13 @@
 #include "core/log/check.h"
 #include "core/log/codec.h"
 #include "core/log/format0.h"
+#include "daemon/membership/distrust.h"
 #include "daemon/membership/identity.h"
+#include "daemon/membership/key_files.h"
+#include "pg/files/generation_file.h"
+#include "pg/files/wal_records.h"
 #include "unit.h"
+#include "worker/kept.h"
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -134,6 +139,19 @@ static void put_members(void)
     }
 }
 
+static void put_trust_and_change(void)
+{
+    const struct change *change = &cluster.change;
+
+    for (uint32_t i = 0; i < cluster.member_count; i++)
+        if (cluster.members[i].keys.untrusted)
+            put("untrusted %d\n", cluster.members[i].node_id);
+    if (change->at != 0)
+        put("change %" PRIu64 " %s held %d maker %d generation %" PRIu32 "\n", change->at,
+            change->wish.kind == CHANGE_RESTORE ? "restore" : "upgrade", change->phase == PHASE_HELD, change->maker,
+            cluster.generation.no);
+}
+
 /* The settings that the release had. */
 static void put_settings(const char *expected)
 {
@@ -170,6 +188,7 @@ static void check_lines(const struct identity *identity, const char *expected)
     put("primary %d token %" PRIu64 " timeline %" PRIu32 "\n", cluster.primary.node_id, cluster.primary.token.no,
         cluster.primary.timeline.no);
     put_members();
+    put_trust_and_change();
     put_settings(expected);
     put_events();
     if (strcmp(lines, expected) != 0)
@@ -184,12 +203,42 @@ static void check_identity(const struct identity *identity)
     struct directory_id directory = { 0 };
     uint64_t cluster_id = 0;
 
-    CU_ASSERT_EQUAL(identity_read_directory(identity, &cluster_id, &directory, NULL), 0);
-    CU_ASSERT_EQUAL(cluster_id, cluster.cluster_id);
+    if (self && self->kind == NODE_DATA) {
+        CU_ASSERT_EQUAL(identity_read_directory(identity, &cluster_id, &directory, NULL), 0);
+        CU_ASSERT(cluster_id == cluster.cluster_id && directory_is(self->directory, directory));
+    }
     CU_ASSERT_EQUAL(identity->cluster_id, cluster.cluster_id);
     CU_ASSERT_EQUAL(identity->system_identifier, cluster.system_identifier);
-    CU_ASSERT(self && self->raft_id == identity->raft_id && directory_is(self->directory, directory));
+    CU_ASSERT(self && self->raft_id == identity->raft_id);
     CU_ASSERT(identity->begun && !identity->removed && !identity->alone);
+}
+
+/* So do the notes of a data node that has an archive, has been restored, and knows an untrusted witness. */
+static void check_notes(const struct identity *identity, const char *stored)
+{
+    static struct generation_file generation;
+    static struct work work;
+    struct layout *layout = NULL;
+    const struct trail_mark mark = distrust_read_mark(identity);
+    const struct archive_record archive = wal_records_read_archive(settings.state_directory);
+
+    CU_ASSERT(mark.cluster_id == cluster.cluster_id && mark.count > 0 && trail_judge(&cluster, &mark) == TRAIL_PASSED);
+    CU_ASSERT(archive.mark.timeline.no == cluster.primary.timeline.no && archive.mark.wal.at > 0 && !archive.own);
+    CU_ASSERT_EQUAL(generation_file_read(settings.state_directory, &generation, NULL), 0);
+    CU_ASSERT(generation.no == 1 && generation.made == cluster.generation.made.id && generation.has_data);
+    work.home = path_of("%s/state/change", stored);
+    CU_ASSERT(
+        kept_has(&work, path_of("%s.before-%" PRIu64, generation.data_before, cluster.generation.change_at).text));
+    if (cluster.change.phase == PHASE_HELD)
+        CU_ASSERT(layout_read(&work, &layout, NULL) == 0 && layout->change == cluster.change.at);
+}
+
+static void check_keyring(void)
+{
+    static struct keyring ring;
+
+    key_files_read_ring(&settings, &ring);
+    CU_ASSERT(ring.cluster_id == cluster.cluster_id && ring.count == cluster.member_count);
 }
 
 static void open_stored(uint32_t format, const char *name)
@@ -219,6 +268,10 @@ static void open_stored(uint32_t format, const char *name)
     CU_ASSERT_EQUAL(cluster.format, format == 0 ? 1 : format);
     check_lines(&identity, (const char *)expected.bytes);
     check_identity(&identity);
+    if (format >= 2)
+        check_keyring();
+    if (format >= 3 && file_exists(settings.data_directory))
+        check_notes(&identity, stored);
     (void)close(identity.lock_fd);
 }
 
@@ -241,6 +294,13 @@ static void format_1_opens(void)
 static void format_2_opens(void)
 {
     open_both(2);
+}
+
+static void format_3_opens(void)
+{
+    open_both(3);
+    open_stored(3, "witness-log");
+    open_stored(3, "witness-snapshot");
 }
 
 static enum apply_result apply_today(enum command_kind kind, uint32_t format)
@@ -296,6 +356,7 @@ static const struct unit_test tests[] = {
     { "the files of format 0 lead to the state that its daemon showed", format_0_opens },
     { "the files of format 1 lead to the state that its daemon showed", format_1_opens },
     { "the files of format 2 lead to the state that its daemon showed", format_2_opens },
+    { "the files of format 3 lead to the state that its daemons showed", format_3_opens },
     { "a log of format 0 takes no newer command before FORMAT, and all after it", only_format_ends_format_0 },
 };
 
