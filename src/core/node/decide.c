@@ -490,11 +490,8 @@ void node_decide(const struct cluster *cluster, const struct node_view *view, in
         .plan = plan,
     };
 
-    /* Commands and lists of slots are large, and most plans have none. node_want() clears a whole action. */
-    size_t rest = offsetof(struct node_plan, action.foreign_walsender);
-    memset(plan, 0, offsetof(struct node_plan, action.slots));
-    plan->action.slot_plan.count = plan->action.dropped_count = 0;
-    memset((char *)plan + rest, 0, offsetof(struct node_plan, commands) - rest);
+    /* The commands are large, and most plans have none. */
+    memset(plan, 0, offsetof(struct node_plan, commands));
     plan->guard = WISH_LEAVE;
     plan->wake_at_us = now_us + 1000000;
     node_decide_member(&turn);
