@@ -112,18 +112,21 @@ int manager_submit(struct manager *manager, struct command *command, int64_t now
  * This member goes on alone after the majority was lost for good, and the log does not say so yet (R18). HELLO follows
  * later, so this member does nothing under the old agreement. A data directory without a valid identity gets a new one,
  * because its data is all that is left. Another system's data gets none: its file system has to return first.
+ * The log may have ended with a COMMIT that this node has applied only now. Then its data is the candidate.
  */
-static void begin_anew(struct manager *manager, int64_t now_us)
+static void begin_anew(struct manager *manager, const struct member *self, int64_t now_us)
 {
     struct command command = { .kind = COMMAND_BEGIN_ANEW, .begin_anew = { .epoch = manager->config.epoch } };
     struct directory_id directory = manager->node.directory;
     const struct pg_status *pg = &manager->node.pg;
+    bool switches = self->part.data == DATA_TO_SWITCH;
 
-    if (!manager->lead.raft.leader || pg->state == PG_UNKNOWN || node_other_system(&manager->cluster, pg))
+    if (!manager->lead.raft.leader || pg->state == PG_UNKNOWN ||
+        (!switches && node_other_system(&manager->cluster, pg)))
         return;
-    if (directory.no == 0 || directory_is_unpermitted(directory))
+    if (!switches && (directory.no == 0 || directory_is_unpermitted(directory)))
         manager_change_identity(manager, IDENTITY_NEW);
-    command.begin_anew.directory = manager->node.directory;
+    command.begin_anew.directory = switches ? self->directory : manager->node.directory;
     if (manager_submit(manager, &command, now_us, NULL) == 0)
         manager->hello_at_us = now_us;
 }
@@ -152,7 +155,7 @@ static void say_hello(struct manager *manager, int64_t now_us)
         return;
     }
     if (epoch_is_newer(manager->config.epoch, manager->cluster.epoch)) {
-        begin_anew(manager, now_us);
+        begin_anew(manager, self, now_us);
         return;
     }
     struct command hello = { .kind = COMMAND_HELLO };
