@@ -435,6 +435,7 @@ void host_other_system(struct host *host, bool comes_back)
     uint32_t timeline = (uint32_t)world_chance(world, 1, 40);
 
     assert(!host->up);
+    host->aside_directory = host->directory;
     if (comes_back)
         host->aside = *server;
     else
@@ -455,6 +456,7 @@ static void on_mount(struct host *host)
     host_power_off(host);
     run = host->server.run;
     host->server = host->aside;
+    host->directory = host->aside_directory; /* it is a file among the data, which a switch has not seen */
     host->server.run = run + 1;
     host->aside.present = false;
     world_trace(host, "its own data is back");

@@ -95,7 +95,8 @@ struct host {
     struct act_fake act;
     struct worker worker;
     struct server server;
-    struct server aside;   /* contents of its unmounted file system; present: it is unmounted */
+    struct server aside; /* contents of its unmounted file system; present: it is unmounted */
+    struct directory_id aside_directory;
     bool pause_noted;      /* in /run */
     struct cluster logged; /* what its log said when the daemon started */
     struct manager manager;

@@ -302,6 +302,12 @@ static void old_wal_does_not_rank(void)
     begin(restore, C, PHASE_COMMITTED);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++)
         CU_ASSERT_EQUAL(generation_disowns(&cluster, cluster_member(&cluster, C), rows[i].end), rows[i].disowned);
+    struct member first = *cluster_member(&cluster, cluster.primary.node_id);
+    const struct wal_point old = { { AGREED_TIMELINE }, { AGREED_BASE } };
+    first.directory.no++; /* its old data has come back */
+    CU_ASSERT(generation_disowns(&cluster, &first, old));
+    cluster.primary.directory = first.directory; /* and goes on alone */
+    CU_ASSERT_FALSE(generation_disowns(&cluster, &first, old));
 }
 
 static void make_with_note(const char *note)

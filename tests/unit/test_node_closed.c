@@ -139,7 +139,25 @@ static void a_winner_with_a_hidden_end_is_stopped(void)
     CU_ASSERT(plan.action.kind == ACT_NONE && plan.why == WHY_ELECTED_LEASE);
 }
 
+static void a_winner_with_other_data_is_not_started(void)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+
+    elected_b(&cluster);
+    look_closed(&cluster, PG_STOPPED, &view);
+    view.closed_under = (struct token){ 0 };
+    view.pg.timeline = cluster.primary.from_timeline;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT_EQUAL(plan.action.kind, ACT_START_STANDBY);
+    view.directory.no++;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_NONE && plan.trouble == TROUBLE_FAILED);
+}
+
 static const struct unit_test tests[] = {
+    { "a winner with other data is not started", a_winner_with_other_data_is_not_started },
     { "a fenced server is stopped, and its WAL is read", a_fenced_server_is_stopped_and_its_wal_is_read },
     { "a late answer counts", a_late_answer_counts },
     { "what cannot be read is started", what_cannot_be_read_is_started },

@@ -90,8 +90,11 @@ bool generation_disowns(const struct cluster *cluster, const struct member *memb
 {
     const struct generation *generation = &cluster->generation;
     const struct wal_held base = { .timeline = generation->made.base.timeline, .end = generation->made.base.lsn };
+    /* An operator may have let this data go on alone. That does not cover other data which the node shows later. */
+    bool chosen =
+        member->node_id == cluster->primary.node_id && directory_is(member->directory, cluster->primary.directory);
 
-    return end.timeline.no <= generation->timeline_before.no && member->node_id != cluster->primary.node_id &&
+    return end.timeline.no <= generation->timeline_before.no && !chosen &&
            !directory_is(member->directory, change_directory(cluster, generation->change_at, member)) &&
            wal_held_cmp((struct wal_held){ .timeline = end.timeline, .end = end.lsn }, base) > 0;
 }

@@ -172,7 +172,10 @@ void node_elected(struct node_turn *turn)
     turn->plan->fence = view->fence;
     arm_guard(turn);
     node_conf_detached(turn, &conf);
-    if (token_is(view->promote_failed, turn->cluster->token)) {
+    /* Other data has come up in place of the elected one. The standbys follow already, and would take its WAL. */
+    bool replaced = (view->pg.state == PG_STOPPED || view->pg.state == PG_STANDBY) &&
+                    !directory_is(view->directory, turn->cluster->primary.directory);
+    if (replaced || token_is(view->promote_failed, turn->cluster->token)) {
         turn->plan->trouble = TROUBLE_FAILED;
         turn->plan->lease = false;
         /* A promotion cannot be taken back: a server that is still a standby may become writable at any moment. */
