@@ -2,6 +2,7 @@
 #include "unit.h"
 
 #include "core/node/slots.h"
+#include "core/node/wal_care.h"
 #include "core/node/wal_report.h"
 #include "node_views.h"
 
@@ -333,6 +334,8 @@ static void status_names_a_slot_that_is_unused_since_the_promotion(void)
     CU_ASSERT_FALSE(says(""));
     view.primary_since_us = NOW - SLOT_IDLE_US;
     CU_ASSERT(says("--resume 0000000100000000000003E2:0000000100000000000003E2"));
+    slot->from.at = 600 * MB; /* that WAL is gone */
+    CU_ASSERT(says("--resume 0000000100000000000002BC:0000000100000000000002BC"));
     slot->from.at = 995 * MB; /* the old timeline has ended with a segment */
     CU_ASSERT(says("--resume 0000000100000000000003E3:0000000300000000000003E3"));
     slot->from.at++;
@@ -404,7 +407,23 @@ static void status_names_more_slots_than_are_copied(void)
     CU_ASSERT(says("more than 24 physical slots"));
 }
 
+static void a_doubt_that_grows_needs_new_spare_copies(void)
+{
+    struct archive_status *archive = &view.pg.wal.archive;
+
+    begin_as(B);
+    primary.wal.archives = archive->has_spare = true;
+    primary.wal.archive = archive->mark =
+        (struct archive_mark){ .timeline = { 3 }, .doubted = "000000020000000000000031" };
+    wal_care_observe(&view, NOW);
+    CU_ASSERT(archive->has_spare);
+    (void)text_copy(primary.wal.archive.doubted, sizeof archive->mark.doubted, "000000020000000000000030");
+    wal_care_observe(&view, NOW);
+    CU_ASSERT_FALSE(archive->has_spare);
+}
+
 static const struct unit_test tests[] = {
+    { "a doubt that grows needs new spare copies", a_doubt_that_grows_needs_new_spare_copies },
     { "status names a slot that is unused since the promotion",
       status_names_a_slot_that_is_unused_since_the_promotion },
     { "status names more slots than standbys copy", status_names_more_slots_than_are_copied },

@@ -12,6 +12,9 @@ void wal_care_observe(struct node_view *view, int64_t now_us)
     struct archive_status *archive = &view->pg.wal.archive;
 
     if (heard) {
+        /* The doubt has grown or moved, so the spare copies have to be looked at again. */
+        if (strcmp(heard->doubted, archive->mark.doubted) != 0 || heard->doubted_to.at != archive->mark.doubted_to.at)
+            archive->has_spare = false;
         archive->mark = *heard;
         archive->own = false;
     }

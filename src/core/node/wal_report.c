@@ -191,12 +191,13 @@ static bool wal_report_is_stranded(const struct cluster *cluster, const struct n
 
 /*
  * pg_receivewal begins where its folder ends. The server refuses that beyond the end of a timeline, and pg_receivewal
- * gives up exactly at that end. It had all WAL before the slot's segment, and the server has all from there on.
+ * gives up exactly at that end. It had all WAL before the slot's segment, and the server has all from there on. Only a
+ * checkpoint just before the copy of the slot was placed can have removed more.
  */
 static void wal_report_stranded(const struct pg_status *pg, const struct slot_status *slot, struct problems *problems)
 {
     const struct history *history = &pg->history;
-    struct lsn from = wal_segment_of(&pg->wal.room, slot->from);
+    struct lsn from = wal_segment_of(&pg->wal.room, lsn_max(slot->from, pg->wal.room.oldest));
     char names[2][WAL_NAME_SIZE];
     uint32_t row = 0;
 
