@@ -41,7 +41,7 @@ static bool run_start_alone(const struct advised *advised, const struct argument
 static bool run_config_set(const struct advised *advised, const struct arguments *arguments)
 {
     struct host *host = advised->host;
-    const struct cluster *cluster = &host->manager.cluster;
+    const struct cluster *cluster = manager_known_cluster(&host->manager); /* which status has shown */
     struct command command = { .kind = COMMAND_POLICY, .policy = { cluster->policy, cluster->policy_version, { 0 } } };
     struct err err = { 0 };
 

@@ -25,13 +25,13 @@ void archiver_wake(struct host *host)
 }
 
 /* History files go first, and then the oldest name. */
-static const struct file *archiver_choose(const struct folder *pg_wal)
+static struct file *archiver_find_ready(struct folder *pg_wal)
 {
-    const struct file *best = NULL;
+    struct file *best = NULL;
 
     for (uint32_t i = 0; i < pg_wal->count; i++) {
-        const struct file *file = &pg_wal->files[i];
-        if (!file->there || !file->notes[NOTE_READY])
+        struct file *file = &pg_wal->files[i];
+        if (!file->notes[NOTE_READY])
             continue;
         if (!best || ((file->at == 0) != (best->at == 0) ? file->at == 0
                       : file->timeline != best->timeline ? file->timeline < best->timeline
@@ -39,6 +39,16 @@ static const struct file *archiver_choose(const struct folder *pg_wal)
             best = file;
     }
     return best;
+}
+
+/* PostgreSQL removes a note whose file is gone, when it comes to it. */
+static const struct file *archiver_choose(struct folder *pg_wal)
+{
+    struct file *file;
+
+    while ((file = archiver_find_ready(pg_wal)) && !file->there)
+        file->notes[NOTE_READY] = false;
+    return file;
 }
 
 static void archiver_begin(struct host *host, struct archiver *archiver, const struct file *file)
