@@ -91,6 +91,8 @@ class Old:
             if node.is_data:
                 self.repmgr(node, *self.connection(first), "standby", "clone", "-c")
                 self.cluster.start_plain(node)
+                wait_for(f"{node.name} to stream", lambda name=node.name: first.sql(
+                    f"SELECT 1 FROM pg_stat_replication WHERE application_name = '{name}' AND state = 'streaming'"), 30)
                 self.repmgr(node, "standby", "register")
             else:
                 self.cluster.initdb(node)
