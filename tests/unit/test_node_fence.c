@@ -160,6 +160,28 @@ static void no_winner_promotes_with_a_receiver(void)
     CU_ASSERT_EQUAL(plan.action.kind, ACT_DETACH);
 }
 
+/* A server writes the first record of its new timeline while it still answers as a standby. */
+static void a_slow_promotion_has_not_failed(void)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+
+    elected_b(&cluster);
+    for (int acts = 0; acts < 2; acts++) {
+        for (uint32_t further = 0; further < 2; further++) {
+            choose_view(0, &cluster, B, &view);
+            view.directory = agreed_directory(B);
+            view.pg.state = PG_STANDBY;
+            view.pg.timeline.no = cluster.primary.timeline.no + further;
+            view.acting = acts ? ACT_PROMOTE : ACT_NONE;
+            view.acting_token = cluster.token;
+            node_decide(&cluster, &view, NOW, &plan);
+            CU_ASSERT_EQUAL(plan.trouble == TROUBLE_FAILED, !acts || further);
+        }
+    }
+}
+
 /* After a restart the daemon knows about the stop only from its own report. */
 static void a_reported_stop_stays_true(void)
 {
@@ -237,6 +259,7 @@ static const struct unit_test tests[] = {
     { "a standby receives until the guard strikes", a_standby_receives_until_the_guard_strikes },
     { "a standby disconnects when nothing more comes", a_standby_disconnects_when_nothing_more_comes },
     { "no winner promotes with a receiver", no_winner_promotes_with_a_receiver },
+    { "a slow promotion has not failed", a_slow_promotion_has_not_failed },
     { "a switchover's end of WAL is of one directory", a_switchovers_end_is_of_one_directory },
     { "an earlier stop does not count for a switchover", an_earlier_stop_does_not_count_for_a_switchover },
     { "a stop that was reported in a switchover stays true", a_reported_stop_stays_true },

@@ -100,7 +100,9 @@ static void elected_standby(struct node_turn *turn)
     /* PostgreSQL would end the server instead of promoting it. */
     if (!node_acts(turn->view, ACT_PROMOTE) && node_restart_for_parameters(turn))
         return;
-    if (pg->timeline.no > turn->cluster->primary.from_timeline.no) {
+    /* A server writes the first record of its new timeline before it stops answering as a standby. */
+    bool on_its_way = node_acts(turn->view, ACT_PROMOTE) && pg->timeline.no == turn->cluster->primary.timeline.no;
+    if (pg->timeline.no > turn->cluster->primary.from_timeline.no && !on_its_way) {
         /*
          * The server was promoted, by raftmgr or by hand, and died before this was reported. Its data is no longer what
          * was elected.
