@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "pg/actions/await_package.h"
 #include "pg/actions/common_steps.h"
@@ -31,6 +32,7 @@
 #include "pg/upkeep/upkeep.h"
 
 #define CHECK_EVERY_MS 5
+#define UNRELATED_EVERY_US 1000000
 #define LOCKS_MAX 8 /* a server has one for each directory of sockets */
 
 void start_release(void *state)
@@ -238,6 +240,9 @@ int start_launch(struct action *action, struct err *err)
     start_release(start); /* an earlier try's lock file */
     start->has_lock_file = false;
     start->launched = true;
+    start->launched_wall_us = clock_wall_us();
+    start->looked_us = clock_boot_us();
+    start->unrelated.no = 0;
     start->control_changed_us = start_control_changed_us(action);
     action->replayed.at = 0;
     return server_start(action, args, err);
@@ -315,6 +320,40 @@ static int start_keep_parameters(struct action *action, const char *setting, con
     return start_read_parameters(action, err);
 }
 
+static bool start_may_use_archive(const struct action *action)
+{
+    return action->what.kind == ACT_START_STANDBY &&
+           foreign_timeline_noted(action->config, action->what.conf.token).no == 0;
+}
+
+/* A server that has not written its control file has changed nothing yet. See foreign_timeline.h. */
+static void start_end_if_misled(struct action *action)
+{
+    struct start *start = action->state;
+
+    if (clock_boot_us() - start->looked_us < UNRELATED_EVERY_US)
+        return;
+    start->looked_us = clock_boot_us();
+    if (start_control_changed_us(action) != start->control_changed_us || !start_may_use_archive(action))
+        return;
+    start->unrelated = foreign_timeline_unrelated(action->config, action->what.timeline, start->launched_wall_us);
+    if (start->unrelated.no != 0 && probe_find_postmaster(action->probe))
+        (void)probe_signal_postmaster(action->probe, SIGQUIT);
+}
+
+/* An elected primary may still have to skip its number, because the archive has it. */
+static bool start_leave_foreign_timeline(const struct action *action)
+{
+    const struct start *start = action->state;
+    struct timeline last = action->what.timeline;
+
+    if (!start_may_use_archive(action) || (start->unrelated.no == 0 && !start_ended_in_recovery(action)))
+        return false;
+    if (last.no != 0 && last.no == start->unrelated.no)
+        last.no--;
+    return foreign_timeline_leave(action->config, last, action->what.conf.token);
+}
+
 static int start_server_ended(struct action *action, struct err *err)
 {
     struct start *start = action->state;
@@ -341,9 +380,7 @@ static int start_server_ended(struct action *action, struct err *err)
         start->raised = true;
         return start_read_parameters(action, err);
     }
-    if (action->what.kind == ACT_START_STANDBY && start_ended_in_recovery(action) &&
-        foreign_timeline_noted(action->config, action->what.conf.token).no == 0 &&
-        foreign_timeline_leave(action->config, action->what.timeline, action->what.conf.token)) {
+    if (start_leave_foreign_timeline(action)) {
         int failed = step_write_settings(action, err);
         return failed ? failed : start_again(action, err);
     }
@@ -380,6 +417,7 @@ int start_await_server(struct action *action, struct err *err)
         return step_await_log(action, start_server_ended);
     start_open_lock_file(action);
     start_put_signal_back(action);
+    start_end_if_misled(action);
     if (probe_find_postmaster(action->probe))
         action_watch_replay(action);
     if (!action->probe->postmaster.pid || !postmaster_read(data_directory, &file) || file.status != POSTMASTER_READY)
@@ -409,6 +447,7 @@ static int start_await_sync(struct action *action, struct err *err)
         start->has_lock_file && start_read_lock_file(start->lock_file, &file) && file.status == POSTMASTER_READY;
     if (ready || server_ended(action) || start_control_changed_us(action) != start->control_changed_us)
         return 0;
+    start_end_if_misled(action);
     return action_later(action, CHECK_EVERY_MS, start_await_sync);
 }
 

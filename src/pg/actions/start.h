@@ -19,6 +19,9 @@ struct start {
     bool module_failed;                         /* the server has not started with it */
     int64_t control_changed_us;                 /* as it was before the start */
     bool launched;
+    int64_t launched_wall_us;
+    int64_t looked_us;         /* for an unrelated timeline */
+    struct timeline unrelated; /* the server wanted to follow it, and was ended; 0: no */
     bool signal_is_back;
     bool has_lock_file;
     int lock_file; /* postmaster.pid of this server: kept open, because the server removes the file when it ends */

@@ -2,6 +2,7 @@
 #include "pg/files/foreign_timeline.h"
 
 #include <glob.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/path.h"
@@ -34,6 +35,32 @@ static struct timeline foreign_timeline_find(const struct pg_config *config, str
 {
     for (struct timeline at = { after.no + 1 }; at.no <= after.no + HISTORY_MAX; at.no++)
         if (history_exists(config->data_directory, at))
+            return at;
+    return (struct timeline){ 0 };
+}
+
+static bool foreign_timeline_lacks(const struct pg_config *config, struct timeline timeline, struct timeline own)
+{
+    struct history history;
+
+    if (timeline.no <= own.no || history_read(config->data_directory, timeline, &history, NULL) < 0)
+        return false;
+    for (uint32_t i = 0; i < history.count; i++)
+        if (history.rows[i].timeline.no == own.no)
+            return false;
+    return history.count < HISTORY_MAX; /* a longer one may have been read in part */
+}
+
+struct timeline foreign_timeline_unrelated(const struct pg_config *config, struct timeline least, int64_t since_us)
+{
+    struct control control;
+    struct stat file;
+
+    if (control_read(config->data_directory, &control, NULL) < 0)
+        return (struct timeline){ 0 };
+    for (struct timeline at = least; at.no != 0; at = foreign_timeline_find(config, at))
+        if (stat(path_of("%s/pg_wal/%08" PRIX32 ".history", config->data_directory, at.no).text, &file) == 0 &&
+            file.st_ctim.tv_sec >= since_us / 1000000 && foreign_timeline_lacks(config, at, control.timeline))
             return at;
     return (struct timeline){ 0 };
 }

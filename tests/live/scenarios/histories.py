@@ -147,6 +147,8 @@ def archive_is_ahead(stage, note):
     cluster.wait_settled()
     note("founded")
 
+    second.rmctl("restart", timeout_s=WAIT_S)  # the newest history in the archive lacks this server's timeline
+    cluster.wait_settled()
     timelines = [switch_over(cluster, node) for node in (second, first)]
     if timelines != [own + 3, own + 4]:
         raise Failure(f"the switchovers from timeline {own} have given {timelines}")
