@@ -99,8 +99,13 @@ def listens_on_localhost(trial):
                           "PostgreSQL does not listen there, even after a restart", "NOT SURVIVABLE")
         if f"Next primary: {standby.name}" in shown or ("ACCEPTS NO WRITES" in shown) != (node is primary):
             raise Failure(f"status is wrong: {shown}")
-    before = [node.postmaster() for node in (standby, primary)]
-    stays("the servers", lambda: [node.postmaster() for node in (standby, primary)] == before, 12)
+    before, starts = primary.postmaster(), set()
+
+    def no_loop():
+        """Without a login, the standby stops once to compare its WAL with that of the restarted primary."""
+        starts.add(standby.postmaster())
+        return primary.postmaster() == before and len(starts - {None}) <= 2
+    stays("the servers", no_loop, 30)
     for node in (primary, standby):
         listen_at(node, node.host.address)
         node.rmctl("restart", timeout_s=90)
