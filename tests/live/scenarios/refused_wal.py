@@ -61,7 +61,14 @@ def archive_unreadable(stage, note):
     if "refuses" in second.status_text():
         raise Failure(second.status_text())
     half = leave_copies(archive, second)
-    os.unlink(os.path.join(archive.folder, pending(second)[0][:24]))
+    whole = pending(second)[0][:24]
+    os.unlink(os.path.join(archive.folder, whole))
+
+    def heard():
+        """Before that, the last segment that was archived would rightly be doubted, too."""
+        held = first.value("SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'raftmgr_archive'")
+        return second.value(f"SELECT pg_walfile_name('{held[:-1]}1')") >= whole  # a segment's start names the one before
+    wait_for("the standby to hear what is archived", heard, ARCHIVE_S, 0.5)
     lose(cluster, second)
     archive.set("down", False)
     second.boot()
