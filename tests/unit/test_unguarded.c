@@ -27,6 +27,7 @@ static bool stops_at(int64_t now_us)
 {
     memset(&plan, 0, sizeof plan);
     plan.guard = WISH_LEAVE;
+    plan.lease = view.hello;
     plan.wake_at_us = INT64_MAX;
     unguarded_decide(&logged, &view, STARTED_US, now_us, &plan);
     return plan.action.kind == ACT_KILL;
@@ -52,6 +53,9 @@ static void a_server_that_does_not_show_its_role_stops(void)
 
     view.pg.state = PG_STARTING;
     CU_ASSERT(!stops_at(due_us - 1) && stops_at(due_us));
+    view.hello = true; /* and still no lease */
+    CU_ASSERT(!stops_at(due_us - 1) && stops_at(due_us));
+    view.hello = false;
     view.node_id = B;
     CU_ASSERT_FALSE(stops_at(due_us));
 }

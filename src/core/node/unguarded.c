@@ -17,6 +17,14 @@ static bool unguarded_may_write(const struct cluster *logged, const struct node_
                                 (may_open && logged->primary.node_id == view->node_id));
 }
 
+/* After HELLO, primary.c stops a primary that gets no lease. It does not see one that hangs or still recovers. */
+static bool unguarded_is_overlooked(const struct cluster *logged, const struct node_view *view,
+                                    const struct node_plan *plan)
+{
+    return view->pg.state == PG_STARTING && logged->primary.phase == PRIMARY_ACTIVE && plan->lease &&
+           plan->guard == WISH_LEAVE && view->lease.end_us == 0;
+}
+
 void unguarded_decide(const struct cluster *logged, const struct node_view *view, int64_t started_us, int64_t now_us,
                       struct node_plan *plan)
 {
@@ -25,7 +33,9 @@ void unguarded_decide(const struct cluster *logged, const struct node_view *view
     bool paused = logged->pause != PAUSE_OFF && (view->pause_noted || logged->format < 3); /* older daemons left none */
     bool needs_lease = logged->cluster_id != 0 && !paused;
 
-    if (view->hello || view->removed || guarded || !needs_lease || !unguarded_may_write(logged, view))
+    if (view->hello && !unguarded_is_overlooked(logged, view, plan))
+        return;
+    if (view->removed || guarded || !needs_lease || !unguarded_may_write(logged, view))
         return;
     int64_t stop_at_us = started_us + ((int64_t)logged->policy.lease_ttl_ms - logged->policy.guard_kill_time_ms) * 1000;
     if (now_us >= stop_at_us) {
