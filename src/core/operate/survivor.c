@@ -76,6 +76,16 @@ static enum survivor_obstacle survivor_compare(const struct sight *sight, bool r
     return survivor_has_majority(sight) ? SURVIVOR_MAJORITY : SURVIVOR_MAY_GO_ON;
 }
 
+/* An upgrade locks the data that it shares with its candidate. BEGIN_ANEW calls it off, which gives the data back. */
+static bool survivor_is_locked(const struct sight *sight, const struct pg_status *pg, const struct member *self)
+{
+    const struct change *change = &sight->cluster->change;
+    bool works = change_is_open(change) && change->sealed && part_takes_part(&self->part);
+
+    return pg->state == PG_ABSENT && change->wish.kind == CHANGE_UPGRADE && (works || self->part.work == PART_UNDO) &&
+           directory_is(sight->node->directory, self->directory);
+}
+
 enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_status *pg, struct survivor *ret)
 {
     const struct cluster *cluster = sight->cluster;
@@ -92,6 +102,12 @@ enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_
         return SURVIVOR_WITNESS;
     if (node_acts(sight->node, ACT_REWIND) || node_acts(sight->node, ACT_CLONE))
         return SURVIVOR_COPYING;
+    if (survivor_is_locked(sight, pg, ret->self)) {
+        ret->wal = (struct wal_held){ .timeline = cluster->change.seal.timeline,
+                                      .end = cluster->change.seal.lsn,
+                                      .wrote = ret->self->node_id == cluster->primary.node_id };
+        return survivor_compare(sight, false, ret);
+    }
     /* Without a majority the log cannot learn of a switch. The identity of the directory shows it. */
     bool switched =
         ret->self->part.data == DATA_TO_SWITCH && directory_is(sight->node->directory, ret->self->directory);

@@ -10,9 +10,10 @@ import majors
 from acks import longest_gap, wait_caught_up
 from cluster import bindir_of_major
 from lived.neighbours import FAILOVER_SLOTS_MAJOR, has_slot
+from scenarios.majority import go_on_alone
 from scenarios.poolers import Bench, Pooler
 from shell import Failure, ms, now_us, wait_for, write_file
-from trial import Trial, scenario
+from trial import Trial, scenario, variant
 from wal import PATIENT
 
 DELAY_S = 40
@@ -23,9 +24,9 @@ def needs(*versions):
     """The scenario runs only if these versions are here."""
     def decorate(function):
         @functools.wraps(function)
-        def run(stage, note):
+        def run(stage, note, **given):
             lacking = majors.lacking(*versions)
-            return note(lacking) if lacking else function(stage, note)
+            return note(lacking) if lacking else function(stage, note, **given)
         return run
     return decorate
 
@@ -341,3 +342,18 @@ def major_twice(stage, note):
     majors.check_equal(cluster, before)
     majors.check_amcheck(cluster)
     primary.sql("INSERT INTO scratch VALUES (1)", database="app")
+
+
+@variant("major-leaves-standby-alone", "with the standby", given={"left": 1})
+@scenario(durability=None, root=True, bare="all hosts but one are lost")
+@needs(15, 17)
+def major_leaves_primary_alone(stage, _note, left=0):
+    """the majority is lost for good while an upgrade is held: standby promote goes on with the old version and all rows"""
+    cluster = majors.found(stage, 15, data=2, witnesses=1, rows=1000, **PATIENT)
+    node, before = cluster.data_nodes[left], majors.digests(cluster.primary())
+    cluster.primary().rmctl(*majors.words(17, "--hold"), timeout_s=majors.UPGRADE_S)
+    for other in cluster.others(node):
+        other.host.kill()
+    go_on_alone(node)
+    if cluster.wait_primary() is not node or majors.major_of(node) != 15 or majors.digests(node) != before:
+        raise Failure(f"{node.name} does not serve the data from before the upgrade")
