@@ -69,6 +69,7 @@ static void a_standby_that_may_be_promoted_is_stopped(void)
     CU_ASSERT(plan.action.kind != ACT_KILL); /* there was no guard that could be told that this is a standby */
     agreed_do_fence(&cluster);
     ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(0, 0)));
+    view.directory = cluster.primary.directory;
     node_decide(&cluster, &view, NOW - 1000, &plan);
     CU_ASSERT(plan.action.kind != ACT_KILL && plan.wake_at_us <= NOW);
     node_decide(&cluster, &view, NOW, &plan);
