@@ -6,11 +6,13 @@
   (pos? (get-in results [:workload :durable :lost-count] 0)))
 
 (defn- stale?
-  "Only the order in real time is broken, and nothing is lost."
+  "Only the order in real time is broken, and nothing is lost. If its search for the cycle with a single stale read takes
+  too long, Elle names one with several."
   [results]
   (let [{:keys [elle durable]} (:workload results)]
     (and (true? (:valid? durable))
-         (boolean (some #{:G-single-realtime :G-single-item-realtime} (:anomaly-types elle))))))
+         (boolean (some #{:G-single-realtime :G-single-item-realtime :G-nonadjacent-item-realtime}
+                        (:anomaly-types elle))))))
 
 (def all
   {:async  {:expected "acknowledged appends are lost"
