@@ -29,14 +29,19 @@ struct archive_debt archive_find_debt(const struct pg_status *pg)
     if (archive->mark.timeline.no == 0 || archive->mark.timeline.no > pg->timeline.no) {
         debt.mark = (struct archive_mark){ .histories = parent.timeline, .wal = room->oldest };
         debt.from = room->oldest;
-        debt.trusts_histories = true;
+        debt.trusted = pg->timeline;
     } else {
         if (debt.mark.wal.at > debt.to.at)
             debt.mark.wal = debt.to;
         /* This server was the last primary too, so its notes are its own archiver's. */
-        debt.trusts_histories = archive->own && archive->mark.timeline.no == parent.timeline.no;
-        debt.from = debt.trusts_histories ? debt.to : debt.mark.wal;
+        bool again = archive->own && archive->mark.timeline.no == parent.timeline.no;
+        debt.trusted.no = again ? parent.timeline.no : 0;
+        debt.from = debt.whole_from = again ? debt.to : debt.mark.wal;
         debt.certain = true;
+        /* It may have segments that its predecessor lacked. As a standby it has noted these as archived too. */
+        struct lsn gap = lsn_max(debt.mark.gap_from, room->oldest);
+        if (!again && gap.at < debt.mark.gap_to.at && gap.at < debt.from.at)
+            debt.from = gap;
     }
     debt.histories = debt.mark.histories;
     debt.mark.timeline = pg->timeline;
@@ -70,9 +75,16 @@ enum archive_note archive_claim_segment(struct archive_debt *debt, const struct 
     return NOTE_NONE;
 }
 
+void archive_pass_segment(struct archive_debt *debt, uint64_t segment_bytes)
+{
+    debt->from.at += segment_bytes;
+    if (debt->from.at >= debt->mark.gap_to.at)
+        debt->from = lsn_max(debt->from, debt->whole_from);
+}
+
 bool archive_owes_history(const struct archive_debt *debt, const struct wal_file *file)
 {
-    return file->size >= 0 && !(file->notes[NOTE_DONE] && debt->trusts_histories);
+    return file->size >= 0 && !(file->notes[NOTE_DONE] && wal_file_timeline(file->name).no <= debt->trusted.no);
 }
 
 bool archive_fill_gap(struct archive_mark *mark, const struct wal_file *file, uint64_t segment_bytes)

@@ -24,8 +24,9 @@
 struct archive_debt {
     struct lsn from, to;       /* the segments of earlier timelines in this range, */
     struct timeline histories; /* and the history files between this number and its own */
+    struct lsn whole_from;     /* before this, only the segments of the mark's gap are owed */
     bool certain;              /* a missing segment is a gap in the archive */
-    bool trusts_histories;     /* a history file that is noted as archived is so */
+    struct timeline trusted;   /* up to this number, a history file that is noted as archived is so */
     struct archive_mark mark;  /* from then on */
 };
 
@@ -39,6 +40,8 @@ struct archive_debt archive_find_debt(const struct pg_status *pg);
 void archive_limit_debt(struct archive_debt *debt, struct timeline before, struct lsn base, uint64_t segment_bytes);
 /* The note for the first segment of the debt; NOTE_NONE: it is missing. */
 enum archive_note archive_claim_segment(struct archive_debt *debt, const struct wal_file *file, uint64_t segment_bytes);
+/* The debt goes on with its next segment. */
+void archive_pass_segment(struct archive_debt *debt, uint64_t segment_bytes);
 bool archive_owes_history(const struct archive_debt *debt, const struct wal_file *file);
 /* Notes that this segment is missing. */
 void archive_note_gap(struct archive_mark *mark, struct lsn segment, uint64_t segment_bytes);

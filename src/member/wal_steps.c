@@ -204,11 +204,12 @@ static bool step_claim_segments(struct work *work)
         *debt = archive_find_debt(work->pg);
         archive_limit_debt(debt, generation->timeline_before, generation->made.base.lsn, work->segment_bytes);
     }
-    for (unsigned i = 0; i < FILES_MAX && debt->from.at < debt->to.at; i++, debt->from.at += work->segment_bytes) {
+    for (unsigned i = 0; i < FILES_MAX && debt->from.at < debt->to.at; i++) {
         const struct wal_file file = work_look_at(work, debt->from);
         enum archive_note note = archive_claim_segment(debt, &file, work->segment_bytes);
         if (note != NOTE_NONE && !work_owe(work, &file, note))
             break;
+        archive_pass_segment(debt, work->segment_bytes);
     }
     if (work->changes > 0)
         work_wake(work);

@@ -79,7 +79,7 @@ static uint64_t disk_whole_from(const struct world *world, struct disk *disk)
     }
 }
 
-static uint64_t disk_wal_bytes(const struct disk *disk)
+uint64_t disk_wal_bytes(const struct disk *disk)
 {
     uint64_t bytes = SEGMENT_BYTES; /* the one that is being written */
 

@@ -73,6 +73,7 @@ struct disk_slot *disk_find_slot(struct disk *disk, const char *name);
 /* Unless it is there, it holds WAL from the last checkpoint on. */
 struct disk_slot *disk_make_slot(struct host *host, const char *name);
 uint64_t disk_oldest(const struct disk *disk);
+uint64_t disk_wal_bytes(const struct disk *disk);
 uint64_t disk_free_bytes(const struct disk *disk);
 /* Now and then: a checkpoint. */
 void disk_tick(struct host *host);

@@ -84,6 +84,8 @@ static void restore_show(struct host *host)
     const struct problems *problems = &host->manager.report.problems;
     char name[WAL_NAME_SIZE];
 
+    if (host->world->check.failed)
+        return;
     world_trace(host, "archive: WAL from %" PRIX64 " to %" PRIX64 ", redo %" PRIX64 ", mark %" PRIX64,
                 disk_oldest(disk), disk->known.end, disk->redo, mark->wal.at);
     world_trace(host, "archive: the disk has %" PRIu64 " segments, other files take %" PRIu64,
@@ -95,10 +97,34 @@ static void restore_show(struct host *host)
     for (uint32_t i = 0; i < pg_wal->count; i++) {
         const bool *notes = pg_wal->files[i].notes;
         file_name(&pg_wal->files[i], name);
-        if (!notes[NOTE_DONE])
+        if (pg_wal->files[i].there && !notes[NOTE_DONE])
             world_trace(host, "archive: %s: ready %d, queued %d, aside %d, doubted %d", name, notes[NOTE_READY],
                         notes[NOTE_QUEUED], notes[NOTE_ASIDE], notes[NOTE_DOUBTED]);
     }
+}
+
+/*
+ * The model writes on a full disk, so WAL that waits for the archiver can be many times its size: the time counts only
+ * while WAL does not get less. A node that waits for `rmctl node reinit` takes no WAL, and keeps its own for the
+ * operator.
+ */
+static void restore_check_room(struct host *host)
+{
+    struct world *world = host->world;
+    const struct disk *disk = &world->archives.disks[host->index];
+    uint64_t least_bytes = UINT64_MAX;
+    int64_t until_us = 0;
+
+    do {
+        if (disk->full_since_us == 0 || host->manager.node_plan.why == WHY_STANDBY_DIVERGED)
+            return;
+        if (disk_wal_bytes(disk) < least_bytes) {
+            least_bytes = disk_wal_bytes(disk);
+            until_us = world->now_us + FULL_FOR_US;
+        }
+    } while (restore_wait(world, until_us));
+    restore_show(host);
+    check_fail(world, "ROOM", "the disk of n%u stays full", host->index + 1);
 }
 
 void restore_check_end(struct world *world)
@@ -120,16 +146,8 @@ void restore_check_end(struct world *world)
         if (why[0])
             check_fail(world, "G8", "a restore from the %s archive %s", kind == PUSHED ? "pushed" : "streamed", why);
     }
-    for (uint32_t i = 0; i < world->profile.data; i++) {
-        const struct disk *disk = &archives->disks[i];
-        until_us = world->now_us + FULL_FOR_US;
-        while (disk->full_since_us != 0 && restore_wait(world, until_us))
-            continue;
-        if (disk->full_since_us == 0)
-            continue;
-        restore_show(&world->hosts[i]);
-        check_fail(world, "ROOM", "the disk of n%u stays full", i + 1);
-    }
+    for (uint32_t i = 0; i < world->profile.data; i++)
+        restore_check_room(&world->hosts[i]);
 }
 
 /* A new backup makes up for a gap. So no node may be the cause of one, unless a limit of G8 says so. */
@@ -147,9 +165,10 @@ void restore_check_removal(struct host *host, const struct file *file)
         return;
     bool named = file->at >= mark->gap_from.at && file->at < mark->gap_to.at;
     bool young = (disk->copied || disk->wrote) && !disk_find_slot(disk, ARCHIVE_SLOT);
-    /* Its slot has given way while it was a standby, and the gap is named as soon as it takes over. */
-    bool gave_way = disk->small && archive_is_unclaimed(&host->manager.node.pg) && mark->wal.at < disk_oldest(disk);
-    if (host == primary ? gave_way : named || young || disk->small)
+    /* A new primary's WAL has had a gap since it was a standby, which is named at the latest when it takes over. */
+    bool had_gap = (named || ((disk->small || young) && mark->wal.at < disk_oldest(disk))) &&
+                   mark->timeline.no != wal_timeline(world, host->server.wal);
+    if (host == primary ? had_gap : named || young || disk->small)
         return;
     restore_show(host);
     check_fail(world, "G8", "n%u removes the segment at %" PRIX64 " of timeline %u, which the archive lacks",

@@ -26,7 +26,7 @@ static void a_new_primary_owes_what_the_last_one_has_left(void)
 
     CU_ASSERT_TRUE(archive_is_unclaimed(promoted(mark, false)));
     CU_ASSERT(debt.from.at == 12 * SEGMENT && debt.to.at == 20 * SEGMENT && debt.certain);
-    CU_ASSERT(debt.histories.no == 1 && !debt.trusts_histories);
+    CU_ASSERT(debt.histories.no == 1 && debt.trusted.no == 0);
     CU_ASSERT(debt.mark.timeline.no == 5 && debt.mark.wal.at == 12 * SEGMENT);
     CU_ASSERT_FALSE(archive_is_unclaimed(promoted(debt.mark, true)));
 
@@ -41,6 +41,7 @@ static void a_primary_that_is_elected_again_keeps_its_notes(void)
     struct archive_debt debt = archive_find_debt(promoted(mark, true));
 
     CU_ASSERT(debt.from.at == debt.to.at && debt.mark.wal.at == 2 * SEGMENT && debt.histories.no == 3);
+    CU_ASSERT(archive_owes_history(&debt, &(struct wal_file){ .name = "00000004.history", .notes[NOTE_DONE] = true }));
     mark.timeline.no = 1; /* it was a standby since */
     CU_ASSERT_EQUAL(archive_find_debt(promoted(mark, true)).from.at, 2 * SEGMENT);
 }
@@ -71,6 +72,20 @@ static void a_gap_covers_all_missing_segments(void)
     archive_note_gap(&mark, (struct lsn){ 4 * SEGMENT }, SEGMENT);
     mark = archive_find_debt(promoted(mark, false)).mark;
     CU_ASSERT(mark.gap_from.at == 4 * SEGMENT && mark.gap_to.at == 7 * SEGMENT);
+}
+
+static void what_a_new_primary_has_of_a_gap_is_owed(void)
+{
+    const struct archive_mark mark = {
+        .timeline = { 3 }, .wal = { 15 * SEGMENT }, .gap_from = { 6 * SEGMENT }, .gap_to = { 10 * SEGMENT }
+    };
+    struct archive_debt debt = archive_find_debt(promoted(mark, false));
+
+    CU_ASSERT_EQUAL(debt.from.at, 8 * SEGMENT);
+    archive_pass_segment(&debt, SEGMENT);
+    CU_ASSERT_EQUAL(debt.from.at, 9 * SEGMENT);
+    archive_pass_segment(&debt, SEGMENT);
+    CU_ASSERT_EQUAL(debt.from.at, 15 * SEGMENT);
 }
 
 /* An archiver with one file of an earlier timeline. */
@@ -147,6 +162,7 @@ static const struct unit_test tests[] = {
     { "without a mark all old WAL is offered", without_a_mark_all_old_wal_is_offered },
     { "nothing of an earlier generation is owed", nothing_of_an_earlier_generation_is_owed },
     { "a gap covers all missing segments", a_gap_covers_all_missing_segments },
+    { "what a new primary has of a gap is owed", what_a_new_primary_has_of_a_gap_is_owed },
     { "a file that is there holds nothing up", a_file_that_is_there_holds_nothing_up },
     { "nothing is given up while the archive is down", nothing_is_given_up_while_the_archive_is_down },
     { "an archiver stalls while files wait in vain", an_archiver_stalls_while_files_wait_in_vain },
