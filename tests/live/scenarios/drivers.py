@@ -9,11 +9,10 @@ import shutil
 
 from acks import lost_rows
 from scenarios.planned import SWITCHOVER_S
-from scenarios.routes import HAPROXY, HTTP_PORT, JDBC_DRIVER, TOP, Application, dsn, use_haproxy, wait_all
+from scenarios.routes import BEGIN_S, HAPROXY, HTTP_PORT, JDBC_DRIVER, TOP, Application, dsn, use_haproxy, wait_all
 from shell import Failure, build_directory, now_us, run
 from trial import scenario
 
-BEGIN_S = 60
 BUILD_S = 600
 GO = os.environ.get("LIVE_GO", "go")
 GOPATH = os.environ.get("LIVE_GOPATH", "/usr/share/gocode")
