@@ -330,6 +330,7 @@ static void consensus_free(struct consensus *consensus)
     if (consensus->lock_fd >= 0)
         (void)close(consensus->lock_fd);
     copies_release(consensus);
+    fsm_release(consensus, UINT64_MAX);
     free(consensus->directory);
     free(consensus->address);
     free(consensus);

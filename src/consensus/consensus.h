@@ -112,6 +112,10 @@ int consensus_bootstrap(const char *directory, uint64_t id, const char *address,
  */
 int consensus_recover(const char *directory, uint64_t id, const char *address, struct err *err);
 
+/* Calls `each` at once, in their order, for the entries that this log holds beyond the applied ones. */
+void consensus_read_unapplied(const struct consensus *consensus,
+                              void (*each)(void *ctx, const uint8_t *bytes, size_t length), void *ctx);
+
 /*
  * Locks the directory, loads snapshot and log, and joins the group in the role that the log says. With an empty
  * directory the member has no role until a leader adds it. A lone voter is elected at once. Blocks while the log is

@@ -3,6 +3,16 @@
 #include "consensus/private.h"
 #include "consensus/wire.h"
 
+#include <stdlib.h>
+
+struct unapplied { /* a copy of a command in the log */
+    struct unapplied *next;
+    raft_index index;
+    raft_term term;
+    size_t length;
+    uint8_t bytes[];
+};
+
 /* Stops this member. As in consensus_down(), only the first reason is kept. */
 static void fsm_report_unreadable(struct consensus *consensus, const char *what, const struct err *err)
 {
@@ -90,6 +100,48 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buffer)
     return 0;
 }
 
+void fsm_release(struct consensus *consensus, raft_index last)
+{
+    while (consensus->unapplied && consensus->unapplied->index <= last) {
+        struct unapplied *oldest = consensus->unapplied;
+        consensus->unapplied = oldest->next;
+        free(oldest);
+    }
+}
+
+void fsm_keep(struct consensus *consensus, raft_index first, const struct raft_entry *entries, size_t count)
+{
+    struct unapplied **end = &consensus->unapplied;
+    const uint8_t *bytes = NULL;
+    size_t length = 0;
+
+    fsm_release(consensus, consensus->raft.last_applied);
+    while (*end && (*end)->index < first)
+        end = &(*end)->next;
+    while (*end) {
+        struct unapplied *replaced = *end;
+        *end = replaced->next;
+        free(replaced);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (entries[i].type != RAFT_COMMAND || fsm_decode(&entries[i].buf, &bytes, &length, NULL) < 0 || length == 0)
+            continue;
+        *end = consensus_alloc(sizeof **end + length);
+        **end = (struct unapplied){ .index = first + i, .term = entries[i].term, .length = length };
+        memcpy((*end)->bytes, bytes, length);
+        end = &(*end)->next;
+    }
+}
+
+/* A snapshot or a failed write may have taken an entry out of the log. */
+void consensus_read_unapplied(const struct consensus *consensus,
+                              void (*each)(void *ctx, const uint8_t *bytes, size_t length), void *ctx)
+{
+    for (const struct unapplied *entry = consensus->unapplied; entry; entry = entry->next)
+        if (entry->index > consensus->raft.last_applied && entry->term == guard_term_at(&consensus->raft, entry->index))
+            each(ctx, entry->bytes, entry->length);
+}
+
 static void fsm_tell_snapshot(struct consensus *consensus, const struct raft_buffer *buffer)
 {
     AUTO(buf) state;
@@ -108,10 +160,12 @@ static int fsm_load(struct raft_io *io, raft_term *term, raft_id *voted_for, str
     size_t length = 0;
 
     int failed = consensus->io_of_uv.load(io, term, voted_for, snapshot, start_index, entries, n_entries);
-    if (!failed)
-        copies_keep(consensus, *start_index, *entries, *n_entries);
-    if (failed || !consensus->callbacks.logged)
+    if (failed)
         return failed;
+    copies_keep(consensus, *start_index, *entries, *n_entries);
+    fsm_keep(consensus, *start_index, *entries, *n_entries);
+    if (!consensus->callbacks.logged)
+        return 0;
     if (*snapshot && (*snapshot)->n_bufs == 1)
         fsm_tell_snapshot(consensus, &(*snapshot)->bufs[0]);
     for (size_t i = 0; i < *n_entries; i++) {

@@ -266,6 +266,7 @@ static int guard_append(struct raft_io *io, struct raft_io_append *request, cons
         earlier_index = *change = first + i;
     }
     copies_keep(consensus, first, entries, count);
+    fsm_keep(consensus, first, entries, count);
     return consensus->io_of_uv.append(io, request, entries, count, done);
 }
 

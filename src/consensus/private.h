@@ -96,6 +96,7 @@ struct consensus {
     struct change change;
     struct raft_transfer transfer;
     struct untrusted untrusted;
+    struct unapplied *unapplied; /* fsm.c; oldest first */
 
     int seen_state;
     uint64_t seen_term, seen_leader;
@@ -131,6 +132,10 @@ void consensus_defer(struct consensus *consensus);
 void fsm_init(struct consensus *consensus);
 /* Shows the log to the daemon when libraft loads it. After guard_io(), before raft_start(). */
 void fsm_io(struct consensus *consensus);
+/* The log ends with these entries now. libraft shows none before it is applied, so this keeps copies until then. */
+void fsm_keep(struct consensus *consensus, raft_index first, const struct raft_entry *entries, size_t count);
+/* Frees the copies up to this index. */
+void fsm_release(struct consensus *consensus, raft_index last);
 
 /* guard.c: puts checks in front of raft_uv's functions, so that a node with a failed write sends no more messages. */
 void guard_io(struct consensus *consensus);

@@ -49,6 +49,8 @@ struct control {
     void (*offer_password)(void *ctx, const char *user, const char *password);
     /* The user of a connection string, of size NAME_SIZE. */
     void (*user_of)(const char *conninfo, char *ret_user);
+    /* The state after all entries of this member's Raft log, agreed or not. It is valid until the next call. */
+    const struct cluster *(*read_log)(void *ctx);
     /* Begins the cluster anew on this node alone (R18). The daemon executes itself again after the answer. */
     int (*begin_anew)(void *ctx, struct err *err);
     /* Writes the repmgr schema again, soon. */

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "control/request.h"
+#include "core/log/apply.h"
 #include "pg/files/hba_rules.h"
 
 #define MEMBER_ASKS_US INT64_C(2000000) /* after the last step of the request that wants it */
@@ -113,6 +114,24 @@ static void control_offer_password(void *ctx, const char *user, const char *pass
     password_keeper_offer(&daemon->password_keeper, user, password);
 }
 
+static void control_apply_to_copy(void *ctx, const uint8_t *bytes, size_t length)
+{
+    struct applied_entry applied;
+
+    (void)cluster_apply_entry(ctx, bytes, length, &applied, NULL);
+}
+
+static const struct cluster *control_read_log(void *ctx)
+{
+    static struct cluster logged; /* large */
+    const struct daemon *daemon = ctx;
+
+    logged = *manager_snapshot(daemon->manager).cluster;
+    if (daemon->consensus)
+        consensus_read_unapplied(daemon->consensus, control_apply_to_copy, &logged);
+    return &logged;
+}
+
 static int control_begin_anew(void *ctx, struct err *err)
 {
     struct daemon *daemon = ctx;
@@ -164,6 +183,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .renew_key = control_renew_key,
         .offer_password = control_offer_password,
         .user_of = role_logins_user_of,
+        .read_log = control_read_log,
         .begin_anew = control_begin_anew,
         .write_schema = control_write_schema,
         .schema_written = control_schema_written,

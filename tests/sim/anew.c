@@ -168,7 +168,7 @@ static bool anew_may_go_on(struct host *host, struct sight *ret_sight, struct su
     *ret_sight = manager_sight(&host->manager, clock_of(host));
     if (!survivor_is_cut_off(ret_sight))
         return false;
-    enum survivor_obstacle obstacle = survivor_find(ret_sight, &host->seen, ret_survivor);
+    enum survivor_obstacle obstacle = survivor_find(ret_sight, &host->logged, &host->seen, ret_survivor);
     if (obstacle != SURVIVOR_MAY_GO_ON)
         world_trace(host, "operator: standby promote is refused, obstacle %d", obstacle);
     if (obstacle == SURVIVOR_MORE_DATA)

@@ -1,6 +1,8 @@
 /* story_expect.c - what may be expected in a story: one row a sentence, one function each. */
 #include "story.h"
 
+#include "log.h"
+
 #define STALLED_US (300 * MS) /* clients commit many times a second */
 
 typedef bool (*expectation)(struct story *story, struct host *const nodes[]);
@@ -62,6 +64,15 @@ static bool expect_not_stale(struct story *story, struct host *const nodes[])
     return !expect_stale(story, nodes);
 }
 
+static bool expect_commit_unapplied(struct story *story, struct host *const nodes[])
+{
+    static struct cluster logged; /* large */
+
+    (void)story;
+    log_read(nodes[0], &logged);
+    return logged.generation.no > nodes[0]->manager.cluster.generation.no;
+}
+
 static bool expect_complete(struct story *story, struct host *const nodes[])
 {
     char why[128];
@@ -85,6 +96,7 @@ static const struct {
     { "NODE answers no stale read", expect_not_stale },
     { "pg_upgrade runs on NODE", expect_pg_upgrade },
     { "the restore waits for the operator", expect_held },
+    { "NODE has logged the commit, and not applied it", expect_commit_unapplied },
     { "NODE streams with the new version", expect_new_major },
 };
 

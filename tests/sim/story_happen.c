@@ -348,6 +348,11 @@ static bool happen_alone(struct story *story, struct host *node)
     return anew_go_on_alone(node);
 }
 
+static bool happen_not_alone(struct story *story, struct host *node)
+{
+    return !happen_alone(story, node);
+}
+
 static bool happen_advised(struct story *story, struct host *node)
 {
     (void)story;
@@ -448,6 +453,7 @@ static const struct {
     { "the operator accepts the loss", happen_loss_accepted },
     { "the operator confirms that the host of NODE is off", happen_host_off },
     { "the operator lets NODE go on alone", happen_alone },
+    { "NODE refuses to go on alone", happen_not_alone },
     { "the operator runs the command that status on NODE names", happen_advised },
     { "the operator pauses the cluster", happen_paused },
     { "the operator ends the pause", happen_unpaused },

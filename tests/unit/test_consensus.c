@@ -332,7 +332,44 @@ static void one_goes_on_after_a_lost_majority(void)
     end_all();
 }
 
+static void note_unapplied(void *ctx, const uint8_t *bytes, size_t length)
+{
+    buf_put(ctx, bytes, length);
+}
+
+static bool has_unapplied(const struct member *member, const char *text)
+{
+    AUTO(buf) all = { .max = 100 };
+
+    consensus_read_unapplied(member->consensus, note_unapplied, &all);
+    return all.length == strlen(text) && (all.length == 0 || memcmp(all.bytes, text, all.length) == 0);
+}
+
+static void unapplied_entries_are_shown(void)
+{
+    struct outcomes outcomes = { 0 };
+
+    open_group(3);
+    propose(&members[0], "a", &outcomes);
+    RUN_UNTIL(members[1].applied == 1 && members[2].applied == 1);
+    close_consensus(&members[1]);
+    close_consensus(&members[2]);
+    propose(&members[0], "b", &outcomes);
+    propose(&members[0], "c", &outcomes);
+    RUN_UNTIL(outcomes.calls == 3);
+    CU_ASSERT(has_unapplied(&members[0], "bc"));
+    close_consensus(&members[0]);
+    for (int i = 1; i < 3; i++)
+        CU_ASSERT_EQUAL(open_consensus(&members[i], NULL), 0);
+    RUN_UNTIL(leads(&members[1]) || leads(&members[2]));
+    CU_ASSERT_EQUAL(open_consensus(&members[0], NULL), 0);
+    CU_ASSERT(has_unapplied(&members[0], "abc"));
+    RUN_UNTIL(members[0].applied == 1 && has_unapplied(&members[0], "")); /* the new leader has replaced two */
+    end_all();
+}
+
 static const struct unit_test tests[] = {
+    { "entries are shown until they are applied or replaced", unapplied_entries_are_shown },
     { "a change of the members that comes among other entries ends", a_change_among_other_entries_ends },
     { "a lone voter leads, commits, refuses what it must, and remembers", alone_it_leads_and_remembers },
     { "three members apply the same in the same order, over a restart", three_agree },

@@ -4,10 +4,18 @@
  */
 #include "control_leads.h"
 
+#include "agreed_change.h"
 #include "core/log/generation.h"
 #include "core/operate/survivor.h"
 
 static uint32_t begun;
+static const struct cluster *logged;
+
+static const struct cluster *read_log(void *ctx)
+{
+    (void)ctx;
+    return logged;
+}
 
 static int begin_anew(void *ctx, struct err *err)
 {
@@ -30,6 +38,8 @@ static int open_cut_off(void)
     open_leads();
     self = cluster_member(&manager->cluster, B);
     begun = 0;
+    logged = &manager->cluster;
+    served.control.read_log = read_log;
     served.control.begin_anew = begin_anew;
     manager->node.raft_id = manager->lead.raft_id = self->raft_id;
     manager->node.node_id = manager->lead.node_id = B;
@@ -339,7 +349,29 @@ static void old_data_needs_a_word(void)
     close_leads(fd);
 }
 
+static void an_unapplied_commit_needs_a_candidate(void)
+{
+    static struct cluster whole;
+    char code[TEXT_SIZE];
+    char said[TEXT_SIZE];
+    int fd = open_cut_off();
+
+    ask(fd, "", code);
+    logged = &whole;
+    for (enum change_kind kind = CHANGE_UPGRADE; kind <= CHANGE_RESTORE; kind++) {
+        whole = served.manager.cluster;
+        struct command next = agreed_open(&whole, (struct change_wish){ .kind = kind, .major = 18 }, B);
+        for (next.change.maker = A; whole.generation.no == 0; next = agreed_change_next(&whole))
+            CU_ASSERT_FATAL(agreed_apply(&whole, &next) == APPLY_OK);
+        ask(fd, code, said);
+        CU_ASSERT_PTR_NOT_NULL(strstr(said, "only the data from before it"));
+    }
+    CU_ASSERT_EQUAL(begun, 0);
+    close_leads(fd);
+}
+
 static const struct unit_test tests[] = {
+    { "an unapplied COMMIT needs a candidate", an_unapplied_commit_needs_a_candidate },
     { "data from before a restore needs a word", old_data_needs_a_word },
     { "the Raft group needs a majority, too", the_raft_group_needs_a_majority_too },
     { "a failover without voters ends by the code, too", a_failover_without_voters_ends_by_the_code },

@@ -109,9 +109,15 @@ static void goes_on_alone_after_its_switch(void)
 
     begin(PHASE_COMMITTED, 0);
     view.pg.system_identifier = AGREED_NEW_SYSTEM;
-    CU_ASSERT_EQUAL(survivor_find(&sight, &view.pg, &survivor), SURVIVOR_NO_DATA);
+    CU_ASSERT_EQUAL(survivor_find(&sight, &cluster, &view.pg, &survivor), SURVIVOR_NO_DATA);
+    view.hello = false; /* it switches after the new beginning */
+    CU_ASSERT_EQUAL(survivor_find(&sight, &cluster, &view.pg, &survivor), SURVIVOR_MAY_GO_ON);
+    CU_ASSERT_EQUAL(survivor.wal.end.at, AGREED_BASE);
+    view.directory.no = 0;
+    CU_ASSERT_EQUAL(survivor_find(&sight, &cluster, &view.pg, &survivor), SURVIVOR_NO_DATA);
+    view.hello = true;
     view.directory = cluster.members[2].directory;
-    CU_ASSERT_EQUAL(survivor_find(&sight, &view.pg, &survivor), SURVIVOR_MAY_GO_ON);
+    CU_ASSERT_EQUAL(survivor_find(&sight, &cluster, &view.pg, &survivor), SURVIVOR_MAY_GO_ON);
 }
 
 static const struct unit_test tests[] = {

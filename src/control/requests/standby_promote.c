@@ -97,6 +97,11 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
                                     "directory, and start PostgreSQL: it comes up as an ordinary server" },
         [SURVIVOR_WITNESS] = { "a witness has no data", "run this command on a node with data" },
         [SURVIVOR_NO_DATA] = { "this node has no data of the cluster", "look at \"rmctl status\"" },
+        [SURVIVOR_FORMER_DATA] = { "the Raft log of this node commits an upgrade or a restore, and this node has only "
+                                   "the data from before it",
+                                   "run this command on a node that has the new data. If none is left, stop raftmgrd, "
+                                   "run \"rmctl detach\" with the data directory, and start the old PostgreSQL: it "
+                                   "comes up as an ordinary server" },
         [SURVIVOR_UNFINISHED] = { "the data of this node was being rewound, and lacks WAL of a server that is lost",
                                   "run this command on another node, or bring back a host with data" },
         [SURVIVOR_COPYING] = { "this node is being rewound or cloned",
@@ -243,7 +248,8 @@ static void promote_alone(struct request *request, const struct status_facts *fa
     struct err err = { 0 };
     char code[CONFIRM_SIZE];
 
-    enum survivor_obstacle obstacle = survivor_find(&sight, pg, &survivor);
+    enum survivor_obstacle obstacle =
+        survivor_find(&sight, request->control->read_log(request->control->ctx), pg, &survivor);
     if (!promote_may_go_on(request, &survivor, obstacle))
         return;
     confirm_text(promote_digest(facts, pg, &survivor), code);

@@ -86,9 +86,11 @@ static bool survivor_is_locked(const struct sight *sight, const struct pg_status
            directory_is(sight->node->directory, self->directory);
 }
 
-enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_status *pg, struct survivor *ret)
+enum survivor_obstacle survivor_find(const struct sight *sight, const struct cluster *logged,
+                                     const struct pg_status *pg, struct survivor *ret)
 {
     const struct cluster *cluster = sight->cluster;
+    const struct member *then = cluster_member_by_raft(logged, sight->node->raft_id);
     bool stored = pg->stored.timeline.no != 0;
 
     *ret = (struct survivor){ .cluster = cluster,
@@ -96,12 +98,14 @@ enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_
                               .wal = { .timeline = stored ? pg->stored.timeline : pg->timeline,
                                        .end = stored ? pg->stored.end : pg->end,
                                        .wrote = pg->was_primary && !pg->unstarted_copy } };
-    if (!ret->self || !ret->self->registered)
+    if (!ret->self || !ret->self->registered || !then || !then->registered)
         return SURVIVOR_UNREGISTERED;
     if (ret->self->kind == NODE_WITNESS)
         return SURVIVOR_WITNESS;
     if (node_acts(sight->node, ACT_REWIND) || node_acts(sight->node, ACT_CLONE))
         return SURVIVOR_COPYING;
+    if (then->part.data == DATA_LATE || then->part.data == DATA_LEFT)
+        return pg->state == PG_ABSENT ? SURVIVOR_NO_DATA : SURVIVOR_FORMER_DATA;
     if (survivor_is_locked(sight, pg, ret->self)) {
         ret->wal = (struct wal_held){ .timeline = cluster->change.seal.timeline,
                                       .end = cluster->change.seal.lsn,
@@ -111,6 +115,12 @@ enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_
     /* Without a majority the log cannot learn of a switch. The identity of the directory shows it. */
     bool switched =
         ret->self->part.data == DATA_TO_SWITCH && directory_is(sight->node->directory, ret->self->directory);
+    /* A daemon without HELLO does not switch. It does so after the new beginning. */
+    if (ret->self->part.data == DATA_TO_SWITCH && !switched && !sight->node->hello && sight->node->directory.no != 0) {
+        const struct wal_point *base = &cluster->generation.made.base;
+        ret->wal = (struct wal_held){ .timeline = base->timeline, .end = base->lsn };
+        return survivor_compare(sight, false, ret);
+    }
     if (pg->state == PG_ABSENT || (part_is_behind(&ret->self->part) && !switched)) /* the status shows former data */
         return SURVIVOR_NO_DATA;
     /* A server that takes no login has data, too. It is stopped after the new beginning, and then read from disk. */

@@ -13,14 +13,15 @@ enum survivor_obstacle {
     SURVIVOR_MAY_GO_ON,
     SURVIVOR_UNREGISTERED, /* it may lack most of the data */
     SURVIVOR_WITNESS,
-    SURVIVOR_NO_DATA,    /* it has no data of the cluster */
-    SURVIVOR_UNFINISHED, /* its data was being rewound, and lacks WAL of a server that is lost */
-    SURVIVOR_COPYING,    /* a rewind or clone runs, so the last status may show data that is gone */
-    SURVIVOR_RECEIVES,   /* its standby still receives data, so another server runs */
-    SURVIVOR_READING,    /* this node or another one that answers has not found the end of its WAL yet */
-    SURVIVOR_MORE_DATA,  /* another member that answers has more data, wrote this timeline, or has the restored data */
-    SURVIVOR_WRITER,     /* the server of another member that answers may still accept writes */
-    SURVIVOR_MAJORITY,   /* a majority of the voters answers */
+    SURVIVOR_NO_DATA,     /* it has no data of the cluster */
+    SURVIVOR_FORMER_DATA, /* its log has the COMMIT of a change, and it has no candidate */
+    SURVIVOR_UNFINISHED,  /* its data was being rewound, and lacks WAL of a server that is lost */
+    SURVIVOR_COPYING,     /* a rewind or clone runs, so the last status may show data that is gone */
+    SURVIVOR_RECEIVES,    /* its standby still receives data, so another server runs */
+    SURVIVOR_READING,     /* this node or another one that answers has not found the end of its WAL yet */
+    SURVIVOR_MORE_DATA,   /* another member that answers has more data, wrote this timeline, or has the restored data */
+    SURVIVOR_WRITER,      /* the server of another member that answers may still accept writes */
+    SURVIVOR_MAJORITY,    /* a majority of the voters answers */
 };
 
 struct survivor {
@@ -37,7 +38,11 @@ bool survivor_has_majority(const struct sight *sight);
 bool survivor_is_cut_off(const struct sight *sight);
 /* The member may have more data than its report shows. */
 bool survivor_shows_too_little(const struct report *report);
-/* `pg` is the newest status of this node's server. ret->self is NULL if the agreed state does not name this node. */
-enum survivor_obstacle survivor_find(const struct sight *sight, const struct pg_status *pg, struct survivor *ret);
+/*
+ * `logged` is the state after all entries of this node's Raft log: a new beginning commits them. `pg` is the newest
+ * status of its server. ret->self is NULL if the agreed state does not name this node.
+ */
+enum survivor_obstacle survivor_find(const struct sight *sight, const struct cluster *logged,
+                                     const struct pg_status *pg, struct survivor *ret);
 
 #endif
