@@ -27,6 +27,7 @@
 struct disk_results {
     bool runs;                  /* the server. Otherwise a missing directory is named by whatever needs it */
     volatile enum hindrance at; /* what the child tries now */
+    uint64_t room_bytes;        /* and how much must be free there */
     struct {
         char path[PATH_MAX];
         int error;
@@ -34,7 +35,7 @@ struct disk_results {
 };
 
 /* Returns errno, or 0. The file has no name where the file system allows that, so no backup program meets it. */
-static int disk_trial_write(const char *directory)
+static int disk_trial_write(const char *directory, uint64_t room_bytes)
 {
     static const char zeros[TRIAL_BYTES];
     char path[PATH_MAX + sizeof TRIAL_NAME];
@@ -43,7 +44,7 @@ static int disk_trial_write(const char *directory)
 
     if (statvfs(directory, &room) < 0)
         return errno;
-    if (room.f_blocks > 0 && (uint64_t)room.f_bavail * room.f_frsize < ROOM_BYTES)
+    if (room.f_blocks > 0 && (uint64_t)room.f_bavail * room.f_frsize < room_bytes)
         return ENOSPC;
     int fd = open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR)) {
@@ -72,9 +73,9 @@ static void disk_trial_try(struct disk_results *results, enum hindrance kind, co
     results->at = kind;
     (void)snprintf(pattern, sizeof pattern, "%s/PG_*", path);
     if (kind != HINDRANCE_TABLESPACE)
-        results->places[kind].error = disk_trial_write(path);
+        results->places[kind].error = disk_trial_write(path, results->room_bytes);
     else if (glob(pattern, GLOB_NOESCAPE, NULL, &versions) == 0)
-        results->places[kind].error = disk_trial_write(versions.gl_pathv[versions.gl_pathc - 1]);
+        results->places[kind].error = disk_trial_write(versions.gl_pathv[versions.gl_pathc - 1], results->room_bytes);
     else
         results->places[kind].error = ENOENT;
     globfree(&versions);
@@ -90,8 +91,10 @@ static void disk_trial_run(struct disk_results *results, const struct settings *
     (void)close_range(0, UINT_MAX, 0); /* locks and sockets must end with the daemon */
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     (void)prctl(PR_SET_NAME, "raftmgr-disks");
-    disk_trial_try(results, HINDRANCE_OWN_FILES, settings->state_directory, "");
+    results->room_bytes = 0; /* the files in the runtime directory do not grow */
     disk_trial_try(results, HINDRANCE_OWN_FILES, settings->runtime_directory, "");
+    results->room_bytes = ROOM_BYTES;
+    disk_trial_try(results, HINDRANCE_OWN_FILES, settings->state_directory, "");
     if (!with_data)
         return;
     disk_trial_try(results, HINDRANCE_DISK, settings->data_directory, "");
