@@ -1,5 +1,8 @@
 """The status page in a browser."""
 
+import os
+import signal
+
 from browser import Browser
 from shell import Failure, wait_for
 from trial import scenario
@@ -21,9 +24,15 @@ def status_page(trial):
         shows(f"The cluster accepts writes on {trial.primary.name}.")
         browser.look("status")
         browser.look("status-phone", width=500)
+        # The page asks once a second, and a failover is shorter unless its replay is held up.
+        replays = [int(node.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'")) for node in trial.standbys]
+        for pid in replays:
+            os.kill(pid, signal.SIGSTOP)
         trial.fault(trial.primary.host.cut([node.host for node in trial.cluster.others(trial.primary)]))
         shows("a failover is in progress")
         browser.look("status-failover")
+        for pid in replays:
+            os.kill(pid, signal.SIGCONT)
         new = trial.failover()
         shows(f"The cluster accepts writes on {new.name}.")
         if browser.evaluate("return window.kept") is not True:
