@@ -241,12 +241,19 @@ static void probe_query_status(struct probe *probe, struct conn *conn, bool full
     conn_query(conn, sql, probe_attempt_ms(probe), answered, probe);
 }
 
+static void probe_query_failed(struct probe *probe, const struct conn_answer *answer)
+{
+    if (answer->timed_out && probe->status.state == PG_PRIMARY)
+        probe->stall = STALL_SESSION;
+    probe_lose_session(probe, answer->problem[0] ? answer->problem : "an unexpected answer");
+}
+
 static void probe_guest_answered(void *ctx, const struct conn_answer *answer)
 {
     struct probe *probe = ctx;
 
     if (answer->problem[0] && (answer->timed_out || !answer->sqlstate[0])) {
-        probe_lose_session(probe, answer->problem);
+        probe_query_failed(probe, answer);
         return;
     }
     probe->guest_answered(probe, answer);
@@ -304,10 +311,8 @@ static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
         probe_query_if_owed(probe);
         return;
     }
-    if (answer->timed_out && probe->status.state == PG_PRIMARY)
-        probe->stall = STALL_SESSION;
     if (answer->problem[0] || !status_query_parse(answer->rows, &row)) {
-        probe_lose_session(probe, answer->problem[0] ? answer->problem : "an unexpected answer");
+        probe_query_failed(probe, answer);
         return;
     }
     probe->status_at_us = probe->asked_at_us;
