@@ -119,7 +119,7 @@ def stale_read(trial):
         in_transaction.send("TABLE owner")
         many.send("SELECT name FROM owner, generate_series(1, 100000)")
         copy.send("COPY (SELECT repeat(name, 10000) FROM owner, generate_series(1, 3)) TO STDOUT")
-        write.send("UPDATE owner SET name = 'lost'")
+        write.send("UPDATE owner SET name = 'old, and lost'")  # a reader may come after it
         old.host.thaw()
         stay_silent("the replaced primary has answered", *sessions)
         check_refused(old)

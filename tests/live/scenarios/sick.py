@@ -103,7 +103,8 @@ def sessions_and_logins_hang(trial):
     old.host.signal(old.postmaster(), signal.SIGHUP)
     trial.fault(now_us())
     try:
-        wait_for("a failover", lambda: standby.host.count_in("command=fence", "daemon.log") > fences, 25, 0.01)
+        # On a crowded host the session has 16 s, and then the login.
+        wait_for("a failover", lambda: standby.host.count_in("command=fence", "daemon.log") > fences, 45, 0.01)
     finally:
         os.truncate(path, size)
     trial.failover()
