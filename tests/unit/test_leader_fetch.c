@@ -154,14 +154,17 @@ static int64_t elected_after(struct bench *bench, int32_t *ret_winner)
 static void a_failed_winner_is_tried_after_a_pause(void)
 {
     static struct bench bench;
-    static const int64_t seconds[] = { 1, 2, 4, 8, 16, 32, 60, 60, 60 };
+    static const int64_t tenths[] = { 10, 51, 51, 80, 160, 320, 600, 600, 600 }; /* C has 5 s for its copy */
     int32_t winner;
 
-    for (uint32_t i = 0; i < ARRAY_LEN(seconds); i++) {
+    for (uint32_t i = 0; i < ARRAY_LEN(tenths); i++) {
         winner_fails(&bench, i + 1);
-        CU_ASSERT_EQUAL(elected_after(&bench, &winner), 10 * seconds[i]);
+        CU_ASSERT_EQUAL(elected_after(&bench, &winner), tenths[i]);
         CU_ASSERT_EQUAL(winner, B);
     }
+    winner_fails(&bench, 2);
+    bench.view.failures.at_us = NOW - 3 * SECOND; /* the start of its server has taken so long */
+    CU_ASSERT_EQUAL(elected_after(&bench, &winner), 51);
     winner_fails(&bench, 1000000);
     CU_ASSERT_EQUAL(elected_after(&bench, &winner), 600);
     winner_fails(&bench, 9);

@@ -310,20 +310,27 @@ static int64_t again_at_us(const struct leader_turn *turn, int32_t winner)
 /*
  * Elects the best standby, after a pause if its last election failed. Each try uses up a token, a timeline and log
  * entries, and the cause of the failure may take time to repair. During the pause another standby may copy its WAL and
- * be elected instead.
+ * be elected instead. The failed server's start may use the pause up, so one short copy is awaited beyond it.
  */
 static void elect_or_pause(struct leader_turn *turn)
 {
     struct ranking *ranking = &turn->plan->ranking;
     int64_t again_us = again_at_us(turn, ranking->winner);
+    struct fetch *fetch = &turn->plan->fetch;
+    bool waits = turn->now_us < again_us;
 
-    if (turn->now_us >= again_us) {
-        operation_propose_elect(turn, ranking, turn->cluster->token, 0, WHY_ELECT);
+    if (again_us != 0 && turn->view->failures.count > 1) {
+        if (!fetch_goes_on(turn) && (waits || turn->view->last_fetch_us < turn->view->failures.at_us))
+            begin_fetch(turn, ranking, UINT32_MAX);
+        waits = waits || (fetch->node_id != 0 && turn->now_us - fetch->since_us < FETCH_REPORT_US) ||
+                fetch_is_done(turn, ranking);
+    }
+    if (waits) {
+        leader_because(turn, WHY_ELECT_AGAIN, cluster_member(turn->cluster, ranking->winner)->name);
         return;
     }
-    leader_because(turn, WHY_ELECT_AGAIN, cluster_member(turn->cluster, ranking->winner)->name);
-    if (turn->view->failures.count > 1 && !fetch_goes_on(turn))
-        begin_fetch(turn, ranking, UINT32_MAX);
+    *fetch = (struct fetch){ 0 };
+    operation_propose_elect(turn, ranking, turn->cluster->token, 0, WHY_ELECT);
 }
 
 static void operation_elect_or_wait(struct leader_turn *turn)
