@@ -128,6 +128,7 @@ class Application:
         """The times in which a node kept saying what the writer's record contradicts."""
         rows, acks = self.writer.rows(), self.writer.acks()
         timeouts = sum(duration_us(self.cluster.settings.get(name, 0)) for name in ("failure_timeout", "lease_ttl"))
+        lease_us = duration_us(self.cluster.settings.get("lease_ttl", 0))  # a failover says that it waits for this
         for name, lines in self.lines.items():
             for line, group in itertools.groupby(lines, key=lambda look: look[1]):
                 moments = [moment for moment, _ in group]
@@ -135,7 +136,7 @@ class Application:
                 written = longest_run([row.sent_us for row in acks if moments[0] <= row.sent_us and row.done_us <= moments[-1]])
                 if ACCEPTS.match(line) and gap > SILENT_US + timeouts:
                     yield f"the application could not write for {ms(gap)}, while {name} said: {line}"
-                if line.startswith(DENIES) and written > DENIED_US:
+                if line.startswith(DENIES) and written > max(DENIED_US, lease_us):
                     yield f"the application wrote for {ms(written)}, while {name} said: {line}"
 
     def check_status(self):
