@@ -102,13 +102,14 @@ static inline struct command any_change(struct rand *chance, const struct cluste
     uint32_t step = (uint32_t)rand_below(chance, 4);
 
     if (kind == COMMAND_CHANGE)
-        return (struct command){
-            .kind = kind,
-            .change = { (enum change_step)step, phase_at, { .kind = (enum change_kind)rand_below(chance, 2) }, on }
-        };
+        return (struct command){ .kind = kind,
+                                 .change = { (enum change_step)step,
+                                             phase_at,
+                                             { .kind = (enum change_kind)rand_below(chance, 2) },
+                                             .maker = on } };
     if (kind == COMMAND_ADVANCE)
         return (struct command){ .kind = kind,
-                                 .advance = { (enum advance_step)step,
+                                 .advance = { .step = (enum advance_step)step,
                                               phase_at,
                                               cluster->token,
                                               primary->start_no,
@@ -118,7 +119,7 @@ static inline struct command any_change(struct rand *chance, const struct cluste
                              .part = { (enum work_task)(1 + rand_below(chance, WORK_FINISH)),
                                        phase_at,
                                        step == 0,
-                                       { .made = { 1, 1, 18, { { 1 }, { 1 } } } } } };
+                                       { .made = { 1, 1, 18, .base = { { 1 }, { 1 } } } } } };
 }
 
 static inline struct command any_password(struct rand *chance, const struct cluster *cluster)

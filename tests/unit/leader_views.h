@@ -55,7 +55,7 @@ static inline struct report *report(struct bench *bench, int32_t node_id)
         .end = { HELD },
         .following = true,
         .primary_seen_us = 100,
-        .reported_lsn = { bench->cluster.primary.token, true, 1, 1, { HELD } },
+        .reported_lsn = { bench->cluster.primary.token, true, 1, 1, { HELD }, 0 },
     };
     bench->view.peers[i] = (struct peer_report){ .report = made, .age_us = 1000 };
     return made;

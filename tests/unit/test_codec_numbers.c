@@ -117,7 +117,7 @@ static void commands_begin_alike(void)
         4,  0, 0, 0, 0, 0, 0, 0, /* its wall clock */
         5,  0, 0, 0              /* timeline */
     };
-    struct command command = { COMMAND_RESERVE, 2, 3, 4, .reserve = { { 5 } }, .format = 1 };
+    struct command command = { COMMAND_RESERVE, 2, 3, 4, .reserve = { .timeline = { 5 } }, .format = 1 };
     AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
 
     command_encode(&command, &bytes);

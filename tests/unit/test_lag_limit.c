@@ -104,7 +104,7 @@ static void all_report(const struct cluster *cluster, struct report reports[MEMB
         reports[i] = (struct report){
             .raft_id = cluster->members[i].raft_id,
             .token = cluster->token,
-            .reported_lsn = { cluster->primary.token, true, 1, 5 + i, { lsn + i } },
+            .reported_lsn = { cluster->primary.token, true, 1, 5 + i, { lsn + i }, 0 },
         };
         peers[i] = &reports[i];
     }

@@ -149,7 +149,7 @@ static void a_rewind_is_told_where_the_wal_parts(void)
                                .token = cluster.token,
                                .pg_state = PG_PRIMARY,
                                .timeline = cluster.primary.timeline,
-                               .history = { 1, { { view.pg.timeline, { 3000 } } } },
+                               .history = { 1, { { view.pg.timeline, { 3000 }, 0 } } },
                                .checkpointed = true,
                                .end = { 5000 } };
     view.rejoin = REJOIN_CLONE;

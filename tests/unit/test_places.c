@@ -119,7 +119,7 @@ static int run_killed(int (*task)(struct work *work, struct err *err), struct ch
     work.config_path = conf.text;
     work.order = (struct work_order){ .change = change.number,
                                       .wish.kind = change.kind,
-                                      .made = { change.number, 0xabc, change.major },
+                                      .made = { change.number, 0xabc, .major = change.major },
                                       .generation = change.number,
                                       .cluster_id = 7,
                                       .branch_count = 1,

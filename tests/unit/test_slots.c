@@ -357,7 +357,7 @@ static void a_left_logical_slot_goes_when_its_client_has_a_new_one(void)
 {
     begin_as(B);
     view.pg.version_number = 150018;
-    view.pg.history = (struct history){ .count = 1, .rows = { { { 1 }, { 995 * MB } } } };
+    view.pg.history = (struct history){ .count = 1, .rows = { { { 1 }, { 995 * MB }, 0 } } };
     struct slot_status *slot = has("feed", 990);
     slot->kind = SLOT_LOGICAL;
     view.pg.timeline = cluster.primary.timeline;

@@ -10,7 +10,7 @@ static void fits(void)
 {
     char text[16];
 
-    CU_ASSERT_EQUAL(text_print(text, sizeof text, "%s %d", "fifteen letters" + 8, 1234567), 15);
+    CU_ASSERT_EQUAL(text_print(text, sizeof text, "%s %d", &"fifteen letters"[8], 1234567), 15);
     CU_ASSERT_STRING_EQUAL(text, "letters 1234567");
 }
 
