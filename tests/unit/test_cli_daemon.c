@@ -104,6 +104,9 @@ static void stop_of_a_silent_one(void)
     rmctl((const char *const[]){ NULL }, (const char *const[]){ "daemon", "stop", NULL });
     CU_ASSERT_EQUAL(run.status, err_exit_status(ERR_DAEMON));
     SAYS("raftmgrd is not running");
+    rmctl((const char *const[]){ NULL }, (const char *const[]){ "archive", "repair", "--force", NULL });
+    CU_ASSERT_EQUAL(run.status, err_exit_status(ERR_DAEMON));
+    SAYS("ERROR: ");
     RMCTL("{\"ok\":false,\"code\":\"REFUSED\",\"error\":\"not you\"}\n", "daemon", "stop", "--force");
     SAYS("ERROR: not you");
     RMCTL(hangs, "daemon", "stop");

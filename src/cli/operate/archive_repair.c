@@ -215,7 +215,7 @@ int run_archive_repair(struct cli *cli, struct err *err)
         return err_set(err, ERR_USAGE, "name the archive's directory, or give --force if no archive needs the repair");
     bool asked = ask_cluster(cli, 0, &skipped, place ? &unasked : err) == 0;
     if (!place && !asked)
-        return err->code;
+        return -(int)err->code;
     cli->hint[0] = '\0';
     int failed = place ? run_script(script, place, "", "", skipped, !cli->options.dry_run, err) : 0;
     if (failed || cli->options.dry_run)
