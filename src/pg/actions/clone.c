@@ -339,9 +339,11 @@ static int clone_make_standby(struct action *action, struct err *err)
     int failed = clone_job_end(&clone->job, &action->what.conf, err);
 
     preserve_wal_remove(action->config);
-    if (!failed)
-        rewound_forget(action->config);
-    return failed;
+    if (failed)
+        return failed;
+    rewound_forget(action->config);
+    (void)volumes_note(action->config, NULL); /* the daemon does so again while the server runs */
+    return 0;
 }
 
 static const struct step clone_steps[] = {
