@@ -148,6 +148,10 @@ static bool changes_answer_hold(struct host *through)
          (!world->healed && changes_permille(world, 150))) &&
         changes_permille(world, 800))
         return changes_restore(through, maker->node_id);
+    /* As the refusal advises: a node that has joined since the beginning takes no part. */
+    if (world->healed && restore && cluster->policy.durability == DURABILITY_STRICT &&
+        change_count_parts(cluster) <= cluster_requirement(cluster)->k)
+        return changes_step(through, CHANGE_CANCEL);
     return changes_step(through,
                         changes_permille(world, world->changes.data_gone ? 950 : 800) ? CHANGE_GO : CHANGE_CANCEL);
 }

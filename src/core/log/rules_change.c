@@ -110,8 +110,9 @@ static enum apply_result change_check_parts(struct cluster *cluster, char *reaso
     if (!leads)
         return rules_refuse(reason, "only delayed standbys would take part, and none of them can become the primary");
     if (cluster->policy.durability == DURABILITY_STRICT && needed <= cluster_requirement(cluster)->k)
-        return rules_refuse(reason, "too few standbys would take part for durability = strict: start more of them, "
-                                    "or run 'rmctl config set durability quorum'");
+        return rules_refuse(reason,
+                            "too few standbys would take part for durability = strict: begin again with more of "
+                            "them, or run 'rmctl config set durability quorum'");
     cluster->change.part_count = change_count_parts(cluster);
     return APPLY_OK;
 }
