@@ -102,13 +102,13 @@ def clone_within_site(trial):
         raise Failure(f"rmctl standby clone does not name {neighbour.name}: {said}")
     if cloned_from(trial, node) != "standby":
         raise Failure(f"{node.name} has copied the primary at the other site")
-    unreadable = os.path.join(neighbour.data, "unreadable")
-    os.mknod(unreadable, 0o600)  # of root: pg_basebackup fails at it
+    unreadable = os.path.join(neighbour.data, "global", "unreadable")
+    os.mkdir(unreadable, 0o700)  # of root: pg_basebackup fails at it, and raftmgrd cannot set it aside
     node.host.kill()
     os.rename(node.data, node.data + ".lost-again")
     if cloned_from(trial, node) == "standby":
         raise Failure(f"{node.name} was to copy the primary")
-    os.remove(unreadable)
+    os.rmdir(unreadable)
     trial.no_failover()
 
 

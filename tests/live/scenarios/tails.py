@@ -63,7 +63,8 @@ def tail_of_segments(trial):
     """likewise for a tail over several segments that ends with a switch, whose file is then the same on both nodes"""
     trial.primary.sql("SELECT pg_create_physical_replication_slot('keeps', true)")
     wait_for("the copies of the slot", lambda: all(has_slot(node, "keeps") for node in trial.standbys), SETTLE_S, 0.2)
-    new = check_taken(trial, SWITCH, filler(17), TABLE, SWITCH)
+    segment_mb = int(trial.primary.value("SELECT bytes_per_wal_segment >> 20 FROM pg_control_init()"))
+    new = check_taken(trial, SWITCH, filler(segment_mb + 1), TABLE, SWITCH)
     with open(max(glob.glob(f"{new.data}/pg_wal/*.history")), encoding="ascii") as history:
         timeline, fork = history.read().strip().splitlines()[-1].split("\t")[:2]
     last = new.value(f"SELECT pg_walfile_name('{fork}'::pg_lsn - 1)")
