@@ -71,6 +71,7 @@ def tail_of_segments(trial):
     name = f"{int(timeline):08X}{last[8:]}"
     new.host.run(["cmp", *(f"{node.data}/pg_wal/{name}" for node in (new, trial.primary))])
     new.sql("SELECT pg_drop_replication_slot('keeps')")
+    wait_for("the copies to go", lambda: not any(has_slot(node, "keeps") for node in trial.cluster.data_nodes), SETTLE_S, 0.2)
 
 
 # With the default limit of the lag, one report of the filler has the old primary elected again.
