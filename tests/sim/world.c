@@ -273,6 +273,10 @@ static void world_settle(struct world *world)
     world->end_us = world->heal_us + SETTLED_US;
     while (world_next(world, world->end_us))
         continue;
+    /* While the primary serves, an upgrade waits just as long for a standby, counted from the last Raft election. */
+    world->end_us += world->check.reference.change.phase == PHASE_CHECKING ? SETTLED_US / 4 : 0;
+    while (world_next(world, world->end_us))
+        continue;
 }
 
 void world_run(struct world *world, uint64_t seed, int64_t seconds)
