@@ -67,7 +67,8 @@ def tail_of_segments(trial):
     new = check_taken(trial, SWITCH, filler(segment_mb + 1), TABLE, SWITCH)
     with open(max(glob.glob(f"{new.data}/pg_wal/*.history")), encoding="ascii") as history:
         timeline, fork = history.read().strip().splitlines()[-1].split("\t")[:2]
-    last = new.value(f"SELECT pg_walfile_name('{fork}'::pg_lsn - 1)")
+    # A client may have written after the switch.
+    last = new.value(f"SELECT pg_walfile_name('{fork}'::pg_lsn - ('{fork}'::pg_lsn - '0/0'::pg_lsn) % {segment_mb << 20} - 1)")
     name = f"{int(timeline):08X}{last[8:]}"
     new.host.run(["cmp", *(f"{node.data}/pg_wal/{name}" for node in (new, trial.primary))])
     new.sql("SELECT pg_drop_replication_slot('keeps')")
