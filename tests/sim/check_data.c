@@ -69,7 +69,7 @@ static void check_requirements(struct host *host, struct wal commit)
             if (one && (!one->server.present || one->server.system == SYSTEM_OTHER))
                 continue;
             /* So had one whose clone has begun while its reply was under way. */
-            if (one && one->server.unfinished && one->server.wal.branch < 0 && one->server.wal.end >= commit.end)
+            if (one && one->server.incomplete && one->server.wal.branch < 0 && one->server.wal.end >= commit.end)
                 continue;
             lack += !one || one->server.wal.branch < 0 || !wal_holds(world, one->server.wal, commit);
         }
