@@ -202,10 +202,19 @@ static bool change_is_confirmed(struct request *request, const struct status_fac
     return request->open;
 }
 
+static bool change_keeps_old_data(const struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].part.old == OLD_KEPT)
+            return true;
+    return false;
+}
+
 static bool change_is_of_kind(struct request *request, const struct command_change *wanted)
 {
     const struct change *change = &change_cluster(request)->change;
     const char *other = change_kind_name(change->wish.kind);
+    enum change_kind last = change_cluster(request)->generation.wish.kind;
 
     if (!change_is_open(change) && (wanted->step == CHANGE_GO || wanted->step == CHANGE_CANCEL))
         request_refuse(request, ERR_REFUSED,
@@ -214,6 +223,11 @@ static bool change_is_of_kind(struct request *request, const struct command_chan
                        "no %s is open", change_kind_name(wanted->wish.kind));
     else if (change_is_open(change) && change->wish.kind != wanted->wish.kind)
         request_refuse(request, ERR_REFUSED, NULL, "the %s is still open: 'rmctl %s' shows it", other, other);
+    else if (!change_is_open(change) && wanted->step == CHANGE_FINISH && last != wanted->wish.kind &&
+             change_keeps_old_data(change_cluster(request)))
+        request_refuse(request, ERR_REFUSED, NULL,
+                       "the last change was the %s: take a new backup, then 'rmctl %s --finish' removes all old data",
+                       change_kind_name(last), change_kind_name(last));
     return request->open;
 }
 
@@ -250,14 +264,6 @@ static bool change_make_command(struct request *request, enum change_kind kind)
     }
     return request_try(request, &task->command) &&
            (kind != CHANGE_RESTORE || wanted->step != CHANGE_GO || change_is_confirmed(request, &facts, wanted));
-}
-
-static bool change_keeps_old_data(const struct cluster *cluster)
-{
-    for (uint32_t i = 0; i < cluster->member_count; i++)
-        if (cluster->members[i].part.old == OLD_KEPT)
-            return true;
-    return false;
 }
 
 /* Another operator's command that came first has another wish, or does the same. */

@@ -107,6 +107,8 @@ def upgrade_lived_in(stage, note, old, new, pooled=False, **shape):
         if stale := primary.sql("SELECT name FROM pg_available_extensions WHERE installed_version <> default_version",
                                 database="app"):
             raise Failure(f"these extensions are not updated: {stale}")
+    if "rmctl upgrade --finish" not in cluster.primary().rmctl("restore", "--finish", check=False, timeout_s=WAIT_S).stderr:
+        raise Failure("rmctl restore --finish has not refused to finish an upgrade")
     wait_for("the end of the upgrade", lambda: cluster.primary().rmctl("upgrade", "--finish", timeout_s=WAIT_S), WAIT_S, 1)
     if old_folders := glob.glob(f"{cluster.place.directory}/*/volumes/space/PG_{old}_*"):
         raise Failure(f"the old data is still in {old_folders}")
