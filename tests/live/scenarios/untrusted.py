@@ -45,7 +45,9 @@ def answer_to(secret):
 
 def tell_secrets(primary, word):
     primary.rmctl("config", "set", "--postgresql", "archive_command", f"true {word}-archive")
-    primary.rmctl("hba", "add", f"local all {word[:2]} ldap ldapserver=localhost ldapbasedn=x ldapbindpasswd={word}-ldap")
+    rule = f"local all {word[:2]} ldap ldapserver=localhost ldapbasedn=x ldapbindpasswd={word}-ldap"
+    if primary.rmctl("hba", "add", rule, check=False).returncode != 0:  # a server without LDAP
+        primary.rmctl("hba", "add", f"local all {word[:2]} radius radiusservers=127.0.0.1 radiussecrets={word}-ldap")
     invitation = json.loads(invite(primary, "--expires", "1h"))["secret"]
     return [f"{word}-archive".encode(), f"{word}-ldap".encode(), answer_to(invitation), answer_to(read(primary, "secret"))]
 
