@@ -225,8 +225,9 @@ static int check_primary(struct check *check, PGconn *old, struct err *err)
                        "PREPARED",
                        first_value(rows, 0));
     if (value_is_true(rows, 0, 2) && !work->settings.post_upgrade[0])
-        work_note(work, "pgBackRest takes no WAL of the new version until its pg1-path is right on each node, and "
-                        "\"pgbackrest stanza-upgrade\" has run on the primary. The setting post_upgrade can do both.");
+        work_note(work, "pgBackRest takes no WAL of the new version until it knows that version, its pg1-path is right "
+                        "on each node, and "
+                        "\"pgbackrest stanza-upgrade\" has run on the primary. See the setting post_upgrade.");
     if (value_is_true(rows, 0, 1))
         work_note(work, "Take a new base backup afterwards: the present ones restore only the old version.");
     int failed = losses_check(&check->upgrade, &check->old, err);

@@ -72,7 +72,7 @@ int column_versions_check(struct upgrade *upgrade, const struct local_login *old
     int failed = login_visit_databases(old, column_versions_visit, &upgrade->plan.drop_versions, err);
     if (!failed && upgrade->plan.drop_versions)
         work_note(upgrade->work,
-                  "PostgreSQL %s is older than the running release, and lacks some of its fixes. The column option "
+                  "PostgreSQL %s came out before the running release, and lacks some of its fixes. The column option "
                   "pg_attver is left out, which no stored value needs. Install the newest minor release soon.",
                   first_value(rows, 1));
     return failed;
