@@ -162,7 +162,8 @@ void lease_take(struct lease_holder *holder, const struct cluster *cluster, uint
     /* A shorter renewal leaves the end to the voters that granted it. They must not be replaced before that (R11). */
     if (end_us >= holder->end_us) {
         holder->end_us = end_us;
-        holder->held_config = holder->config_version;
+        if (holder->round != holder->blank_round || !cluster_is_async(cluster))
+            holder->held_config = holder->config_version;
     }
     holder->held_length_us = holder->length_us;
     holder->held_kill_time_us = holder->kill_time_us;

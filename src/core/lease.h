@@ -57,6 +57,7 @@ int64_t lease_voter_guard_at(const struct lease_voter *voter, const struct clust
 struct lease_holder {
     struct token token;      /* 0: has no lease, and asks for none */
     uint64_t round;          /* number of the open renewal */
+    uint64_t blank_round;    /* the last one that went out without a position (assess/lag_limit.h) */
     uint32_t tries;          /* how often renewals were sent under this token */
     int64_t sent_us;         /* when the open renewal was sent first: the lease counts from then */
     int64_t repeated_us;     /* and when it was sent last */

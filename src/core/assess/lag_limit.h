@@ -14,7 +14,8 @@
  *
  * A new voter has granted nothing either. It counts until the voters change again. The leader changes one vote at a
  * time, after a renewal by the voters of before (leader_voters_settled()). So each majority with the new voter still
- * shares another voter with the majority that granted that renewal, or a later one.
+ * shares another voter with the majority that granted that renewal, or a later one. A renewal without a position
+ * does not count for this: the voters that know the last one could all lose their votes.
  *
  * If no majority knows the position, no standby is within any lag limit. Only the old primary itself can then be
  * elected, by its own data.
