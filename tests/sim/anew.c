@@ -84,9 +84,10 @@ static uint32_t anew_draw_survivors(struct world *world)
             const struct host *host = world_host(world, reference->members[i].node_id);
             bool here = left >> host->index & 1;
             voters += here && reference->members[i].voter;
-            data = data || (here && host->data && host->server.present && !host->server.incomplete &&
-                            !server_needs_wal(host) && host->server.system != SYSTEM_OTHER &&
-                            reference->members[i].registered && anew_knows_registration(host));
+            data = data ||
+                   (here && host->data && host->server.present && !host->server.incomplete && !server_needs_wal(host) &&
+                    host->server.system != SYSTEM_OTHER && reference->members[i].part.data != DATA_LEFT &&
+                    reference->members[i].registered && anew_knows_registration(host));
         }
         if (data && voters < cluster_majority(reference))
             return left;
@@ -176,15 +177,17 @@ static bool anew_may_go_on(struct host *host, struct sight *ret_sight, struct su
     return obstacle == SURVIVOR_MAY_GO_ON;
 }
 
-/* The operator makes sure that each host is off whose daemon does not answer this one. */
+/* The operator makes sure that each host is off whose daemon does not answer this one, listed or not. */
 static void anew_switch_missing_off(struct host *host, const struct sight *sight)
 {
     const struct cluster *cluster = sight->cluster;
 
-    for (uint32_t i = 0; i < cluster->member_count; i++) {
-        struct host *other = world_host(host->world, cluster->members[i].node_id);
+    for (struct host *other = host->world->hosts; other < host->world->hosts + host->world->profile.hosts; other++) {
+        const struct member *member = cluster_member(cluster, other->node_id);
+        if (!member && !cluster_member_by_raft(&host->world->check.reference, other->raft.raft_id))
+            continue;
         /* Where the operator has just run the command, the daemon is gone, though its last report may be recent. */
-        bool missing = other->alone || !sight_recent(sight, &cluster->members[i]);
+        bool missing = other->alone || !member || !sight_recent(sight, member);
         if (other != host && other->joined && !other->held && missing) {
             world_trace(other, "operator: is switched off");
             anew_hold_host(other);

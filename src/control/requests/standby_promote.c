@@ -199,6 +199,8 @@ static void promote_tell(struct request *request, const struct status_facts *fac
         request, "WARNING",
         "on each missing host raftmgrd and PostgreSQL must be stopped, or the host must be off. A host that is "
         "only cut off could go on with the others, and then there are two primaries");
+    request_tell(request, "WARNING",
+                 "that holds also for hosts that have joined while this node was away: it cannot list them");
     request_tell(request, "INFO",
                  "keep raftmgrd off on a host that comes back until it can reach this node: \"systemctl disable "
                  "raftmgrd\"; then run \"rmctl standby register --force\" there");
