@@ -155,7 +155,9 @@ static bool hold_late(struct node_turn *turn)
     /* After a failure the server runs again: it may have crashed, or had not come so far. */
     if (turn->view->work.at_seal == generation->change_at && turn->now_us >= again_at_us(&turn->view->work, WORK_BUILD))
         return hold_for(turn, WORK_BUILD, generation->change_at, CHECKPOINT_TIMEOUT_US);
-    bool starved = pg->state == PG_STANDBY && detached && pg->end_final && !pg->end_hidden &&
+    /* A server that takes no login never says that its WAL ends too early. */
+    bool mute = pg->state == PG_STOPPED && token_is(turn->view->closed_under, turn->cluster->token);
+    bool starved = (mute || (pg->state == PG_STANDBY && detached && !pg->end_hidden)) && pg->end_final &&
                    lsn_cmp(pg->end, generation->seal.lsn) < 0;
     bool other = pg->system_identifier != 0 &&
                  pg->system_identifier != generation->branches[generation->branch_count - 1].system_identifier;
@@ -166,6 +168,8 @@ static bool hold_late(struct node_turn *turn)
     if (node_may_become_primary(turn->view) || pg->state == PG_ORPHANS)
         return hold_for(turn, WORK_NONE, 0, OLD_STOP_US);
     turn->plan->guard = WISH_STANDBY;
+    if (mute && !node_read_stopped(turn, WHY_CHANGE_LATE))
+        return true;
     node_conf_detached(turn, &conf);
     if (pg->state == PG_STOPPED)
         node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf)->confirm_us = RELOAD_TIMEOUT_US;
