@@ -521,7 +521,11 @@ int64_t manager_care_for_wal(struct manager *manager, int64_t now_us)
 
     if (!work.ports->ctx || manager_is_behind(manager) || work_owns_data(&manager->node.work))
         return INT64_MAX;
+    bool had_mark = work.archive->mark.timeline.no != 0;
     wal_care_observe(&manager->node, now_us);
+    /* Later marks are saved with the slots, which needs a login. Without any, a new primary would name no gap. */
+    if (!had_mark && work.archive->mark.timeline.no != 0)
+        (void)work.ports->save(work.ports->ctx, &(struct archive_record){ work.archive->mark, false }, NULL);
     wal_care_decide(&manager->node, work.care, manager_serves_writes(manager, now_us), now_us, &work.plan);
     if (work.plan.regular)
         work.care->next_at_us = now_us + REGULAR_US;

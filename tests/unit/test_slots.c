@@ -300,6 +300,19 @@ static void only_the_maker_of_a_mark_reports_it(void)
     CU_ASSERT_EQUAL(wal_report_heard_mark(&view)->timeline.no, 1);
 }
 
+static void a_server_that_may_have_other_wal_keeps_its_mark(void)
+{
+    begin_as(B);
+    view.pg.wal.archive.mark = (struct archive_mark){ .timeline = { 3 }, .wal = { 800 * MB } };
+    primary.wal = (struct wal_report){ .archives = true, .archive = { .timeline = { 4 }, .wal = { END } } };
+    wal_care_observe(&view, NOW);
+    CU_ASSERT_EQUAL(view.pg.wal.archive.mark.wal.at, 800 * MB);
+    view.pg.conf_present = true;
+    view.pg.conf = (struct pg_conf){ .upstream = A, .token = cluster.token };
+    wal_care_observe(&view, NOW);
+    CU_ASSERT_EQUAL(view.pg.wal.archive.mark.wal.at, END);
+}
+
 static void status_names_what_endangers_the_archive(void)
 {
     struct archive_status *archive = &view.pg.wal.archive;
@@ -336,6 +349,11 @@ static void status_names_a_slot_that_is_unused_since_the_promotion(void)
     CU_ASSERT(says("--resume 0000000100000000000003E2:0000000100000000000003E2"));
     slot->from.at = 600 * MB; /* that WAL is gone */
     CU_ASSERT(says("--resume 0000000100000000000002BC:0000000100000000000002BC"));
+    view.pg.wal.room.whole_from.at = 768 * MB;
+    CU_ASSERT(says("--resume 000000010000000000000300:000000010000000000000300"));
+    view.pg.history.rows[view.pg.history.count++] = (struct history_row){ .timeline = { 2 }, .end = { 995 * MB } };
+    CU_ASSERT(says("--resume 0000000100000000000003E3:0000000300000000000003E3"));
+    view.pg.history.count--;
     slot->from.at = 995 * MB; /* the old timeline has ended with a segment */
     CU_ASSERT(says("--resume 0000000100000000000003E3:0000000300000000000003E3"));
     slot->from.at++;
@@ -439,6 +457,7 @@ static const struct unit_test tests[] = {
     { "WAL that is not archived is kept", wal_that_is_not_archived_is_kept },
     { "each slot that a failover would lose is named", each_slot_that_a_failover_would_lose_is_named },
     { "only the maker of a mark reports it", only_the_maker_of_a_mark_reports_it },
+    { "a server that may have other wal keeps its mark", a_server_that_may_have_other_wal_keeps_its_mark },
     { "a left logical slot goes when its client has a new one",
       a_left_logical_slot_goes_when_its_client_has_a_new_one },
     { "status names what endangers the archive", status_names_what_endangers_the_archive },

@@ -63,6 +63,15 @@ void wal_report_keep_essence(struct wal_report *report)
         report->slots[i].from.at = report->slots[i].from.at != 0;
 }
 
+/* Until it follows, a server may have WAL that the primary lacks. It could still be elected with that, and owe it. */
+static bool wal_report_may_differ(const struct pg_status *pg, const struct report *primary)
+{
+    bool follows = pg->conf_present && pg->conf.upstream != 0 && token_is(pg->conf.token, primary->token);
+
+    return !follows && pg->state != PG_ABSENT && pg->wal.archive.mark.timeline.no != 0 &&
+           pg->wal.archive.mark.timeline.no != primary->wal.archive.timeline.no;
+}
+
 const struct archive_mark *wal_report_heard_mark(const struct node_view *view)
 {
     static const struct archive_mark none;
@@ -72,7 +81,8 @@ const struct archive_mark *wal_report_heard_mark(const struct node_view *view)
         return NULL;
     if (primary->wal.listed && primary->pg_state == PG_PRIMARY && !primary->wal.archives)
         return &none;
-    return primary->wal.archive.timeline.no != 0 ? &primary->wal.archive : NULL;
+    return primary->wal.archive.timeline.no != 0 && !wal_report_may_differ(&view->pg, primary) ? &primary->wal.archive
+                                                                                               : NULL;
 }
 
 bool wal_report_takes_archive(const struct cluster *cluster, const struct node_view *view, int32_t node_id)
@@ -192,15 +202,20 @@ static bool wal_report_is_stranded(const struct cluster *cluster, const struct n
 /*
  * pg_receivewal begins where its folder ends. The server refuses that beyond the end of a timeline, and pg_receivewal
  * gives up exactly at that end. It had all WAL before the slot's segment, and the server has all from there on. Only a
- * checkpoint just before the copy of the slot was placed can have removed more.
+ * rewind, or a checkpoint just before the copy of the slot was placed, can have removed more.
  */
 static void wal_report_stranded(const struct pg_status *pg, const struct slot_status *slot, struct problems *problems)
 {
     const struct history *history = &pg->history;
-    struct lsn from = wal_segment_of(&pg->wal.room, lsn_max(slot->from, pg->wal.room.oldest));
+    struct lsn from =
+        wal_segment_of(&pg->wal.room, lsn_max(slot->from, lsn_max(pg->wal.room.oldest, pg->wal.room.whole_from)));
     char names[2][WAL_NAME_SIZE];
     uint32_t row = 0;
 
+    /* It never gets past a timeline of zero length at the beginning of a segment. */
+    for (uint32_t i = 1; i < history->count; i++)
+        if (history->rows[i].end.at == wal_segment_of(&pg->wal.room, history->rows[i - 1].end).at)
+            from = lsn_max(from, history->rows[i].end);
     while (row + 1 < history->count && history->rows[row].end.at < from.at)
         row++;
     wal_file_name(history->rows[row].timeline, from, pg->wal.room.segment_bytes, names[0]);
