@@ -65,6 +65,10 @@ void check_generation(struct world *world)
     struct changes *changes = &world->changes;
     uint64_t made = world->check.reference.generation.made.id;
 
+    /* `rmctl standby promote` commits the rest of its node's log, and an operator's FINISH may be in there. */
+    for (uint32_t i = 0; i < world->check.reference.member_count; i++)
+        if (world->check.reference.members[i].part.old == OLD_TO_REMOVE)
+            changes->keepers &= ~(1U << (world->check.reference.members[i].node_id - 1));
     if (made == changes->made)
         return;
     changes->made = made;

@@ -2,6 +2,7 @@
  * operator.c - what a seed decides about its cluster, and the operator who founds the cluster, admits and registers
  * members.
  */
+#include "core/node/memory.h"
 #include "core/settings.h"
 #include "reinit.h"
 #include "world.h"
@@ -251,6 +252,19 @@ static void repair_founder(struct host *founder)
     }
 }
 
+/* raftmgrd restarts a server once if its sessions fail. If they fail again at once, status asks the operator. */
+static void operator_restart_broken(struct host *host)
+{
+    const struct problems *problems = &host->manager.report.problems;
+    struct node_view *node = &host->manager.node;
+
+    if (!host->world->healed || !host->daemon_up || !node->service.restarted || node->restart != RESTART_NONE)
+        return;
+    for (uint32_t i = 0; i < problems->count && host->server.memory_broken; i++)
+        if (strstr(problems->list[i].text, "run \"rmctl restart\" there"))
+            node_observe_restart(node, clock_of(host) + 60 * SEC);
+}
+
 void operator_moment(struct world *world)
 {
     if (world->now_us == 0) {
@@ -270,6 +284,7 @@ void operator_moment(struct world *world)
                 operator_join_member(world, &world->hosts[i]);
             else
                 operator_register_member(world, &world->hosts[i]);
+            operator_restart_broken(&world->hosts[i]);
         }
         end_pause(world);
         override_moment(world);

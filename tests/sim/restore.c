@@ -105,20 +105,23 @@ static void restore_show(struct host *host)
 
 /*
  * The model writes on a full disk, so WAL that waits for the archiver can be many times its size: the time counts only
- * while WAL does not get less. A node that waits for `rmctl node reinit` takes no WAL, and keeps its own for the
- * operator.
+ * while WAL does not get less, and the operator ends no doubt (G8.2). A node that waits for `rmctl node reinit` takes
+ * no WAL, and keeps its own for the operator.
  */
 static void restore_check_room(struct host *host)
 {
     struct world *world = host->world;
     const struct disk *disk = &world->archives.disks[host->index];
+    const struct archive_mark *mark = &host->manager.node.pg.wal.archive.mark;
+    char doubted[NAME_SIZE] = "";
     uint64_t least_bytes = UINT64_MAX;
     int64_t until_us = 0;
 
     do {
         if (disk->full_since_us == 0 || host->manager.node_plan.why == WHY_STANDBY_DIVERGED)
             return;
-        if (disk_wal_bytes(disk) < least_bytes) {
+        if (disk_wal_bytes(disk) < least_bytes || strcmp(doubted, mark->doubted) < 0) {
+            (void)text_copy(doubted, sizeof doubted, mark->doubted);
             least_bytes = disk_wal_bytes(disk);
             until_us = world->now_us + FULL_FOR_US;
         }
@@ -168,7 +171,11 @@ void restore_check_removal(struct host *host, const struct file *file)
     /* A new primary's WAL has had a gap since it was a standby, which is named at the latest when it takes over. */
     bool had_gap = (named || ((disk->small || young) && mark->wal.at < disk_oldest(disk))) &&
                    mark->timeline.no != wal_timeline(world, host->server.wal);
-    if (host == primary ? had_gap : named || young || disk->small)
+    /* A slot does not go back when the next primary can fill a gap, and the spare copies have a limit (G8.2). */
+    bool passed = file->at >= disk->gap_from && file->at < disk->gap_to;
+    uint64_t spares_to = archive_find_spares(&host->manager.node.pg).from.at + ARCHIVE_SPARES_MAX * SEGMENT_BYTES;
+    bool beyond = wal_file_is_segment(mark->doubted) && file->at >= spares_to && file->at < mark->doubted_to.at;
+    if (host == primary ? had_gap : named || passed || beyond || young || disk->small)
         return;
     restore_show(host);
     check_fail(world, "G8", "n%u removes the segment at %" PRIX64 " of timeline %u, which the archive lacks",

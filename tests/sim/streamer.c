@@ -82,8 +82,9 @@ static void streamer_judge_slot(struct host *primary, const struct disk_slot *sl
     for (uint32_t i = 0; i < history.count; i++)
         if (history.rows[i].timeline.no == archives->streamer.timeline && history.rows[i].end.at < needed)
             needed = segment_of(history.rows[i].end.at);
-    /* A checkpoint may have come between the look at pg_wal and the order that has placed the copy. */
-    bool late = slot && disk->copied && slot->from < disk_oldest(disk) && needed < disk_oldest(disk);
+    /* A checkpoint may have come between the look at pg_wal and the order that has placed the copy. And a rewind
+     * brings the holes of its source's WAL. */
+    bool late = slot && disk->copied && slot->from < primary->server.oldest && needed < primary->server.oldest;
     if (late || (!slot ? disk->copied : (disk->copied || disk->small) && segment_of(slot->from) > needed))
         archives->streamer.may_lack = true;
 }
