@@ -272,6 +272,17 @@ static void step_take_doubt(struct work *work)
     (void)work_commit(work, &mark);
 }
 
+/* The later marks of this primary are saved with the slots, which needs a login. */
+static void step_save_mark(struct work *work)
+{
+    const struct archive_record record = { work->archive->mark, false };
+
+    if (work->ports->save(work->ports->ctx, &record, NULL) == 0)
+        work->care->saved = record.mark.timeline;
+    else
+        work->care->save_at_us = work->now_us + REGULAR_US;
+}
+
 static void step_move_mark(struct work *work)
 {
     struct archive_mark *mark = &work->archive->mark;
@@ -501,6 +512,7 @@ static const struct {
     const char *name;
     void (*run)(struct work *work);
 } steps[CARE_STEPS] = {
+    [CARE_SAVE_MARK] = { "saving the mark", step_save_mark },
     [CARE_SPARE] = { "keeping spare copies of doubted segments", step_spare },
     [CARE_MAKE_ROOM] = { "making room", step_make_room },
     [CARE_OFFER_DEBT] = { "offering WAL that is not archived", step_offer_debt },
@@ -521,11 +533,7 @@ int64_t manager_care_for_wal(struct manager *manager, int64_t now_us)
 
     if (!work.ports->ctx || manager_is_behind(manager) || work_owns_data(&manager->node.work))
         return INT64_MAX;
-    bool had_mark = work.archive->mark.timeline.no != 0;
     wal_care_observe(&manager->node, now_us);
-    /* Later marks are saved with the slots, which needs a login. Without any, a new primary would name no gap. */
-    if (!had_mark && work.archive->mark.timeline.no != 0)
-        (void)work.ports->save(work.ports->ctx, &(struct archive_record){ work.archive->mark, false }, NULL);
     wal_care_decide(&manager->node, work.care, manager_serves_writes(manager, now_us), now_us, &work.plan);
     if (work.plan.regular)
         work.care->next_at_us = now_us + REGULAR_US;

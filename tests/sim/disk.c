@@ -200,10 +200,7 @@ void disk_order_slots(struct host *host, const struct pg_action *action)
     struct disk *disk = disk_of(host);
     if (plan->saves_record)
         disk->record = plan->record;
-    if (plan->record.mark.gap_to.at != 0 && !plan->record.own) {
-        disk->gap_from = plan->record.mark.gap_from.at;
-        disk->gap_to = plan->record.mark.gap_to.at;
-    }
+    disk->slot_mark = plan->record.mark;
     disk_follow_clients(host, disk);
     for (uint32_t i = 0; i < disk->slot_count; i++)
         disk->slots[i].shared = false;

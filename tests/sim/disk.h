@@ -41,11 +41,11 @@ struct disk {
     struct wal known; /* the files show the server's WAL up to here */
     uint64_t redo;
     uint64_t total_bytes, other_bytes;
-    bool small;                /* the limit for WAL may be reached */
-    bool copied;               /* a clone or rewind has replaced pg_wal and the slots */
-    bool wrote;                /* its server was a primary, which has no slot for the archive */
-    uint64_t gap_from, gap_to; /* the last gap that this slot has been moved past */
-    uint64_t run;              /* of the server, when the slots were last looked at */
+    bool small;                    /* the limit for WAL may be reached */
+    bool copied;                   /* a clone or rewind has replaced pg_wal and the slots */
+    bool wrote;                    /* its server was a primary, which has no slot for the archive */
+    struct archive_mark slot_mark; /* by which that slot was last ordered */
+    uint64_t run;                  /* of the server, when the slots were last looked at */
     int64_t checkpoint_at_us;
     int64_t full_since_us; /* 0: it has room */
     uint32_t slot_count;

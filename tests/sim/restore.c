@@ -171,8 +171,8 @@ void restore_check_removal(struct host *host, const struct file *file)
     /* A new primary's WAL has had a gap since it was a standby, which is named at the latest when it takes over. */
     bool had_gap = (named || ((disk->small || young) && mark->wal.at < disk_oldest(disk))) &&
                    mark->timeline.no != wal_timeline(world, host->server.wal);
-    /* A slot does not go back when the next primary can fill a gap, and the spare copies have a limit (G8.2). */
-    bool passed = file->at >= disk->gap_from && file->at < disk->gap_to;
+    /* The slot follows the mark that was saved with it, and the spare copies have a limit (G8.1, G8.2). */
+    bool passed = file->at >= disk->slot_mark.gap_from.at && file->at < disk->slot_mark.gap_to.at;
     uint64_t spares_to = archive_find_spares(&host->manager.node.pg).from.at + ARCHIVE_SPARES_MAX * SEGMENT_BYTES;
     bool beyond = wal_file_is_segment(mark->doubted) && file->at >= spares_to && file->at < mark->doubted_to.at;
     if (host == primary ? had_gap : named || passed || beyond || young || disk->small)

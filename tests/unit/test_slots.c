@@ -308,6 +308,9 @@ static void a_server_that_may_have_other_wal_keeps_its_mark(void)
     wal_care_observe(&view, NOW);
     CU_ASSERT_EQUAL(view.pg.wal.archive.mark.wal.at, 800 * MB);
     view.pg.conf_present = true;
+    view.pg.conf = (struct pg_conf){ .upstream = C, .token = cluster.token }; /* it copies WAL under a fence */
+    wal_care_observe(&view, NOW);
+    CU_ASSERT_EQUAL(view.pg.wal.archive.mark.wal.at, 800 * MB);
     view.pg.conf = (struct pg_conf){ .upstream = A, .token = cluster.token };
     wal_care_observe(&view, NOW);
     CU_ASSERT_EQUAL(view.pg.wal.archive.mark.wal.at, END);

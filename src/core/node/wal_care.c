@@ -78,6 +78,8 @@ void wal_care_decide(const struct node_view *view, const struct wal_care *care, 
     *ret_plan = (struct care_plan){ .primary = primary, .regular = (primary || standby) && now_us >= care->next_at_us };
     if (wal_care_has_files(pg))
         wal_care_decide_room(view, care, ret_plan);
+    ret_plan->steps[CARE_SAVE_MARK] =
+        !archive->own && archive->mark.timeline.no != care->saved.no && now_us >= care->save_at_us;
     /* The copy is made before the slot for the archive follows the mark. */
     ret_plan->steps[CARE_SPARE] = ret_plan->regular || (standby && archive->mark.doubted[0] && !archive->has_spare &&
                                                         pg->at_us != care->status_at_us);

@@ -18,6 +18,7 @@
 #define CARE_READY_MAX 4 /* files of earlier timelines that are ready, before further ones leave the queue */
 
 enum care_step {
+    CARE_SAVE_MARK,  /* write down the first mark of another primary */
     CARE_SPARE,      /* copies of doubted segments are made, and dropped */
     CARE_MAKE_ROOM,  /* segments are removed in place of a server that has no room to do so */
     CARE_OFFER_DEBT, /* a new primary gives its archiver the segments of its predecessors at once, before its own */
@@ -35,6 +36,8 @@ enum care_step {
 
 /* What a member remembers, beside pg_status.wal.archive. */
 struct wal_care {
+    struct timeline saved;    /* of the last mark that CARE_SAVE_MARK has written */
+    int64_t save_at_us;       /* its next try, after a failure */
     struct archive_debt debt; /* what is left of it, while a new primary takes it over */
     struct archiver_look look;
     struct archive_rounds rounds;

@@ -66,9 +66,10 @@ void wal_report_keep_essence(struct wal_report *report)
 /* Until it follows, a server may have WAL that the primary lacks. It could still be elected with that, and owe it. */
 static bool wal_report_may_differ(const struct pg_status *pg, const struct report *primary)
 {
-    bool follows = pg->conf_present && pg->conf.upstream != 0 && token_is(pg->conf.token, primary->token);
+    bool follows = pg->conf_present && token_is(pg->conf.token, primary->token) &&
+                   (pg->conf.upstream == primary->node_id || pg->conf.cascaded);
 
-    return !follows && pg->state != PG_ABSENT && pg->wal.archive.mark.timeline.no != 0 &&
+    return !follows && pg->state != PG_ABSENT && pg->timeline.no != primary->wal.archive.timeline.no &&
            pg->wal.archive.mark.timeline.no != primary->wal.archive.timeline.no;
 }
 

@@ -82,7 +82,8 @@ static void admission_explain(struct admit_entry entry, const struct command_joi
         (void)snprintf(reason, TEXT_SIZE, "too many nodes are joining at the same time: try again");
         break;
     case JOINING_UNSETTLED:
-        (void)snprintf(reason, TEXT_SIZE, "the last change of the cluster is not finished yet: try again");
+        (void)snprintf(reason, TEXT_SIZE,
+                       "the last change of the cluster is not finished yet: try again, with a running primary");
         break;
     case JOINING_ADDRESS_TAKEN:
         (void)snprintf(
