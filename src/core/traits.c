@@ -192,5 +192,5 @@ void traits_list_own(const struct traits *own, bool primary, bool synchronous, s
     if (own->unanalyzed)
         problems_add(problems, PROBLEM_NOTE,
                      "autovacuum does not know the changes from before the promotion: run \"vacuumdb --all "
-                     "--analyze-only\"");
+                     "--analyze-only\" as postgres, with this server's port");
 }

@@ -228,6 +228,8 @@ static int check_primary(struct check *check, PGconn *old, struct err *err)
         work_note(work, "pgBackRest takes no WAL of the new version until it knows that version, its pg1-path is right "
                         "on each node, and "
                         "\"pgbackrest stanza-upgrade\" has run on the primary. See the setting post_upgrade.");
+    else if (value_is_true(rows, 0, 2))
+        work_note(work, "Each node needs a pgBackRest that knows the new version.");
     if (value_is_true(rows, 0, 1))
         work_note(work, "Take a new base backup afterwards: the present ones restore only the old version.");
     int failed = losses_check(&check->upgrade, &check->old, err);
@@ -303,11 +305,24 @@ static int check_rehearse(struct check *check, struct err *err)
     return 0;
 }
 
+/* The hook first runs when there is no way back. Only a plain path at its beginning can be judged without a shell. */
+static int check_hook(const struct work *work, struct err *err)
+{
+    const char *hook = work->settings.post_upgrade;
+    const struct path program = path_of("%.*s", (int)strcspn(hook, " \t;&|<>"), hook);
+
+    if (hook[0] != '/' || strpbrk(program.text, "$`\\'\"*?[") || access(program.text, X_OK) == 0)
+        return 0;
+    return err_set(err, ERR_REFUSED, "post_upgrade cannot run %s: %s", program.text, strerror(errno));
+}
+
 static int check_all(struct check *check, struct err *err)
 {
     struct upgrade *upgrade = &check->upgrade;
 
     int failed = check_fence_module(upgrade->work, err);
+    if (!failed)
+        failed = check_hook(upgrade->work, err);
     if (!failed)
         failed = login_find(upgrade->work, &check->old, err);
     if (!failed)

@@ -305,7 +305,7 @@ def major_composite_values(stage, note):
                          database="app"), "n_distinct=-1")
 
 
-HOOK = "test -e {gate} && echo $RAFTMGR_ROLE $RAFTMGR_OLD_MAJOR $RAFTMGR_NEW_MAJOR $RAFTMGR_OLD_DATA_DIRECTORY >>{record}"
+HOOK = "{gate}.sh && test -e {gate} && echo $RAFTMGR_ROLE $RAFTMGR_OLD_MAJOR $RAFTMGR_NEW_MAJOR $RAFTMGR_OLD_DATA_DIRECTORY >>{record}"
 
 
 @scenario(durability=None, long=True, root=True, bare="no pgBackRest here knows the last version")
@@ -327,6 +327,10 @@ def major_twice(stage, note):
                 timeout_s=majors.UPGRADE_S)
     before = majors.digests(primary)
 
+    write_file(gate + ".sh", "#!/bin/sh\n")
+    done = primary.rmctl(*majors.words(17, "--force", "--dry-run"), check=False, timeout_s=majors.UPGRADE_S)
+    expect(done.stderr, f"post_upgrade cannot run {gate}.sh: Permission denied")
+    os.chmod(gate + ".sh", 0o755)
     done = primary.rmctl(*majors.words(17, "--force"), check=False, timeout_s=majors.UPGRADE_S)
     expect(done.stderr, "unlogged tables are emptied: app.public.scratch", "post_upgrade failed")
     write_file(gate, "")
