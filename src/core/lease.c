@@ -144,6 +144,13 @@ void lease_renew(struct lease_holder *holder, const struct cluster *cluster, int
     };
 }
 
+void lease_add_position(struct lease_holder *holder, struct lsn position, struct lease_ask *ask)
+{
+    ask->lsn = position;
+    if (position.at == 0)
+        holder->blank_round = ask->round;
+}
+
 void lease_take(struct lease_holder *holder, const struct cluster *cluster, uint64_t start_no,
                 const struct lease_reply *reply)
 {

@@ -80,6 +80,8 @@ void lease_drop(struct lease_holder *holder);
  * included. */
 void lease_renew(struct lease_holder *holder, const struct cluster *cluster, int32_t self_node_id, uint64_t start_no,
                  bool healthy, int64_t now_us, struct lease_ask *ret_ask);
+/* Completes that message with a result of lag_limit_report(). */
+void lease_add_position(struct lease_holder *holder, struct lsn position, struct lease_ask *ask);
 /* Counts a reply. A reply to another renewal, to an earlier start of this daemon, or from a non-voter has no effect. */
 void lease_take(struct lease_holder *holder, const struct cluster *cluster, uint64_t start_no,
                 const struct lease_reply *reply);

@@ -186,9 +186,7 @@ static void ask_lease(struct manager *manager, int64_t now_us)
     message.kind = MESSAGE_LEASE_ASK;
     lease_renew(&node->lease, cluster, node->node_id, node->start_no, manager->node_plan.healthy, now_us, &message.ask);
     manager->lease_spoken = true;
-    message.ask.lsn = lag_limit_report(&manager->lag, cluster, &node->pg, now_us);
-    if (message.ask.lsn.at == 0)
-        node->lease.blank_round = message.ask.round;
+    lease_add_position(&node->lease, lag_limit_report(&manager->lag, cluster, &node->pg, now_us), &message.ask);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (!cluster->members[i].voter)
             continue;

@@ -349,6 +349,25 @@ static void a_majority_never_knows_too_little(void)
     CU_ASSERT(wrong == 0 && known_count > 1000);
 }
 
+static void only_a_renewal_with_a_position_settles_the_voters(void)
+{
+    struct cluster cluster;
+    struct lease_holder holder = { 0 };
+    struct lease_ask ask;
+
+    agreed_four(&cluster, 0);
+    cluster.policy.durability = DURABILITY_ASYNC;
+    for (uint64_t position = 0; position <= 1; position++) {
+        lease_renew(&holder, &cluster, A, 1, true, 1, &ask);
+        lease_add_position(&holder, (struct lsn){ position }, &ask);
+        struct lease_reply reply = { .token = ask.token, .start_no = 1, .round = ask.round, .granted = true };
+        for (reply.node_id = A; reply.node_id <= C; reply.node_id++)
+            lease_take(&holder, &cluster, 1, &reply);
+        CU_ASSERT(lease_valid(&holder, &cluster, 2));
+        CU_ASSERT_EQUAL(holder.held_config == cluster.config_version, position != 0);
+    }
+}
+
 static const struct unit_test tests[] = {
     { "the newest lease renewal counts", the_newest_renewal_counts },
     { "a restarted voter does not know", a_restarted_voter_does_not_know },
@@ -358,5 +377,6 @@ static const struct unit_test tests[] = {
     { "a stop does not show WAL written since the last status query", a_stop_does_not_show_unseen_wal },
     { "a restarted holder is blind until it sees its server", a_restarted_holder_is_blind_until_it_sees },
     { "a majority never knows too little", a_majority_never_knows_too_little },
+    { "only a renewal with a position settles the voters", only_a_renewal_with_a_position_settles_the_voters },
 };
 const struct unit_suite suite_lag_limit = UNIT_SUITE("lag_limit", tests);

@@ -294,23 +294,6 @@ static void a_short_renewal_does_not_settle_the_voters(void)
     CU_ASSERT_EQUAL(holder.held_config, cluster.config_version);
 }
 
-static void a_renewal_without_a_position_does_not_settle_async_voters(void)
-{
-    struct cluster cluster;
-    struct lease_holder holder = { 0 };
-
-    agreed_four(&cluster, 0);
-    cluster.policy.durability = DURABILITY_ASYNC;
-    uint64_t before = cluster.config_version;
-    granted_by_all(&holder, &cluster, 10 * SECOND);
-    ACCEPTED(&cluster, agreed_voter(&cluster, C, false));
-    holder.blank_round = holder.round + 1;
-    granted_by_all(&holder, &cluster, 20 * SECOND);
-    CU_ASSERT(lease_valid(&holder, &cluster, 20 * SECOND) && holder.held_config == before);
-    granted_by_all(&holder, &cluster, 21 * SECOND);
-    CU_ASSERT_EQUAL(holder.held_config, cluster.config_version);
-}
-
 /* The answers of voters far away may be under way, and a new renewal would need a whole round trip. */
 static void a_longer_lease_follows_the_open_renewal(void)
 {
@@ -602,8 +585,6 @@ static const struct unit_test tests[] = {
     { "a newer token ends the lease at once", a_newer_token_ends_the_lease_at_once },
     { "a new token begins from nothing", a_new_token_begins_from_nothing },
     { "a short renewal does not settle the voters", a_short_renewal_does_not_settle_the_voters },
-    { "a renewal without a position does not settle async voters",
-      a_renewal_without_a_position_does_not_settle_async_voters },
     { "a longer lease follows the open renewal", a_longer_lease_follows_the_open_renewal },
     { "a change of the voters begins a new renewal", a_change_of_voters_begins_a_new_renewal },
     { "the holder stops in time", the_holder_stops_in_time },
