@@ -122,8 +122,10 @@ static void order_run_errand(struct node_turn *turn, const struct order_memory *
 static bool order_is_required(const struct node_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
+    /* Strict has begun after the order. No commit rests on this node yet, and all of them wait for its clone. */
+    bool awaited = cluster->requirements[0].k == 0 && !turn->view->pg.receiver_streaming;
     bool accepted = cluster->policy.durability == DURABILITY_STRICT &&
-                    turn->self->reinit.permits & REINIT_COMMITS_WAIT &&
+                    (turn->self->reinit.permits & REINIT_COMMITS_WAIT || awaited) &&
                     requirement_names(cluster_requirement(cluster), turn->self->directory);
 
     return turn->view->pg.state != PG_ABSENT && cluster_requires(cluster, turn->self) && !accepted;
@@ -134,7 +136,11 @@ static void order_replace_data(struct node_turn *turn, bool discard)
     if (!order_has_source(turn))
         return;
     if (order_is_required(turn)) {
-        node_because(turn, WHY_REINIT, "waits until commits do not depend on it any more");
+        node_because(
+            turn, WHY_REINIT,
+            turn->cluster->policy.durability == DURABILITY_STRICT
+                ? "waits until commits do not depend on it any more. If that lasts, repeat the order with --force"
+                : "waits until commits do not depend on it any more");
     } else if (node_pg_runs(&turn->view->pg) && !node_acts(turn->view, ACT_CLONE)) {
         order_drop_action(turn);
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = ORDER_STOP_FAST_US;
