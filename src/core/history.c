@@ -147,6 +147,16 @@ static uint32_t first_row(struct lineage lineage, struct lineage other)
     return index;
 }
 
+bool history_stamps_differ(const struct history *server, const struct history *target, struct lsn before)
+{
+    for (const struct history_row *left = server->rows; left < server->rows + server->count; left++)
+        for (const struct history_row *right = target->rows; right < target->rows + target->count; right++)
+            if (left->timeline.no == right->timeline.no && left->end.at == right->end.at && left->end.at < before.at &&
+                left->stamp != 0 && right->stamp != 0 && left->stamp != right->stamp)
+                return true;
+    return false;
+}
+
 struct fork history_fork(struct lineage server, struct lineage target)
 {
     uint32_t i = first_row(server, target), j = first_row(target, server);

@@ -73,5 +73,7 @@ enum twin history_twin(struct lineage server, struct lineage target, struct lsn 
 
 /* Where the server's WAL and the target's WAL diverge. */
 struct fork history_fork(struct lineage server, struct lineage target);
+/* Both have begun a timeline at the same position before this one, but with different records. */
+bool history_stamps_differ(const struct history *server, const struct history *target, struct lsn before);
 
 #endif

@@ -65,7 +65,8 @@ static struct fork standby_fork_from(const struct pg_status *pg, const struct re
 
 /*
  * Two standbys that are promoted by hand at the same position get equal histories for different WAL. If one of them has
- * begun a new epoch, no comparison shows the difference when the other one joins.
+ * begun a new epoch, no comparison shows the difference when the other one joins. And a new epoch forgets the stamps
+ * of earlier winners, so only the primary's own WAL shows a twin of theirs.
  */
 static bool standby_may_be_twin(const struct node_turn *turn)
 {
@@ -74,7 +75,10 @@ static bool standby_may_be_twin(const struct node_turn *turn)
 
     if (!primary || pg->needs_wal)
         return false;
-    return cluster_adopted_timeline(turn->cluster, standby_fork_from(pg, primary).timeline);
+    struct fork fork = standby_fork_from(pg, primary);
+    return cluster_adopted_timeline(turn->cluster, fork.timeline) ||
+           (cluster_owns_wal(turn->cluster, &pg->history, pg->timeline) &&
+            history_stamps_differ(&pg->history, &primary->history, fork.at));
 }
 
 static enum comparison standby_compare_wal(const struct node_turn *turn)
