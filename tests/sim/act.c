@@ -222,6 +222,8 @@ static int64_t step_promote(struct host *host)
             act->result.taken = act->action.timeline;
             return DONE;
         }
+        if (histories_has(server, act->action.timeline.no))
+            return act_fail(host, ERR_REFUSED, "the timeline exists already"); /* as history_reserve() does */
         int64_t tail_us = tail_take(host);
         server->bridged =
             act->action.consecutive && !act->action.no_bridge && world->plant != PLANT_NO_BRIDGE &&

@@ -86,7 +86,7 @@ static uint32_t anew_draw_survivors(struct world *world)
             voters += here && reference->members[i].voter;
             data = data ||
                    (here && host->data && host->server.present && !host->server.incomplete && !server_needs_wal(host) &&
-                    host->server.system != SYSTEM_OTHER && reference->members[i].part.data != DATA_LEFT &&
+                    host->server.system != SYSTEM_OTHER && reference->members[i].part.data < DATA_LATE &&
                     reference->members[i].registered && anew_knows_registration(host));
         }
         if (data && voters < cluster_majority(reference))

@@ -148,6 +148,10 @@ static void archives_mend_streamed(struct host *primary)
     char name[WAL_NAME_SIZE];
     struct lsn at = { 0 };
 
+    /* Only a new epoch may leave out numbers that need `rmctl archive repair` (G8.4). */
+    if (world->check.epoch != 0 && archives_read(primary, "lacks the skipped timeline"))
+        for (uint32_t timeline = 2; timeline < wal_timeline(world, primary->server.wal); timeline++)
+            folder_enter(folder, timeline, 0)->there = true;
     if (streamer->connected || world->now_us < streamer->off_until_us) {
         streamer->may_lack = streamer->may_lack && !streamer->connected;
     } else if (streamer->may_lack && (streamer->lacks || from)) {

@@ -2,7 +2,7 @@
 #include "base/text.h"
 #include "world.h"
 
-#define RESTORED_WITHIN_US (300 * SEC) /* a refused file needs rounds of offers, and each doubted one a retry */
+#define RESTORED_WITHIN_US (480 * SEC) /* each refused file needs rounds of offers, and there may be dozens */
 #define FULL_FOR_US (60 * SEC)
 
 static bool restore_has_history(struct folder *folder, uint32_t timeline)

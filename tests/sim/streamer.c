@@ -56,6 +56,9 @@ static bool streamer_stream(struct host *host)
             continue;
         if (history.rows[i].end.at <= streamer->at)
             return false;
+        /* It has streamed another timeline of this number. The server has no such segment. */
+        if (i > 0 && streamer->at < segment_of(history.rows[i - 1].end.at))
+            return false;
         streamer->lacks = !streamer_take(host, history.rows[i].end.at);
         if (streamer->lacks)
             return false;
