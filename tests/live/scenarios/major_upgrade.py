@@ -305,7 +305,8 @@ def major_composite_values(stage, note):
                          database="app"), "n_distinct=-1")
 
 
-HOOK = "{gate}.sh && test -e {gate} && echo $RAFTMGR_ROLE $RAFTMGR_OLD_MAJOR $RAFTMGR_NEW_MAJOR $RAFTMGR_OLD_DATA_DIRECTORY >>{record}"
+HOOK = ("{gate}.sh && test -e {gate} &&"
+        " echo $RAFTMGR_ROLE $RAFTMGR_OLD_MAJOR $RAFTMGR_NEW_MAJOR $RAFTMGR_OLD_DATA_DIRECTORY >>{record}")
 
 
 @scenario(durability=None, long=True, root=True, bare="no pgBackRest here knows the last version")
