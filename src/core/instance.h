@@ -47,7 +47,7 @@ struct pg_action {
     struct timeline timeline;            /* PROMOTE: the reserved number. START_STANDBY, REWIND: the primary's */
     struct timeline seen;                /* the server's own, in the status that the action was decided on */
     bool consecutive;                    /* PROMOTE: it asks the archive for that number, and bridges skipped ones */
-    bool no_bridge;                      /* PROMOTE: unless those are of an earlier generation */
+    bool no_bridge;                      /* PROMOTE: unless those may have other WAL */
     struct tail_wish tail;               /* PROMOTE */
     struct token token;                  /* names the directory for a diverged tail: diverged/<token>/ */
     char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */

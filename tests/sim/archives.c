@@ -148,8 +148,8 @@ static void archives_mend_streamed(struct host *primary)
     char name[WAL_NAME_SIZE];
     struct lsn at = { 0 };
 
-    /* Only a new epoch may leave out numbers that need `rmctl archive repair` (G8.4). */
-    if (world->check.epoch != 0 && archives_read(primary, "lacks the skipped timeline"))
+    /* Only these gaps may need `rmctl archive repair` (G8.4). */
+    if ((world->check.epoch != 0 || world->archives.unbridged) && archives_read(primary, "lacks the skipped timeline"))
         for (uint32_t timeline = 2; timeline < wal_timeline(world, primary->server.wal); timeline++)
             folder_enter(folder, timeline, 0)->there = true;
     if (streamer->connected || world->now_us < streamer->off_until_us) {

@@ -38,6 +38,7 @@ struct streamer {
 };
 
 struct archives {
+    bool unbridged; /* a winner was told not to bridge the numbers that it skips */
     bool on;
     struct rand rand;
     bool strict;   /* archive_command refuses a file that is there, also an equal one */

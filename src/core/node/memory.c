@@ -9,6 +9,13 @@
 #define CASCADE_AGAIN_US INT64_C(60000000)
 #define RESTART_PATIENCE_US INT64_C(10000000) /* a large server may need seconds to stop and to start */
 
+static void observe_rival(struct node_view *view, const struct primary *primary)
+{
+    if (primary->node_id != view->node_id &&
+        (primary->from_timeline.no != view->rival.timeline.no || primary->position.at < view->rival.lsn.at))
+        view->rival = (struct wal_point){ .timeline = primary->from_timeline, .lsn = primary->position };
+}
+
 void node_observe_state(struct node_view *view, const struct cluster *cluster)
 {
     const struct member *self = cluster_member_by_raft(cluster, view->raft_id);
@@ -21,6 +28,7 @@ void node_observe_state(struct node_view *view, const struct cluster *cluster)
     if (hello && !view->hello)
         view->stopped_at = cluster->version;
     view->hello = hello;
+    observe_rival(view, &cluster->primary);
     if (view->lease.token.no != 0 && !token_is(view->lease.token, cluster->token))
         lease_drop(&view->lease);
     if ((view->restart == RESTART_CHECKPOINT || view->restart == RESTART_PREPARE) &&

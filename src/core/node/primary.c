@@ -45,6 +45,16 @@ static void elected_because_promote(struct node_turn *turn)
     node_because(turn, WHY_ELECTED_PROMOTE, text);
 }
 
+/*
+ * pg_receivewal may have followed a lost winner that began in an earlier segment. A bridge with that number would let
+ * it go on without the segments between. Without one it fails, and status names the repair.
+ */
+static bool elected_has_passed_rival(const struct node_view *view, const struct primary *primary)
+{
+    return view->rival.timeline.no == primary->from_timeline.no && view->pg.wal.room.segment_bytes != 0 &&
+           view->rival.lsn.at < wal_segment_of(&view->pg.wal.room, primary->position).at;
+}
+
 /* The server has its settings and the position. It becomes the primary with a lease and an armed guard. */
 static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, bool stopped)
 {
@@ -61,7 +71,7 @@ static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, 
         struct pg_action *promote = node_want(turn, ACT_PROMOTE, stopped ? REPLAY_TIMEOUT_US : START_TIMEOUT_US, conf);
         promote->timeline = primary->timeline;
         promote->consecutive = turn->cluster->format >= 3;
-        promote->no_bridge = generation_begins(turn->cluster);
+        promote->no_bridge = generation_begins(turn->cluster) || elected_has_passed_rival(turn->view, primary);
         promote->stopped = stopped;
         promote->tail = node_find_tail(turn);
         elected_because_promote(turn);
