@@ -107,7 +107,7 @@ struct node_view {
     struct token wal_gone_under; /* this token's primary has removed WAL that the standby needs */
     struct token promote_failed; /* the promotion under this token failed: do not try again */
     struct timeline taken;       /* the archive has this timeline of another server, so no promotion may take it */
-    struct wal_point rival;      /* the earliest position of that timeline from which another node was elected */
+    struct wal_point rival;      /* the earliest point of a timeline from which another node was elected */
     struct token closed_under;   /* no session has confirmed the server's settings in time under this token */
     struct listening_memory listening;
     struct service service;
