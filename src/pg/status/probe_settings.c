@@ -5,6 +5,7 @@
 #include <signal.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "pg/connections/postmaster.h"
 #include "pg/status/status.h"
 
@@ -71,6 +72,40 @@ void probe_settings_loaded(struct probe *probe, uint64_t written)
 {
     probe->settings_loaded = written;
     probe->as_written = true;
+}
+
+/* The name of a setting that differs from the settings file; "": none does. */
+static const char *probe_find_override(const struct probe *probe, const struct status_answer *answer)
+{
+    const struct pg_conf *conf = &probe->status.conf;
+    char wanted[SETTINGS_VALUE_MAX];
+
+    settings_text_sync_names(conf, wanted, sizeof wanted);
+    if (strcmp(wanted, answer->sync_names) != 0)
+        return "synchronous_standby_names";
+    if (answer->upstream_known && strcmp(probe->conninfo, answer->primary_conninfo) != 0)
+        return "primary_conninfo";
+    return strcmp(conf->slot, answer->primary_slot_name) != 0 ? "primary_slot_name" : "";
+}
+
+/*
+ * On a primary only a new connection proves that the settings are in force. On a standby an open session is enough: the
+ * postmaster loads the file before it tells any process to do so. That the settings are not in force is seen by any
+ * session that has loaded the present file: ALTER SYSTEM overrides it.
+ */
+void probe_check_settings(struct probe *probe, const struct status_answer *answer, bool new_conn)
+{
+    struct pg_status *status = &probe->status;
+    const char *override = probe_find_override(probe, answer);
+    bool present = status->conf_present && answer->conf_written == probe->settings_written;
+
+    (void)text_copy(status->overridden, sizeof status->overridden, present ? override : "");
+    if (new_conn || (answer->in_recovery && answer->conf_written == probe->settings_written)) {
+        probe->settings_loaded = answer->conf_written;
+        probe->as_written = !override[0];
+    } else if (status->overridden[0]) {
+        probe->as_written = false;
+    }
 }
 
 struct timeline probe_timeline(struct probe *probe)

@@ -23,7 +23,6 @@
 #include "pg/files/restored.h"
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
-#include "pg/files/settings_text.h"
 #include "pg/files/unfinished.h"
 #include "pg/files/wal_tail.h"
 #include "pg/status/control_data.h"
@@ -383,40 +382,6 @@ static void pg_status_of_standby(struct probe *probe, const struct status_answer
     wal_end_find_unreplayed(probe, status);
 }
 
-/* The name of a setting that differs from the settings file; "": none does. */
-static const char *pg_status_find_override(const struct probe *probe, const struct status_answer *answer)
-{
-    const struct pg_conf *conf = &probe->status.conf;
-    char wanted[SETTINGS_VALUE_MAX];
-
-    settings_text_sync_names(conf, wanted, sizeof wanted);
-    if (strcmp(wanted, answer->sync_names) != 0)
-        return "synchronous_standby_names";
-    if (answer->upstream_known && strcmp(probe->conninfo, answer->primary_conninfo) != 0)
-        return "primary_conninfo";
-    return strcmp(conf->slot, answer->primary_slot_name) != 0 ? "primary_slot_name" : "";
-}
-
-/*
- * On a primary only a new connection proves that the settings are in force. On a standby an open session is enough: the
- * postmaster loads the file before it tells any process to do so. That the settings are not in force is seen by any
- * session that has loaded the present file: ALTER SYSTEM overrides it.
- */
-static void pg_status_check_settings(struct probe *probe, const struct status_answer *answer, bool new_conn)
-{
-    struct pg_status *status = &probe->status;
-    const char *override = pg_status_find_override(probe, answer);
-    bool present = status->conf_present && answer->conf_written == probe->settings_written;
-
-    (void)text_copy(status->overridden, sizeof status->overridden, present ? override : "");
-    if (new_conn || (answer->in_recovery && answer->conf_written == probe->settings_written)) {
-        probe->settings_loaded = answer->conf_written;
-        probe->as_written = !override[0];
-    } else if (status->overridden[0]) {
-        probe->as_written = false;
-    }
-}
-
 /* An operator has paused replay, or PostgreSQL has, because a setting is lower than on the primary. */
 static void pg_status_set_paused(struct probe *probe, const struct status_answer *answer)
 {
@@ -505,7 +470,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->walsender_count = answer->walsender_count;
     memcpy(status->walsenders, answer->walsenders, sizeof status->walsenders);
     wal_watch_answer(&probe->wal_watch, probe->config, &answer->wal, status);
-    pg_status_check_settings(probe, answer, new_conn);
+    probe_check_settings(probe, answer, new_conn);
     if (new_conn)
         (void)text_copy(status->pending_restart, sizeof status->pending_restart, answer->pending_restart);
     /* The settings file always has wal_log_hints, but this session may be older than the file. */
