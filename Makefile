@@ -400,7 +400,7 @@ WALK_STEP = "unit-walk&=$(MAKE) unit T=decide_node"
 # Meanwhile no other make may read or write their build directory.
 MAKE_BESIDE = $(MAKE) BUILD=$(SANITIZED) SANITIZED=$(SANITIZED)
 UNIT_STEPS = "build-asan=$(MAKE_BESIDE) sanitized" "unit=$(MAKE_BESIDE) unit-asan" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
-	"runners=tests/release/self-test"
+	"runners=tests/release/self-test" "draws=tests/soak/self-test"
 FETCH_STEP = "postgres=tools/postgres.sh 15 && tools/postgres.sh 17 || echo 'postgres: skipped, it could not be fetched'"
 # These suites only compute. The others mostly wait, and meanwhile the programs are built.
 PURE_SUITES = $(filter cluster_% decide_% node_% sync_set% manager% codec lag_limit lease,$(UNIT_NAMES))
@@ -409,7 +409,7 @@ TEST_STEPS = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(FE
 	"build&=$(MAKE) $(PARALLEL) all helpers sim-bin" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
 	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure&=$(RUN_SUITES) $(PURE_SUITES)" \
 	"unit=$(RUN_SUITES) $(filter-out $(PURE_SUITES),$(UNIT_NAMES))" "runners=tests/release/self-test" wait \
-	$(call idle_steps,200) "plants&=$(MAKE) sim-self-test"
+	"draws=tests/soak/self-test" $(call idle_steps,200) "plants&=$(MAKE) sim-self-test"
 # `make test` has 20 minutes on two cores. It runs the first of these short live tests with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden
 
@@ -515,5 +515,5 @@ clean: ## remove what was built, but for the fetched libraft
 	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image sanitized asan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
 include tools/ansible.mk
-include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk
+include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk tools/soak.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)

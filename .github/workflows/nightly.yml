@@ -26,6 +26,7 @@ jobs:
           - { part: hosts }
           - { part: fresh }
           - { part: seeds }
+          - { part: soak }
           - { part: fuzz }
           - { part: jepsen, packages: leiningen gnuplot-nox graphviz }
     runs-on: ubuntu-24.04
@@ -52,7 +53,9 @@ jobs:
           path: build/test-release
       - name: the logs of failed clusters
         if: failure()
-        run: find /tmp -path '/tmp/raftmgr-live-*' -type f \( -name '*.log' -o -name '*.csv' \) | tar -czf clusters.tar.gz -T -
+        run: >
+          find /tmp -path '/tmp/raftmgr-*' -type f \( -name '*.log' -o -name '*.csv' -o -name story -o -name case \) |
+          tar -czf clusters.tar.gz -T -
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

@@ -1,0 +1,116 @@
+"""The load of a case: writers whose rows the judges look for, and sessions that do what else applications do."""
+
+import itertools
+import signal
+import threading
+
+from acks import WRITER_SPAN, Client, Row, Writer, acknowledged
+from session import Session
+from shell import Failure, now_us
+
+PAUSE_MS = {"none": 40, "trickle": 40, "heavy": 8}  # between two rows of a writer
+LIMIT_MS = 400      # for a writer's connection and answer
+SESSION_S = 3
+PREPARED_SERIAL = 20
+DDL = ("CREATE TABLE IF NOT EXISTS scratch (id int)", "COPY scratch FROM PROGRAM 'seq 3000'", "CREATE INDEX ON scratch (id)",
+       "VACUUM FULL bulk", "ALTER TABLE scratch ADD COLUMN IF NOT EXISTS more text DEFAULT 'x'", "TRUNCATE scratch",
+       "VACUUM bulk", "DROP TABLE scratch")
+
+
+class Clients:
+    """With load = none, the writers rest except while the case wants to know whether a commit succeeds."""
+
+    def __init__(self, cluster):
+        case = cluster.case
+        self.cluster = cluster
+        self.idle = case["load"] == "none"
+        timing = {"pause_ms": PAUSE_MS[case["load"]], "limit_ms": LIMIT_MS}
+        self.main = Writer(cluster, 0, cluster.data_nodes, **timing)
+        self.writers = [self.main, *(Writer(cluster, node.number, [node], pinned=True, **timing) for node in cluster.data_nodes)]
+        self.remote = [self.main]   # those that come through the network
+        if cluster.pooler:
+            pooled = Client(cluster.client, "writer-pooled", 10)
+            pooled.start_writer({"pooler": cluster.pooler.conninfo}, "--pause-ms", "40", "--limit-ms", str(LIMIT_MS))
+            self.writers.append(pooled)
+            self.remote.append(pooled)
+        self.prepared = []          # rows whose PREPARE TRANSACTION was acknowledged
+        self.ending = threading.Event()
+        chores = ((case["load"] == "heavy", self.update, 0.15, False),
+                  (case["load.large_records"] == "yes", self.large_record, 1.5, False),
+                  (case["load.ddl"] == "yes", self.ddl, 0.3, False),
+                  (case["load.prepared"] == "yes", self.prepare, 0.2, False),
+                  (case["load.long_queries"] == "yes", self.long_query, 0.2, True))
+        self.threads = [threading.Thread(target=self.repeat, args=chore, daemon=True) for wanted, *chore in chores if wanted]
+        for thread in self.threads:
+            thread.start()
+
+    def repeat(self, chore, pause_s, on_standby):
+        """Runs a chore again and again on a server of the right kind. After an error it tries the next node."""
+        turns = itertools.count()
+        for node in itertools.cycle(self.cluster.data_nodes):
+            if self.ending.wait(pause_s):
+                return
+            try:
+                with Session(node, timeout_s=SESSION_S, name="chore") as session:
+                    session.sql("SET lock_timeout = '300ms'")
+                    while (session.value("SELECT pg_is_in_recovery()") == "t") == on_standby:
+                        chore(session, next(turns))
+                        if self.ending.wait(pause_s):
+                            return
+            except Failure:
+                continue
+
+    @staticmethod
+    def update(session, turn):
+        session.sql(f"UPDATE bulk SET turn = {turn}, filler = md5(filler) WHERE id % 10 = {turn % 10}")
+
+    @staticmethod
+    def large_record(session, turn):
+        session.sql(f"SELECT pg_logical_emit_message(true, 'soak', repeat(repeat('x', 1000), {1100 + turn % 3 * 700}))")
+
+    @staticmethod
+    def ddl(session, turn):
+        session.sql(DDL[turn % len(DDL)])
+
+    @staticmethod
+    def long_query(session, _turn):
+        session.sql("SELECT count(*), pg_sleep(1.5) FROM bulk")
+
+    @staticmethod
+    def commit_prepared(session):
+        for name, in session.sql("SELECT gid FROM pg_prepared_xacts"):
+            session.sql(f"COMMIT PREPARED '{name}'")
+
+    def prepare(self, session, turn):
+        """One transaction is prepared at almost any time."""
+        self.commit_prepared(session)
+        number, sent_us = PREPARED_SERIAL * WRITER_SPAN + 1 + turn, now_us()
+        timeline = session.value(f"BEGIN; INSERT INTO live_rows VALUES ({number}, {sent_us}, '{session.node.name}')"
+                                 " RETURNING substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8);"
+                                 f" PREPARE TRANSACTION '{number}'")
+        if not session.warned:
+            self.prepared.append(Row(number, sent_us, now_us(), "ok", session.node.name, "local", int(timeline, 16), "-"))
+
+    def signal_if_idle(self, number):
+        for writer in self.writers if self.idle else ():
+            writer.process.send_signal(number)
+
+    def rest(self):
+        self.signal_if_idle(signal.SIGSTOP)
+
+    def wake(self):
+        self.signal_if_idle(signal.SIGCONT)
+
+    def acks(self):
+        """All acknowledged rows. `host` is the node, also for a row that came through the pooler."""
+        names = {f"{node.host.address}:{node.pg_port}": node.name for node in self.cluster.data_nodes}
+        return [row._replace(host=names[row.server]) if row.host == "pooler" else row
+                for writer in self.writers for row in acknowledged(writer.rows())] + self.prepared
+
+    def stop(self):
+        self.ending.set()
+        self.wake()
+        for writer in self.writers:
+            writer.stop()
+        for thread in self.threads:
+            thread.join()

@@ -1,0 +1,178 @@
+"""Damage on purpose, in real clusters. Each judge must be silent before its damage, and complain after it."""
+
+import fnmatch
+import os
+import signal
+
+import draws
+import judges
+import parameters
+from cluster import bindirs
+from events import stop_for_now
+from shell import Failure, now_us, run, wait_for
+
+CONTROLS = []
+WAIT_S = 30
+HELD_US = 8_000_000
+MARK = b"a row of the control"
+
+
+def control(*lines):
+    """A function that gets a play of the case with these draws."""
+    def register(function):
+        CONTROLS.append((function, draws.fit(draws.parse(lines))))
+        return function
+    return register
+
+
+def complains(judge, text, *arguments):
+    try:
+        judge(*arguments)
+    except Failure as failure:
+        if text in str(failure):
+            return
+        raise Failure(f"{judge.__name__} was to say '{text}', and has said: {failure}") from failure
+    raise Failure(f"{judge.__name__} has not noticed its damage")
+
+
+def played(play, *silent):
+    """Plays the case to its end. Returns the primary."""
+    play.run()
+    primary = judges.come_to_rest(play)
+    for judge in silent:
+        judge(play, primary)
+    return primary
+
+
+@control("load.prepared=yes")
+def row_deleted(play):
+    wait_for("a prepared transaction", lambda: play.clients.prepared, WAIT_S)
+    primary = played(play, judges.rows)
+    primary.sql(f"DELETE FROM live_rows WHERE id = {play.clients.prepared[0].id}", database="app")
+    complains(judges.rows, "1 rows that n1", play, primary)
+    primary.sql(f"DELETE FROM live_rows WHERE id = {play.clients.main.acks()[0].id}", database="app")
+    complains(judges.rows, "2 rows that n1", play, primary)
+
+
+@control("durability=async", "1.what=switchover")
+def async_loses_in_a_switchover(play):
+    primary = played(play, judges.rows)
+    primary.sql(f"DELETE FROM live_rows WHERE id = {play.clients.main.acks()[0].id}", database="app")
+    complains(judges.rows, f"[{play.clients.main.acks()[0].id}]", play, primary)
+
+
+@control("durability=async", "1.what=power-cut", "1.who=standby")
+def async_loses_without_a_trace(play):
+    primary = played(play, judges.rows)
+    primary.sql(f"DELETE FROM live_rows WHERE id = {play.clients.main.acks()[-1].id}", database="app")
+    complains(judges.rows, "has not kept their WAL", play, primary)
+
+
+def archive_loses_a_segment(play):
+    primary = played(play)
+    archive = play.cluster.archive
+    archive.catch_up(primary)
+    primary.sql("INSERT INTO live_rows VALUES (-1, 0, 'n1')", database="app")
+    play.clients.prepared.append(play.clients.main.acks()[0]._replace(id=-1))
+    segment = primary.value("SELECT pg_walfile_name(pg_current_wal_insert_lsn())")
+    archive.catch_up(primary)
+    run(["find", archive.host.directory, "-name", f"{segment}*", "-delete"])
+    complains(judges.restore, "the restore lacks 1 of", play, primary)
+
+
+for kind in ("script", "pgbackrest", "streamed"):
+    control(f"archive={kind}")(archive_loses_a_segment)
+
+
+@control("module=off", "durability=async")
+def standby_promoted_by_hand(play):
+    standby = play.cluster.node("n2")
+    play.clients.main.wait_acks(5)
+    judges.one_writer(play, None)
+    standby.daemon.kill()
+    standby.pg_ctl("promote")
+    first = play.clients.writers[standby.number].wait_acks()
+    play.clients.writers[1].wait_acks(1, first.done_us)
+    complains(judges.one_writer, "acknowledged", play, None)
+
+
+def standby_file_changed(play):
+    """One letter of an indexed value changes in the table's file."""
+    primary, standby = played(play), play.cluster.node("n2")
+    primary.sql(f"CREATE TABLE marked (mark text PRIMARY KEY); INSERT INTO marked VALUES ('{MARK.decode()}')", database="app")
+    path = os.path.join(standby.data, primary.value("SELECT pg_relation_filepath('marked')", database="app"))
+    primary.sql("CHECKPOINT")
+    judges.equal(play, primary)
+    judges.amcheck(play, primary)
+    standby.rmctl("restart")    # writes the page, and forgets it
+    with open(path, "r+b") as file:
+        file.seek(file.read().index(MARK))
+        file.write(b"A")
+    play.cluster.wait_settled()
+    complains(judges.equal, "n2 has other rows than n1 in ['marked']", play, primary)
+    complains(judges.amcheck, "lacks matching index tuple", play, primary)
+
+
+for major in ("13", "15"):
+    control(f"major={major}", "checksums=no")(standby_file_changed)
+
+
+@control()
+def standby_stays_away(play):
+    play.make_whole()
+    play.cluster.node("n2").host.link(False)
+    wait_for("the standby to be missed", lambda: not play.is_settled(), WAIT_S)
+    play.settle_s = 3
+    complains(play.make_whole, "not whole")
+
+
+@control("1.what=power-cut")
+def promotion_held_up(play):
+    """Neither status nor the case knows that the next primary's startup process stands still."""
+    play.clients.main.wait_acks(5)
+    play.happen(play.steps[0])
+    go_on, end_us = stop_for_now(play.cluster.node("n2").processes("startup")), now_us() + HELD_US
+    play.later(lambda: now_us() >= end_us, go_on)
+    judges.outage(play, None)
+    play.wait_writes()
+    complains(judges.outage, "status had estimated", play, None)
+
+
+@control()
+def daemon_aborts(play):
+    judges.daemons(play, None)
+    play.cluster.node("w1").stop_daemon(signal.SIGABRT)
+    complains(judges.daemons, "w1 has ended", play, None)
+
+
+@control(f"major={draws.NEWEST}")
+def settings_are_gone_through(play):
+    """No damage: the newest PostgreSQL has each drawn setting, and none in the categories that nobody has thought of."""
+    categories = dict(play.cluster.primary().sql("SELECT name, category FROM pg_settings"))
+    patterns = [*parameters.DRAWN, *" ".join(parameters.NOT_DRAWN.values()).split()]
+    new = [name for name, category in categories.items() if category.startswith(parameters.CATEGORIES) and
+           not any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)]
+    if amiss := new + sorted(set(parameters.DRAWN) - set(categories)):
+        raise Failure(f"parameters.py and pg_settings differ in {amiss}")
+
+
+def run_all(bench, jobs):
+    """Returns the exit status."""
+    verdicts = []
+
+    def take(name, result):
+        verdicts.append("FAILED" if result["complaints"] else "ok")
+        print(f"{name:50} {verdicts[-1]:7} {result['seconds']:5.1f} s", *result["complaints"].values(), flush=True)
+        if "kept" in result:
+            print(f"    it is kept in {result['kept']}")
+    for function, case in CONTROLS:
+        name = " ".join([function.__name__.replace("_", "-"), *draws.text(case).split()[:1]])
+        if int(case["major"]) not in bindirs():
+            verdicts.append("skipped")
+            print(f"{name:50} skipped left out: it needs 'make pg{case['major']}'")
+            continue
+        bench.wait(jobs - 1)
+        bench.start(case, lambda result, name=name: take(name, result), judge=lambda play, damage=function: damage(play) or {})
+    bench.wait()
+    print(f"{verdicts.count('ok')} passed, {verdicts.count('FAILED')} failed, {verdicts.count('skipped')} skipped")
+    return int("FAILED" in verdicts)

@@ -1,0 +1,137 @@
+"""The cluster that a case has drawn."""
+
+import os
+import shutil
+import tempfile
+
+import parameters
+from backups import new_archive
+from cluster import REGISTER_S, Cluster, Node, bindir_of_major
+from lived.certificates import Authority
+from scenarios.poolers import Pooler
+from session import Session
+from shell import run, write_file
+
+SCHEMA = """
+CREATE EXTENSION amcheck;
+CREATE TABLE bulk (id int PRIMARY KEY, turn int, filler text);
+INSERT INTO bulk SELECT n, 0, md5(n::text) FROM generate_series(1, 3000) n;
+CREATE INDEX ON bulk (turn);
+"""
+FAILOVER_SLOTS_MAJOR = 17
+
+
+class DrawnNode(Node):
+    """Its tablespace has a path of its own, since all hosts share one file system."""
+
+    def __init__(self, *args):
+        super().__init__(*args)
+        self.daemons = []   # all that were started
+
+    def start_daemon(self):
+        super().start_daemon()
+        self.daemons.append(self.daemon)
+
+    @property
+    def space(self):
+        return self.host.path("space")
+
+    def sql(self, query, database="repmgr", timeout_s=10):
+        with Session(self, database, timeout_s) as session:
+            return session.sql(query)
+
+    def processes(self, program):
+        """The children of the postmaster by their title. PostgreSQL sets it also with update_process_title = off."""
+        found = []
+        for pid in self.postgres_pids():
+            try:
+                with open(f"/proc/{pid}/cmdline", encoding="utf-8", errors="replace") as file:
+                    found += [pid] * (program in file.read().replace("\0", " ").split()[1:3])
+            except OSError:
+                continue
+        return found
+
+
+class DrawnCluster(Cluster):
+    """templates: a directory in which cases share what initdb has made."""
+
+    node_type = DrawnNode
+
+    def __init__(self, place, build, case, templates, debug=False):
+        super().__init__(place, build, int(case["nodes"]), int(case["witness"] == "yes"), debug, durability=case["durability"],
+                         synchronous_count=case["synchronous_count"], fence_module=case["module"], rejoin=case["rejoin"])
+        self.case = case
+        self.major = int(case["major"])
+        self.pg = bindir_of_major(self.major)
+        self.template = os.path.join(templates, f"{self.major}-{case['segment_mb']}-{case['checksums']}")
+        self.operators_conf = ""    # postgresql.conf as the operator's tool has it
+        self.pooler = None
+        self.archive = new_archive(self)
+        if case["tablespace"] == "yes":
+            for node in self.data_nodes:
+                node.settings["tablespace_mapping"] = [f"{other.space}={node.space}" for other in self.data_nodes
+                                                       if other is not node]
+
+    @property
+    def has_module(self):
+        """An adopted primary has clients, and gets the module only at its next start."""
+        return super().has_module and self.case["adopted"] == "no"
+
+    def initdb_options(self, _node):
+        unchecked = ["--no-data-checksums"] if self.case["checksums"] == "no" and self.major >= 18 else []
+        return [f"--wal-segsize={self.case['segment_mb']}", "--no-sync", *unchecked]
+
+    def make_template(self, node):
+        super().initdb(node, self.case["checksums"] == "yes")
+        node.sql(SCHEMA, database="app")
+        node.sql("".join(f"ALTER ROLE {role} SET {name} = '{value}';" for name, value in parameters.NOT_FOR_CLIENTS.items()
+                         if self.major >= parameters.DRAWN[name][0] for role in ("postgres", "writer")))
+        node.pg_ctl("-m", "fast", "stop")
+        with tempfile.TemporaryDirectory(dir=os.path.dirname(self.template)) as new:
+            run(["cp", "-a", node.data, new])
+            run(["mv", "-T", os.path.join(new, "data"), self.template], check=False)    # another case may have been first
+        shutil.rmtree(node.data)
+
+    def initdb(self, node, checksums=True):
+        if not os.path.exists(self.template):
+            self.make_template(node)
+        run(["cp", "-a", self.template, node.data])
+        self.write_operators_conf(node)
+        self.archive.before_first_start(node)
+        self.start_plain(node)
+        if self.case["tablespace"] == "yes":
+            node.sql(f"CREATE TABLESPACE space LOCATION '{node.host.mkdir('space', 0o700)}'")
+            node.sql("ALTER TABLE live_rows SET TABLESPACE space; ALTER TABLE bulk SET TABLESPACE space", database="app")
+
+    def write_operators_conf(self, node):
+        settings = {"max_prepared_transactions": "10", **self.archive.settings(),
+                    **{name[3:]: value for name, value in self.case.items() if name.startswith("pg.") and value != "default"}}
+        if settings.get("ssl") == "on":
+            for name, content in zip(("server.key", "server.crt"), Authority(self.place).issue(node.host.address)):
+                write_file(os.path.join(node.data, name), content, 0o600, self.place.owner)
+        with open(os.path.join(node.data, "postgresql.conf"), "r+", encoding="utf-8") as file:
+            self.operators_conf = file.read()
+            added = "".join(f"{name} = '{value}'\n" for name, value in settings.items())
+            file.write(added)
+            self.operators_conf += added
+
+    def begin(self, first):
+        if self.case["adopted"] == "yes":
+            with Session(first, name="client"):
+                return super().begin(first)
+        said = super().begin(first)
+        if not first.value("SHOW config_file").endswith("raftmgr.start.conf"):
+            first.rmctl("restart", timeout_s=REGISTER_S)
+        return said
+
+    def found(self):
+        super().found()
+        primary = self.primary()
+        if self.case["slot"] == "physical":
+            primary.sql("SELECT pg_create_physical_replication_slot('other', true)")
+        elif self.case["slot"] == "logical":
+            failover = ", failover => true" if self.major >= FAILOVER_SLOTS_MAJOR else ""
+            primary.sql(f"SELECT pg_create_logical_replication_slot('other', 'pgoutput'{failover})", database="app")
+        self.archive.begin(primary)
+        if self.case["pooler"] == "yes":
+            self.pooler = Pooler(self)

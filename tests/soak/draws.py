@@ -1,0 +1,171 @@
+"""A case is a table of named values. This file draws one from a seed, reads one from a text, and prints it.
+
+Each name has a random stream of its own, so a new draw changes no other. The first value of each draw is the plain one:
+a text that does not name a draw means that value, and shrinking goes towards it.
+"""
+
+import random
+
+import parameters
+
+STEPS = 5
+NEWEST = 19
+PARAMETER_CHANGES = 0.3     # the chance of each setting of PostgreSQL to differ from its default
+
+
+def chance(yes):
+    return {"no": 1 - yes, "yes": yes}
+
+
+INSTALLATION = {
+    "major": {"15": 2, "13": 2, "14": 1, "16": 1, "17": 3, "18": 3, "19": 2},
+    "nodes": {"2": 4, "3": 5, "4": 1},
+    "witness": {"yes": 3, "no": 2},
+    "durability": {"quorum": 3, "strict": 1, "async": 1},
+    "synchronous_count": {"1": 5, "2": 1},
+    "module": {"on": 2, "off": 1},
+    "rejoin": {"rewind": 5, "clone": 1},
+    "adopted": chance(0.4),
+    "archive": {"none": 4, "script": 4, "careful-script": 2, "pgbackrest": 2, "streamed": 2},
+    "archive_set_by": {"file": 1, "rmctl": 1},
+    "archive_mode": {"on": 5, "always": 1},
+    "restore_command": chance(0.5),
+    "segment_mb": {"1": 5, "4": 2, "16": 1},
+    "checksums": {"yes": 2, "no": 1},
+    "pooler": chance(0.15),
+    "slot": {"none": 4, "physical": 1, "logical": 1},
+    "tablespace": chance(0.25),
+}
+LOAD = {
+    "load": {"trickle": 3, "none": 2, "heavy": 1},
+    "load.large_records": chance(0.2),
+    "load.ddl": chance(0.3),
+    "load.prepared": chance(0.3),
+    "load.long_queries": chance(0.25),
+}
+EVENTS = {
+    "crash": 10, "backend-killed": 3, "power-cut": 14, "blackout": 2, "stopped-by-hand": 2,
+    "cable": 6, "partition": 5, "deaf": 2, "replication-cut": 2,
+    "freeze": 4, "disk-hangs": 2, "daemon-stalls": 2, "daemon-killed": 3, "daemon-restarted": 2,
+    "switchover": 7, "restart": 3, "restart-all": 1, "reinit": 1, "sessions-ended": 2,
+    "config-tool": 10, "alter-system": 4, "config-set": 2,
+}
+STEP = {
+    "who": {"primary": 14, "standby": 4, "leader": 1, "last": 1},
+    "which": {"0": 1, "1": 1, "2": 1},          # of the standbys, for `who` and `hold`
+    "when": {"whole": 6, "at-once": 3, "fence": 1, "elect": 1, "promotion": 1, "writes": 4, "rejoin": 2},
+    "after_ms": {"0": 4, "50": 2, "400": 3, "2000": 1},
+    "lasts_ms": {"long": 6, "300": 1, "1200": 1, "3000": 1},
+    "amid": {"nothing": 10, "large-record": 6, "checkpoint": 1, "vacuum-full": 1, "new-segment": 1, "base-backup": 1},
+    "hold": {"nothing": 12, "postmaster": 2, "daemon": 1, "walreceiver": 1, "startup": 1},
+    "statement": {"reset-all": 1, "primary_conninfo": 1, "restart_after_crash": 1, "synchronous_standby_names": 1},
+}
+STEP_CHANCES = (1, 1, 0.8, 0.4, 0.15)
+
+
+def all_draws():
+    """The weights of the values, by the name of the draw."""
+    draws = {**INSTALLATION, **LOAD}
+    for name, (_, *values) in parameters.DRAWN.items():
+        draws[f"pg.{name}"] = {"default": 1 - PARAMETER_CHANGES, **{value: PARAMETER_CHANGES / len(values) for value in values}}
+    for number, happens in zip(range(1, STEPS + 1), STEP_CHANCES):
+        draws[f"{number}.what"] = {"nothing": (1 - happens) * sum(EVENTS.values()),
+                                   **{event: weight * happens for event, weight in EVENTS.items()}}
+        draws.update({f"{number}.{name}": weights for name, weights in STEP.items()})
+    return draws
+
+
+DRAWS = all_draws()
+PLAIN = {name: next(iter(weights)) for name, weights in DRAWS.items()}
+
+
+def draw(seed, draws=None):
+    """All values of a seed. They may not fit together yet: see fit()."""
+    return {name: random.Random(f"{seed}/{name}").choices(list(weights), list(weights.values()))[0]
+            for name, weights in (draws or DRAWS).items()}
+
+
+def parse(lines):
+    """The values of lines `name=value`. A setting of PostgreSQL and a time may have any value."""
+    values = {}
+    for line in filter(None, (line.partition("#")[0].strip() for line in lines)):
+        name, _, value = (part.strip() for part in line.partition("="))
+        if name not in DRAWS:
+            raise ValueError(f"there is no draw '{name}'")
+        if value not in DRAWS[name] and not (name.startswith("pg.") and value) and not (name.endswith("_ms") and value.isdigit()):
+            raise ValueError(f"{name} is one of: {', '.join(DRAWS[name])}")
+        values[name] = value
+    return values
+
+
+def fit(values):
+    """A whole case. What cannot be, or has no effect, becomes plain. So the rest are the draws that may matter."""
+    case = {**PLAIN, **values}
+
+    def plain(*names):
+        case.update({name: PLAIN[name] for name in names})
+    major = int(case["major"])
+    plain(*(f"pg.{name}" for name, (since, *_) in parameters.DRAWN.items() if major < since))
+    if case["archive"] == "pgbackrest" and major > 18:      # no pgBackRest of `make pg18` knows it
+        case["archive"] = "script"
+    if case["archive"] in ("none", "streamed"):
+        plain("archive_set_by", "restore_command")
+    if case["archive"] == "careful-script":                 # docs/backups.md asks for it
+        case["restore_command"] = "yes"
+    if case["archive"] != "script":
+        plain("archive_mode")
+    if case["nodes"] == "2" or case["durability"] == "async":
+        plain("synchronous_count")
+    if case["slot"] == "logical":
+        case["pg.wal_level"] = "logical"
+    if case["load"] == "none":
+        plain(*(name for name in LOAD if name != "load"))
+    first = True
+    for number in range(1, STEPS + 1):
+        plain(*(f"{number}.{name}" for name in unused(step_of(case, number), first)))
+        first = first and case[f"{number}.what"] == "nothing"
+    return case
+
+
+def unused(step, first):
+    """The draws of a step that have no effect."""
+    what = step["what"]
+    if what == "nothing":
+        return list(STEP)
+    names = ["when"] if first else []
+    if what != "alter-system":
+        names.append("statement")
+    if what in ("blackout", "switchover", "restart-all", "reinit", "config-tool", "config-set"):
+        names.append("who")
+    if what not in ("power-cut", "blackout", "cable", "partition", "deaf", "replication-cut", "freeze", "disk-hangs",
+                    "daemon-stalls", "daemon-killed"):
+        names.append("lasts_ms")
+    if step["amid"] == "large-record" and (what not in ("crash", "power-cut", "blackout", "cable", "freeze") or
+                                           what != "blackout" and step["who"] != "primary"):
+        names.append("amid")    # only a sudden end of the primary leaves a record unfinished
+    return names
+
+
+def step_of(case, number):
+    return {"number": number, **{name: case[f"{number}.{name}"] for name in ("what", *STEP)}}
+
+
+def steps(case):
+    return [step for number in range(1, STEPS + 1) if (step := step_of(case, number))["what"] != "nothing"]
+
+
+def unusual(case):
+    """The values that are not plain."""
+    return {name: value for name, value in case.items() if value != PLAIN[name]}
+
+
+def text(case):
+    """What parse() reads back."""
+    return "".join(f"{name}={value}\n" for name, value in unusual(case).items())
+
+
+def brief(case):
+    """One line for people."""
+    events = " ".join(("; " if step["when"] == "whole" else f"-{step['when']}-> ") + step["what"] for step in steps(case))
+    return (f"pg{case['major']} {case['nodes']}{'+w' if case['witness'] == 'yes' else ''} {case['durability']}, "
+            f"archive {case['archive']}, load {case['load']}{events.replace(' ;', ';')}")

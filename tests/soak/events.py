@@ -1,0 +1,268 @@
+"""What can happen to a cluster. An event gets the play, its node and its step. It returns what ends the harm, if that lasts.
+
+No event waits for its consequences: the next one may be due in their midst.
+"""
+
+import contextlib
+import os
+import signal
+
+from place import send
+from session import Session
+from shell import Failure, now_us, wait_for
+
+EVENTS = {}
+ASK_S = 1
+TEAR_S = 0.4    # well below failure_timeout
+UNDONE_S = 5
+BACKUP_S = 8
+STATEMENTS = {"reset-all": "RESET ALL", "primary_conninfo": "SET primary_conninfo = ''",
+              "restart_after_crash": "SET restart_after_crash = on",
+              "synchronous_standby_names": "SET synchronous_standby_names = ''"}
+
+
+def event(estimate=None, planned=False):
+    """estimate: the key of status that covers this event on the primary. planned: it may lose nothing, also with async."""
+    def register(function):
+        function.estimate, function.planned = estimate, planned
+        EVENTS[function.__name__.replace("_", "-")] = function
+        return function
+    return register
+
+
+def signal_all(pids, number):
+    for pid in filter(None, pids):
+        send(pid, number)
+
+
+def stop_for_now(pids):
+    signal_all(pids, signal.SIGSTOP)
+    return lambda: signal_all(pids, signal.SIGCONT)
+
+
+def revive(node):
+    """What a boot, or the service manager, does."""
+    if node.daemon_runs():
+        return
+    if node.host.pids():
+        node.start_daemon()
+    else:
+        node.boot()
+
+
+def operate(node, *words):
+    """rmctl may refuse, or be cut off by the next event."""
+    if node.daemon_runs():
+        node.host.start([node.cluster.program("rmctl"), "-f", node.conf, *words], "operator.log")
+
+
+# --- deaths ---
+
+@event(estimate="crash_failover_ms")
+def crash(_play, node, _step):
+    signal_all([node.postmaster(), *node.postgres_pids()], signal.SIGKILL)
+
+
+@event(estimate="crash_failover_ms")
+def backend_killed(_play, node, _step):
+    """As the kernel does when memory is short."""
+    signal_all(node.processes("checkpointer"), signal.SIGKILL)
+
+
+@event()
+def stopped_by_hand(_play, node, _step):
+    signal_all([node.postmaster()], signal.SIGINT)
+
+
+@event(estimate="host_failover_ms")
+def power_cut(_play, node, _step):
+    node.host.kill()
+    return lambda: revive(node)
+
+
+@event()
+def blackout(play, _node, _step):
+    for node in play.cluster.nodes:
+        node.host.freeze()
+    for node in play.cluster.nodes:
+        node.host.kill()
+    return lambda: [revive(node) for node in play.cluster.nodes]
+
+
+@event()
+def daemon_killed(_play, node, _step):
+    if node.daemon_runs():
+        node.daemon.kill()
+    return lambda: revive(node)
+
+
+@event()
+def daemon_restarted(play, node, _step):
+    if node.daemon_runs():
+        daemon = node.daemon
+        daemon.terminate()
+        play.later(lambda: daemon.poll() is not None, lambda: node.daemon is daemon and node.host.pids() and node.start_daemon())
+    return lambda: revive(node)
+
+
+# --- the network ---
+
+@event(estimate="host_failover_ms")
+def cable(_play, node, _step):
+    node.host.link(False)
+    return lambda: node.host.link(True)
+
+
+@event(estimate="host_failover_ms")
+def partition(play, node, _step):
+    """Clients still reach the node."""
+    node.host.cut([other.host for other in play.cluster.others(node)])
+    return node.host.heal
+
+
+@event()
+def deaf(play, node, _step):
+    node.host.cut([other.host for other in play.cluster.others(node)], outbound=False)
+    return node.host.heal
+
+
+@event()
+def replication_cut(play, node, step):
+    """Only two hosts do not reach each other."""
+    others = [other for other in play.cluster.data_nodes if other is not node]
+    node.host.cut([others[int(step["which"]) % len(others)].host])
+    return node.host.heal
+
+
+# --- stalls ---
+
+@event(estimate="host_failover_ms")
+def freeze(play, node, _step):
+    node.host.freeze()
+    return lambda: play.thaws.append((node.name, node.host.thaw()))
+
+
+@event()
+def disk_hangs(_play, node, _step):
+    node.host.hang_disk()
+    return node.host.free_disk
+
+
+@event()
+def daemon_stalls(_play, node, _step):
+    return stop_for_now([node.daemon.pid] if node.daemon_runs() else [])
+
+
+# --- operators and their tools ---
+
+@event(planned=True)
+def switchover(play, _node, step):
+    target = play.standby(step)
+    operate(target, "switchover", target.name)
+
+
+@event(planned=True)
+def restart(_play, node, _step):
+    operate(node, "restart")
+
+
+@event(planned=True)
+def restart_all(_play, node, _step):
+    operate(node, "restart", "--all", "--force")
+
+
+@event(planned=True)
+def reinit(play, node, step):
+    operate(node, "node", "reinit", play.standby(step).name)
+
+
+@event(planned=True)
+def config_set(_play, node, step):
+    operate(node, "config", "set", "--postgresql", "work_mem", f"{step['number']}MB")
+
+
+@event(planned=True)
+def sessions_ended(_play, node, _step):
+    """pg_terminate_backend() for each row of pg_stat_activity with a user."""
+    signal_all([pid for user in ("walsender", "repmgr", "writer") for pid in node.processes(user)], signal.SIGTERM)
+
+
+@event(planned=True)
+def config_tool(play, _node, _step):
+    """Ansible or Puppet puts its postgresql.conf back on each running server, and reloads."""
+    for node in play.cluster.data_nodes:
+        if (postmaster := node.postmaster()) and not node.host.frozen:
+            path = os.path.join(node.data, "postgresql.conf")
+            with contextlib.suppress(FileNotFoundError):    # a clone has just taken the directory away
+                with open(f"{path}.tool", "w", encoding="utf-8") as file:
+                    file.write(play.cluster.operators_conf)
+                os.chown(file.name, *node.host.place.owner)
+                os.replace(file.name, path)
+            send(postmaster, signal.SIGHUP)
+
+
+@event(planned=True)
+def alter_system(play, node, step):
+    """Who turns the synchronous standbys off gives durability up until raftmgrd has undone it. No harm comes meanwhile."""
+    gives_up = step["statement"] == "synchronous_standby_names"
+    if gives_up and not play.calm:
+        return
+    try:
+        with Session(node, timeout_s=ASK_S) as session:
+            session.sql(f"ALTER SYSTEM {STATEMENTS[step['statement']]}")
+            session.sql("SELECT pg_reload_conf()")
+    except Failure as refusal:
+        play.tell(str(refusal))
+        return
+    if gives_up:
+        play.until(lambda: False, ASK_S)    # the manual gives raftmgrd a second
+        play.until(play.is_settled, UNDONE_S, 0.2)
+
+
+# --- what the primary is busy with when the event comes. Each returns what has to follow the event, if anything ---
+
+def in_background(node, statement):
+    session = Session(node, timeout_s=ASK_S, name="chore")
+    session.send(b"Q", statement.encode() + b"\0")
+    return session.close
+
+
+def amid_large_record(node):
+    """Stops the time at which a record has filled a segment, which the standbys have, and its end is still in memory."""
+    with Session(node, timeout_s=TEAR_S, name="chore") as session:
+        segment, buffers = (int(session.value(f"SELECT pg_size_bytes(current_setting('{name}'))"))
+                            for name in ("wal_segment_size", "wal_buffers"))
+        senders = node.processes("walsender")
+        go_on = stop_for_now([pid for pid in node.postgres_pids() if pid not in (session.pid, *senders)])
+        with contextlib.suppress(Failure):  # one of the stopped processes may hold a lock: then the record is not torn
+            begin = int(session.value("SELECT pg_current_wal_insert_lsn() - '0/0'"))
+            end = (begin // segment + 1) * segment
+            session.sql(f"SELECT pg_logical_emit_message(false, 'soak', repeat(repeat('x', 1024), "
+                        f"{(end - begin + buffers) // 1024 + 64}))")
+            signal_all(senders, signal.SIGUSR1)
+            behind = f"SELECT 1 FROM pg_stat_replication WHERE application_name ~ '^n[0-9]' AND flush_lsn - '0/0' < {end}"
+            wait_for("the standbys", lambda: not session.sql(behind), TEAR_S, 0.005)
+    return go_on
+
+
+def amid_base_backup(node):
+    """It is slow, and its program gives up after a while."""
+    cluster = node.cluster
+    folder = cluster.client.mkdir(f"backup-{now_us()}")
+    cluster.client.start(["timeout", str(BACKUP_S), os.path.join(cluster.pg, "pg_basebackup"), "-D", folder, "-Ft", "-X", "none",
+                          "-c", "fast", "--max-rate=1M", "-d", f"{node.conninfo} password={cluster.password}"], "backup.log")
+    wait_for("the backup", lambda: node.sql("SELECT 1 FROM pg_stat_progress_basebackup", timeout_s=ASK_S), ASK_S)
+
+
+def amid_new_segment(node):
+    node.sql("SELECT pg_switch_wal()", timeout_s=ASK_S)
+
+
+AMID = {
+    "nothing": lambda node: None,
+    "large-record": amid_large_record,
+    "checkpoint": lambda node: in_background(node, "CHECKPOINT"),
+    "vacuum-full": lambda node: in_background(node, "VACUUM FULL bulk, live_rows, pg_attribute"),
+    "new-segment": amid_new_segment,
+    "base-backup": amid_base_backup,
+}

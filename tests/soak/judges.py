@@ -1,0 +1,142 @@
+"""What must hold after a case. The judges read the writers' records, the servers' tables and the estimate of status.
+
+Each raises Failure. controls.py shows that each notices its kind of damage.
+"""
+
+import collections
+import glob
+import os
+import signal
+
+import outages
+from acks import overlap_us, wait_caught_up
+from backups import Archive
+from events import EVENTS
+from majors import DIGESTS, QUERY_S
+from session import Session
+from shell import Failure
+from trial import LAG_BYTES, ROW_BYTES, THAW_OVERLAP_US
+
+LAST_LEASE_US = 5_000_000   # as in trial.py
+AMCHECK_MAJOR = 14
+BTREES = ("SELECT bt_index_check(c.oid, true) FROM pg_class c JOIN pg_am a ON a.oid = relam"
+          " WHERE amname = 'btree' AND relkind = 'i' AND relpersistence = 'p'")
+
+
+def ids_on(node):
+    return {int(number) for number, in node.sql("SELECT id FROM live_rows", database="app", timeout_s=QUERY_S)}
+
+
+def come_to_rest(play):
+    """Ends the load and its prepared transactions. Returns the primary."""
+    play.clients.stop()
+    primary = play.cluster.wait_primary()
+    for node in play.cluster.data_nodes:
+        if node.in_recovery() is not None:
+            node.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name IN ('chore', 'writer')")
+    with Session(primary) as session:
+        session.sql("SET synchronous_commit = local")   # the cluster may not be whole
+        play.clients.commit_prepared(session)
+        session.sql("SELECT pg_logical_emit_message(true, 'soak', 'the end')")
+    return primary
+
+
+def rows(play, primary):
+    """Each acknowledged row is on the last primary. With async, a primary that has failed may lose its last ones."""
+    acks, stored = play.clients.acks(), ids_on(primary)
+    lost = collections.defaultdict(list)
+    for row in acks:
+        if row.id not in stored:
+            lost[row.host, row.timeline].append(row)
+    may_lose = play.cluster.durability == "async" and not all(EVENTS[step["what"]].planned for step in play.steps)
+    for (host, timeline), gone in lost.items():
+        what = f"{len(gone)} rows that {host} has acknowledged on timeline {timeline} are not on {primary.name}"
+        reign = [row for row in acks if (row.host, row.timeline) == (host, timeline)]
+        last_us = max(row.sent_us for row in reign)
+        bound = LAG_BYTES // ROW_BYTES + sum(row.sent_us >= last_us - LAST_LEASE_US for row in reign)
+        if not may_lose or len(gone) > bound:
+            raise Failure(f"{what}: {[row.id for row in gone[:5]]}")
+        if not glob.glob(play.cluster.node(host).host.path("state", "diverged", "*")) and \
+                not any(step["what"] == "reinit" for step in play.steps):
+            raise Failure(f"{what}, and {host} has not kept their WAL")
+        play.tell(f"within the bound of async: {what}")
+
+
+def one_writer(play, _primary):
+    """No two servers acknowledge at once. With async, one that thaws without the module may, until its guard runs."""
+    cluster = play.cluster
+    excused = cluster.durability == "async" and not cluster.has_module
+    acks = [row for row in play.clients.acks() if not (excused and any(
+        row.host == host and 0 <= row.sent_us - moment < THAW_OVERLAP_US for host, moment in play.thaws))]
+    certain, _, witness = overlap_us(acks)
+    if certain:
+        raise Failure(witness)
+
+
+def equal(play, primary):
+    """All nodes have the same rows."""
+    wait_caught_up(play.cluster, play.cluster.data_nodes)
+    query = DIGESTS.format(schemas="public")
+    wanted = dict(primary.sql(query, database="app", timeout_s=QUERY_S))
+    for node in play.cluster.data_nodes:
+        has = dict(node.sql(query, database="app", timeout_s=QUERY_S))
+        if different := sorted(name for name in {*wanted, *has} if wanted.get(name) != has.get(name)):
+            raise Failure(f"{node.name} has other rows than {primary.name} in {different}")
+
+
+def amcheck(play, _primary):
+    """Tables and indexes of each node are sound."""
+    cluster = play.cluster
+    for node in cluster.data_nodes:
+        if cluster.major < AMCHECK_MAJOR:
+            node.sql(BTREES, database="app", timeout_s=QUERY_S)
+        else:
+            node.host.run([os.path.join(cluster.pg, "pg_amcheck"), "-h", node.host.path("sockets"), "-p", str(node.pg_port),
+                           "-U", "postgres", "--heapallindexed", "-d", "app"], timeout_s=QUERY_S)
+
+
+def restore(play, primary):
+    """The base backup and the archive give each acknowledged row that the primary has."""
+    archive = play.cluster.archive
+    if isinstance(archive, Archive):
+        wanted = {row.id for row in play.clients.acks()} & ids_on(primary)
+        try:
+            archive.catch_up(primary)
+        finally:
+            play.followed += archive.followed
+        if lost := wanted - ids_on(archive.restore()):
+            raise Failure(f"the restore lacks {len(lost)} of {len(wanted)} acknowledged rows")
+
+
+def outage(play, _primary):
+    """No outage is longer than twice the estimate."""
+    if over := [outages.describe(each) for each in play.outages if outages.too_long(each)]:
+        raise Failure("; ".join(over))
+
+
+def daemons(play, _primary):
+    """No daemon has ended but by the case's signals."""
+    for node in play.cluster.nodes:
+        for daemon in node.daemons:
+            if daemon.poll() not in (None, 0, -signal.SIGKILL, -signal.SIGTERM):
+                raise Failure(f"a daemon of {node.name} has ended with {daemon.returncode}")
+
+
+def verdicts(play):
+    """Plays the case. Returns the complaints by the name of the judge."""
+    found = {}
+
+    def ask(name, function, *arguments):
+        try:
+            return function(*arguments)
+        except Failure as failure:
+            found.setdefault(name, str(failure))
+            return None
+    ask("whole", play.run)
+    whole = not found
+    for node in play.cluster.nodes if found else ():
+        ask("whole", lambda node=node: play.tell(f"status on {node.name}: {node.status_text()}"))
+    primary = ask("whole", come_to_rest, play)
+    for judge in (one_writer, outage, daemons, *[rows] * bool(primary), *(equal, amcheck, restore) * (whole and bool(primary))):
+        ask(judge.__name__.replace("_", "-"), judge, play, primary)
+    return found

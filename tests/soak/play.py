@@ -1,0 +1,250 @@
+"""Lets the steps of a case happen to its cluster, each at its cue, and ends each harm again."""
+
+import contextlib
+import re
+import time
+
+import draws
+from clients import Clients
+from events import AMID, EVENTS, revive, stop_for_now
+from outages import Outage
+from shell import Failure, now_us
+from trial import SETTLE_S
+
+TICK_S = 0.01
+CUE_S = 4           # a cue that does not come by then is left out: the step before has had no such effect
+HARM_S = 3.5        # a harm that "lasts long" ends when another node writes, or after this time
+HOLD_S = 3          # at most
+HOLD_AFTER_US = 300_000     # after a failover has begun
+ESTIMATE_S = 5      # votes move for a while after a change
+ADVICE_S = 20       # so long a cluster may try by itself
+# What the daemons log (docs/reference/events.md).
+CUES = {"fence": r"command=(fence|switchover) ", "elect": r"command=elect ", "promotion": r'pg\.action .*action="promote"',
+        "rejoin": r'pg\.action .*action="(rewind|clone|start as standby)'}
+# The commands of status that an operator runs without thinking twice. None gives data up.
+ADVICE = re.compile(r"rmctl (node reinit n\d|restart n\d|failover start-alone)")
+
+
+class Logs:
+    """What the daemons write from now on."""
+
+    def __init__(self, cluster):
+        self.read = {node.host.path("daemon.log"): 0 for node in cluster.nodes}
+        self.text = ""
+        self.has("")
+        self.text = ""
+
+    def has(self, pattern):
+        for path, size in self.read.items():
+            with open(path, "rb") as file:
+                file.seek(size)
+                new = file.read()
+            new = new[:new.rfind(b"\n") + 1]
+            self.read[path] += len(new)
+            self.text += new.decode(errors="replace")
+        return re.search(pattern, self.text)
+
+
+class Play:
+    """One thread does it all: what is due later is done while it waits."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.steps = draws.steps(cluster.case)
+        self.settle_s = SETTLE_S
+        self.begun_us = now_us()
+        self.clients = Clients(cluster)
+        self.due = []           # (condition, action)
+        self.harms = []         # what ends each harm that lasts until the repair
+        self.calm = True        # nothing has happened since the cluster was whole
+        self.outage = None      # the one that goes on
+        self.outages = []
+        self.thaws = []         # (node name, moment)
+        self.followed = []      # what status has advised
+        self.amiss = ""
+        self.logs = Logs(cluster)
+        self.last = self.last_primary = cluster.primary()
+        self.last_us = self.begun_us
+
+    def tell(self, text):
+        moment = time.time()
+        with open(self.cluster.client.path("..", "story"), "a", encoding="utf-8") as file:
+            file.write(f"{time.strftime('%H:%M:%S', time.gmtime(moment))}.{int(moment % 1 * 1000):03} {text}\n")
+
+    # --- waiting ---
+
+    def later(self, condition, action):
+        self.due.append((condition, action))
+
+    def tick(self):
+        for entry in [entry for entry in self.due if entry[0]()]:
+            self.due.remove(entry)
+            entry[1]()
+        if self.outage and self.outage.watch(self.clients.acks()):
+            self.close_outage()
+
+    def close_outage(self):
+        if self.outage:
+            if not self.outage.result:
+                self.outage.end(now_us(), False)
+            self.outages.append(self.outage.result)
+            self.tell(f"outage: {self.outage.result}")
+        self.outage = None
+
+    def until(self, condition, deadline_s, poll_s=TICK_S):
+        """Returns whether the condition has come true in time."""
+        end, asked = time.monotonic() + deadline_s, 0
+        while True:
+            self.tick()
+            if time.monotonic() >= asked + poll_s:
+                if condition():
+                    return True
+                asked = time.monotonic()
+            if time.monotonic() >= end:
+                return False
+            time.sleep(TICK_S if self.due or poll_s == TICK_S else 4 * TICK_S)
+
+    def wait_writes(self):
+        """Until the last step has had its effect on the writers, if it has any."""
+        self.until(lambda: not self.outage, SETTLE_S, 0.03)
+        moved = self.last is self.last_primary and self.harms or self.logs.has(CUES["fence"])
+        self.until(lambda: sum(row.sent_us > self.last_us and not (moved and row.host == self.last_primary.name)
+                               for row in self.clients.acks()) >= 10, HARM_S, 0.05)
+
+    # --- a whole cluster ---
+
+    def is_settled(self):
+        try:
+            return self.cluster.settled()
+        except Failure as failure:
+            self.amiss = str(failure)
+            return False
+
+    def repair(self):
+        """What a person does who repairs hosts and cables, and nothing else."""
+        self.close_outage()
+        self.until(lambda: not self.due, SETTLE_S)
+        if self.harms:
+            self.tell("all is repaired")
+        while self.harms:
+            self.harms.pop()()
+        for node in self.cluster.nodes:
+            revive(node)
+
+    def follow_advice(self):
+        for node in self.cluster.nodes:
+            for advice in set(ADVICE.findall(node.status_text())) - set(self.followed):
+                self.followed.append(advice)
+                self.tell(f"status on {node.name} advises: rmctl {advice}")
+                self.tell(node.rmctl(*advice.split(), check=False, timeout_s=2 * SETTLE_S).stderr.strip())
+
+    def make_whole(self):
+        """Raises Failure if the cluster does not become whole, by itself or by what status advises."""
+        self.clients.rest()
+        self.repair()
+        self.until(lambda: all(child.poll() is not None for node in self.cluster.nodes for child in node.host.children
+                               if self.cluster.program("rmctl") in child.args), self.settle_s, 0.05)
+        if not self.until(self.is_settled, min(ADVICE_S, self.settle_s), 0.2):
+            self.follow_advice()
+            if not self.until(self.is_settled, self.settle_s - ADVICE_S, 1):
+                raise Failure(f"not whole {self.settle_s} s after the repair: {self.amiss}")
+        self.clients.wake()
+        moment = now_us()
+        for writer in self.clients.remote:
+            if not self.until(lambda writer=writer: any(row.sent_us > moment for row in writer.acks()), self.settle_s, 0.05):
+                raise Failure(f"the cluster looks whole, but {writer.name} gets no commit through")
+        self.clients.rest()
+        self.calm = True
+        self.tell("the cluster is whole")
+
+    def estimates(self):
+        return (self.cluster.status() or {}).get("survivable") or {}
+
+    def wait_ready(self):
+        """A cluster that can survive a loss gets the time to say so."""
+        case = self.cluster.case
+        needs = 1 + (int(case["synchronous_count"]) if case["durability"] == "strict" else 0)
+        if len(self.cluster.nodes) > 2 and len(self.cluster.data_nodes) > needs:
+            self.until(lambda: self.estimates().get("one_more_failure"), ESTIMATE_S, 0.2)
+
+    # --- a step ---
+
+    def standby(self, step):
+        standbys = [node for node in self.cluster.data_nodes if node is not self.last_primary]
+        return standbys[int(step["which"]) % len(standbys)]
+
+    def wait_cue(self, step):
+        when = step["when"]
+        if when in ("whole", "writes", "rejoin") and not self.calm:
+            self.wait_writes()
+        if when == "whole":
+            self.make_whole()
+            self.wait_ready()
+        elif when == "rejoin":
+            self.logs = Logs(self.cluster)
+            harmed = bool(self.harms)
+            self.repair()
+            self.until(lambda: self.logs.has(CUES[when]), CUE_S if harmed else 0.5)
+        elif when in CUES:
+            self.until(lambda: self.logs.has(CUES[when]), CUE_S if self.last is self.last_primary else 0.5)
+        self.until(lambda: False, int(step["after_ms"]) / 1000)
+
+    def hold(self, step):
+        """A part of a standby stands still until a failover has begun, so that it reports after the others."""
+        node, part = self.standby(step), step["hold"]
+        pids = {"postmaster": [node.postmaster()], "daemon": [node.daemon.pid] * node.daemon_runs()}.get(part)
+        go_on = stop_for_now(node.processes(part) if pids is None else pids)
+        self.tell(f"the {part} of {node.name} is held")
+        logs, last_us = Logs(self.cluster), now_us() + HOLD_S * 1_000_000
+
+        def release_soon():
+            moment = min(now_us() + HOLD_AFTER_US, last_us)
+            self.later(lambda: now_us() >= moment, go_on)
+        self.later(lambda: logs.has(CUES["fence"]) or now_us() >= last_us, release_soon)
+
+    def choose(self, step):
+        self.last_primary = self.cluster.primary() or self.last_primary
+        return {"primary": lambda: self.last_primary, "standby": lambda: self.standby(step), "last": lambda: self.last,
+                "leader": lambda: self.cluster.leader() or self.last}[step["who"]]()
+
+    def expect_outage(self, step, node):
+        """Status estimates the loss of the primary alone, from a cluster as it is now, for as long as a failover takes."""
+        key = EVENTS[step["what"]].estimate
+        if key and self.calm and node is self.last_primary and step["hold"] == "nothing" and step["lasts_ms"] == "long":
+            if estimate_ms := self.estimates().get(key):
+                return Outage(step, node, estimate_ms)
+        return None
+
+    def happen(self, step):
+        self.wait_cue(step)
+        node = self.choose(step)
+        self.close_outage()
+        outage = self.expect_outage(step, node)
+        self.logs = Logs(self.cluster)
+        afterwards = None
+        with contextlib.suppress(Failure):  # there may be no primary now
+            afterwards = AMID[step["amid"]](self.last_primary)
+        if step["hold"] != "nothing":
+            self.hold(step)
+        if outage:
+            outage.begin()
+        undo = EVENTS[step["what"]](self, node, step)
+        self.outage, self.last, self.last_us, self.calm = outage, node, now_us(), False
+        self.tell(f"step {step['number']}: {step['what']} on {node.name}, amid {step['amid']}; "
+                  f"the primary is {self.last_primary.name}")
+        if afterwards:
+            afterwards()
+        self.clients.wake()
+        if undo and step["lasts_ms"] == "long":
+            self.harms.append(undo)
+        elif undo:
+            end_us = self.last_us + int(step["lasts_ms"]) * 1000
+            self.later(lambda: now_us() >= end_us, undo)
+
+    def run(self):
+        """Raises Failure if the cluster does not become whole."""
+        self.clients.main.wait_acks(5)
+        for step in self.steps:
+            self.happen(step)
+        self.wait_writes()
+        self.make_whole()

@@ -1,0 +1,85 @@
+"""A superuser's session over a node's Unix socket. A case asks hundreds of questions, and psql would cost ten times more."""
+
+import socket
+import struct
+
+from shell import Failure
+
+PROTOCOL = 3 << 16
+
+
+class Session:
+    """Simple queries only, and logins by `trust`. Each error, timeout or broken connection is a Failure."""
+
+    def __init__(self, node, database="app", timeout_s=10, name="soak"):
+        self.node = node
+        self.warned = False     # the last query got a WARNING
+        self.pid = None
+        self.socket = socket.socket(socket.AF_UNIX)
+        self.socket.settimeout(timeout_s)
+        self.input = self.socket.makefile("rb")
+        login = struct.pack("!I", PROTOCOL) + f"user\0postgres\0database\0{database}\0application_name\0{name}\0\0".encode()
+        try:
+            self.socket.connect(node.host.path("sockets", f".s.PGSQL.{node.pg_port}"))
+            self.send(b"", login)
+            self.answer()
+        except (OSError, Failure) as error:
+            self.close()
+            raise Failure(f"no session on {node.name}: {error}") from error
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
+
+    def close(self):
+        try:
+            self.socket.settimeout(0)
+            self.send(b"X", b"")
+        except OSError:
+            pass    # the server has gone first
+        self.input.close()
+        self.socket.close()
+
+    def send(self, kind, body):
+        self.socket.sendall(kind + struct.pack("!I", len(body) + 4) + body)
+
+    def answer(self):
+        rows, error = [], None
+        self.warned = False
+        while len(head := self.input.read(5)) == 5:
+            kind, body = head[:1], self.input.read(struct.unpack("!I", head[1:])[0] - 4)
+            if kind == b"D":
+                rows.append(columns(body))
+            elif kind == b"K":
+                self.pid = struct.unpack_from("!I", body)[0]
+            elif kind in (b"E", b"N"):
+                fields = {field[:1]: field[1:].decode(errors="replace") for field in body.split(b"\0")}
+                self.warned |= fields.get(b"V") == "WARNING"
+                error = error or (fields.get(b"M") if kind == b"E" else None)
+            elif kind == b"Z" and not error:
+                return rows
+            elif kind == b"Z":
+                break
+        raise Failure(error or "the server has closed the connection")
+
+    def sql(self, query):
+        """Rows as lists of text; NULL is empty."""
+        try:
+            self.send(b"Q", query.encode() + b"\0")
+            return self.answer()
+        except (OSError, struct.error, Failure) as error:
+            raise Failure(f"{self.node.name}: {query[:100]}: {error}") from error
+
+    def value(self, query):
+        return self.sql(query)[0][0]
+
+
+def columns(body):
+    values, at = [], 2
+    for _ in range(struct.unpack_from("!H", body)[0]):
+        length = max(struct.unpack_from("!i", body, at)[0], 0)
+        values.append(body[at + 4:at + 4 + length].decode(errors="replace"))
+        at += 4 + length
+    return values

@@ -1,0 +1,12 @@
+# The seeded search on real servers: docs/internals/soak.md.
+
+.PHONY: soak soak-controls
+
+# Without SEEDS: the kept cases, and 20 seeds from SEED on.
+SEEDS ?= kept $(SEED)-$(shell expr $(SEED) + 19)
+
+soak: all helpers ## a seeded search on real servers (root): SEEDS=1-300, or a file of draws; ARGS=--help lists the rest
+	@exec tests/soak/run --jobs $(CLUSTERS) $(ARGS) $(SEEDS)
+
+soak-controls: all helpers ## each judge of `make soak` notices damage that is done on purpose
+	@exec tests/soak/run --jobs $(CLUSTERS) --controls
