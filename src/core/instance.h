@@ -67,8 +67,9 @@ struct pg_action {
     uint32_t dropped_count;
     char dropped[MEMBERS_MAX][NAME_SIZE];   /* SLOTS: of removed nodes */
     struct connection_id foreign_walsender; /* SLOTS: a foreign connection to terminate; pid 0: none */
-    bool strange; /* CLONE: the old data belongs to another PostgreSQL system: its settings files are not kept */
-    bool cut_wal; /* START_STANDBY: if pg_status.needs_wal, the WAL from `end` on is removed before the start */
+    bool strange;       /* CLONE: the old data belongs to another PostgreSQL system: its settings files are not kept */
+    bool cut_wal;       /* START_STANDBY: if pg_status.needs_wal, the WAL from `end` on is removed before the start */
+    struct lsn torn_at; /* START_STANDBY: the torn record at this end of WAL is removed before the start; 0: none */
     bool once; /* CLONE: refused (ERR_REJOIN) while data set aside by an earlier clone under this token still exists */
 };
 

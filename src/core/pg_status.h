@@ -105,10 +105,12 @@ struct pg_status {
     uint32_t programs_major; /* of this host's PostgreSQL programs, 0 = unknown */
     int64_t postmaster_started_us;
 
-    struct timeline timeline; /* of the last record on disk */
+    struct timeline timeline; /* of the last whole record on disk */
     struct history history;   /* of that timeline */
-    struct lsn end;           /* PRIMARY: pg_current_wal_flush_lsn; STANDBY: greatest of flushed and replayed; STOPPED:
-                                 latest checkpoint's position, a lower bound */
+    struct lsn end;           /* PRIMARY: pg_current_wal_flush_lsn, which may lie within a record; STANDBY: of the last
+                                 whole record; STOPPED: latest checkpoint's position, a lower bound */
+    struct lsn torn_end;      /* STANDBY, STOPPED with end_final: a record that begins at `end` is there up to here. If
+                                 its timeline ends before that, the server waits for the rest for ever. 0: none */
     bool end_final;           /* STANDBY without receiver and startup waiting for more WAL: `end` is the end of WAL on
                                  disk. STOPPED: likewise, after a clean shutdown of a primary or a STOP with read_end */
     bool needs_wal;           /* STARTING, STOPPED: a rewound or restored server needs WAL to become consistent */

@@ -306,7 +306,8 @@ static void report_postgres(struct manager *manager, struct report *report)
     report->version_number = pg->version_number;
     report->timeline = pg->timeline;
     report->history = pg->history;
-    report->end = pg->end;
+    /* A standby passes a torn record on, so those that would follow it before its promotion have to know. */
+    report->end = manager->cluster.operation.kind == OPERATION_FAILOVER ? lsn_max(pg->end, pg->torn_end) : pg->end;
     report->stored = pg->stored;
     report->replayed = pg->replayed;
     report->receiver_streaming = pg->receiver && pg->receiver_streaming;

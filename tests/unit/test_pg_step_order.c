@@ -26,6 +26,7 @@ static const struct {
     { ACT_START_STANDBY, "waiting for dpkg\n"
                          "checking the data directory\n"
                          "removing WAL that the primary may not have\n"
+                         "removing a torn record\n"
                          "making standby.signal\n"
                          "writing the settings file\n"
                          "writing pg_hba.conf for the agent only\n"

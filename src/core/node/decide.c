@@ -4,7 +4,6 @@
  * The order matters. A server that may not write is stopped before anything else is considered. A fence comes before
  * any role. The role comes from the committed state, never from the state in which PostgreSQL happens to be (G2, G7).
  */
-#include "core/log/generation.h"
 #include "core/node/node.h"
 
 #define HOST_STOP_FAST_US INT64_C(20000000) /* limit for a fast shutdown: systemd kills everything after 90 s */
@@ -80,8 +79,7 @@ void node_conf_from(const struct node_turn *turn, const struct member *from, str
     (void)text_copy(conf->name, sizeof conf->name, turn->self->name);
     conf->source = mix_text(mix_text(14695981039346656037u, conf->upstream_conninfo), conf->name);
     member_slot(turn->self, conf->slot);
-    /* The archive has the WAL that a restore has cut off, and an old timeline's history in place of a placeholder. */
-    conf->no_archive = generation_awaits_timeline(turn->cluster, turn->self, turn->view->pg.timeline);
+    conf->no_archive = node_shuns_archive(turn);
     conf->source += conf->no_archive;
 }
 

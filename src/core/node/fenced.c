@@ -147,6 +147,16 @@ static void fenced_copy_wal(struct node_turn *turn, const struct member *from)
     node_because(turn, WHY_FENCED_COPY_WAL, detail);
 }
 
+/* The other standby may be on a later timeline. */
+static bool fenced_drops_torn_record(struct node_turn *turn, const struct member *from)
+{
+    const struct report *report = turn->view->reports[from - turn->cluster->members];
+    struct pg_conf conf;
+
+    node_conf_detached(turn, &conf);
+    return report && node_drops_torn_record(turn, &report->history, &conf);
+}
+
 /*
  * Only the daemon of the old primary has failed: its server may go on until its guard stops it. This standby goes on
  * receiving until then. If it disconnected now, commits would wait for it, or be lost with durability = async (R43).
@@ -186,6 +196,8 @@ void node_fenced_standby(struct node_turn *turn)
         return;
     }
     turn->plan->guard = WISH_STANDBY;
+    if (from && fenced_drops_torn_record(turn, from))
+        return;
     if (from && turn->view->pg.state == PG_STANDBY && turn->view->pg.conf_present)
         fenced_copy_wal(turn, from);
     else if (receives_last_wal(turn))

@@ -26,23 +26,34 @@ static bool written_off(const struct node_turn *turn)
 static bool standby_is_attached(const struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
+    const struct report *primary = node_primary_report(turn);
+    /* It has followed before the promotion, or has used the archive. Only the primary's history shows the real fork. */
+    bool beyond = primary && pg->state == PG_STANDBY && !pg->from_files && pg->timeline.no != 0 &&
+                  history_leaves_before(&primary->history, pg->timeline, pg->end);
     /* A server that was promoted by hand has WAL of its own, even if its settings name the primary. */
     bool own_way = !cluster_owns_wal(turn->cluster, &pg->history, pg->timeline) ||
                    pg->timeline.no > turn->cluster->primary.timeline.no || (pg->state == PG_STOPPED && pg->was_primary);
 
-    return !own_way && !written_off(turn) && !directory_is_unpermitted(turn->view->directory) &&
+    return !own_way && !beyond && !written_off(turn) && !directory_is_unpermitted(turn->view->directory) &&
            node_follows(turn->cluster, pg);
 }
 
-/* The election has already compared the WAL that this standby reported under the fence. */
+/*
+ * The election has already compared the WAL that this standby reported under the fence. But if it or the winner has a
+ * torn record behind the elected position, only the promotion shows whether that stays torn.
+ */
 static bool compared_by_election(const struct node_turn *turn)
 {
     const struct fence_report *report = &turn->view->fence;
     const struct primary *primary = &turn->cluster->primary;
+    const struct report *winner = turn->view->primary;
 
+    if (winner && winner->pg_state == PG_STANDBY && lsn_cmp(winner->end, primary->position) > 0)
+        return false;
     return token_is(report->token, primary->token) && report->data &&
            directory_is(report->directory, turn->view->directory) && report->timeline.no == primary->from_timeline.no &&
-           lsn_cmp(report->end, primary->position) <= 0 && lsn_cmp(report->end, turn->view->pg.end) == 0;
+           lsn_cmp(lsn_max(report->end, turn->view->pg.torn_end), primary->position) <= 0 &&
+           lsn_cmp(report->end, turn->view->pg.end) == 0;
 }
 
 const struct report *node_primary_report(const struct node_turn *turn)
@@ -461,6 +472,19 @@ static bool standby_replace_data(struct node_turn *turn)
     return true;
 }
 
+/* Its WAL lies on the primary's history, but for a part of a record. The next start follows the primary. */
+static bool standby_drops_torn_record(struct node_turn *turn)
+{
+    const struct report *primary = node_primary_report(turn);
+    struct pg_conf conf;
+
+    if (turn->view->pg.torn_end.at == 0 || !primary || repair_due(&turn->view->repair) ||
+        !(standby_is_attached(turn) || standby_compare_wal(turn) == COMPARE_FOLLOW))
+        return false;
+    node_conf_follow(turn, &conf);
+    return standby_awaits_identity(turn) || node_drops_torn_record(turn, &primary->history, &conf);
+}
+
 void node_standby(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
@@ -498,7 +522,7 @@ void node_standby(struct node_turn *turn)
                          : "its timeline does not belong to the cluster: " RUN_REINIT);
         return;
     }
-    if (standby_replace_data(turn))
+    if (standby_replace_data(turn) || standby_drops_torn_record(turn))
         return;
     switch (view->pg.state) {
     case PG_ABSENT:

@@ -44,7 +44,7 @@ static void receive_release(void *state)
 /* The server's own receiver has run since the server's start, and nothing was received for it since. */
 static bool receive_server_knows_end(const struct probe *probe)
 {
-    return probe->answer.received.at != 0 && !received_exists(probe->config->data_directory);
+    return probe->received.at != 0 && !received_exists(probe->config->data_directory);
 }
 
 /* pg_receivewal can continue where it was. If raftmgrd was away, the server may have received later segments itself. */
@@ -74,8 +74,7 @@ static int receive_begin(struct action *action, struct err *err)
     bool known = receive_server_knows_end(probe);
 
     return received_begin(action->config->data_directory, known ? probe->status.timeline : probe->wal_end.timeline,
-                          known ? lsn_max(probe->answer.received, probe->answer.replayed) : probe->wal_end.end,
-                          probe->answer.segment_bytes, err);
+                          known ? probe->status.end : probe->wal_end.end, probe->answer.segment_bytes, err);
 }
 
 static int receive_ended(struct action *action, const struct child_end *end, struct err *err)

@@ -23,11 +23,13 @@
 #include "pg/connections/programs.h"
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/last_start.h"
+#include "pg/files/received.h"
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/start_file.h"
 #include "pg/status/server_log.h"
+#include "pg/status/wal_end.h"
 #include "pg/upkeep/config_check.h"
 #include "pg/upkeep/upkeep.h"
 
@@ -71,6 +73,20 @@ static int start_cut_wal(struct action *action, struct err *err)
 
     int failed = control_read(action->config->data_directory, &control, err);
     return failed ? failed : rewound_cut_wal(action->config->data_directory, &control, err);
+}
+
+static bool start_has_torn_record(const struct action *action)
+{
+    return action->what.torn_at.at != 0;
+}
+
+/* What raftmgrd has received for a delayed standby would bring the record back. */
+static int start_drop_torn_record(struct action *action, struct err *err)
+{
+    if (!wal_end_of_stopped(action->probe) || lsn_cmp(action->probe->wal_end.end, action->what.torn_at) != 0)
+        return err_set(err, ERR_REFUSED, "the server has run since the end of its WAL was read");
+    received_forget(action->config->data_directory);
+    return rewound_cut_wal_at(action->config->data_directory, action->what.torn_at, err);
 }
 
 /* After its start as a standby, pg_control no longer shows that a server was promoted by hand (R36). */
@@ -455,6 +471,7 @@ static const struct step start_standby_steps[] = {
     { "waiting for dpkg", step_await_package, ALWAYS },
     { "checking the data directory", start_check_directory, ALWAYS },
     { "removing WAL that the primary may not have", start_cut_wal, start_cuts_wal },
+    { "removing a torn record", start_drop_torn_record, start_has_torn_record },
     { "making standby.signal", start_make_signal, ALWAYS },
     { "writing the settings file", start_write_settings, ALWAYS },
     { "writing pg_hba.conf for the agent only", start_write_hba, start_is_agent_only },

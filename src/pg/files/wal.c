@@ -239,8 +239,7 @@ bool wal_is_written(const char *data_directory, const char *name, uint64_t segme
            address == (high << 32) + low * segment_bytes;
 }
 
-/* The position after `length` bytes of a record that begins at `at`. Skips the page headers in between. */
-static uint64_t wal_record_end(uint64_t at, uint64_t length, uint64_t segment_bytes)
+uint64_t wal_record_end(uint64_t at, uint64_t length, uint64_t segment_bytes)
 {
     while (length > 0) {
         if (at % PAGE_BYTES == 0)

@@ -48,6 +48,9 @@ int control_read(const char *data_directory, struct control *ret, struct err *er
  * durably. ERR_CORRUPT: its version is not known, or its checksum is wrong. */
 int control_note_recovered(const char *data_directory, struct lsn end, struct err *err);
 
+/* The position after `length` bytes of a record that begins at `at`. Skips the page headers in between. */
+uint64_t wal_record_end(uint64_t at, uint64_t length, uint64_t segment_bytes);
+
 /* The end of the WAL record that begins at `at`, read from its segment file: where the next record may begin. */
 int wal_read_record_end(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes,
                         struct lsn *ret_end, struct err *err);

@@ -12,6 +12,7 @@
 #define PAGE_HEADER_FIRST_BYTES 40 /* the first page of a segment: XLogLongPageHeaderData */
 #define RECORD_BYTES_MAX (1U << 30)
 #define RECORD_BYTES_MIN 24 /* XLogRecord: length, transaction, previous record, info, resource manager, checksum */
+#define RECORD_PREVIOUS 8
 #define RECORD_INFO 16
 #define RECORD_MANAGER 17
 #define RECORD_SWITCH 0x40 /* XLOG_SWITCH of the resource manager 0 */

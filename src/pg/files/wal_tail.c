@@ -10,59 +10,11 @@
 #include "base/path.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
-#include "pg/files/wal_page.h"
-
-struct segments {
-    const char *data_directory;
-    struct timeline timeline;
-    uint64_t bytes; /* of each */
-};
-
-static struct path segment_path(const struct segments *segments, uint64_t at)
-{
-    char name[WAL_NAME_SIZE];
-
-    wal_name(segments->timeline, (struct lsn){ at }, segments->bytes, name);
-    return path_of("%s/pg_wal/%s", segments->data_directory, name);
-}
-
-/* ERR_NOT_FOUND: there is no such segment. */
-static int page_read(const struct segments *segments, uint64_t at, uint8_t ret_page[PAGE_BYTES], struct err *err)
-{
-    return wal_read_at(segment_path(segments, at).text, at % segments->bytes, ret_page, PAGE_BYTES, err);
-}
-
-static uint32_t page_u32(const uint8_t *page, size_t offset)
-{
-    uint32_t value;
-
-    memcpy(&value, page + offset, sizeof value);
-    return value;
-}
-
-/* Any other page is empty, or has the content of a segment that was used before. */
-static bool page_is_at(const uint8_t *page, uint64_t at)
-{
-    return memcmp(page + PAGE_ADDRESS, &at, sizeof at) == 0;
-}
+#include "pg/files/wal_pages.h"
 
 static bool page_is_empty(const uint8_t *bytes, size_t length)
 {
     return length == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, length - 1) == 0);
-}
-
-/* Its last record may be the one that fills the segment up with zeroes. That record is only a header. */
-static bool page_may_switch(const uint8_t *page, bool first)
-{
-    uint64_t continued = page_u32(page, PAGE_CONTINUED);
-    bool switches = continued > 0 && continued < RECORD_BYTES_MIN;
-    uint64_t at = (first ? PAGE_HEADER_FIRST_BYTES : PAGE_HEADER_BYTES) + (continued + 7) / 8 * 8;
-
-    while (at + RECORD_BYTES_MIN <= PAGE_BYTES && page_u32(page, at) != 0) {
-        switches = page[at + RECORD_MANAGER] == 0 && (page[at + RECORD_INFO] & 0xF0) == RECORD_SWITCH;
-        at += ((uint64_t)page_u32(page, at) + 7) / 8 * 8;
-    }
-    return switches;
 }
 
 static bool segment_is_followed(const struct segments *segments, uint64_t at)

@@ -145,7 +145,7 @@ static bool probe_take_postmaster(struct probe *probe, pid_t pid)
     probe->status.stored = (struct stored_wal){ 0 };
     pg_status_find_system(probe);
     probe->answer = (struct status_answer){ 0 };
-    probe->newest_timeline.no = 0;
+    probe->newest_timeline.no = probe->asked_for.no = 0;
     probe->wal_end.end.at = 0;
     probe->wal_end.stopped_at = (struct timespec){ 0 };
     wal_end_forget(&probe->stored_end);

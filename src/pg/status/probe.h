@@ -126,7 +126,9 @@ struct probe {
     off_t check_log_from;       /* the collector's log, as long as it was when WAL ceased to come */
     struct lsn replayed_before; /* in the last status */
     struct timeline
-        newest_timeline;        /* standby: the timeline its WAL goes up to, as known since the postmaster started */
+        newest_timeline;       /* standby: the timeline its WAL goes up to, as known since the postmaster started */
+    struct timeline asked_for; /* standby: the newest timeline that a receiver has asked for; it may have got nothing */
+    struct lsn received;       /* standby: the end of the last whole record, by a receiver's position; 0: not known */
     struct timeline history_of; /* the timeline whose history is cached */
     struct history history;
     struct lsn stamps_from;    /* its rows from here on may still get their stamps */

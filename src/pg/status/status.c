@@ -1,14 +1,4 @@
-/*
- * status.c - from facts to pg_status: the timeline of the last record, the end of WAL on disk, the settings in effect.
- *
- * A standby's end of WAL (R5) is the greater of two positions. The first is pg_last_wal_receive_lsn(): the position up
- * to which the WAL receiver has flushed, its last flush at its exit included. But it is 0 as long as no receiver has
- * run since the start, and the start of a segment when a receiver has just connected for the first time. The second is
- * the replayed position, which is always a lower bound.
- *
- * The end is final when no receiver runs and one of two things holds. Either a receiver has run since the start (it is
- * only started when all older WAL has been replayed), or the startup process waits for more WAL.
- */
+/* status.c - from facts to pg_status: the timeline of the last record, and the end of WAL on disk. */
 #include "pg/status/status.h"
 
 #include <stdlib.h>
@@ -28,6 +18,7 @@
 #include "pg/status/control_data.h"
 #include "pg/status/health.h"
 #include "pg/status/server_log.h"
+#include "pg/status/standby_end.h"
 #include "pg/status/wal_end.h"
 
 #define NO_WAL_US 10000000      /* after so long without WAL the reason is searched in the log, */
@@ -192,6 +183,7 @@ static void pg_status_from_control(struct probe *probe, const struct control *co
         /* If this server were started, it would not know its end again. */
         status->end_hidden = status->end_hidden || status->conf.apply_delay_ms != 0;
         pg_status_set_timeline(probe, probe->wal_end.timeline);
+        wal_end_find_torn(probe, status);
     }
     pg_status_check_rewound(probe, control);
 }
@@ -246,6 +238,7 @@ void pg_status_from_files(struct probe *probe)
     probe->status_at_us = clock_boot_us();
     status->state = PG_STARTING;
     status->from_files = true;
+    status->torn_end.at = 0;
     status->full = false;
     status->clean = false;
     if (control_read(probe->config->data_directory, &control, NULL) < 0)
@@ -276,6 +269,7 @@ static void pg_status_clear_running(struct pg_status *status)
     status->write_failed = status->no_xids = status->commit_refused = false;
     status->archive_hangs = 0;
     status->end_final = false;
+    status->torn_end.at = 0;
     status->stored = (struct stored_wal){ 0 };
     status->needs_wal = false;
     status->can_rewind_again = false;
@@ -350,35 +344,13 @@ void pg_status_without_server(struct probe *probe)
     pg_status_find_stored(probe, &control);
 }
 
-/* The newest timeline of the standby's WAL: at least that of the control file, and of the receivers since its start. */
-static struct timeline pg_status_newest_timeline(struct probe *probe, const struct status_answer *answer,
-                                                 struct lsn end)
-{
-    struct control control;
-
-    if (control_read(probe->config->data_directory, &control, NULL) == 0 &&
-        control.timeline.no > probe->newest_timeline.no)
-        probe->newest_timeline = control.timeline;
-    if (answer->receiver_timeline.no > probe->newest_timeline.no)
-        probe->newest_timeline = answer->receiver_timeline;
-    probe->newest_timeline =
-        history_follow(probe->config->data_directory, probe->newest_timeline, end, answer->segment_bytes);
-    return probe->newest_timeline;
-}
-
 static void pg_status_of_standby(struct probe *probe, const struct status_answer *answer)
 {
     struct pg_status *status = &probe->status;
-    struct lsn end = lsn_max(answer->received, answer->replayed);
 
-    status->end_final = !answer->receiver && !status->end_hidden && (answer->received.at > 0 || answer->waiting);
-    if (!answer->receiver && !status->end_final && probe->wal_end.replayed.at == answer->replayed.at &&
-        probe->wal_end.end.at > 0) {
-        end = lsn_max(end, probe->wal_end.end);
-        status->end_final = true;
-    }
-    status->end = end;
-    pg_status_set_timeline(probe, pg_status_newest_timeline(probe, answer, end));
+    standby_end_find(probe, answer, status);
+    pg_status_set_timeline(probe, probe->newest_timeline);
+    wal_end_find_torn(probe, status);
     wal_end_find_unreplayed(probe, status);
 }
 
@@ -461,6 +433,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
         pg_status_of_standby(probe, answer);
     } else {
         status->end = answer->flushed;
+        status->torn_end.at = 0;
         status->stored = (struct stored_wal){ 0 };
         status->end_final = false;
         pg_status_set_timeline(probe, answer->inserting);

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
+#include "pg/files/wal_pages.h"
 
 #define QUIET_US INT64_C(3000000) /* most standbys have a receiver again by then */
 
@@ -69,17 +70,19 @@ static bool wal_end_next_timeline(struct probe *probe, struct timeline *timeline
 static bool wal_end_of_run(const struct wal_end *run, const struct child_end *end, struct lsn *ret_last)
 {
     const struct probe *probe = run->probe;
+    const struct segments segments = { probe->config->data_directory, run->timeline, wal_end_segment_bytes(probe) };
     struct lsn record;
 
+    /* All of the last segment was read. pg_waldump does not say whether a record goes on behind it. */
     if (!end->problem[0]) {
-        *ret_last = run->till; /* all of the last segment was read */
-        return true;
+        *ret_last = wal_pages_whole_end(&segments, run->from, run->till);
+        return ret_last->at != 0;
     }
     if (end->timed_out || !wal_end_parse(end->errors, &record))
         return false;
     *ret_last = run->from;
-    return record.at == 0 || wal_read_record_end(probe->config->data_directory, run->timeline, record,
-                                                 wal_end_segment_bytes(probe), ret_last, NULL) == 0;
+    return record.at == 0 ||
+           wal_read_record_end(segments.data_directory, run->timeline, record, segments.bytes, ret_last, NULL) == 0;
 }
 
 static void wal_end_found(struct wal_end *run, struct lsn last)
@@ -240,9 +243,29 @@ void wal_end_find_unreplayed(struct probe *probe, struct pg_status *status)
     status->stored.timeline = run->timeline.no > status->timeline.no ? run->timeline : status->timeline;
 }
 
+/* Whether the rest of a record is waited for also within a segment: XLogPageRead() of earlier minor versions does. */
+static bool wal_end_any_page_holds(uint32_t version_number)
+{
+    static const uint32_t mended[] = { 130019, 140016, 150011, 160007, 170003 };
+
+    for (size_t i = 0; i < ARRAY_LEN(mended); i++)
+        if (version_number / 10000 == mended[i] / 10000)
+            return version_number < mended[i];
+    return version_number == 0;
+}
+
+void wal_end_find_torn(const struct probe *probe, struct pg_status *status)
+{
+    const struct segments segments = { probe->config->data_directory, status->timeline, wal_end_segment_bytes(probe) };
+
+    if (segments.bytes != 0)
+        status->torn_end = wal_pages_torn_end(
+            &segments, status->end, wal_end_any_page_holds(status->version_number) ? PAGE_BYTES : segments.bytes);
+}
+
 void wal_end_find(struct probe *probe, const struct status_answer *answer)
 {
-    bool held = answer->in_recovery && !answer->receiver && !answer->waiting && answer->received.at == 0 &&
+    bool held = answer->in_recovery && !answer->receiver && !answer->waiting && probe->received.at == 0 &&
                 answer->replayed.at > 0 && probe->status.conf_present && probe->status.conf.upstream == 0;
     if (!held || probe->wal_end.waldump ||
         (probe->wal_end.replayed.at == answer->replayed.at && probe->wal_end.end.at > 0))

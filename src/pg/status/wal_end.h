@@ -23,6 +23,9 @@ void wal_end_forget(struct wal_end *run);
  * there was none at all. */
 bool wal_end_parse(const char *errors, struct lsn *ret_record);
 
+/* Fills `torn_end`, by `timeline` and `end`. */
+void wal_end_find_torn(const struct probe *probe, struct pg_status *status);
+
 /* Fills `stored` for a running standby that is delayed or still replays, and so does not know where its WAL ends. */
 void wal_end_find_unreplayed(struct probe *probe, struct pg_status *status);
 

@@ -1,0 +1,140 @@
+/* wal_pages.c - see wal_pages.h. */
+#include "pg/files/wal_pages.h"
+
+#include "pg/files/wal.h"
+
+#define NO_WAL UINT64_MAX
+
+struct path segment_path(const struct segments *segments, uint64_t at)
+{
+    char name[WAL_NAME_SIZE];
+
+    wal_name(segments->timeline, (struct lsn){ at }, segments->bytes, name);
+    return path_of("%s/pg_wal/%s", segments->data_directory, name);
+}
+
+int page_read(const struct segments *segments, uint64_t at, uint8_t ret_page[PAGE_BYTES], struct err *err)
+{
+    return wal_read_at(segment_path(segments, at).text, at % segments->bytes, ret_page, PAGE_BYTES, err);
+}
+
+uint32_t page_u32(const uint8_t *page, size_t offset)
+{
+    uint32_t value;
+
+    memcpy(&value, page + offset, sizeof value);
+    return value;
+}
+
+bool page_is_at(const uint8_t *page, uint64_t at)
+{
+    return memcmp(page + PAGE_ADDRESS, &at, sizeof at) == 0;
+}
+
+static uint64_t record_aligned(uint64_t length)
+{
+    return (length + 7) / 8 * 8;
+}
+
+/* That record is only a header. */
+bool page_may_switch(const uint8_t *page, bool first)
+{
+    uint64_t continued = page_u32(page, PAGE_CONTINUED);
+    bool switches = continued > 0 && continued < RECORD_BYTES_MIN;
+    uint64_t at = (first ? PAGE_HEADER_FIRST_BYTES : PAGE_HEADER_BYTES) + record_aligned(continued);
+
+    while (at + RECORD_BYTES_MIN <= PAGE_BYTES && page_u32(page, at) != 0) {
+        switches = page[at + RECORD_MANAGER] == 0 && (page[at + RECORD_INFO] & 0xF0) == RECORD_SWITCH;
+        at += record_aligned(page_u32(page, at));
+    }
+    return switches;
+}
+
+static uint64_t page_of(uint64_t at)
+{
+    return at - at % PAGE_BYTES;
+}
+
+/* Reads a page. Returns where the record ends that it continues: at the page itself, if there is none. Or NO_WAL. */
+static uint64_t page_open(const struct segments *segments, uint64_t at, uint8_t ret_page[PAGE_BYTES])
+{
+    if (page_read(segments, at, ret_page, NULL) < 0 || !page_is_at(ret_page, at))
+        return NO_WAL;
+    return wal_record_end(at, record_aligned(page_u32(ret_page, PAGE_CONTINUED)), segments->bytes);
+}
+
+/* The first page of the row that ends with `last`, and for which page_open() says `same`. No page before `first`. */
+static uint64_t pages_find_row(const struct segments *segments, uint64_t first, uint64_t last, uint64_t same)
+{
+    uint8_t page[PAGE_BYTES];
+
+    while (first < last) {
+        uint64_t middle = page_of(first + (last - first) / 2);
+        if (page_open(segments, middle, page) == same)
+            last = middle;
+        else
+            first = middle + PAGE_BYTES;
+    }
+    return last;
+}
+
+/* Where in its page the record begins that follows this end of a record. */
+static size_t record_offset(const struct segments *segments, uint64_t end)
+{
+    return (wal_record_end(end, 1, segments->bytes) - 1) % PAGE_BYTES;
+}
+
+struct lsn wal_pages_whole_end(const struct segments *segments, struct lsn from, struct lsn till)
+{
+    uint8_t page[PAGE_BYTES];
+    uint64_t at = page_of(till.at - 1);
+    uint64_t end = page_open(segments, at, page);
+    const uint64_t segment = at - at % segments->bytes;
+
+    assert(from.at < till.at);
+    /* No record begins in the pages within a long record, nor in the zeroes behind a switch. */
+    if (end > till.at) {
+        at = pages_find_row(segments, end == NO_WAL ? segment : page_of(from.at), at, end);
+        if (at == page_of(from.at) || (end == NO_WAL && at == segment))
+            return (struct lsn){ 0 };
+        at -= PAGE_BYTES;
+        end = page_open(segments, at, page);
+    }
+    if (end > till.at)
+        return (struct lsn){ 0 };
+    while (end < till.at && page_of(end) == at) {
+        uint32_t length = page_u32(page, record_offset(segments, end));
+        if (length < RECORD_BYTES_MIN)
+            break;
+        uint64_t next = wal_record_end(end, record_aligned(length), segments->bytes);
+        if (next > till.at)
+            return (struct lsn){ end };
+        end = next;
+    }
+    if (end == till.at)
+        return till;
+    return (struct lsn){ page_may_switch(page, at % segments->bytes == 0) ? segment + segments->bytes : 0 };
+}
+
+/* Behind the end of WAL, a page may still have the bytes of an old segment. They seldom point to the record before. */
+static bool record_may_follow(const uint8_t *page, size_t offset, struct lsn end)
+{
+    uint32_t length = page_u32(page, offset);
+    uint64_t previous = end.at - 1;
+
+    if (offset + RECORD_PREVIOUS + sizeof previous <= PAGE_BYTES)
+        memcpy(&previous, page + offset + RECORD_PREVIOUS, sizeof previous);
+    return length >= RECORD_BYTES_MIN && length <= RECORD_BYTES_MAX && previous != 0 && previous < end.at;
+}
+
+struct lsn wal_pages_torn_end(const struct segments *segments, struct lsn end, uint64_t unit)
+{
+    uint8_t page[PAGE_BYTES];
+    const size_t offset = record_offset(segments, end.at);
+    const uint64_t border = end.at - end.at % unit + unit;
+
+    bool torn = page_open(segments, page_of(end.at), page) != NO_WAL && record_may_follow(page, offset, end) &&
+                wal_record_end(end.at, page_u32(page, offset), segments->bytes) > border &&
+                page_open(segments, border - PAGE_BYTES, page) != NO_WAL;
+    return (struct lsn){ torn ? border : 0 };
+}

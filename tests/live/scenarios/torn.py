@@ -1,0 +1,208 @@
+"""The primary dies within a record. No standby waits for the rest, and none counts the part that it has."""
+
+import os
+import signal
+
+from place import send
+from scenarios.archives import Archive
+from scenarios.hands import actions
+from shell import Failure, wait_for
+from trial import FAILOVER_S, scenario, variant
+from wal import BARE, PATIENT, SmallWalCluster, new_cluster
+
+SEGMENT = 1 << 20
+PAGE = 8192
+ROWS = 20
+STREAMS_S = 15
+RECEIVED = "SELECT pg_last_wal_receive_lsn() - '0/0'"
+REPLAYED = "SELECT pg_last_wal_replay_lsn() - '0/0'"
+# With so few buffers, a session writes most of a long record itself. It flushes at the end of each segment.
+CONF = "wal_buffers = 32kB\n"
+
+
+def tear(primary, standbys, unit=SEGMENT):
+    """The standbys get a record up to the end of a segment, or of a page. Nothing flushes the rest."""
+    primary.sql("CREATE TABLE IF NOT EXISTS public.marks (n int); SELECT pg_switch_wal()")
+    primary.sql("INSERT INTO public.marks VALUES (0)")
+    kinds = dict(primary.sql("SELECT pid, backend_type FROM pg_stat_activity"))
+    go_on = [pid for pid, kind in kinds.items() if kind == "walsender" or (kind == "walwriter" and unit == PAGE)]
+    others = [str(pid) for pid in primary.postgres_pids() if str(pid) not in go_on]
+    length = SEGMENT + 100_000 if unit == SEGMENT else 100_000
+    primary.host.run([*primary.psql("repmgr"), "-c", f"\\! kill -STOP {' '.join(others)}", "-c",
+                      f"SELECT pg_logical_emit_message(false, 'live', repeat('x', {length}))"])
+
+    def has_part(node):
+        for pid in go_on:
+            send(int(pid), signal.SIGHUP)  # only a commit would wake them
+        received, replayed = int(node.value(RECEIVED)), int(node.value(REPLAYED))
+        return received % unit == 0 and received - replayed > 50_000
+    for node in standbys:
+        wait_for(f"{node.name} to have a part of the record", lambda node=node: has_part(node), FAILOVER_S)
+
+
+def commit_rows(primary):
+    primary.host.run(primary.psql("repmgr") + ["-qv", "ON_ERROR_STOP=1"] +
+                     ["-c", f"INSERT INTO public.marks VALUES ({ROWS})"] * ROWS, timeout_s=FAILOVER_S)
+
+
+def rows_on(node):
+    return int(node.value(f"SELECT count(*) FROM public.marks WHERE n = {ROWS}"))
+
+
+def await_rows(node):
+    """The primary writes far less than the torn part had, so only a standby that streams from the fork gets them."""
+    wait_for(f"the rows on {node.name}", lambda: rows_on(node) == ROWS, STREAMS_S)
+
+
+def check_never_copied(*nodes):
+    if copied := [node.name for node in nodes if actions(node, "rewind") or actions(node, "clone")]:
+        raise Failure(f"{copied} had no record that the primary lacks, and needed no rewind or clone")
+
+
+def found(stage, data=3, witnesses=0, **settings):
+    cluster = SmallWalCluster(stage.new_place(), stage.build, data, witnesses, **{**PATIENT, **settings})
+    cluster.conf = CONF
+    cluster.found()
+    return cluster
+
+
+def second_failover(cluster, primary, sound):
+    """The primary's host is lost, and the standby that surely has the rows reports last."""
+    wait_for("status to promise it", lambda: primary.status()["survivable"]["one_more_failure"], FAILOVER_S)
+    postmaster = sound.postmaster()
+    send(postmaster, signal.SIGSTOP)
+    primary.host.kill()
+    wait_for("the failover to begin", lambda: sound.status()["operation"], FAILOVER_S)
+    send(postmaster, signal.SIGCONT)
+    return cluster.wait_primary(primary)
+
+
+@scenario(quick=True, durability=None, root=True, bare=BARE)
+def torn_record(stage, note):
+    """a record is torn at the end of a segment: the next failover still keeps each acknowledged row"""
+    cluster = found(stage, failure_timeout="2s", lease_ttl="3s")
+    first, *standbys = cluster.nodes
+    tear(first, standbys)
+    first.kill_postmaster()
+    second = cluster.wait_primary(first)
+    commit_rows(second)
+    await_rows(first)
+    third = second_failover(cluster, second, first)
+    if rows_on(third) != ROWS:
+        raise Failure(f"{third.name} was elected with {rows_on(third)} of {ROWS} acknowledged rows")
+    check_never_copied(*standbys)
+    note(f"{third.name} has all {ROWS} rows")
+    cluster.claim_tested = True
+
+
+@variant("torn-in-page", "within a segment, where PostgreSQL before 15.11 and its peers waits too", {"unit": PAGE})
+@scenario(durability=None, root=True, bare=BARE)
+def torn_strict(stage, _note, unit=SEGMENT):
+    """with strict, and the first host away, the only standby confirms and replays commits at once"""
+    cluster = found(stage, durability="strict")
+    first, *standbys = cluster.nodes
+    tear(first, standbys, unit)
+    first.host.kill()
+    second = cluster.wait_primary(first)
+    commit_rows(second)
+    await_rows(*cluster.others(first, second))
+    first.boot()
+    await_rows(first)
+    check_never_copied(*standbys)
+
+
+def archiving(stage):
+    archive = Archive(stage, 3, 0, readable=True)
+    archive.cluster.conf += CONF
+    archive.found()
+    return archive
+
+
+def put_into_archive(archive, node, position):
+    """The old primary has archived this segment just before its end."""
+    name = f"00000001{position // SEGMENT >> 12:08X}{position // SEGMENT & 0xFFF:08X}"
+    node.host.run(["cp", os.path.join(node.data, "pg_wal", name), archive.folder])
+
+
+@scenario(durability=None, root=True, bare=BARE)
+def torn_in_archive(stage, _note):
+    """restore_command does not bring the torn record back"""
+    archive = archiving(stage)
+    cluster = archive.cluster
+    first, *standbys = cluster.nodes
+    tear(first, standbys)
+    first.host.kill()
+    put_into_archive(archive, first, int(standbys[0].value(REPLAYED)))
+    second = cluster.wait_primary(first)
+    commit_rows(second)
+    other, = cluster.others(first, second)
+    await_rows(other)
+    if int(other.value("SHOW server_version_num")) >= 140000:
+        wait_for("restore_command to be back", lambda: other.value("SELECT current_setting('restore_command') <> ''") == "t",
+                 STREAMS_S)
+    cluster.claim_tested = True
+
+
+@scenario(durability=None, root=True, bare=BARE)
+def lost_wal_in_archive(stage, _note):
+    """the archive has whole records that no standby has received: no standby replays them after the failover"""
+    archive = archiving(stage)
+    cluster = archive.cluster
+    first, *standbys = cluster.nodes
+    senders = " ".join(pid for pid, in first.sql("SELECT pid FROM pg_stat_replication"))
+    first.sql("SELECT pg_switch_wal()")
+    first.sql("INSERT INTO public.marks VALUES (0)")
+    position = int(first.value("SELECT pg_current_wal_flush_lsn() - '0/0'"))
+    for node in standbys:
+        wait_for(f"{node.name} to be level", lambda node=node: int(node.value(REPLAYED)) >= position, STREAMS_S)
+    first.host.run([*first.psql("repmgr"), "-c", f"\\! kill -STOP {senders}", "-c", "SET synchronous_commit = local", "-c",
+                    "INSERT INTO public.marks VALUES (2)", "-c", "SELECT pg_switch_wal()"])
+    first.host.kill()
+    put_into_archive(archive, first, position)
+    archive.set("down")
+    second = cluster.wait_primary(first)
+    commit_rows(second)
+    await_rows(*cluster.others(first, second))
+    check_never_copied(*standbys)
+    cluster.claim_tested = True
+
+
+@scenario(durability=None, root=True, bare=BARE)
+def torn_on_stopped(stage, _note):
+    """a standby's host is lost too: it returns with the torn record on its disk, and streams"""
+    cluster = new_cluster(stage, CONF, 3, 2)
+    cluster.found()
+    first, second, third = cluster.data_nodes
+    cluster.config_set("synchronous_count", 2)
+    wait_for("commits to wait for both", lambda: cluster.settled() and
+             first.value("SHOW synchronous_standby_names").startswith("ANY 2"), FAILOVER_S)
+    tear(first, [second, third])
+    first.host.kill()
+    third.host.kill()
+    cluster.wait_primary(first)
+    commit_rows(second)
+    for node in (third, first):
+        node.boot()
+        await_rows(node)
+    check_never_copied(third)
+
+
+@scenario(durability=None, root=True, bare=BARE)
+def torn_without_login(stage, _note):
+    """the standbys take no login, so their WAL is read from disk: it ends before the torn record"""
+    cluster = found(stage)
+    first, *standbys = cluster.nodes
+    first.sql("ALTER ROLE repmgr NOLOGIN")
+    tear(first, standbys)
+    for node in standbys:
+        node.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'repmgr'")
+    first.host.kill()
+    second = cluster.wait_primary(first, 2 * FAILOVER_S)
+    second.sql("SET synchronous_commit = local; ALTER ROLE repmgr LOGIN")
+    commit_rows(second)
+    other, = cluster.others(first, second)
+    await_rows(other)
+    if not actions(second, "stop"):
+        raise Failure(f"{second.name} has not read its WAL from disk")
+    check_never_copied(*standbys)
+    cluster.claim_tested = True
