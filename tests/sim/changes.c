@@ -200,6 +200,14 @@ void changes_prepare_join(struct host *host)
 
 /* -- faults ------------------------------------------------------------------------------------------------------- */
 
+/* No commit is left that a checker could ask for. The operator restores. */
+static void changes_give_data_up(struct world *world)
+{
+    for (struct branch *branch = world->branches; branch < world->branches + world->branch_count; branch++)
+        branch->acked = branch->shown = branch->shown_orderly = 0;
+    world->changes.data_gone = true;
+}
+
 void changes_delete_data(struct world *world)
 {
     check_disturbed(world);
@@ -209,9 +217,18 @@ void changes_delete_data(struct world *world)
         worker_lose_data(host);
         world_put(host, AT_POWER, world_chance(world, 300 * MS, 2 * SEC), 0, 0);
     }
-    for (struct branch *branch = world->branches; branch < world->branches + world->branch_count; branch++)
-        branch->acked = branch->shown = branch->shown_orderly = 0;
-    world->changes.data_gone = true;
+    changes_give_data_up(world);
+}
+
+void changes_note_mount(struct world *world)
+{
+    if (world->changes.made == 0 || world->changes.undone)
+        return;
+    struct wal base = change_image(world, world->changes.made)->content.wal;
+    for (const struct host *host = world->hosts; host < world->hosts + world->profile.data; host++)
+        if (check_is_current(world, host_wal(host)) && wal_holds(world, host_wal(host), base))
+            return;
+    changes_give_data_up(world);
 }
 
 static void changes_keep_maker_off(struct world *world)

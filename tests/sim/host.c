@@ -460,6 +460,7 @@ static void on_mount(struct host *host)
     host->server.run = run + 1;
     host->aside.present = false;
     world_trace(host, "its own data is back");
+    changes_note_mount(host->world);
     world_put(host, AT_POWER, world_chance(host->world, 5 * MS, 500 * MS), 0, 0);
 }
 

@@ -246,6 +246,24 @@ static bool happen_disks_lost(struct story *story, struct host *node)
     return true;
 }
 
+static bool happen_unmounted(struct story *story, struct host *node)
+{
+    if (node->aside.present)
+        return false;
+    host_power_off(node);
+    host_other_system(node, true);
+    return happen_power_on(story, node);
+}
+
+static bool happen_mounted(struct story *story, struct host *node)
+{
+    (void)story;
+    if (!node->aside.present)
+        return false;
+    world_put(node, AT_MOUNT, 0, 0, 0);
+    return true;
+}
+
 static bool happen_closed(struct story *story, struct host *node)
 {
     (void)story;
@@ -424,6 +442,8 @@ static const struct {
     { "the network of NODE works again", happen_reachable },
     { "NODE neither sends nor receives WAL", happen_no_wal },
     { "the host of NODE is lost, with its disks", happen_disks_lost },
+    { "NODE boots without its volume, and other data lies in that place", happen_unmounted },
+    { "NODE boots with its volume again", happen_mounted },
     { "the disk of NODE hangs", happen_disk_hangs },
     { "the disk of NODE works again", happen_hang_ends },
     { "PostgreSQL on NODE accepts no new connections", happen_logins_fail },
