@@ -96,6 +96,28 @@ static void a_rewind_in_vain_is_followed_by_a_clone(void)
     CU_ASSERT(bench.plan.action.kind == ACT_NONE && bench.plan.why == WHY_STANDBY_DIVERGED);
 }
 
+/* A standby that has streamed since its rewind may be promoted by hand, while the primary stays the same. */
+static void a_rewind_that_has_helped_allows_another(void)
+{
+    static struct bench bench;
+
+    for (int streamed = 0; streamed < 2; streamed++) {
+        begin_rewound(&bench);
+        struct pg_status stopped = bench.view.pg;
+        struct pg_status runs = stopped;
+        runs.state = PG_STANDBY;
+        runs.conf_present = true;
+        runs.conf = (struct pg_conf){ .upstream = A, .token = bench.cluster.token };
+        runs.receiver = runs.receiver_streaming = streamed;
+        node_observe_status(&bench.view, &bench.cluster, &runs, NOW);
+        bench.view.pg = stopped;
+        bench.view.diverged_under = bench.cluster.token;
+        bench.view.rejoin = REJOIN_REWIND;
+        node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
+        CU_ASSERT_EQUAL(bench.plan.action.kind, streamed ? ACT_REWIND : ACT_NONE);
+    }
+}
+
 /* The standby starts without upstream and is compared. Only its own server's end of WAL shows whether it may follow. */
 static void a_directory_not_rewound_is_compared(void)
 {
@@ -271,6 +293,7 @@ static const struct unit_test tests[] = {
     { "a directory that was not rewound is compared", a_directory_not_rewound_is_compared },
     { "a new directory is known before it attaches", a_new_directory_is_known_before_it_attaches },
     { "a rewind in vain is followed by a clone", a_rewind_in_vain_is_followed_by_a_clone },
+    { "a rewind that has helped allows another", a_rewind_that_has_helped_allows_another },
     { "a known directory needs no announcement", a_known_directory_needs_no_announcement },
 };
 const struct unit_suite suite_decide_standby = UNIT_SUITE("decide_standby", tests);

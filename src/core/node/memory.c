@@ -187,6 +187,10 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
         view->wal_gone_under = cluster->primary.token;
     else if (seen->receiver_streaming)
         view->wal_gone_under.no = 0;
+    /* The rewind has helped. So another one may follow under this token, if somebody promotes the server by hand. */
+    if (seen->receiver_streaming && seen->timeline.no == cluster->primary.timeline.no && node_follows(cluster, seen) &&
+        cluster_owns_wal(cluster, &seen->history, seen->timeline))
+        view->rewound_under.no = view->unchanged_under.no = 0;
     /* A session has confirmed the settings after all. */
     if (seen->state == PG_STANDBY && !seen->from_files && seen->conf_loaded && !seen->receiver &&
         token_is(seen->conf.token, view->closed_under))
