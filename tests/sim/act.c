@@ -355,7 +355,7 @@ static int64_t step_copy(struct host *host)
         bool again = rewind && server_can_rewind_again(host);
         if (rewind && !again && !act_directory_usable(host))
             return act_fail(host, ERR_CORRUPT, "nothing to rewind");
-        if (rewind && world_permille(host->world, 80))
+        if (rewind && (world_permille(host->world, 80) || host->world->plant == PLANT_ENDLESS_REWIND))
             return act_fail(host, ERR_REJOIN, "could not find previous WAL record");
         if (rewind && !again && rewinds_in_vain(host, source)) {
             server->clean = true; /* shut down in recovery */
@@ -382,6 +382,7 @@ static int64_t step_copy(struct host *host)
     if (source->server.state != SERVER_PRIMARY && rewind)
         return act_fail(host, ERR_REJOIN, "the source is no primary any more");
     take_source(host, source);
+    rejoin_note_copy(host);
     disk_copy(host, source, rewind);
     server_write_conf(host, &act->action.conf);
     return DONE;

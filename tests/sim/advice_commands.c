@@ -130,27 +130,10 @@ static bool run_standby_promote(const struct advised *advised, const struct argu
     return true;
 }
 
-/* The node's data is gone first. The daemon's own clone stands for that of rmctl. */
 static bool run_standby_clone(const struct advised *advised, const struct arguments *arguments)
 {
-    struct host *host = advised->about;
-    struct world *world = host->world;
-    const struct host *primary = world_host(world, world->check.reference.primary.node_id);
-
     (void)arguments;
-    if (host != advised->host || host == primary || !server_writable(primary) || host->aside.present ||
-        !net_open(world, host->index, primary->index, TRAFFIC_WAL))
-        return false;
-    host_daemon_crash(host);
-    server_kill(host, false);
-    host->server.incomplete = true;
-    host->server.by_rewind = false;
-    host->server.wal.branch = -1;
-    check_data_lost(host);
-    if (host->up && !host->daemon_up)
-        host_daemon_start(host);
-    host->manager.node.rejoin = REJOIN_CLONE;
-    return true;
+    return advised->about == advised->host && rejoin_clone_by_hand(advised->host);
 }
 
 static bool run_node_reinit(const struct advised *advised, const struct arguments *arguments)

@@ -49,7 +49,9 @@ const char *check_gap_name(enum gap gap)
                                                   [GAP_NEW_BACKUP] = "G8 (a new backup is needed)",
                                                   [GAP_OLD_NUMBER] = "G8 (a number was skipped before format 3)",
                                                   [GAP_TWIN_STREAMS] =
-                                                      "G3 (a standby has followed a promotion by hand)" };
+                                                      "G3 (a standby has followed a promotion by hand)",
+                                                  [GAP_STRANDED] = "LIVE (rejoin does not allow the repair)",
+                                                  [GAP_DELAYED] = "LIVE (a delayed standby returns after its delay)" };
 
     return names[gap];
 }

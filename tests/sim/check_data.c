@@ -301,22 +301,29 @@ static bool check_host_streams(const struct host *host, const struct host *prima
            stream_is_close(host->world, server->wal.end, primary->server.wal.end);
 }
 
-/*
- * The node's settings forbid the repair that it needs. Or its server is delayed, and will notice only after its delay
- * that it needs a clone, or that it may accept logins again.
- */
+/* Its server is delayed. Only after its delay will it need a clone, accept logins again, or be upgraded. */
+static bool awaits_its_delay(const struct host *host)
+{
+    const struct server *server = &host->server;
+    const struct host *primary = world_host(host->world, host->world->check.reference.primary.node_id);
+
+    return stream_replay_held(host) && !server->receiver.running &&
+           (server->needs_clone || server->closed || server->major < primary->server.major);
+}
+
+/* Only the model's data and WAL count here, and nothing that a daemon says about them. */
 static bool may_stay_away(const struct host *host)
 {
-    enum why why = host->manager.node_plan.why;
-    const struct server *server = &host->server;
-    /* The reason may be another for a moment, while the node looks after its slots. */
-    bool wal_gone = token_is(host->manager.node.wal_gone_under, host->manager.cluster.primary.token);
+    return awaits_its_delay(host) || (!host->world->profile.attended && rejoin_is_stranded(host));
+}
 
-    if (stream_replay_held(host) && !server->receiver.running &&
-        (server->needs_clone || server->closed || why == WHY_CHANGE_LATE))
-        return true;
-    return host->world->profile.rejoin != REJOIN_CLONE &&
-           (wal_gone || why == WHY_STANDBY_DIVERGED || why == WHY_NO_DATA || why == WHY_STANDBY_REWIND);
+static void check_count_absent(struct world *world)
+{
+    const struct host *primary = world_host(world, world->check.reference.primary.node_id);
+
+    for (const struct host *host = world->hosts; host < world->hosts + world->profile.data; host++)
+        if (host != primary && !check_host_streams(host, primary))
+            check_excuse(host, awaits_its_delay(host) ? GAP_DELAYED : GAP_STRANDED);
 }
 
 static uint32_t expected_k(const struct world *world)
@@ -427,6 +434,8 @@ void check_end(struct world *world)
     check_switchover(world);
     if (!check->failed && !check_at_rest(world, why, sizeof why))
         check_fail(world, "LIVE", "at the end: %s", why);
+    if (!check->failed)
+        check_count_absent(world);
     if (!check->failed && check->last_ack_us + 2 * SEC < world->end_us)
         check_fail(world, "LIVE", "the last acknowledgement is %" PRId64 " ms old",
                    (world->end_us - check->last_ack_us) / MS);

@@ -174,9 +174,8 @@ static void ask_policy(struct host *host)
     default:
         if (policy->durability == DURABILITY_ASYNC)
             return;
-        policy->durability = policy->durability == DURABILITY_QUORUM && world->profile.rejoin == REJOIN_CLONE
-                                 ? DURABILITY_STRICT
-                                 : DURABILITY_QUORUM;
+        policy->durability = policy->durability == DURABILITY_QUORUM && rejoin_gets_clones(world) ? DURABILITY_STRICT
+                                                                                                  : DURABILITY_QUORUM;
         break;
     }
     fault_submit_command(host, &command);
@@ -417,7 +416,7 @@ static bool may_be_wiped(struct host *host)
     }
     if (!check_votes(world) || (world->check.async && !check_at_rest(world, why, sizeof why)) || may_win(host))
         return false;
-    return held && world->profile.rejoin == REJOIN_CLONE && world->check.reference.primary.node_id != host->node_id;
+    return held && rejoin_gets_clones(world) && world->check.reference.primary.node_id != host->node_id;
 }
 
 /* Another machine has replaced this host. On the old machine the server runs again, and streams as before. */
@@ -458,7 +457,7 @@ static void fault_wipe_host(struct host *host)
 static void put_other_system(struct host *host)
 {
     struct world *world = host->world;
-    bool comes_back = world->profile.rejoin != REJOIN_CLONE;
+    bool comes_back = !rejoin_gets_clones(world) || (world->profile.attended && world->seed % 3 == 0);
 
     if (!host->data || !host->up || !host->joined || host->aside.present || !host->server.conf_present ||
         (comes_back ? host->worker.candidate.change != 0 : !may_be_wiped(host)))

@@ -268,6 +268,8 @@ static void on_look(struct host *host, const struct moment *moment)
 static void on_looked(struct host *host)
 {
     host->looking = false;
+    if (host->seen.receiver_streaming)
+        host->copied_under.no = 0;
     manager_pg_status(&host->manager, &host->seen, clock_of(host));
     if (host->look_again) {
         host->look_again = false;
@@ -306,7 +308,7 @@ static void host_describe_member(const struct host *host, struct member *ret_sel
 
 void host_daemon_start(struct host *host)
 {
-    struct manager_config config = { .rejoin = host->world->profile.rejoin,
+    struct manager_config config = { .rejoin = rejoin_of(host),
                                      .disconnect_after_s = 2,
                                      .directory = host->directory,
                                      .epoch = host->epoch,

@@ -23,6 +23,7 @@ struct options {
     uint64_t seed, from, many;
     int64_t seconds;
     uint32_t jobs;
+    enum edition edition;
     bool trace, self_test, reasons;
     enum plant plant;
     const struct named_profile *profile; /* NULL: that of the planted bug, or "all" */
@@ -83,13 +84,16 @@ static struct kept_seed run_seed(const struct options *options, uint64_t run)
 {
     if (run < options->seeds.count)
         return options->seeds.kept[run];
-    return (struct kept_seed){ options->from + run - options->seeds.count, options->seconds, run_profile(options) };
+    return (struct kept_seed){ options->from + run - options->seeds.count, options->seconds, run_profile(options),
+                               options->edition };
 }
 
 static void print_replay(struct kept_seed run, enum plant plant)
 {
-    printf("  replay: build/bin/raftmgr-sim --seed %" PRIu64 " --seconds %" PRId64 " --profile %s --trace%s%s\n",
-           run.seed, run.seconds, run.profile->name, plant ? " --plant " : "", plant ? plant_name(plant) : "");
+    printf("  replay: build/bin/raftmgr-sim --seed %" PRIu64 " --edition %d --seconds %" PRId64
+           " --profile %s --trace%s%s\n",
+           run.seed, run.edition, run.seconds, run.profile->name, plant ? " --plant " : "",
+           plant ? plant_name(plant) : "");
 }
 
 static void print_failure(const struct world *world, int64_t seconds, enum plant plant)
@@ -98,7 +102,7 @@ static void print_failure(const struct world *world, int64_t seconds, enum plant
 
     printf("seed %" PRIu64 ": %s at %" PRId64 ".%06" PRId64 " s: %s\n", world->seed, check->name, check->at_us / SEC,
            check->at_us % SEC, check->text);
-    print_replay((struct kept_seed){ world->seed, seconds, world->named }, plant);
+    print_replay((struct kept_seed){ world->seed, seconds, world->named, world->edition }, plant);
 }
 
 static void print_excuses(const struct world *world)
@@ -122,6 +126,7 @@ static void run_worker(struct tally *tally, uint32_t number, const struct option
         tally->running[number] = run + 1;
         struct kept_seed next = run_seed(options, run);
         world->named = next.profile;
+        world->edition = next.edition;
         world_run(world, next.seed, next.seconds);
         if (!options->plant)
             print_excuses(world);
@@ -273,6 +278,7 @@ static int run_one_seed(const struct options *options)
 
     world->plant = options->plant;
     world->trace = options->trace;
+    world->edition = options->edition;
     world->named = run_profile(options);
     world_run(world, options->seed, options->seconds);
     print_excuses(world);
@@ -302,13 +308,14 @@ static int run_story(const struct options *options)
 
     world->plant = options->plant;
     world->trace = options->trace;
+    world->edition = options->edition;
     return story_run(world, options->story);
 }
 
 static int print_usage(void)
 {
     (void)fputs(
-        "usage: raftmgr-sim --seed N [--profile all] [--seconds 60] [--trace] [--plant NAME]\n"
+        "usage: raftmgr-sim --seed N [--edition N] [--profile all] [--seconds 60] [--trace] [--plant NAME]\n"
         "       raftmgr-sim --many N [--from K] [--profile all] [--seconds 60] [--jobs N] [--reasons] [--plant NAME]\n"
         "       raftmgr-sim --self-test [--from K]\n"
         "       raftmgr-sim --story FILE [--trace] [--plant NAME]\n"
@@ -322,12 +329,19 @@ static int print_usage(void)
 }
 
 static const struct option known[] = {
-    { "seed", required_argument, NULL, 's' },    { "many", required_argument, NULL, 'm' },
-    { "from", required_argument, NULL, 'f' },    { "seconds", required_argument, NULL, 'l' },
-    { "jobs", required_argument, NULL, 'j' },    { "plant", required_argument, NULL, 'p' },
-    { "profile", required_argument, NULL, 'o' }, { "trace", no_argument, NULL, 't' },
-    { "self-test", no_argument, NULL, 'x' },     { "reasons", no_argument, NULL, 'r' },
-    { "story", required_argument, NULL, 'y' },   { NULL, 0, NULL, 0 },
+    { "seed", required_argument, NULL, 's' },
+    { "many", required_argument, NULL, 'm' },
+    { "from", required_argument, NULL, 'f' },
+    { "seconds", required_argument, NULL, 'l' },
+    { "jobs", required_argument, NULL, 'j' },
+    { "plant", required_argument, NULL, 'p' },
+    { "profile", required_argument, NULL, 'o' },
+    { "trace", no_argument, NULL, 't' },
+    { "self-test", no_argument, NULL, 'x' },
+    { "reasons", no_argument, NULL, 'r' },
+    { "story", required_argument, NULL, 'y' },
+    { "edition", required_argument, NULL, 'e' },
+    { NULL, 0, NULL, 0 },
 };
 
 static bool parse_options(int argc, char *argv[], struct options *options)
@@ -336,6 +350,7 @@ static bool parse_options(int argc, char *argv[], struct options *options)
     int option;
 
     *options = (struct options){ .from = 1, .seconds = 60, .jobs = processors > 0 ? (uint32_t)processors : 1 };
+    options->edition = EDITION_NEWEST;
     while ((option = getopt_long(argc, argv, "", known, NULL)) >= 0) {
         uint64_t number = optarg ? strtoull(optarg, NULL, 10) : 0;
         switch (option) {
@@ -350,6 +365,9 @@ static bool parse_options(int argc, char *argv[], struct options *options)
             break;
         case 'l':
             options->seconds = (int64_t)number;
+            break;
+        case 'e':
+            options->edition = (enum edition)number;
             break;
         case 'j':
             options->jobs = (uint32_t)number;
@@ -380,7 +398,8 @@ static bool parse_options(int argc, char *argv[], struct options *options)
             return false;
         }
     }
-    if (options->jobs < 1 || options->jobs > WORKERS_MAX || options->seconds < 25)
+    if (options->jobs < 1 || options->jobs > WORKERS_MAX || options->seconds < 25 || options->edition < EDITION_FIRST ||
+        options->edition > EDITION_NEWEST)
         return false;
     return optind == argc &&
            (options->seed != 0) + (options->many != 0) + options->self_test + (options->story != NULL) == 1;

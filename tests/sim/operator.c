@@ -60,6 +60,7 @@ void profile_draw(struct world *world)
     draw_policy(world);
     bool limited = profile->policy.durability != DURABILITY_STRICT && world_permille(world, 200);
     profile->rejoin = limited ? (world_permille(world, 300) ? REJOIN_FOLLOW : REJOIN_REWIND) : REJOIN_CLONE;
+    rejoin_draw(world);
     profile->faults =
         named->faults ? named->faults : (uint32_t)rand_next(&world->rand) | (uint32_t)rand_next(&world->rand);
     bool dense = world_permille(world, 200);
@@ -171,6 +172,7 @@ static void operator_join_member(struct world *world, struct host *host)
     const struct member *admitted = cluster_member(&through->manager.cluster, host->node_id);
     if (admitted && admitted->raft_id != host->wiped_raft_id) {
         changes_prepare_join(host);
+        rejoin_prepare_join(host);
         group_join(host, admitted->raft_id);
         if (host->epoch != through->epoch)
             removal_leave_members(host, &host->logged);
@@ -290,6 +292,7 @@ void operator_moment(struct world *world)
         override_moment(world);
         removal_moment(world);
         reinit_moment(world);
+        rejoin_moment(world);
         replication_moment(world);
         sites_moment(world);
         anew_moment(world);

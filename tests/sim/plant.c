@@ -51,6 +51,7 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_OTHER_PASSES] = "replacements",
         [PLANT_FOLLOW_DIVERGED] = "forks",
         [PLANT_NO_CHECKPOINT] = "forks",
+        [PLANT_ENDLESS_REWIND] = "forks",
         [PLANT_TAIL_TORN] = "tails",
         [PLANT_TAIL_LATE] = "tails",
         [PLANT_TAIL_FOREIGN] = "tails",

@@ -59,6 +59,7 @@
     PLANT(WITNESS_TRUSTED, "witness-trusted", "TRUST", "JOIN does not record that a witness is untrusted")             \
     PLANT(SNAPSHOT_TELLS, "snapshot-tells", "TRUST", "an untrusted witness gets a snapshot with its secrets")          \
     PLANT(MUTE_FENCE, "mute-fence", "LIVE", "nobody is ever fenced")                                                   \
+    PLANT(ENDLESS_REWIND, "endless-rewind", "LIVE", "a rewind fails each time, and is tried for ever")                 \
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \
     PLANT(STATE_DIFFERS, "state-differs", "STATE", "one node applies an entry in its own way")                         \
     PLANT(NOT_OFF, "host-is-not-off", "G1", "an operator says of a host that runs that it is off (R17)")               \

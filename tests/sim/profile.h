@@ -13,6 +13,16 @@
 
 #define HOSTS_MAX 8 /* seven, and a machine that is no member any more */
 
+/*
+ * A change of the draws that would alter most runs is a new edition. A kept seed is played in the edition in which it
+ * has found its bug.
+ */
+enum edition {
+    EDITION_FIRST = 1,
+    EDITION_REWINDS, /* most runs have the default for `rejoin` */
+    EDITION_NEWEST = EDITION_REWINDS,
+};
+
 /* What some runs have, and others lack. */
 enum family {
     FAMILY_REPLICATION = 1 << 0,  /* nosync, delayed and cascaded members, and those that may not become primary */
@@ -38,6 +48,7 @@ enum family {
     FAMILY_CHANGES = 1 << 24,     /* changes.c */
     FAMILY_MAJORS = 1 << 25,      /* all its changes are upgrades; no seed adds it */
     FAMILY_UNTRUSTED = 1 << 26,   /* untrusted.c; likewise */
+    FAMILY_REWINDS = 1 << 27,     /* rejoin.c; every profile may have it */
 };
 
 /* From `faults` on, 0 or NULL leaves the choice to the seed. */
@@ -54,6 +65,7 @@ struct named_profile {
 struct profile {
     uint32_t hosts, data;
     enum rejoin rejoin;
+    bool attended; /* an operator orders the clones that `rejoin` does not allow */
     struct policy policy;
     uint32_t faults;          /* classes by bit, fault.c */
     int64_t every_us;         /* mean time between faults; 0: none */

@@ -118,7 +118,7 @@ static void restore_check_room(struct host *host)
     int64_t until_us = 0;
 
     do {
-        if (disk->full_since_us == 0 || host->manager.node_plan.why == WHY_STANDBY_DIVERGED)
+        if (disk->full_since_us == 0 || (!world->profile.attended && rejoin_is_stranded(host)))
             return;
         if (disk_wal_bytes(disk) < least_bytes || strcmp(doubted, mark->doubted) < 0) {
             (void)text_copy(doubted, sizeof doubted, mark->doubted);

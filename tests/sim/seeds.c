@@ -11,21 +11,23 @@
 #define SEEDS_FILE "tests/sim/seeds.txt"
 #define SEEDS_LINE_MAX 200
 
-/* A line is "seed seconds profile what it broke". Empty lines and lines that begin with '#' say nothing. */
+/* A line is "seed edition seconds profile what it broke". Empty lines and lines that begin with '#' say nothing. */
 static bool seeds_read_line(struct seeds *seeds, const char *line)
 {
     struct kept_seed kept;
     char name[32];
+    unsigned edition = 0;
     int text_at = 0;
 
     if (line[0] == '#' || line[0] == '\n')
         return true;
     if (seeds->count == SEEDS_MAX || !strchr(line, '\n'))
         return false;
-    if (sscanf(line, "%" SCNu64 " %" SCNd64 " %31s %n", &kept.seed, &kept.seconds, name, &text_at) != 3)
+    if (sscanf(line, "%" SCNu64 " %u %" SCNd64 " %31s %n", &kept.seed, &edition, &kept.seconds, name, &text_at) != 4)
         return false;
     kept.profile = profile_by_name(name);
-    if (!kept.profile || line[text_at] == '\0')
+    kept.edition = (enum edition)edition;
+    if (!kept.profile || edition < EDITION_FIRST || edition > EDITION_NEWEST || line[text_at] == '\0')
         return false;
     seeds->kept[seeds->count++] = kept;
     return true;
@@ -49,9 +51,10 @@ bool seeds_read(struct seeds *seeds)
         good = seeds_read_line(seeds, line);
     }
     if (!good)
-        (void)fprintf(
-            stderr, "could not read line %" PRIu32 " of '%s': it must be a seed, seconds, a profile and a short text\n",
-            number, SEEDS_FILE);
+        (void)fprintf(stderr,
+                      "could not read line %" PRIu32
+                      " of '%s': it must be a seed, an edition, seconds, a profile and a short text\n",
+                      number, SEEDS_FILE);
     (void)fclose(file);
     return good;
 }

@@ -14,6 +14,7 @@ struct seeds {
         uint64_t seed;
         int64_t seconds;
         const struct named_profile *profile;
+        enum edition edition;
     } kept[SEEDS_MAX];
 };
 

@@ -74,7 +74,7 @@ bool story_found(struct story *story, const char *text)
     (void)text_copy(line, sizeof line, text);
     char *settings = line;
     char *nodes = strsep(&settings, ";");
-    story->profile = (struct profile){ .rejoin = REJOIN_CLONE, .snapshot_every = 100 };
+    story->profile = (struct profile){ .rejoin = REJOIN_REWIND, .attended = true, .snapshot_every = 100 };
     settings_policy_init(&story->profile.policy);
     if (!found_name_nodes(story, nodes, names) || (settings && !found_set(story, settings)))
         return false;

@@ -195,6 +195,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     enum plant plant = world->plant;
     const struct profile *story = world->story;
     const struct named_profile *named = world->named;
+    enum edition edition = world->edition;
 
     /* Large tables need no clearing: their counts say what is in use. */
     memset(world, 0, offsetof(struct world, hosts));
@@ -202,6 +203,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     world->plant = plant;
     world->story = story;
     world->named = named;
+    world->edition = edition;
     world->seed = seed;
     rand_seed(&world->rand, seed * 0x9e3779b97f4a7c15u + 1);
     memset(world->cut_until_us, 0, sizeof world->cut_until_us);

@@ -24,6 +24,7 @@
 #include "plant.h"
 #include "profile.h"
 #include "reader.h"
+#include "rejoin.h"
 #include "server.h"
 #include "stream.h"
 #include "untrusted.h"
@@ -87,7 +88,10 @@ struct host {
     int64_t wake_at_us;            /* when the manager wants to be cranked */
     bool cranking;
     struct absence absence;
-    bool refuses_stop; /* a story: the command pre_demote fails */
+    int64_t stranded_us;       /* since when it needs a clone that `rejoin` does not allow; 0: it does not */
+    struct token copied_under; /* its data was rewound or cloned then, and no look has found it streaming since */
+    bool cloning;              /* `rmctl standby clone` runs here. The daemon's own clone stands for it */
+    bool refuses_stop;         /* a story: the command pre_demote fails */
     bool looking, look_again;
     struct pg_status seen;
     struct raft_node raft;
@@ -112,6 +116,7 @@ struct world {
     enum plant plant;
     const struct profile *story; /* a story's profile: nothing is left to chance; NULL: the seed decides everything */
     const struct named_profile *named; /* what the seed draws from */
+    enum edition edition;
     struct profile profile;
     struct host hosts[HOSTS_MAX];
     struct host *former; /* its server was left behind when its host was replaced, and still streams; NULL: none */
