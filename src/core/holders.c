@@ -8,6 +8,7 @@
 #define ARCHIVER_US INT64_C(5000000)    /* for its backlog, and for one archive_command */
 #define ASLEEP_US INT64_C(2500000)      /* from the first SIGTERM until the clean shutdown is given up */
 #define BUSY_US INT64_C(5000000)        /* the same for a process that computes: it may be on its way out */
+#define PROMOTION_US INT64_C(1000000)   /* the sessions that the startup process has named are gone by then */
 
 static int64_t holder_sender_patience_us(const struct stop_holder *holder, enum stop_phase phase)
 {
@@ -23,6 +24,7 @@ static int64_t holder_patience_us(const struct stop_holder *holder, const struct
 {
     switch (holder->kind) {
     case HOLDER_SESSION:
+    case HOLDER_SUMMARIZER:
         return stop->planned && stop->phase == STOP_SESSIONS ? HOLDERS_PATIENCE_US : NEVER;
     case HOLDER_ARCHIVER:
         if (!stop->planned || stop->phase != STOP_LAST)
@@ -44,7 +46,8 @@ static int64_t holder_patience_us(const struct stop_holder *holder, const struct
 /* An archive_command is given its time, and is ended then. */
 static bool holder_is_hopeless(const struct stop_holder *holder, const struct stop_progress *stop, int64_t patience_us)
 {
-    int64_t limit_us = holder->state == 'R' ? BUSY_US : ASLEEP_US;
+    int64_t usual_us = holder->state == 'R' ? BUSY_US : ASLEEP_US;
+    int64_t limit_us = holder->kind == HOLDER_SUMMARIZER ? HOLDERS_SUMMARIZER_US : usual_us;
     bool archives = holder->kind == HOLDER_ARCHIVER && holder->program_us > 0;
 
     if (!stop->planned || (archives && holder->program_us < ARCHIVER_US + limit_us))
@@ -54,10 +57,28 @@ static bool holder_is_hopeless(const struct stop_holder *holder, const struct st
     return stop->phase_us - patience_us >= limit_us && stop->quiet_us >= limit_us;
 }
 
+/* Nothing shows for which process the startup process waits. So each one goes that may not be listening. */
+static enum holder_remedy holder_decide_in_promotion(const struct stop_holder *holder, const struct stop_progress *stop)
+{
+    if (holder->state == 'T')
+        return REMEDY_CONTINUE;
+    if (holder->kind == HOLDER_CHECKPOINTER && holder->program_us >= HOLDERS_PATIENCE_US)
+        return REMEDY_END_PROGRAMS;
+    if (!stop->startup_sleeps || stop->phase_us < PROMOTION_US)
+        return REMEDY_WAIT;
+    if (holder->kind == HOLDER_SESSION)
+        return holder->program_us > 0 ? REMEDY_END_BOTH : REMEDY_END;
+    if (holder->kind == HOLDER_ARCHIVER && holder->program_us > 0)
+        return REMEDY_END_PROGRAMS;
+    return holder->congested ? REMEDY_END : REMEDY_WAIT;
+}
+
 enum holder_remedy holder_decide(const struct stop_holder *holder, const struct stop_progress *stop)
 {
     int64_t patience_us = holder_patience_us(holder, stop);
 
+    if (stop->phase == STOP_RECOVERY)
+        return holder_decide_in_promotion(holder, stop);
     if (stop->phase_us < (stop->phase == STOP_AHEAD ? AHEAD_US : HOLDERS_PATIENCE_US))
         return REMEDY_WAIT;
     if (holder->state == 'D') /* no signal reaches a process that waits for a disk */

@@ -1,10 +1,15 @@
 /*
- * holders.h - what is done about a process of PostgreSQL that holds up a shutdown, or the checkpoint before it.
+ * holders.h - what is done about a process of PostgreSQL that holds up a shutdown, the checkpoint before
+ * it, or a promotion.
  *
  * A fast shutdown waits without a limit, three times: for sessions and workers, for logical and congested walsenders,
  * and after its checkpoint for all other walsenders and the archiver. A process counts only while it is waited for, so
  * a healthy receiver still gets the last WAL. SIGTERM and the end of a process's programs keep the shutdown clean.
  * Any harder signal makes it a crash, so that comes last.
+ *
+ * A promotion waits for the slot sync worker, and for whatever conflicts with the last WAL. At a barrier it waits for
+ * each process: DROP DATABASE has one, and the end of recovery too from PostgreSQL 19 on. The first commit may wait for
+ * the checkpointer, which publishes whether there are synchronous standbys.
  */
 #ifndef RAFTMGR_CORE_HOLDERS_H
 #define RAFTMGR_CORE_HOLDERS_H
@@ -13,6 +18,8 @@
 
 #define HOLDERS_TEXT_SIZE 400
 #define HOLDERS_PATIENCE_US INT64_C(600000) /* no process is touched sooner */
+/* After an error the WAL summarizer sleeps for 10 s, and no signal wakes it. */
+#define HOLDERS_SUMMARIZER_US INT64_C(11000000)
 
 enum stop_phase {
     STOP_AHEAD,      /* a checkpoint is written, and clients are served */
@@ -20,12 +27,14 @@ enum stop_phase {
     STOP_SENDERS,    /* the checkpointer waits for walsenders */
     STOP_CHECKPOINT, /* it writes */
     STOP_LAST,       /* the data directory is clean */
+    STOP_RECOVERY,   /* no shutdown: the server has got the order to promote */
 };
 
 enum holder_kind {
     HOLDER_HELPER, /* it ends when the others have: the postmaster, the logger */
     HOLDER_CHECKPOINTER,
     HOLDER_ARCHIVER,
+    HOLDER_SUMMARIZER,
     HOLDER_SESSION, /* or a worker */
     HOLDER_DECODER, /* a logical walsender */
     HOLDER_CLIENT,  /* a physical walsender of no member, or a base backup */
@@ -45,8 +54,9 @@ struct stop_progress {
     bool planned;      /* an operator has asked for it. Otherwise suspended processes and sessions are left alone */
     bool clients_wait; /* for a switchover or a restart */
     enum stop_phase phase;
-    int64_t phase_us; /* since that began */
-    int64_t quiet_us; /* since a process last ended, within the phase */
+    int64_t phase_us;    /* since that began */
+    int64_t quiet_us;    /* since a process last ended, within the phase */
+    bool startup_sleeps; /* STOP_RECOVERY: it runs no program, and waits for no disk */
 };
 
 enum holder_remedy {

@@ -43,6 +43,7 @@ struct pg_action {
     bool planned;         /* CHECKPOINT, STOP: for an operator. What holds it up is ended (holders.h), */
     bool clients_wait;    /* and no standby but the target is waited for */
     bool read_end;        /* STOP: then find the end of WAL on disk; with hands_over, unless the stop was clean */
+    bool ends_sessions;   /* CONFIGURE: of all clients, since one of them holds up the replay */
     bool stopped;         /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
     struct timeline timeline;            /* PROMOTE: the reserved number. START_STANDBY, REWIND: the primary's */
     struct timeline seen;                /* the server's own, in the status that the action was decided on */

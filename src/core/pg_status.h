@@ -119,7 +119,8 @@ struct pg_status {
     struct lsn replayed;
     bool replay_paused;
     bool replay_delayed; /* STANDBY: startup waits for recovery_min_apply_delay, */
-    bool replay_starved; /* or for more WAL: it has replayed all that it has found */
+    bool replay_starved; /* or for more WAL: it has replayed all that it has found, */
+    bool replay_blocked; /* or for a query that conflicts with the next record */
     bool end_hidden; /* STANDBY, STOPPED: the server does not know the end of its WAL: ACT_RECEIVE or a tail has added
                         some, or it is delayed and has started since. ACT_STOP with read_end finds it */
     char low_parameter[NAME_SIZE]; /* replay has stopped, because this setting is lower than on the primary; "": no */
@@ -135,6 +136,8 @@ struct pg_status {
     struct wal_status wal;
     struct module_status module;
     struct copy_status copy;
+    int64_t summarizer_fails_since_us; /* the WAL summarizer has had an error then, and has not caught up since; */
+    int64_t summarizer_failed_at_us;   /* when it was last seen after one. Both 0: it works, or is off */
 
     bool conf_present;                  /* raftmgr's own settings file is there and readable */
     struct pg_conf conf;                /* what it says; upstream_conninfo and name are not read back */

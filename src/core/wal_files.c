@@ -34,6 +34,18 @@ void wal_file_name_history(struct timeline timeline, char *ret_name)
     (void)snprintf(ret_name, WAL_NAME_SIZE, "%08" PRIX32 ".history", timeline.no);
 }
 
+bool wal_file_is_past_fork(const struct pg_status *pg, const char *name)
+{
+    struct lsn at;
+
+    if (!wal_file_is_segment(name) || !wal_file_position(name, pg->wal.room.segment_bytes, &at))
+        return false;
+    for (uint32_t i = 0; i < pg->history.count; i++)
+        if (pg->history.rows[i].timeline.no == wal_file_timeline(name).no)
+            return at.at >= pg->history.rows[i].end.at;
+    return false;
+}
+
 bool wal_file_is_history(const char *name)
 {
     return strspn(name, HEX_DIGITS) == NUMBER_DIGITS && strcmp(name + NUMBER_DIGITS, ".history") == 0;

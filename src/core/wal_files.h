@@ -38,6 +38,8 @@ void wal_file_name_segment(const struct pg_status *pg, struct lsn at, char *ret_
 void wal_file_name(struct timeline timeline, struct lsn at, uint64_t segment_bytes, char *ret_name);
 void wal_file_name_history(struct timeline timeline, char *ret_name);
 
+/* A segment of an earlier timeline of the server's history, which begins where that timeline had ended already. */
+bool wal_file_is_past_fork(const struct pg_status *pg, const char *name);
 bool wal_file_is_history(const char *name);
 bool wal_file_is_segment(const char *name);
 /* With which a name begins; 0: it is no file of WAL. */

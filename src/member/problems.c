@@ -133,6 +133,11 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
         problems_add(problems, PROBLEM_ARCHIVE,
                      "archive_command (process %" PRId32 ") does not return: repair the archive, or end the process",
                      pg->archive_hangs);
+    if (pg->summarizer_failed_at_us - pg->summarizer_fails_since_us > HOLDERS_SUMMARIZER_US)
+        problems_add(problems, PROBLEM_OTHER,
+                     "its WAL summarizer is stuck, so pg_wal grows and incremental backups fail: the server's log has "
+                     "the error. If WAL is missing, turn summarize_wal off until two checkpoints have passed, then "
+                     "take a full backup");
     if (pg->module.state == MODULE_FAILED)
         problems_add(problems, PROBLEM_OTHER, "%s", pg->module.problem);
     if (known && !pg->can_rewind)

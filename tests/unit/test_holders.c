@@ -28,6 +28,8 @@ static void each_process_gets_its_remedy(void)
         { { .kind = HOLDER_SESSION, .state = 'R' }, STOP_SESSIONS, 3200, REMEDY_END, REMEDY_WAIT },
         { { .kind = HOLDER_SESSION, .state = 'D' }, STOP_SESSIONS, 60000, REMEDY_WAIT, REMEDY_WAIT },
         { { .kind = HOLDER_SESSION, .state = 'S' }, STOP_AHEAD, 60000, REMEDY_WAIT, REMEDY_WAIT },
+        { { .kind = HOLDER_SUMMARIZER, .state = 'S' }, STOP_SESSIONS, 10500, REMEDY_END, REMEDY_WAIT },
+        { { .kind = HOLDER_SUMMARIZER, .state = 'S' }, STOP_SESSIONS, 12000, REMEDY_GIVE_UP, REMEDY_WAIT },
         { { .kind = HOLDER_ARCHIVER, .state = 'S', .program_us = MS }, STOP_LAST, 5100, REMEDY_END, REMEDY_WAIT },
         { { .kind = HOLDER_ARCHIVER, .state = 'S', .program_us = 6000 * MS },
           STOP_LAST,
@@ -42,15 +44,43 @@ static void each_process_gets_its_remedy(void)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        struct stop_progress stop = { true, true, rows[i].phase, rows[i].ms * MS, rows[i].ms * MS };
+        struct stop_progress stop = { true, true, rows[i].phase, rows[i].ms * MS, rows[i].ms * MS, false };
         CU_ASSERT_EQUAL(holder_decide(&rows[i].holder, &stop), rows[i].planned);
         stop.planned = stop.clients_wait = false;
         CU_ASSERT_EQUAL(holder_decide(&rows[i].holder, &stop), rows[i].unplanned);
     }
 }
 
+static void a_promotion_ends_only_what_may_hold_it_up(void)
+{
+    static const struct {
+        struct stop_holder holder;
+        int64_t ms;
+        enum holder_remedy sleeping, replaying; /* the startup process */
+    } rows[] = {
+        { { .kind = HOLDER_CHECKPOINTER, .state = 'T' }, 0, REMEDY_CONTINUE, REMEDY_CONTINUE },
+        { { .kind = HOLDER_CHECKPOINTER, .program_us = 700 * MS }, 0, REMEDY_END_PROGRAMS, REMEDY_END_PROGRAMS },
+        { { .kind = HOLDER_CHECKPOINTER, .state = 'S' }, 60000, REMEDY_WAIT, REMEDY_WAIT },
+        { { .kind = HOLDER_SESSION, .state = 'S' }, 900, REMEDY_WAIT, REMEDY_WAIT },
+        { { .kind = HOLDER_SESSION, .state = 'S' }, 60000, REMEDY_END, REMEDY_WAIT },
+        { { .kind = HOLDER_SESSION, .program_us = 1 }, 1000, REMEDY_END_BOTH, REMEDY_WAIT },
+        { { .kind = HOLDER_ARCHIVER, .program_us = 1 }, 1000, REMEDY_END_PROGRAMS, REMEDY_WAIT },
+        { { .kind = HOLDER_CLIENT, .congested = true }, 1000, REMEDY_END, REMEDY_WAIT },
+        { { .kind = HOLDER_STANDBY, .state = 'S' }, 60000, REMEDY_WAIT, REMEDY_WAIT },
+        { { .kind = HOLDER_SUMMARIZER, .state = 'S' }, 60000, REMEDY_WAIT, REMEDY_WAIT },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct stop_progress stop = { .phase = STOP_RECOVERY, .phase_us = rows[i].ms * MS };
+        CU_ASSERT_EQUAL(holder_decide(&rows[i].holder, &stop), rows[i].replaying);
+        stop.startup_sleeps = true;
+        CU_ASSERT_EQUAL(holder_decide(&rows[i].holder, &stop), rows[i].sleeping);
+    }
+}
+
 static const struct unit_test tests[] = {
     { "each process gets its remedy", each_process_gets_its_remedy },
+    { "a promotion ends only what may hold it up", a_promotion_ends_only_what_may_hold_it_up },
 };
 
 const struct unit_suite suite_holders = UNIT_SUITE("holders", tests);

@@ -1,6 +1,6 @@
 /*
  * test_node_receive.c - when raftmgrd receives WAL in place of a delayed standby's server, and how the end of that WAL
- * becomes known.
+ * becomes known. And when the queries of a standby that receives nothing are ended.
  */
 #include "node_views.h"
 #include "standby_view.h"
@@ -183,6 +183,30 @@ static void the_server_can_be_restarted_meanwhile(void)
     CU_ASSERT_EQUAL(decide(), ACT_STOP);
 }
 
+static void queries_end_only_if_commits_wait_for_the_standby(void)
+{
+    static struct report other;
+
+    look_delayed();
+    view.pg.replay_delayed = false;
+    view.pg.replay_blocked = true;
+    CU_ASSERT_EQUAL(decide(), ACT_NONE); /* no standby is synchronous */
+    agreed_four(&cluster, 1);
+    const struct node_turn turn = { .cluster = &cluster, .view = &view, .self = cluster_member(&cluster, B) };
+    node_conf_stream(&turn, &view.pg.conf);
+    CU_ASSERT(decide() == ACT_CONFIGURE && plan.action.ends_sessions);
+    view.pg.receiver_streaming = true;
+    CU_ASSERT(decide() != ACT_CONFIGURE);
+    view.pg.receiver_streaming = false;
+    other = (struct report){ .node_id = C,
+                             .upstream = A,
+                             .pg_state = PG_STANDBY,
+                             .receiver_streaming = true,
+                             .directory = cluster_member(&cluster, C)->directory };
+    view.reports[cluster_member(&cluster, C) - cluster.members] = &other;
+    CU_ASSERT(decide() != ACT_CONFIGURE);
+}
+
 static const struct unit_test tests[] = {
     { "a delayed server gets a receiver", a_delayed_server_gets_a_receiver },
     { "a short delay needs no receiver", a_short_delay_needs_no_receiver },
@@ -191,5 +215,6 @@ static const struct unit_test tests[] = {
     { "a fence reads added WAL from disk", a_fence_reads_added_wal_from_disk },
     { "added WAL is read before it is compared", added_wal_is_read_before_it_is_compared },
     { "a rewind is told where the WAL parts", a_rewind_is_told_where_the_wal_parts },
+    { "queries end only if commits wait for the standby", queries_end_only_if_commits_wait_for_the_standby },
 };
 const struct unit_suite suite_node_receive = UNIT_SUITE("node_receive", tests);

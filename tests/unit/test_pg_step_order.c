@@ -60,7 +60,8 @@ static const struct {
                      "writing the settings file\n"
                      "writing pg_hba.conf\n"
                      "loading the settings\n"
-                     "confirming the settings\n" },
+                     "confirming the settings\n"
+                     "ending the sessions that hold up the replay\n" },
     { ACT_DETACH, "removing settings from postgresql.auto.conf\n"
                   "writing the settings file\n"
                   "writing pg_hba.conf\n"
@@ -83,6 +84,7 @@ static const struct {
                    "reserving the timeline\n"
                    "limiting recovery_end_command\n"
                    "removing spare WAL segments\n"
+                   "passing over the WAL summarizer\n"
                    "waking the startup process\n"
                    "ordering the promotion\n"
                    "waiting for the end of recovery\n"
@@ -147,7 +149,8 @@ static const struct {
                  "beginning a checkpoint\n"
                  "fetching WAL that is not archived\n"
                  "reporting a failure\n" },
-    { ACT_CHECKPOINT, "connecting\n"
+    { ACT_CHECKPOINT, "letting a WAL summarizer that fails end\n"
+                      "connecting\n"
                       "running CHECKPOINT\n"
                       "waiting for the target to replay\n"
                       "letting the archiver end its file\n"

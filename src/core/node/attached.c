@@ -45,6 +45,28 @@ static bool standby_read_closed(struct node_turn *turn)
            !node_read_stopped(turn, WHY_STANDBY_COMPARE);
 }
 
+/*
+ * A server asks its new upstream for WAL only when it has replayed what it has. A query may hold that up, for
+ * max_standby_streaming_delay or for ever. It may do so unless the primary's commits wait for this server.
+ */
+static bool standby_query_holds_commits(const struct node_turn *turn)
+{
+    const struct requirement *newest = cluster_requirement(turn->cluster);
+    const struct report *primary = node_primary_report(turn);
+    const struct pg_status *pg = &turn->view->pg;
+    uint32_t confirming = 0;
+
+    if (!pg->replay_blocked || pg->receiver_streaming || pg->from_files || !primary || !newest ||
+        !requirement_names(newest, turn->self->directory))
+        return false;
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+        const struct report *other = turn->view->reports[i];
+        confirming += other && other->node_id != turn->view->node_id && other->upstream == primary->node_id &&
+                      report_receives(other) && requirement_names(newest, other->directory);
+    }
+    return confirming < newest->k;
+}
+
 void node_keep_standby(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
@@ -62,6 +84,9 @@ void node_keep_standby(struct node_turn *turn)
     if (!level || !pg->conf_loaded) {
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
         node_because(turn, WHY_STANDBY_FOLLOW, "loads new settings");
+    } else if (standby_query_holds_commits(turn)) {
+        node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf)->ends_sessions = true;
+        node_because(turn, WHY_STANDBY_FOLLOW, "ends its queries, which hold up the primary's commits");
     } else if (!receives && node_keep_slots(turn, WHY_STANDBY_SLOTS)) {
         return; /* while it receives, the slots wait until that action ends by itself */
     } else if (receives || standby_needs_receiver(turn)) {

@@ -13,6 +13,7 @@
 #include "pg/actions/procedures.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
+#include "pg/upkeep/upkeep.h"
 
 #define ARCHIVER_US INT64_C(10000000)
 #define ARCHIVER_EVERY_MS 50
@@ -81,6 +82,32 @@ static int checkpoint_run(struct action *action, struct err *err)
     (void)err;
     hurry_begin(&checkpoint->hurry, action->config->data_directory, &action->what, &action->probe->status);
     return action_query(action, rights_checkpoint_question(), checkpoint_have_right);
+}
+
+/* --- the WAL summarizer --- */
+
+static bool checkpoint_rests_summarizer(const struct action *action)
+{
+    return action->what.planned && action->probe->status.summarizer_failed_at_us != 0;
+}
+
+static int checkpoint_await_summarizer(struct action *action, struct err *err)
+{
+    int64_t step_us = action_step_us(action);
+    bool runs = postmaster_find_summarizer(action->probe->postmaster.pid) != 0;
+
+    (void)err;
+    return runs && step_us < HOLDERS_SUMMARIZER_US && step_us < checkpoint_left_us(action)
+               ? action_later(action, ARCHIVER_EVERY_MS, checkpoint_await_summarizer)
+               : 0;
+}
+
+/* The shutdown would wait until it has slept off its last error. Now clients still write. */
+static int checkpoint_rest_summarizer(struct action *action, struct err *err)
+{
+    upkeep_turn_summaries_off(action->probe, checkpoint_left_us(action));
+    (void)step_load_settings(action, err);
+    return checkpoint_await_summarizer(action, err);
 }
 
 /* --- the target --- */
@@ -184,6 +211,7 @@ static int checkpoint_repeat(struct action *action, struct err *err)
 }
 
 static const struct step checkpoint_steps[] = {
+    { "letting a WAL summarizer that fails end", checkpoint_rest_summarizer, checkpoint_rests_summarizer },
     { "connecting", step_connect, ALWAYS },
     { "running CHECKPOINT", checkpoint_run, ALWAYS },
     { "waiting for the target to replay", checkpoint_await_replay, checkpoint_hands_over },

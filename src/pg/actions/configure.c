@@ -16,6 +16,7 @@
 
 #define CHECK_EVERY_MS 2
 #define CHECKS_WITHOUT_RECEIVER 4
+#define SESSIONS_END_MS 250 /* then the startup process is woken, and the action may be repeated */
 
 static bool configure_server_runs(const struct action *action)
 {
@@ -40,12 +41,25 @@ static int configure_strip_auto_conf(struct action *action, struct err *err)
     return settings_file_strip_auto_conf(action->config, err);
 }
 
+static bool configure_ends_sessions(const struct action *action)
+{
+    return action->what.ends_sessions && configure_server_runs(action);
+}
+
+static int configure_end_sessions(struct action *action, struct err *err)
+{
+    (void)err;
+    postmaster_end_sessions(action->probe->postmaster.pid);
+    return action_later(action, SESSIONS_END_MS, step_load_settings);
+}
+
 static const struct step configure_steps[] = {
     { "removing settings from postgresql.auto.conf", configure_strip_auto_conf, ALWAYS },
     { "writing the settings file", configure_write_settings, ALWAYS },
     { "writing pg_hba.conf", configure_write_hba, ALWAYS },
     { "loading the settings", step_load_settings, ALWAYS },
     { "confirming the settings", step_confirm_settings, configure_server_runs },
+    { "ending the sessions that hold up the replay", configure_end_sessions, configure_ends_sessions },
 };
 
 const struct procedure configure_procedure = { configure_steps, ARRAY_LEN(configure_steps), 0, NULL };

@@ -35,7 +35,10 @@ void hurry_begin(struct hurry *hurry, const char *data_directory, const struct p
         .other_senders = what->hands_over ? HOLDER_TARGET : HOLDER_STANDBY,
     };
     hurry->phase_at_us = hurry->ended_at_us = clock_boot_us();
-    hurry->look_at_us = hurry->phase_at_us + FIRST_LOOK_US;
+    if (what->kind == ACT_PROMOTE)
+        hurry->stop.phase = STOP_RECOVERY;
+    else
+        hurry->look_at_us = hurry->phase_at_us + FIRST_LOOK_US;
     for (uint32_t i = 0; status && i < hurry->sender_count; i++) {
         hurry->senders[i] = status->walsenders[i];
         hurry->sender_kinds[i] = hurry_kind_of_known(&status->walsenders[i], what, status);
@@ -68,6 +71,10 @@ static enum holder_kind hurry_kind(const struct hurry *hurry, const struct relat
     for (size_t i = 0; i < ARRAY_LEN(helpers); i++)
         if (strstr(process->title, helpers[i]))
             return HOLDER_HELPER;
+    if (hurry->stop.phase == STOP_RECOVERY && strstr(process->title, ": background writer"))
+        return HOLDER_HELPER;
+    if (strstr(process->title, ": walsummarizer"))
+        return HOLDER_SUMMARIZER;
     if (strstr(process->title, ": checkpointer"))
         return HOLDER_CHECKPOINTER;
     return strstr(process->title, ": archiver") ? HOLDER_ARCHIVER : HOLDER_SESSION;
@@ -80,9 +87,11 @@ static enum stop_phase hurry_find_phase(const struct hurry *hurry, const struct 
 
     if (hurry->ahead)
         return STOP_AHEAD;
+    if (hurry->stop.phase == STOP_RECOVERY)
+        return STOP_RECOVERY;
     for (size_t i = 0; i < family->count; i++) {
         enum holder_kind kind = hurry_kind(hurry, &family->list[i]);
-        if (kind == HOLDER_SESSION)
+        if (kind == HOLDER_SESSION || kind == HOLDER_SUMMARIZER)
             return STOP_SESSIONS;
         writes = writes || (kind == HOLDER_CHECKPOINTER && family->list[i].state == 'D');
     }
@@ -93,13 +102,22 @@ static enum stop_phase hurry_find_phase(const struct hurry *hurry, const struct 
     return writes || control.state == CONTROL_SHUTTING_DOWN ? STOP_CHECKPOINT : STOP_SENDERS;
 }
 
+static bool hurry_is_startup(const struct relative *process)
+{
+    return strstr(process->title, ": startup") && !postmaster_title_is_session(process->title);
+}
+
 static void hurry_note_progress(struct hurry *hurry, const struct family *family, int64_t now_us)
 {
     enum stop_phase phase = hurry_find_phase(hurry, family);
     size_t count = 0;
 
-    for (size_t i = 0; i < family->count; i++)
-        count += hurry_kind(hurry, &family->list[i]) != HOLDER_HELPER;
+    hurry->stop.startup_sleeps = false;
+    for (const struct relative *process = family->list; process < family->list + family->count; process++) {
+        count += hurry_kind(hurry, process) != HOLDER_HELPER;
+        if (hurry_is_startup(process))
+            hurry->stop.startup_sleeps = process->state == 'S' && process->program_us == 0;
+    }
     /* The first look does not know when its phase began. */
     if (phase != hurry->stop.phase && hurry->process_count > 0)
         hurry->phase_at_us = hurry->ended_at_us = now_us;
@@ -171,7 +189,7 @@ static void hurry_look_at(struct hurry *hurry, const struct family *family, cons
 
     if (holder.kind == HOLDER_STANDBY)
         holder.still_us = now_us - hurry_remember(hurry, process, now_us)->changed_at_us;
-    if (holder.kind == HOLDER_STANDBY || holder.kind == HOLDER_CLIENT)
+    if (holder.kind == HOLDER_STANDBY || holder.kind == HOLDER_CLIENT || holder.kind == HOLDER_DECODER)
         holder.congested = family_waits_to_send(process->pid);
     enum holder_remedy remedy = holder_decide(&holder, &hurry->stop);
     if (remedy != REMEDY_WAIT)
@@ -205,8 +223,10 @@ bool hurry_turn(struct hurry *hurry, pid_t postmaster, char ret_names[HOLDERS_TE
         return true;
     family_read(&family, postmaster);
     hurry_note_progress(hurry, &family, now_us);
-    for (size_t i = 0; i < family.count; i++)
-        hurry_look_at(hurry, &family, &family.list[i], now_us);
+    /* The two processes that carry a promotion out do not hold it up. If they hang, another node is elected. */
+    for (const struct relative *process = family.list; process < family.list + family.count; process++)
+        if (hurry->stop.phase != STOP_RECOVERY || (process->pid != postmaster && !hurry_is_startup(process)))
+            hurry_look_at(hurry, &family, process, now_us);
     hurry_list(hurry, ret_names);
     int64_t rest_us = (clock_boot_us() - now_us) * REST_FACTOR;
     hurry->look_at_us = now_us + (rest_us > HURRY_EVERY_MS * INT64_C(1000) ? rest_us : HURRY_EVERY_MS * INT64_C(1000));

@@ -1,4 +1,5 @@
-/* hurry.h - finds the processes that hold up a shutdown, does to them what core/holders.h decides, and names them. */
+/* hurry.h - finds the processes that hold up a shutdown or a promotion, does to them what core/holders.h decides, and
+ * names them. */
 #ifndef RAFTMGR_PG_ACTIONS_HURRY_H
 #define RAFTMGR_PG_ACTIONS_HURRY_H
 
@@ -32,7 +33,7 @@ struct hurry {
     } known[HURRY_KNOWN_MAX];
 };
 
-/* what: an ACT_STOP or ACT_CHECKPOINT. status: the server's newest; NULL: there is none. */
+/* what: an ACT_STOP, ACT_CHECKPOINT or ACT_PROMOTE. status: the server's newest; NULL: there is none. */
 void hurry_begin(struct hurry *hurry, const char *data_directory, const struct pg_action *what,
                  const struct pg_status *status);
 /* Call it often: it keeps its own pace. ret_names gets all processes that it has touched so far. False: the

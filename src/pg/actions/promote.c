@@ -3,15 +3,16 @@
  *
  * PostgreSQL chooses the number itself: it follows the history files without a gap, and takes the next number.
  * Usually that is the reserved one. Otherwise bridges or placeholders fill the gap up to it (R9). When the order to
- * promote comes, the startup process may sleep for wal_retrieve_retry_interval. Each reload wakes it (R41), so the
- * server is reloaded before the order and together with it. The promotion removes standby.signal, and the engine puts
- * it back.
+ * promote comes, the startup process may sleep for wal_retrieve_retry_interval. SIGHUP wakes it (R41), so it
+ * gets one before the order, and more until recovery has ended. The promotion removes standby.signal, and the engine
+ * puts it back.
  *
  * A server that takes no new connection is promoted right after its start, which has put its settings in force (R8).
  * Its end of WAL has been read from disk before.
  */
 #include "pg/actions/promote.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
@@ -22,6 +23,7 @@
 #include "pg/files/signal_files.h"
 #include "pg/files/wal_spares.h"
 #include "pg/status/server_log.h"
+#include "pg/upkeep/upkeep.h"
 
 #define CHECK_EVERY_MS 4
 #define HELD_US (500 * INT64_C(1000))       /* so long sessions may hold up the promotion, */
@@ -136,6 +138,15 @@ static int promote_limit_end_command(struct action *action, struct err *err)
     return action_read_setting(action, "recovery_end_command", promote_have_end_command);
 }
 
+/* No other process reads the lines that are meant for this one. */
+static int promote_wake_startup(struct action *action, struct err *err)
+{
+    (void)err;
+    action->probe->answer.startup = postmaster_find_startup(action->probe->postmaster.pid);
+    probe_wake_startup(action->probe);
+    return 0;
+}
+
 static int promote_ordered(struct action *action, const struct child_end *end, struct err *err)
 {
     if (!end->problem[0])
@@ -149,6 +160,7 @@ static int promote_ordered(struct action *action, const struct child_end *end, s
  * server. */
 static int promote_order(struct action *action, struct err *err)
 {
+    struct promote *promote = action->state;
     char program[PROGRAM_PATH_SIZE];
     const char *argv[] = {
         action_program(action, "pg_ctl", program), "promote", "-W", "-D", action->config->data_directory, NULL
@@ -156,7 +168,10 @@ static int promote_order(struct action *action, struct err *err)
 
     (void)err;
     action->standby_signal_owed = true;
-    return action_run(action, argv, NULL, promote_ordered);
+    int waits = action_run(action, argv, NULL, promote_ordered);
+    hurry_begin(&promote->hurry, action->config->data_directory, &action->what, &action->probe->status);
+    (void)hurry_turn(&promote->hurry, action->probe->postmaster.pid, action->result.held_by);
+    return waits;
 }
 
 static int promote_server_ended(struct action *action, struct err *err)
@@ -186,16 +201,16 @@ static int promote_free_startup(struct action *action, struct err *err)
     struct promote *promote = action->state;
     int64_t step_us = action_step_us(action);
 
+    if (step_us >= HELD_US && clock_boot_us() - action->counts_from_us >= HELD_US) /* the replay stands */
+        (void)hurry_turn(&promote->hurry, action->probe->postmaster.pid, action->result.held_by);
     if (step_us < HELD_US || step_us - promote->unblocked_us < HELD_EVERY_US)
         return 0;
     promote->unblocked_us = step_us;
     if (!postmaster_startup_runs_program(action->probe->postmaster.pid))
         promote->program_since_us = step_us;
     if (step_us - promote->program_since_us >= END_COMMAND_S * INT64_C(1000000) - 2 * HELD_EVERY_US)
-        (void)text_print(action->result.held_by, sizeof action->result.held_by,
-                         "recovery_end_command has used up its %d s. Give long work to the setting post_promote",
-                         END_COMMAND_S);
-    (void)postmaster_end_blockers(action->probe->postmaster.pid);
+        promote->end_command_late = true;
+    postmaster_end_blockers(action->probe->postmaster.pid);
     return step_us >= ARCHIVE_US && promote_waits_for_archive(action)
                ? err_set(err, ERR_PROMOTE, "restore_command does not return")
                : 0;
@@ -209,6 +224,7 @@ static int promote_await_end(struct action *action, struct err *err)
 
     if (!probe_find_postmaster(action->probe))
         return step_await_log(action, promote_server_ended);
+    promote_wake_summarizer(action);
     if (control_read(action->config->data_directory, &control, NULL) == 0 && control.state == CONTROL_IN_PRODUCTION)
         return 0;
     action_watch_replay(action);
@@ -223,10 +239,17 @@ static int promote_await_end(struct action *action, struct err *err)
  * timeline, until the first checkpoint. The reserved number had no history before the promotion. */
 static int promote_check_timeline(struct action *action, struct err *err)
 {
+    const struct promote *promote = action->state;
     struct history history;
 
     if (promote_may_have_end_command(action))
         (void)end_command_limit(action->config, "", NULL);
+    if (promote->end_command_late)
+        (void)text_print(action->result.held_by, sizeof action->result.held_by,
+                         "recovery_end_command has used up its %d s. Give long work to the setting post_promote",
+                         END_COMMAND_S);
+    if (promote->summaries_off)
+        upkeep_restore_summaries(action->probe);
     if (history_read(action->config->data_directory, action->what.timeline, &history, NULL) < 0 || history.count == 0)
         return err_set(err, ERR_PROMOTE, "the server did not take the reserved timeline %" PRIu32,
                        action->what.timeline.no);
@@ -250,7 +273,8 @@ static const struct step promote_steps[] = {
     { "reserving the timeline", promote_reserve_timeline, promote_goes_on },
     { "limiting recovery_end_command", promote_limit_end_command, promote_may_have_end_command },
     { "removing spare WAL segments", promote_drop_spares, promote_knows_end },
-    { "waking the startup process", step_load_settings, promote_goes_on },
+    { "passing over the WAL summarizer", promote_pass_summarizer, promote_may_summarize },
+    { "waking the startup process", promote_wake_startup, promote_goes_on },
     { "ordering the promotion", promote_order, promote_goes_on },
     { "waiting for the end of recovery", promote_await_end, promote_goes_on },
     { "checking the new timeline", promote_check_timeline, promote_goes_on },

@@ -2,6 +2,7 @@
 #ifndef RAFTMGR_PG_ACTIONS_PROMOTE_H
 #define RAFTMGR_PG_ACTIONS_PROMOTE_H
 
+#include "pg/actions/hurry.h"
 #include "pg/actions/start.h"
 #include "pg/files/archive_reader.h"
 #include "pg/files/bridge.h"
@@ -23,6 +24,10 @@ struct promote {
     struct timeline asked; /* the skipped timeline that the archive was asked for last */
     struct lsn replayed;   /* how far the server has come, */
     int64_t replayed_us;   /* and since when, after the step's begin */
+    bool end_command_late;
+    bool summaries_off;
+    pid_t summarizer; /* 0: none is known */
+    struct hurry hurry;
 };
 
 /* promote_archive.c: sets the result's `taken` if another server's history has the reserved number. */
@@ -35,6 +40,12 @@ bool promote_wants_tail(const struct action *action);
 int promote_ask_tail(struct action *action, struct err *err);
 int promote_take_tail(struct action *action, struct err *err);
 void promote_release_tail(struct promote_tail *tail);
+
+/* promote_summaries.c: the promotion does not wait for the WAL summarizer. */
+bool promote_may_summarize(const struct action *action);
+int promote_pass_summarizer(struct action *action, struct err *err);
+/* Call it often, until recovery has ended. */
+void promote_wake_summarizer(struct action *action);
 
 /* promote_bridge.c: has the server take the skipped numbers into its history. If it cannot, the promotion goes on. */
 bool promote_may_bridge(const struct action *action);

@@ -84,7 +84,7 @@ static int promote_have_replay(struct action *action, const struct conn_answer *
     } else if (held_us > PATIENCE_US) {
         return 0;
     } else if (held_us > HELD_US) {
-        (void)postmaster_end_blockers(action->probe->postmaster.pid);
+        postmaster_end_blockers(action->probe->postmaster.pid);
     }
     return action_later(action, CHECK_EVERY_MS, promote_ask_replay);
 }

@@ -96,6 +96,11 @@ static bool postmaster_title_is_startup(const char *title)
     return strstr(title, ": startup") != NULL;
 }
 
+static bool postmaster_title_is_summarizer(const char *title)
+{
+    return strstr(title, ": walsummarizer") != NULL;
+}
+
 static bool postmaster_title_is_archiver(const char *title)
 {
     return strstr(title, ": archiver") != NULL;
@@ -281,6 +286,13 @@ pid_t postmaster_find_startup(pid_t postmaster)
     return postmaster_find_children(postmaster, postmaster_title_is_startup, 0, &count);
 }
 
+pid_t postmaster_find_summarizer(pid_t postmaster)
+{
+    int count;
+
+    return postmaster_find_children(postmaster, postmaster_title_is_summarizer, 0, &count);
+}
+
 void postmaster_wake_archiver(pid_t postmaster)
 {
     int count;
@@ -346,13 +358,17 @@ static bool postmaster_startup_is_held(pid_t startup)
     return state && strncmp(state, ") S", 3) == 0;
 }
 
-int postmaster_end_blockers(pid_t postmaster)
+void postmaster_end_sessions(pid_t postmaster)
 {
-    int count = 0;
+    int count;
 
+    (void)postmaster_find_children(postmaster, postmaster_title_is_session, SIGTERM, &count);
+}
+
+void postmaster_end_blockers(pid_t postmaster)
+{
     if (postmaster_startup_is_held(postmaster_find_startup(postmaster)))
-        (void)postmaster_find_children(postmaster, postmaster_title_is_session, SIGTERM, &count);
-    return count;
+        postmaster_end_sessions(postmaster);
 }
 
 bool postmaster_is_outdated(pid_t postmaster)

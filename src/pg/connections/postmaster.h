@@ -47,6 +47,8 @@ pid_t postmaster_find_idle_archiver(pid_t postmaster);
 void postmaster_signal_senders(pid_t postmaster, int signal);
 /* The startup process of this postmaster; 0: there is none. */
 pid_t postmaster_find_startup(pid_t postmaster);
+/* The WAL summarizer; 0: there is none. */
+pid_t postmaster_find_summarizer(pid_t postmaster);
 /* The archiver looks now for files that are ready, and not up to a minute later. */
 void postmaster_wake_archiver(pid_t postmaster);
 /* The archiver ends its present file, and begins no other. If the server goes on, a new one starts after a minute. */
@@ -58,9 +60,10 @@ bool postmaster_read_segment(pid_t startup, char *ret_name, size_t size);
 pid_t postmaster_find_archive_command(pid_t postmaster);
 /* The startup process waits for a program of the operator, such as restore_command. */
 bool postmaster_startup_runs_program(pid_t postmaster);
-/* If the startup process waits for a session before it replays more WAL, ends all sessions of clients. Returns their
- * number. */
-int postmaster_end_blockers(pid_t postmaster);
+/* Ends all sessions of clients. */
+void postmaster_end_sessions(pid_t postmaster);
+/* The same, if the startup process waits for one before it replays more WAL. */
+void postmaster_end_blockers(pid_t postmaster);
 /* The title is that of a client's session. */
 bool postmaster_title_is_session(const char *title);
 

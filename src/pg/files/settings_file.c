@@ -15,6 +15,7 @@
 #include "pg/connections/programs.h"
 #include "pg/files/end_command.h"
 #include "pg/files/foreign_timeline.h"
+#include "pg/files/passing_line.h"
 #include "pg/files/settings_text.h"
 
 #define STAND_IN_NOTE "# Written by raftmgrd for pg_rewind, which looks nowhere else.\n"
@@ -265,5 +266,6 @@ int settings_file_strip_auto_conf(const struct pg_config *config, struct err *er
     bool changed = false;
 
     (void)end_command_limit(config, "", NULL);
+    (void)passing_line_put(config, &passing_no_summaries, NULL, NULL);
     return settings_file_edit_auto_conf(config, settings_text_owns_any, NULL, &changed, err);
 }

@@ -268,6 +268,7 @@ static void pg_status_clear_running(struct pg_status *status)
     status->stopping = false;
     status->write_failed = status->no_xids = status->commit_refused = false;
     status->archive_hangs = 0;
+    status->summarizer_fails_since_us = status->summarizer_failed_at_us = 0;
     status->end_final = false;
     status->torn_end.at = 0;
     status->stored = (struct stored_wal){ 0 };
@@ -275,7 +276,7 @@ static void pg_status_clear_running(struct pg_status *status)
     status->can_rewind_again = false;
     status->receiver = false;
     status->receiver_streaming = false;
-    status->replay_paused = status->replay_delayed = status->replay_starved = false;
+    status->replay_paused = status->replay_delayed = status->replay_starved = status->replay_blocked = false;
     status->low_parameter[0] = '\0';
     status->replay_lag_us = 0;
     status->walsender_count = 0;
@@ -397,6 +398,19 @@ static uint32_t pg_status_count_awaited(const char *names)
     return list && number < list && *number != '"' ? (uint32_t)strtoul(number, NULL, 10) : 1;
 }
 
+/* After each error it reads the same WAL again. */
+static void pg_status_watch_summarizer(struct probe *probe, const struct status_answer *answer)
+{
+    struct pg_status *status = &probe->status;
+
+    if (answer->summarizer_failed)
+        status->summarizer_failed_at_us = probe->status_at_us;
+    else if (!answer->summarizer_busy)
+        status->summarizer_failed_at_us = 0;
+    if (status->summarizer_fails_since_us == 0 || status->summarizer_failed_at_us == 0)
+        status->summarizer_fails_since_us = status->summarizer_failed_at_us;
+}
+
 void pg_status_from_answer(struct probe *probe, const struct status_answer *answer, bool new_conn)
 {
     struct pg_status *status = &probe->status;
@@ -414,6 +428,8 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->replayed = answer->in_recovery ? answer->replayed : answer->flushed;
     pg_status_set_paused(probe, answer);
     status->replay_delayed = answer->delayed;
+    status->replay_blocked = answer->blocked;
+    pg_status_watch_summarizer(probe, answer);
     status->replay_starved = answer->waiting && !answer->receiver_streaming;
     status->replay_lag_us = answer->replay_lag_us;
     status->receiver = answer->receiver;

@@ -82,6 +82,9 @@
     " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend') END"                                      \
     ", NOT r AND EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep')"
 #define STATUS_LOADED "extract(epoch FROM pg_conf_load_time())::bigint, current_setting('ssl')::boolean"
+#define STATUS_SUMMARIZER                                                                                              \
+    "CASE WHEN current_setting('summarize_wal', true) = 'on' THEN (SELECT coalesce(wait_event, '')"                    \
+    " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'walsummarizer' LIMIT 1) END"
 #define STATUS_XID "pg_snapshot_xmax(pg_current_snapshot())"
 /* hba_file and the parameters may be on raftmgrd's command line. Then they differ from the files, which is no reason
  * for a restart (hba.h, parameters.h). */
@@ -118,6 +121,7 @@ enum {
     COLUMN_COMMIT_WAITS,
     COLUMN_LOADED,
     COLUMN_SSL,
+    COLUMN_SUMMARIZER,
     COLUMN_PENDING,
     COLUMN_WAL,
 };
@@ -134,7 +138,7 @@ void status_query_write(const struct daemon_name *name, bool full, char ret_sql[
                           getpid(), name->node_id, name->upstream, name->paused ? " paused" : "",
                           full ? "" : "DEALLOCATE ALL; PREPARE " STATUS_NAME " AS ",
                           STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", " STATUS_MODULE ", " STATUS_XID
-                                     ", " STATUS_BACKUPS ", " STATUS_CLIENTS ", " STATUS_LOADED,
+                                     ", " STATUS_BACKUPS ", " STATUS_CLIENTS ", " STATUS_LOADED ", " STATUS_SUMMARIZER,
                           full ? ", (" STATUS_PENDING ")" : ", NULL",
                           ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r", full ? "" : "; EXECUTE " STATUS_NAME);
     assert(length < STATUS_QUERY_SIZE);
@@ -248,6 +252,9 @@ static void status_query_parse_startup(const char *text, struct status_answer *a
     answer->waiting =
         strcmp(wait_event, "RecoveryWalStream") == 0 || strcmp(wait_event, "RecoveryRetrieveRetryInterval") == 0;
     answer->delayed = strcmp(wait_event, "RecoveryApplyDelay") == 0;
+    answer->blocked = strncmp(wait_event, "RecoveryConflict", strlen("RecoveryConflict")) == 0 ||
+                      strcmp(wait_event, "relation") == 0 || strcmp(wait_event, "BufferPin") == 0 ||
+                      strcmp(wait_event, "BufferCleanup") == 0;
 }
 
 static void status_query_parse_receiver(const char *text, struct status_answer *answer)
@@ -289,6 +296,9 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.commit_waits = status_query_truth(rows, COLUMN_COMMIT_WAITS);
     answer.loaded_s = (int64_t)status_query_number(rows, COLUMN_LOADED);
     answer.ssl = status_query_truth(rows, COLUMN_SSL);
+    answer.summarizer_failed = strcmp(status_query_text(rows, COLUMN_SUMMARIZER), "WalSummarizerError") == 0;
+    answer.summarizer_busy = !PQgetisnull(rows, 0, COLUMN_SUMMARIZER) &&
+                             strcmp(status_query_text(rows, COLUMN_SUMMARIZER), "WalSummarizerWal") != 0;
     answer.module_on = !PQgetisnull(rows, 0, COLUMN_MODULE);
     fence_module_parse_refused(status_query_text(rows, COLUMN_MODULE), &answer.refused);
     answer.module_output = fence_module_parse_output(status_query_text(rows, COLUMN_MODULE_OUTPUT));

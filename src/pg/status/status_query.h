@@ -32,6 +32,7 @@ struct status_answer {
     int32_t startup; /* standby: the startup process */
     bool waiting;    /* standby: startup has replayed all there is and waits for more WAL */
     bool delayed;    /* standby: startup waits for recovery_min_apply_delay */
+    bool blocked;    /* standby: startup waits for a query */
     bool replay_paused;
     struct parameters parameters; /* of a standby whose replay is paused, as they are in effect */
     int64_t replay_lag_us;
@@ -47,6 +48,8 @@ struct status_answer {
     bool commit_waits; /* primary: for a standby */
     int64_t loaded_s;  /* when the server has loaded its configuration, by the wall clock */
     bool ssl;
+    bool summarizer_busy;   /* there is a WAL summarizer, and it does not wait for more WAL */
+    bool summarizer_failed; /* it sleeps after an error */
     struct standby_room room;
     uint64_t conf_written; /* raftmgr.written as this session has it */
     char sync_names[1024]; /* synchronous_standby_names as this session has it */

@@ -2,12 +2,19 @@
 #include "pg/upkeep/upkeep.h"
 
 #include <signal.h>
+#include <unistd.h>
 
+#include "base/clock.h"
+#include "base/path.h"
 #include "pg/files/fence_module.h"
+#include "pg/files/passing_line.h"
 #include "pg/files/received.h"
 #include "pg/files/restored.h"
 #include "pg/files/rewound.h"
 #include "pg/files/signal_files.h"
+#include "pg/files/wal_folder.h"
+
+#define SWEEP_EVERY_US INT64_C(5000000)
 
 static bool upkeep_is_primary(const struct probe *probe)
 {
@@ -35,6 +42,63 @@ static bool upkeep_needs_no_receiver(const struct probe *probe)
 static bool upkeep_has_new_session(const struct probe *probe)
 {
     return probe->sessions != probe->upkeep->sessions;
+}
+
+/* Without a server, the next start removes the line. */
+static bool upkeep_owes_summaries(const struct probe *probe)
+{
+    return !probe->upkeep->summaries_as_set && probe->postmaster.pid != 0 &&
+           clock_boot_us() >= probe->upkeep->summaries_off_until_us;
+}
+
+void upkeep_turn_summaries_off(struct probe *probe, int64_t for_us)
+{
+    struct upkeep *upkeep = probe->upkeep;
+
+    (void)passing_line_put(probe->config, &passing_no_summaries, passing_no_summaries.mark, NULL);
+    upkeep->summaries_as_set = false;
+    upkeep->summaries_off_until_us = clock_boot_us() + for_us;
+}
+
+/* Any process may have read the line. */
+void upkeep_restore_summaries(struct probe *probe)
+{
+    int changed = passing_line_put(probe->config, &passing_no_summaries, NULL, NULL);
+
+    probe->upkeep->summaries_as_set = changed >= 0;
+    probe->upkeep->summaries_off_until_us = 0;
+    if (changed > 0)
+        (void)probe_signal_postmaster(probe, SIGHUP);
+}
+
+static bool upkeep_summarizer_fails(const struct probe *probe)
+{
+    return !probe->status.from_files &&
+           probe->status.summarizer_failed_at_us > probe->upkeep->swept_at_us + SWEEP_EVERY_US;
+}
+
+static void upkeep_sweep_segment(void *ctx, const char *name, enum archive_note note)
+{
+    const struct probe *probe = ctx;
+    const char *data_directory = probe->config->data_directory;
+
+    (void)note;
+    if (!wal_file_is_past_fork(&probe->status, name))
+        return;
+    (void)unlink(path_of("%s/pg_wal/archive_status/%s.ready", data_directory, name).text);
+    (void)unlink(path_of("%s/pg_wal/archive_status/%s.done", data_directory, name).text);
+    (void)unlink(path_of("%s/pg_wal/%s", data_directory, name).text);
+}
+
+/*
+ * The summarizer begins with the oldest timeline that has a segment. If that lies past the fork, it goes back to the
+ * fork, whose segment may be long gone. PostgreSQL removes such segments when it leaves a timeline. But it spares those
+ * that wait for the archive, and a restartpoint during a promotion makes new ones.
+ */
+static void upkeep_sweep_forks(struct probe *probe)
+{
+    probe->upkeep->swept_at_us = clock_boot_us();
+    (void)wal_folder_each(probe->config->data_directory, "pg_wal", upkeep_sweep_segment, probe);
 }
 
 static void upkeep_place_signal(struct probe *probe)
@@ -80,6 +144,8 @@ static const struct chore {
     { "removing the folder for received WAL", upkeep_forget_received, upkeep_needs_no_receiver },
     { "forgetting the end of a rewind", upkeep_forget_rewind, upkeep_has_new_session },
     { "renewing the copy of pg_hba.conf", upkeep_renew_hba, upkeep_has_new_session },
+    { "giving summarize_wal back", upkeep_restore_summaries, upkeep_owes_summaries },
+    { "removing segments past a fork", upkeep_sweep_forks, upkeep_summarizer_fails },
 };
 
 void upkeep_follow_status(struct probe *probe)

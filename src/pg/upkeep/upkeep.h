@@ -17,6 +17,9 @@ struct upkeep {
     pid_t postmaster;    /* at the last status, */
     enum pg_state state; /* with its state, */
     uint64_t sessions;   /* and the count of sessions */
+    int64_t summaries_off_until_us;
+    int64_t swept_at_us;   /* pg_wal, for the WAL summarizer */
+    bool summaries_as_set; /* postgresql.auto.conf has no line of raftmgr for summarize_wal */
 };
 
 /* Before probe_begin(). */
@@ -25,5 +28,10 @@ void upkeep_begin(struct upkeep *upkeep, struct probe *probe);
 void upkeep_end(struct probe *probe);
 /* Does the chores that the probe's newest status calls for. */
 void upkeep_follow_status(struct probe *probe);
+/* Turns summarize_wal off in the files, without a reload. A chore takes that back when the time is over, and so does
+ * the next daemon. */
+void upkeep_turn_summaries_off(struct probe *probe, int64_t for_us);
+/* Takes it back now. */
+void upkeep_restore_summaries(struct probe *probe);
 
 #endif
