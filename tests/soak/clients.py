@@ -91,15 +91,18 @@ class Clients:
         if not session.warned:
             self.prepared.append(Row(number, sent_us, now_us(), "ok", session.node.name, "local", int(timeline, 16), "-"))
 
-    def signal_if_idle(self, number):
-        for writer in self.writers if self.idle else ():
-            writer.process.send_signal(number)
-
     def rest(self):
-        self.signal_if_idle(signal.SIGSTOP)
+        for writer in self.writers if self.idle else ():
+            writer.process.send_signal(signal.SIGSTOP)
 
     def wake(self):
-        self.signal_if_idle(signal.SIGCONT)
+        for writer in self.writers:
+            writer.process.send_signal(signal.SIGCONT)
+
+    def watch_servers(self):
+        """After an event. The writer that tries all nodes would make each standby fork fifty times a second."""
+        for writer in self.writers:
+            writer.process.send_signal(signal.SIGSTOP if writer is self.main else signal.SIGCONT)
 
     def acks(self):
         """All acknowledged rows. `host` is the node, also for a row that came through the pooler."""

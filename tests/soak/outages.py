@@ -7,6 +7,7 @@ from place import alive
 from shell import now_us
 
 FACTOR = 2
+SURE_MS = 2500              # beyond the limit: more than a lease or a Raft election that a busy machine has cost
 PATIENCE_US = 12_000_000    # beyond the limit; then the harm is ended, and the outage was at least so long
 
 
@@ -66,8 +67,8 @@ class Outage:
                        "ms": (moment_us - self.begun_us) // 1000, "starved_ms": self.starvation.until(moment_us) // 1000}
 
 
-def too_long(outage):
-    return outage["ms"] - outage["starved_ms"] > FACTOR * outage["estimate_ms"]
+def too_long(outage, margin_ms=0):
+    return outage["ms"] - outage["starved_ms"] > FACTOR * outage["estimate_ms"] + margin_ms
 
 
 def describe(outage):

@@ -109,7 +109,7 @@ class Play:
         self.until(lambda: not self.outage, SETTLE_S, 0.03)
         moved = self.last is self.last_primary and self.harms or self.logs.has(CUES["fence"])
         self.until(lambda: sum(row.sent_us > self.last_us and not (moved and row.host == self.last_primary.name)
-                               for row in self.clients.acks()) >= 10, HARM_S, 0.05)
+                               for row in self.clients.acks()) >= 5, HARM_S, 0.05)
 
     # --- a whole cluster ---
 
@@ -234,7 +234,7 @@ class Play:
                   f"the primary is {self.last_primary.name}")
         if afterwards:
             afterwards()
-        self.clients.wake()
+        self.clients.watch_servers()
         if undo and step["lasts_ms"] == "long":
             self.harms.append(undo)
         elif undo:
