@@ -104,7 +104,8 @@ def standby_file_changed(play):
     primary.sql("CHECKPOINT")
     judges.equal(play, primary)
     judges.amcheck(play, primary)
-    standby.rmctl("restart")    # writes the page, and forgets it
+    standby.sql("CHECKPOINT")
+    standby.rmctl("restart")    # it forgets the page, and has no need to replay it
     with open(path, "r+b") as file:
         file.seek(file.read().index(MARK))
         file.write(b"A")
@@ -156,8 +157,8 @@ def settings_are_gone_through(play):
         raise Failure(f"parameters.py and pg_settings differ in {amiss}")
 
 
-def run_all(bench, jobs):
-    """Returns the exit status."""
+def run_all(bench, jobs, pattern):
+    """Runs those whose names match. Returns the exit status."""
     verdicts = []
 
     def take(name, result):
@@ -167,6 +168,8 @@ def run_all(bench, jobs):
             print(f"    it is kept in {result['kept']}")
     for function, case in CONTROLS:
         name = " ".join([function.__name__.replace("_", "-"), *draws.text(case).split()[:1]])
+        if not fnmatch.fnmatchcase(name, f"{pattern}*"):
+            continue
         if int(case["major"]) not in bindirs():
             verdicts.append("skipped")
             print(f"{name:50} skipped left out: it needs 'make pg{case['major']}'")
@@ -175,4 +178,4 @@ def run_all(bench, jobs):
         bench.start(case, lambda result, name=name: take(name, result), judge=lambda play, damage=function: damage(play) or {})
     bench.wait()
     print(f"{verdicts.count('ok')} passed, {verdicts.count('FAILED')} failed, {verdicts.count('skipped')} skipped")
-    return int("FAILED" in verdicts)
+    return int("FAILED" in verdicts or not verdicts)
