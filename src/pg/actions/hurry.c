@@ -57,7 +57,7 @@ static const struct walsender_status *hurry_find_sender(const struct hurry *hurr
 
 static enum holder_kind hurry_kind(const struct hurry *hurry, const struct relative *process)
 {
-    static const char *const helpers[] = { ": logger", ": stats collector", ": io worker" };
+    static const char *const helpers[] = { ": logger", ": syslogger", ": stats collector", ": io worker" };
     const struct walsender_status *sender = hurry_find_sender(hurry, process->pid);
 
     if (strncmp(process->title, "postgres: ", strlen("postgres: ")) != 0)

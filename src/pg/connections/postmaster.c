@@ -118,7 +118,8 @@ static bool postmaster_title_is_walsender(const char *title)
 
 static bool postmaster_title_is_no_helper(const char *title)
 {
-    static const char *const helpers[] = { ": logger", ": checkpointer", ": stats collector", ": io worker" };
+    static const char *const helpers[] = { ": logger", ": syslogger", ": checkpointer", ": stats collector",
+                                           ": io worker" };
 
     for (size_t i = 0; i < ARRAY_LEN(helpers); i++)
         if (strstr(title, helpers[i]))

@@ -15,9 +15,10 @@ from wal import is_well, new_cluster, remove_unheld_wal, says, switch_to, write_
 BARE = "it brings the settings and processes that hold a promotion up"
 WAIT_S = 90
 PROMPT_MS = 8000        # each wait that is staged here would take 20 s or more
+ERROR_SLEEP_MS = 10000  # of the summarizer, which passes no barrier meanwhile
 BARRIER_MAJOR = 15      # the replay of DROP DATABASE waits for each process
 SLOT_SYNC_MAJOR = 17
-END_BARRIER_MAJOR = 19  # so does the end of recovery, if there is a logical slot
+END_BARRIER_MAJOR = 19  # so does the end of recovery
 SUMMARIES = "summarize_wal = on\narchive_mode = on\narchive_command = 'true'\n"
 STUCK = "WAL summarizer is stuck"
 
@@ -47,7 +48,7 @@ def await_wal(primary, standby, how="replay"):
     wait_for(f"the WAL on {standby.name}", lambda: standby.value(f"SELECT pg_last_wal_{how}_lsn() >= '{end}'") == "t", WAIT_S, 0.1)
 
 
-def lose(old, winner, note, lose_host=None, heal=None):
+def lose(old, winner, note, lose_host=None, heal=None, limit_ms=PROMPT_MS):
     """The host of `old` is lost. The first promotion of `winner`, and a commit there, are prompt. `old` comes back."""
     cluster, postmaster = old.cluster, winner.postmaster()
     begun = winner.host.count_in('action="promote"', "daemon.log")
@@ -57,7 +58,7 @@ def lose(old, winner, note, lose_host=None, heal=None):
     wait_for(f"{winner.name} to be the primary", lambda: winner.in_recovery() is False, WAIT_S, 0.05)
     wait_for("the first commit", lambda: add_row(winner), WAIT_S, 0.05)
     took_ms = (now_us() - begun_us) // 1000
-    if took_ms > PROMPT_MS or winner.postmaster() != postmaster:
+    if took_ms > limit_ms or winner.postmaster() != postmaster:
         raise Failure(f"the first commit has taken {took_ms} ms, or a restart: {winner.log_tail()}")
     note(f"{winner.name} has committed {took_ms} ms after its promotion began")
     if heal:
@@ -144,15 +145,17 @@ def summarizer_is_stuck(stage, note):
     add_row(first)
     first.sql("CHECKPOINT")
     await_event(second, "walsummarizer", "WalSummarizerError")
-    lose(first, second, note)
+    lose(first, second, note, limit_ms=PROMPT_MS + (ERROR_SLEEP_MS if server_major() >= END_BARRIER_MAJOR else 0))
     says(first, STUCK, "summarize_wal off")
 
-    # Its sleep of 10 s begins anew, shortly before the shutdown.
+    # Its sleep begins anew, shortly before the shutdown.
     errors = second.host.count_in("could not create file", "log", "postgresql.log")
     wait_for("the next error", lambda: second.host.count_in("could not create file", "log", "postgresql.log") > errors, WAIT_S)
     switch_to(cluster, first)
-    if second.host.count_in("pg.held_up", "daemon.log"):
+    if second.host.count_in(f'pg.held_up node={second.number} action="stop"', "daemon.log"):
         raise Failure(f"the stop was held up, and took {last_stop_ms(second)} ms: {second.log_tail(40)}")
+    if second.host.count_in("logger) was ended", "daemon.log"):
+        raise Failure("the logging collector was taken for a session")
     check_summaries_on(second)
     os.chmod(summaries, 0o700)
     is_well(first)
