@@ -2,12 +2,12 @@
 
 .PHONY: releases test-upgrade test-upgrade-hosts
 
-# The commits of the formats 0, 1 and 2.
-RELEASES := 02c6a0d 33cd4d1 aa441fe
+# The commits of the formats 0 to 3.
+RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56
 RELEASES_DIR := $(BUILD)/releases
 UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes upgrade-0-without-pause upgrade-1-rolling \
 	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
-	upgrade-1-mixed upgrade-1-fence upgrade-2-rolling upgrade-2-mixed upgrade-2-barman
+	upgrade-1-mixed upgrade-1-fence upgrade-2-rolling upgrade-2-mixed upgrade-2-barman upgrade-3-rolling upgrade-3-mixed
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }
@@ -27,9 +27,14 @@ $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
 		UNIT_DIRS="base core" sim-bin unit-bin
 	@touch $@
 
+# The steps of the newest format come from `make recorders`, so its release needs only the programs.
+$(RELEASES_DIR)/e1b0a56/built: $(RELEASES_DIR)/e1b0a56/Makefile
+	+$(MAKE) -C $(@D) BUILD=build WERROR= all
+	@touch $@
+
 .PRECIOUS: $(RELEASES_DIR)/%/Makefile $(RELEASES_DIR)/%/build/recorder.o
 
-# The same for this tree, whose format has no release yet.
+# The recorder for this tree, which has the newest format.
 RECORDED_SUITES := cluster_settings cluster_keys cluster_change manifest reinit schedule untrusted
 LINK_RECORDED = $(CC) $(LDFLAGS_ALL) -Wl,--wrap=cluster_apply $(BUILD)/test/upgrade/recorder.o
 

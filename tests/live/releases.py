@@ -8,9 +8,10 @@ from acks import Load, lost_rows, overlap_us
 from cluster import Cluster
 from shell import Failure, build_directory, now_us, wait_for, write_file
 
-FORMAT_0, FORMAT_1, FORMAT_2, TODAY = "02c6a0d", "33cd4d1", "aa441fe", "today"
+FORMAT_0, FORMAT_1, FORMAT_2, FORMAT_3, TODAY = "02c6a0d", "33cd4d1", "aa441fe", "e1b0a56", "today"
 NEWEST = 3                  # the format of TODAY
 PROGRAMS = ("raftmgrd", "rmctl", "raftmgr-guard")
+LATER_PROGRAMS = ("raftmgr-worker", "raftmgr-fence-*.so")  # not each release has them
 SNAPSHOT_ENTRIES = 1024     # after so many entries a member takes a snapshot
 PATIENCE_S = 90
 MEMBER_FACTS = ("node_id", "node_name", "kind", "location", "priority", "registered", "address", "slot")
@@ -42,7 +43,8 @@ class MixedCluster(Cluster):
     @staticmethod
     def install(node, release):
         """Replaces the files as a package does. Processes that run keep the old ones."""
-        for name in (*PROGRAMS, *glob.glob("raftmgr-fence-*.so", root_dir=programs_of(release))):
+        later = [name for pattern in LATER_PROGRAMS for name in glob.glob(pattern, root_dir=programs_of(release))]
+        for name in (*PROGRAMS, *later):
             path = os.path.join(node.host.mkdir("bin"), name)
             shutil.copy(os.path.join(programs_of(release), name), path + ".new")
             os.replace(path + ".new", path)

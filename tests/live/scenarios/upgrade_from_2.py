@@ -11,8 +11,8 @@ OLD_MODULE = "the fence module of version 0.2.0"
 GAP = "rmctl archive repair"
 
 
-def found(stage, **shape):
-    cluster = stage.cluster = MixedCluster(stage.new_place(), FORMAT_2, fence_module="on", **PATIENT, **shape)
+def found(stage, release=FORMAT_2, **shape):
+    cluster = stage.cluster = MixedCluster(stage.new_place(), release, fence_module="on", **PATIENT, **shape)
     cluster.found()
     cluster.start_load()
     return cluster
@@ -52,20 +52,16 @@ def check_restore(cluster, backup, note):
         raise Failure(cluster.primary().status_text())
 
 
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
-def upgrade_2_rolling(stage, note):
-    """from format 2 host by host under load, with a step back; then the new module, and a whole streamed archive"""
-    cluster = found(stage, data=3, witnesses=0)
-    backup = begin_backup(cluster, StreamedBackup)
+def roll(cluster, old, note, before_last=lambda _primary, _last: None):
+    """Three hosts get today's programs, two of them with a step back. No write waits, and nothing is forgotten."""
     cluster.fill_log()
     cluster.live_through_history()
     primary = cluster.primary()
     first, last = cluster.others(primary)
     facts, postmasters, begun_us = agreed_facts(primary), cluster.postmasters(), now_us()
-    for node, release in ((first, TODAY), (primary, TODAY), (primary, FORMAT_2), (first, FORMAT_2), (first, TODAY),
-                          (primary, TODAY)):
+    for node, release in ((first, TODAY), (primary, TODAY), (primary, old), (first, old), (first, TODAY), (primary, TODAY)):
         replace_and_settle(cluster, node, release)
-    wait_says(primary, f"{last.name} 0.2.0", f"waits for the upgrade of raftmgr on {last.name}", "Until format 3")
+    before_last(primary, last)
     replace_and_settle(cluster, last, TODAY)
     wait_format(cluster, NEWEST)
     cluster.writes_go_on()
@@ -74,15 +70,27 @@ def upgrade_2_rolling(stage, note):
     for node in cluster.nodes:
         check_kept(facts, node)
 
+
+def load_new_module(cluster):
+    cluster.primary().rmctl("restart", "--all", timeout_s=3 * PATIENCE_S)
+    cluster.wait_settled(PATIENCE_S)
+    wait_for("a status without a problem", lambda: all(node.rmctl("status") for node in cluster.nodes), PATIENCE_S, 0.5)
+
+
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+def upgrade_2_rolling(stage, note):
+    """from format 2 host by host under load, with a step back; then the new module, and a whole streamed archive"""
+    cluster = found(stage, data=3, witnesses=0)
+    backup = begin_backup(cluster, StreamedBackup)
+    roll(cluster, FORMAT_2, note, lambda primary, last: wait_says(
+        primary, f"{last.name} 0.2.0", f"waits for the upgrade of raftmgr on {last.name}", "Until format 3"))
     repair_archive(cluster, backup, note)
     before = timeline(cluster)
     cluster.fail_over()  # to a server with the old module
     if timeline(cluster) != before + 1:
         raise Failure(f"timeline {timeline(cluster)} has followed {before}")
     wait_says(cluster.primary(), OLD_MODULE)
-    cluster.primary().rmctl("restart", "--all", timeout_s=3 * PATIENCE_S)
-    cluster.wait_settled(PATIENCE_S)
-    wait_for("a status without a problem", lambda: all(node.rmctl("status") for node in cluster.nodes), PATIENCE_S, 0.5)
+    load_new_module(cluster)
     check_restore(cluster, backup, note)
 
 
