@@ -7,6 +7,7 @@ import signal
 import draws
 import judges
 import parameters
+from acks import wait_caught_up
 from cluster import bindirs
 from events import stop_for_now
 from shell import Failure, now_us, run, wait_for
@@ -101,9 +102,10 @@ def standby_file_changed(play):
     primary, standby = played(play), play.cluster.node("n2")
     primary.sql(f"CREATE TABLE marked (mark text PRIMARY KEY); INSERT INTO marked VALUES ('{MARK.decode()}')", database="app")
     path = os.path.join(standby.data, primary.value("SELECT pg_relation_filepath('marked')", database="app"))
-    primary.sql("CHECKPOINT")
     judges.equal(play, primary)
     judges.amcheck(play, primary)
+    primary.sql("CHECKPOINT")
+    wait_caught_up(play.cluster, [standby])
     standby.sql("CHECKPOINT")
     standby.rmctl("restart")    # it forgets the page, and has no need to replay it
     with open(path, "r+b") as file:
