@@ -58,6 +58,8 @@ STEP = {
     "lasts_ms": {"long": 6, "300": 1, "1200": 1, "3000": 1},
     "amid": {"nothing": 10, "large-record": 6, "checkpoint": 1, "vacuum-full": 1, "new-segment": 1, "base-backup": 1},
     "hold": {"nothing": 12, "postmaster": 2, "daemon": 1, "walreceiver": 1, "startup": 1},
+    "tool": chance(0.35),                       # a configuration tool has just run
+    "lag": chance(0.4),                         # the primary sends no WAL for a moment before the event
     "statement": {"reset-all": 1, "primary_conninfo": 1, "restart_after_crash": 1, "synchronous_standby_names": 1},
 }
 STEP_CHANCES = (1, 1, 0.8, 0.4, 0.15)
@@ -143,7 +145,9 @@ def unused(step, first):
     if step["amid"] == "large-record" and (what not in ("crash", "power-cut", "blackout", "cable", "freeze") or
                                            what != "blackout" and step["who"] != "primary"):
         names.append("amid")    # only a sudden end of the primary leaves a record unfinished
-    return names
+    elif step["amid"] == "large-record":
+        names.append("lag")
+    return names + ["tool"] * (what == "config-tool")
 
 
 def step_of(case, number):

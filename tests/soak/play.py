@@ -14,6 +14,7 @@ from trial import SETTLE_S
 TICK_S = 0.01
 CUE_S = 4           # a cue that does not come by then is left out: the step before has had no such effect
 HARM_S = 3.5        # a harm that "lasts long" ends when another node writes, or after this time
+LAG_S = 0.3
 HOLD_S = 3          # at most
 HOLD_AFTER_US = 300_000     # after a failover has begun
 ESTIMATE_S = 5      # votes move for a while after a change
@@ -215,15 +216,27 @@ class Play:
                 return Outage(step, node, estimate_ms)
         return None
 
+    def lead_up(self, step):
+        """What goes on when the event comes. Returns what has to follow the event."""
+        afterwards = []
+        if step["tool"] == "yes":
+            self.tell("the configuration tool runs")
+            EVENTS["config-tool"](self, self.last_primary, step)
+        with contextlib.suppress(Failure):  # there may be no primary now
+            afterwards.append(AMID[step["amid"]](self.last_primary))
+        if step["lag"] == "yes":
+            self.tell("the standbys fall behind")
+            afterwards.append(stop_for_now(self.last_primary.processes("walsender")))
+            self.until(lambda: False, LAG_S)
+        return filter(None, afterwards)
+
     def happen(self, step):
         self.wait_cue(step)
         node = self.choose(step)
         self.close_outage()
         outage = self.expect_outage(step, node)
         self.logs = Logs(self.cluster)
-        afterwards = None
-        with contextlib.suppress(Failure):  # there may be no primary now
-            afterwards = AMID[step["amid"]](self.last_primary)
+        afterwards = self.lead_up(step)
         if step["hold"] != "nothing":
             self.hold(step)
         if outage:
@@ -232,8 +245,8 @@ class Play:
         self.outage, self.last, self.last_us, self.calm = outage, node, now_us(), False
         self.tell(f"step {step['number']}: {step['what']} on {node.name}, amid {step['amid']}; "
                   f"the primary is {self.last_primary.name}")
-        if afterwards:
-            afterwards()
+        for action in afterwards:
+            action()
         self.clients.watch_servers()
         if undo and step["lasts_ms"] == "long":
             self.harms.append(undo)
