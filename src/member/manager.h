@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "core/admit.h"
 #include "core/assess/lag_limit.h"
+#include "core/in_force.h"
 #include "core/log/codec.h"
 #include "member/ports.h"
 
@@ -73,6 +74,8 @@ void manager_has_address(struct manager *manager, bool has);
 void manager_logins(struct manager *manager, const struct login_rules *rules);
 /* Likewise the traits of its server. */
 void manager_traits(struct manager *manager, const struct traits *traits);
+/* Likewise whether it runs with the shared parameters. */
+void manager_in_force(struct manager *manager, const struct in_force *in_force);
 /* What this member's report asks and answers from now on. */
 void manager_check(struct manager *manager, const struct value_check *check);
 /* What it says of this node's file, and of the role's password. */

@@ -65,6 +65,7 @@ struct manager {
     struct upstream_trials upstreams;
     const struct login_rules *logins; /* NULL: not known */
     const struct traits *traits;      /* likewise */
+    const struct in_force *in_force;  /* likewise */
     struct value_check check;
     struct common_report common;
     struct password_report password;

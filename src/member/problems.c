@@ -41,6 +41,11 @@ void manager_logins(struct manager *manager, const struct login_rules *rules)
                           : "");
 }
 
+void manager_in_force(struct manager *manager, const struct in_force *in_force)
+{
+    manager->in_force = in_force;
+}
+
 void manager_traits(struct manager *manager, const struct traits *traits)
 {
     manager->traits = traits;
@@ -64,6 +69,8 @@ static void problems_of_differences(const struct manager *manager, struct proble
         return;
     if (manager->traits && manager->traits->known)
         ends_list_problems(&manager->traits->ends, primary, problems);
+    if (manager->in_force)
+        in_force_list_problems(manager->in_force, &manager->node.pg, traits != NULL, problems);
     if (primary && manager->traits) /* the standbys have the same roles */
         traits_list_rights(manager->traits, traits != NULL, problems);
     if (traits)

@@ -55,7 +55,6 @@ struct pg {
     struct proof_run proof;
     struct survey survey;
     struct served_certificate certificate;
-    bool parameters_shared; /* since the start of raftmgrd: shared.c */
     bool closing;
     void (*closed)(void *ctx);
     void *closed_ctx;

@@ -12,6 +12,7 @@
 #include <uv.h>
 
 #include "base/err.h"
+#include "core/in_force.h"
 #include "core/inheritance.h"
 #include "core/instance.h"
 #include "core/logins.h"
@@ -114,6 +115,8 @@ struct wal_ports pg_wal_ports(struct pg *pg);
 /* Writes the parameters that all nodes share into this server's configuration, and has it load them. Costs little if
  * nothing has changed. *ret_changed: something had. Must not be called during an action. */
 int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, bool *ret_changed, struct err *err);
+/* Whether the server runs with them. Valid until pg_close(). */
+const struct in_force *pg_in_force(const struct pg *pg);
 /* Has PostgreSQL read this value without using it. One at a time: must not be called before the last one's
  * tried_parameter(). ERR_REFUSED: the nodes cannot share this parameter. The row may be a rule of pg_hba.conf
  * (core/shared_rules.h), which an empty value removes. */

@@ -16,22 +16,23 @@
 #include "pg/files/tls_files.h"
 #include "pg/upkeep/config_check.h"
 
-#include <signal.h>
-
 #define TRIAL_US INT64_C(5000000)
 
 int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, bool *ret_changed, struct err *err)
 {
-    int failed = shared_file_write(&pg->config, shared, !pg->parameters_shared, ret_changed, err);
+    int failed = force_keeper_write(&pg->probe, shared, ret_changed, err);
 
-    pg->parameters_shared = !failed || *ret_changed;
-    if (*ret_changed && probe_find_postmaster(&pg->probe)) {
-        (void)probe_signal_postmaster(&pg->probe, SIGHUP);
+    if (*ret_changed && pg->probe.postmaster.pid) {
         pg->upkeep.config_check.checked_at_us = 0; /* it tells whether the primary has to restart in its place */
         pg->probe.renewed_at_us = 0;               /* a new connection shows which settings wait for a restart */
         probe_refresh(&pg->probe);
     }
     return failed;
+}
+
+const struct in_force *pg_in_force(const struct pg *pg)
+{
+    return &pg->upkeep.force_keeper.found;
 }
 
 void pg_share_rules(struct pg *pg, uint64_t cluster_id, const struct shared_parameters *shared, bool inherited)

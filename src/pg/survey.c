@@ -72,7 +72,8 @@ static const char unlogged_script[] =
     " OR EXISTS (SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical')"
 #define UNCONFIRMED "(off?|local|f.*|no?|0)$'"
 #define SERVER_COMMIT_SQL                                                                                              \
-    "SELECT 'the whole server' FROM " FILES_SQL " WHERE name = 'synchronous_commit' AND setting ~* '^" UNCONFIRMED
+    "SELECT 'the whole server' FROM (SELECT setting FROM pg_file_settings WHERE lower(name) = 'synchronous_commit'"    \
+    " ORDER BY seqno DESC LIMIT 1) AS f WHERE setting ~* '^" UNCONFIRMED
 #define ROLE_COMMIT_SQL                                                                                                \
     "SELECT concat_ws(' in ', 'role ' || nullif(setrole, 0)::regrole, 'database ' || datname, CASE WHEN setrole = 0"   \
     " AND setdatabase = 0 THEN 'all roles' END) FROM pg_db_role_setting LEFT JOIN pg_database ON oid = setdatabase"    \

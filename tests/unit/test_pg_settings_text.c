@@ -183,21 +183,6 @@ static void strips_its_names_from_auto_conf(void)
     CU_ASSERT_STRING_EQUAL((const char *)text.bytes, "# by ALTER SYSTEM\nwork_mem = '4MB'\nprimary_conninfo_x = '1'\n");
 }
 
-static void count_clash(void *ctx, const char *name)
-{
-    unsigned *count = ctx;
-
-    *count += strcmp(name, "wal_log_hints") == 0;
-}
-
-static void names_what_clashes(void)
-{
-    unsigned count = 0;
-
-    settings_text_each_clash("wal_log_hints = off\n#wal_log_hints = off\nport = 1\n", count_clash, &count);
-    CU_ASSERT_EQUAL(count, 1);
-}
-
 /* settings_text_include's answer and text. */
 static bool include_settings(const char *from, const char *directory, bool shared, const char *expected)
 {
@@ -286,7 +271,6 @@ static const struct unit_test tests[] = {
     { "synchronous_standby_names quotes names", sync_names_are_quoted },
     { "sixteen names of the worst kind fit", longest_names_fit },
     { "lines of postgresql.auto.conf that would win are left out, others stay", strips_its_names_from_auto_conf },
-    { "clashing names are found, comments are not", names_what_clashes },
     { "postgresql.conf includes it once, as its last setting", includes_itself_last_and_once },
     { "postgresql.conf includes the shared parameters before it", includes_the_shared_parameters },
     { "13 and 14: statistics stay in the data directory", before_15_statistics_are_in_the_data_directory },

@@ -57,11 +57,9 @@ static void clusters_without_them_get_no_file(void)
 static void parameters_are_written_and_included(void)
 {
     begin("shared-written");
-    host_put("postgresql.auto.conf", "# by ALTER SYSTEM\nwork_mem = '1MB'\njit = 'off'\n");
     CU_ASSERT_TRUE(writes("log_line_prefix=it's \\ %m\nwork_mem=64MB\n"));
     file_is(SHARED_FILE, HEAD "log_line_prefix = 'it''s \\\\ %m'\nwork_mem = '64MB'\n");
     file_is("postgresql.conf", "port = 1\ninclude_if_exists '" SHARED_FILE "'\ninclude '" SETTINGS_FILE "'\n");
-    file_is("postgresql.auto.conf", "# by ALTER SYSTEM\njit = 'off'\n");
     CU_ASSERT_FALSE(writes("log_line_prefix=it's \\ %m\nwork_mem=64MB\n"));
     CU_ASSERT_TRUE(writes(""));
     file_is(SHARED_FILE, HEAD);
@@ -123,7 +121,7 @@ static void a_new_node_knows_their_values(void)
 
 static const struct unit_test tests[] = {
     { "clusters that do not use them get no file", clusters_without_them_get_no_file },
-    { "they are written, included, and not overridden", parameters_are_written_and_included },
+    { "they are written and included", parameters_are_written_and_included },
     { "an interrupted write is completed", an_interrupted_write_is_completed },
     { "what this version refuses is left out", what_this_version_refuses_is_left_out },
     { "every setting of raftmgr is refused", every_setting_of_raftmgr_is_refused },

@@ -104,6 +104,7 @@ int run_member_set(struct cli *cli, struct err *err)
 /* value NULL: each node uses its own value again. */
 static int set_parameter(struct cli *cli, const char *value, struct err *err)
 {
+    char nodes[MEMBERS_MAX * (NAME_SIZE + 2)] = "";
     json_t *result = NULL;
     json_t *arguments =
         json_pack("{s:s, s:s, s:b}", "name", cli->options.arguments[0], "value", value ? value : "", "reset", !value);
@@ -113,7 +114,15 @@ static int set_parameter(struct cli *cli, const char *value, struct err *err)
     int failed = control_command(cli, "parameter_set", arguments, CONTROL_WAIT_MS, &result, err);
     if (failed)
         return failed;
-    if (value)
+    const json_t *lacking = json_object_get(result, "not_in_force");
+    for (size_t i = 0; i < json_array_size(lacking); i++) {
+        (void)text_append(nodes, sizeof nodes, i > 0 ? ", " : "");
+        (void)text_append(nodes, sizeof nodes, json_string_value(json_array_get(lacking, i)));
+    }
+    if (nodes[0])
+        say(SAY_NOTICE, "the cluster's %s is %s, but it may not be in force yet on %s", result_text(result, "name"),
+            result_text(result, "value"), nodes);
+    else if (value)
         say(SAY_NOTICE, "%s is %s in PostgreSQL on all nodes", result_text(result, "name"),
             result_text(result, "value"));
     else

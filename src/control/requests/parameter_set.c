@@ -3,7 +3,10 @@
 
 #include "base/text.h"
 #include "control/parameter_room.h"
+#include "core/in_force.h"
 #include "core/shared_rules.h"
+
+#define IN_FORCE_US 5000000 /* a node tries for three seconds before it names a difference */
 
 struct parameter_set {
     char name[NAME_SIZE];
@@ -15,6 +18,7 @@ struct parameter_set {
     bool had_old;
     bool tried;
     uint64_t version; /* of the parameters that it changes */
+    int64_t committed_us;
 };
 
 static const struct argument parameter_set_arguments[] = {
@@ -69,13 +73,43 @@ static bool parameter_try(struct request *request)
     return set->tried;
 }
 
-static void parameter_answer(struct request *request)
+/* Lists the data nodes that do not say that they run with the value. False: one that can has not told yet. */
+static bool parameter_list_lacking(const struct request *request, json_t *lacking)
 {
     const struct parameter_set *set = request->task;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    bool all_told = true;
 
-    request_answer(request, json_pack("{s:s, s:o, s:o}", "name", set->row.name, "value",
-                                      set->reset ? json_null() : json_string(set->row.value), "old",
-                                      set->had_old ? json_string(set->old.value) : json_null()));
+    for (uint32_t i = 0; i < cluster->member_count && !set->reset; i++) {
+        const struct member *member = &cluster->members[i];
+        const struct report *report = request_report(request, member->node_id);
+        uint32_t differing = UINT32_MAX;
+        if (report && report->pg_answering && report->traits.surveys &&
+            !in_force_read(&report->traits, cluster->shared.version, &differing))
+            all_told = false;
+        if (member->kind == NODE_DATA && (differing & in_force_bit(&cluster->shared, set->row.name)))
+            (void)json_array_append_new(lacking, json_string(member->name));
+    }
+    return all_told;
+}
+
+static void parameter_answer(struct request *request)
+{
+    struct parameter_set *set = request->task;
+    json_t *lacking = json_array();
+
+    if (set->committed_us == 0)
+        set->committed_us = request->now_us;
+    if (!parameter_list_lacking(request, lacking) && request->now_us - set->committed_us < IN_FORCE_US &&
+        !request_is_late(request)) {
+        json_decref(lacking);
+        request_wait(request, "the nodes to load the value");
+        return;
+    }
+    request_answer(request,
+                   json_pack("{s:s, s:o, s:o, s:o}", "name", set->row.name, "value",
+                             set->reset ? json_null() : json_string(set->row.value), "old",
+                             set->had_old ? json_string(set->old.value) : json_null(), "not_in_force", lacking));
 }
 
 static void parameter_set_step(struct request *request)
@@ -87,7 +121,7 @@ static void parameter_set_step(struct request *request)
     if (!request_knows_cluster(request) || (!set->begun && !parameter_begin(request)) || !parameter_try(request))
         return;
     const char *value = shared_find(shared, set->row.name, &now);
-    if (set->reset ? !value : value && strcmp(value, set->row.value) == 0) {
+    if (set->committed_us != 0 || (set->reset ? !value : value && strcmp(value, set->row.value) == 0)) {
         parameter_answer(request);
         return;
     }

@@ -129,6 +129,22 @@ static void sharer_copy_settings(const struct sharer *sharer, const struct clust
     (void)pg_copy_settings(sharer->pg, &left, err);
 }
 
+static void sharer_log_override(struct sharer *sharer, int64_t now_us)
+{
+    const char *name = pg_in_force(sharer->pg)->overridden;
+    int32_t node_id = manager_snapshot(sharer->manager).node->node_id;
+
+    if (strcmp(sharer->overridden, name) == 0)
+        return;
+    if (name[0])
+        event_log(EVENT_PG_OVERRIDDEN, "node=%d setting=%s", node_id, name);
+    else
+        event_log(EVENT_PG_RESTORED, "node=%d setting=%s ms=%" PRId64, node_id, sharer->overridden,
+                  (now_us - sharer->overridden_at_us) / 1000);
+    (void)text_copy(sharer->overridden, sizeof sharer->overridden, name);
+    sharer->overridden_at_us = now_us;
+}
+
 void sharer_turn(struct sharer *sharer, int64_t now_us)
 {
     const struct cluster *cluster = manager_snapshot(sharer->manager).cluster;
@@ -144,6 +160,8 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     if (sharer->pg) {
         sharer_answer(sharer, now_us);
         manager_traits(sharer->manager, sharer_traits(sharer));
+        manager_in_force(sharer->manager, pg_in_force(sharer->pg));
+        sharer_log_override(sharer, now_us);
     }
     if (!sharer->pg || (now_us < sharer->next_at_us && sharer->version == version) || !sharer_may_write(sharer))
         return;
@@ -153,6 +171,7 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     pg_share_rules(sharer->pg, cluster->cluster_id, shared, cluster->inherited_rules);
     if (pg_share_parameters(sharer->pg, shared, &changed, &err) == 0)
         sharer_copy_settings(sharer, cluster, &err);
+    sharer_log_override(sharer, now_us);
     if (changed)
         (void)pg_survey(sharer->pg, sharer->trials, true);
     if (changed || strcmp(sharer->problem, err.text) != 0)

@@ -23,6 +23,8 @@ struct sharer {
     bool looked;        /* `replaced` is filled */
     struct inheritance replaced;
     char problem[TEXT_SIZE];
+    char overridden[NAME_SIZE]; /* the parameter whose override was logged; "": none */
+    int64_t overridden_at_us;
     struct shared_parameter tried; /* the newest value that PostgreSQL has tried or is trying */
     bool trying;
     char refusal[TEXT_SIZE];  /* why it was refused; "": it is accepted */

@@ -8,6 +8,7 @@
 #include "pg/files/settings_text.h"
 #include "pg/files/unfinished.h"
 #include "pg/status/server_log.h"
+#include "pg/upkeep/force_keeper.h"
 
 #define CONFIRM_EVERY_MS 5
 #define SESSION_EVERY_MS 20
@@ -57,6 +58,12 @@ int step_write_settings(struct action *action, struct err *err)
     if (!failed)
         probe_settings_written(action->probe, action->settings_written);
     return failed;
+}
+
+int step_keep_auto_conf(struct action *action, struct err *err)
+{
+    (void)probe_find_postmaster(action->probe);
+    return settings_file_keep_auto_conf(action->config, force_keeper_pin(action->probe), err);
 }
 
 int step_load_settings(struct action *action, struct err *err)

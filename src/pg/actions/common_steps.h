@@ -15,6 +15,8 @@ int step_connect(struct action *action, struct err *err);
 
 /* Writes the action's conf into the settings file. */
 int step_write_settings(struct action *action, struct err *err);
+/* Removes what ALTER SYSTEM has made of raftmgr's settings, and pins them if the server needs that (auto_conf.h). */
+int step_keep_auto_conf(struct action *action, struct err *err);
 /* Has the server load its configuration files. Without a server there is nothing to load. */
 int step_load_settings(struct action *action, struct err *err);
 /* Opens new connections until one shows the written settings in effect. */

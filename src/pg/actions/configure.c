@@ -12,7 +12,6 @@
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/connections/postmaster.h"
-#include "pg/files/settings_file.h"
 
 #define CHECK_EVERY_MS 2
 #define CHECKS_WITHOUT_RECEIVER 4
@@ -35,12 +34,6 @@ static int configure_write_hba(struct action *action, struct err *err)
     return hba_rewrite(&probe->hba, probe->postmaster.pid, action->what.conf.agent_only, err);
 }
 
-/* ALTER SYSTEM may have overridden a setting that raftmgr owns since the server was started. */
-static int configure_strip_auto_conf(struct action *action, struct err *err)
-{
-    return settings_file_strip_auto_conf(action->config, err);
-}
-
 static bool configure_ends_sessions(const struct action *action)
 {
     return action->what.ends_sessions && configure_server_runs(action);
@@ -54,7 +47,7 @@ static int configure_end_sessions(struct action *action, struct err *err)
 }
 
 static const struct step configure_steps[] = {
-    { "removing settings from postgresql.auto.conf", configure_strip_auto_conf, ALWAYS },
+    { "removing settings from postgresql.auto.conf", step_keep_auto_conf, ALWAYS },
     { "writing the settings file", configure_write_settings, ALWAYS },
     { "writing pg_hba.conf", configure_write_hba, ALWAYS },
     { "loading the settings", step_load_settings, ALWAYS },
@@ -99,7 +92,7 @@ static bool detach_takes_connections(const struct action *action)
 }
 
 static const struct step detach_steps[] = {
-    { "removing settings from postgresql.auto.conf", configure_strip_auto_conf, ALWAYS },
+    { "removing settings from postgresql.auto.conf", step_keep_auto_conf, ALWAYS },
     { "writing the settings file", detach_write_settings, ALWAYS },
     { "writing pg_hba.conf", configure_write_hba, ALWAYS },
     { "loading the settings", step_load_settings, ALWAYS },

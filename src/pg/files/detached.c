@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
+#include "pg/files/auto_conf.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/signal_files.h"
@@ -85,6 +86,8 @@ int detached_write(const char *data_directory, bool standby, const char *upstrea
     const struct path path = path_of("%s/" SETTINGS_FILE, data_directory);
     /* A backup from before the founding lacks the file, which the host's postgresql.conf includes. */
     int failed = standby ? file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err) : 0;
+    if (!failed)
+        failed = auto_conf_edit(data_directory, &(struct auto_conf_edit){ .pin = PIN_REMOVE }, err);
     if (failed)
         return failed;
     buf_put(&text, note, strlen(note));

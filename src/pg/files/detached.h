@@ -10,9 +10,9 @@
 bool detached_is_replica(const char *data_directory);
 
 /*
- * Replaces raftmgr's settings file, which postgresql.conf goes on including, and removes the directory's identity.
- * standby: the server stays a standby of the same upstream. Otherwise it also removes standby.signal. Can be repeated.
- * upstream: the settings for a standby that a failover has disconnected; may be empty.
+ * Replaces raftmgr's settings file, which postgresql.conf goes on including, and removes the directory's identity and
+ * its pin. standby: the server stays a standby of the same upstream. Otherwise it also removes standby.signal. Can be
+ * repeated. upstream: the settings for a standby that a failover has disconnected; may be empty.
  */
 int detached_write(const char *data_directory, bool standby, const char *upstream, struct err *err);
 

@@ -11,14 +11,17 @@
 #include "base/file.h"
 #include "base/path.h"
 #include "base/rand.h"
+#include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
 #include "pg/files/end_command.h"
 #include "pg/files/foreign_timeline.h"
+#include "pg/files/named_paths.h"
 #include "pg/files/passing_line.h"
 #include "pg/files/settings_text.h"
 
 #define STAND_IN_NOTE "# Written by raftmgrd for pg_rewind, which looks nowhere else.\n"
+#define COMMIT "synchronous_commit"
 #define LATCH_TEXT "# Written by raftmgrd. While this file is missing, PostgreSQL does not start.\n"
 
 static void settings_file_latch_path(const struct pg_config *config, char *path)
@@ -84,7 +87,30 @@ int settings_file_replace(const char *path, const struct buf *text, struct err *
     return file_replace(real, text->bytes, text->length, old.st_mode & 0777, err);
 }
 
-int settings_file_write_include(const struct pg_config *config, struct err *err)
+int settings_file_swap(const char *path, const char *old, const struct buf *text, struct err *err)
+{
+    char real[PATH_MAX];
+    struct stat found;
+    AUTO(buf) present = { 0 };
+
+    if (text->failed)
+        return err_set(err, ERR_TOO_BIG, "the new text of '%s' is too large", path);
+    if (!realpath(path, real) || stat(real, &found) < 0)
+        return err_set_errno(err, errno, "could not look at file '%s'", path);
+    const struct path next = path_of("%s.raftmgr", real);
+    int failed = file_replace(next.text, text->bytes, text->length, found.st_mode & 0777, err);
+    if (!failed)
+        failed = file_read_text(path, SETTINGS_BYTES_MAX, &present, err);
+    if (!failed && strcmp((const char *)present.bytes, old) != 0)
+        failed = err_set(err, ERR_REFUSED, "another program keeps writing '%s'", path);
+    if (!failed && rename(next.text, real) < 0)
+        failed = err_set_errno(err, errno, "could not replace file '%s'", path);
+    if (failed)
+        (void)unlink(next.text);
+    return failed ? failed : file_sync_parent(real, err);
+}
+
+int settings_file_write_include(const struct pg_config *config, bool last, struct err *err)
 {
     char path[FILE_PATH_SIZE];
     char directory[FILE_PATH_SIZE] = ""; /* relative to the including file */
@@ -101,7 +127,60 @@ int settings_file_write_include(const struct pg_config *config, struct err *err)
     buf_init(&new, SETTINGS_BYTES_MAX);
     if (!settings_text_include((const char *)old.bytes, directory, file_exists(shared.text), &new))
         return 0;
-    return settings_file_replace(path, &new, err);
+    bool only_moved = new.length == strlen((const char *)old.bytes);
+    return only_moved && !last ? 0 : settings_file_swap(path, (const char *)old.bytes, &new, err);
+}
+
+static void settings_file_note_commit(void *ctx, const char *file, const char *name, const char *value)
+{
+    if (strcmp(name, COMMIT) == 0 && strcmp(path_name(file), SETTINGS_FILE) != 0 &&
+        strcmp(path_name(file), "postgresql.auto.conf") != 0)
+        (void)text_copy(ctx, NAME_SIZE, value);
+}
+
+/* The cluster's value, or else that of postgresql.conf; but "on" in place of one that waits for no standby. */
+static const char *settings_file_choose_commit(const struct pg_config *config, bool *ret_overruled)
+{
+    static const char *const waiting[] = { "remote_apply", "remote_write", "on", "true", "yes", "1", "" };
+    char value[NAME_SIZE] = "";
+    AUTO(buf) shared = { 0 };
+
+    if (file_read_text(path_of("%s/" SHARED_FILE, config->data_directory).text, SETTINGS_BYTES_MAX, &shared, NULL) == 0)
+        settings_text_find((const char *)shared.bytes, COMMIT, value, sizeof value);
+    if (!value[0])
+        named_paths_each_setting(config, settings_file_note_commit, value);
+    *ret_overruled = false;
+    for (size_t i = 0; i < ARRAY_LEN(waiting); i++)
+        if (text_is_same(waiting[i], value))
+            return value[0] ? waiting[i] : "on";
+    *ret_overruled = true;
+    return "on";
+}
+
+static bool settings_file_is_commit(const void *ctx, const char *name)
+{
+    (void)ctx;
+    return strcmp(name, COMMIT) == 0;
+}
+
+bool settings_file_keep_commit(const struct pg_config *config, bool *ret_overruled, bool *ret_changed)
+{
+    const char *wanted = settings_file_choose_commit(config, ret_overruled);
+    const struct path line = path_of(COMMIT " = '%s'\n", wanted);
+    char path[FILE_PATH_SIZE];
+    AUTO(buf) old = { 0 };
+    AUTO(buf) text;
+
+    buf_init(&text, SETTINGS_BYTES_MAX);
+    settings_file_path(config, path);
+    if (file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) < 0)
+        return false;
+    if (strstr((const char *)old.bytes, line.text))
+        return true;
+    (void)settings_text_remove((const char *)old.bytes, settings_file_is_commit, NULL, &text);
+    buf_put(&text, line.text, strlen(line.text));
+    *ret_changed = settings_file_replace(path, &text, NULL) == 0;
+    return *ret_changed;
 }
 
 static void settings_file_stand_in_path(const struct pg_config *config, char *path)
@@ -158,6 +237,7 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
                                     .restore_command = config->restore_command,
                                     .archive_cleanup_command = config->archive_cleanup_command,
                                     .major = programs_major(config->data_directory) };
+    bool overruled;
     AUTO(buf) conninfo = { 0 };
     AUTO(buf) text = { 0 };
 
@@ -175,6 +255,7 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
     extra.primary_conninfo = (const char *)conninfo.bytes;
     settings_file_latch_path(config, latch);
     extra.latch = config->start_latch ? latch : NULL;
+    extra.synchronous_commit = conf->sync_count > 0 ? settings_file_choose_commit(config, &overruled) : NULL;
     settings_text_write(conf, &extra, &text);
     if (conninfo.failed || text.failed)
         return err_set(err, ERR_TOO_BIG, "the settings of node '%s' are too long", config->node_name);
@@ -182,11 +263,11 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
     int failed = settings_file_write_latch(config, err);
     if (!failed)
         failed = data_directory_write(config->data_directory, path, text.bytes, text.length, err);
-    if (!failed)
-        failed = settings_file_write_include(config, err);
-    if (!failed)
-        *ret_written = extra.written;
-    return failed;
+    if (failed)
+        return failed;
+    (void)settings_file_write_include(config, true, NULL); /* the start file or the pin includes it anyway */
+    *ret_written = extra.written;
+    return 0;
 }
 
 int settings_file_write(const struct pg_config *config, const struct pg_conf *conf, uint64_t *ret_written,
@@ -246,26 +327,23 @@ void settings_file_read_conninfo(const struct pg_config *config, char *conninfo)
 int settings_file_edit_auto_conf(const struct pg_config *config, bool (*matches)(const void *ctx, const char *name),
                                  const void *ctx, bool *ret_changed, struct err *err)
 {
-    AUTO(buf) old = { 0 };
-    AUTO(buf) new = { 0 };
+    struct auto_conf_edit edit = { .pin = PIN_REMOVE, .matches = matches, .ctx = ctx };
 
-    const struct path path = path_of("%s/postgresql.auto.conf", config->data_directory);
-    int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err);
-    if (failed)
-        return failed == -ERR_NOT_FOUND ? 0 : failed;
-    buf_init(&new, SETTINGS_BYTES_MAX);
-    if (settings_text_remove((const char *)old.bytes, matches, ctx, &new) == 0)
-        return 0;
-    failed = settings_file_replace(path.text, &new, err);
-    *ret_changed = *ret_changed || !failed;
+    int failed = auto_conf_edit(config->data_directory, &edit, err);
+    *ret_changed = *ret_changed || (!failed && edit.removed[0]);
     return failed;
+}
+
+int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, struct err *err)
+{
+    struct auto_conf_edit edit = { .pin = pin, .matches = settings_text_owns_any };
+
+    (void)end_command_limit(config, "", NULL);
+    (void)passing_line_put(config, &passing_no_summaries, NULL, NULL);
+    return auto_conf_edit(config->data_directory, &edit, err);
 }
 
 int settings_file_strip_auto_conf(const struct pg_config *config, struct err *err)
 {
-    bool changed = false;
-
-    (void)end_command_limit(config, "", NULL);
-    (void)passing_line_put(config, &passing_no_summaries, NULL, NULL);
-    return settings_file_edit_auto_conf(config, settings_text_owns_any, NULL, &changed, err);
+    return settings_file_keep_auto_conf(config, PIN_REMOVE, err);
 }

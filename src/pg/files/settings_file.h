@@ -9,11 +9,12 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "core/instance.h"
+#include "pg/files/auto_conf.h"
 #include "pg/files/config.h"
 #include "pg/files/data_directory.h"
 
-/* Writes the settings file, the latch, and the include line in postgresql.conf if it is missing. raftmgr's settings in
- * postgresql.auto.conf stay there: see settings_file_strip_auto_conf(). */
+/* Writes the settings file, the latch, and the include line in postgresql.conf if that can be written. raftmgr's
+ * settings in postgresql.auto.conf stay there: see settings_file_strip_auto_conf(). */
 int settings_file_write(const struct pg_config *config, const struct pg_conf *conf, uint64_t *ret_written,
                         struct err *err);
 
@@ -34,18 +35,31 @@ void settings_file_read_conninfo(const struct pg_config *config, char *conninfo)
 /* Writes the latch file if config->start_latch is on. */
 int settings_file_write_latch(const struct pg_config *config, struct err *err);
 
-/* Removes raftmgr's settings from postgresql.auto.conf. Only while no running server writes that file itself. */
+/* Removes raftmgr's settings from postgresql.auto.conf. */
+int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, struct err *err);
+/* It also removes the pin. Only while no server runs. */
 int settings_file_strip_auto_conf(const struct pg_config *config, struct err *err);
 
-/* Removes the settings whose lower-case name matches from postgresql.auto.conf. Sets *ret_changed if there were any. */
+/* The same for the settings whose lower-case name matches. Sets *ret_changed if there were any. */
 int settings_file_edit_auto_conf(const struct pg_config *config, bool (*matches)(const void *ctx, const char *name),
                                  const void *ctx, bool *ret_changed, struct err *err);
 
-/* Has postgresql.conf include raftmgr's settings file, and the file of the shared parameters if there is one. */
-int settings_file_write_include(const struct pg_config *config, struct err *err);
+/* Has postgresql.conf include raftmgr's settings file, and the file of the shared parameters if there is one. last:
+ * also moves these lines behind all other settings. */
+int settings_file_write_include(const struct pg_config *config, bool last, struct err *err);
+
+/*
+ * While commits wait for a standby, the settings file has synchronous_commit, so that postgresql.conf cannot turn it
+ * off. This takes over another value that waits. *ret_overruled: postgresql.conf has one that does not. Sets
+ * *ret_changed if the server has to load the file. False: it could not be written.
+ */
+bool settings_file_keep_commit(const struct pg_config *config, bool *ret_overruled, bool *ret_changed);
 
 /* Replaces a file and keeps its mode. If the path is a link, its target is replaced. */
 int settings_file_replace(const char *path, const struct buf *text, struct err *err);
+/* The same for a file that other programs write too. After the slow part it looks again whether the file has the text
+ * `old`. ERR_REFUSED: it has not, and stays. */
+int settings_file_swap(const char *path, const char *old, const struct buf *text, struct err *err);
 
 /* The path of the settings file. Size FILE_PATH_SIZE. */
 void settings_file_path(const struct pg_config *config, char *path);

@@ -177,6 +177,7 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
         settings_text_put_setting(text, "wal_sender_shutdown_timeout", SHUTDOWN_TIMEOUT);
     if (extra->fence_module)
         settings_text_put_slots(text, conf);
+    settings_text_put_given(text, "synchronous_commit", extra->synchronous_commit);
     settings_text_sync_names(conf, value, sizeof value);
     settings_text_put_setting(text, "synchronous_standby_names", value);
     (void)snprintf(value, sizeof value, "%" PRIu32 "ms", conf->apply_delay_ms);
@@ -397,16 +398,6 @@ unsigned settings_text_remove(const char *text, bool (*matches)(const void *ctx,
         settings_text_put(ret, "\n");
     }
     return left_out;
-}
-
-void settings_text_each_clash(const char *text, void (*visit)(void *ctx, const char *name), void *ctx)
-{
-    for (const char *at = text; *at; at = settings_text_next_line(at)) {
-        char name[SETTING_NAME_MAX];
-        const char *value;
-        if (settings_text_parse_line(at, settings_text_line_length(at), name, &value) && settings_text_owns(name))
-            visit(ctx, name);
-    }
 }
 
 /* True for a line that includes a file with the name of one of raftmgr's, in any directory. */

@@ -25,6 +25,7 @@ struct settings_extra {
     bool keep_restore;                   /* leaves the operator's restore_command in force even with upstream 0 */
     const char *restore_command;         /* of a standby; NULL or empty: the operator's stays in force */
     const char *archive_cleanup_command; /* likewise */
+    const char *synchronous_commit;      /* NULL: the operator's stays in force */
     unsigned major;                      /* of the data directory's PostgreSQL; 0: unknown, taken for a new one */
     bool fence_module;                   /* the server may have the fence module */
     uint64_t written;                    /* names this writing; a session shows it as raftmgr.written */
@@ -60,9 +61,6 @@ bool settings_text_owns_any(const void *ctx, const char *name);
 /* Appends text without the lines of settings whose lower-case name matches, and returns the number of these lines. */
 unsigned settings_text_remove(const char *text, bool (*matches)(const void *ctx, const char *name), const void *ctx,
                               struct buf *ret);
-
-/* Calls visit for each setting of the text that raftmgr's file also sets. */
-void settings_text_each_clash(const char *text, void (*visit)(void *ctx, const char *name), void *ctx);
 
 /* Appends text with an include of raftmgr's file as its last setting. With `shared`, an include of the file of the
  * shared parameters comes before it. directory: where they are as PostgreSQL shall see it, "" or with a slash at the

@@ -8,6 +8,7 @@
 #include "core/skipped.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
+#include "pg/files/start_file.h"
 
 #define HOSTS "it belongs to each host: set it in postgresql.conf there"
 #define LIBRARIES "an error in it would refuse every new session: set it in postgresql.conf, or with ALTER DATABASE"
@@ -77,12 +78,14 @@ static void shared_file_render(const struct shared_parameters *shared, struct bu
     }
 }
 
-static int shared_file_replace(const struct pg_config *config, const struct shared_parameters *shared, bool again,
-                               bool *ret_changed, struct err *err)
+int shared_file_write(const struct pg_config *config, const struct shared_parameters *shared, bool again,
+                      bool *ret_changed, struct err *err)
 {
+    char start_file[FILE_PATH_SIZE];
     AUTO(buf) old = { 0 };
     AUTO(buf) new;
 
+    *ret_changed = false;
     buf_init(&new, SETTINGS_BYTES_MAX);
     const struct path path = path_of("%s/" SHARED_FILE, config->data_directory);
     bool present = file_exists(path.text);
@@ -98,9 +101,13 @@ static int shared_file_replace(const struct pg_config *config, const struct shar
         return 0;
     if (!same)
         failed = data_directory_write(config->data_directory, path.text, new.bytes, new.length - 1, err);
-    if (!failed)
-        failed = settings_file_write_include(config, err);
-    *ret_changed = !failed;
+    if (failed)
+        return failed;
+    (void)settings_file_write_include(config, true, NULL); /* the start file or the pin includes it anyway */
+    start_file_path(config, start_file);
+    if (file_exists(start_file) && !start_file_uses_accepted(config))
+        failed = start_file_write(config, false, err);
+    *ret_changed = !same || !failed;
     return failed;
 }
 
@@ -114,21 +121,4 @@ int shared_file_put(const struct pg_config *config, const struct shared_paramete
         return 0;
     shared_file_render(shared, &text);
     return data_directory_write(config->data_directory, path.text, text.bytes, text.length, err);
-}
-
-static bool shared_file_sets(const void *ctx, const char *name)
-{
-    struct shared_parameter row;
-
-    return shared_find(ctx, name, &row) != NULL;
-}
-
-int shared_file_write(const struct pg_config *config, const struct shared_parameters *shared, bool again,
-                      bool *ret_changed, struct err *err)
-{
-    *ret_changed = false;
-    int failed = shared_file_replace(config, shared, again, ret_changed, err);
-    if (failed || !shared->text[0])
-        return failed;
-    return settings_file_edit_auto_conf(config, shared_file_sets, shared, ret_changed, err);
 }

@@ -1,9 +1,9 @@
 /*
  * shared_file.h - the parameters that all nodes of the cluster share, as a configuration file in the data directory.
  *
- * postgresql.conf includes the file behind the operator's own settings and before those of raftmgr. So it belongs to
- * the configuration that raftmgrd keeps a copy of (start_file.h). A server that does not start with a new value starts
- * with the last configuration that worked.
+ * The start file, postgresql.conf and the pin (auto_conf.h) include it behind the operator's own settings and before
+ * those of raftmgr. It belongs to the configuration that raftmgrd keeps a copy of (start_file.h). A server that does
+ * not start with a new value starts with the last configuration that worked.
  */
 #ifndef RAFTMGR_PG_FILES_SHARED_FILE_H
 #define RAFTMGR_PG_FILES_SHARED_FILE_H
@@ -16,8 +16,8 @@
 const char *shared_file_refusal(const char *name, const char *value);
 
 /*
- * Makes the file equal to these parameters, and has postgresql.conf include it. ALTER SYSTEM would override them, so
- * their names are removed from postgresql.auto.conf. *ret_changed: the server has to load its configuration.
+ * Makes the file equal to these parameters, and has the start file and postgresql.conf include it. *ret_changed: the
+ * server has to load its configuration, even if this fails.
  *
  * again: the last write may have been interrupted after the file was there. So the rest is done even if the file has
  * these parameters.

@@ -1,12 +1,15 @@
 /* start_file.c - see start_file.h. */
 #include "pg/files/start_file.h"
 
+#include <fcntl.h>
+
 #include "base/file.h"
 #include "base/path.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
-#define NAMES_MAIN "Your settings are in " /* and the path, one more character, and the end of the line */
+#define NAMES_MAIN "Your settings are in "     /* and the path, one more character, and the end of the line */
+#define COMMAND_LINE_SIZE (4 * FILE_PATH_SIZE) /* raftmgrd names the start file behind two other paths */
 #define INCLUDES_ACCEPTED "include 'raftmgr.accepted-"
 
 static void start_file_put(struct buf *text, const char *string)
@@ -81,6 +84,7 @@ int start_file_write(const struct pg_config *config, bool accepted, struct err *
     char path[FILE_PATH_SIZE];
     char main_conf[FILE_PATH_SIZE];
     char copy[FILE_PATH_SIZE];
+    AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
@@ -100,9 +104,15 @@ int start_file_write(const struct pg_config *config, bool accepted, struct err *
     start_file_put_default(config, "ident_file", "pg_ident.conf", &text);
     start_file_put(&text, "include ");
     settings_text_put_quoted(&text, accepted ? strrchr(copy, '/') + 1 : main_conf);
+    /* The copy has the shared parameters too, with values that have worked. */
+    if (!accepted && file_exists(path_of("%s/" SHARED_FILE, config->data_directory).text))
+        start_file_put(&text, "\ninclude_if_exists '" SHARED_FILE "'");
     start_file_put(&text, "\ninclude '" SETTINGS_FILE "'\n");
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", main_conf);
+    if (file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) == 0 && old.length == text.length + 1 &&
+        memcmp(old.bytes, text.bytes, text.length) == 0)
+        return 0; /* its time says when it has changed (last_start.h) */
     return data_directory_write(config->data_directory, path, text.bytes, text.length, err);
 }
 
@@ -128,6 +138,14 @@ int start_file_ensure(const struct pg_config *config, struct err *err)
 
     start_file_path(config, path);
     return file_exists(path) ? 0 : start_file_write(config, false, err);
+}
+
+bool start_file_is_bypassed(pid_t postmaster)
+{
+    char line[COMMAND_LINE_SIZE];
+
+    ssize_t length = file_read_start(AT_FDCWD, path_of("/proc/%d/cmdline", (int)postmaster).text, line, sizeof line);
+    return length > 0 && !memmem(line, (size_t)length, "/" START_FILE, sizeof "/" START_FILE);
 }
 
 bool start_file_uses_accepted(const struct pg_config *config)

@@ -4,10 +4,12 @@
  * PostgreSQL does not start with an error in its configuration files, and a reload then changes nothing at all. So a
  * typo in postgresql.conf would prevent every change that a failover needs. The start file avoids this. It includes the
  * operator's postgresql.conf, and while that has an error, a copy of the last configuration that PostgreSQL accepted.
- * raftmgr's settings file follows, so that nothing overrides it.
+ * The shared parameters and raftmgr's settings file follow, so that no postgresql.conf overrides them.
  */
 #ifndef RAFTMGR_PG_FILES_START_FILE_H
 #define RAFTMGR_PG_FILES_START_FILE_H
+
+#include <sys/types.h>
 
 #include "base/buf.h"
 #include "base/err.h"
@@ -41,6 +43,9 @@ void start_file_bring_back_alter_system(const struct pg_config *config);
 
 /* Writes the start file if there is none. */
 int start_file_ensure(const struct pg_config *config, struct err *err);
+
+/* This server runs, and was not started with the start file: it reads postgresql.conf itself. */
+bool start_file_is_bypassed(pid_t postmaster);
 
 /* The start file includes the copy. */
 bool start_file_uses_accepted(const struct pg_config *config);

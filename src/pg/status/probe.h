@@ -118,6 +118,7 @@ struct probe {
 
     uint64_t settings_written;            /* the number in the settings file */
     uint64_t settings_loaded;             /* raftmgr.written, as a new connection saw it last */
+    int64_t confirmed_at_us;              /* when an action's connection saw it */
     bool as_written;                      /* and no other program has changed its settings */
     char conninfo[SETTINGS_CONNINFO_MAX]; /* primary_conninfo in the settings file */
     struct timespec settings_mtime;

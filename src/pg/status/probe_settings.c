@@ -71,6 +71,7 @@ void probe_settings_written(struct probe *probe, uint64_t written)
 void probe_settings_loaded(struct probe *probe, uint64_t written)
 {
     probe->settings_loaded = written;
+    probe->confirmed_at_us = clock_boot_us();
     probe->as_written = true;
 }
 
@@ -91,15 +92,20 @@ static const char *probe_find_override(const struct probe *probe, const struct s
 /*
  * On a primary only a new connection proves that the settings are in force. On a standby an open session is enough: the
  * postmaster loads the file before it tells any process to do so. That the settings are not in force is seen by any
- * session that has loaded the present file: ALTER SYSTEM overrides it.
+ * session that has loaded the present file: ALTER SYSTEM overrides it. And the postmaster has told every session before
+ * it accepted the connection that proved them. So a later query without the file's number shows that they were lost.
  */
 void probe_check_settings(struct probe *probe, const struct status_answer *answer, bool new_conn)
 {
     struct pg_status *status = &probe->status;
     const char *override = probe_find_override(probe, answer);
     bool present = status->conf_present && answer->conf_written == probe->settings_written;
+    bool lost = status->conf_present && !present && probe->settings_loaded == probe->settings_written &&
+                probe->status_at_us > probe->confirmed_at_us;
 
-    (void)text_copy(status->overridden, sizeof status->overridden, present ? override : "");
+    if (lost && !override[0])
+        override = "raftmgr.written";
+    (void)text_copy(status->overridden, sizeof status->overridden, present || lost ? override : "");
     if (new_conn || (answer->in_recovery && answer->conf_written == probe->settings_written)) {
         probe->settings_loaded = answer->conf_written;
         probe->as_written = !override[0];

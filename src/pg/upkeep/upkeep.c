@@ -164,12 +164,22 @@ void upkeep_follow_status(struct probe *probe)
     upkeep->sessions = probe->sessions;
 }
 
+static void upkeep_config_checked(struct probe *probe, const struct conn_answer *answer)
+{
+    config_check_answered(probe, answer);
+    if (force_keeper_is_due(probe))
+        probe_refresh(probe);
+}
+
 static const char *upkeep_ask(struct probe *probe)
 {
-    if (!config_check_is_due(probe))
-        return NULL;
-    config_check_begin(probe);
-    return config_check_sql();
+    if (config_check_is_due(probe)) {
+        probe->guest_answered = upkeep_config_checked;
+        config_check_begin(probe);
+        return config_check_sql();
+    }
+    probe->guest_answered = force_keeper_answered;
+    return force_keeper_is_due(probe) ? force_keeper_ask(probe) : NULL;
 }
 
 void upkeep_begin(struct upkeep *upkeep, struct probe *probe)
@@ -177,7 +187,6 @@ void upkeep_begin(struct upkeep *upkeep, struct probe *probe)
     probe->upkeep = upkeep;
     probe->logs_in = fence_module_name_role;
     probe->guest_asks = upkeep_ask;
-    probe->guest_answered = config_check_answered;
 }
 
 void upkeep_end(struct probe *probe)

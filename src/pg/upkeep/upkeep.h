@@ -2,18 +2,20 @@
  * upkeep.h - keeps the server's files in order between actions. The probe only observes.
  *
  * A chore follows a status at once, before anybody decides by that status. The checks of the configuration
- * (config_check.h, hba_share.h) borrow the probe's session while it is idle.
+ * (config_check.h, force_keeper.h, hba_share.h) borrow the probe's session while it is idle.
  */
 #ifndef RAFTMGR_PG_UPKEEP_UPKEEP_H
 #define RAFTMGR_PG_UPKEEP_UPKEEP_H
 
 #include "pg/status/probe.h"
 #include "pg/upkeep/config_check.h"
+#include "pg/upkeep/force_keeper.h"
 #include "pg/upkeep/hba_share.h"
 
 struct upkeep {
     struct config_check config_check;
     struct hba_share hba_share;
+    struct force_keeper force_keeper;
     pid_t postmaster;    /* at the last status, */
     enum pg_state state; /* with its state, */
     uint64_t sessions;   /* and the count of sessions */

@@ -1,0 +1,152 @@
+/* in_force.c - see in_force.h. */
+#include "core/in_force.h"
+
+#include <stdlib.h>
+
+#include "base/text.h"
+
+#define KEY_VERSION (UINT32_MAX - 1) /* the digests are sorted by their keys */
+#define KEY_DIFFERING UINT32_MAX
+#define EXPONENT_MAX 308
+#define REAL_PRECISION 1e-5 /* PostgreSQL shows six digits */
+
+/* In bytes or microseconds. Unknown: 0. */
+static double in_force_unit(const char *name)
+{
+    static const struct {
+        const char *name;
+        double size;
+    } units[] = { { "B", 1 },       { "kB", 0x1p10 }, { "8kB", 0x1p13 }, { "MB", 0x1p20 },
+                  { "GB", 0x1p30 }, { "TB", 0x1p40 }, { "us", 1 },       { "ms", 1e3 },
+                  { "s", 1e6 },     { "min", 60e6 },  { "h", 3600e6 },   { "d", 86400e6 } };
+
+    for (size_t i = 0; i < ARRAY_LEN(units); i++)
+        if (strcmp(units[i].name, name) == 0)
+            return units[i].size;
+    return 0;
+}
+
+/* Digits with a point and an exponent. strtod() would depend on the locale. */
+static double in_force_decimal(const char *text, char **end)
+{
+    double number = (double)strtoll(text, end, 10);
+    double place = text[strspn(text, " ")] == '-' ? -1 : 1;
+
+    if (**end == '.')
+        for ((*end)++; **end >= '0' && **end <= '9'; (*end)++) {
+            place /= 10;
+            number += place * (**end - '0');
+        }
+    long exponent = **end == 'e' || **end == 'E' ? strtol(*end + 1, end, 10) : 0;
+    for (long i = 0; i < EXPONENT_MAX && (i < exponent || -i > exponent); i++)
+        number *= exponent > 0 ? 10 : 0.1;
+    return number;
+}
+
+/* A whole number may be octal or hexadecimal. */
+static double in_force_number(const char *text, const struct shown_value *shown)
+{
+    char *end;
+    double number = (double)strtoll(text, &end, 0);
+
+    if (strcmp(shown->type, "real") == 0 || (*end && strchr(".eE", *end)))
+        number = in_force_decimal(text, &end);
+    end += strspn(end, " ");
+    return *end && in_force_unit(shown->unit) > 0 ? number * in_force_unit(end) / in_force_unit(shown->unit) : number;
+}
+
+/* "on" or "off" for each spelling of these, and otherwise the word itself. */
+static const char *in_force_word(const char *word)
+{
+    static const char *const spellings[] = { "on", "1",  "t", "tr", "tru", "true", "y",     "ye", "yes", "off",
+                                             "0",  "of", "f", "fa", "fal", "fals", "false", "n",  "no" };
+    const char *meaning = "on";
+
+    for (size_t i = 0; i < ARRAY_LEN(spellings); i++) {
+        meaning = strcmp(spellings[i], "off") == 0 ? "off" : meaning;
+        if (text_is_same(spellings[i], word))
+            return meaning;
+    }
+    return word;
+}
+
+static bool in_force_is_same(const char *wanted, const struct shown_value *shown)
+{
+    bool whole = strcmp(shown->type, "integer") == 0;
+
+    if (strcmp(shown->type, "bool") == 0 || strcmp(shown->type, "enum") == 0)
+        return text_is_same(in_force_word(wanted), in_force_word(shown->setting));
+    if (!whole && strcmp(shown->type, "real") != 0)
+        return strcmp(wanted, shown->setting) == 0;
+    double present = in_force_number(shown->setting, shown);
+    double gap = in_force_number(wanted, shown) - present;
+    return gap * gap <= (whole ? 0.25 : present * present * REAL_PRECISION * REAL_PRECISION);
+}
+
+enum difference in_force_judge(const char *wanted, const struct shown_value *shown)
+{
+    static const char *const own[] = { "global", "database", "user", "database user", "client", "override", "session" };
+
+    for (size_t i = 0; i < ARRAY_LEN(own); i++)
+        if (strcmp(own[i], shown->source) == 0)
+            return shown->from_cluster ? DIFFERENCE_NONE : DIFFERENCE_FILES;
+    /* The source covers what PostgreSQL shows in other words, such as DateStyle. */
+    if (in_force_is_same(wanted, shown) || (shown->from_cluster && !shown->pending_restart))
+        return DIFFERENCE_NONE;
+    if (strcmp(shown->source, "command line") == 0)
+        return DIFFERENCE_COMMAND_LINE;
+    return shown->pending_restart ? DIFFERENCE_RESTART : DIFFERENCE_FILES;
+}
+
+uint32_t in_force_bit(const struct shared_parameters *shared, const char *name)
+{
+    struct shared_parameter row;
+    unsigned place = 0;
+
+    for (const char *at = shared->text; place < 31 && (at = shared_next(at, &row)) && strcmp(row.name, name) != 0;)
+        place++;
+    return UINT32_C(1) << place;
+}
+
+void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes,
+                            struct problems *problems)
+{
+    if (pg->state != PG_PRIMARY && pg->state != PG_STANDBY)
+        return;
+    /* A standby keeps some values as long as its primary has them. */
+    if (own->on_command_line[0] && !strstr(pg->pending_restart, own->on_command_line) &&
+        !strstr(pg->pending_parameters, own->on_command_line))
+        problems_add(problems, PROBLEM_OTHER, "its command line overrides the cluster's %s: run \"rmctl restart%s",
+                     own->on_command_line, pg->state == PG_STANDBY ? " --all\"" : "\" on that node");
+    if (own->in_files[0])
+        problems_add(problems, PROBLEM_OTHER, "the cluster's %s is not in force: %s", own->in_files,
+                     pg->config_error[0] ? "correct the error in its configuration, and reload"
+                                         : "run ALTER SYSTEM RESET for it there, or \"rmctl restart\"");
+    if (notes && own->commit_overruled)
+        problems_add(problems, PROBLEM_NOTE,
+                     "synchronous_commit in its postgresql.conf has no effect, because a failover could lose commits: "
+                     "set it with ALTER ROLE, or run \"rmctl config set durability async\"");
+    if (notes && own->lacks_include)
+        problems_add(problems, PROBLEM_NOTE,
+                     "raftmgrd cannot write its include lines into postgresql.conf, so other programs can start this "
+                     "server: add them to your template, as the manual's page on PostgreSQL settings shows");
+}
+
+void in_force_report(const struct in_force *own, struct trait_report *report)
+{
+    if (own->version == 0)
+        return;
+    if (report->count > TRAITS_MAX - 2)
+        report->count = TRAITS_MAX - 2;
+    report->list[report->count++] = (struct trait_digest){ KEY_VERSION, (uint32_t)own->version };
+    report->list[report->count++] = (struct trait_digest){ KEY_DIFFERING, own->differing };
+}
+
+bool in_force_read(const struct trait_report *report, uint64_t version, uint32_t *ret_differing)
+{
+    if (report->count < 2 || report->list[report->count - 2].key != KEY_VERSION ||
+        report->list[report->count - 2].value != (uint32_t)version)
+        return false;
+    *ret_differing = report->list[report->count - 1].value;
+    return true;
+}

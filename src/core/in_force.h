@@ -1,0 +1,57 @@
+/*
+ * in_force.h - whether a server runs with the parameters that all nodes share. The value that a session shows counts,
+ * and not the file that raftmgrd has written.
+ */
+#ifndef RAFTMGR_CORE_IN_FORCE_H
+#define RAFTMGR_CORE_IN_FORCE_H
+
+#include "core/instance.h"
+#include "core/shared_parameters.h"
+#include "core/traits.h"
+
+/* A row of pg_settings. */
+struct shown_value {
+    const char *setting;
+    const char *unit;
+    const char *type;
+    const char *source;
+    bool pending_restart;
+    /* The server has it from the present file of the shared parameters. If the session has a value of its own: the
+     * server has loaded that file. */
+    bool from_cluster;
+};
+
+enum difference {
+    DIFFERENCE_NONE,
+    DIFFERENCE_RESTART, /* status names that as it does for any setting */
+    DIFFERENCE_COMMAND_LINE,
+    DIFFERENCE_FILES, /* a later line wins, or the server has not loaded the file */
+};
+
+/* What a node knows of its own server. */
+struct in_force {
+    uint64_t version;                        /* of the shared parameters that were compared; 0: none were */
+    uint32_t differing;                      /* in_force_bit() of each that differs */
+    char on_command_line[TRAITS_NAMES_SIZE]; /* their names, by cause */
+    char in_files[TRAITS_NAMES_SIZE];
+    char overridden[NAME_SIZE]; /* one that another program has changed, until it is in force again */
+    bool commit_overruled;      /* postgresql.conf has a synchronous_commit that waits for no standby */
+    bool lacks_include;         /* postgresql.conf does not include raftmgr's files, and cannot be written */
+};
+
+/* wanted: as in a configuration file. Units, and the spellings of numbers and truth values, do not matter. */
+enum difference in_force_judge(const char *wanted, const struct shown_value *shown);
+/* The bit of a parameter, by its place in the list. Those beyond 31 have the same one. */
+uint32_t in_force_bit(const struct shared_parameters *shared, const char *name);
+
+/* notes: the cluster's format has them. */
+void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes,
+                            struct problems *problems);
+
+/* Appends the result to a report's digests, under keys that no trait has. Members that do not know these pass over
+ * them. */
+void in_force_report(const struct in_force *own, struct trait_report *report);
+/* False: that node has not compared this version. Otherwise *ret_differing has its bits. */
+bool in_force_read(const struct trait_report *report, uint64_t version, uint32_t *ret_differing);
+
+#endif

@@ -1,0 +1,74 @@
+/* auto_conf.c - see auto_conf.h. */
+#include "pg/files/auto_conf.h"
+
+#include "base/file.h"
+#include "base/path.h"
+#include "base/text.h"
+#include "pg/files/settings_file.h"
+#include "pg/files/settings_text.h"
+
+#define PIN_BEGIN "raftmgr.pin_begin = 'on'\n"
+#define PIN_END "raftmgr.pin_end = 'on'\n"
+#define PIN_SHARED "include_if_exists '" SHARED_FILE "'\n"
+#define PIN_SETTINGS "include_if_exists '" SETTINGS_FILE "'\n"
+#define TRIES_MAX 5
+
+static bool auto_conf_removes(const void *ctx, const char *name)
+{
+    struct auto_conf_edit *edit = *(struct auto_conf_edit *const *)ctx;
+    bool matches = edit->matches && edit->matches(edit->ctx, name);
+
+    if (matches && !edit->removed[0])
+        (void)text_copy(edit->removed, sizeof edit->removed, name);
+    return matches || strcmp(name, "raftmgr.pin_begin") == 0 || strcmp(name, "raftmgr.pin_end") == 0;
+}
+
+bool auto_conf_edit_text(const char *text, bool shared, struct auto_conf_edit *edit, struct buf *ret)
+{
+    const char *pin = shared ? PIN_BEGIN PIN_SHARED PIN_SETTINGS PIN_END : PIN_BEGIN PIN_SETTINGS PIN_END;
+    const char *begin = strstr(text, PIN_BEGIN);
+    const char *end = begin ? strstr(begin, PIN_END) : NULL;
+    bool pinned = edit->pin == PIN_PUT || (edit->pin == PIN_KEEP && begin);
+    AUTO(buf) rest;
+
+    buf_init(&rest, SETTINGS_BYTES_MAX);
+    buf_put(&rest, text, end ? (size_t)(begin - text) : 0);
+    const char *behind = end ? end + strlen(PIN_END) : text;
+    buf_put(&rest, behind, strlen(behind) + 1);
+    buf_put(ret, pin, pinned ? strlen(pin) : 0);
+    edit->removed[0] = '\0';
+    ret->failed = ret->failed || rest.failed;
+    if (rest.failed || settings_text_remove((const char *)rest.bytes, auto_conf_removes, &edit, ret) > 0)
+        return true;
+    return pinned ? strncmp(text, pin, strlen(pin)) != 0 : end != NULL;
+}
+
+static int auto_conf_edit_once(const char *data_directory, struct auto_conf_edit *edit, struct err *err)
+{
+    const struct path path = path_of("%s/postgresql.auto.conf", data_directory);
+    bool shared = file_exists(path_of("%s/" SHARED_FILE, data_directory).text);
+    AUTO(buf) old = { 0 };
+    AUTO(buf) new;
+
+    buf_init(&new, SETTINGS_BYTES_MAX);
+    int failed = file_exists(path.text) ? file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err) : 0;
+    if (failed || !auto_conf_edit_text(old.bytes ? (const char *)old.bytes : "", shared, edit, &new))
+        return failed;
+    if (!old.bytes)
+        return data_directory_write(data_directory, path.text, new.bytes, new.length, err);
+    return settings_file_swap(path.text, (const char *)old.bytes, &new, err);
+}
+
+int auto_conf_edit(const char *data_directory, struct auto_conf_edit *edit, struct err *err)
+{
+    struct err last = { 0 };
+    int failed = -ERR_REFUSED;
+
+    for (unsigned i = 0; i < TRIES_MAX && failed == -ERR_REFUSED; i++) {
+        last = (struct err){ 0 };
+        failed = auto_conf_edit_once(data_directory, edit, &last);
+    }
+    if (failed && err)
+        *err = last;
+    return failed;
+}

@@ -1,0 +1,77 @@
+/* test_in_force.c - values are compared as PostgreSQL reads them, and a difference reaches status and other members. */
+#include "unit.h"
+
+#include "core/in_force.h"
+
+#define FILES "configuration file"
+#define COMMAND "command line"
+
+static void values_are_compared(void)
+{
+    static const struct {
+        const char *wanted;
+        struct shown_value shown;
+        enum difference expected;
+    } rows[] = {
+        { "64MB", { "65536", "kB", "integer", COMMAND, false, false }, DIFFERENCE_NONE },
+        { "1.5 GB", { "196608", "8kB", "integer", COMMAND, false, false }, DIFFERENCE_NONE },
+        { "64MB", { "65535", "kB", "integer", COMMAND, false, false }, DIFFERENCE_COMMAND_LINE },
+        { "2min", { "120", "s", "integer", FILES, false, false }, DIFFERENCE_NONE },
+        { "0x1ff", { "0777", "", "integer", FILES, false, false }, DIFFERENCE_NONE },
+        { "-1", { "1", "ms", "integer", FILES, false, false }, DIFFERENCE_FILES },
+        { "1e5", { "100000", "", "real", FILES, false, false }, DIFFERENCE_NONE },
+        { ".12345678", { "0.123457", "", "real", FILES, false, false }, DIFFERENCE_NONE },
+        { "500us", { "0.5", "ms", "real", FILES, false, false }, DIFFERENCE_NONE },
+        { "1.1", { "1.2", "", "real", FILES, false, false }, DIFFERENCE_FILES },
+        { "YES", { "on", "", "bool", FILES, false, false }, DIFFERENCE_NONE },
+        { "f", { "on", "", "bool", FILES, false, false }, DIFFERENCE_FILES },
+        { "0", { "off", "", "enum", FILES, false, false }, DIFFERENCE_NONE },
+        { "Logical", { "logical", "", "enum", FILES, false, false }, DIFFERENCE_NONE },
+        { "logical", { "replica", "", "enum", FILES, true, true }, DIFFERENCE_RESTART },
+        { "cp %p /A", { "cp %p /a", "", "string", FILES, false, false }, DIFFERENCE_FILES },
+        { "iso, dmy", { "ISO, DMY", "", "string", FILES, false, true }, DIFFERENCE_NONE },
+        { "5s", { "500", "ms", "integer", "session", false, true }, DIFFERENCE_NONE },
+        { "off", { "off", "", "bool", "client", false, false }, DIFFERENCE_FILES },
+        { "a", { "", "", "", "", false, false }, DIFFERENCE_FILES },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        CU_ASSERT_EQUAL(in_force_judge(rows[i].wanted, &rows[i].shown), rows[i].expected);
+}
+
+static void differences_are_named(void)
+{
+    static struct pg_status pg = { .state = PG_PRIMARY };
+    static struct problems problems;
+    const struct in_force own = { .on_command_line = "work_mem", .in_files = "jit", .commit_overruled = true };
+
+    in_force_list_problems(&own, &pg, false, &problems);
+    CU_ASSERT_EQUAL_FATAL(problems.count, 2);
+    CU_ASSERT(strstr(problems.list[0].text, "work_mem") && strstr(problems.list[0].text, "rmctl restart"));
+    CU_ASSERT(strstr(problems.list[1].text, "jit") && problems.list[1].kind == PROBLEM_OTHER);
+    problems.count = 0;
+    (void)text_copy(pg.pending_parameters, sizeof pg.pending_parameters, "work_mem");
+    in_force_list_problems(&own, &pg, true, &problems);
+    CU_ASSERT(problems.count == 2 && problems.list[1].kind == PROBLEM_NOTE);
+}
+
+static void other_members_learn_them(void)
+{
+    static const struct shared_parameters shared = { .version = 7, .text = "jit=off\nwork_mem=1MB\n" };
+    const struct in_force own = { .version = 7, .differing = in_force_bit(&shared, "work_mem") };
+    struct trait_report report = { .count = TRAITS_MAX };
+    uint32_t differing = 0;
+
+    CU_ASSERT_FALSE(in_force_read(&report, 7, &differing));
+    in_force_report(&own, &report);
+    CU_ASSERT_FALSE(in_force_read(&report, 8, &differing));
+    CU_ASSERT(in_force_read(&report, 7, &differing) && report.count == TRAITS_MAX);
+    CU_ASSERT((differing & in_force_bit(&shared, "work_mem")) && !(differing & in_force_bit(&shared, "jit")));
+}
+
+static const struct unit_test tests[] = {
+    { "units and spellings do not matter", values_are_compared },
+    { "a difference is named once, with its remedy", differences_are_named },
+    { "other members learn which values differ", other_members_learn_them },
+};
+const struct unit_suite suite_in_force = UNIT_SUITE("in_force", tests);
