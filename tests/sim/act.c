@@ -78,6 +78,8 @@ static int64_t step_start(struct host *host, bool as_primary)
         }
         if (act->action.cut_wal && server->needs.end != 0 && server->wal.end > server->needs.end)
             server->wal.end = server->needs.end;
+        if (act->action.torn_at.at != 0 && !torn_drop(host, act->action.torn_at.at))
+            return act_fail(host, ERR_REFUSED, "the server has run since the end of its WAL was read");
         if (server->system == SYSTEM_OTHER)
             check_fail(host->world, "G7", "n%u starts another system's server", host->index + 1);
         start_clean_histories(host);
@@ -295,6 +297,7 @@ static bool act_cut_wal(struct host *host)
         host->act.action.twin != TWIN_NO || fork == 0 || server->replayed > fork || server->wal.end < fork)
         return false;
     server->wal.end = fork;
+    server->torn = (struct torn){ 0 };
     while (host->world->branches[server->wal.branch].parent >= 0 &&
            host->world->branches[server->wal.branch].fork >= fork)
         server->wal.branch = host->world->branches[server->wal.branch].parent;
@@ -319,6 +322,7 @@ static void take_source(struct host *host, const struct host *source)
     server->major = source->server.major;
     server->incomplete = false;
     server->wal = source->server.wal;
+    server->torn = (struct torn){ 0 };
     server->needs = (struct wal){ 0 };
     server->added_from = 0;
     server->wal_gone = false;

@@ -51,6 +51,7 @@ enum moment_kind {
     AT_ARCHIVES,   /* disks, archivers and the operator of the archives make a step */
     AT_WORK,       /* the next step of the worker's task; a: serial */
     AT_WORKED,     /* its result reaches the manager */
+    AT_PART,       /* a primary flushes more of a long record. a: its run */
     AT_KIND_COUNT
 };
 

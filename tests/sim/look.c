@@ -62,6 +62,7 @@ static void look_at_standby(const struct host *host, struct pg_status *seen)
         seen->end.at = added_from > server->replayed ? added_from : server->replayed;
     seen->end_final = !seen->receiver && !server->replaying && added_from == 0 &&
                       (server->received || server->replayed == server->wal.end);
+    seen->torn_end.at = seen->end.at == server->wal.end ? torn_border(server) : 0;
     struct wal known = { server->wal.branch, seen->end.at };
     seen->timeline.no = wal_timeline(host->world, known);
     wal_history(host->world, known, &seen->history);
@@ -72,7 +73,7 @@ static void look_at_primary(const struct host *host, struct pg_status *seen)
 {
     const struct server *server = &host->server;
 
-    seen->end.at = server->wal.end;
+    seen->end.at = torn_flushed(server);
     seen->replayed.at = server->wal.end;
     seen->write_failed = seen->commit_refused = host->world->now_us < server->read_only_until_us;
     if (seen->write_failed)
@@ -94,6 +95,7 @@ static void look_at_directory(const struct host *host, struct pg_status *seen)
     if (!server->clean && !server->end_read)
         known.end = server->checkpoint;
     seen->end.at = known.end;
+    seen->torn_end.at = server->end_read ? torn_border(server) : 0;
     seen->timeline.no = wal_timeline(host->world, known);
     wal_history(host->world, known, &seen->history);
 }

@@ -298,6 +298,7 @@ void operator_moment(struct world *world)
         anew_moment(world);
         misuse_moment(world);
         twins_moment(world);
+        torn_moment(world);
         versions_moment(world);
         planned_moment(world);
         advice_moment(world);

@@ -55,6 +55,7 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_TAIL_TORN] = "tails",
         [PLANT_TAIL_LATE] = "tails",
         [PLANT_TAIL_FOREIGN] = "tails",
+        [PLANT_TORN_COUNTS] = "torn",
         [PLANT_NOT_OFF] = "pauses",
         [PLANT_MODULE_LETS_READ] = "thaws",
         [PLANT_ROLL_UNSEEN] = "rolling",
@@ -199,6 +200,22 @@ static void pass_for_own(const struct cluster *cluster, struct pg_status *seen)
     seen->history.rows[0].end = newest->begin.at != 0 ? newest->begin : seen->end;
 }
 
+/* pg_last_wal_receive_lsn() and received_tli pass for the end of WAL. */
+static void count_torn_record(const struct host *host, struct pg_status *seen)
+{
+    const struct server *server = &host->server;
+
+    seen->torn_end.at = 0;
+    if (seen->state != PG_STANDBY || seen->from_files || !server->received || seen->end.at != server->wal.end ||
+        torn_flushed(server) == server->wal.end)
+        return;
+    seen->end.at = torn_flushed(server);
+    if (server->torn.asked.end == 0)
+        return;
+    seen->timeline.no = wal_timeline(host->world, server->torn.asked);
+    wal_history(host->world, server->torn.asked, &seen->history);
+}
+
 void plant_look(struct host *host, struct pg_status *seen)
 {
     const struct cluster *cluster = &host->manager.cluster;
@@ -209,6 +226,9 @@ void plant_look(struct host *host, struct pg_status *seen)
             host->server.wal = host->server.late_tail;
             host->server.late_tail.end = 0;
         }
+        break;
+    case PLANT_TORN_COUNTS:
+        count_torn_record(host, seen);
         break;
     case PLANT_NO_DETACH:
         if (seen->state == PG_STANDBY && seen->conf_present && seen->conf.upstream == 0) {

@@ -30,6 +30,8 @@
     PLANT(TAIL_TORN, "tail-torn", "G3", "a tail that breaks off takes the page with it in which it begins")            \
     PLANT(TAIL_LATE, "tail-late", "G3", "a tail that comes after the promotion is still written")                      \
     PLANT(TAIL_FOREIGN, "tail-foreign", "G3", "WAL of another timeline passes for a tail")                             \
+    PLANT(TORN_COUNTS, "torn-record-counts", "G3",                                                                     \
+          "a standby reports what it has received, on the timeline it asks for")                                       \
     PLANT(NO_CHECKPOINT, "no-checkpoint", "G3",                                                                        \
           "a new primary claims a checkpoint that it lacks, a rewind that finds nothing counts (R6)")                  \
     PLANT(FORMER_PASSES, "former-passes", "G3", "who was left behind streams on as if it were its successor (R7)")     \

@@ -49,6 +49,9 @@ static const struct named_profile profiles[] = {
       .faults =
           FAULT(POSTGRES) | FAULT(ORPHANS) | FAULT(SLOW_WAL) | FAULT(ACTIONS) | FAULT(DAEMON_CRASH) | FAULT(ISOLATE),
       .every_ms = 1500, .hosts = 3, .data = 3 },
+    { "torn", "primaries die within long records, one after the other", .always = FAMILY_TORN,
+      .faults = FAULT(POSTGRES) | FAULT(CUT_WAL) | FAULT(DAEMON_PAUSE) | FAULT(SWITCHOVER), .every_ms = 2000,
+      .hosts = 5, .data = 3 },
     { "last-wal", "in a bad network, a primary without a daemon writes until its guard stops it",
       .faults = FAULT(DAEMON_PAUSE) | FAULT(BAD_NET), .every_ms = 1500, .hosts = 3, .data = 3,
       .settings = "fence_wait=lease durability=strict synchronous_count=1 lease_ttl=4s failure_timeout=2s" },

@@ -20,7 +20,8 @@
 enum edition {
     EDITION_FIRST = 1,
     EDITION_REWINDS, /* most runs have the default for `rejoin` */
-    EDITION_NEWEST = EDITION_REWINDS,
+    EDITION_TORN,    /* torn.c */
+    EDITION_NEWEST = EDITION_TORN,
 };
 
 /* What some runs have, and others lack. */
@@ -49,6 +50,7 @@ enum family {
     FAMILY_MAJORS = 1 << 25,      /* all its changes are upgrades; no seed adds it */
     FAMILY_UNTRUSTED = 1 << 26,   /* untrusted.c; likewise */
     FAMILY_REWINDS = 1 << 27,     /* rejoin.c; every profile may have it */
+    FAMILY_TORN = 1 << 28,        /* torn.c */
 };
 
 /* From `faults` on, 0 or NULL leaves the choice to the seed. */

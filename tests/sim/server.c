@@ -148,7 +148,9 @@ static void open_for_writing(struct host *host, uint32_t timeline)
     host->world->branches[server->wal.branch].host = host->index;
     host->world->branches[server->wal.branch].by_hand = server->by_hand;
     host->world->branches[server->wal.branch].bridged = server->bridged;
-    server->wal.end += CHECKPOINT_BYTES;
+    if (!server->starting_primary || server->state != SERVER_STARTING)
+        server->torn = (struct torn){ 0 };
+    torn_append(server, CHECKPOINT_BYTES);
     server->replayed = server->checkpoint = server->wal.end;
     server->state = SERVER_PRIMARY;
     server->closed = server->closed && server->closed_database;
@@ -185,7 +187,7 @@ void server_start(struct host *host, bool as_primary)
     server->deaf = server->localhost_only || world->now_us < server->no_address_until_us;
     server->started_us = clock_of(host);
     server->received = false;
-    server->tail_from = server->late_tail.end = 0;
+    server->tail_from = server->late_tail.end = server->torn.asked.end = 0;
     server->receiver = (struct receiver){ 0 };
     server->attaching = false;
     take_settings(host);
@@ -329,7 +331,7 @@ void server_stop_fast(struct host *host)
     }
     stream_end_receiver(host);
     if (server->stopping_from == SERVER_PRIMARY) {
-        server->wal.end += CHECKPOINT_BYTES;
+        torn_append(server, CHECKPOINT_BYTES);
         stream_pump(host);
         world_put(host, AT_SENDERS, 100 * MS, server->run, 0);
     }
@@ -420,7 +422,7 @@ static void begin_commit(struct host *host, struct client *client)
 {
     struct server *server = &host->server;
 
-    server->wal.end += (uint64_t)world_chance(host->world, 60, 400);
+    torn_append(server, (uint64_t)world_chance(host->world, 60, 400));
     server->replayed = server->wal.end;
     client->waits_for = server->wal.end;
     client->branch = server->wal.branch;
@@ -448,7 +450,8 @@ void server_client(struct host *host, const struct moment *moment)
         module_check_answer(host);
     if (client->waits_for != 0 && world->now_us - client->since_us > CLIENT_PATIENCE_US)
         client->waits_for = 0;
-    if (client->waits_for == 0 && !refused)
+    bool behind_record = server->state == SERVER_PRIMARY && torn_flushed(server) != server->wal.end;
+    if (client->waits_for == 0 && !refused && !behind_record)
         begin_commit(host, client);
     world_put(host, AT_CLIENT, world_chance(world, 10 * MS, 40 * MS), moment->a, moment->b);
 }

@@ -11,6 +11,7 @@
 
 #include "core/instance.h"
 #include "module.h"
+#include "torn.h"
 #include "wal.h"
 
 #define BRANCHES_MAX 1024
@@ -37,6 +38,7 @@ struct sender {
     int32_t pid;
     int64_t started_us, replied_us, received_us;
     uint64_t flushed;
+    uint64_t asked_at;   /* the standby has asked from here, beyond its fork (torn.h); 0: it has not */
     bool reload_pending; /* it was signalled and has not read the settings yet */
     uint32_t replies;    /* taken in since then */
     struct sync_set view;
@@ -48,6 +50,7 @@ struct receiver {
     bool beside; /* it is pg_receivewal (ACT_RECEIVE): the server does not know of it */
     uint64_t connection;
     uint32_t from;
+    uint64_t asked_at; /* as in its sender */
     int64_t received_us;
 };
 
@@ -71,10 +74,11 @@ struct server {
     uint32_t major;
     enum lent lent;
     bool present, incomplete;
-    bool by_rewind;  /* a rewind has made it incomplete, so another one can follow */
-    uint64_t oldest; /* WAL before this position is removed */
-    bool wal_gone;   /* the upstream has said that it no longer has the WAL that this standby needs */
-    struct wal wal;
+    bool by_rewind;   /* a rewind has made it incomplete, so another one can follow */
+    uint64_t oldest;  /* WAL before this position is removed */
+    bool wal_gone;    /* the upstream has said that it no longer has the WAL that this standby needs */
+    struct wal wal;   /* up to the last whole record */
+    struct torn torn; /* behind it */
     struct wal needs; /* after a rewind: recovery must come so far before the server is consistent; end 0: it is */
     bool clean, was_primary, signal;
     bool cut_off;              /* settings_file_cut_off() */

@@ -17,6 +17,12 @@ static bool happen_crash(struct story *story, struct host *node)
     return true;
 }
 
+static bool happen_long_record(struct story *story, struct host *node)
+{
+    (void)story;
+    return torn_begin(node, 10 * SEGMENT_BYTES, 10 * SEGMENT_BYTES + 1, SEC);
+}
+
 static bool happen_stopped(struct story *story, struct host *node)
 {
     (void)story;
@@ -427,6 +433,7 @@ static const struct {
     happening happen;
 } happenings[] = {
     { "PostgreSQL on NODE crashes", happen_crash },
+    { "NODE writes the first part of a long record", happen_long_record },
     { "raftmgrd on NODE dies", happen_daemon_dies },
     { "raftmgrd and the guard on NODE die", happen_both_die },
     { "raftmgrd on NODE is stopped", happen_daemon_stopped },

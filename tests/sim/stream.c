@@ -97,6 +97,12 @@ static void stream_retry_later(struct host *host)
     world_put(host, AT_ATTACH, RETRY_US, host->server.run, 0);
 }
 
+/* A standby passes on a part of a record only if its receiver has flushed that since the start. */
+static uint64_t stream_sendable(const struct server *server)
+{
+    return server->state == SERVER_STANDBY && !server->received ? server->wal.end : torn_flushed(server);
+}
+
 static void send_wal(struct host *host, struct sender *sender)
 {
     struct server *server = &host->server;
@@ -104,7 +110,8 @@ static void send_wal(struct host *host, struct sender *sender)
 
     sender->in_flight = true;
     world_put(to, AT_WAL, net_delay(host->world, host->index, sender->to) + world_chance(host->world, 20, 100),
-              sender->connection << 16 | (uint64_t)server->wal.branch, server->wal.end);
+              sender->connection << 16 | (uint64_t)server->wal.branch,
+              server->wal.end << TORN_BITS | (stream_sendable(server) - server->wal.end));
 }
 
 void stream_pump(struct host *host)
@@ -113,7 +120,8 @@ void stream_pump(struct host *host)
 
     for (uint32_t i = 0; i < SENDERS_MAX; i++) {
         struct sender *sender = &server->senders[i];
-        if (sender->used && !sender->diverged && !sender->in_flight && sender->flushed < server->wal.end)
+        if (sender->used && !sender->diverged && !sender->in_flight && sender->flushed < stream_sendable(server) &&
+            sender->asked_at < stream_sendable(server))
             send_wal(host, sender);
     }
 }
@@ -183,7 +191,7 @@ bool stream_may_connect(struct host *host, const struct host *upstream)
            slot_free(server, host->server.slot);
 }
 
-static void connect_to(struct host *host, struct host *upstream)
+static void connect_to(struct host *host, struct host *upstream, bool beside)
 {
     struct world *world = host->world;
     struct server *server = &host->server;
@@ -225,6 +233,11 @@ static void connect_to(struct host *host, struct host *upstream)
     }
     world_trace(host, "pg: streams from %s n%u at %" PRIu64,
                 upstream->server.state == SERVER_STANDBY ? "standby" : "primary", upstream->index + 1, server->wal.end);
+    sender->asked_at = server->receiver.asked_at = beside ? 0 : torn_asks_beyond(host, upstream);
+    if (sender->asked_at != 0) {
+        world_trace(host, "pg: waits for the rest of a torn record, from %" PRIu64, sender->asked_at);
+        server->torn.asked = upstream->server.wal;
+    }
     if (host != world->former) /* the former server is not compared with anything */
         check_attached(host, upstream);
     send_wal(upstream, sender);
@@ -245,7 +258,7 @@ void stream_attach(struct host *host, const struct moment *moment)
         stream_retry_later(host);
         return;
     }
-    connect_to(host, upstream);
+    connect_to(host, upstream, false);
 }
 
 bool stream_begin_beside(struct host *host)
@@ -258,7 +271,7 @@ bool stream_begin_beside(struct host *host)
     if (server->state != SERVER_STANDBY || !upstream || server->receiver.running || server->promoting ||
         !stream_may_connect(host, upstream))
         return false;
-    connect_to(host, upstream);
+    connect_to(host, upstream, true);
     server->needs_clone = server->wal_gone;
     server->wal_gone = false; /* the server has not asked for it */
     if (!server->receiver.running)
@@ -269,12 +282,27 @@ bool stream_begin_beside(struct host *host)
     return true;
 }
 
+/* The receiver has asked from beyond its fork. Once WAL comes, it confirms that, and then starts again at the fork. */
+static uint64_t stream_take_behind_hole(struct host *host, uint64_t sent)
+{
+    struct server *server = &host->server;
+
+    if (sent <= server->receiver.asked_at)
+        return 0;
+    world_trace(host, "pg: confirms %" PRIu64 " behind a hole", sent);
+    server->torn = (struct torn){ 0 };
+    world_put(host, AT_RECONNECT, 2 * MS, server->receiver.connection, 0);
+    return sent;
+}
+
 void stream_wal(struct host *host, const struct moment *moment)
 {
     struct world *world = host->world;
     struct server *server = &host->server;
     struct receiver *receiver = &server->receiver;
     uint64_t connection = moment->a >> 16;
+    uint64_t whole = moment->b >> TORN_BITS;
+    uint64_t sent = whole + (moment->b & ((1U << TORN_BITS) - 1));
 
     if (!receiver->running || receiver->connection != connection || server->state == SERVER_DOWN)
         return;
@@ -283,22 +311,28 @@ void stream_wal(struct host *host, const struct moment *moment)
         return;
     }
     receiver->received_us = world->now_us;
-    if (moment->b > server->wal.end) {
+    if (receiver->asked_at != 0) {
+        world_put(&world->hosts[receiver->from], AT_ACK, net_delay(world, host->index, receiver->from), connection,
+                  stream_take_behind_hole(host, sent));
+        return;
+    }
+    if (whole > server->wal.end) {
         /* A new primary's WAL ends the locks of the old one. */
         if ((server->wal.branch != (int32_t)(moment->a & 0xffff) && !server->closed_database) ||
             world->now_us >= server->closed_until_us)
             server->closed = false;
         server->wal.branch = (int32_t)(moment->a & 0xffff);
-        server->wal.end = moment->b;
+        server->wal.end = whole;
         server->delayed_until_us = world->now_us + server->apply_delay_us;
         if (!server->replaying && !stream_replay_held(host))
             server->replayed = server->wal.end;
-        stream_pump(host);
     }
+    torn_receive(server, whole, sent - whole);
+    stream_pump(host);
     bool slow = world->now_us < server->slow_until_us;
     int64_t flush_us = slow ? world_chance(world, 30 * MS, 700 * MS) : world_chance(world, 100, 800);
     world_put(&world->hosts[receiver->from], AT_ACK, flush_us + net_delay(world, host->index, receiver->from),
-              connection, server->wal.end);
+              connection, sent > server->wal.end ? sent : server->wal.end);
 }
 
 bool stream_is_close(const struct world *world, uint64_t end, uint64_t of)

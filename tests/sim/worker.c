@@ -71,6 +71,7 @@ static void switch_go_on(struct host *host)
         server->system = content->system;
         server->major = content->major;
         server->wal = content->wal;
+        server->torn = (struct torn){ 0 };
         server->checkpoint = server->replayed = content->wal.end;
         server->control_timeline = wal_timeline(host->world, content->wal);
         server->needs = (struct wal){ 0 };

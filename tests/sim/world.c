@@ -56,6 +56,7 @@ static const struct {
     [AT_GREETED] = { SCOPE_DAEMON, host_moment },
     [AT_WORK] = { SCOPE_DAEMON, worker_step },
     [AT_WORKED] = { SCOPE_DAEMON, host_moment },
+    [AT_PART] = { SCOPE_HOST, torn_go_on },
 };
 
 int64_t world_chance(struct world *world, int64_t from, int64_t to)
@@ -227,6 +228,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     module_draw(world);
     archives_draw(world);
     changes_draw(world);
+    torn_draw(world);
     agenda_clear(&world->agenda);
     world->free_count = SLOTS_MAX;
     for (uint32_t i = 0; i < SLOTS_MAX; i++)

@@ -139,6 +139,7 @@ struct world {
     struct versions versions;
     struct archives archives;
     struct changes changes;
+    struct tearing tearing;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
     struct slot slots[SLOTS_MAX];
