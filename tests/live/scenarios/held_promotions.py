@@ -43,9 +43,9 @@ def await_event(node, kind, *events):
     wait_for(f"the {kind} of {node.name} to wait in {events}", lambda: waits_in(node, kind) in events, WAIT_S, 0.1)
 
 
-def await_wal(primary, standby, how="replay"):
+def await_wal(primary, standby):
     end = primary.value("SELECT pg_current_wal_flush_lsn()")
-    wait_for(f"the WAL on {standby.name}", lambda: standby.value(f"SELECT pg_last_wal_{how}_lsn() >= '{end}'") == "t", WAIT_S, 0.1)
+    wait_for(f"the WAL on {standby.name}", lambda: standby.value(f"SELECT pg_last_wal_replay_lsn() >= '{end}'") == "t", WAIT_S)
 
 
 def lose(old, winner, note, lose_host=None, heal=None, limit_ms=PROMPT_MS):
