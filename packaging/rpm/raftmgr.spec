@@ -12,7 +12,7 @@
 %global __provides_exclude_from ^%{lib}/raftmgr/
 
 Name:           raftmgr
-Version:        0.3.0
+Version:        0.4.0
 Release:        1%{?dist}
 Summary:        Failover manager for PostgreSQL streaming replication
 Group:          Applications/Databases
@@ -123,5 +123,8 @@ set -- remove
 %{_mandir}/man[158]/*
 
 %changelog
+* Tue Dec 29 2026 The raftmgr developers - 0.4.0-1
+- CHANGELOG.md lists the changes.
+
 * Mon Dec 28 2026 The raftmgr developers - 0.3.0-1
 - CHANGELOG.md lists the changes.

@@ -283,6 +283,7 @@ static void decide_node(struct manager *manager, int64_t now_us)
     if (node->kind == NODE_DATA)
         service_observe(node, &manager->cluster, now_us);
     node_observe_seal(node, &manager->cluster);
+    confirmed_observe_reports(node, &manager->cluster);
     node_decide(&manager->cluster, node, now_us, &manager->node_plan);
     unguarded_decide(manager_known_cluster(manager), node, manager->started_us, now_us, &manager->node_plan);
     manager_tell_why(manager);
@@ -346,6 +347,7 @@ static void state_moved(struct manager *manager, enum command_kind kind, int64_t
 {
     lag_limit_applied(&manager->reported_lsn, &manager->cluster, manager->node.hello);
     node_observe_state(&manager->node, &manager->cluster);
+    confirmed_observe_state(&manager->node, &manager->cluster, kind);
     leader_observe_state(&manager->lead, &manager->cluster, manager->node.hello, kind, now_us);
 }
 

@@ -242,6 +242,9 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     const struct member *self = cluster_member_by_raft(&manager->cluster, manager->node.raft_id);
 
     problems->count = problems->unlisted = 0;
+    /* Once the log has it, each member's status names it from there. */
+    if (confirmed_are_missed(&manager->node) && self && !member_keeps_commits(self))
+        problems_add(problems, PROBLEM_OTHER, KEEPS_COMMITS);
     manager_list_distrust(manager, problems);
     if (manager->node.work.failure[0])
         problems_add(problems, PROBLEM_OTHER, WORK_FAILS ": %s", manager->node.work.failure);

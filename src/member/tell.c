@@ -59,6 +59,9 @@ void manager_tell_why(struct manager *manager)
                 cluster_member_by_raft(manager_known_cluster(manager), manager->node.raft_id);
     char quoted[2 * TEXT_SIZE];
 
+    if (plan->keeps_commits && !confirmed_are_missed(&manager->node))
+        manager_event(manager, EVENT_PG_COMMITS_LOST, "node=%d timeline=%" PRIu32 " end=%" PRIX64,
+                      manager->node.node_id, manager->node.pg.timeline.no, manager->node.pg.end.at);
     if (plan->why == manager->told_why || routine || past)
         return;
     manager->told_why = plan->why;

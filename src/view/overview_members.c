@@ -155,6 +155,8 @@ static void member_problems(const struct status_facts *facts, const struct membe
     char age[48];
     char named[NOTE_SIZE];
 
+    if (member_keeps_commits(member))
+        notes_add(list, "%s", notes_name_node(KEEPS_COMMITS, member->name, named));
     if (!report) {
         notes_add(list, "no sign of its daemon since the local daemon started");
         return;

@@ -45,6 +45,14 @@ static inline struct command agreed_connection(const struct cluster *cluster, in
     return command;
 }
 
+static inline struct command agreed_keep(const struct cluster *cluster, int32_t node_id)
+{
+    struct command command = agreed_by(cluster, node_id, COMMAND_KEEP);
+
+    command.keep = cluster_member(cluster, node_id)->directory;
+    return command;
+}
+
 /* An operator at A restarts the server of a member. */
 static inline struct command agreed_restart_order(const struct cluster *cluster, int32_t node_id)
 {

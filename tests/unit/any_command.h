@@ -60,6 +60,8 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return agreed_call_off(cluster);
     case COMMAND_CONNECTION:
         return agreed_connection(cluster, on, coin);
+    case COMMAND_KEEP:
+        return agreed_keep(cluster, on);
     case COMMAND_NOMINATE:
         return (struct command){ .kind = kind, .nominate = { on, cluster->token } };
     case COMMAND_CLEANUP:

@@ -87,6 +87,8 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     cluster->shared.version = rand_next(&chance);
     fill_text(cluster->shared.text, sizeof cluster->shared.text);
     cluster->inherited_rules = cluster->format >= 3 && number_to(1);
+    for (uint32_t i = 0; i < cluster->member_count && cluster->format >= 4; i++)
+        FILL(cluster, members[i].kept);
     if (cluster->format >= 3) {
         fill_text(cluster->common.pgbouncer, sizeof cluster->common.pgbouncer);
         FILL2(&cluster->password, offered.id, current.id);

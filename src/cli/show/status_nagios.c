@@ -1,7 +1,8 @@
 /*
  * status_nagios.c - the whole cluster as one line for Nagios. See status_nagios.h.
  *
- * CRITICAL: the cluster accepts no writes, its primary's daemon cannot write its files, or this daemon cannot say.
+ * CRITICAL: the cluster accepts no writes, its primary's daemon cannot write its files, or this daemon cannot say. Also
+ * when commits are lost.
  * WARNING: it does, but the next failure may end that, or something needs repair. A daemon that does not answer is
  * CRITICAL, since its host has no part in a failover.
  */
@@ -11,6 +12,7 @@
 #include "base/text.h"
 #include "cli/control.h"
 #include "core/hindrance.h"
+#include "core/log/member.h"
 
 /* The first problem that the status names, with its node; "": there is none. */
 static void first_problem(const struct status *status, char *text, size_t size)
@@ -30,6 +32,11 @@ static enum check_status nagios_judge_status(const struct status *status, char *
         (void)text_print(text, size, "this node is not part of a cluster (%s)", status->state);
         return CHECK_CRITICAL;
     }
+    EACH (member, status->members)
+        if (member->problems.count && strstr(member->problems.at[0], COMMITS_LOST)) {
+            (void)text_print(text, size, "%s %s", member->node_name, member->problems.at[0]);
+            return CHECK_CRITICAL;
+        }
     if (!status->has_writable) {
         (void)text_copy(text, size, "this node does not know whether the cluster accepts writes");
         return CHECK_CRITICAL;

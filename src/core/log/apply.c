@@ -39,8 +39,8 @@ static enum apply_result apply_run_rule(struct cluster *cluster, const struct co
     if (!first && !proposer_current(cluster, command))
         return rules_refuse(reason, "the daemon that sent it has restarted since, or is not a member");
     /* An earlier format cannot store their effects. What format 2 has added is applied as that release did. */
-    if (command_since(command->kind) >= 3 && cluster->format < 3)
-        return rules_refuse(reason, "this command needs format 3");
+    if (command_since(command->kind) >= 3 && cluster->format < command_since(command->kind))
+        return rules_refuse(reason, "this command needs format %" PRIu32, command_since(command->kind));
     const struct member *sender = cluster_member_by_raft(cluster, command->raft_id);
     if (sender && sender->keys.untrusted && !command_is_harmless(command, sender))
         return rules_refuse(reason, "an untrusted witness changes nothing: run this command on a node with data");

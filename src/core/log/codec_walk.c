@@ -269,6 +269,8 @@ void walk_member(struct walk *walk, struct member *member)
     walk_small(walk, &member->given_back, MEMBER_SET_LASTING);
     walk_part(walk, &member->part);
     walk_bool(walk, &member->keys.untrusted);
+    if (walk->format >= 4)
+        walk_directory(walk, &member->kept);
 }
 
 static void walk_key_bytes(struct walk *walk, uint8_t *bytes)

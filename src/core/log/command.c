@@ -14,7 +14,7 @@ const char *command_name(enum command_kind kind)
 
 uint32_t command_since(enum command_kind kind)
 {
-    return kind < COMMAND_FORMAT ? 1 : kind <= COMMAND_PERMIT ? 2 : 3;
+    return kind < COMMAND_FORMAT ? 1 : kind <= COMMAND_PERMIT ? 2 : kind <= COMMAND_LOG_KEY ? 3 : 4;
 }
 
 bool command_is_harmless(const struct command *command, const struct member *sender)

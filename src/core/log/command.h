@@ -139,6 +139,7 @@ struct command {
         struct command_call_off call_off;
         struct command_connection connection;
         struct command_nominate nominate;
+        struct directory_id keep; /* the proposer's */
         struct command_key key;
         struct command_permit permit;
         struct command_schedule schedule;

@@ -83,8 +83,19 @@ struct member {
     uint32_t given_back;           /* format 3: settings that wait for the values of its file (rules_settings.c) */
     struct member_keys keys;
     struct reinit reinit;
-    struct part part; /* format 3 */
+    struct part part;         /* format 3 */
+    struct directory_id kept; /* format 4: see member_keeps_commits() */
 };
+
+/* Status and Nagios know the problem of such a member by these words. */
+#define COMMITS_LOST "has confirmed commits that the primary lacks"
+#define KEEPS_COMMITS COMMITS_LOST ", and keeps them: copy what you need from it, then " RUN_REINIT
+
+/* Its present data directory has confirmed commits that the primary lacks (KEEP), and no operator has given it up. */
+static inline bool member_keeps_commits(const struct member *member)
+{
+    return member->kept.no != 0 && member->kept.no == member->directory.no && !member->written_off;
+}
 
 /* It can become the Raft leader. */
 static inline bool member_may_lead(const struct member *member)

@@ -119,6 +119,7 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
     /* A failover needs this node, so it stays. */
     struct member *winner = rules_member(cluster, elect->node_id);
     winner->being_removed = false;
+    winner->kept = (struct directory_id){ 0 };
     if (reinit_is_open(&winner->reinit) && winner->reinit.task != REINIT_CLEANUP)
         rules_end_reinit(cluster, command, winner, "a failover has needed its data, and has made it the primary");
     cluster->requirement_count = 1;

@@ -36,6 +36,7 @@ struct node_plan {
     struct token diverged_under; /* to be remembered, */
     struct lsn diverged_at;      /* with this */
     bool foreign_shown;          /* likewise */
+    bool keeps_commits;          /* likewise: see confirmed.h */
     bool new_identity;           /* the data directory has none and needs one */
     bool query_status;           /* query the status again soon: the plan waits for a change of it */
     bool work_begins;            /* the worker gets `work`, */

@@ -265,6 +265,8 @@ void node_observe_plan(struct node_view *view, const struct cluster *cluster, co
         view->diverged_at = plan->diverged_at;
     }
     view->foreign_shown = view->foreign_shown || plan->foreign_shown;
+    if (plan->keeps_commits)
+        view->confirmed.missed = view->directory;
     if (plan->mark_unpermitted)
         observe_unpermitted(view);
     view->acting_cancelled = view->acting_cancelled || plan->cancel;

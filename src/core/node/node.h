@@ -81,6 +81,8 @@ const struct report *node_primary_report(const struct node_turn *turn);
 void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why why);
 /* trail.c: neither may begin without an operator's order, and the plan says why. */
 bool node_keeps_data(struct node_turn *turn);
+/* confirmed.c: one reason for that. */
+bool node_keeps_commits(struct node_turn *turn);
 /* torn.c: the server would wait for the rest of a record that this history does not have. True: the plan mends that. */
 bool node_drops_torn_record(struct node_turn *turn, const struct history *source, const struct pg_conf *conf);
 /* It must not use restore_command yet, since the archive may have WAL that the primary's history has left. */

@@ -15,8 +15,11 @@ bool node_moves_mark(const struct cluster *cluster, const struct node_view *view
 
 bool node_keeps_data(struct node_turn *turn)
 {
-    if (turn->view->pg.state == PG_ABSENT || reinit_clones(&turn->self->reinit) ||
-        trail_judge(turn->cluster, &turn->view->trail) == TRAIL_PASSED)
+    if (turn->view->pg.state == PG_ABSENT || reinit_clones(&turn->self->reinit))
+        return false;
+    if (node_keeps_commits(turn))
+        return true;
+    if (trail_judge(turn->cluster, &turn->view->trail) == TRAIL_PASSED)
         return false;
     node_because(turn, WHY_STANDBY_DIVERGED,
                  "it may have acknowledged commits that the primary lacks, and only an untrusted witness says "

@@ -6,6 +6,7 @@
 #include "core/lease.h"
 #include "core/log/command.h"
 #include "core/node/change.h"
+#include "core/node/confirmed.h"
 #include "core/node/leave.h"
 #include "core/node/listening.h"
 #include "core/node/repair.h"
@@ -111,6 +112,7 @@ struct node_view {
     struct token closed_under;   /* no session has confirmed the server's settings in time under this token */
     struct listening_memory listening;
     struct service service;
+    struct confirmed confirmed;
     struct sync_progress sync;
     struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */
     bool foreign_walsender_again;           /* the status query before showed it too */

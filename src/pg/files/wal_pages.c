@@ -84,36 +84,41 @@ static size_t record_offset(const struct segments *segments, uint64_t end)
     return (wal_record_end(end, 1, segments->bytes) - 1) % PAGE_BYTES;
 }
 
+/* If nothing but zeroes follows this page's last record, that must be a switch, which ends with the segment. */
+static struct lsn page_find_switch(const struct segments *segments, uint64_t at)
+{
+    uint8_t page[PAGE_BYTES];
+    bool switches = page_open(segments, at, page) != NO_WAL && page_may_switch(page, at % segments->bytes == 0);
+
+    return (struct lsn){ switches ? at - at % segments->bytes + segments->bytes : 0 };
+}
+
 struct lsn wal_pages_whole_end(const struct segments *segments, struct lsn from, struct lsn till)
 {
     uint8_t page[PAGE_BYTES];
     uint64_t at = page_of(till.at - 1);
     uint64_t end = page_open(segments, at, page);
-    const uint64_t segment = at - at % segments->bytes;
 
     assert(from.at < till.at);
-    /* No record begins in the pages within a long record, nor in the zeroes behind a switch. */
+    if (end == NO_WAL) {
+        uint64_t zeroes = pages_find_row(segments, at - at % segments->bytes, at, NO_WAL);
+        return zeroes % segments->bytes == 0 ? (struct lsn){ 0 } : page_find_switch(segments, zeroes - PAGE_BYTES);
+    }
+    /* The page lies within a long record, which begins in the page before all such. */
     if (end > till.at) {
-        at = pages_find_row(segments, end == NO_WAL ? segment : page_of(from.at), at, end);
-        if (at == page_of(from.at) || (end == NO_WAL && at == segment))
-            return (struct lsn){ 0 };
-        at -= PAGE_BYTES;
+        at = pages_find_row(segments, page_of(from.at), at, end) - PAGE_BYTES;
         end = page_open(segments, at, page);
     }
-    if (end > till.at)
-        return (struct lsn){ 0 };
     while (end < till.at && page_of(end) == at) {
         uint32_t length = page_u32(page, record_offset(segments, end));
         if (length < RECORD_BYTES_MIN)
-            break;
+            return page_find_switch(segments, at);
         uint64_t next = wal_record_end(end, record_aligned(length), segments->bytes);
         if (next > till.at)
             return (struct lsn){ end };
         end = next;
     }
-    if (end == till.at)
-        return till;
-    return (struct lsn){ page_may_switch(page, at % segments->bytes == 0) ? segment + segments->bytes : 0 };
+    return (struct lsn){ end == till.at ? end : 0 };
 }
 
 /* Behind the end of WAL, a page may still have the bytes of an old segment. They seldom point to the record before. */

@@ -28,7 +28,7 @@ def tear(primary, standbys, unit=SEGMENT):
     go_on = [pid for pid, kind in kinds.items() if kind == "walsender" or (kind == "walwriter" and unit == PAGE)]
     others = [str(pid) for pid in primary.postgres_pids() if str(pid) not in go_on]
     length = SEGMENT + 100_000 if unit == SEGMENT else 100_000
-    primary.host.run([*primary.psql("repmgr"), "-c", f"\\! kill -STOP {' '.join(others)}", "-c",
+    primary.host.run([*primary.psql("repmgr"), "-c", f"\\! kill -STOP {' '.join(others)}", "-c", "BEGIN", "-c",
                       f"SELECT pg_logical_emit_message(false, 'live', repeat('x', {length}))"])
 
     def has_part(node):
