@@ -118,6 +118,13 @@ int force_keeper_write(struct probe *probe, const struct shared_parameters *shar
     return failed ? failed : refused;
 }
 
+void force_keeper_forget(struct force_keeper *keeper)
+{
+    keeper->found.version = keeper->asked_version = 0;
+    keeper->found.on_command_line[0] = keeper->found.in_files[0] = '\0';
+    keeper->differs_since_us = 0;
+}
+
 bool force_keeper_is_due(const struct probe *probe)
 {
     const struct force_keeper *keeper = &probe->upkeep->force_keeper;

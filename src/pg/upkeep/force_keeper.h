@@ -34,6 +34,9 @@ enum pin force_keeper_pin(struct probe *probe);
  */
 int force_keeper_write(struct probe *probe, const struct shared_parameters *shared, bool *ret_changed, struct err *err);
 
+/* The comparison was about another postmaster. */
+void force_keeper_forget(struct force_keeper *keeper);
+
 /* True when the comparison is due: the query of force_keeper_ask(), whose answer goes to the last function. */
 bool force_keeper_is_due(const struct probe *probe);
 const char *force_keeper_ask(struct probe *probe);

@@ -155,8 +155,10 @@ void upkeep_follow_status(struct probe *probe)
     for (size_t i = 0; i < ARRAY_LEN(chores); i++)
         if (chores[i].is_due(probe))
             chores[i].run(probe);
-    if (upkeep->postmaster != probe->postmaster.pid)
+    if (upkeep->postmaster != probe->postmaster.pid) {
         upkeep->config_check.refused = false;
+        force_keeper_forget(&upkeep->force_keeper);
+    }
     if (upkeep->state == PG_STANDBY && probe->status.state == PG_PRIMARY)
         upkeep->config_check.checked_at_us = 0; /* it may have values that only a standby needed */
     upkeep->postmaster = probe->postmaster.pid;
