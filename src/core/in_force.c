@@ -5,8 +5,6 @@
 
 #include "base/text.h"
 
-#define KEY_VERSION (UINT32_MAX - 1) /* the digests are sorted by their keys */
-#define KEY_DIFFERING UINT32_MAX
 #define EXPONENT_MAX 308
 #define REAL_PRECISION 1e-5 /* PostgreSQL shows six digits */
 
@@ -130,23 +128,4 @@ void in_force_list_problems(const struct in_force *own, const struct pg_status *
         problems_add(problems, PROBLEM_NOTE,
                      "raftmgrd cannot write its include lines into postgresql.conf, so other programs can start this "
                      "server: add them to your template, as the manual's page on PostgreSQL settings shows");
-}
-
-void in_force_report(const struct in_force *own, struct trait_report *report)
-{
-    if (own->version == 0)
-        return;
-    if (report->count > TRAITS_MAX - 2)
-        report->count = TRAITS_MAX - 2;
-    report->list[report->count++] = (struct trait_digest){ KEY_VERSION, (uint32_t)own->version };
-    report->list[report->count++] = (struct trait_digest){ KEY_DIFFERING, own->differing };
-}
-
-bool in_force_read(const struct trait_report *report, uint64_t version, uint32_t *ret_differing)
-{
-    if (report->count < 2 || report->list[report->count - 2].key != KEY_VERSION ||
-        report->list[report->count - 2].value != (uint32_t)version)
-        return false;
-    *ret_differing = report->list[report->count - 1].value;
-    return true;
 }

@@ -48,10 +48,4 @@ uint32_t in_force_bit(const struct shared_parameters *shared, const char *name);
 void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes,
                             struct problems *problems);
 
-/* Appends the result to a report's digests, under keys that no trait has. Members that do not know these pass over
- * them. */
-void in_force_report(const struct in_force *own, struct trait_report *report);
-/* False: that node has not compared this version. Otherwise *ret_differing has its bits. */
-bool in_force_read(const struct trait_report *report, uint64_t version, uint32_t *ret_differing);
-
 #endif

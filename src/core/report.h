@@ -100,7 +100,9 @@ struct report {
     bool notifies;                   /* format 3: it has an event_notification_command */
     struct underway underway;        /* format 3 */
     char work[TEXT_SIZE];            /* format 3: what its worker does, for people; "": nothing */
-    struct problems problems;        /* the last field: see report_size() */
+    uint64_t compared; /* format 4: the version of the shared parameters that it has held against its server; 0: none */
+    uint32_t differing;       /* format 4: in_force_bit() of each of them that is not in force */
+    struct problems problems; /* the last field: see report_size() */
 };
 
 /* How many bytes of a report are in use. Most of the list of problems is not, and is neither cleared nor copied. */

@@ -330,8 +330,10 @@ static void report_postgres(struct manager *manager, struct report *report)
         logins_report(manager->logins, &report->logins);
     if (manager->traits)
         traits_report(manager->traits, &report->traits);
-    if (manager->in_force)
-        in_force_report(manager->in_force, &report->traits);
+    if (manager->in_force) {
+        report->compared = manager->in_force->version;
+        report->differing = manager->in_force->differing;
+    }
     report_walsenders(manager, report);
 }
 

@@ -116,7 +116,7 @@ static inline struct command any_fitting_command(struct rand *chance, const stru
 
     /* The other kinds are proposed by the member that they change. */
     if (kind != COMMAND_FOUND && kind != COMMAND_HELLO && kind != COMMAND_DIRECTORY && kind != COMMAND_PROMOTED &&
-        kind != COMMAND_PAUSE && kind != COMMAND_CALL_OFF) {
+        kind != COMMAND_PAUSE && kind != COMMAND_CALL_OFF && kind != COMMAND_KEEP) {
         command.raft_id = by->raft_id;
         command.start_no = by->start_no;
     }

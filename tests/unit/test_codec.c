@@ -179,6 +179,8 @@ static void fill_report(struct report *report, uint32_t format)
     report->service.shut_out = number_to(1);
     report->service.has_address = number_to(1);
     report->notifies = number_to(1);
+    if (format >= 4)
+        FILL2(report, compared, differing);
     report->underway.adding = number_to(1);
     if (report->underway.adding)
         fill_requirement(&report->underway.requirement, DIRECTORIES_MAX);
@@ -542,13 +544,13 @@ static void fullest_values_fit(void)
 static void no_field_is_new(void)
 {
     CU_ASSERT_EQUAL(sizeof(struct policy), 64);
-    CU_ASSERT_EQUAL(sizeof(struct member), 3080);
+    CU_ASSERT_EQUAL(sizeof(struct member), 3088);
     CU_ASSERT_EQUAL(offsetof(struct member, name), 48); /* behind the flags: one more may hide in the padding */
     CU_ASSERT_EQUAL(sizeof(struct requirement), 280);
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 78624);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 78752);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 8160);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
@@ -577,7 +579,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 8200);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 26880); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 26896); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

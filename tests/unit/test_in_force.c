@@ -55,23 +55,17 @@ static void differences_are_named(void)
     CU_ASSERT(problems.count == 2 && problems.list[1].kind == PROBLEM_NOTE);
 }
 
-static void other_members_learn_them(void)
+static void each_has_its_bit(void)
 {
     static const struct shared_parameters shared = { .version = 7, .text = "jit=off\nwork_mem=1MB\n" };
-    const struct in_force own = { .version = 7, .differing = in_force_bit(&shared, "work_mem") };
-    struct trait_report report = { .count = TRAITS_MAX };
-    uint32_t differing = 0;
 
-    CU_ASSERT_FALSE(in_force_read(&report, 7, &differing));
-    in_force_report(&own, &report);
-    CU_ASSERT_FALSE(in_force_read(&report, 8, &differing));
-    CU_ASSERT(in_force_read(&report, 7, &differing) && report.count == TRAITS_MAX);
-    CU_ASSERT((differing & in_force_bit(&shared, "work_mem")) && !(differing & in_force_bit(&shared, "jit")));
+    CU_ASSERT_EQUAL(in_force_bit(&shared, "jit"), 1);
+    CU_ASSERT_EQUAL(in_force_bit(&shared, "work_mem"), 2);
 }
 
 static const struct unit_test tests[] = {
     { "units and spellings do not matter", values_are_compared },
     { "a difference is named once, with its remedy", differences_are_named },
-    { "other members learn which values differ", other_members_learn_them },
+    { "each parameter has its bit", each_has_its_bit },
 };
 const struct unit_suite suite_in_force = UNIT_SUITE("in_force", tests);

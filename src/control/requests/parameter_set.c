@@ -83,9 +83,9 @@ static bool parameter_list_lacking(const struct request *request, json_t *lackin
     for (uint32_t i = 0; i < cluster->member_count && !set->reset; i++) {
         const struct member *member = &cluster->members[i];
         const struct report *report = request_report(request, member->node_id);
-        uint32_t differing = UINT32_MAX;
-        if (report && report->pg_answering && report->traits.surveys &&
-            !in_force_read(&report->traits, cluster->shared.version, &differing))
+        bool told = report && report->compared == cluster->shared.version;
+        uint32_t differing = told ? report->differing : UINT32_MAX;
+        if (!told && report && report->pg_answering && report->traits.surveys && report->release.format_max >= 4)
             all_told = false;
         if (member->kind == NODE_DATA && (differing & in_force_bit(&cluster->shared, set->row.name)))
             (void)json_array_append_new(lacking, json_string(member->name));

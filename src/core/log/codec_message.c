@@ -292,6 +292,10 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_underway(walk, &report->underway);
     walk_text(walk, report->work, sizeof report->work);
     walk_bool(walk, &report->notifies);
+    if (walk->format < 4)
+        return;
+    walk_u64(walk, &report->compared);
+    walk_u32(walk, &report->differing);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

@@ -40,8 +40,8 @@ bool node_shuns_archive(const struct node_turn *turn)
 
     if (generation_awaits_timeline(turn->cluster, turn->self, pg->timeline))
         return true;
-    if (cluster_fenced(turn->cluster) || pg->timeline.no >= turn->cluster->primary.timeline.no || pg->needs_wal ||
-        pg->unstarted_copy)
+    if (cluster_fenced(turn->cluster) || pg->timeline.no == 0 ||
+        pg->timeline.no >= turn->cluster->primary.timeline.no || pg->needs_wal || pg->unstarted_copy)
         return false;
     return !primary || (primary->wal.oldest.at != 0 && lsn_cmp(primary->wal.oldest, pg->end) <= 0);
 }
