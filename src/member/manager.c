@@ -2,7 +2,8 @@
  * manager.c - the main cycle of a member: observe, decide, perform.
  *
  * The functions at the end of the file note what has happened. Only manager_turn() decides and acts. Reports and
- * messages are in report.c, the leader's plan in lead.c, and the identity of the data directory in directory.c.
+ * messages are in report.c, the leader's plan in lead.c, PostgreSQL's news in server.c, and the identity of the data
+ * directory in directory.c.
  * core/node/memory.h and core/leader/memory.h keep what is remembered from turn to turn.
  */
 #include "member/parts.h"
@@ -440,138 +441,6 @@ void manager_proposed(struct manager *manager, uint64_t ticket, bool committed, 
         leader_observe_add_answered(&manager->lead);
     if (ticket != TICKET_OTHER && !committed)
         leader_observe_lost_proposal(&manager->lead);
-}
-
-static void note_state(struct manager *manager, const struct pg_status *seen)
-{
-    if (seen->state == manager->pg_state)
-        return;
-    manager_event(manager, EVENT_PG_STATE, "node=%d from=%s to=%s timeline=%" PRIu32 " end=%" PRIX64,
-                  manager->node.node_id, pg_state_name(manager->pg_state), pg_state_name(seen->state),
-                  seen->timeline.no, seen->end.at);
-    manager->pg_state = seen->state;
-}
-
-/* Logs that a connection uses a member's name but not this member's slot. The connection is about to be terminated. */
-static void note_foreign_walsender(struct manager *manager)
-{
-    const struct walsender_status *foreign = sync_set_foreign(&manager->cluster, &manager->node.pg);
-
-    if (foreign)
-        manager_event(manager, EVENT_WALSENDER_CONFLICT, "node=%d name=%s pid=%" PRId32,
-                      cluster_member_by_name(&manager->cluster, foreign->name)->node_id, foreign->name, foreign->pid);
-}
-
-static void note_config_error(struct manager *manager, const struct pg_status *seen)
-{
-    char text[TEXT_SIZE * 2];
-
-    if (strcmp(seen->config_error, manager->node.pg.config_error) != 0)
-        manager_event(manager, EVENT_PG_CONFIG_ERROR, "node=%d error=%s", manager->node.node_id,
-                      log_quoted(text, sizeof text, seen->config_error));
-}
-
-/* The time of an override begins with the last query that did not show it. */
-static void note_override(struct manager *manager, const struct pg_status *seen)
-{
-    int32_t node_id = manager->node.node_id;
-
-    if (seen->overridden[0] && !manager->overridden[0]) {
-        (void)text_copy(manager->overridden, sizeof manager->overridden, seen->overridden);
-        manager_event(manager, EVENT_PG_OVERRIDDEN, "node=%d setting=%s", node_id, seen->overridden);
-    }
-    if (seen->overridden[0] || !seen->conf_loaded)
-        return;
-    if (manager->overridden[0])
-        manager_event(manager, EVENT_PG_RESTORED, "node=%d setting=%s ms=%" PRId64, node_id, manager->overridden,
-                      (seen->at_us - manager->as_written_us) / 1000);
-    manager->overridden[0] = '\0';
-    manager->as_written_us = seen->at_us;
-}
-
-/* Logs the base backups that one status has, and the other has not. */
-static void note_backups(struct manager *manager, enum event event, const struct copy_status *with,
-                         const struct copy_status *without)
-{
-    char name[NAME_SIZE * 2];
-
-    for (uint32_t i = 0; i < with->backup_count; i++) {
-        bool both = false;
-        for (uint32_t j = 0; j < without->backup_count; j++)
-            both = both || without->backups[j].pid == with->backups[i].pid;
-        if (!both)
-            manager_event(manager, event, "node=%d name=%s address=%s", manager->node.node_id,
-                          log_quoted(name, sizeof name, with->backups[i].name), with->backups[i].address);
-    }
-}
-
-void manager_pg_status(struct manager *manager, const struct pg_status *seen, int64_t now_us)
-{
-    bool foreign_before = manager->node.foreign_walsender_again;
-
-    note_state(manager, seen);
-    note_config_error(manager, seen);
-    note_override(manager, seen);
-    note_backups(manager, EVENT_BACKUP_END, &manager->node.pg.copy, &seen->copy);
-    note_backups(manager, EVENT_BACKUP_BEGIN, &seen->copy, &manager->node.pg.copy);
-    node_observe_status(&manager->node, &manager->cluster, seen, now_us);
-    if (manager->node.foreign_walsender_again && !foreign_before)
-        note_foreign_walsender(manager);
-    /* This status query began before the newest action ended. Another one has to show the effect of the action. */
-    if (manager->node.acted_at_us != 0)
-        manager->ports.query_status(manager->ports.ctx);
-}
-
-static void note_held_stop(struct manager *manager, const struct pg_result *result, int64_t now_us)
-{
-    struct held_stop *held = &manager->held_stop;
-    bool crashed = result->kind == ACT_STOP && result->code != -(int)ERR_CANCELED && !result->clean;
-    char text[HOLDERS_TEXT_SIZE * 2];
-
-    if (!result->held_by[0] && !(crashed && manager->node.restart != RESTART_NONE))
-        return;
-    *held = (struct held_stop){ .no = (uint64_t)now_us, .crashed = crashed };
-    (void)text_copy(held->by, sizeof held->by, result->held_by[0] ? result->held_by : "its time was up");
-    manager_event(manager, EVENT_PG_HELD_UP, "node=%d action=\"%s\" by=%s", manager->node.node_id,
-                  act_name(result->kind), log_quoted(text, sizeof text, held->by));
-}
-
-static void note_tail(struct manager *manager, const struct tail_result *tail)
-{
-    char text[TEXT_SIZE * 2];
-
-    if (tail->node_id != 0)
-        manager_event(manager, tail->missed[0] ? EVENT_PG_TAIL_MISSED : EVENT_PG_TAIL_ADDED,
-                      "node=%d from=%d bytes=%" PRIu64 " ms=%" PRId64 "%s%s", manager->node.node_id, tail->node_id,
-                      tail->bytes, tail->waited_us / 1000, tail->missed[0] ? " reason=" : "",
-                      tail->missed[0] ? log_quoted(text, sizeof text, tail->missed) : "");
-}
-
-void manager_acted(struct manager *manager, const struct pg_result *result, int64_t now_us)
-{
-    struct node_view *node = &manager->node;
-    char text[TEXT_SIZE * 2];
-
-    if (result->id != manager->action_id || node->acted_at_us != 0)
-        return;
-    note_held_stop(manager, result, now_us);
-    note_tail(manager, &result->tail);
-    manager_change_identity(manager, node_observe_result(node, &manager->cluster, result, now_us));
-    if (result->code == 0) {
-        if (result->kind != ACT_SLOTS)
-            manager_event(manager, EVENT_PG_DONE, "node=%d action=\"%s\" ms=%" PRId64, node->node_id,
-                          act_name(result->kind), (now_us - node->acting_since_us) / 1000);
-    } else if (!node->acting_cancelled) {
-        manager_event(manager, EVENT_PG_FAILED, "node=%d action=\"%s\" ms=%" PRId64 " error=%s", node->node_id,
-                      act_name(result->kind), (now_us - node->acting_since_us) / 1000,
-                      log_quoted(text, sizeof text, result->text));
-    }
-    if (!act_is_errand(result->kind) && (result->code == 0 || !node->acting_cancelled)) {
-        (void)snprintf(text, sizeof text, "%s: %s", act_name(result->kind), result->text);
-        manager_problem(manager, SOURCE_ACTION, result->code == 0 ? "" : text);
-        manager->failed_action = *result;
-    }
-    manager->ports.query_status(manager->ports.ctx);
 }
 
 void manager_removed(struct manager *manager)
