@@ -122,9 +122,11 @@ class Script(Archive):
 
     def wait_passed(self, primary, segment):
         def passed():
-            left = primary.sql("SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ '(ready|queued)$'"
+            left = primary.sql("SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ '(ready|queued|aside)$'"
                                f" AND name COLLATE \"C\" <= '{segment}.ready' ORDER BY 1")
             if left:
+                if left[0][0].endswith("aside"):
+                    end_segment(primary)    # raftmgrd judges a refused file when the archive has taken later ones
                 self.follow_advice(primary)
                 raise Failure(f"{len(left)} files are left, the first is {left[0][0]}")
             return True
