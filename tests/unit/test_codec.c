@@ -155,17 +155,15 @@ static void fill_report(struct report *report, uint32_t format)
     if (format >= 2)
         fill_report_of_2(report);
     report->restarts = format >= 3 && number_to(1);
-    if (format >= 3) {
-        FILL2(&report->common, named, with_value);
-        FILL2(&report->password, offered, current);
-        FILL(&report->password, behind);
-        report->password.checked = number_to(1);
-        report->password.refused = number_to(1);
-        fill_text(report->password.said, sizeof report->password.said);
-        fill_text(report->work, sizeof report->work);
-    }
     if (format < 3)
         return;
+    FILL2(&report->common, named, with_value);
+    FILL2(&report->password, offered, current);
+    FILL(&report->password, behind);
+    report->password.checked = number_to(1);
+    report->password.refused = number_to(1);
+    fill_text(report->password.said, sizeof report->password.said);
+    fill_text(report->work, sizeof report->work);
     report->held_stop.no = rand_next(&chance);
     report->held_stop.crashed = number_to(1);
     fill_text(report->held_stop.by, sizeof report->held_stop.by);

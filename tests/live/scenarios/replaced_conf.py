@@ -9,7 +9,7 @@ import signal
 import subprocess
 
 from cluster import Cluster
-from releases import TODAY, MixedCluster
+from releases import FORMAT_3, TODAY, MixedCluster
 from scenarios.hands import log_lines
 from scenarios.layout import DebianCluster
 from shell import Failure, wait_for, write_file
@@ -355,7 +355,7 @@ def copy_of_adopted_server(stage, _note):
 @scenario(long=True, **ADOPTED)
 def pin_over_releases(stage, _note):
     """servers that a release has adopted get the pin from the new daemon, and obey the old one again afterwards"""
-    release = "aa441fe"
+    release = FORMAT_3
     cluster = MixedCluster(stage.new_place(), release)
     cluster.found()
     primary = cluster.primary()
