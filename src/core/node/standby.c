@@ -47,13 +47,14 @@ static bool compared_by_election(const struct node_turn *turn)
     const struct fence_report *report = &turn->view->fence;
     const struct primary *primary = &turn->cluster->primary;
     const struct report *winner = turn->view->primary;
+    const struct pg_status *pg = &turn->view->pg;
 
     if (winner && winner->pg_state == PG_STANDBY && lsn_cmp(winner->end, primary->position) > 0)
         return false;
     return token_is(report->token, primary->token) && report->data &&
            directory_is(report->directory, turn->view->directory) && report->timeline.no == primary->from_timeline.no &&
-           lsn_cmp(lsn_max(report->end, turn->view->pg.torn_end), primary->position) <= 0 &&
-           lsn_cmp(report->end, turn->view->pg.end) == 0;
+           lsn_cmp(report->end, primary->position) <= 0 && lsn_cmp(report->end, pg->end) == 0 &&
+           (pg->torn_end.at == 0 || lsn_cmp(pg->torn_end, primary->position) < 0);
 }
 
 const struct report *node_primary_report(const struct node_turn *turn)

@@ -201,7 +201,7 @@ WAYS = {
 }
 
 
-@variant("replaced_on_debian", "with the configuration outside the data directory", {"kind": AdoptedDebian})
+@variant("replaced-on-debian", "with the configuration outside the data directory", {"kind": AdoptedDebian})
 @scenario(**ADOPTED)
 def replaced_in_every_way(stage, _note, kind=Cluster):
     """no postgresql.conf changes raftmgr's values on adopted servers; with the last one they switch over and restart"""

@@ -1,11 +1,14 @@
-"""Upgrades of clusters of release 0.3.0. Both sides speak format 3, so no agreement keeps the new rules from the old ones."""
+"""Upgrades of clusters of release 0.3.0."""
 
-from releases import FORMAT_3, NEWEST, TODAY, agreed_facts, check_kept
+from releases import FORMAT_3, TODAY, MixedCluster, agreed_facts, check_kept
 from scenarios.from_releases import OLD_PROGRAMS, join_witness, replace_and_settle, wait_format
+from scenarios.kept_commits import check_keeps
+from scenarios.torn import CONF, ROWS, await_rows, commit_rows, rows_on, second_failover, tear
 from scenarios.upgrade_from_2 import begin_backup, check_restore, found, load_new_module, roll
-from shell import Failure
+from shell import Failure, wait_for
 from streamed import StreamedBackup
-from trial import scenario
+from trial import FAILOVER_S, scenario
+from wal import PATIENT, SmallWalCluster
 
 
 def there_and_back(cluster, change):
@@ -44,6 +47,60 @@ def upgrade_3_mixed(stage, note):
     cluster.fill_log()  # the old program has to read a snapshot that today's has written
     facts = agreed_facts(cluster.leader())
     replace_and_settle(cluster, new, FORMAT_3)
-    wait_format(cluster, NEWEST)
+    wait_format(cluster, 3)
     check_kept(facts, new)
     note(cluster.check_rows())
+
+
+class MixedSmallWalCluster(MixedCluster, SmallWalCluster):
+    conf = CONF
+
+
+def stall_old_standby(stage, witness_release):
+    """After a failover, n3 of 0.3.0 waits for the rest of a torn record. n1 has today's programs, and confirms rows."""
+    cluster = MixedSmallWalCluster(stage.new_place(), FORMAT_3, 3, 2, **PATIENT)
+    first, second, third = cluster.data_nodes
+    for witness in cluster.witnesses:
+        cluster.install(witness, witness_release)
+    cluster.found()
+    replace_and_settle(cluster, first, TODAY)
+    wait_for("a witness to lead", lambda: cluster.leader() in cluster.witnesses, 2 * FAILOVER_S)
+    cluster.wait_settled()
+    tear(first, [second, third])
+    first.host.kill()
+    if cluster.wait_primary(first) is not second:
+        raise Failure(f"{second.name} should have been elected")
+    first.boot()
+    commit_rows(second)
+    await_rows(first)
+    if rows_on(third):
+        raise Failure(f"{third.name} should wait for the rest of the record")
+    cluster.claim_tested = True
+    return cluster
+
+
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+def upgrade_3_torn(stage, _note):
+    """an old standby reports a timeline of which it has no byte: today's Raft leader does not believe it"""
+    cluster = stall_old_standby(stage, TODAY)
+    first, second, _ = cluster.data_nodes
+    if (count := rows_on(second_failover(cluster, second, first))) != ROWS:
+        raise Failure(f"the new primary has {count} of {ROWS} acknowledged rows")
+
+
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+def upgrade_3_torn_elected(stage, _note):
+    """an old Raft leader elects that standby: the upgraded one keeps the lost commits, and says so"""
+    cluster = stall_old_standby(stage, FORMAT_3)
+    first, second, third = cluster.data_nodes
+    if second_failover(cluster, second, first) is not third:
+        raise Failure(f"0.3.0 should have elected {third.name}")
+    check_keeps(first, first)
+
+
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+def upgrade_3_torn_repaired(stage, _note):
+    """the upgrade of that standby makes it stream"""
+    cluster = stall_old_standby(stage, FORMAT_3)
+    cluster.replace(cluster.nodes[2], TODAY)
+    await_rows(cluster.nodes[2])
