@@ -22,5 +22,7 @@ void act_abandon(struct host *host);
 
 /* tail.c: once in a promotion. Returns how long that takes. */
 int64_t tail_take(struct host *host);
+/* slots.c. Slots and connections of former servers end first, so that none streams beside its successor. */
+void slots_end_former(struct host *host);
 
 #endif

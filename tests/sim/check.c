@@ -28,7 +28,7 @@ void check_fail(struct world *world, const char *name, const char *format, ...)
     va_list args;
 
     assert(check_is_listed(name));
-    if (check->failed)
+    if (check->failed || (check->alarm.aftermath && strcmp(name, "ALARM") != 0 && strcmp(name, "CIRCLE") != 0))
         return;
     check->failed = true;
     check->at_us = world->now_us;

@@ -5,6 +5,7 @@
  *   G1      two valid leases at one instant; two writers; a writer past its lease's end
  *   G2      a promotion or start without a committed permission; a token that goes back; a token or timeline used twice
  *   G3      an acknowledged commit that the present primary lacks, or that its requirement does not cover
+ *   ALARM   a node says that it keeps lost commits, and none is lost; a loss is silent, or its last copy goes (alarm.h)
  *   READ    a commit that readers saw on a primary, and that the next primary lacks
  *   G4      with durability=async, a failover that loses more than maximum_lag_on_failover, counted from the position
  *           that the primary reported last
@@ -33,13 +34,14 @@
 #ifndef RAFTMGR_SIM_CHECK_H
 #define RAFTMGR_SIM_CHECK_H
 
+#include "alarm.h"
 #include "core/node/decide.h"
 #include "server.h"
 
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
-    "G1", "G2", "G3", "READ", "G4", "G5", "G7", "G8", "ROOM", "GEN", "SEAL", "COPIES", "BACK", "LIVE", "CALM", "ROLL", \
-        "ADVICE", "CLAIM", "STALE", "TRUST", "STATE", "FORMAT", "RAFT", "CIRCLE"
+    "G1", "G2", "G3", "ALARM", "READ", "G4", "G5", "G7", "G8", "ROOM", "GEN", "SEAL", "COPIES", "BACK", "LIVE",        \
+        "CALM", "ROLL", "ADVICE", "CLAIM", "STALE", "TRUST", "STATE", "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */
@@ -70,6 +72,7 @@ struct check {
     int64_t at_us;
     uint64_t moments, messages, cranks, writes, acks, promotions, restarts, faults;
     uint64_t gaps[GAP_COUNT];
+    struct alarm alarm;
     uint64_t commands[COMMAND_COUNT]; /* applied with effect */
     uint64_t node_why[WHY_COUNT], leader_why[WHY_COUNT];
     enum why last_node_why[CHECK_HOSTS], last_lead_why[CHECK_HOSTS];

@@ -115,9 +115,11 @@ void check_acked(struct host *host, struct wal commit)
     if (check->async)
         return;
     /* With a majority, the present primary may have lost its disks. Then an operator decides what is given up. */
-    if (present && present != host && host_wal(present).branch >= 0 && !wal_holds(world, host_wal(present), commit))
+    if (present && present != host && host_wal(present).branch >= 0 && !wal_holds(world, host_wal(present), commit)) {
+        alarm_note_loss(world, commit);
         check_fail(world, "G3", "n%u acknowledges %" PRIu64 " of timeline %u, and n%u, primary since, lacks it",
                    host->index + 1, commit.end, branch->timeline, present->index + 1);
+    }
     check_requirements(host, commit);
 }
 
@@ -205,16 +207,18 @@ void check_loss(struct host *host)
         struct wal acked = { (int32_t)i, world->branches[i].acked };
         if (acked.end == 0 || wal_holds(world, host->server.wal, acked))
             continue;
-        if (given_up(host, word, acked))
+        if (given_up(host, word, acked)) {
             world->branches[i].acked = 0;
-        else if (check->reference.operation.kind == OPERATION_SWITCHOVER)
+        } else if (check->reference.operation.kind == OPERATION_SWITCHOVER) {
             check_fail(world, "G5", "the switchover to n%u lost what was acknowledged up to %" PRIu64, host->index + 1,
                        acked.end);
-        else if (!check->async)
+        } else if (!check->async) {
+            alarm_note_loss(world, acked);
             check_fail(world, "G3", "n%u is primary and lacks the commit acknowledged at %" PRIu64 " of timeline %u",
                        host->index + 1, acked.end, world->branches[i].timeline);
-        else if (lag_rule)
+        } else if (lag_rule) {
             check_bound(host, acked);
+        }
         world->branches[i].acked = 0; /* report it once */
     }
     check_shown_kept(host);

@@ -117,6 +117,7 @@ static void port_event(void *ctx, enum event event, const char *text)
     const struct host *host = ctx;
 
     untrusted_check_event(host, event);
+    alarm_check_event(host, event);
     if (host->world->trace)
         world_trace(host, "%s %s", event_name(event), text);
 }

@@ -37,6 +37,7 @@ struct tally {
     uint64_t commands[COMMAND_COUNT], node_why[WHY_COUNT], leader_why[WHY_COUNT];
     uint64_t gaps[GAP_COUNT], gap_runs[GAP_COUNT];
     uint64_t running[WORKERS_MAX]; /* a run's number + 1 */
+    uint64_t silent;               /* plants: losses that the second line of defence has missed */
     char found[16];                /* plants: the checker that failed first */
 };
 
@@ -114,6 +115,20 @@ static void print_excuses(const struct world *world)
     (void)fflush(stdout);
 }
 
+/* A planted bug also breaks other guarantees on the way. But a loss that it causes must never be silent. */
+static void tally_note_finder(struct tally *tally, const struct world *world, int64_t seconds)
+{
+    const struct check *check = &world->check;
+
+    if (strstr(plant_finders(world->plant), check->name)) {
+        if (check->alarm.aftermath || !plant_is_caught(world->plant))
+            (void)text_copy(tally->found, sizeof tally->found, check->name);
+    } else if (strcmp(check->name, "ALARM") == 0) {
+        tally_add(&tally->silent, 1);
+        print_failure(world, seconds, world->plant);
+    }
+}
+
 static void run_worker(struct tally *tally, uint32_t number, const struct options *options)
 {
     struct world *world = new_world();
@@ -135,9 +150,7 @@ static void run_worker(struct tally *tally, uint32_t number, const struct option
         if (!world->check.failed)
             continue;
         if (options->plant) {
-            /* A planted bug also breaks other guarantees on the way. */
-            if (strstr(plant_finders(options->plant), world->check.name))
-                (void)text_copy(tally->found, sizeof tally->found, world->check.name);
+            tally_note_finder(tally, world, next.seconds);
         } else if (__atomic_fetch_add(&tally->failed, 1, __ATOMIC_RELAXED) < FAILURES_SHOWN)
             print_failure(world, next.seconds, options->plant);
         (void)fflush(stdout);
@@ -260,10 +273,10 @@ static int self_test(struct options *options)
     for (options->plant = PLANT_NONE + 1; options->plant < PLANT_COUNT; options->plant++) {
         struct tally *tally = new_tally();
         run_many(tally, options);
-        found[options->plant] = tally->found[0] != '\0';
+        found[options->plant] = tally->found[0] != '\0' && tally->silent == 0;
         printf("plant %-26s wanted %-8s found %-8s after %3" PRIu64 " seeds of %s%s\n", plant_name(options->plant),
                plant_finders(options->plant), tally->found[0] ? tally->found : "nothing", tally->done,
-               run_profile(options)->name, tally->found[0] ? "" : "  <- WRONG");
+               run_profile(options)->name, found[options->plant] ? "" : "  <- WRONG");
         bad += !found[options->plant];
         (void)munmap(tally, sizeof *tally);
     }

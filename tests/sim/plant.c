@@ -33,6 +33,11 @@ const char *plant_finders(enum plant plant)
 const struct named_profile *plant_profile(enum plant plant)
 {
     static const char *const names[PLANT_COUNT] = {
+        [PLANT_LEASE_TOO_LONG] = "forks",
+        [PLANT_NO_GUARD] = "last-wal",
+        [PLANT_FAST_GIVE_UP] = "forks",
+        [PLANT_FORGED_REPORTS] = "overrides",
+        [PLANT_DOUBLE_VOTE] = "elections",
         [PLANT_LONG_LEASE_FORGOTTEN] = "absences",
         [PLANT_MODULE_LATE] = "thaws",
         [PLANT_MODULE_UNPROVEN] = "thaws",
@@ -56,6 +61,8 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_TAIL_LATE] = "tails",
         [PLANT_TAIL_FOREIGN] = "tails",
         [PLANT_TORN_COUNTS] = "torn",
+        [PLANT_SILENT_LOSS] = "torn",
+        [PLANT_FALSE_ALARM] = "forks",
         [PLANT_NOT_OFF] = "pauses",
         [PLANT_MODULE_LETS_READ] = "thaws",
         [PLANT_ROLL_UNSEEN] = "rolling",
@@ -64,7 +71,7 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_REFUSED_IS_THERE] = "archives",
         [PLANT_CLONE_IS_BACKUP] = "archives",
         [PLANT_COPY_RUNS_AHEAD] = "archives",
-        [PLANT_NO_BRIDGE] = "archives",
+        [PLANT_NO_BRIDGE] = "bridges",
         [PLANT_NO_ROOM_MADE] = "full-disks",
         [PLANT_CONTROL_STAYS] = "majors",
         [PLANT_NO_UNDO] = "majors",
@@ -81,6 +88,19 @@ const struct named_profile *plant_profile(enum plant plant)
     };
 
     return profile_by_name(names[plant] ? names[plant] : "all");
+}
+
+bool plant_shows_in_faults(enum plant plant)
+{
+    const char *finders = plant_finders(plant);
+
+    return finders[0] && finders[strspn(finders, "G123 ")] == '\0';
+}
+
+bool plant_is_caught(enum plant plant)
+{
+    return plant == PLANT_TORN_COUNTS || plant == PLANT_FORGED_REPORTS || plant == PLANT_EARLY_REPORT ||
+           plant == PLANT_TAIL_TORN || plant == PLANT_TAIL_FOREIGN || plant == PLANT_SILENT_LOSS;
 }
 
 void plant_before_crank(struct host *host)
@@ -111,6 +131,12 @@ void plant_before_crank(struct host *host)
     case PLANT_SHORT_MEMORY:
         if (manager->reported_lsn.lsn.at > 1)
             manager->reported_lsn.lsn.at = 1;
+        break;
+    case PLANT_FALSE_ALARM:
+        manager->node.confirmed.since.no = 1;
+        break;
+    case PLANT_SILENT_LOSS:
+        manager->node.confirmed = (struct confirmed){ 0 };
         break;
     case PLANT_STALE_START:
         manager->node.hello = manager->cluster.cluster_id != 0;
@@ -228,6 +254,7 @@ void plant_look(struct host *host, struct pg_status *seen)
         }
         break;
     case PLANT_TORN_COUNTS:
+    case PLANT_SILENT_LOSS:
         count_torn_record(host, seen);
         break;
     case PLANT_NO_DETACH:

@@ -38,6 +38,8 @@
     PLANT(OTHER_PASSES, "other-system-passes", "G7", "another system's data passes for the cluster's own")             \
     PLANT(FAST_GIVE_UP, "fast-give-up", "READ", "a primary that gives up makes a fast shutdown (R47)")                 \
     PLANT(EARLY_ACK, "early-ack", "G3", "PostgreSQL acknowledges without waiting")                                     \
+    PLANT(FALSE_ALARM, "false-alarm", "ALARM", "a node takes all its WAL beyond a fork for confirmed")                 \
+    PLANT(SILENT_LOSS, "silent-loss", "ALARM", "torn-record-counts, and a node forgets which WAL it has confirmed")    \
     PLANT(SHORT_MEMORY, "short-memory", "G4", "voters forget how far the primary had come")                            \
     PLANT(MUTE_SWITCHOVER, "mute-switchover", "G5", "nothing ends a switchover")                                       \
     PLANT(START_UNFINISHED, "start-unfinished", "G7", "an unfinished data directory passes for a whole one")           \
@@ -95,6 +97,10 @@ const char *plant_name(enum plant plant);
 const char *plant_finders(enum plant plant);
 /* The profile in which it is searched for: "all", or one that has the faults that show it often. */
 const struct named_profile *plant_profile(enum plant plant);
+/* G1, G2 or G3 finds it while there are faults, so the rest of a run is not played. */
+bool plant_shows_in_faults(enum plant plant);
+/* Where it makes an election lose commits, the second line of defence has to notice that (alarm.h). */
+bool plant_is_caught(enum plant plant);
 
 void plant_before_crank(struct host *host);
 void plant_message(struct host *host, uint64_t from_raft_id, const struct message *message);

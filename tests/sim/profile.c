@@ -52,6 +52,8 @@ static const struct named_profile profiles[] = {
     { "torn", "primaries die within long records, one after the other", .always = FAMILY_TORN,
       .faults = FAULT(POSTGRES) | FAULT(CUT_WAL) | FAULT(DAEMON_PAUSE) | FAULT(SWITCHOVER), .every_ms = 2000,
       .hosts = 5, .data = 3 },
+    { "elections", "Raft leaders are cut off in a bad network", .faults = FAULT(ISOLATE) | FAULT(BAD_NET),
+      .every_ms = 1000, .hosts = 5, .data = 2 },
     { "last-wal", "in a bad network, a primary without a daemon writes until its guard stops it",
       .faults = FAULT(DAEMON_PAUSE) | FAULT(BAD_NET), .every_ms = 1500, .hosts = 3, .data = 3,
       .settings = "fence_wait=lease durability=strict synchronous_count=1 lease_ttl=4s failure_timeout=2s" },
@@ -83,6 +85,8 @@ static const struct named_profile profiles[] = {
     { "untrusted-any", "the same with any number of both", .always = FAMILY_UNTRUSTED, .may = WITH_UNTRUSTED },
     { "archives", "primaries change while WAL is archived and streamed, and both archives are restored",
       .always = FAMILY_ARCHIVES, .may = FAMILY_VERSIONS | FAMILY_COPIES, .faults = ARCHIVE_FAULTS, .every_ms = 3000 },
+    { "bridges", "archives, and failovers that skip the timeline numbers of restored copies", .always = FAMILY_ARCHIVES,
+      .may = FAMILY_COPIES, .faults = FAULT(ISOLATE), .every_ms = 6000, .hosts = 3, .data = 2 },
     { "full-disks", "archives, on disks that WAL and other files fill", .always = FAMILY_ARCHIVES | FAMILY_SMALL_DISKS,
       .faults = ARCHIVE_FAULTS, .every_ms = 3000 },
 };

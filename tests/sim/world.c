@@ -287,8 +287,10 @@ void world_run(struct world *world, uint64_t seed, int64_t seconds)
 {
     world_begin(world, seed, seconds);
     agenda_put(&world->agenda, (struct moment){ .kind = AT_HEAL, .at_us = world->heal_us });
-    while (world_next(world, world->end_us))
+    while (world_next(world, plant_shows_in_faults(world->plant) ? world->heal_us : world->end_us))
         continue;
+    if (plant_shows_in_faults(world->plant) && !world->check.failed)
+        return;
     world_settle(world);
     if (!world->check.failed)
         check_end(world);
@@ -298,4 +300,5 @@ void world_run(struct world *world, uint64_t seed, int64_t seconds)
         restore_check_end(world);
     if (!world->check.failed)
         check_claim(world);
+    alarm_check_aftermath(world);
 }

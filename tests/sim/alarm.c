@@ -1,0 +1,56 @@
+/* alarm.c - see alarm.h. */
+#include "world.h"
+
+#define AFTERMATH_US (20 * SEC) /* the last faults end, and each node is compared with the primary */
+
+void alarm_check_event(const struct host *host, enum event event)
+{
+    struct world *world = host->world;
+
+    if (event != EVENT_PG_COMMITS_LOST)
+        return;
+    world->check.alarm.raised |= 1U << host->index;
+    if (world->plant == PLANT_NONE || world->plant == PLANT_FALSE_ALARM)
+        check_fail(world, "ALARM", "n%u says that it keeps lost commits, and none is lost", host->index + 1);
+}
+
+void alarm_note_loss(struct world *world, struct wal commit)
+{
+    if (!world->check.failed && !world->check.alarm.aftermath)
+        world->check.alarm.lost = commit;
+}
+
+/* The members that have the lost commit, and that no operator wants cloned, by bit. */
+static uint32_t alarm_find_keepers(const struct world *world)
+{
+    uint32_t keepers = 0;
+
+    for (const struct host *host = world->hosts; host < world->hosts + world->profile.data; host++) {
+        const struct member *member = cluster_member_by_raft(&world->check.reference, host->raft.raft_id);
+        if (member && !reinit_clones(&member->reinit) && wal_holds(world, host_wal(host), world->check.alarm.lost))
+            keepers |= 1U << host->index;
+    }
+    return keepers;
+}
+
+void alarm_check_aftermath(struct world *world)
+{
+    struct check *check = &world->check;
+    int64_t until_us = world->now_us + AFTERMATH_US;
+
+    if (check->alarm.lost.end == 0 || !plant_is_caught(world->plant) || alarm_find_keepers(world) == 0)
+        return;
+    check->failed = false;
+    check->alarm.aftermath = true;
+    memset(world->cut_until_us, 0, sizeof world->cut_until_us);
+    fault_heal(world);
+    while (world_next(world, until_us))
+        continue;
+    uint32_t keepers = alarm_find_keepers(world);
+    bool regained = keepers >> check->present & 1; /* by the next election */
+    if (keepers == 0)
+        check_fail(world, "ALARM", "no node has kept the lost commit at %" PRIu64, check->alarm.lost.end);
+    else if (!regained && !(keepers & check->alarm.raised))
+        check_fail(world, "ALARM", "the commit at %" PRIu64 " is lost, and no node says so", check->alarm.lost.end);
+    check->failed = true;
+}
