@@ -56,7 +56,10 @@ def rows(play, primary):
         bound = LAG_BYTES // ROW_BYTES + sum(row.sent_us >= last_us - LAST_LEASE_US for row in reign)
         if not may_lose or len(gone) > bound:
             raise Failure(f"{what}: {[row.id for row in gone[:5]]}")
-        if not glob.glob(play.cluster.node(host).host.path("state", "diverged", "*")) and \
+        node = play.cluster.node(host)
+        # A rewind keeps the WAL, and a clone the whole data directory.
+        if not glob.glob(node.host.path("state", "diverged", "*")) and \
+                not glob.glob(f"{node.data}.old-*/pg_wal/{timeline:08X}{'?' * 16}") and \
                 not any(step["what"] == "reinit" for step in play.steps):
             raise Failure(f"{what}, and {host} has not kept their WAL")
         play.tell(f"within the bound of async: {what}")

@@ -158,6 +158,9 @@ def lost_wal_in_archive(stage, _note):
     first.host.run([*first.psql("repmgr"), "-c", f"\\! kill -STOP {senders}", "-c", "SET synchronous_commit = local", "-c",
                     "INSERT INTO public.marks VALUES (2)", "-c", "SELECT pg_switch_wal()"])
     first.host.kill()
+    for node in standbys:  # before that, they would fetch the segment, and so would have the same WAL
+        wait_for(f"{node.name} to be fenced", lambda node=node: node.value("SELECT current_setting('primary_conninfo') = ''") == "t",
+                 FAILOVER_S)
     put_into_archive(archive, first, position)
     archive.set("down")
     second = cluster.wait_primary(first)
