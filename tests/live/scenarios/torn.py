@@ -157,13 +157,14 @@ def lost_wal_in_archive(stage, _note):
         wait_for(f"{node.name} to be level", lambda node=node: int(node.value(REPLAYED)) >= position, STREAMS_S)
     first.host.run([*first.psql("repmgr"), "-c", f"\\! kill -STOP {senders}", "-c", "SET synchronous_commit = local", "-c",
                     "INSERT INTO public.marks VALUES (2)", "-c", "SELECT pg_switch_wal()"])
+    startup = int(standbys[1].value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'"))
+    send(startup, signal.SIGSTOP)  # it asks the archive only when that has the segment
     first.host.kill()
-    for node in standbys:  # before that, they would fetch the segment, and so would have the same WAL
-        wait_for(f"{node.name} to be fenced", lambda node=node: node.value("SELECT current_setting('primary_conninfo') = ''") == "t",
-                 FAILOVER_S)
-    put_into_archive(archive, first, position)
     archive.set("down")
     second = cluster.wait_primary(first)
+    put_into_archive(archive, first, position)
+    wait_for("the standby to follow", lambda: standbys[1].value("SELECT current_setting('primary_conninfo') <> ''") == "t", FAILOVER_S)
+    send(startup, signal.SIGCONT)
     commit_rows(second)
     await_rows(*cluster.others(first, second))
     check_never_copied(*standbys)
