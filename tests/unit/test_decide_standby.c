@@ -118,6 +118,18 @@ static void a_rewind_that_has_helped_allows_another(void)
     }
 }
 
+/* A sealed standby writes a restartpoint under the token with which it may be elected. pg_rewind needs a later one. */
+static void a_restartpoint_is_no_first_checkpoint(void)
+{
+    static struct bench bench;
+
+    begin_rewound(&bench);
+    bench.view.checkpointed_under = bench.cluster.token;
+    bench.plan.action.kind = ACT_PROMOTE;
+    node_observe_start(&bench.view, &bench.cluster, &bench.plan, NOW);
+    CU_ASSERT(!token_is(bench.view.checkpointed_under, bench.cluster.token));
+}
+
 /* The standby starts without upstream and is compared. Only its own server's end of WAL shows whether it may follow. */
 static void a_directory_not_rewound_is_compared(void)
 {
@@ -294,6 +306,7 @@ static const struct unit_test tests[] = {
     { "a new directory is known before it attaches", a_new_directory_is_known_before_it_attaches },
     { "a rewind in vain is followed by a clone", a_rewind_in_vain_is_followed_by_a_clone },
     { "a rewind that has helped allows another", a_rewind_that_has_helped_allows_another },
+    { "a restartpoint is no first checkpoint", a_restartpoint_is_no_first_checkpoint },
     { "a known directory needs no announcement", a_known_directory_needs_no_announcement },
 };
 const struct unit_suite suite_decide_standby = UNIT_SUITE("decide_standby", tests);

@@ -291,8 +291,10 @@ void node_observe_start(struct node_view *view, const struct cluster *cluster, c
     if (view->acting != ACT_KILL)
         view->unseen = view->acting;
     view->acting = plan->action.kind;
-    if (view->acting == ACT_PROMOTE)
+    if (view->acting == ACT_PROMOTE) {
         view->pg_stays_standby = false;
+        view->checkpointed_under.no = 0; /* a restartpoint under the fence has the same token, and the old timeline */
+    }
     view->acted_at_us = 0;
     view->acting_conf = plan->action.conf;
     view->acting_cancelled = false;
