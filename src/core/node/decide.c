@@ -62,6 +62,8 @@ void node_conf_detached(const struct node_turn *turn, struct pg_conf *conf)
         conf->apply_delay_ms = turn->self->replication.apply_delay_ms;
     else if (sync_set_is_inherited(turn->cluster))
         sync_set_inherit(&turn->view->pg, conf);
+    else
+        node_conf_await_torn(turn, conf);
 }
 
 static uint64_t mix_text(uint64_t mix, const char *text)

@@ -85,6 +85,8 @@ bool node_keeps_data(struct node_turn *turn);
 bool node_keeps_commits(struct node_turn *turn);
 /* torn.c: the server would wait for the rest of a record that this history does not have. True: the plan mends that. */
 bool node_drops_torn_record(struct node_turn *turn, const struct history *source, const struct pg_conf *conf);
+/* A winner with a torn record takes the standbys that may have it too out of the names, until they follow. */
+void node_conf_await_torn(const struct node_turn *turn, struct pg_conf *conf);
 /* It must not use restore_command yet, since the archive may have WAL that the primary's history has left. */
 bool node_shuns_archive(const struct node_turn *turn);
 /* attached.c */

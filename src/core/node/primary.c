@@ -105,8 +105,10 @@ static void elected_standby(struct node_turn *turn)
 
     node_conf_detached(turn, &conf);
     bool detached = pg->conf_present && pg->conf.upstream == 0 && !pg->receiver;
-    bool configured = detached && pg->conf.requirement_version == conf.requirement_version &&
-                      token_is(pg->conf.token, conf.token) && pg->conf_loaded;
+    bool configured =
+        detached && pg->conf.requirement_version == conf.requirement_version && token_is(pg->conf.token, conf.token) &&
+        pg->conf_loaded &&
+        (pg->torn_end.at == 0 || memcmp(pg->conf.sync_names, conf.sync_names, sizeof conf.sync_names) == 0);
     /* PostgreSQL would end the server instead of promoting it. */
     if (!node_acts(turn->view, ACT_PROMOTE) && node_restart_for_parameters(turn))
         return;

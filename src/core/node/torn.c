@@ -6,6 +6,7 @@
  * until the primary has written so far, and then confirms commits behind a hole. No reload ends that, and no restart
  * alone.
  */
+#include "base/text.h"
 #include "core/history.h"
 #include "core/log/generation.h"
 #include "core/node/node.h"
@@ -26,6 +27,39 @@ bool node_drops_torn_record(struct node_turn *turn, const struct history *source
     }
     node_because(turn, WHY_STANDBY_TORN, NULL);
     return true;
+}
+
+static bool torn_conf_has(const struct pg_conf *conf, const char *name)
+{
+    for (uint32_t i = 0; i < conf->sync_name_count; i++)
+        if (strcmp(conf->sync_names[i], name) == 0)
+            return true;
+    return false;
+}
+
+/*
+ * A server whose daemon is away may still stream from the winner: that was its primary, or its upstream. It must
+ * confirm nothing before its daemon has looked at it. The name in its place stays in the settings file, and so outlasts
+ * this daemon.
+ */
+void node_conf_await_torn(const struct node_turn *turn, struct pg_conf *conf)
+{
+    const struct cluster *cluster = turn->cluster;
+    const struct pg_status *pg = &turn->view->pg;
+    const bool elected = cluster->primary.phase == PRIMARY_ELECTED && pg->torn_end.at != 0;
+    char awaited[NAME_SIZE];
+
+    for (uint32_t i = 0; i < conf->sync_name_count && !cluster_fenced(cluster); i++) {
+        const struct member *member = cluster_member_by_name(cluster, conf->sync_names[i]);
+        const struct report *report = member ? turn->view->reports[member - cluster->members] : NULL;
+        if (!member || (report && report->following && token_is(report->token, cluster->token)))
+            continue;
+        (void)text_print(awaited, sizeof awaited, "raftmgr awaits %" PRId32, member->node_id);
+        if (!elected && !(token_is(pg->conf.token, conf->token) && torn_conf_has(&pg->conf, awaited)))
+            continue;
+        memset(conf->sync_names[i], 0, NAME_SIZE);
+        (void)text_copy(conf->sync_names[i], NAME_SIZE, awaited);
+    }
 }
 
 /*

@@ -6,7 +6,7 @@ import signal
 from place import send
 from scenarios.archives import Archive
 from scenarios.hands import actions
-from shell import Failure, wait_for
+from shell import Failure, stays, wait_for
 from trial import FAILOVER_S, scenario, variant
 from wal import BARE, PATIENT, SmallWalCluster, new_cluster
 
@@ -143,6 +143,15 @@ def torn_in_archive(stage, _note):
     cluster.claim_tested = True
 
 
+def rests(node, startup):
+    """Suspends the startup process if the next thing that it does is to ask the archive."""
+    send(startup, signal.SIGSTOP)
+    if node.value(f"SELECT wait_event = 'RecoveryRetrieveRetryInterval' FROM pg_stat_activity WHERE pid = {startup}") == "t":
+        return True
+    send(startup, signal.SIGCONT)
+    return False
+
+
 @scenario(durability=None, root=True, bare=BARE)
 def lost_wal_in_archive(stage, _note):
     """the archive has whole records that no standby has received: no standby replays them after the failover"""
@@ -155,12 +164,12 @@ def lost_wal_in_archive(stage, _note):
     position = int(first.value("SELECT pg_current_wal_flush_lsn() - '0/0'"))
     for node in standbys:
         wait_for(f"{node.name} to be level", lambda node=node: int(node.value(REPLAYED)) >= position, STREAMS_S)
+    archive.set("down")
     first.host.run([*first.psql("repmgr"), "-c", f"\\! kill -STOP {senders}", "-c", "SET synchronous_commit = local", "-c",
                     "INSERT INTO public.marks VALUES (2)", "-c", "SELECT pg_switch_wal()"])
     startup = int(standbys[1].value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'"))
-    send(startup, signal.SIGSTOP)  # it asks the archive only when that has the segment
     first.host.kill()
-    archive.set("down")
+    wait_for("the standby to rest between two tries", lambda: rests(standbys[1], startup), FAILOVER_S)
     second = cluster.wait_primary(first)
     put_into_archive(archive, first, position)
     wait_for("the standby to follow", lambda: standbys[1].value("SELECT current_setting('primary_conninfo') <> ''") == "t", FAILOVER_S)
@@ -210,3 +219,25 @@ def torn_without_login(stage, _note):
         raise Failure(f"{second.name} has not read its WAL from disk")
     check_never_copied(*standbys)
     cluster.claim_tested = True
+
+
+@scenario(durability=None, root=True, bare=BARE)
+def torn_without_daemon(stage, _note):
+    """the old primary is elected again while the standby's daemon stands still: that server confirms nothing until it goes on"""
+    cluster = found(stage, 2, 3, durability="strict")
+    first, second = cluster.data_nodes
+    tear(first, [second])
+    second.daemon.send_signal(signal.SIGSTOP)
+    first.host.kill()
+    wait_for("the failover to begin", lambda: (cluster.status() or {}).get("operation"), FAILOVER_S)
+    first.boot()
+    cluster.wait_primary(second)
+    if f'"{second.name}"' in first.value("SHOW synchronous_standby_names"):
+        raise Failure(f"{second.name} may confirm commits, though nothing has looked at its WAL")
+    # The commit lies behind the torn part, so the standby's server asks for it without the WAL before.
+    insert = first.host.start([*first.psql("repmgr"), "-c", f"INSERT INTO public.marks SELECT {ROWS} FROM generate_series(1, {ROWS});"
+                               f" SELECT pg_logical_emit_message(true, 'live', repeat('x', {3 * SEGMENT}))"], "insert.log")
+    stays("the commit to wait", lambda: insert.poll() is None, 4)
+    second.daemon.send_signal(signal.SIGCONT)
+    insert.wait(FAILOVER_S)
+    await_rows(second)
