@@ -9,9 +9,10 @@
 #define CASCADE_AGAIN_US INT64_C(60000000)
 #define RESTART_PATIENCE_US INT64_C(10000000) /* a large server may need seconds to stop and to start */
 
+/* The founder was not elected, and has begun no timeline. */
 static void observe_rival(struct node_view *view, const struct primary *primary)
 {
-    if (primary->node_id != view->node_id &&
+    if (primary->node_id != view->node_id && primary->timeline.no != primary->from_timeline.no &&
         (primary->from_timeline.no != view->rival.timeline.no || primary->position.at < view->rival.lsn.at))
         view->rival = (struct wal_point){ .timeline = primary->from_timeline, .lsn = primary->position };
 }
