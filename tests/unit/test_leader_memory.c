@@ -142,7 +142,29 @@ static void an_unfit_standby_leaves_the_set(void)
     }
 }
 
+/* The primary's host may be lost as well. Its last report is still current then, and shows the standby. */
+static void k_falls_only_for_a_primary_that_has_seen_the_loss(void)
+{
+    static struct bench bench;
+    static struct leader_plan plan;
+
+    agreed_four(&bench.cluster, 1);
+    ACCEPTED(&bench.cluster, agreed_add(&bench.cluster, REQUIREMENT(1, B)));
+    ACCEPTED(&bench.cluster, agreed_end(&bench.cluster));
+    struct report *primary = report(&bench, A);
+    primary->pg_state = PG_PRIMARY;
+    primary->walsenders[0].node_id = B;
+    primary->walsenders[0].streaming = true;
+    report(&bench, B)->pg_state = PG_STOPPED;
+    for (uint32_t count = 0; count <= 1; count++) {
+        primary->walsender_count = count;
+        assess(&bench.cluster, bench.view.peers, &plan.members);
+        CU_ASSERT_EQUAL(sync_set_awaits_primary(&bench.cluster, &plan.members), count == 1);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "k falls only for a primary that has seen the loss", k_falls_only_for_a_primary_that_has_seen_the_loss },
     { "a standby that is unfit for a failover leaves the synchronous set", an_unfit_standby_leaves_the_set },
     { "the silence of a standby is counted", silence_of_a_standby_is_counted },
     { "each winner has its own time", each_winner_has_its_own_time },

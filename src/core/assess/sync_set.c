@@ -38,6 +38,24 @@ static bool sync_set_still_follows(const struct cluster *cluster, const struct a
            directory_is(last->directory, row->member->directory);
 }
 
+static bool sync_set_is_down(const struct assessed *row)
+{
+    return row->last &&
+           (row->last->pg_state == PG_STOPPED || row->last->pg_state == PG_ABSENT || row->last->pg_state == PG_ORPHANS);
+}
+
+bool sync_set_awaits_primary(const struct cluster *cluster, const struct assessment *assessment)
+{
+    const struct report *primary = assessment_report(assessment, cluster->primary.node_id);
+    bool caught_up;
+
+    for (const struct assessed *row = assessment->members; row < assessment->members + assessment->count; row++)
+        if (requirement_names(cluster_requirement(cluster), row->member->directory) && sync_set_is_down(row) &&
+            sync_set_primary_streams(primary, row->member->node_id, &caught_up))
+            return true;
+    return false;
+}
+
 /* Does this member belong into S now? */
 static bool sync_set_wants_member(const struct cluster *cluster, const struct assessed *row,
                                   const struct report *primary)
@@ -55,8 +73,7 @@ static bool sync_set_wants_member(const struct cluster *cluster, const struct as
     if (primary->pg_from_files || primary->service.hindered & HINDERED(NETWORK))
         return newest && requirement_names(newest, member->directory) &&
                (!sync_set_is_silent(cluster, row) || assess_is_unheard(primary));
-    if (row->last &&
-        (row->last->pg_state == PG_STOPPED || row->last->pg_state == PG_ABSENT || row->last->pg_state == PG_ORPHANS))
+    if (sync_set_is_down(row))
         return false;
     if (newest && requirement_names(newest, member->directory))
         return streaming || (row->report && row->report->receiver_streaming && !sync_set_is_silent(cluster, row));

@@ -32,6 +32,8 @@ bool sync_set_strict_counts(const struct cluster *cluster, const struct member *
  * it receives WAL, because only its disk or its WAL receiver hangs.
  */
 bool sync_set_is_silent(const struct cluster *cluster, const struct assessed *row);
+/* A standby of S says that its server is down, and the primary's current report does not show that yet. */
+bool sync_set_awaits_primary(const struct cluster *cluster, const struct assessment *assessment);
 
 /* On the primary: the progress of the change to the newest requirement. Zero-initialised; one for each daemon. */
 struct sync_progress {

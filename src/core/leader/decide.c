@@ -286,13 +286,16 @@ static bool watch_primary(struct leader_turn *turn)
 /*
  * After a failover, many standbys attach one by one, and each change makes all servers load their settings. So a set
  * that has more standbys than commits need gathers its newcomers. One that is lost leaves at once: the next failover
- * would wait for it.
+ * would wait for it. But k falls only for a primary that has outlived the loss. If both have failed together, a lower k
+ * would only keep the standby from being elected when it is back.
  */
 static bool requirement_can_wait(const struct leader_turn *turn, const struct requirement *wanted)
 {
     const struct requirement *newest = cluster_requirement(turn->cluster);
     uint32_t kept = 0;
 
+    if (wanted->k < newest->k)
+        return sync_set_awaits_primary(turn->cluster, &turn->plan->members);
     for (uint32_t i = 0; i < wanted->count; i++)
         kept += requirement_names(newest, wanted->directories[i]);
     return turn->cluster->policy.durability == DURABILITY_QUORUM && wanted->k == newest->k && kept > wanted->k &&

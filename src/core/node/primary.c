@@ -303,6 +303,17 @@ static bool first_checkpoint_is_due(struct node_turn *turn)
     return turn->now_us >= due_us;
 }
 
+/* Commits wait until this node reports that too: see sync_set_awaits_primary(). */
+static bool primary_misses_a_stop(const struct node_view *view)
+{
+    for (uint32_t i = 0; i < view->pg.walsender_count; i++)
+        for (uint32_t j = 0; j < MEMBERS_MAX && view->pg.walsenders[i].synchronous; j++)
+            if (view->reports[j] && view->reports[j]->node_id == view->pg.walsenders[i].slot_node &&
+                view->reports[j]->pg_state == PG_STOPPED)
+                return true;
+    return false;
+}
+
 /* The housekeeping of a healthy primary, most urgent first. */
 static void keep_primary(struct node_turn *turn)
 {
@@ -335,7 +346,8 @@ static void keep_primary(struct node_turn *turn)
         (void)node_want(turn, ACT_CHECKPOINT, CHECKPOINT_TIMEOUT_US, &conf);
         node_because(turn, WHY_PRIMARY_CHECKPOINT, NULL);
     } else {
-        turn->plan->query_status = view->sync.settled != conf.requirement_version || view->foreign_walsender.pid != 0;
+        turn->plan->query_status = view->sync.settled != conf.requirement_version || view->foreign_walsender.pid != 0 ||
+                                   primary_misses_a_stop(view);
         node_because(turn, WHY_PRIMARY, NULL);
     }
 }

@@ -211,3 +211,11 @@ def certificates(stage, note):
         trial.finish()
     finally:
         trial.stop()
+
+
+@scenario(root=True, failure_timeout="3s", lease_ttl="5s")
+def standby_crashes_with_primary(trial):
+    """the only standby's server crashes just after the primary's host is lost: it starts again, and takes over"""
+    trial.fault(trial.primary.host.kill())
+    trial.standbys[0].kill_postmaster()
+    trial.failover()
