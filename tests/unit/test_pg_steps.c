@@ -422,7 +422,7 @@ static void received_wal_is_there_when_the_action_is_canceled(void)
                               "exec sleep 60\n");
     host_make_data();
     struct pg *pg = host_open();
-    pg->probe.received = pg->probe.status.end = (struct lsn){ 0x380000 };
+    pg->probe.received = (struct lsn){ 0x380000 };
     pg->probe.answer.segment_bytes = HOST_SEGMENT_BYTES;
     pg->probe.status.timeline.no = 5;
     (void)text_copy(action.conf.slot, sizeof action.conf.slot, "repmgr_slot_3");

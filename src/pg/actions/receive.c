@@ -74,7 +74,8 @@ static int receive_begin(struct action *action, struct err *err)
     bool known = receive_server_knows_end(probe);
 
     return received_begin(action->config->data_directory, known ? probe->status.timeline : probe->wal_end.timeline,
-                          known ? probe->status.end : probe->wal_end.end, probe->answer.segment_bytes, err);
+                          known ? lsn_max(probe->received, probe->answer.replayed) : probe->wal_end.end,
+                          probe->answer.segment_bytes, err);
 }
 
 static int receive_ended(struct action *action, const struct child_end *end, struct err *err)

@@ -43,7 +43,7 @@ def check_keeps(node, asked):
 def commits_kept(stage, _note):
     """the old primary is elected again with an old snapshot: its standby keeps the commits until an operator decides"""
     cluster = found(stage, 2, 1, rejoin="clone")
-    first, second, witness = cluster.nodes
+    (first, second), witness = cluster.data_nodes, cluster.witnesses[0]
     first.sql("CREATE TABLE public.marks (n int)")
     set_back = take_snapshot(first)
     commit_rows(first)
@@ -71,7 +71,7 @@ def commits_kept(stage, _note):
 def commits_kept_by_primary(stage, _note):
     """the only standby is set back to a snapshot, and is elected: the old primary keeps the commits"""
     cluster = found(stage, 2, 1, durability="strict")
-    first, second, witness = cluster.nodes
+    (first, second), witness = cluster.data_nodes, cluster.witnesses[0]
     first.sql("CREATE TABLE public.marks (n int)")
     set_back = take_snapshot(second)
     commit_rows(first)

@@ -172,7 +172,8 @@ def lost_wal_in_archive(stage, _note):
     wait_for("the standby to rest between two tries", lambda: rests(standbys[1], startup), FAILOVER_S)
     second = cluster.wait_primary(first)
     put_into_archive(archive, first, position)
-    wait_for("the standby to follow", lambda: standbys[1].value("SELECT current_setting('primary_conninfo') <> ''") == "t", FAILOVER_S)
+    wait_for("the standby to follow", lambda: standbys[1].value("SELECT current_setting('primary_conninfo') <> ''") == "t",
+             FAILOVER_S)
     send(startup, signal.SIGCONT)
     commit_rows(second)
     await_rows(*cluster.others(first, second))
@@ -235,7 +236,8 @@ def torn_without_daemon(stage, _note):
     if f'"{second.name}"' in first.value("SHOW synchronous_standby_names"):
         raise Failure(f"{second.name} may confirm commits, though nothing has looked at its WAL")
     # The commit lies behind the torn part, so the standby's server asks for it without the WAL before.
-    insert = first.host.start([*first.psql("repmgr"), "-c", f"INSERT INTO public.marks SELECT {ROWS} FROM generate_series(1, {ROWS});"
+    insert = first.host.start([*first.psql("repmgr"), "-c",
+                               f"INSERT INTO public.marks SELECT {ROWS} FROM generate_series(1, {ROWS});"
                                f" SELECT pg_logical_emit_message(true, 'live', repeat('x', {3 * SEGMENT}))"], "insert.log")
     stays("the commit to wait", lambda: insert.poll() is None, 4)
     second.daemon.send_signal(signal.SIGCONT)
