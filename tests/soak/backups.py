@@ -60,7 +60,9 @@ class Archive(NoArchive):
         said = primary.status_text()
         if found := re.search(r"rmctl archive repair DIRECTORY --take-out (\w[\w.]*\w)", said):
             advice = f"archive repair --take-out {found[1]}"
-            if advice not in self.followed and self.has(found[1]) and os.listdir(self.folder):
+            if advice in self.followed:
+                return False    # status warns until raftmgrd has offered the file again
+            if self.has(found[1]) and os.listdir(self.folder):
                 primary.rmctl("archive", "repair", self.folder, "--take-out", found[1])
                 self.followed.append(advice)
                 return True
@@ -122,7 +124,7 @@ class Script(Archive):
 
     def wait_passed(self, primary, segment):
         def passed():
-            left = primary.sql("SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ '(ready|queued|aside)$'"
+            left = primary.sql("SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ '(ready|queued|aside|doubted)$'"
                                f" AND name COLLATE \"C\" <= '{segment}.ready' ORDER BY 1")
             if left:
                 if left[0][0].endswith("aside"):
