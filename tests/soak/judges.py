@@ -19,8 +19,20 @@ from trial import LAG_BYTES, ROW_BYTES, THAW_OVERLAP_US
 
 LAST_LEASE_US = 5_000_000   # as in trial.py
 AMCHECK_MAJOR = 14
+CONFLICTS_MAX = 5
 BTREES = ("SELECT bt_index_check(c.oid, true) FROM pg_class c JOIN pg_am a ON a.oid = relam"
           " WHERE amname = 'btree' AND relkind = 'i' AND relpersistence = 'p'")
+
+
+def undisturbed(read, *arguments, **options):
+    """Repeats a reading that a standby has cancelled: autovacuum goes on, and max_standby_streaming_delay may be 0."""
+    for _ in range(CONFLICTS_MAX):
+        try:
+            return read(*arguments, **options)
+        except Failure as failure:
+            if "conflict with recovery" not in str(failure):
+                raise
+    return read(*arguments, **options)
 
 
 def ids_on(node):
@@ -82,7 +94,7 @@ def equal(play, primary):
     query = DIGESTS.format(schemas="public")
     wanted = dict(primary.sql(query, database="app", timeout_s=QUERY_S))
     for node in play.cluster.data_nodes:
-        has = dict(node.sql(query, database="app", timeout_s=QUERY_S))
+        has = dict(undisturbed(node.sql, query, database="app", timeout_s=QUERY_S))
         if different := sorted(name for name in {*wanted, *has} if wanted.get(name) != has.get(name)):
             raise Failure(f"{node.name} has other rows than {primary.name} in {different}")
 
@@ -92,10 +104,10 @@ def amcheck(play, _primary):
     cluster = play.cluster
     for node in cluster.data_nodes:
         if cluster.major < AMCHECK_MAJOR:
-            node.sql(BTREES, database="app", timeout_s=QUERY_S)
+            undisturbed(node.sql, BTREES, database="app", timeout_s=QUERY_S)
         else:
-            node.host.run([os.path.join(cluster.pg, "pg_amcheck"), "-h", node.host.path("sockets"), "-p", str(node.pg_port),
-                           "-U", "postgres", "--heapallindexed", "-d", "app"], timeout_s=QUERY_S)
+            undisturbed(node.host.run, [os.path.join(cluster.pg, "pg_amcheck"), "-h", node.host.path("sockets"), "-p",
+                                        str(node.pg_port), "-U", "postgres", "--heapallindexed", "-d", "app"], timeout_s=QUERY_S)
 
 
 def restore(play, primary):
