@@ -18,6 +18,7 @@ LAG_S = 0.3
 HOLD_S = 3          # at most
 HOLD_AFTER_US = 300_000     # after a failover has begun
 ESTIMATE_S = 5      # votes move for a while after a change
+VERDICT_S = 1       # failure_timeout: a silence that has just ended may still set a failover off
 ADVICE_S = 20       # so long a cluster may try by itself
 # What the daemons log (docs/reference/events.md).
 CUES = {"fence": r"command=(fence|switchover) ", "elect": r"command=elect ", "promotion": r'pg\.action .*action="promote"',
@@ -143,6 +144,8 @@ class Play:
         """Raises Failure if the cluster does not become whole, by itself or by what status advises."""
         self.clients.rest()
         self.repair()
+        if not self.calm:
+            self.until(lambda: False, VERDICT_S)
         self.until(lambda: all(child.poll() is not None for node in self.cluster.nodes for child in node.host.children
                                if self.cluster.program("rmctl") in child.args), self.settle_s, 0.05)
         if not self.until(self.is_settled, min(ADVICE_S, self.settle_s), 0.2):
