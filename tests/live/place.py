@@ -87,6 +87,7 @@ class Host:
         self.address = address
         self.directory = os.path.join(place.directory, name)
         self.children = []
+        self.parts = []         # its disks and limits: see disturbances.py
         self.variables = {}     # the operator's own, for every program
         os.mkdir(self.directory, 0o755)
         os.chown(self.directory, *place.owner)
@@ -120,6 +121,11 @@ class Host:
     def free_disk(self):
         fcntl.flock(self.disk, fcntl.LOCK_UN)
         return now_us()
+
+    def relieve(self):
+        """Its disks and limits hold nothing up any more."""
+        for part in self.parts:
+            part.relieve()
 
     def wrap(self, argv, group="programs"):
         """The command line that runs argv on this host as the test's user."""
@@ -169,6 +175,7 @@ class NamespaceHost(Host):
         self.namespace = f"{place.prefix}-{name}"
         self.cgroup = Cgroup(name, place.cgroup)
         self.groups = {group: Cgroup(group, self.cgroup) for group in ("programs", "clients")}
+        self.controllers = []   # further groups, of cgroup v1, that its programs join
         run(["ip", "netns", "add", self.namespace])
         inside, outside = "eth0", f"v-{name}"
         run(["ip", "-n", place.switch, "link", "add", outside, "type", "veth", "peer", "name", inside,
@@ -179,7 +186,8 @@ class NamespaceHost(Host):
         run(["ip", "-n", self.namespace, "link", "set", inside, "up"])
 
     def wrap(self, argv, group="programs", as_root=False):
-        join = f'echo $$ > {self.groups[group].path}/cgroup.procs && exec "$@"'
+        groups = [self.groups[group], *(self.controllers if group == "programs" else ())]
+        join = "".join(f"echo $$ > {each.path}/cgroup.procs && " for each in groups) + 'exec "$@"'
         user = [] if as_root else ["setpriv", f"--reuid={self.place.user}", f"--regid={self.place.owner[1]}",
                                    "--init-groups", "--"]
         if user and os.path.basename(argv[0]) == "raftmgrd" and may_raise_priority():  # as its unit does
@@ -265,6 +273,7 @@ class NamespaceHost(Host):
 
     def close(self):
         self.move_back()
+        self.relieve()
         self.thaw()
 
         def emptied():
@@ -274,6 +283,8 @@ class NamespaceHost(Host):
             return all(group.is_empty() for group in self.groups.values())
         wait_for(f"{self.name} to be empty", emptied, KILL_S, 0.01)
         self.reap()
+        while self.parts:
+            self.parts.pop().close()
         for group in (*self.groups.values(), self.cgroup):
             group.remove()
         run(["ip", "netns", "del", self.namespace], check=False)

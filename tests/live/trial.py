@@ -184,6 +184,7 @@ class Trial:
         self.check_crashes()
         for node in self.cluster.nodes:
             node.host.free_disk()
+            node.host.relieve()
             if hasattr(node.host, "thaw"):
                 node.host.thaw()
                 node.host.heal()

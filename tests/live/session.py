@@ -1,4 +1,4 @@
-"""A superuser's session over a node's Unix socket. A case asks hundreds of questions, and psql would cost ten times more."""
+"""A session over a node's Unix socket. It stays open between queries, and costs a tenth of a psql."""
 
 import socket
 import struct
@@ -11,14 +11,14 @@ PROTOCOL = 3 << 16
 class Session:
     """Simple queries only, and logins by `trust`. Each error, timeout or broken connection is a Failure."""
 
-    def __init__(self, node, database="app", timeout_s=10, name="soak"):
+    def __init__(self, node, database="app", timeout_s=10, name="soak", user="postgres"):
         self.node = node
         self.warned = False     # the last query got a WARNING
         self.pid = None
         self.socket = socket.socket(socket.AF_UNIX)
         self.socket.settimeout(timeout_s)
         self.input = self.socket.makefile("rb")
-        login = struct.pack("!I", PROTOCOL) + f"user\0postgres\0database\0{database}\0application_name\0{name}\0\0".encode()
+        login = struct.pack("!I", PROTOCOL) + f"user\0{user}\0database\0{database}\0application_name\0{name}\0\0".encode()
         try:
             self.socket.connect(node.host.path("sockets", f".s.PGSQL.{node.pg_port}"))
             self.send(b"", login)
@@ -49,6 +49,8 @@ class Session:
         rows, error = [], None
         self.warned = False
         while len(head := self.input.read(5)) == 5:
+            if head[:1] == b"E" and head[1]:    # a postmaster that cannot fork sends a bare text
+                raise Failure((head[1:] + self.input.read1()).decode(errors="replace").strip("\0\n"))
             kind, body = head[:1], self.input.read(struct.unpack("!I", head[1:])[0] - 4)
             if kind == b"D":
                 rows.append(columns(body))
