@@ -2,7 +2,7 @@
 #include "core/hindrance.h"
 
 static const struct hindrance_row rows[HINDRANCE_COUNT] = {
-#define HINDRANCE(kind, name, harm, remedy, verdict) { name, harm, remedy, verdict },
+#define HINDRANCE(kind, name, harm, remedy, verdict, despite) { name, harm, remedy, verdict, despite },
 #include "core/hindrance.def"
 #undef HINDRANCE
 };
@@ -15,11 +15,11 @@ const struct hindrance_row *hindrance_first(uint32_t set)
     return NULL;
 }
 
-const char *hindrance_verdict(const char *name)
+const char *hindrance_verdict(const char *name, bool writes)
 {
     for (uint32_t i = 0; i < HINDRANCE_COUNT; i++)
         if (strcmp(rows[i].name, name) == 0)
-            return rows[i].verdict;
+            return writes ? rows[i].despite : rows[i].verdict;
     return "";
 }
 

@@ -10,7 +10,7 @@
 #include "base/base.h"
 
 enum hindrance {
-#define HINDRANCE(kind, name, harm, remedy, verdict) HINDRANCE_##kind,
+#define HINDRANCE(kind, name, harm, remedy, verdict, despite) HINDRANCE_##kind,
 #include "core/hindrance.def"
 #undef HINDRANCE
     HINDRANCE_COUNT
@@ -27,7 +27,8 @@ enum harm {
 
 enum remedy {
     REMEDY_NONE,     /* the cause moves with the primary, or an operator may mean it */
-    REMEDY_HANDOVER, /* a fault of the host: a switchover */
+    REMEDY_OPERATOR, /* a fault of the host that clients do not feel: only an operator ends their sessions for it */
+    REMEDY_HANDOVER, /* a fault of the host: a switchover, unless clients still commit */
     REMEDY_FAILOVER, /* likewise, but the server could not stop in good order, or not send its last WAL */
 };
 
@@ -36,12 +37,15 @@ struct hindrance_row {
     enum harm harm;
     enum remedy remedy;
     const char *verdict;
+    const char *despite;
 };
 
 /* What a data node tells the others. */
 struct service_report {
     uint32_t hindered; /* as it sees itself, in its present role */
     uint32_t asks;     /* primary: of these, the ones for which it wants to hand over */
+    uint32_t spared;   /* primary, format 4: of those with HARM_ALL, the ones in spite of which clients commit */
+    bool repairs;      /* format 4: its server is restarted for one of them, and not by an operator's order */
     bool unsure;       /* it has not been as it is for long enough to have tried everything */
     bool shut_out;     /* standby: its last trial connection has not reached the primary's server */
     bool has_address;  /* virtual_address is set for it */
@@ -49,8 +53,8 @@ struct service_report {
 
 /* The row of the first hindrance in a set; NULL: it has none. */
 const struct hindrance_row *hindrance_first(uint32_t set);
-/* The words of the hindrance with this name for the first line of status; "": there is none. */
-const char *hindrance_verdict(const char *name);
+/* The words of the hindrance with this name for the first line of status, also while clients commit; "": none. */
+const char *hindrance_verdict(const char *name, bool writes);
 /* All hindrances with this harm, or this remedy. */
 uint32_t hindrances_with_harm(enum harm harm);
 uint32_t hindrances_with_remedy(enum remedy remedy);

@@ -24,7 +24,8 @@ struct login_rule {
 struct login_rules {
     uint64_t loaded;         /* the version of the shared parameters whose rules its server has loaded */
     char problem[TEXT_SIZE]; /* why it has not loaded the newest ones */
-    bool shut;               /* the rules in force admit no client of another host */
+    bool shut;               /* the rules in force admit no client of another host, */
+    bool local;              /* but they look as if that is meant: for raftmgr, and for a pooler on this host */
     bool known;
     uint32_t count;
     struct login_rule list[LOGIN_RULES_MAX];

@@ -35,10 +35,13 @@ enum login {
     LOGIN_UNREACHED, /* the server was not reached, which may concern this host's own connections alone */
     LOGIN_NO_RULE,   /* pg_hba.conf does not admit raftmgr */
     LOGIN_FULL,      /* all connections are taken */
+    LOGIN_NO_FORK,   /* the server may start no more processes, */
+    LOGIN_USED_UP,   /* or its clients have used up locks, memory or open files */
     LOGIN_HANGS,
-    LOGIN_BROKEN, /* it fails for a fault of the server's host */
-    LOGIN_LACKS,  /* likewise, and no restart would help: a file of the installation is missing */
-    LOGIN_FAILS,  /* for any other reason */
+    LOGIN_BROKEN,    /* it fails for a fault of the server's host */
+    LOGIN_NO_SHARED, /* likewise: shared memory is gone, which VACUUM, standbys and open sessions need too */
+    LOGIN_LACKS,     /* likewise, and no restart would help: a file of the installation is missing */
+    LOGIN_FAILS,     /* for any other reason */
 };
 
 /* The content of raftmgr's own settings file in the data directory. A durable rename replaces the whole file. */
@@ -95,6 +98,10 @@ struct pg_status {
     bool resting;            /* nobody has written for a while (pg/status/rest.h) */
     bool from_files;         /* STANDBY, PRIMARY: no session answers, so positions and walsenders are out of date */
 
+    int64_t got_on_at_us;    /* hung: when it last showed that it is only slow (pg/status/progress.h); 0: never */
+    int64_t stands_since_us; /* hung: since when the postmaster itself has neither answered nor run; 0: it does */
+    int64_t committed_at_us; /* PRIMARY: a client has committed after this moment; 0: none was seen to */
+    uint32_t login_ms;       /* so long raftmgrd's last login took, if that is unusual; else 0 */
     enum login login;
     char login_error[TEXT_SIZE]; /* in the words of the server or of libpq */
     enum listening listening;

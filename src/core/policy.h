@@ -9,6 +9,8 @@
 
 #define LEASE_MS_MAX 120000 /* the upper bound of lease_ttl, and of the long lease of a daemon that ends */
 
+#define STALL_MS_DEFAULT 20000 /* of stall_timeout, and its only value before format 4 */
+
 enum durability { DURABILITY_ASYNC = 0, DURABILITY_QUORUM = 1, DURABILITY_STRICT = 2 };
 enum start_alone { START_ALONE_ASK = 0, START_ALONE_YES = 1 };
 enum synchronous_locations { SYNCHRONOUS_ANY = 0, SYNCHRONOUS_OTHER = 1 };
@@ -16,6 +18,7 @@ enum fence_wait { FENCE_WAIT_LEASE = 0, FENCE_WAIT_NONE = 1 };
 
 struct policy {
     uint32_t failure_timeout_ms;
+    uint32_t stall_timeout_ms;
     uint32_t lease_ttl_ms;
     uint32_t guard_kill_time_ms;
     uint32_t raft_election_timeout_ms;
@@ -30,5 +33,13 @@ struct policy {
     uint32_t voter_replace_after_ms;
     uint32_t start_alone; /* enum start_alone */
 };
+
+/* So long a server or daemon may stall on a host that answers. It gets no less time than a silent host. */
+static inline int64_t policy_stall_us(const struct policy *policy)
+{
+    uint32_t ms = policy->stall_timeout_ms;
+
+    return (int64_t)(ms > policy->failure_timeout_ms ? ms : policy->failure_timeout_ms) * 1000;
+}
 
 #endif

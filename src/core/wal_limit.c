@@ -25,7 +25,7 @@ uint64_t wal_limit_least(const struct wal_room *room)
 
 uint64_t wal_limit(const struct wal_room *room)
 {
-    uint64_t usable = room->wal_bytes + room->free_bytes;
+    uint64_t usable = room->wal_bytes + room->free_bytes + room->passing_bytes;
     uint64_t reserve = wal_limit_reserve(room);
     uint64_t least = wal_limit_least(room);
 
@@ -43,6 +43,11 @@ bool wal_limit_is_passed(const struct wal_room *room, struct lsn from, struct ls
 bool wal_limit_is_near(const struct wal_room *room)
 {
     return room->total_bytes != 0 && room->free_bytes < 2 * wal_limit_reserve(room);
+}
+
+bool wal_limit_is_pressing(const struct wal_room *room)
+{
+    return room->total_bytes != 0 && room->free_bytes + room->passing_bytes < wal_limit_reserve(room) / 2;
 }
 
 uint64_t wal_limit_setting(const struct wal_room *room, int64_t present)

@@ -2,7 +2,7 @@
  * wal_limit.h - how much WAL a server keeps for others: as much as its file system takes, less a reserve.
  *
  * The limit is the WAL that is there, plus the free room, less the reserve. So it does not change while WAL piles up or
- * is removed, only when other files take or free room.
+ * is removed, only when other files take or free room. The temporary files of queries count as free room.
  */
 #ifndef RAFTMGR_CORE_WAL_LIMIT_H
 #define RAFTMGR_CORE_WAL_LIMIT_H
@@ -19,6 +19,8 @@ uint64_t wal_limit(const struct wal_room *room);
 bool wal_limit_is_passed(const struct wal_room *room, struct lsn from, struct lsn end);
 /* The free room is near the reserve. */
 bool wal_limit_is_near(const struct wal_room *room);
+/* Half of the reserve is gone: the disk is about to fill. */
+bool wal_limit_is_pressing(const struct wal_room *room);
 
 /*
  * The value for max_slot_wal_keep_size, by which PostgreSQL holds all slots to the limit, also without raftmgrd. It is

@@ -41,7 +41,8 @@ struct slot_status {
 struct wal_room {
     uint64_t total_bytes; /* 0: not known */
     uint64_t free_bytes;
-    uint64_t wal_bytes; /* of all segments */
+    uint64_t passing_bytes; /* of the temporary files of queries on the same file system */
+    uint64_t wal_bytes;     /* of all segments */
     uint64_t segment_bytes;
     uint64_t checkpoint_bytes; /* max_wal_size */
     struct lsn oldest;         /* where the oldest segment begins */

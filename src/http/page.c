@@ -77,7 +77,8 @@ static void page_put_verdict(FILE *out, const struct overview *overview)
 {
     const struct operation *operation = overview->operation.agreed;
     enum writes writes = overview->writes;
-    const char *hindrance = overview->verdict.hindrance ? overview->verdict.hindrance->verdict : "";
+    const struct hindrance_row *row = overview->verdict.hindrance;
+    const char *hindrance = row ? hindrance_verdict(row->name, writes == WRITES_YES) : "";
 
     if (!overview->founded) {
         (void)fputs("<header class=\"warn\"><h1>This node is not part of a cluster yet.</h1>\n", out);

@@ -35,7 +35,7 @@ void manager_logins(struct manager *manager, const struct login_rules *rules)
 {
     manager->logins = rules;
     manager_hindrance(manager, HINDRANCE_RULES,
-                      rules && rules->shut
+                      rules && rules->shut && !rules->local
                           ? "its pg_hba.conf admits no client of another host: correct the file and reload "
                             "PostgreSQL, or run \"rmctl hba add\""
                           : "");
@@ -76,6 +76,10 @@ static void problems_of_differences(const struct manager *manager, struct proble
     if (traits)
         traits_list_own(traits, primary && manager->node.pg.state == PG_PRIMARY,
                         cluster->policy.durability != DURABILITY_ASYNC, problems);
+    if (primary && manager->logins->shut && manager->logins->local)
+        problems_add(problems, PROBLEM_OTHER,
+                     "its pg_hba.conf admits no client of another host any more. Unless they come through a pooler on "
+                     "this host, correct the file and reload PostgreSQL, or run \"rmctl hba add\"");
     if (manager->logins->problem[0])
         problems_add(problems, PROBLEM_HBA, "%s", manager->logins->problem);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
@@ -95,8 +99,9 @@ static void problems_of_differences(const struct manager *manager, struct proble
 /* A hindrance is the cause of the server's last error, and of the actions that fail meanwhile. */
 static bool problems_are_explained(const struct manager *manager)
 {
-    return manager->node.service.report.hindered & (HINDERED(DISK) | HINDERED(NETWORK) | HINDERED(SESSION) |
-                                                    HINDERED(RULES) | HINDERED(LOGIN) | HINDERED(CERTIFICATE));
+    return manager->node.service.report.hindered &
+           (HINDERED(DISK) | HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(RULES) | HINDERED(LOGIN) |
+            HINDERED(CERTIFICATE) | HINDERED(STALL));
 }
 
 static void problems_of_sources(const struct manager *manager, struct problems *problems)
@@ -265,8 +270,13 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     service_list_problems(&manager->node, problems);
     if (pg->login_refused && !problems_are_explained(manager))
         problems_add(problems, PROBLEM_LOGIN, "PostgreSQL refuses new connections of raftmgrd: %s", pg->problem);
-    else if (pg->problem[0] && !pg->commit_refused && !problems_are_explained(manager))
+    else if (pg->problem[0] && !pg->commit_refused && !(pg->hung && pg->state == PG_PRIMARY) &&
+             !problems_are_explained(manager))
         problems_add(problems, PROBLEM_OTHER, "%s", pg->problem);
+    if (pg->login_ms != 0 && manager->cluster.format >= 2)
+        problems_add(problems, PROBLEM_NOTE,
+                     "raftmgrd's login takes %" PRIu32 " s: check the name service (log_hostname), LDAP and the load",
+                     pg->login_ms / 1000);
     problems_of_sources(manager, problems);
     problems_of_timelines(manager, problems);
     if (node_other_system(&manager->cluster, pg))

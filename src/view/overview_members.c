@@ -99,7 +99,7 @@ static const char *trouble_text(enum trouble trouble)
     case TROUBLE_DOWN:
         return "PostgreSQL is down";
     case TROUBLE_HUNG:
-        return "PostgreSQL accepts no new connections";
+        return "PostgreSQL hangs";
     case TROUBLE_READ_ONLY:
         return "PostgreSQL cannot write";
     case TROUBLE_GIVING_UP:
@@ -205,7 +205,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
                   "this lasts, repair the disk, or run: rmctl restart %s",
                   member->name);
     if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !explained &&
-        !(report->service.hindered & HINDERED(LOGIN)))
+        !(report->service.hindered & (HINDERED(LOGIN) | HINDERED(STALL))))
         notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");
     if (primary && member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
         status_refuses_clients(facts->manager) && !assess_is_unheard(report))

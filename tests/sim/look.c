@@ -180,6 +180,7 @@ void server_look(struct host *host, struct pg_status *ret_seen)
     ret_seen->hung = server_hangs(host, HANG_DISK) &&
                      (ret_seen->state == PG_PRIMARY ||
                       (server->state == SERVER_STOPPING && server->stopping_from == SERVER_PRIMARY));
+    ret_seen->got_on_at_us = ret_seen->hung && server->disk_works ? clock_of(host) : 0;
     if (ret_seen->state == PG_STARTING)
         return;
     if (!ret_seen->hung)

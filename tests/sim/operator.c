@@ -41,6 +41,9 @@ static void draw_policy(struct world *world)
     policy->voters_max = pick(world, voters, ARRAY_LEN(voters));
     policy->voter_replace_after_ms = pick(world, replace, ARRAY_LEN(replace));
     policy->fence_wait = world_permille(world, 50) ? FENCE_WAIT_NONE : FENCE_WAIT_LEASE;
+    /* No draw, so that the kept seeds keep theirs. Hangs last up to 8 s, and must also outlast the limit. */
+    if (world->seed % 4 != 0)
+        policy->stall_timeout_ms = world->seed % 4 == 1 ? 4000 : policy->failure_timeout_ms;
     profile_fix_settings(world->named, policy);
     if (settings_policy_check(policy, &err) < 0) {
         printf("sim: these settings contradict one another: %s\n", err.text);

@@ -122,6 +122,7 @@ struct server {
     int64_t stale_read_us; /* when it last answered a stale read; 0: never */
     /* faults, until these true moments */
     enum hang hang;              /* until hung_until_us */
+    bool disk_works;             /* HANG_DISK: it completes writes, though no commit returns */
     bool session;                /* the daemon has had a session since the server started */
     bool end_read;               /* pg_waldump has found the end of WAL since the server stopped */
     bool closed;                 /* its data makes it refuse all logins, also after a restart, */

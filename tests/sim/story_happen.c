@@ -170,6 +170,13 @@ static bool happen_disk_hangs(struct story *story, struct host *node)
     (void)story;
     node->server.hang = HANG_DISK;
     node->server.hung_until_us = FOR_EVER;
+    node->server.disk_works = false;
+    return true;
+}
+
+static bool happen_disk_is_slow(struct story *story, struct host *node)
+{
+    node->server.disk_works = happen_disk_hangs(story, node);
     return true;
 }
 
@@ -452,6 +459,7 @@ static const struct {
     { "NODE boots without its volume, and other data lies in that place", happen_unmounted },
     { "NODE boots with its volume again", happen_mounted },
     { "the disk of NODE hangs", happen_disk_hangs },
+    { "the disk of NODE writes a backlog", happen_disk_is_slow },
     { "the disk of NODE works again", happen_hang_ends },
     { "PostgreSQL on NODE accepts no new connections", happen_logins_fail },
     { "PostgreSQL on NODE accepts new connections again", happen_hang_ends },

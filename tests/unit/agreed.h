@@ -83,6 +83,7 @@ static inline struct command agreed_founding(void)
             .directory = agreed_directory(A),
             .policy = {
                 .failure_timeout_ms = 2000,
+                .stall_timeout_ms = STALL_MS_DEFAULT,
                 .lease_ttl_ms = 5000,
                 .guard_kill_time_ms = 1000,
                 .raft_election_timeout_ms = 500,

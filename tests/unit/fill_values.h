@@ -3,6 +3,7 @@
 #define RAFTMGR_TEST_FILL_VALUES_H
 
 #include "base/rand.h"
+#include "core/hindrance.h"
 #include "core/log/command.h"
 #include "unit.h"
 
@@ -41,10 +42,22 @@ static inline void fill_policy(struct policy *policy)
     FILL4(policy, failure_timeout_ms, lease_ttl_ms, guard_kill_time_ms, raft_election_timeout_ms);
     FILL4(policy, raft_heartbeat_ms, primary_start_timeout_ms, synchronous_count, maximum_lag_on_failover_bytes);
     FILL2(policy, voters_max, voter_replace_after_ms);
+    policy->stall_timeout_ms = STALL_MS_DEFAULT; /* the only value that each format keeps */
     policy->durability = number_to(DURABILITY_STRICT);
     policy->fence_wait = number_to(FENCE_WAIT_NONE);
     policy->start_alone = number_to(START_ALONE_YES);
     policy->synchronous_locations = number_to(SYNCHRONOUS_OTHER);
+}
+
+static inline void fill_service(struct service_report *service, uint32_t format)
+{
+    FILL2(service, hindered, asks);
+    service->unsure = number_to(1);
+    service->shut_out = number_to(1);
+    service->has_address = number_to(1);
+    if (format >= 4)
+        FILL(service, spared);
+    service->repairs = format >= 4 && number_to(1);
 }
 
 static inline void fill_replication(struct replication *replication)

@@ -171,11 +171,7 @@ static void fill_report(struct report *report, uint32_t format)
         (struct copy_status){ .clones = number_to(1), .rewinds = number_to(1), .source = 2, .backup_count = 1 };
     report->copy.progress = (struct copy_progress){ COPY_WAITS_SOURCE, "copying", 1, 2, 3 };
     report->copy.backups[0] = (struct sent_backup){ 0, "a name", "an address", report->copy.progress };
-    FILL(report, service.hindered);
-    FILL(report, service.asks);
-    report->service.unsure = number_to(1);
-    report->service.shut_out = number_to(1);
-    report->service.has_address = number_to(1);
+    fill_service(&report->service, format);
     report->notifies = number_to(1);
     if (format >= 4)
         FILL2(report, compared, differing);

@@ -147,6 +147,7 @@ static void it_does_not_wait_in_vain(void)
     leave_begin(&view, &cluster, 0, NOW);
     CU_ASSERT_TRUE(leave_is_over(&view, &cluster, NOW));
     view.pg.hung = true;
+    view.pg.answered_at_us = view.primary_since_us = NOW - policy_stall_us(&cluster.policy) - 1;
     leave_begin(&view, &cluster, RESTART_MS, NOW);
     CU_ASSERT_EQUAL(view.leave.lease_ms, 0);
     view.pg.hung = false;

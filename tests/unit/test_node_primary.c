@@ -168,7 +168,7 @@ static void a_server_that_hangs_is_reported(void)
 {
     in_order();
     view.pg.hung = true;
-    view.pg.answered_at_us = NOW - 2 * SECOND;
+    view.pg.answered_at_us = view.primary_since_us = NOW - 20 * SECOND;
     (void)decide_at(NOW);
     CU_ASSERT_EQUAL(plan.trouble, TROUBLE_NONE);
     (void)decide_at(NOW + 1);

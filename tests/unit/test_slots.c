@@ -183,6 +183,22 @@ static void slots_are_given_up_beyond_the_limit(void)
     }
 }
 
+static void passing_files_cost_no_slot(void)
+{
+    struct wal_room *room = &view.pg.wal.room;
+
+    begin_as(A);
+    view.pg.wal.keep_bytes = 650 * MB;
+    has("theirs", 710)->kind = SLOT_LOGICAL;
+    room->free_bytes = 200 * MB;
+    CU_ASSERT(is_ordered("theirs", SLOT_KEEP, 0) && plan.keep_bytes == 650 * MB);
+    room->free_bytes = MB;
+    room->passing_bytes = 655 * MB;
+    CU_ASSERT(is_ordered("theirs", SLOT_KEEP, 0) && plan.keep_bytes == 650 * MB);
+    room->passing_bytes = 100 * MB;
+    CU_ASSERT(is_ordered("theirs", SLOT_KEEP, 0) && plan.keep_bytes < 150 * MB);
+}
+
 static void a_lost_slot_holds_wal_again_when_its_node_reports(void)
 {
     begin_as(A);
@@ -452,6 +468,7 @@ static const struct unit_test tests[] = {
     { "a move that frees a segment comes sooner", a_move_that_frees_a_segment_comes_sooner },
     { "a moved slot holds no xmin", a_moved_slot_holds_no_xmin },
     { "slots are given up beyond the limit", slots_are_given_up_beyond_the_limit },
+    { "passing files cost no slot", passing_files_cost_no_slot },
     { "a lost slot holds WAL again when its node reports", a_lost_slot_holds_wal_again_when_its_node_reports },
     { "a standby copies the primary's physical slots", a_standby_copies_the_primarys_physical_slots },
     { "a copy that gave WAL up does not go back", a_copy_that_gave_wal_up_does_not_go_back },

@@ -44,7 +44,7 @@ static enum check_status nagios_judge_status(const struct status *status, char *
     if (!status->writable || status->hindrance[0]) {
         (void)text_print(text, size, "%s%s%s",
                          status->writable ? "clients still commit on " : "the cluster accepts no writes",
-                         status->writable ? primary : "", hindrance_verdict(status->hindrance));
+                         status->writable ? primary : "", hindrance_verdict(status->hindrance, status->writable));
         return CHECK_CRITICAL;
     }
     (void)text_print(text, size, "the cluster accepts writes on %s", primary);

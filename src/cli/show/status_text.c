@@ -89,7 +89,7 @@ static void print_verdict(const struct status *status, const struct page *page)
         print_unknown(status, page);
     else if (status->writable && status->hindrance[0])
         page_put(page, PAGE_BAD, "", "Clients still commit on %s%s.", status_node_name(status, primary->node_id, name),
-                 hindrance_verdict(status->hindrance));
+                 hindrance_verdict(status->hindrance, true));
     else if (status->writable)
         page_put(page, PAGE_GOOD, "", "The cluster accepts writes on %s.",
                  status_node_name(status, primary->node_id, name));
@@ -99,7 +99,7 @@ static void print_verdict(const struct status *status, const struct page *page)
     else if (status->operation.given)
         page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: a %s is in progress.", operation->kind);
     else
-        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES%s.", hindrance_verdict(status->hindrance));
+        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES%s.", hindrance_verdict(status->hindrance, false));
     if (status->paused)
         page_put(page, PAGE_WARNING, "", "FAILOVER IS PAUSED. \"rmctl unpause\" ends the pause.");
 }

@@ -121,6 +121,7 @@ static void assess_member(const struct cluster *cluster, const struct member *me
     row->detached_us = peer->detached_us;
     row->unseen_us = peer->unseen_us;
     row->unfit_us = peer->unfit_us;
+    row->on_probation = peer->on_probation;
     row->verdict = judge_data(cluster, row);
     row->holds_data = row->verdict == VERDICT_READY;
     row->streams = row->holds_data && row->report->following && row->report->receiver_streaming;

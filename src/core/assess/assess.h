@@ -18,6 +18,7 @@ struct peer_report {
     int64_t detached_us; /* how long its server has not streamed from the primary, as the primary sees it; 0: it does */
     int64_t unseen_us;   /* for how much of that time it has said that it does stream */
     int64_t unfit_us;    /* how long it has not been fit for a failover (assess_is_fit()); 0: it is */
+    bool on_probation;   /* commits have waited for it, and it has not proved itself since (leader/flaps.h) */
 };
 
 /* Why a member is not elected, or VERDICT_READY. */
@@ -51,9 +52,10 @@ struct assessed {
     bool primary;                /* the log names it as primary, also while it is being replaced */
     bool holds_data;             /* its WAL counts if the primary is replaced now */
     bool streams;                /* its server receives WAL from the primary */
-    int64_t detached_us;         /* this and the next two: see struct peer_report */
+    int64_t detached_us;         /* this and the next three: see struct peer_report */
     int64_t unseen_us;
     int64_t unfit_us;
+    bool on_probation;
     enum verdict verdict; /* if the primary were lost now: VERDICT_READY, or why it would not be elected */
 };
 

@@ -77,7 +77,7 @@ static bool sync_set_wants_member(const struct cluster *cluster, const struct as
         return false;
     if (newest && requirement_names(newest, member->directory))
         return streaming || (row->report && row->report->receiver_streaming && !sync_set_is_silent(cluster, row));
-    return streaming && caught_up && (row->streams || sync_set_still_follows(cluster, row));
+    return streaming && caught_up && !row->on_probation && (row->streams || sync_set_still_follows(cluster, row));
 }
 
 /* Standbys of a later rank are named only while too few others confirm commits. */

@@ -127,7 +127,9 @@ static void restart_in_place(struct leader_turn *turn, const struct report *repo
     restart->permitted_at = primary->permitted_at;
     restart->start_no = report->start_no;
     (void)text_copy(restart->reason, sizeof restart->reason,
-                    report->restarts ? "an operator restarts it" : trouble_text(report->trouble));
+                    !report->restarts         ? trouble_text(report->trouble)
+                    : report->service.repairs ? "no new client could use its PostgreSQL"
+                                              : "an operator restarts it");
     leader_because(turn, WHY_RESTART_IN_PLACE, NULL);
 }
 

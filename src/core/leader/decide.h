@@ -8,6 +8,7 @@
 #include "core/assess/assess.h"
 #include "core/assess/ranking.h"
 #include "core/leader/alone.h"
+#include "core/leader/flaps.h"
 #include "core/log/command.h"
 #include "core/report.h"
 #include "core/why.h"
@@ -113,6 +114,7 @@ struct leader_view {
     int32_t last_fetcher;                   /* the node that has copied WAL last, */
     int64_t last_fetch_us;                  /* until this moment */
     struct failures failures;
+    struct flaps flaps[MEMBERS_MAX];
 };
 
 struct leader_plan {

@@ -245,6 +245,7 @@ static void observe_walsenders(struct leader_view *view, const struct cluster *c
         else if (view->detached_since_us[i] == 0)
             view->detached_since_us[i] = now_us - observed_wait_us(cluster, primary, i);
         view->peers[i].detached_us = view->detached_since_us[i] ? now_us - view->detached_since_us[i] : 0;
+        view->peers[i].on_probation = flaps_observe(&view->flaps[i], cluster, &cluster->members[i], primary, now_us);
         observe_unseen(view, i, known ? observed_wait_us(cluster, primary, i) : 0, now_us);
         if (!known || observed_connection(view, cluster, i) != cluster->members[i].disconnected)
             view->changed_since_us[i] = 0;

@@ -218,6 +218,10 @@ static void walk_service(struct walk *walk, struct service_report *service)
     walk_bool(walk, &service->unsure);
     walk_bool(walk, &service->shut_out);
     walk_bool(walk, &service->has_address);
+    if (walk->format < 4)
+        return;
+    walk_u32(walk, &service->spared);
+    walk_bool(walk, &service->repairs);
 }
 
 static void walk_kept_settings(struct walk *walk, struct report *report)

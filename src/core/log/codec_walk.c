@@ -172,6 +172,10 @@ void walk_policy(struct walk *walk, struct policy *policy)
     walk_u32(walk, &policy->voters_max);
     walk_u32(walk, &policy->voter_replace_after_ms);
     walk_choices(walk, policy);
+    if (walk->format >= 4)
+        walk_u32(walk, &policy->stall_timeout_ms);
+    else if (!walk->to)
+        policy->stall_timeout_ms = STALL_MS_DEFAULT;
 }
 
 /*

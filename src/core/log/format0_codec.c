@@ -29,6 +29,7 @@ static void format0_walk_policy(struct walk *walk, struct policy *policy)
     walk_small(walk, &policy->fence_wait, FENCE_WAIT_NONE);
     if (walk->to)
         return;
+    policy->stall_timeout_ms = STALL_MS_DEFAULT;
     policy->voters_max = VOTERS_MAX_DEFAULT;
     policy->voter_replace_after_ms = VOTER_REPLACE_AFTER_DEFAULT_MS;
 }

@@ -162,10 +162,19 @@ int proposal_check_sender(const struct member *sender, const struct command *com
     return 0;
 }
 
+/* An older format would drop the value without a word. */
+static bool proposal_sets_stall(const struct command *command)
+{
+    return (command->kind == COMMAND_POLICY && command->policy.policy.stall_timeout_ms != STALL_MS_DEFAULT) ||
+           (command->kind == COMMAND_SETTINGS && command->settings.policy.stall_timeout_ms != STALL_MS_DEFAULT);
+}
+
 int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err)
 {
     uint32_t needed = command_since(command->kind) > command->format ? command_since(command->kind) : command->format;
 
+    if (needed < 4 && proposal_sets_stall(command))
+        needed = 4;
     if (command->kind == COMMAND_FOUND || command->kind == COMMAND_FORMAT ||
         needed <= format_or_newest(cluster->format))
         return 0;

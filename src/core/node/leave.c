@@ -27,8 +27,9 @@ static bool leave_is_worth_it(const struct node_view *view, const struct cluster
 {
     const struct pg_status *pg = &view->pg;
 
-    return leave_holds_lease(view, cluster, now_us) && pg->state == PG_PRIMARY && !pg->stopping && !pg->hung &&
-           !pg->write_failed && !view->host_stops && !node_acts(view, ACT_STOP) && !node_acts(view, ACT_KILL);
+    return leave_holds_lease(view, cluster, now_us) && pg->state == PG_PRIMARY && !pg->stopping &&
+           !stall_is_overdue(view, cluster, now_us) && !pg->write_failed && !view->host_stops &&
+           !node_acts(view, ACT_STOP) && !node_acts(view, ACT_KILL);
 }
 
 void leave_begin(struct node_view *view, const struct cluster *cluster, uint32_t restart_ms, int64_t now_us)

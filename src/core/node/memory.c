@@ -237,6 +237,7 @@ static void observe_remedy(struct node_view *view, const struct node_plan *plan,
     view->service.report.asks = plan->asks;
     if (!plan->restart)
         return;
+    view->service.report.repairs = true;
     if (view->service.report.hindered & HINDERED(SESSION)) {
         view->service.restarted = true;
         view->service.restarted_us = now_us;

@@ -280,13 +280,10 @@ static bool conf_current(const struct pg_status *pg, const struct pg_conf *conf)
 enum trouble node_trouble(const struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
-    int64_t patience_us = (int64_t)turn->cluster->policy.failure_timeout_ms * 1000;
-    int64_t since_us =
-        pg->answered_at_us > turn->view->primary_since_us ? pg->answered_at_us : turn->view->primary_since_us;
 
     if (pg->write_failed)
         return TROUBLE_READ_ONLY;
-    if (pg->hung && turn->now_us - since_us > patience_us)
+    if (stall_is_overdue(turn->view, turn->cluster, turn->now_us))
         return TROUBLE_HUNG;
     return pg->no_xids ? TROUBLE_NO_XIDS : TROUBLE_NONE;
 }

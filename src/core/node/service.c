@@ -10,6 +10,9 @@
 #define RESTART_AFTER_US (5 * SECOND_US) /* after a primary has asked to hand over */
 #define RESTART_EVERY_US (60 * SECOND_US)
 #define NEW_ADDRESS_US (60 * SECOND_US) /* an operator sets it up on one host after the other */
+#define QUIET_US (5 * SECOND_US)        /* by then a commit of a busy client has been seen */
+#define ACCEPTS_US (10 * SECOND_US)     /* after a switchover, the faults that only a primary has show so soon */
+#define SLOW_LOGIN_US (10 * SECOND_US)
 #define HANDOVERS_KEPT_US (3600 * SECOND_US)
 
 void service_tell(struct service *service, enum hindrance kind, const char *text)
@@ -50,7 +53,7 @@ static uint32_t service_find_network(struct service *service, const struct node_
 
 static uint32_t service_find_login(struct service *service, const struct pg_status *pg)
 {
-    if (pg->login == LOGIN_BROKEN)
+    if (pg->login == LOGIN_BROKEN || pg->login == LOGIN_NO_SHARED)
         return service_find(service, HINDRANCE_SESSION,
                             "no new session can begin: repair this host, and run \"rmctl restart\" there. ",
                             pg->login_error);
@@ -64,6 +67,16 @@ static uint32_t service_find_login(struct service *service, const struct pg_stat
                             "all connections are taken: end sessions with pg_terminate_backend(), or raise the limit "
                             "with \"rmctl config set --postgresql max_connections\"",
                             "");
+    if (pg->login == LOGIN_NO_FORK)
+        return service_find(service, HINDRANCE_LOGIN,
+                            "PostgreSQL can start no more processes: end sessions, or raise the limit of its host "
+                            "(pids.max, TasksMax, \"ulimit -u\", or memory)",
+                            "");
+    if (pg->login == LOGIN_USED_UP)
+        return service_find(service, HINDRANCE_LOGIN,
+                            "clients have used up locks, memory or open files: end the session that holds them "
+                            "(pg_locks), or raise the limit. ",
+                            pg->login_error);
     if (pg->login == LOGIN_HANGS)
         return service_find(service, HINDRANCE_LOGIN,
                             "new logins get no answer in time: end a session that has locked a system catalog, such as "
@@ -163,6 +176,26 @@ static uint32_t service_find_waiting(struct service *service, const struct node_
     return wait ? found : 0;
 }
 
+static uint32_t service_find_stall(struct service *service, const struct node_view *view, const struct cluster *cluster,
+                                   int64_t now_us)
+{
+    char *text = service->findings[HINDRANCE_STALL].text;
+    int64_t waited_us = stall_waited_us(view, now_us);
+
+    if (waited_us <= assess_current_us(cluster) + SECOND_US)
+        return 0;
+    if (now_us - view->pg.got_on_at_us < QUIET_US && view->pg.got_on_at_us != 0 && view->pg.stands_since_us == 0)
+        (void)text_copy(text, TEXT_SIZE,
+                        "PostgreSQL is slow, because its disk or its processors are at their limit. It stays the "
+                        "primary, since the load would follow it: lower the load (\"iostat -x\", \"top\")");
+    else
+        (void)text_print(text, TEXT_SIZE,
+                         "PostgreSQL stalls: %.100s. It is replaced after %" PRId64
+                         " s without progress (stall_timeout)",
+                         view->pg.problem, (policy_stall_us(&cluster->policy) + SECOND_US - 1) / SECOND_US);
+    return HINDERED(STALL);
+}
+
 /* Another member has a virtual address, and this one has none. That member names it (traits.h). */
 static uint32_t service_find_address(struct service *service, const struct node_view *view,
                                      const struct cluster *cluster, int64_t now_us)
@@ -190,6 +223,8 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
         found |= service_find_login(service, pg);
     if (pg->state != PG_PRIMARY)
         return found & ~hindrances_with_remedy(REMEDY_NONE);
+    if (service_find_stall(service, view, cluster, now_us))
+        return (found & ~HINDERED(LOGIN)) | HINDERED(STALL);
     if (!(found & HINDERED(LOGIN)))
         found |= service_find_blocked(service, view);
     return found | service_find_commit(service, pg) | service_find_waiting(service, view, cluster);
@@ -197,12 +232,73 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
 
 /* For so long a primary keeps a finding to itself. Temporary files fill a disk for a moment, and so do clients a
  * server. A standby that hangs leaves the synchronous set after failure_timeout. */
-static int64_t service_patience_us(const struct cluster *cluster, enum hindrance kind)
+static int64_t service_patience_us(const struct cluster *cluster, const struct pg_status *pg, enum hindrance kind)
 {
     bool passes = kind == HINDRANCE_DISK || kind == HINDRANCE_TABLESPACE || kind == HINDRANCE_OWN_FILES ||
                   kind == HINDRANCE_LOGIN || kind == HINDRANCE_WAITING;
 
+    if (kind == HINDRANCE_LOGIN && pg->login == LOGIN_HANGS)
+        return SLOW_LOGIN_US;
     return passes ? assess_current_us(cluster) + SECOND_US : 0;
+}
+
+static uint32_t service_list_lesser(void)
+{
+    return hindrances_with_remedy(REMEDY_HANDOVER) & hindrances_with_harm(HARM_SOME);
+}
+
+/* The newest change of the primary has been a switchover to this node. */
+static bool service_follows_switchover(const struct cluster *cluster, int32_t node_id)
+{
+    for (uint64_t i = cluster->record_count; i > 0 && cluster->record_count - i < RECORDS_MAX; i--) {
+        const struct record *record = &cluster->records[(i - 1) % RECORDS_MAX];
+        if (record->former_primary != 0)
+            return record->kind == RECORD_STANDBY_SWITCHOVER && record->node_id == node_id;
+    }
+    return false;
+}
+
+/* An operator's switchover accepts the lesser faults of its target. A new daemon takes those that it finds for them. */
+static void service_observe_choice(struct node_view *view, const struct cluster *cluster, uint32_t found,
+                                   int64_t now_us)
+{
+    struct service *service = &view->service;
+
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        if (view->reports[i] && view->reports[i]->service.asks != 0)
+            service->asked_us = now_us;
+    if (cluster->operation.kind != OPERATION_NONE && view->operation_seen != cluster->operation.at)
+        service->unchosen = service->asked_us != 0 && now_us - service->asked_us < FLICKER_US;
+    if (!cluster_is_primary(cluster, view->node_id))
+        service->accepted = 0;
+    else if (view->primary_since_us != 0 && now_us - view->primary_since_us < ACCEPTS_US && !service->unchosen &&
+             service_follows_switchover(cluster, view->node_id))
+        service->accepted |= found & service_list_lesser();
+}
+
+/*
+ * Holds the primary's findings against the commits of its clients. Without a link or without shared memory, the open
+ * sessions are the last ones, and no standby can attach. A grave finding waits until it is known whether clients
+ * commit.
+ */
+static void service_spare_clients(struct node_view *view, const struct cluster *cluster, int64_t now_us)
+{
+    struct service *service = &view->service;
+    uint32_t grave = HINDERED(DISK) | HINDERED(COMMIT);
+
+    grave |= listening_fault(&view->listening) != LISTENING_NO_LINK ? HINDERED(NETWORK) : 0;
+    grave |= view->pg.login != LOGIN_NO_SHARED ? HINDERED(SESSION) : 0;
+    grave &= service->report.hindered;
+    for (uint32_t i = 0; i < HINDRANCE_COUNT; i++)
+        if (grave >> i & 1 && stall_clients_commit(view, cluster, service->findings[i].since_us, now_us))
+            service->report.spared |= 1U << i;
+    service->held = service->report.spared | service->accepted | hindrances_with_remedy(REMEDY_OPERATOR);
+    if (stall_clients_commit(view, cluster, 0, now_us))
+        service->held |= service_list_lesser();
+    if (stall_clients_commit(view, cluster, now_us - QUIET_US, now_us)) {
+        service->held |= grave;
+        service->report.hindered &= ~grave | service->report.spared | HINDERED(NETWORK);
+    }
 }
 
 /* Notes what has become of the wish to hand over. */
@@ -237,10 +333,11 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
 {
     struct service *service = &view->service;
     const struct pg_status *pg = &view->pg;
-    uint32_t found = service_find_all(view, cluster, now_us);
     bool primary = pg->state == PG_PRIMARY;
 
-    service->report.hindered = 0;
+    stall_observe(view, now_us);
+    uint32_t found = service_find_all(view, cluster, now_us);
+    service->report.hindered = service->report.spared = service->held = 0;
     for (uint32_t i = 0; i < HINDRANCE_COUNT; i++) {
         struct finding *finding = &service->findings[i];
         /* A standby without a session takes each attempt of its WAL receiver for a stream. */
@@ -252,13 +349,17 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
             finding->since_us = is ? now_us : 0;
             service->steady_since_us = hindrances_weigh(1U << i) ? now_us : service->steady_since_us;
         }
-        if (is && (!primary || now_us - finding->since_us >= service_patience_us(cluster, i)))
+        if (is && (!primary || now_us - finding->since_us >= service_patience_us(cluster, pg, i)))
             service->report.hindered |= 1U << i;
     }
     if ((!primary && pg->state != PG_STANDBY) || cluster->operation.kind != OPERATION_NONE || !view->hello)
         service->steady_since_us = now_us;
     service->report.unsure = now_us - service->steady_since_us < STEADY_US;
     service->restarted = service->restarted && (service->report.unsure || found & HINDERED(SESSION));
+    service->report.repairs = service->report.repairs && view->restart != RESTART_NONE;
+    service_observe_choice(view, cluster, found, now_us);
+    if (primary)
+        service_spare_clients(view, cluster, now_us);
     service_observe_handover(view, cluster, found, now_us);
 }
 
@@ -276,10 +377,14 @@ void service_list_problems(const struct node_view *view, struct problems *proble
         if (!row || !view->service.findings[i].text[0])
             continue;
         /* Members that cannot read a service_report go by these kinds. */
-        if (row->harm == HARM_ALL)
+        if (row->harm == HARM_ALL && !(view->service.report.spared >> i & 1))
             kind = row->remedy == REMEDY_NONE ? PROBLEM_READ_ONLY : PROBLEM_UNHEARD;
         problems_add(problems, kind, "%s", view->service.findings[i].text);
     }
+    if (shown & view->service.held & ~hindrances_with_remedy(REMEDY_NONE))
+        problems_add(problems, PROBLEM_NOTE, "stays the primary in spite of its fault, because %s. To move it, run: %s",
+                     shown & view->service.accepted ? "an operator has chosen it" : "its clients can commit",
+                     "rmctl switchover");
 }
 
 /* -- remedies ----------------------------------------------------------------------------------------------------- */
@@ -288,13 +393,16 @@ void service_list_problems(const struct node_view *view, struct problems *proble
 static uint32_t service_list_due(const struct node_turn *turn, int64_t patience_us)
 {
     const struct service *service = &turn->view->service;
-    uint32_t due = service->report.hindered & ~hindrances_with_remedy(REMEDY_NONE) & ~service->spent;
+    uint32_t due = service->report.hindered & ~hindrances_with_remedy(REMEDY_NONE) & ~service->spent & ~service->held;
+    int64_t stall_us = policy_stall_us(&turn->cluster->policy);
 
     for (uint32_t i = 0; i < HINDRANCE_COUNT; i++) {
         const struct finding *finding = &service->findings[i];
         bool ripe = i == HINDRANCE_NETWORK
                         ? listening_is_beyond_help(&turn->view->listening, turn->cluster, turn->now_us)
                         : turn->now_us - finding->since_us >= patience_us;
+        if (service_list_lesser() >> i & 1 && turn->now_us - finding->since_us < stall_us)
+            ripe = false;
         if (!ripe || (finding->handovers >= HANDOVERS_MAX && !(service->tried >> i & 1)))
             due &= ~(1U << i);
     }
@@ -311,7 +419,7 @@ static bool service_needs_restart(const struct node_turn *turn, int64_t patience
     int64_t lasts_us = turn->now_us - service->findings[HINDRANCE_SESSION].since_us;
 
     if ((service->report.hindered & (HINDERED(SESSION) | HINDERED(DISK))) != HINDERED(SESSION) || service->restarted ||
-        turn->view->pg.login == LOGIN_LACKS ||
+        service->held & HINDERED(SESSION) || turn->view->pg.login == LOGIN_LACKS ||
         (service->restarted_us != 0 && turn->now_us - service->restarted_us < RESTART_EVERY_US))
         return false;
     if (turn->view->pg.state != PG_PRIMARY)
@@ -339,15 +447,14 @@ void node_keep_serving(struct node_turn *turn)
     if (!settled || restarts || view->host_stops || turn->plan->trouble != TROUBLE_NONE || node_acts(view, ACT_REWIND))
         return;
     turn->plan->restart =
-        listening_needs_restart(&view->listening, cluster, turn->now_us) || service_needs_restart(turn, patience_us);
+        (listening_needs_restart(&view->listening, cluster, turn->now_us) && !(service->held & HINDERED(NETWORK))) ||
+        service_needs_restart(turn, patience_us);
     if (turn->plan->restart || !cluster_is_primary(cluster, view->node_id) || view->pg.state != PG_PRIMARY)
         return;
     uint32_t forced = hindrances_with_remedy(REMEDY_FAILOVER) | service->tried;
     if (service->restarted || cluster->format < 3)
         forced |= HINDERED(SESSION);
     turn->plan->asks = service_list_due(turn, patience_us);
-    /* A failover may lose data, and ends the sessions of clients that can commit. */
-    turn->plan->asks &= ~(service->tried & hindrances_with_harm(HARM_NONE));
     if (turn->plan->asks & forced)
         turn->plan->trouble = turn->plan->asks & HINDERED(DISK) ? TROUBLE_NO_SPACE : TROUBLE_UNHEARD;
 }

@@ -1,8 +1,10 @@
 /*
  * service.h - a node's own hindrances (core/hindrance.h), and what it does about the faults of its host.
  *
- * A primary asks to hand over. If a switchover has left it the primary, it asks for a failover, once. A server whose
- * sessions fail is restarted: a standby at once, a primary if no standby takes over and none has the same fault.
+ * A primary whose clients commit only names them. So does one that an operator has chosen in spite of a lesser fault.
+ *
+ * Any other primary asks to hand over. If a switchover has left it the primary, it asks for a failover, once. A server
+ * whose sessions fail is restarted: a standby at once, a primary if no standby takes over and none has the same fault.
  *
  * The leader hands over only to a standby without the fault, so a fault that standbys can see makes no circle. One that
  * only a primary shows would. So a node asks again only after a standby has shown the fault, or it has served without
@@ -33,6 +35,10 @@ struct service {
     struct service_report report; /* `asks` is that of the last plan */
     int64_t steady_since_us;      /* since when role and findings are the same, and no operation is open */
     uint32_t tried, spent;        /* a switchover has begun for these; it has succeeded, or a failover has begun */
+    uint32_t held;                /* no session is ended for these: clients commit, or that is not known yet */
+    uint32_t accepted;            /* an operator has made this node the primary in spite of these */
+    int64_t asked_us;             /* when another node last asked to hand over */
+    bool unchosen;                /* the newest operation was no operator's */
     int64_t no_address_us;        /* when this primary saw last that no member has a virtual address */
     bool restarted;               /* for failing sessions, and no login has worked since */
     int64_t restarted_us;

@@ -296,6 +296,24 @@ static int64_t slots_count_vacant(const struct cluster *cluster, const struct no
     return vacant;
 }
 
+/* The slot of another program cannot be made again. Other files may go as they have come, so they cost it nothing yet.
+ */
+static uint64_t slots_find_keep(const struct planner *planner)
+{
+    const struct wal_status *wal = planner->wal;
+    uint64_t keep = wal_limit_setting(&wal->room, wal->keep_bytes);
+
+    if (keep == 0 || wal->keep_bytes < 0 || keep >= (uint64_t)wal->keep_bytes || wal_limit_is_pressing(&wal->room))
+        return keep;
+    for (uint32_t i = 0; i < wal->slot_count; i++) {
+        const struct slot_status *slot = &wal->slots[i];
+        bool foreign = slot->kind == SLOT_LOGICAL || slot->kind == SLOT_PHYSICAL;
+        if (foreign && !slot->lost && slot->from.at != 0 && slot->from.at + keep / 2 < planner->view->pg.end.at)
+            return (uint64_t)wal->keep_bytes;
+    }
+    return keep;
+}
+
 bool slots_plan(const struct cluster *cluster, const struct node_view *view, int64_t now_us, struct slot_plan *ret)
 {
     const struct report *primary = view->primary;
@@ -322,7 +340,7 @@ bool slots_plan(const struct cluster *cluster, const struct node_view *view, int
         token_is(primary->token, cluster->primary.token))
         planner.primary = &primary->wal;
     planner.vacant = slots_count_vacant(cluster, view);
-    ret->keep_bytes = wal_limit_setting(&planner.wal->room, planner.wal->keep_bytes);
+    ret->keep_bytes = slots_find_keep(&planner);
     for (uint32_t i = 0; i < planner.wal->slot_count; i++)
         slots_plan_one(&planner, &planner.wal->slots[i]);
     slots_plan_archive(&planner);

@@ -11,6 +11,7 @@
 #include "core/node/listening.h"
 #include "core/node/repair.h"
 #include "core/node/service.h"
+#include "core/node/stall.h"
 #include "core/report.h"
 #include "core/settings.h"
 #include "core/why.h"
@@ -112,6 +113,7 @@ struct node_view {
     struct token closed_under;   /* no session has confirmed the server's settings in time under this token */
     struct listening_memory listening;
     struct service service;
+    struct stall_memory stall;
     struct confirmed confirmed;
     struct sync_progress sync;
     struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */

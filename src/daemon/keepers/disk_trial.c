@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,7 +18,6 @@
 #include "base/text.h"
 
 #define EVERY_US INT64_C(2000000)
-#define HANGS_US INT64_C(20000000)     /* a busy disk, or one that is frozen for a snapshot, is back sooner */
 #define ROOM_BYTES 1048576             /* for an unprivileged user: a table grows by up to half of it at once */
 #define TRIAL_BYTES 32768              /* a quota shows only in a write */
 #define TRIAL_NAME "pgsql_tmp.raftmgr" /* pg_basebackup and pg_rewind pass over it */
@@ -27,7 +27,8 @@
 struct disk_results {
     bool runs;                  /* the server. Otherwise a missing directory is named by whatever needs it */
     volatile enum hindrance at; /* what the child tries now */
-    uint64_t room_bytes;        /* and how much must be free there */
+    uint64_t room_bytes;        /* how much must be free there, */
+    volatile dev_t device;      /* and on which device that is; 0: not known */
     struct {
         char path[PATH_MAX];
         int error;
@@ -66,11 +67,15 @@ static void disk_trial_try(struct disk_results *results, enum hindrance kind, co
     char *path = results->places[kind].path;
     char pattern[PATH_MAX + 8];
     glob_t versions = { 0 };
+    struct stat found;
 
     if (results->places[kind].error)
         return;
     (void)snprintf(path, PATH_MAX, "%s%s", directory, below);
     results->at = kind;
+    results->device = 0;
+    if (stat(path, &found) == 0)
+        results->device = found.st_dev;
     (void)snprintf(pattern, sizeof pattern, "%s/PG_*", path);
     if (kind != HINDRANCE_TABLESPACE)
         results->places[kind].error = disk_trial_write(path, results->room_bytes);
@@ -146,6 +151,19 @@ static void disk_trial_tell(struct manager *manager, enum hindrance kind, const 
     manager_hindrance(manager, kind, text);
 }
 
+/* A disk that completes writes is only slow. */
+static bool disk_trial_hangs(struct disk_trial *trial, const struct cluster *cluster, int64_t now_us)
+{
+    int64_t limit_us = cluster->cluster_id != 0 ? policy_stall_us(&cluster->policy) : STALL_MS_DEFAULT * INT64_C(1000);
+
+    if (now_us - trial->begun_us >= EVERY_US && now_us - trial->counted_us >= EVERY_US) {
+        trial->counted_us = now_us;
+        if (disk_counters_move(&trial->counters, trial->results->device, now_us))
+            trial->moved_us = now_us;
+    }
+    return now_us - trial->moved_us > limit_us;
+}
+
 bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, struct manager *manager, bool with_data,
                      int64_t now_us)
 {
@@ -155,7 +173,7 @@ bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, 
 
     if (trial->child != 0) {
         bool ended = waitpid(trial->child, NULL, WNOHANG) != 0;
-        bool hangs = !ended && now_us - trial->begun_us > HANGS_US;
+        bool hangs = !ended && disk_trial_hangs(trial, manager_snapshot(manager).cluster, now_us);
         for (size_t i = 0; i < ARRAY_LEN(kinds) && (ended || hangs); i++)
             disk_trial_tell(manager, kinds[i], results->places[kinds[i]].path,
                             hangs && results->at == kinds[i] ? NO_ANSWER : results->places[kinds[i]].error);
@@ -172,7 +190,8 @@ bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, 
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         results->places[kinds[i]].error = 0;
     results->runs = state == PG_PRIMARY || state == PG_STANDBY;
-    trial->begun_us = now_us;
+    trial->begun_us = trial->moved_us = now_us;
+    trial->counters.at_us = 0;
     trial->child = disk_trial_begin(results, settings, with_data);
     return trial->child == 0;
 }

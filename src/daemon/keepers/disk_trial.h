@@ -8,6 +8,7 @@
 
 #include <sys/types.h>
 
+#include "base/disk_counters.h"
 #include "core/settings.h"
 #include "member/manager.h"
 
@@ -17,6 +18,9 @@ struct disk_trial {
     struct disk_results *results; /* memory that is shared with the child */
     pid_t child;                  /* 0: none runs */
     int64_t begun_us;             /* of the last trial */
+    int64_t moved_us;             /* when it began, or when the disk that it waits for last completed writes */
+    int64_t counted_us;
+    struct disk_counters counters;
 };
 
 /* True in the turn in which a trial has ended, or could not begin. with_data: the data directory may be touched. */

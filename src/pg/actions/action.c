@@ -19,8 +19,8 @@
 #include "pg/files/signal_files.h"
 #include "pg/files/start_file.h"
 
-#define CHECKPOINT_REST_US INT64_C(60000000)
-#define CONNECT_MS 3000 /* for one attempt; other attempts follow until the action's deadline */
+#define UNHURRIED_US INT64_C(5000000) /* a shorter limit is a failover's, which goes on without a login */
+#define CONNECT_MS 3000               /* for one attempt; other attempts follow until the action's deadline */
 #define QUERY_MS 60000
 #define ENDING_EVERY_MS 10
 #define SENDERS_US INT64_C(1000000) /* so long the walsenders of a server that ends may hold up the next action */
@@ -42,11 +42,6 @@ static void action_release(struct action *action)
     action->state = NULL;
 }
 
-static bool action_writes_all_pages(const struct action *action)
-{
-    return action->what.kind == ACT_CHECKPOINT || action->what.kind == ACT_STOP;
-}
-
 static void action_finish(struct action *action, int code, const struct err *err)
 {
     struct err signal_err = { 0 };
@@ -59,9 +54,6 @@ static void action_finish(struct action *action, int code, const struct err *err
         err = &signal_err;
     }
     action->running = false;
-    /* PostgreSQL goes on with a checkpoint for which nobody waits any more. */
-    if (action_writes_all_pages(action))
-        action->probe->busy_disk_until_us = code != 0 ? clock_boot_us() + CHECKPOINT_REST_US : 0;
     if (action->what.kind == ACT_RECEIVE)
         action->probe->wal_grew_us = clock_boot_us();
     action->result.unchanged = !action->changed;
@@ -185,8 +177,10 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     action->calm_us = what->timeout_us;
     if (what->kind == ACT_DETACH || what->kind == ACT_CONFIGURE)
         action->what.timeout_us *= crowd_factor(&action->probe->crowd);
-    if (action_writes_all_pages(action))
-        action->probe->busy_disk_until_us = INT64_MAX;
+    if (what->timeout_us >= UNHURRIED_US)
+        action->what.timeout_us += action->probe->pool->login_ms * 1000;
+    if (what->confirm_us >= UNHURRIED_US)
+        action->what.confirm_us += action->probe->pool->login_ms * 1000;
     if (what->kind == ACT_RECEIVE)
         action->probe->wal_grew_us = INT64_MAX;
     if (what->kind != ACT_SLOTS && what->kind != ACT_NONE)

@@ -392,6 +392,8 @@ struct conn *conn_open(struct pool *pool, const struct conn_target *target, int6
     pool_add(pool);
     (void)uv_timer_init(pool->loop, &conn->timer);
     conn->timer.data = conn;
+    if (timeout_ms < pool->login_ms)
+        timeout_ms = pool->login_ms;
     if (!conn_start(conn, target)) {
         conn->state = CONN_LOST;
         timeout_ms = MORE_MS;

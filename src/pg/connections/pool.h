@@ -11,6 +11,7 @@ struct passwords;
 struct pool {
     uv_loop_t *loop;
     const struct passwords *passwords; /* for connections whose password is refused; may be NULL */
+    int64_t login_ms;                  /* logins are slow, so each gets at least this time; 0: they are not */
     unsigned alive;
     void (*empty)(struct pool *pool); /* called whenever nothing is open any more; may be NULL */
 };

@@ -73,11 +73,12 @@ enum login refusal_judge(const char *verbose)
         { "", LOCATION "set_config_", LOGIN_OWN },
         { "", LOCATION "internal_load_library,", LOGIN_LACKS },
         { "42501", "", LOGIN_LACKS }, /* the rights of a file */
-        { "53", "", LOGIN_BROKEN },
+        { "53", "", LOGIN_USED_UP },
+        { "58", LOCATION "dsm_", LOGIN_NO_SHARED },
         { "58", "", LOGIN_BROKEN },
         { "XX", "", LOGIN_BROKEN },
-        { NULL, "could not fork", LOGIN_BROKEN },
-        { NULL, "error response during SSL exchange", LOGIN_BROKEN }, /* the same, before the handshake */
+        { NULL, "could not fork", LOGIN_NO_FORK },
+        { NULL, "error response during SSL exchange", LOGIN_NO_FORK }, /* the same, before the handshake */
         { NULL, "closed the connection unexpectedly", LOGIN_BROKEN },
         { NULL, "SSL SYSCALL", LOGIN_BROKEN },
         { NULL, "password", LOGIN_OWN },

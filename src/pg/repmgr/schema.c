@@ -29,6 +29,7 @@ static void schema_finish(struct pg *pg, int code, const char *text)
     free(run->schema);
     run->schema = NULL;
     run->running = false;
+    test_commits_beside(&pg->probe.commits, false);
     if (!pg->closing && pg->callbacks.schema_done)
         pg->callbacks.schema_done(pg->callbacks.ctx, code, text);
 }
@@ -174,6 +175,7 @@ void pg_schema(struct pg *pg, const struct pg_schema *schema)
     assert(run->schema);
     *run->schema = *schema;
     run->running = true;
+    test_commits_beside(&pg->probe.commits, true);
     if (conn_is_idle(run->conn)) {
         schema_opened(pg, &open);
         return;

@@ -10,23 +10,36 @@
 
 #define STATUS_BYTES 4096
 
-/* Reads how often a child of the postmaster has slept. False: it is no child, or is not in uninterruptible sleep. */
-static bool disk_wait_read(int proc, const char *pid, pid_t postmaster, uint64_t *ret_sleeps)
+static uint64_t disk_wait_field(const char *text, const char *name)
+{
+    const char *found = strstr(text, name);
+
+    return found ? strtoull(found + strlen(name), NULL, 10) : 0;
+}
+
+bool disk_wait_read_state(int proc, const char *pid, struct process_state *ret)
 {
     char path[64];
     char text[STATUS_BYTES];
-    int parent = 0;
 
     (void)snprintf(path, sizeof path, "%s/status", pid);
-    if (file_read_start(proc, path, text, sizeof text) <= 0)
+    const char *state = file_read_start(proc, path, text, sizeof text) > 0 ? strstr(text, "\nState:\t") : NULL;
+    if (!state)
         return false;
-    const char *state = strstr(text, "\nState:\t");
-    const char *above = strstr(text, "\nPPid:\t");
-    const char *sleeps = strstr(text, "\nvoluntary_ctxt_switches:\t");
-    if (!state || !above || !sleeps || state[8] != 'D' || sscanf(above, " PPid: %d", &parent) != 1 ||
-        parent != postmaster)
+    *ret = (struct process_state){ state[8], (pid_t)disk_wait_field(text, "\nPPid:\t"),
+                                   disk_wait_field(text, "\nvoluntary_ctxt_switches:\t") };
+    return true;
+}
+
+/* Reads how often a child of the postmaster has slept. False: it is no child, or is not in uninterruptible sleep. */
+static bool disk_wait_read(int proc, const char *pid, pid_t postmaster, uint64_t *ret_sleeps)
+{
+    struct process_state found;
+
+    if (!disk_wait_read_state(proc, pid, &found) || found.letter != 'D' || found.parent != postmaster)
         return false;
-    return sscanf(sleeps, " voluntary_ctxt_switches: %" SCNu64, ret_sleeps) == 1;
+    *ret_sleeps = found.sleeps;
+    return true;
 }
 
 static struct disk_wait disk_wait_find(int proc, DIR *directory, pid_t postmaster, int64_t now_us)

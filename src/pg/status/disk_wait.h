@@ -18,6 +18,14 @@ struct disk_wait {
     int64_t since_us;
 };
 
+struct process_state {
+    char letter; /* as ps shows it */
+    pid_t parent;
+    uint64_t sleeps;
+};
+
+/* proc: the open directory /proc. False: the process is gone. */
+bool disk_wait_read_state(int proc, const char *pid, struct process_state *ret);
 /* Looks at the children of the postmaster again. */
 void disk_wait_look(struct disk_wait *wait, pid_t postmaster, int64_t now_us);
 

@@ -8,6 +8,7 @@
  * is one if the open session has hung just before: a process may be stuck with a lock that all need.
  *
  * Without a session of its own, the daemon watches whether a process of the server waits for a disk that hangs.
+ * A server that counts as hung may only be slow (progress.h). core/node/stall.h decides what follows.
  */
 #include "pg/status/health.h"
 
@@ -16,19 +17,14 @@
 #include "pg/status/status.h"
 
 #define MS INT64_C(1000)
-#define COMMIT_SQL "SELECT pg_logical_emit_message(true, 'raftmgr', '')"
 #define COMMIT_KEPT_MS (3600 * MS) /* a commit that returns after all shows that the server works again */
-#define BUSY_DISK_FACTOR 3
 #define LOCK_NOT_AVAILABLE "55P03"
 #define LIMIT_EXCEEDED "54000"
 
 /* So long a commit may take. */
 static int64_t health_commit_us(const struct probe *probe)
 {
-    unsigned factor = crowd_factor(&probe->crowd);
-    bool busy = clock_boot_us() < probe->busy_disk_until_us;
-
-    return probe->patience_ms * MS * 3 / 2 * (busy && factor == 1 ? BUSY_DISK_FACTOR : factor);
+    return probe->patience_ms * MS * 3 / 2 * crowd_factor(&probe->crowd);
 }
 
 void health_judge(struct probe *probe)
@@ -43,6 +39,8 @@ void health_judge(struct probe *probe)
     if (status->hung && !hung)
         status->problem[0] = '\0';
     status->hung = hung;
+    status->got_on_at_us = probe->progress.got_on_at_us;
+    status->stands_since_us = probe->greeting_failed ? probe->progress.postmaster_ran_at_us : 0;
     if (hung)
         (void)text_copy(status->problem, sizeof status->problem,
                         commit_hangs             ? "a commit does not return"
@@ -57,7 +55,9 @@ void health_forget(struct probe *probe)
     probe->greeting = NULL;
     probe->greeting_failed = false;
     probe->stall = STALL_NONE;
-    probe->busy_disk_until_us = 0;
+    probe->progress = (struct progress){ 0 };
+    probe->commits = (struct test_commits){ .others_write = probe->commits.others_write };
+    probe->status.committed_at_us = 0;
     probe->standby_silent = false;
     probe->commit_since_us = 0;
     probe->disk_wait.pid = 0;
@@ -72,16 +72,17 @@ bool health_met_lock(const struct conn_answer *answer)
 void health_judge_commit(struct pg_status *status, const char *sqlstate)
 {
     /* A read-only transaction, no room, a system error, damaged data. Clients use up memory and locks on any host. */
-    static const char *const faults[] = { "25006", "53000", "53100", "58", "XX" };
+    static const char *const faults[] = { "25006", "53100", "58", "XX" };
 
     status->write_failed = false;
     for (size_t i = 0; i < ARRAY_LEN(faults); i++)
         status->write_failed = status->write_failed || strncmp(sqlstate, faults[i], strlen(faults[i])) == 0;
     status->no_xids = strcmp(sqlstate, LIMIT_EXCEEDED) == 0;
-    /* Class 42 is about rights and names, 57 about a cancel, and 40 about a deadlock. */
+    /* Class 42 is about rights and names, 57 about a cancel, and 40 about a deadlock. Logins show what is used up. */
     status->commit_refused = sqlstate[0] && strcmp(sqlstate, LOCK_NOT_AVAILABLE) != 0 &&
                              strncmp(sqlstate, "42", 2) != 0 && strncmp(sqlstate, "57", 2) != 0 &&
-                             strncmp(sqlstate, "40", 2) != 0;
+                             strncmp(sqlstate, "40", 2) != 0 &&
+                             (status->write_failed || strncmp(sqlstate, "53", 2) != 0);
 }
 
 static void health_committed(void *ctx, const struct conn_answer *answer)
@@ -99,14 +100,16 @@ static void health_committed(void *ctx, const struct conn_answer *answer)
     else if (status->commit_refused)
         status->problem[0] = '\0';
     health_judge_commit(status, answer->sqlstate);
-    if (!probe->greeting_failed)
-        status->answered_at_us = clock_boot_us();
+    status->answered_at_us = clock_boot_us();
+    test_commits_take(&probe->commits, answer->rows, &status->committed_at_us);
     probe_query_if_owed(probe);
     pg_status_report(probe);
 }
 
 void health_test_commit(struct probe *probe)
 {
+    char sql[TEST_COMMIT_SQL_SIZE];
+
     if (probe->status.state != PG_PRIMARY)
         return;
     probe->commit_owed = !conn_is_idle(probe->conn);
@@ -116,7 +119,8 @@ void health_test_commit(struct probe *probe)
     if (probe->commit_since_us == 0)
         probe->commit_since_us = clock_boot_us();
     probe->rest.own_commits++;
-    conn_query(probe->conn, COMMIT_SQL, COMMIT_KEPT_MS, health_committed, probe);
+    test_commits_ask(&probe->commits, clock_boot_us(), sql);
+    conn_query(probe->conn, sql, COMMIT_KEPT_MS, health_committed, probe);
 }
 
 static void health_greeted(void *ctx, bool answered)
@@ -128,7 +132,9 @@ static void health_greeted(void *ctx, bool answered)
     /* The crowd may have come while the postmaster was asked. Then it is asked again. */
     if (answered || crowd_factor(&probe->crowd) <= probe->greeting_factor)
         probe->greeting_failed = !answered;
-    if (answered && probe->conn)
+    if (answered)
+        probe->progress.postmaster_ran_at_us = clock_boot_us();
+    if (probe->conn)
         health_test_commit(probe);
     else if (answered && probe->disk_wait.pid == 0 && probe->stall == STALL_NONE)
         probe->status.answered_at_us = clock_boot_us();
@@ -156,11 +162,11 @@ unsigned health_watch(struct probe *probe, int64_t now_us, unsigned every_ms)
         probe->disk_wait.pid = 0;
     else
         disk_wait_look(&probe->disk_wait, probe->postmaster.pid, now_us);
-    if (!probe->status.hung) {
-        health_judge(probe);
-        if (probe->status.hung)
-            pg_status_report(probe);
-    }
+    bool hung = probe->status.hung;
+    bool looked = progress_look(&probe->progress, probe->config->data_directory, probe->postmaster.pid, hung, now_us);
+    health_judge(probe);
+    if (looked || probe->status.hung != hung)
+        pg_status_report(probe);
     if (probe->commit_since_us == 0)
         return every_ms;
     return left_us > 0 && left_us < every_ms * MS ? (unsigned)(left_us / MS) + 1 : every_ms;

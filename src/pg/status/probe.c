@@ -23,6 +23,7 @@
 #include "pg/status/control_data.h"
 #include "pg/status/health.h"
 #include "pg/status/login.h"
+#include "pg/status/slow_login.h"
 #include "pg/status/status.h"
 #include "pg/status/wal_end.h"
 
@@ -88,8 +89,8 @@ static void probe_drop_connections(struct probe *probe)
 {
     conn_drop(probe->conn);
     conn_drop(probe->new_conn);
-    probe->conn = NULL;
-    probe->new_conn = NULL;
+    conn_drop(probe->slow_conn);
+    probe->conn = probe->new_conn = probe->slow_conn = NULL;
     health_forget(probe);
     rest_end(&probe->rest);
 }
@@ -445,10 +446,11 @@ static void probe_new_ready(void *ctx, const struct conn_answer *answer)
 
 /* Several queries a second would flood the log of a server that logs all statements. Only a superuser may turn that
  * off. The statements of actions are logged as the operator wishes. */
-static void probe_new_opened(void *ctx, const struct conn_answer *answer)
+void probe_new_opened(void *ctx, const struct conn_answer *answer)
 {
     struct probe *probe = ctx;
 
+    slow_login_note(probe, answer);
     if (!answer->problem[0] && rights_is_superuser(conn_pq(probe->new_conn)))
         conn_query(probe->new_conn, CONN_QUIET_SQL, probe_attempt_ms(probe), probe_new_ready, probe);
     else
@@ -483,18 +485,22 @@ static void probe_open_new(struct probe *probe, int64_t now_us)
 
     target.as_client = target.lasting = true;
     target.walsender = probe->new_is_walsender = !probe->conn && probe->refused % 2 == 1;
-    probe->tried_at_us = now_us;
+    probe->tried_at_us = probe->new_asked_at_us = now_us;
     probe->new_conn = conn_open(probe->pool, &target, probe_attempt_ms(probe), probe_new_opened, probe);
     probe->logs_in(probe->config, PQuser(conn_pq(probe->new_conn)));
 }
 
 /*
- * A daemon that has just started has to renew the lease soon, and plans nothing before it knows the server's state. A
- * login may hang meanwhile (a lock on pg_authid).
+ * A daemon that has just started, or has started its server, has to renew the lease as a healthy primary soon. A login
+ * may be slow meanwhile, or hang (a lock on pg_authid).
  */
 static void probe_await_login(struct probe *probe, int64_t now_us)
 {
-    if (probe->status.state != PG_UNKNOWN || !probe->new_conn || now_us - probe->tried_at_us < SLOW_LOGIN_US)
+    bool unknown = probe->status.state == PG_UNKNOWN;
+    bool stale = !probe->postmaster.role_known || probe->pool->login_ms != 0;
+
+    if (probe->conn || !probe->new_conn || now_us - probe->new_asked_at_us < SLOW_LOGIN_US ||
+        (!unknown && (!stale || now_us - probe->status_at_us < SLOW_LOGIN_US)))
         return;
     pg_status_from_files(probe);
     pg_status_report(probe);

@@ -18,8 +18,10 @@
 #include "pg/files/wal.h"
 #include "pg/status/crowd.h"
 #include "pg/status/disk_wait.h"
+#include "pg/status/progress.h"
 #include "pg/status/rest.h"
 #include "pg/status/status_query.h"
+#include "pg/status/test_commits.h"
 #include "pg/status/wal_watch.h"
 
 /* The running postmaster. */
@@ -90,6 +92,8 @@ struct probe {
     int64_t renewed_at_us;      /* when it was opened */
     uint64_t sessions;          /* so many were opened */
     struct conn *new_conn;      /* being tried: it replaces conn */
+    struct conn *slow_conn;     /* see slow_login.h, */
+    int64_t slow_tried_at_us;   /* and when it was begun */
     int64_t tried_at_us;        /* when the last new connection was begun */
     int64_t new_asked_at_us;    /* when the query over the new connection began */
     bool new_is_walsender;      /* new_conn is one, so it does not show what clients meet */
@@ -106,9 +110,10 @@ struct probe {
     int64_t archive_since_us;   /* and since which check */
     bool standby_silent;        /* by the last two queries: see health_standby_is_silent() */
     enum stall stall;
-    int64_t busy_disk_until_us; /* raftmgrd has ordered a checkpoint or a shutdown: the disk is busy, and not broken */
-    int64_t wal_grew_us;        /* when a receiver may last have added WAL; INT64_MAX: ACT_RECEIVE runs */
-    bool greeting_failed;       /* the postmaster did not answer the last time */
+    struct progress progress;
+    struct test_commits commits;
+    int64_t wal_grew_us;  /* when a receiver may last have added WAL; INT64_MAX: ACT_RECEIVE runs */
+    bool greeting_failed; /* the postmaster did not answer the last time */
 
     struct postmaster_process postmaster;
     struct pg_status status;
@@ -154,6 +159,8 @@ void probe_set_pace(struct probe *probe, unsigned query_ms, unsigned knock_ms, u
 /* For health.c: the open session is lost; or it is free, and takes a query that had to wait. */
 void probe_lose_session(struct probe *probe, const char *problem);
 void probe_query_if_owed(struct probe *probe);
+/* For slow_login.c: the attempt of new_conn has ended. */
+void probe_new_opened(void *ctx, const struct conn_answer *answer);
 
 /* Finds the postmaster now, if it is not known yet. True when there is one. */
 bool probe_find_postmaster(struct probe *probe);

@@ -242,6 +242,7 @@ static void hba_share_judge(struct probe *probe)
         return;
     share->was_open = share->was_open || entry == HBA_OPEN;
     share->rules.shut = entry != HBA_OPEN && (entry != HBA_LOCAL || refused || share->was_open);
+    share->rules.local = entry == HBA_LOCAL && !refused;
 }
 
 void hba_share_look(struct probe *probe)

@@ -146,7 +146,7 @@ def crowd(node):
             process.kill()
 
 
-@scenario(fresh=True, lease_ttl="8s")
+@scenario(fresh=True, lease_ttl="8s", stall_timeout="8s")
 def slow_in_a_crowd(trial):
     """on an overloaded host the postmaster needs 3 s for an answer: it stays the primary, until it stops for good"""
     primary = trial.primary

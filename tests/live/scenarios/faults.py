@@ -51,7 +51,7 @@ def standby_stopped_smartly(trial):
     trial.no_failover()
 
 
-@scenario(durability=BOTH)
+@scenario(durability=BOTH, stall_timeout="3s")
 def postmaster_hung(trial):
     """SIGSTOP of the primary's postmaster, whose sessions go on: it is stopped, and another takes over"""
     trial.fault(trial.primary.kill_postmaster(signal.SIGSTOP))

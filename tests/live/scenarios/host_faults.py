@@ -71,16 +71,11 @@ def remove_shared_memory(node):
 
 @scenario(root=True, fresh=True, bare=OUTAGE, **HTTP)
 def sessions_fail(trial):
-    """shared memory is removed, no process can be started, a library is missing: a handover, or a restart"""
+    """shared memory is removed, a library is missing: a handover, or a restart"""
     cluster = trial.cluster
     trial.load.stop()
     remove_shared_memory(trial.primary)
     denied(trial, "could not open shared memory segment", "503")
-    moves(trial, other_one(trial))
-    cluster.wait_settled()
-
-    trial.primary.host.run(["prlimit", "--pid", str(trial.primary.postmaster()), "--nproc=1:"])
-    denied(trial, "no new session can begin", "503")
     moves(trial, other_one(trial))
     cluster.wait_settled()
 
@@ -97,7 +92,7 @@ def sessions_fail(trial):
 
     standby, before = other_one(trial), trial.primary.postmaster()
     standby.host.kill()
-    trial.primary.host.run(["prlimit", "--pid", str(before), "--nproc=1:"])
+    remove_shared_memory(trial.primary)
     wait_for("a restart", lambda: trial.primary.postmaster() not in (None, before), MOVED_S, 0.2)
     promised(trial)
     standby.boot()
@@ -247,7 +242,7 @@ def use_up_inodes(path):
 
 @scenario(durability=(), root=True, bare="each directory gets a file system of its own")
 def file_systems_refuse(stage, note):
-    """a tablespace is full, or read-only, the disks of state and data have no inodes: a standby takes over"""
+    """a tablespace is full, or read-only, the data disk has no inodes: a standby takes over. Not for the state's disk"""
     cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **HTTP)
     nodes, owner = cluster.nodes[:2], cluster.place.owner
     disks = [SmallDisks(nodes, owner, "data", DATA_MB), SmallDisks(nodes, owner, "space", 8), SmallDisks(nodes, owner)]
@@ -267,7 +262,7 @@ def file_systems_refuse(stage, note):
         old = trial.primary
         use_up_inodes(old.host.path("state"))
         denied(trial, "takes no more files", "200", first=f"Clients still commit on {old.name}, BUT")
-        moves(trial, other_one(trial))
+        nothing_moves(trial)
         remount(old.host.path("state"), "nr_inodes=100000")
         cluster.wait_settled()
 

@@ -159,7 +159,7 @@ def switchover_silent_client(trial):
     trial.failover()
 
 
-@scenario()
+@scenario(stall_timeout="3s")
 def switchover_disk_hung(trial):
     """the old primary's disk hangs in the middle, so that its shutdown does not end: writes go on within 10 s"""
     old = trial.primary

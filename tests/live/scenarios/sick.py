@@ -87,9 +87,9 @@ def catalog_locked(trial):
     trial.no_failover()
 
 
-@scenario(bare="no client could log in")
+@scenario(bare="no client could log in", stall_timeout="3s")
 def sessions_and_logins_hang(trial):
-    """the daemon's session hangs and so does each login, as behind a stuck lock of the server: the primary is replaced"""
+    """the daemon's session hangs and so does each login, as behind a stuck lock: the primary is replaced once nobody commits"""
     old, standby = trial.primary, trial.standbys[0]
     path = os.path.join(old.data, "postgresql.auto.conf")
     size, fences = os.path.getsize(path), standby.host.count_in("command=fence", "daemon.log")
@@ -103,10 +103,15 @@ def sessions_and_logins_hang(trial):
     old.host.signal(old.postmaster(), signal.SIGHUP)
     trial.fault(now_us())
     try:
+        trial.silence(HELD_S + 3)
+        if standby.host.count_in("command=fence", "daemon.log") > fences:
+            raise Failure("the primary was replaced while its clients committed")
+        trial.load.stop()
         # On a crowded host the session has 16 s, and then the login.
         wait_for("a failover", lambda: standby.host.count_in("command=fence", "daemon.log") > fences, 45, 0.01)
     finally:
         os.truncate(path, size)
+    trial.begin_load()
     trial.failover()
 
 
@@ -139,9 +144,9 @@ def socket_deleted(trial):
     trial.no_failover()
 
 
-@scenario()
+@scenario(stall_timeout="3s")
 def disk_hung(trial):
-    """no write and no sync of the primary's PostgreSQL returns any more: it is replaced within 10 s"""
+    """no write and no sync of the primary's PostgreSQL returns any more: it is replaced soon after stall_timeout"""
     trial.fault(trial.primary.host.hang_disk())
     trial.failover()
     trial.writes_again()

@@ -1,0 +1,64 @@
+/* temporary_files.c - see temporary_files.h. */
+#include "pg/files/temporary_files.h"
+
+#include <sys/stat.h>
+
+#include "base/path.h"
+
+#define BLOCK_BYTES 512
+#define FILES_MAX 20000 /* looked at in one folder: the daemon's loop waits meanwhile */
+
+static uint64_t temporary_files_add_up(const char *path)
+{
+    AUTO(folder) files = { 0 };
+    struct stat file;
+    uint64_t bytes = 0;
+
+    if (folder_open(&files, path, NULL) < 0)
+        return 0;
+    for (unsigned i = 0; i < FILES_MAX && folder_next(&files); i++)
+        if (lstat(files.path.text, &file) == 0)
+            bytes += (uint64_t)file.st_blocks * BLOCK_BYTES;
+    return bytes;
+}
+
+/* The workers of a parallel query share a folder in pgsql_tmp. */
+static uint64_t temporary_files_below(const char *parent, dev_t device)
+{
+    struct path path = path_of("%s/pgsql_tmp", parent);
+    AUTO(folder) files = { 0 };
+    struct stat found;
+
+    if (stat(path.text, &found) < 0 || found.st_dev != device || folder_open(&files, path.text, NULL) < 0)
+        return 0;
+    uint64_t bytes = temporary_files_add_up(path.text);
+    while (folder_next(&files))
+        if (strstr(files.name, "fileset"))
+            bytes += temporary_files_add_up(files.path.text);
+    return bytes;
+}
+
+static uint64_t temporary_files_of_tablespace(const char *link, dev_t device)
+{
+    AUTO(folder) versions = { 0 };
+    uint64_t bytes = 0;
+
+    if (folder_open(&versions, link, NULL) == 0)
+        while (folder_next(&versions))
+            bytes += temporary_files_below(versions.path.text, device);
+    return bytes;
+}
+
+uint64_t temporary_files_size(const char *data_directory)
+{
+    AUTO(folder) links = { 0 };
+    struct stat wal;
+
+    if (stat(path_of("%s/pg_wal", data_directory).text, &wal) < 0)
+        return 0;
+    uint64_t bytes = temporary_files_below(path_of("%s/base", data_directory).text, wal.st_dev);
+    if (folder_open(&links, path_of("%s/pg_tblspc", data_directory).text, NULL) == 0)
+        while (folder_next(&links))
+            bytes += temporary_files_of_tablespace(links.path.text, wal.st_dev);
+    return bytes;
+}

@@ -1,0 +1,51 @@
+/* test_commits.c - see test_commits.h. */
+#include "pg/status/test_commits.h"
+
+#include <stdlib.h>
+
+#include "base/text.h"
+
+#define IDS_LOOKED_AT "64"
+
+void test_commits_ask(struct test_commits *commits, int64_t now_us, char ret_sql[TEST_COMMIT_SQL_SIZE])
+{
+    char own[TEST_COMMITS_KEPT * 21] = "";
+
+    /* The statement before has got no answer, so its ID is not known. */
+    if (commits->asked_at_us != 0)
+        commits->count = 0;
+    commits->asked_at_us = now_us;
+    for (uint32_t i = 0; i < commits->count; i++)
+        (void)text_print(own + strlen(own), sizeof own - strlen(own), "%s%" PRIu64, i > 0 ? "," : "", commits->own[i]);
+    (void)text_print(ret_sql, TEST_COMMIT_SQL_SIZE,
+                     "SELECT pg_logical_emit_message(true, 'raftmgr', ''), x, (SELECT max(id) FROM generate_series("
+                     "greatest(%" PRIu64 ", x - " IDS_LOOKED_AT "), x - 1) id WHERE id <> ALL ('{%s}')"
+                     " AND txid_status(id) = 'committed') FROM txid_current() x",
+                     commits->count > 0 ? commits->own[commits->count - 1] : (uint64_t)INT64_MAX, own);
+}
+
+void test_commits_take(struct test_commits *commits, const PGresult *rows, int64_t *committed_at_us)
+{
+    int64_t asked_at_us = commits->asked_at_us;
+
+    commits->asked_at_us = 0;
+    if (!rows || PQntuples(rows) != 1 || PQnfields(rows) != 3)
+        return;
+    uint64_t other = strtoull(PQgetvalue(rows, 0, 2), NULL, 10);
+    if (other > commits->newest_other && commits->count > 0) {
+        commits->newest_other = other;
+        *committed_at_us = commits->known_at_us;
+    }
+    commits->known_at_us = asked_at_us;
+    if (commits->others_write)
+        return;
+    memmove(&commits->own[1], &commits->own[0], sizeof commits->own - sizeof commits->own[0]);
+    commits->own[0] = strtoull(PQgetvalue(rows, 0, 1), NULL, 10);
+    commits->count += commits->count < TEST_COMMITS_KEPT;
+}
+
+void test_commits_beside(struct test_commits *commits, bool writes)
+{
+    commits->others_write = writes;
+    commits->count = 0;
+}

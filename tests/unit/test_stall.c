@@ -1,0 +1,217 @@
+/* test_stall.c - a primary that is slow, or whose clients commit, is left alone. One that makes no progress is not. */
+#include "base/disk_counters.h"
+#include "core/leader/flaps.h"
+#include "core/log/proposal.h"
+#include "core/node/memory.h"
+#include "node_views.h"
+
+#define LIMIT (20 * SECOND)
+
+static struct cluster cluster;
+static struct node_view view;
+static struct node_plan plan;
+static struct report standby;
+static int64_t now_us;
+
+/* What happens in each second. */
+enum { NOTHING, CLIENTS_COMMIT = 1, DISK_WORKS = 2, WAL_FLOWS = 4 };
+
+static void serve(void)
+{
+    active(&cluster);
+    choose_view(0, &cluster, A, &view);
+    now_us = NOW;
+    view.pg.state = PG_PRIMARY;
+    view.pg.timeline = cluster.primary.timeline;
+    view.pg.answered_at_us = NOW;
+    view.primary_since_us = NOW - 60 * SECOND;
+    view.directory = agreed_directory(A);
+    view.lease.token = cluster.token;
+    view.guard_alive = true;
+    view.guard_mode = WISH_PRIMARY;
+    view.pg.conf_present = view.pg.conf_loaded = true;
+    sync_set_conf(&cluster, A, &view.pg.conf);
+    view.pg.conf.token = cluster.token;
+    view.sync.settled = view.sync.version = cluster.requirement_version;
+    standby = (struct report){ .node_id = B, .pg_state = PG_STANDBY, .upstream = A, .end = view.pg.end };
+    standby.following = standby.receiver_streaming = true;
+    view.reports[1] = &standby;
+}
+
+/* Returns whether the primary has asked in this time for anything that ends its sessions. */
+static bool pass(int64_t duration_us, unsigned each_second)
+{
+    bool ends = false;
+
+    for (int64_t end_us = now_us + duration_us; now_us < end_us;) {
+        view.pg.committed_at_us = each_second & CLIENTS_COMMIT ? now_us : view.pg.committed_at_us;
+        now_us += SECOND;
+        view.pg.got_on_at_us = each_second & DISK_WORKS ? now_us : view.pg.got_on_at_us;
+        standby.end.at += each_second & WAL_FLOWS ? 100 : 0;
+        view.lease.end_us = view.guard_kill_at_us = now_us + 4 * SECOND;
+        service_observe(&view, &cluster, now_us);
+        node_decide(&cluster, &view, now_us, &plan);
+        ends = ends || plan.trouble != TROUBLE_NONE || plan.asks != 0 || plan.restart;
+    }
+    return ends;
+}
+
+static void a_stall_has_its_own_limit(void)
+{
+    serve();
+    view.pg.hung = true;
+    CU_ASSERT_FALSE(pass(LIMIT, NOTHING));
+    CU_ASSERT(plan.healthy && view.service.report.hindered == HINDERED(STALL));
+    CU_ASSERT(pass(SECOND, NOTHING) && plan.trouble == TROUBLE_HUNG);
+}
+
+static void a_slow_server_is_not_replaced(void)
+{
+    for (unsigned sign = DISK_WORKS; sign <= WAL_FLOWS; sign *= 2) {
+        serve();
+        view.pg.hung = true;
+        CU_ASSERT_FALSE(pass(10 * LIMIT, sign));
+        CU_ASSERT_FALSE(pass(LIMIT, NOTHING));
+        CU_ASSERT_TRUE(pass(SECOND, NOTHING));
+    }
+}
+
+static void a_postmaster_that_stands_is_a_stall(void)
+{
+    serve();
+    view.pg.hung = true;
+    view.pg.stands_since_us = NOW;
+    CU_ASSERT_FALSE(pass(LIMIT, WAL_FLOWS | CLIENTS_COMMIT));
+    CU_ASSERT_TRUE(pass(SECOND, WAL_FLOWS | CLIENTS_COMMIT));
+}
+
+static void the_daemons_own_absence_proves_nothing(void)
+{
+    serve();
+    view.pg.hung = true;
+    (void)pass(SECOND, NOTHING);
+    now_us += 2 * LIMIT;
+    CU_ASSERT_FALSE(pass(3 * SECOND, NOTHING));
+    CU_ASSERT_TRUE(pass(SECOND, NOTHING));
+}
+
+static void bring(enum hindrance kind, enum login login)
+{
+    if (kind == HINDRANCE_NETWORK)
+        view.listening = (struct listening_memory){ .last = LISTENING_NOT, .since_us = now_us };
+    else if (login == LOGIN_WORKS)
+        service_tell(&view.service, kind, "a fault");
+    view.pg.login = login;
+}
+
+static void nothing_ends_sessions_that_commit(void)
+{
+    static const struct {
+        enum hindrance kind;
+        enum login login;
+        bool while_they_commit, afterwards;
+    } rows[] = {
+        { HINDRANCE_DISK, LOGIN_WORKS, false, true },        { HINDRANCE_NETWORK, LOGIN_WORKS, false, true },
+        { HINDRANCE_SESSION, LOGIN_LACKS, false, true },     { HINDRANCE_SESSION, LOGIN_BROKEN, false, true },
+        { HINDRANCE_SESSION, LOGIN_NO_SHARED, true, true },  { HINDRANCE_LOGIN, LOGIN_NO_FORK, false, false },
+        { HINDRANCE_LOGIN, LOGIN_USED_UP, false, false },    { HINDRANCE_ADDRESS, LOGIN_WORKS, false, true },
+        { HINDRANCE_CERTIFICATE, LOGIN_WORKS, false, true }, { HINDRANCE_TABLESPACE, LOGIN_WORKS, false, true },
+        { HINDRANCE_OWN_FILES, LOGIN_WORKS, false, false },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        serve();
+        (void)pass(SECOND, CLIENTS_COMMIT);
+        bring(rows[i].kind, rows[i].login);
+        CU_ASSERT_EQUAL(pass(5 * LIMIT, CLIENTS_COMMIT), rows[i].while_they_commit);
+        CU_ASSERT(view.service.report.hindered >> rows[i].kind & 1);
+        uint32_t hidden = view.service.report.hindered & ~view.service.report.spared & hindrances_with_harm(HARM_ALL);
+        CU_ASSERT_EQUAL(hidden >> rows[i].kind & 1, rows[i].while_they_commit);
+        CU_ASSERT_EQUAL(pass(LIMIT + SECOND, NOTHING), rows[i].afterwards);
+    }
+}
+
+static void a_switchover_by_hand_is_not_undone(void)
+{
+    for (int by_hand = 0; by_hand < 2; by_hand++) {
+        serve();
+        cluster.records[cluster.record_count++ % RECORDS_MAX] =
+            (struct record){ .kind = RECORD_STANDBY_SWITCHOVER, .node_id = A, .former_primary = B };
+        view.service.unchosen = !by_hand;
+        view.primary_since_us = NOW;
+        bring(HINDRANCE_ADDRESS, LOGIN_WORKS);
+        CU_ASSERT_EQUAL(pass(5 * LIMIT, NOTHING), !by_hand);
+        bring(HINDRANCE_TABLESPACE, LOGIN_WORKS);
+        CU_ASSERT_TRUE(pass(2 * LIMIT, NOTHING));
+    }
+}
+
+/* The primary is at `end`, and its walsender shows `flushed`. */
+static bool is_on_probation(struct flaps *flaps, int64_t after_us, bool replies, uint64_t flushed, uint64_t end)
+{
+    static struct report primary;
+
+    now_us += after_us;
+    primary = (struct report){ .pg_state = PG_PRIMARY, .token = cluster.token, .end = { end }, .walsender_count = 1 };
+    primary.walsenders[0].node_id = B;
+    primary.walsenders[0].streaming = replies;
+    primary.walsenders[0].hangs = !replies;
+    primary.walsenders[0].flushed.at = flushed;
+    return flaps_observe(flaps, &cluster, cluster_member(&cluster, B), &primary, now_us);
+}
+
+static void a_standby_that_flaps_proves_itself(void)
+{
+    struct flaps flaps = { 0 };
+
+    serve();
+    CU_ASSERT_FALSE(is_on_probation(&flaps, 0, true, 50, 100));
+    (void)is_on_probation(&flaps, SECOND, false, 100, 200);
+    CU_ASSERT_TRUE(is_on_probation(&flaps, 8 * SECOND, true, 100, 300));
+    CU_ASSERT_FALSE(is_on_probation(&flaps, SECOND, true, 300, 400));
+    (void)is_on_probation(&flaps, 5 * SECOND, false, 400, 500);
+    CU_ASSERT_TRUE(is_on_probation(&flaps, 8 * SECOND, true, 600, 600));
+    CU_ASSERT_TRUE(is_on_probation(&flaps, 9 * SECOND, true, 700, 700));
+    CU_ASSERT_FALSE(is_on_probation(&flaps, SECOND, true, 800, 800));
+    CU_ASSERT_FALSE(is_on_probation(&flaps, 60 * SECOND, true, 900, 900));
+    (void)is_on_probation(&flaps, SECOND, false, 900, 1000);
+    CU_ASSERT_FALSE(is_on_probation(&flaps, SECOND, true, 1000, 1000));
+}
+
+static void counters_tell_a_slow_disk_from_one_that_hangs(void)
+{
+    struct disk_counters counters = { 0 };
+
+    CU_ASSERT_FALSE(disk_counters_take(&counters, "1 0 8 1  100 0 1000 9  4 500 9", SECOND));
+    CU_ASSERT_TRUE(disk_counters_take(&counters, "1 0 8 1  102 0 3000 9  4 510 9", 2 * SECOND));
+    CU_ASSERT_FALSE(disk_counters_take(&counters, "9 0 80 1  102 0 3000 9  4 1510 9", 3 * SECOND)); /* only busy */
+    CU_ASSERT_FALSE(disk_counters_take(&counters, "9 0 80 1  103 0 3008 9  0 1512 9", 4 * SECOND)); /* a log */
+    CU_ASSERT_TRUE(disk_counters_take(&counters, "9 0 80 1  104 0 3016 9  9 2500 9", 5 * SECOND));
+}
+
+static void an_older_format_has_only_the_default_limit(void)
+{
+    serve();
+    struct command command = agreed_by(&cluster, A, COMMAND_POLICY);
+    command.policy.policy = cluster.policy;
+    command.format = cluster.format = 3;
+    CU_ASSERT_EQUAL(proposal_check_format(&cluster, &command, NULL), 0);
+    command.policy.policy.stall_timeout_ms = 5000;
+    CU_ASSERT_EQUAL(proposal_check_format(&cluster, &command, NULL), -(int)ERR_REFUSED);
+    cluster.format = 4;
+    CU_ASSERT_EQUAL(proposal_check_format(&cluster, &command, NULL), 0);
+}
+
+static const struct unit_test tests[] = {
+    { "a stall has its own limit", a_stall_has_its_own_limit },
+    { "a slow server is not replaced", a_slow_server_is_not_replaced },
+    { "a postmaster that stands is a stall", a_postmaster_that_stands_is_a_stall },
+    { "the daemon's own absence proves nothing", the_daemons_own_absence_proves_nothing },
+    { "nothing ends sessions that commit", nothing_ends_sessions_that_commit },
+    { "a switchover by hand is not undone", a_switchover_by_hand_is_not_undone },
+    { "a standby that flaps proves itself", a_standby_that_flaps_proves_itself },
+    { "counters tell a slow disk from one that hangs", counters_tell_a_slow_disk_from_one_that_hangs },
+    { "an older format has only the default limit", an_older_format_has_only_the_default_limit },
+};
+
+const struct unit_suite suite_stall = UNIT_SUITE("stall", tests);
