@@ -18,6 +18,7 @@
 
 #define MS INT64_C(1000)
 #define COMMIT_KEPT_MS (3600 * MS) /* a commit that returns after all shows that the server works again */
+#define LATE_US (400 * MS)
 #define LOCK_NOT_AVAILABLE "55P03"
 #define LIMIT_EXCEEDED "54000"
 
@@ -39,6 +40,11 @@ void health_judge(struct probe *probe)
     if (status->hung && !hung)
         status->problem[0] = '\0';
     status->hung = hung;
+    /* A look needs an earlier one to compare with, so they begin while a commit is only late. */
+    bool late = probe->commit_since_us != 0 && clock_boot_us() - probe->commit_since_us >= LATE_US;
+    if (probe->postmaster.pid)
+        progress_look(&probe->progress, probe->config->data_directory, probe->postmaster.pid, hung || late,
+                      clock_boot_us());
     status->got_on_at_us = probe->progress.got_on_at_us;
     status->stands_since_us = probe->greeting_failed ? probe->progress.postmaster_ran_at_us : 0;
     if (hung)
@@ -163,9 +169,9 @@ unsigned health_watch(struct probe *probe, int64_t now_us, unsigned every_ms)
     else
         disk_wait_look(&probe->disk_wait, probe->postmaster.pid, now_us);
     bool hung = probe->status.hung;
-    bool looked = progress_look(&probe->progress, probe->config->data_directory, probe->postmaster.pid, hung, now_us);
+    int64_t looked_at_us = probe->progress.looked_at_us;
     health_judge(probe);
-    if (looked || probe->status.hung != hung)
+    if (probe->status.hung != hung || (hung && probe->progress.looked_at_us != looked_at_us))
         pg_status_report(probe);
     if (probe->commit_since_us == 0)
         return every_ms;

@@ -61,7 +61,7 @@ static struct server_census progress_count(struct progress *progress, pid_t post
     return census;
 }
 
-bool progress_look(struct progress *progress, const char *data_directory, pid_t postmaster, bool hung, int64_t now_us)
+void progress_look(struct progress *progress, const char *data_directory, pid_t postmaster, bool late, int64_t now_us)
 {
     struct process_state state = { 0 };
     struct stat wal;
@@ -69,14 +69,14 @@ bool progress_look(struct progress *progress, const char *data_directory, pid_t 
     if (progress->postmaster_ran_at_us == 0)
         progress->postmaster_ran_at_us = now_us;
     /* Once, while the disk still answers. */
-    if (!hung && progress->wal_device == 0 && stat(path_of("%s/pg_wal", data_directory).text, &wal) == 0)
+    if (!late && progress->wal_device == 0 && stat(path_of("%s/pg_wal", data_directory).text, &wal) == 0)
         progress->wal_device = wal.st_dev;
-    if (!hung) {
+    if (!late) {
         progress->counters.at_us = 0;
         progress->checkpointer_sleeps = progress->postmaster_sleeps = 0;
     }
-    if (!hung || now_us - progress->looked_at_us < LOOK_EVERY_US)
-        return false;
+    if (!late || now_us - progress->looked_at_us < LOOK_EVERY_US)
+        return;
     progress->looked_at_us = now_us;
     struct path process = path_of("/proc/%d", (int)postmaster);
     struct server_census census = progress_count(progress, postmaster);
@@ -88,5 +88,4 @@ bool progress_look(struct progress *progress, const char *data_directory, pid_t 
         (disk_works && progress_waits_for_disk(process.text, &state)))
         progress->postmaster_ran_at_us = now_us;
     progress->postmaster_sleeps = state.sleeps;
-    return true;
 }

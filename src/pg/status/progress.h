@@ -20,7 +20,7 @@ struct progress {
     uint64_t postmaster_sleeps;   /* at the last look; 0: there was none */
 };
 
-/* Call it often. It looks at a hung server twice a second, and returns true then. */
-bool progress_look(struct progress *progress, const char *data_directory, pid_t postmaster, bool hung, int64_t now_us);
+/* Call it often. It looks at a server that is late twice a second. */
+void progress_look(struct progress *progress, const char *data_directory, pid_t postmaster, bool late, int64_t now_us);
 
 #endif

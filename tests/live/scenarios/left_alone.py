@@ -10,6 +10,7 @@ from disturbances import (Bystander, Disk, Pool, ProcessLimit, RunDirectories, c
                           hold_temporary_file, unplug, use_up_locks)
 from scenarios.directories import SmallDisks, fill, trial_on
 from scenarios.host_faults import named
+from scenarios.logical import LogicalCluster
 from scenarios.new_clients import HTTP, SHOWN_S, primary_check, set_parameter
 from scenarios.routes import VIRTUAL
 from scenarios.virtual_address import reload_with, start_holder
@@ -21,7 +22,7 @@ OWN_DISKS = "its nodes get file systems of their own"
 NO_LOGINS = "no client can log in for a long time"
 STALL_S = 6
 MOVES_S = 10    # longer than a fault takes to begin a handover, with STALL_S
-LOGIN_S = 5
+LOGIN_S = 5     # longer than the failure_timeout of its scenario
 WAIT_US = 700_000
 
 
@@ -61,7 +62,7 @@ def stalls_are_no_deaths(stage, note):
             says(trial, "the primary stalls")
             disk.thaw()
 
-        cluster.config_set("stall_timeout", "2s")
+        cluster.config_set("stall_timeout", "3s")
         with left_alone(trial), Session(trial.primary, timeout_s=SETTLE_S) as session:
             dirty_pages(trial.primary, 40)
             disk.throttle(4)
@@ -98,6 +99,7 @@ def clients_use_up_the_host(trial):
         is_offered(trial, 15)
         named(trial.cluster, primary, "have used up locks")
         release()
+        wait_for("the locks to be free", lambda: primary.sql("SELECT FROM live_rows LIMIT 1", "app") is not None, SHOWN_S)
     trial.begin_load()
 
 
@@ -168,7 +170,7 @@ def switchover_is_not_undone(trial):
 @scenario(durability=(), root=True, bare="each login takes seconds")
 def slow_logins(stage, note):
     """each login takes 5 s: after a failover, and after a boot of all hosts, one more failure is survivable"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug)
+    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, failure_timeout="4s", lease_ttl="5s")
     witness = cluster.witnesses[0]
 
     def recovers(primary):
@@ -203,13 +205,12 @@ def slow_logins(stage, note):
 @scenario(durability=(), root=True, bare=OWN_DISKS)
 def passing_files_cost_no_slot(stage, note):
     """a temporary file, and then another program's file, leave little room: a logical slot that is behind keeps its WAL"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug)
+    cluster = LogicalCluster(stage.new_place(), stage.build, debug=stage.debug)
     disks = SmallDisks(cluster.data_nodes, cluster.place.owner, "data", 400)
-    for node in cluster.data_nodes:
-        node.write_local_conf("wal_level = logical\nmax_wal_size = '32MB'\nmin_wal_size = '32MB'\n")
     with trial_on(cluster, note, disks) as trial:
         primary = trial.primary
         trial.load.stop()
+        set_parameter(primary, "max_wal_size = '32MB'\nmin_wal_size = '32MB'")
         primary.sql("SELECT pg_create_logical_replication_slot('capture', 'pgoutput')", "app")
         primary.pass_wal(96)
 
