@@ -17,10 +17,11 @@ import judges
 from drawn_cluster import DrawnCluster
 from place import Namespaces
 from play import Play
-from shell import Failure, write_file
+from shell import Failure, build_directory, run, write_file
 
 ROOM_BYTES = 16 << 30   # with less free room, a failed case keeps its logs only
 CASE_S = 900
+HELPERS = ("writer", "disk.so")     # of the tests: always those of this tree
 
 
 def processor_s(place):
@@ -43,8 +44,8 @@ class Bench:
         self.directory = tempfile.mkdtemp(prefix="raftmgr-bench-")
         os.mkdir(os.path.join(self.directory, "bin"))
         digest = hashlib.sha256()
-        for pattern in ("raftmgrd", "rmctl", "raftmgr-guard", "raftmgr-worker", "raftmgr-fence-*", "writer", "disk.so"):
-            for path in sorted(glob.glob(os.path.join(build, "bin", pattern))):
+        for pattern in ("raftmgrd", "rmctl", "raftmgr-guard", "raftmgr-worker", "raftmgr-fence-*", *HELPERS):
+            for path in sorted(glob.glob(os.path.join(build_directory() if pattern in HELPERS else build, "bin", pattern))):
                 with open(shutil.copy2(path, os.path.join(self.directory, "bin")), "rb") as file:
                     digest.update(file.read())
         self.programs = digest.hexdigest()[:8]
@@ -84,6 +85,7 @@ class Bench:
             result["kept"] = place.directory
             thin_out(place.directory)
         return {**result, "outages": play.outages if play else [], "followed": play.followed if play else [],
+                "outcomes": play.outcomes if play else [], "periods": play.watch.judged if play else 0,
                 "seconds": round(time.monotonic() - begun, 1)}
 
     def start(self, case, take, **options):
@@ -118,10 +120,11 @@ class Bench:
 def thin_out(directory):
     large = ["bin", "client/backup-*"]
     if shutil.disk_usage(directory).free < ROOM_BYTES:
-        large += ["*/data*/base", "*/data*/pg_wal", "*/state/diverged", "backups/wal", "backups/streamed", "backups/repository"]
+        large += ["*/data*/base", "*/data*/pg_wal", "*/state/diverged", "backups/wal", "backups/streamed", "backups/repository",
+                  "backups/shelf", "*/pg.img"]
     for pattern in large:
         for path in glob.glob(os.path.join(directory, pattern)):
-            shutil.rmtree(path, ignore_errors=True)
+            run(["rm", "-rf", "--", path], check=False)
 
 
 def discard(result):

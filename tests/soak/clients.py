@@ -12,35 +12,42 @@ PAUSE_MS = {"none": 40, "trickle": 40, "heavy": 8}  # between two rows of a writ
 LIMIT_MS = 400      # for a writer's connection and answer
 SESSION_S = 3
 PREPARED_SERIAL = 20
+GENERATION = 30     # the serial of the first writer that follows the load
 DDL = ("CREATE TABLE IF NOT EXISTS scratch (id int)", "COPY scratch FROM PROGRAM 'seq 3000'", "CREATE INDEX ON scratch (id)",
        "VACUUM FULL bulk", "ALTER TABLE scratch ADD COLUMN IF NOT EXISTS more text DEFAULT 'x'", "TRUNCATE scratch",
        "VACUUM bulk", "DROP TABLE scratch")
 
 
 class Clients:
-    """With load = none, the writers rest except while the case wants to know whether a commit succeeds."""
+    """With load = none, the writers rest except while the case wants to know whether a commit succeeds.
 
-    def __init__(self, cluster):
+    serial: of the first writer. Later clients than those with serial 0 are slower, and do no chores.
+    """
+
+    def __init__(self, cluster, serial=0):
         case = cluster.case
         self.cluster = cluster
         self.idle = case["load"] == "none"
-        timing = {"pause_ms": PAUSE_MS[case["load"]], "limit_ms": LIMIT_MS}
-        self.main = Writer(cluster, 0, cluster.data_nodes, **timing)
-        self.writers = [self.main, *(Writer(cluster, node.number, [node], pinned=True, **timing) for node in cluster.data_nodes)]
+        timing = {"pause_ms": PAUSE_MS[case["load"]] * (5 if serial else 1), "limit_ms": LIMIT_MS}
+        self.main = Writer(cluster, serial, cluster.data_nodes, **timing)
+        self.writers = [self.main, *(Writer(cluster, serial + node.number, [node], pinned=True, **timing)
+                                     for node in cluster.data_nodes)]
         self.remote = [self.main]   # those that come through the network
         if cluster.pooler:
-            pooled = Client(cluster.client, "writer-pooled", 10)
-            pooled.start_writer({"pooler": cluster.pooler.conninfo}, "--pause-ms", "40", "--limit-ms", str(LIMIT_MS))
+            pooled = Client(cluster.client, f"writer-pooled-{serial}", serial + 10)
+            pooled.start_writer({"pooler": cluster.pooler.conninfo}, "--pause-ms", str(max(40, timing["pause_ms"])),
+                                "--limit-ms", str(LIMIT_MS))
             self.writers.append(pooled)
             self.remote.append(pooled)
-        self.prepared = []          # rows whose PREPARE TRANSACTION was acknowledged
+        self.prepared = []          # acknowledged rows of no writer: prepared transactions, and marks
         self.ending = threading.Event()
         chores = ((case["load"] == "heavy", self.update, 0.15, False),
                   (case["load.large_records"] == "yes", self.large_record, 1.5, False),
                   (case["load.ddl"] == "yes", self.ddl, 0.3, False),
                   (case["load.prepared"] == "yes", self.prepare, 0.2, False),
                   (case["load.long_queries"] == "yes", self.long_query, 0.2, True))
-        self.threads = [threading.Thread(target=self.repeat, args=chore, daemon=True) for wanted, *chore in chores if wanted]
+        self.threads = [threading.Thread(target=self.repeat, args=chore, daemon=True)
+                        for wanted, *chore in chores if wanted and not serial]
         for thread in self.threads:
             thread.start()
 
@@ -91,9 +98,13 @@ class Clients:
         if not session.warned:
             self.prepared.append(Row(number, sent_us, now_us(), "ok", session.node.name, "local", int(timeline, 16), "-"))
 
-    def rest(self):
-        for writer in self.writers if self.idle else ():
+    def hold_all(self):
+        for writer in self.writers:
             writer.process.send_signal(signal.SIGSTOP)
+
+    def rest(self):
+        if self.idle:
+            self.hold_all()
 
     def wake(self):
         for writer in self.writers:

@@ -4,12 +4,13 @@ import fnmatch
 import os
 import signal
 
+import changes
 import draws
 import judges
 import parameters
 from acks import wait_caught_up
 from cluster import bindirs
-from events import stop_for_now
+from disturbances import suspend
 from shell import Failure, now_us, run, wait_for
 
 CONTROLS = []
@@ -134,7 +135,7 @@ def promotion_held_up(play):
     """Neither status nor the case knows that the next primary's startup process stands still."""
     play.clients.main.wait_acks(5)
     play.happen(play.steps[0])
-    go_on, end_us = stop_for_now(play.cluster.node("n2").processes("startup")), now_us() + HELD_US
+    go_on, end_us = suspend(play.cluster.node("n2").processes("startup")), now_us() + HELD_US
     play.later(lambda: now_us() >= end_us, go_on)
     judges.outage(play, None)
     play.wait_writes()
@@ -146,6 +147,65 @@ def daemon_aborts(play):
     judges.daemons(play, None)
     play.cluster.node("w1").stop_daemon(signal.SIGABRT)
     complains(judges.daemons, "w1 has ended", play, None)
+
+
+@control("1.what=config-set", "2.what=config-set")
+def needless_failover(play):
+    """No step knows of the crash."""
+    play.happen(play.steps[0])
+    play.happen(play.steps[1])
+    judges.sessions(play, None)
+    if play.watch.judged != 1:
+        raise Failure("the first period was not judged")
+    old = play.cluster.primary()
+    old.kill_postmaster()
+    play.cluster.wait_primary(not_node=old)
+    play.make_whole()
+    complains(judges.sessions, "session, transaction, unlogged row", play, None)
+
+
+def lying(play, lie):
+    """The case's change. lie(the real rmctl, its words) stands in for each command."""
+    played(play)
+    change = changes.KINDS[play.cluster.case["change"]](play)
+    real = change.rmctl
+    change.rmctl = lambda *words, **options: lie(lambda *said: real(*said, **options), words)
+    return change
+
+
+@control("change=restore", "change.target=time", "change.mark=7")
+def restore_misses_its_target(play):
+    """The right target passes. Then rmctl gets an earlier one, and a later one, than the judge knows."""
+    played(play)
+    change = changes.Restore(play)
+    change.base = change.contents(change.primary)
+    play.clients = changes.Clients(play.cluster, changes.GENERATION)
+    early, right, late = (change.write_marks(1, 1, "time")[1] for _ in range(3))
+    change.mark()
+    change.archive.catch_up(change.primary)
+    complains(change.copy, "rows or tables that it lacks", right._replace(word=early.word))
+    change.copy(right)
+    complains(change.copy, "rows from after the target", right._replace(word=late.word))
+
+
+@control("change=restore", "change.then=cancel")
+def sound_archive_refused(play):
+    change = lying(play, lambda rmctl, words: rmctl(*words, "--timeline", "9"))
+    complains(change.run, "the archive is sound, but")
+
+
+@control("change=drill", "change.fault=lacks-one")
+def drill_hides_its_failure(play):
+    change = lying(play, lambda rmctl, words: rmctl(*words)._replace(status=0))
+    complains(change.run, "the archive's fault is lacks-one")
+
+
+@control("change=upgrade")
+def upgrade_loses_a_row(play):
+    def lose(rmctl, words):
+        play.cluster.primary().sql("DELETE FROM kept WHERE id = 1", database="app")
+        return rmctl(*words)
+    complains(lying(play, lose).run, "rows or tables that it lacks")
 
 
 @control(f"major={draws.NEWEST}")
@@ -172,9 +232,9 @@ def run_all(bench, jobs, pattern):
         name = " ".join([function.__name__.replace("_", "-"), *draws.text(case).split()[:1]])
         if not fnmatch.fnmatchcase(name, f"{pattern}*"):
             continue
-        if int(case["major"]) not in bindirs():
+        if int(case["major"]) not in bindirs() or case["change"] == "upgrade" and max(bindirs()) == int(case["major"]):
             verdicts.append("skipped")
-            print(f"{name:50} skipped left out: it needs 'make pg{case['major']}'")
+            print(f"{name:50} skipped left out: it needs 'make pg{18 if case['change'] == 'upgrade' else case['major']}'")
             continue
         bench.wait(jobs - 1)
         bench.start(case, lambda result, name=name: take(name, result), judge=lambda play, damage=function: damage(play) or {})

@@ -1,12 +1,15 @@
 """The cluster that a case has drawn."""
 
+import glob
 import os
 import shutil
 import tempfile
 
+import draws
 import parameters
 from backups import new_archive
-from cluster import REGISTER_S, Cluster, Node, bindir_of_major
+from cluster import REGISTER_S, Cluster, Node, bindir_of_major, bindirs
+from disturbances import Disk, RunDirectories
 from lived.certificates import Authority
 from scenarios.poolers import Pooler
 from session import Session
@@ -17,6 +20,7 @@ CREATE EXTENSION amcheck;
 CREATE TABLE bulk (id int PRIMARY KEY, turn int, filler text);
 INSERT INTO bulk SELECT n, 0, md5(n::text) FROM generate_series(1, 3000) n;
 CREATE INDEX ON bulk (turn);
+CREATE TABLE kept AS SELECT n AS id, md5(n::text) AS filler FROM generate_series(1, 1000) n;
 """
 FAILOVER_SLOTS_MAJOR = 17
 
@@ -27,6 +31,7 @@ class DrawnNode(Node):
     def __init__(self, *args):
         super().__init__(*args)
         self.daemons = []   # all that were started
+        self.disk = self.run_directories = self.limit = None    # for the disturbances that need them
 
     def start_daemon(self):
         super().start_daemon()
@@ -39,6 +44,12 @@ class DrawnNode(Node):
     def sql(self, query, database="repmgr", timeout_s=10):
         with Session(self, database, timeout_s) as session:
             return session.sql(query)
+
+    def copies(self):
+        """Data directories beside its own that raftmgr has not set aside for the operator."""
+        found = [os.path.dirname(os.path.dirname(path)) for pattern in ("*", ".*", "*/*", "*/.*", ".*/*", "state/change/*")
+                 for path in glob.glob(self.host.path(pattern, "global", "pg_control"))]
+        return sorted(path for path in set(found) if path != self.data and ".old-" not in path)
 
     def processes(self, program):
         """The children of the postmaster by their title. PostgreSQL sets it also with update_process_title = off."""
@@ -66,6 +77,13 @@ class DrawnCluster(Cluster):
         self.template = os.path.join(templates, f"{self.major}-{case['segment_mb']}-{case['checksums']}")
         self.operators_conf = ""    # postgresql.conf as the operator's tool has it
         self.pooler = None
+        self.majors = sorted(bindirs()) if case["change"] == "upgrade" else [self.major]    # that it may meet
+        self.limits_s = {} if case["stall_timeout"] == "default" else {"stall_timeout": int(case["stall_timeout"][:-1])}
+        whats = {step["what"] for step in draws.steps(case)}
+        for node in self.data_nodes if whats & set(draws.ON_DISKS) else ():
+            node.disk = Disk(node, with_state=case["state_on_disk"] == "yes")
+        for node in self.nodes if "run-full" in whats else ():
+            node.run_directories = RunDirectories(node)
         self.archive = new_archive(self)
         if case["tablespace"] == "yes":
             for node in self.data_nodes:
@@ -84,6 +102,7 @@ class DrawnCluster(Cluster):
     def make_template(self, node):
         super().initdb(node, self.case["checksums"] == "yes")
         node.sql(SCHEMA, database="app")
+        node.sql("VACUUM (FREEZE, ANALYZE) kept", database="app")   # no WAL touches it afterwards
         node.sql("".join(f"ALTER ROLE {role} SET {name} = '{value}';" for name, value in parameters.NOT_FOR_CLIENTS.items()
                          if self.major >= parameters.DRAWN[name][0] for role in ("postgres", "writer")))
         node.pg_ctl("-m", "fast", "stop")
@@ -127,6 +146,8 @@ class DrawnCluster(Cluster):
     def found(self):
         super().found()
         primary = self.primary()
+        if self.limits_s:
+            self.config_set("stall_timeout", self.case["stall_timeout"])
         if self.case["slot"] == "physical":
             primary.sql("SELECT pg_create_physical_replication_slot('other', true)")
         elif self.case["slot"] == "logical":
@@ -135,3 +156,14 @@ class DrawnCluster(Cluster):
         self.archive.begin(primary)
         if self.case["pooler"] == "yes":
             self.pooler = Pooler(self)
+
+    def lose_all_data(self):
+        """The hosts boot without their data directories and tablespaces."""
+        for node in self.data_nodes:
+            node.host.freeze()
+        for node in self.data_nodes:
+            node.host.kill()
+        for node in self.data_nodes:
+            for path in (node.data, *glob.glob(os.path.join(node.space, "*"))):
+                shutil.rmtree(path)
+            node.boot()

@@ -35,6 +35,8 @@ INSTALLATION = {
     "pooler": chance(0.15),
     "slot": {"none": 4, "physical": 1, "logical": 1},
     "tablespace": chance(0.25),
+    "stall_timeout": {"default": 2, "2s": 1},   # so that a stall of a step can outlast it
+    "state_on_disk": chance(0.5),               # the state directory freezes and slows down with the data
 }
 LOAD = {
     "load": {"trickle": 3, "none": 2, "heavy": 1},
@@ -50,6 +52,11 @@ EVENTS = {
     "switchover": 7, "restart": 3, "restart-all": 1, "reinit": 1, "sessions-ended": 2,
     "config-tool": 10, "alter-system": 4, "config-set": 2,
 }
+DISTURBANCES = {
+    "bulk-load": 3, "slow-checkpoint": 3, "disk-frozen": 6, "processes-used-up": 3, "locks-used-up": 3, "run-full": 3,
+    "temporary-file": 2, "host-pauses": 4, "network-away": 4, "majority-away": 1, "standby-flaps": 3,
+}
+ON_DISKS = ("bulk-load", "slow-checkpoint", "disk-frozen", "temporary-file")
 STEP = {
     "who": {"primary": 14, "standby": 4, "leader": 1, "last": 1},
     "which": {"0": 1, "1": 1, "2": 1},          # of the standbys, for `who` and `hold`
@@ -62,22 +69,56 @@ STEP = {
     "lag": chance(0.4),                         # the primary sends no WAL for a moment before the event
     "statement": {"reset-all": 1, "primary_conninfo": 1, "restart_after_crash": 1, "synchronous_standby_names": 1},
 }
-STEP_CHANCES = (1, 1, 0.8, 0.4, 0.15)
+# After the steps.
+CHANGE = {
+    "change": {"none": 17, "restore": 1.6, "drill": 0.8, "upgrade": 0.6},
+    "change.fault": {"sound": 5, "slow": 5, "stuck": 2, "lacks-one": 1, "lacks-nine": 1, "unreadable": 2, "cut-short": 1,
+                     "garbled": 1, "backup-garbled": 1, "backup-cut-short": 1, "stray-timeline": 3, "foreign-backup": 1,
+                     "foreign-segment": 1},
+    "change.on": {"primary": 1, "standby": 1},
+    "change.backups": {"1": 2, "2": 1},         # the second one is from after the steps
+    "change.format": {"plain": 2, "tar": 1},
+    "change.target": {"latest": 4, "time": 3, "lsn": 1, "name": 1},
+    "change.mark": {"12": 2, "7": 2, "1": 1},   # the target lies behind this one of twelve rows
+    "change.disaster": chance(0.35),            # all nodes have lost their data
+    "change.then": {"commit": 3, "cancel": 1, "undo": 3},
+    "change.amcheck": chance(0.3),
+    "change.to": {"next": 1, "newest": 1},
+}
+UNUSED_BY = {
+    "none": tuple(CHANGE),
+    "restore": ("change.amcheck", "change.to"),
+    "drill": ("change.target", "change.mark", "change.disaster", "change.then", "change.to"),
+    "upgrade": ("change.backups", "change.format", "change.target", "change.mark", "change.disaster", "change.amcheck"),
+}
+BACKUP_NEWEST = 18          # no pgBackRest of `make pg18` knows a later version
 
 
-def all_draws():
+def all_draws(step_chances, events, more=None):
     """The weights of the values, by the name of the draw."""
-    draws = {**INSTALLATION, **LOAD}
+    draws = {**INSTALLATION, **LOAD, **CHANGE}
     for name, (_, *values) in parameters.DRAWN.items():
         draws[f"pg.{name}"] = {"default": 1 - PARAMETER_CHANGES, **{value: PARAMETER_CHANGES / len(values) for value in values}}
-    for number, happens in zip(range(1, STEPS + 1), STEP_CHANCES):
-        draws[f"{number}.what"] = {"nothing": (1 - happens) * sum(EVENTS.values()),
-                                   **{event: weight * happens for event, weight in EVENTS.items()}}
+    for number, happens in zip(range(1, STEPS + 1), step_chances):
+        draws[f"{number}.what"] = {"nothing": (1 - happens) * sum(events.values()),
+                                   **{event: weight * happens for event, weight in events.items()}}
         draws.update({f"{number}.{name}": weights for name, weights in STEP.items()})
-    return draws
+    return {**draws, **(more or {})}
 
 
-DRAWS = all_draws()
+DRAWS = all_draws((1, 1, 0.8, 0.4, 0.15), {**EVENTS, **DISTURBANCES})
+NO_CHANGE = {"change": {"none": 1}}
+# What --kind chooses.
+KINDS = {
+    "all": DRAWS,
+    "plain": {**DRAWS, **NO_CHANGE},
+    "disturbances": all_draws((1, 1, 0.5, 0, 0), {**DISTURBANCES, "daemon-stalls": 4, "daemon-killed": 4, "disk-hangs": 2}, {
+        **NO_CHANGE, "stall_timeout": {"default": 1}, "module": {"on": 5, "off": 1}, "adopted": chance(0.1),
+        **{f"{number}.when": {"whole": 1} for number in range(1, STEPS + 1)}}),
+    "changes": all_draws((0.7, 0.3, 0, 0, 0), {**EVENTS, **{name: 2 * weight for name, weight in DISTURBANCES.items()}}, {
+        "change": {name: weight for name, weight in CHANGE["change"].items() if name != "none"},
+        "nodes": {"2": 3, "3": 1}, "load": {"trickle": 6, "none": 5, "heavy": 1}}),
+}
 PLAIN = {name: next(iter(weights)) for name, weights in DRAWS.items()}
 
 
@@ -108,7 +149,9 @@ def fit(values):
         case.update({name: PLAIN[name] for name in names})
     major = int(case["major"])
     plain(*(f"pg.{name}" for name, (since, *_) in parameters.DRAWN.items() if major < since))
-    if case["archive"] == "pgbackrest" and major > 18:      # no pgBackRest of `make pg18` knows it
+    fit_change(case, plain)
+    fit_disturbances(case, plain)
+    if case["archive"] == "pgbackrest" and major + (case["change"] == "upgrade") > BACKUP_NEWEST:
         case["archive"] = "script"
     if case["archive"] in ("none", "streamed"):
         plain("archive_set_by", "restore_command")
@@ -125,15 +168,68 @@ def fit(values):
     first = True
     for number in range(1, STEPS + 1):
         plain(*(f"{number}.{name}" for name in unused(step_of(case, number), first)))
-        first = first and case[f"{number}.what"] == "nothing"
+        if (what := case[f"{number}.what"]) != "nothing":
+            first = what in DISTURBANCES
     return case
 
 
+def fit_change(case, plain):
+    change, fault = case["change"], case["change.fault"]
+    plain(*UNUSED_BY[change])
+    if change == "none":
+        return
+    if case["segment_mb"] == "16":                          # it fills dozens of them
+        plain("segment_mb")
+    if change == "upgrade":                                 # it reads no backup, and only the newest WAL
+        fault = fault if fault in ("sound", "stuck", "stray-timeline") else "slow"
+        case["change.then"] = "undo" if case["change.then"] == "undo" and fault != "stray-timeline" else "commit"
+    if case["archive"] in ("none", "streamed") and (change, fault, case["change.then"]) != ("upgrade", "sound", "commit"):
+        case["archive"] = "script"
+    if case["archive"] == "pgbackrest":                     # it keeps systems apart, and has a format of its own
+        fault = "stray-timeline" if fault.startswith("foreign-") else fault
+        plain("change.format")
+    elif case["tablespace"] == "yes" and change != "upgrade":
+        case["change.format"] = "tar"
+    if case["change.disaster"] == "yes":
+        fault = "unreadable" if fault in ("slow", "stuck") else fault   # WAL that waits is gone with the data
+        case["archive_set_by"] = "rmctl" if case["archive"] == "pgbackrest" else case["archive_set_by"]
+        plain("change.then")
+    if case["change.target"] == "latest":
+        plain("change.mark")
+    case["change.fault"] = fault
+
+
+def fit_disturbances(case, plain):
+    whats = {step["what"] for step in steps(case)}
+    if not whats & set(ON_DISKS):
+        plain("state_on_disk")
+    if whats & set(DISTURBANCES) or not whats & {"disk-hangs", "daemon-stalls", "daemon-killed"}:
+        plain("stall_timeout")
+    if "temporary-file" in whats:                           # nothing else may fill the little room that is left
+        case.update({"pg.max_wal_size": "32MB", "segment_mb": "4"})
+        plain("load", "load.large_records", "load.ddl", "pg.wal_keep_size", "pg.min_wal_size")
+    for step in steps(case):
+        name = f"{step['number']}.lasts_ms"
+        if step["what"] in ("network-away", "majority-away") and case["module"] == "off" and case[name] == "long":
+            case[name] = "3000"                             # the lease has ended by then
+
+
+def new_major(case, majors):
+    """The version to which a case upgrades, of those that are here."""
+    later = [major for major in majors if major > int(case["major"])]
+    known = [major for major in later if major <= BACKUP_NEWEST or case["archive"] != "pgbackrest"]
+    return known[0 if case["change.to"] == "next" else -1]
+
+
 def unused(step, first):
-    """The draws of a step that have no effect."""
+    """The draws of a step that have no effect. first: the step before leaves no cue."""
     what = step["what"]
     if what == "nothing":
         return list(STEP)
+    if what in DISTURBANCES:
+        used = ["after_ms", "tool"] + ["lasts_ms"] * (what not in ("bulk-load", "slow-checkpoint"))
+        used += ["who", "which"] * (what in ("disk-frozen", "run-full", "host-pauses") and step["who"] in ("standby", "leader"))
+        return [name for name in STEP if name not in used + ["which"] * (what == "standby-flaps")]
     names = ["when"] if first else []
     if what != "alter-system":
         names.append("statement")
@@ -171,5 +267,7 @@ def text(case):
 def brief(case):
     """One line for people."""
     events = " ".join(("; " if step["when"] == "whole" else f"-{step['when']}-> ") + step["what"] for step in steps(case))
+    if case["change"] != "none":
+        events += f"; {case['change']}{' after a disaster' * (case['change.disaster'] == 'yes')}, {case['change.fault']}"
     return (f"pg{case['major']} {case['nodes']}{'+w' if case['witness'] == 'yes' else ''} {case['durability']}, "
             f"archive {case['archive']}, load {case['load']}{events.replace(' ;', ';')}")

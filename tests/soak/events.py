@@ -7,6 +7,7 @@ import contextlib
 import os
 import signal
 
+from disturbances import suspend
 from place import send
 from session import Session
 from shell import Failure, now_us, wait_for
@@ -21,10 +22,13 @@ STATEMENTS = {"reset-all": "RESET ALL", "primary_conninfo": "SET primary_conninf
               "synchronous_standby_names": "SET synchronous_standby_names = ''"}
 
 
-def event(estimate=None, planned=False):
-    """estimate: the key of status that covers this event on the primary. planned: it may lose nothing, also with async."""
+def event(estimate=None, planned=False, harm=None):
+    """estimate: the key of status that covers this event on the primary. harm: its kind, as in excuses.py.
+
+    planned: it is no failure, so it may lose nothing, also with async.
+    """
     def register(function):
-        function.estimate, function.planned = estimate, planned
+        function.estimate, function.planned, function.harm = estimate, planned, harm
         EVENTS[function.__name__.replace("_", "-")] = function
         return function
     return register
@@ -33,11 +37,6 @@ def event(estimate=None, planned=False):
 def signal_all(pids, number):
     for pid in filter(None, pids):
         send(pid, number)
-
-
-def stop_for_now(pids):
-    signal_all(pids, signal.SIGSTOP)
-    return lambda: signal_all(pids, signal.SIGCONT)
 
 
 def revive(node):
@@ -58,29 +57,29 @@ def operate(node, *words):
 
 # --- deaths ---
 
-@event(estimate="crash_failover_ms")
+@event(estimate="crash_failover_ms", harm="end")
 def crash(_play, node, _step):
     signal_all([node.postmaster(), *node.postgres_pids()], signal.SIGKILL)
 
 
-@event(estimate="crash_failover_ms")
+@event(estimate="crash_failover_ms", harm="end")
 def backend_killed(_play, node, _step):
     """As the kernel does when memory is short."""
     signal_all(node.processes("checkpointer"), signal.SIGKILL)
 
 
-@event()
+@event(harm="end")
 def stopped_by_hand(_play, node, _step):
     signal_all([node.postmaster()], signal.SIGINT)
 
 
-@event(estimate="host_failover_ms")
+@event(estimate="host_failover_ms", harm="end")
 def power_cut(_play, node, _step):
     node.host.kill()
     return lambda: revive(node)
 
 
-@event()
+@event(harm="end")
 def blackout(play, _node, _step):
     for node in play.cluster.nodes:
         node.host.freeze()
@@ -89,14 +88,14 @@ def blackout(play, _node, _step):
     return lambda: [revive(node) for node in play.cluster.nodes]
 
 
-@event()
+@event(harm="daemon")
 def daemon_killed(_play, node, _step):
     if node.daemon_runs():
         node.daemon.kill()
     return lambda: revive(node)
 
 
-@event()
+@event(harm="restart")
 def daemon_restarted(play, node, _step):
     if node.daemon_runs():
         daemon = node.daemon
@@ -107,26 +106,26 @@ def daemon_restarted(play, node, _step):
 
 # --- the network ---
 
-@event(estimate="host_failover_ms")
+@event(estimate="host_failover_ms", harm="silence")
 def cable(_play, node, _step):
     node.host.link(False)
     return lambda: node.host.link(True)
 
 
-@event(estimate="host_failover_ms")
+@event(estimate="host_failover_ms", harm="silence")
 def partition(play, node, _step):
     """Clients still reach the node."""
     node.host.cut([other.host for other in play.cluster.others(node)])
     return node.host.heal
 
 
-@event()
+@event(harm="silence")
 def deaf(play, node, _step):
     node.host.cut([other.host for other in play.cluster.others(node)], outbound=False)
     return node.host.heal
 
 
-@event()
+@event(harm="link")
 def replication_cut(play, node, step):
     """Only two hosts do not reach each other."""
     others = [other for other in play.cluster.data_nodes if other is not node]
@@ -136,42 +135,42 @@ def replication_cut(play, node, step):
 
 # --- stalls ---
 
-@event(estimate="host_failover_ms")
+@event(estimate="host_failover_ms", harm="silence")
 def freeze(play, node, _step):
     node.host.freeze()
     return lambda: play.thaws.append((node.name, node.host.thaw()))
 
 
-@event()
+@event(harm="stall")
 def disk_hangs(_play, node, _step):
     node.host.hang_disk()
     return node.host.free_disk
 
 
-@event()
+@event(harm="daemon")
 def daemon_stalls(_play, node, _step):
-    return stop_for_now([node.daemon.pid] if node.daemon_runs() else [])
+    return suspend([node.daemon.pid] if node.daemon_runs() else [])
 
 
 # --- operators and their tools ---
 
-@event(planned=True)
+@event(planned=True, harm="end")
 def switchover(play, _node, step):
     target = play.standby(step)
     operate(target, "switchover", target.name)
 
 
-@event(planned=True)
+@event(planned=True, harm="end")
 def restart(_play, node, _step):
     operate(node, "restart")
 
 
-@event(planned=True)
+@event(planned=True, harm="end")
 def restart_all(_play, node, _step):
     operate(node, "restart", "--all", "--force")
 
 
-@event(planned=True)
+@event(planned=True, harm="standby")
 def reinit(play, node, step):
     operate(node, "node", "reinit", play.standby(step).name)
 
@@ -181,7 +180,7 @@ def config_set(_play, node, step):
     operate(node, "config", "set", "--postgresql", "work_mem", f"{step['number']}MB")
 
 
-@event(planned=True)
+@event(planned=True, harm="end")
 def sessions_ended(_play, node, _step):
     """pg_terminate_backend() for each row of pg_stat_activity with a user."""
     signal_all([pid for user in ("walsender", "repmgr", "writer") for pid in node.processes(user)], signal.SIGTERM)
@@ -215,7 +214,7 @@ def alter_system(play, node, step):
         play.tell(str(refusal))
         return
     if gives_up:
-        play.until(lambda: False, ASK_S)    # the manual gives raftmgrd a second
+        play.pause(ASK_S)    # the manual gives raftmgrd a second
         play.until(play.is_settled, UNDONE_S, 0.2)
 
 
@@ -233,7 +232,7 @@ def amid_large_record(node):
         segment, buffers = (int(session.value(f"SELECT pg_size_bytes(current_setting('{name}'))"))
                             for name in ("wal_segment_size", "wal_buffers"))
         senders = node.processes("walsender")
-        go_on = stop_for_now([pid for pid in node.postgres_pids() if pid not in (session.pid, *senders)])
+        go_on = suspend([pid for pid in node.postgres_pids() if pid not in (session.pid, *senders)])
         with contextlib.suppress(Failure):  # one of the stopped processes may hold a lock: then the record is not torn
             begin = int(session.value("SELECT pg_current_wal_insert_lsn() - '0/0'"))
             end = (begin // segment + 1) * segment

@@ -8,6 +8,7 @@ import glob
 import os
 import signal
 
+import changes
 import outages
 from acks import overlap_us, wait_caught_up
 from backups import Archive
@@ -129,6 +130,21 @@ def outage(play, _primary):
         raise Failure("; ".join(over))
 
 
+def sessions(play, _primary):
+    """Sessions live through all that they live through without a manager, but for a silence or a stall beyond its limit."""
+    if play.watch.complaints:
+        raise Failure("; ".join(play.watch.complaints))
+
+
+def result(play, _primary):
+    """A restore, a drill or an upgrade that ends with 0 has the right rows. Returns the primary, at rest."""
+    try:
+        changes.KINDS[play.cluster.case["change"]](play).run()
+    finally:
+        play.followed += set(getattr(play.cluster.archive, "followed", ())) - set(play.followed)
+    return come_to_rest(play)
+
+
 def daemons(play, _primary):
     """No daemon has ended but by the case's signals."""
     for node in play.cluster.nodes:
@@ -152,6 +168,11 @@ def verdicts(play):
     for node in play.cluster.nodes if found else ():
         ask("whole", lambda node=node: play.tell(f"status on {node.name}: {node.status_text()}"))
     primary = ask("whole", come_to_rest, play)
-    for judge in (one_writer, outage, daemons, *[rows] * bool(primary), *(equal, amcheck, restore) * (whole and bool(primary))):
+    changed = play.cluster.case["change"] != "none"
+    for judge in (one_writer, outage, *[rows] * bool(primary)):
         ask(judge.__name__.replace("_", "-"), judge, play, primary)
+    if changed and whole and primary:
+        primary = ask("result", result, play, primary)
+    for judge in (sessions, daemons, *(equal, amcheck, *[restore] * (not changed)) * (whole and bool(primary))):
+        ask(judge.__name__, judge, play, primary)
     return found

@@ -4,9 +4,12 @@ import contextlib
 import re
 import time
 
+import disturbing  # it adds its events  # pylint: disable=unused-import
 import draws
 from clients import Clients
-from events import AMID, EVENTS, revive, stop_for_now
+from disturbances import suspend
+from events import AMID, EVENTS, revive
+from excuses import Watch
 from outages import Outage
 from shell import Failure, now_us
 from trial import SETTLE_S
@@ -63,6 +66,8 @@ class Play:
         self.outages = []
         self.thaws = []         # (node name, moment)
         self.followed = []      # what status has advised
+        self.outcomes = []      # of the restore, the drill or the upgrade
+        self.watch = Watch(cluster, self.tell)
         self.amiss = ""
         self.logs = Logs(cluster)
         self.last = self.last_primary = cluster.primary()
@@ -106,6 +111,9 @@ class Play:
                 return False
             time.sleep(TICK_S if self.due or poll_s == TICK_S else 4 * TICK_S)
 
+    def pause(self, seconds):
+        self.until(lambda: False, seconds, 0.05 if seconds > 1 else TICK_S)
+
     def wait_writes(self):
         """Until the last step has had its effect on the writers, if it has any."""
         self.until(lambda: not self.outage, SETTLE_S, 0.03)
@@ -145,7 +153,7 @@ class Play:
         self.clients.rest()
         self.repair()
         if not self.calm:
-            self.until(lambda: False, VERDICT_S)
+            self.pause(VERDICT_S)
         self.until(lambda: all(child.poll() is not None for node in self.cluster.nodes for child in node.host.children
                                if self.cluster.program("rmctl") in child.args), self.settle_s, 0.05)
         if not self.until(self.is_settled, min(ADVICE_S, self.settle_s), 0.2):
@@ -160,6 +168,7 @@ class Play:
         self.clients.rest()
         self.calm = True
         self.tell("the cluster is whole")
+        self.watch.conclude()
 
     def estimates(self):
         return (self.cluster.status() or {}).get("survivable") or {}
@@ -191,14 +200,15 @@ class Play:
             self.until(lambda: self.logs.has(CUES[when]), CUE_S if harmed else 0.5)
         elif when in CUES:
             self.until(lambda: self.logs.has(CUES[when]), CUE_S if self.last is self.last_primary else 0.5)
-        self.until(lambda: False, int(step["after_ms"]) / 1000)
+        self.pause(int(step["after_ms"]) / 1000)
 
     def hold(self, step):
         """A part of a standby stands still until a failover has begun, so that it reports after the others."""
         node, part = self.standby(step), step["hold"]
         pids = {"postmaster": [node.postmaster()], "daemon": [node.daemon.pid] * node.daemon_runs()}.get(part)
-        go_on = stop_for_now(node.processes(part) if pids is None else pids)
+        go_on = suspend(node.processes(part) if pids is None else pids)
         self.tell(f"the {part} of {node.name} is held")
+        self.watch.note(f"a held {part}", "standby", node)
         logs, last_us = Logs(self.cluster), now_us() + HOLD_S * 1_000_000
 
         def release_soon():
@@ -229,22 +239,30 @@ class Play:
             afterwards.append(AMID[step["amid"]](self.last_primary))
         if step["lag"] == "yes":
             self.tell("the standbys fall behind")
-            afterwards.append(stop_for_now(self.last_primary.processes("walsender")))
-            self.until(lambda: False, LAG_S)
+            afterwards.append(suspend(self.last_primary.processes("walsender")))
+            self.pause(LAG_S)
         return filter(None, afterwards)
 
     def happen(self, step):
         self.wait_cue(step)
         node = self.choose(step)
         self.close_outage()
-        outage = self.expect_outage(step, node)
+        outage, event = self.expect_outage(step, node), EVENTS[step["what"]]
+        if self.calm and not (event.harm == "end" and node is self.last_primary):
+            self.watch.begin(self.last_primary)
+        if step["what"] in draws.DISTURBANCES:
+            self.tell(f"step {step['number']}: {step['what']} begins")
+            self.clients.watch_servers()
+            self.clients.rest()
         self.logs = Logs(self.cluster)
         afterwards = self.lead_up(step)
         if step["hold"] != "nothing":
             self.hold(step)
         if outage:
             outage.begin()
-        undo = EVENTS[step["what"]](self, node, step)
+        note_end = self.watch.note(step["what"], event.harm, node)
+        undo = event(self, node, step)
+        note_end()
         self.outage, self.last, self.last_us, self.calm = outage, node, now_us(), False
         self.tell(f"step {step['number']}: {step['what']} on {node.name}, amid {step['amid']}; "
                   f"the primary is {self.last_primary.name}")
@@ -252,10 +270,10 @@ class Play:
             action()
         self.clients.watch_servers()
         if undo and step["lasts_ms"] == "long":
-            self.harms.append(undo)
+            self.harms.append(lambda: (undo(), note_end()))
         elif undo:
             end_us = self.last_us + int(step["lasts_ms"]) * 1000
-            self.later(lambda: now_us() >= end_us, undo)
+            self.later(lambda: now_us() >= end_us, lambda: (undo(), note_end()))
 
     def run(self):
         """Raises Failure if the cluster does not become whole."""

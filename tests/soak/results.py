@@ -49,6 +49,9 @@ def summary(results):
     if results:
         lines.append(f"a case took {statistics.mean(result['seconds'] for result in results):.1f} s, and "
                      f"{statistics.mean(result['processor_s'] for result in results):.1f} s of a processor")
+        lines.append(f"sessions had to live through {sum(result.get('periods', 0) for result in results)} periods")
+    if outcomes := collections.Counter(text for result in results for text in result.get("outcomes", ())):
+        lines.append("; ".join(f"{text}: {count}" for text, count in sorted(outcomes.items())))
     names = collections.defaultdict(list)
     for result in results:
         for judge in result["complaints"]:

@@ -7,7 +7,7 @@ def groups(case):
     """Sets of names to make plain: first whole steps and kinds, then halves of the settings, and at last each name."""
     names = list(draws.unusual(case))
     settings = [name for name in names if name.startswith("pg.")]
-    yield [settings, [name for name in names if name in draws.LOAD],
+    yield [settings, [name for name in names if name in draws.LOAD], ["change"],
            [name for name in names if name in draws.INSTALLATION and name not in ("major", "nodes", "archive")],
            *([f"{step['number']}.what"] for step in reversed(draws.steps(case)))]
     size = len(settings) // 2
