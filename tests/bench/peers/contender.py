@@ -2,6 +2,7 @@
 
 import os
 from abc import ABC, abstractmethod
+from contextlib import suppress
 
 from cluster import Cluster, Node
 from peers.database import Database
@@ -25,6 +26,7 @@ class Contender(ABC):
     """A cluster on hosts of its own. It uses the nodes of the live tests for their hosts and servers."""
 
     programs: tuple[str, ...] = ()  # that have to be installed
+    manager = ""                    # the name of its daemon's process
     rejoins_by_hand = False
     synchronous = True
 
@@ -52,6 +54,15 @@ class Contender(ABC):
 
     def pg(self, program: str) -> str:
         return os.path.join(self.cluster.pg, program)
+
+    @staticmethod
+    def pids_of(node: Node, program: str) -> list[int]:
+        """The processes of a node's host with this name."""
+        found = []
+        for pid in node.host.pids():
+            with suppress(OSError), open(f"/proc/{pid}/comm", encoding="utf-8", errors="replace") as file:
+                found += [pid] * (file.read().strip() == program)
+        return found
 
     @abstractmethod
     def version(self) -> str:

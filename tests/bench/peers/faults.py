@@ -27,6 +27,7 @@ class Caps:
     outage: float       # for a primary
     route: float        # for the other routes, once there is a primary. A failed host returns then at the latest
     redundancy: float
+    routes: bool = True  # False: there are none beside the server and the string
 
 
 def happens(condition: Callable[[], object], cap_s: float, poll_s: float = 0.05) -> bool:

@@ -49,9 +49,11 @@ def goals(results: Results) -> Iterator[Goal]:
         yield Goal(f"idle, {FAULTS[fault]}: 1.3 s", ours, Time(1.3, False))
         yield Goal(f"idle, {FAULTS[fault]}: 0.5 s when tuned", median(f"{OURS}-tuned", "idle", fault), Time(0.5, False))
         yield Goal(f"idle, {FAULTS[fault]}: 1/8 of the fastest tuned peer ({name})", ours, peer, 1 / 8)
+    for fault, text in FAULTS.items():
+        yield Goal(f"idle, {text}: no longer than the baseline", median(OURS, "idle", fault), median("baseline", "idle", fault))
+    yield Goal(f"busy-8GB, {FAULTS['killed']}: full redundancy sooner than tuned Patroni",
+               median(OURS, "busy-8GB", "killed", "redundancy"), median("patroni-tuned", "busy-8GB", "killed", "redundancy"))
     for fault in ("killed", "switchover"):
-        yield Goal(f"idle, {FAULTS[fault]}: no longer than the baseline", median(OURS, "idle", fault),
-                   median("baseline", "idle", fault))
         for load in BUSY_LOADS:
             yield Goal(f"{load}, {FAULTS[fault]}: 1/3 of tuned Patroni", median(OURS, load, fault),
                        median("patroni-tuned", load, fault), 1 / 3)

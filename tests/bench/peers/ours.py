@@ -14,6 +14,7 @@ TUNED_WITHOUT_MODULE = {"failure_timeout": "500ms", "lease_ttl": "1s"}
 
 class Raftmgr(Contender):
     programs = (HAPROXY, "/usr/sbin/pgbouncer")
+    manager = "raftmgrd"
 
     @property
     def has_module(self) -> bool:

@@ -28,6 +28,7 @@ listen primary
 
 class Patroni(Contender):
     programs = ("/usr/bin/patroni", "/usr/bin/etcd", HAPROXY)
+    manager = "patroni"
 
     def version(self) -> str:
         return f"Patroni {package_version('patroni')} with etcd {package_version('etcd-server')}"

@@ -40,6 +40,9 @@ class Series:
         self.contender: Contender | None = None
         self.routes: dict[str, str] = {}
 
+    def equip(self, contender: Contender) -> None:
+        """The hosts of a new cluster are there, and nothing runs on them."""
+
     def whole_cluster(self) -> Node:
         """Returns its primary."""
         if self.contender:
@@ -50,9 +53,10 @@ class Series:
                 self.close()
         self.place = Namespaces("raftmgr-peers")
         self.contender = self.entry.kind(self.place, self.entry.build, self.database, self.entry.tuned)
+        self.equip(self.contender)
         self.contender.found()
         primary = self.contender.wait_ready(self.contender.found_s)
-        self.routes = self.contender.open_routes()
+        self.routes = self.contender.open_routes() if self.caps.routes else {}
         # The copies must not slow the first trial down.
         run(["sync", "-f", self.place.directory], timeout_s=self.contender.found_s)
         return primary

@@ -1,0 +1,28 @@
+"""PostgreSQL without a manager: what a disturbance costs if nobody acts."""
+
+from cluster import Node, server_version
+from peers.contender import Contender
+from shell import Failure
+
+
+class Plain(Contender):
+    def version(self) -> str:
+        return f"PostgreSQL {server_version().split()[2]} without a manager"
+
+    def found(self) -> None:
+        first = self.nodes[0]
+        self.database.copy_to(first)
+        self.cluster.start_plain(first)
+        for node in self.nodes[1:]:
+            self.cluster.start_replica(node, first)
+        first.sql("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'")
+        first.sql("SELECT pg_reload_conf()")
+
+    def is_ready(self, primary: Node) -> bool:
+        return True
+
+    def switchover(self, primary: Node, target: Node) -> list[str]:
+        raise Failure("without a manager there is no switchover")
+
+    def boot(self, node: Node) -> None:
+        self.cluster.start_plain(node)
