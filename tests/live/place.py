@@ -76,6 +76,15 @@ def shared_memory(pid):
         return []
 
 
+def remove_shared_memory(shared):
+    """A server that is killed leaves it behind, and the system has a limit."""
+    for path, number in shared:
+        if path.startswith("/SYSV"):
+            ctypes.CDLL(None).shmctl(int(number), IPC_RMID, None)
+        elif os.path.exists(path):
+            os.unlink(path)
+
+
 class Host:
     """One machine of a test. Subclasses say how a program gets onto it and what can befall it."""
 
@@ -385,11 +394,7 @@ class Place:
         shared = {each for host in self.hosts for pid in host.pids() for each in shared_memory(pid)}
         for host in self.hosts:
             host.close()
-        for path, number in shared:  # a server that is killed leaves it behind, and the system has a limit
-            if path.startswith("/SYSV"):
-                ctypes.CDLL(None).shmctl(int(number), IPC_RMID, None)
-            elif os.path.exists(path):
-                os.unlink(path)
+        remove_shared_memory(shared)
         self.hosts = []
         self.close_network()
         if not keep:

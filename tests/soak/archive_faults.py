@@ -105,7 +105,7 @@ class Fault:
         stray = self.archive.restore(f"archive_mode = on\narchive_command = '{self.archive.command()}'\n")
         stray.sql(f"INSERT INTO live_rows VALUES ({STRAY_ID}, 0, 'stray')", database="app")
         self.archive.wait_passed(stray, end_segment(stray), advised=False)
-        stray.host.kill()
+        stray.pg_ctl("-m", "immediate", "stop")
 
     def add_foreign_backup(self):
         """Another cluster keeps its backups in the same folder, and has the newest one."""

@@ -1,6 +1,7 @@
 """Damage on purpose, in real clusters. Each judge must be silent before its damage, and complain after it."""
 
 import fnmatch
+import functools
 import os
 import signal
 
@@ -169,7 +170,7 @@ def lying(play, lie):
     played(play)
     change = changes.KINDS[play.cluster.case["change"]](play)
     real = change.rmctl
-    change.rmctl = lambda *words, **options: lie(lambda *said: real(*said, **options), words)
+    change.rmctl = lambda *words, **options: lie(functools.partial(real, **options), words)
     return change
 
 

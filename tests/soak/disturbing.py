@@ -12,6 +12,7 @@ from trial import SETTLE_S
 
 NOTICED_S = 12      # raftmgrd finds a fault of its host within this time
 SLOW_MB_PER_S = 4
+SLOW_S = 180        # for work on such a disk, beside the load
 DIRTY_MB = 10
 FLAPS = 3
 FLAP_S = 2
@@ -44,7 +45,7 @@ def on_slow_disks(play, work):
 def bulk_load(play, node, _step):
     def load():
         process = disturbances.start_bulk_load(node, 1, "-I", "dtGd")
-        if not play.until(lambda: process.poll() is not None, SETTLE_S, 0.1) or process.returncode:
+        if not play.until(lambda: process.poll() is not None, SLOW_S, 0.1) or process.returncode:
             process.kill()
             raise Failure(f"the bulk load has not gone through: see {play.cluster.client.path('bulk-load.log')}")
     on_slow_disks(play, load)
@@ -53,7 +54,7 @@ def bulk_load(play, node, _step):
 @event(planned=True)
 def slow_checkpoint(play, node, _step):
     disturbances.dirty_pages(node, DIRTY_MB)
-    on_slow_disks(play, lambda: node.sql("CHECKPOINT; DROP TABLE dirty_pages", database="app", timeout_s=SETTLE_S))
+    on_slow_disks(play, lambda: node.sql("CHECKPOINT; DROP TABLE dirty_pages", database="app", timeout_s=SLOW_S))
 
 
 @event(harm="stall")

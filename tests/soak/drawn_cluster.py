@@ -11,6 +11,7 @@ from backups import new_archive
 from cluster import REGISTER_S, Cluster, Node, bindir_of_major, bindirs
 from disturbances import Disk, RunDirectories
 from lived.certificates import Authority
+from place import remove_shared_memory, shared_memory
 from scenarios.poolers import Pooler
 from session import Session
 from shell import run, write_file
@@ -161,8 +162,10 @@ class DrawnCluster(Cluster):
         """The hosts boot without their data directories and tablespaces."""
         for node in self.data_nodes:
             node.host.freeze()
+        shared = {each for node in self.data_nodes for pid in node.host.pids() for each in shared_memory(pid)}
         for node in self.data_nodes:
             node.host.kill()
+        remove_shared_memory(shared)
         for node in self.data_nodes:
             for path in (node.data, *glob.glob(os.path.join(node.space, "*"))):
                 shutil.rmtree(path)

@@ -19,7 +19,7 @@ from disturbances import Bystander
 from shell import now_us
 
 # Of each limit, so much of a harm must be lived through. The rest is for the last sign of life before it, and the first after it.
-SHARE = {"failure_timeout": 0.7, "lease_ttl": 0.4, "stall_timeout": 0.5}
+SHARE = {"failure_timeout": 0.7, "lease_ttl": 0.4, "stall_timeout": 0.7}
 DEFAULT_S = {"failure_timeout": 1, "lease_ttl": 2.5, "stall_timeout": 20}
 
 
@@ -31,20 +31,27 @@ class Harm:
 
 
 def excuse(harms, primary, members, module, limits_s):
-    """Why these harms may end the primary's sessions; None if they may not. module: the fence module is in force."""
-    own = [harm for harm in harms if harm.node == primary and harm.kind != "standby" or harm.kind in ("link", "majority")]
-    away = {harm.node if harm.kind != "standby" else id(harm) for harm in harms if harm.kind and harm not in own}
-    if any(harm.kind == "end" for harm in own):
-        return "they end without a manager too"
-    # Without the module, only a stop keeps a primary silent whose lease ends.
-    if not module and (len(away) > 1 or away and (members == 2 or any(harm.kind for harm in own))):
-        return "without the fence module, the primary may have lost its majority for longer than lease_ttl"
-    counted = {"failure_timeout": ("silence", "link"), "stall_timeout": ("stall", "daemon"),
-               "lease_ttl": () if module else ("silence", "link", "daemon", "majority")}
-    for name, kinds in counted.items():
-        if (seconds := sum(harm.seconds for harm in own if harm.kind in kinds)) > SHARE[name] * limits_s[name]:
-            return f"{seconds:.1f} s are near or beyond {name}"
-    return None
+    """What of Bystander.THINGS these harms may cost, and why. module: the fence module is in force."""
+    def beyond(name, some):
+        seconds = sum(harm.seconds for harm in some)
+        return seconds > SHARE[name] * limits_s[name] and f"{seconds:.1f} s are near or beyond {name}"
+
+    def own(*kinds):
+        return [harm for harm in harms if harm.kind in kinds and (harm.node == primary or harm.kind in ("link", "majority"))]
+    mine = own("end", "silence", "link", "stall", "daemon", "restart", "majority")
+    others = [harm for harm in harms if harm.kind and harm not in mine]
+    away = {harm.node if harm.kind != "standby" else id(harm) for harm in others}
+    outvoted = len(away) > 1 or away and (members == 2 or mine)
+    why = own("end") and "they end without a manager too" or \
+        beyond("failure_timeout", own("silence", "link")) or beyond("stall_timeout", own("stall", "daemon"))
+    if not why and not module:  # only a stop keeps such a primary silent when its lease ends
+        why = beyond("lease_ttl", own("silence", "link", "daemon", "majority")) or outvoted and "it may have lost its majority"
+    if why:
+        return Bystander.THINGS, why
+    # A primary that gets no lease for so long may have been replaced, and its clients have to learn of that.
+    if why := beyond("stall_timeout", own("silence", "link", "daemon", "majority") + (others if outvoted else [])):
+        return ("session",), why
+    return (), ""
 
 
 class Watch:
@@ -83,16 +90,17 @@ class Watch:
         """The cluster is whole again."""
         if bystander := self.bystander:
             limits_s = {**DEFAULT_S, **self.cluster.limits_s}
-            if why := excuse(self.harms, bystander.node.name, len(self.cluster.nodes), self.module, limits_s):
-                self.tell(f"the sessions are not judged: {why}")
-                bystander.close()
-            else:
-                self.judge(bystander)
+            excused, why = excuse(self.harms, bystander.node.name, len(self.cluster.nodes), self.module, limits_s)
+            if excused:
+                self.tell(f"not judged: {', '.join(excused)}; {why}")
+            if excused != Bystander.THINGS:
+                self.judge(bystander, excused)
+            bystander.close()
         self.bystander, self.harms, self.names, self.losses = None, [], [], []
 
-    def judge(self, bystander):
+    def judge(self, bystander, excused):
         self.judged += 1
-        if lost := bystander.lost(self.cluster.primary()):
+        if lost := [thing for thing in bystander.lost(self.cluster.primary()) if thing not in excused]:
             self.lose(f"lost on {bystander.node.name}: {', '.join(lost)} ({bystander.reasons[lost[0]]})")
         if self.losses:
             self.complaints.append(f"after {', '.join(self.names)}: {'; '.join(self.losses)}")
