@@ -77,7 +77,8 @@ NET := $(call objects,net)
 PG := $(call objects,pg)
 MEMBER := $(call objects,member)
 SHELL_PARTS := $(call objects,control) $(call objects,view) $(call objects,http)
-DAEMON_MAIN := $(BUILD)/obj/daemon/main.o
+DAEMON_MAIN := $(BUILD)/obj/daemon/main.o $(BUILD)/obj/daemon/disk_wraps.o
+DAEMON_WRAPS = $(shell sed -n 's/^WRAP[A-Z_]*.\([a-z0-9_]*\),.*/-Wl,--wrap=\1/p' src/daemon/disk_wraps.c)
 DAEMON := $(filter-out $(DAEMON_MAIN),$(call objects,daemon))
 GUARD_MAIN := $(BUILD)/obj/guard/main.o
 GUARD := $(filter-out $(GUARD_MAIN),$(call objects,guard))
@@ -90,7 +91,7 @@ BINS := $(addprefix $(BUILD)/bin/,raftmgrd rmctl raftmgr-guard raftmgr-address r
 
 # What unit tests may link; a suite of the inner layers runs alone with fewer (UNIT_DIRS="base core" T=lease).
 UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli worker
-UNIT_OBJECTS = $(filter-out %/main.o,$(foreach dir,$(UNIT_DIRS),$(call objects,$(dir))))
+UNIT_OBJECTS = $(filter-out %/main.o $(DAEMON_MAIN),$(foreach dir,$(UNIT_DIRS),$(call objects,$(dir))))
 UNIT_NAMES := $(if $(T),$(T),$(sort $(patsubst tests/unit/test_%.c,%,$(wildcard tests/unit/test_*.c))))
 UNIT_DIR := $(BUILD)/test/unit$(if $(T),-$(T))
 UNIT_BIN := $(BUILD)/bin/unit$(if $(T),-$(T))
@@ -98,7 +99,7 @@ UNIT_BIN := $(BUILD)/bin/unit$(if $(T),-$(T))
 # The simulator runs the real core and the files of the daemon that reach the world through its ports alone.
 SIM_BIN := $(BUILD)/bin/raftmgr-sim
 # Its operator reads the real texts of status.
-SIM_VIEW := $(filter $(addprefix $(BUILD)/obj/,view/overview.o view/overview_%.o view/status.o view/notes.o \
+SIM_VIEW := $(filter $(addprefix $(BUILD)/obj/,view/overview.o view/overview_%.o view/status.o view/notes.o view/silences.o \
 	view/repmgr_rows.o pg/connections/conninfo.o),$(SHELL_PARTS) $(PG))
 SIM_OBJECTS = $(call tests,sim) $(SIM_VIEW) $(MEMBER) $(CORE) $(BASE)
 
@@ -161,7 +162,7 @@ $(BUILD)/test/%.o: tests/%.c | need-deps $(COMMANDS)
 $(BUILD)/bin/raftmgrd: $(DAEMON_MAIN) $(DAEMON) $(SHELL_PARTS) $(MEMBER) $(PG) $(CONSENSUS) $(NET) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $(@D)
 	$(call says,LD)
-	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIBS_ALL)
+	$(Q)$(CC) $(LDFLAGS_ALL) $(DAEMON_WRAPS) -o $@ $^ $(LIBS_ALL)
 
 $(BUILD)/bin/rmctl: $(CLI_MAIN) $(CLI) $(PG) $(NET) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $(@D)

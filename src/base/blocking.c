@@ -1,26 +1,41 @@
 /* blocking.c - see blocking.h. */
 #include "base/blocking.h"
 
+#include <errno.h>
 #include <stddef.h>
 
-static _Thread_local blocking_runner *own_runner;
+static _Thread_local blocking_watcher *own_watcher;
 static _Thread_local void *own_context;
+static _Thread_local unsigned depth;
 
-void blocking_set_runner(blocking_runner *runner, void *context)
+void blocking_set_watcher(blocking_watcher *watcher, void *context)
 {
-    own_runner = runner;
+    own_watcher = watcher;
     own_context = context;
 }
 
-void blocking_call(blocking_work *work, void *argument)
+bool blocking_is_watched(void)
 {
-    blocking_runner *runner = own_runner;
+    return own_watcher != NULL;
+}
 
-    if (!runner) {
-        work(argument);
-        return;
-    }
-    own_runner = NULL;
-    runner(own_context, work, argument);
-    own_runner = runner;
+static void blocking_tell(bool begins)
+{
+    int number = errno;
+
+    if (own_watcher)
+        own_watcher(own_context, begins);
+    errno = number;
+}
+
+void blocking_begin(void)
+{
+    if (depth++ == 0)
+        blocking_tell(true);
+}
+
+void blocking_end(void)
+{
+    if (--depth == 0)
+        blocking_tell(false);
 }

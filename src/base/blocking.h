@@ -1,19 +1,21 @@
 /*
- * blocking.h - calls that wait for a disk. A thread that has duties meanwhile says how such calls are run.
+ * blocking.h - marks calls that wait for a disk. A thread that has duties meanwhile has them done by another one.
  *
- * For the caller nothing changes: the work is done when blocking_call() returns. But it may have been done by another
- * thread, so it returns its results through its argument, errno too.
+ * Between the two marks a thread may only work on files and on memory of its own. Marks may nest, and keep errno.
  */
 #ifndef RAFTMGR_BLOCKING_H
 #define RAFTMGR_BLOCKING_H
 
-typedef void blocking_work(void *argument);
-/* Has the work done, and returns after its end. */
-typedef void blocking_runner(void *context, blocking_work *work, void *argument);
+#include <stdbool.h>
 
-/* For the calls of this thread. NULL: they run directly, as do all calls while the runner runs. */
-void blocking_set_runner(blocking_runner *runner, void *context);
+/* Is called at the outermost two marks. */
+typedef void blocking_watcher(void *context, bool begins);
 
-void blocking_call(blocking_work *work, void *argument);
+/* For the marks of this thread. NULL: they have no effect. */
+void blocking_set_watcher(blocking_watcher *watcher, void *context);
+bool blocking_is_watched(void);
+
+void blocking_begin(void);
+void blocking_end(void);
 
 #endif

@@ -67,7 +67,9 @@ ssize_t file_read_start(int directory, const char *path, char *text, size_t size
 static int write_all(int fd, const uint8_t *bytes, size_t length)
 {
     while (length > 0) {
+        blocking_begin();
         ssize_t done = write(fd, bytes, length);
+        blocking_end();
         if (done < 0 && errno == EINTR)
             continue;
         if (done < 0)
@@ -78,7 +80,7 @@ static int write_all(int fd, const uint8_t *bytes, size_t length)
     return 0;
 }
 
-static int sync_dir_now(const char *path, struct err *err)
+int file_sync_dir(const char *path, struct err *err)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -87,31 +89,6 @@ static int sync_dir_now(const char *path, struct err *err)
     int number = fsync(fd) < 0 ? errno : 0;
     (void)close(fd);
     return number ? err_set_errno(err, number, "could not sync directory '%s'", path) : 0;
-}
-
-/* The arguments and the result of a call that waits for the disk. */
-struct file_call {
-    const char *path;
-    const void *bytes;
-    size_t length;
-    unsigned mode;
-    struct err *err;
-    int failed;
-};
-
-static void sync_dir_work(void *argument)
-{
-    struct file_call *call = argument;
-
-    call->failed = sync_dir_now(call->path, call->err);
-}
-
-int file_sync_dir(const char *path, struct err *err)
-{
-    struct file_call call = { .path = path, .err = err };
-
-    blocking_call(sync_dir_work, &call);
-    return call.failed;
 }
 
 int file_sync_parent(const char *path, struct err *err)
@@ -148,7 +125,7 @@ static int write_new(const char *path, const void *bytes, size_t length, unsigne
     return err_set_errno(err, number, "could not write file '%s'", path);
 }
 
-static int replace_now(const char *path, const void *bytes, size_t length, unsigned mode, struct err *err)
+int file_replace(const char *path, const void *bytes, size_t length, unsigned mode, struct err *err)
 {
     char temporary[PATH_BYTES_MAX];
 
@@ -163,21 +140,6 @@ static int replace_now(const char *path, const void *bytes, size_t length, unsig
         return err_set_errno(err, number, "could not rename file '%s' to '%s'", temporary, path);
     }
     return file_sync_parent(path, err);
-}
-
-static void replace_work(void *argument)
-{
-    struct file_call *call = argument;
-
-    call->failed = replace_now(call->path, call->bytes, call->length, call->mode, call->err);
-}
-
-int file_replace(const char *path, const void *bytes, size_t length, unsigned mode, struct err *err)
-{
-    struct file_call call = { .path = path, .bytes = bytes, .length = length, .mode = mode, .err = err };
-
-    blocking_call(replace_work, &call);
-    return call.failed;
 }
 
 int file_remove(const char *path, struct err *err)

@@ -14,9 +14,12 @@
 #include <unistd.h>
 
 #define LINE_MAX_BYTES 4096
+#define RELAY_BYTES 65536 /* a pipe holds so much, so one read takes whole lines */
+#define FLUSH_MS 1000
 
 static enum log_level highest = LOG_INFO;
-static int target = STDERR_FILENO;
+static _Atomic int target = STDERR_FILENO;
+static int file_fd = -1;   /* keeps its number, since the relay may be writing to it */
 static unsigned long lost; /* lines that were lost since the last successful write */
 
 static const char *const level_names[] = { "error", "warn", "info", "debug" };
@@ -26,32 +29,75 @@ void log_set_level(enum log_level level)
     highest = level;
 }
 
+static struct {
+    bool runs;
+    int ends[2];
+    _Atomic size_t waiting_bytes;
+} relay;
+
 int log_set_file(const char *path)
 {
-    int fd = STDERR_FILENO;
-
-    if (path) {
-        fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
-        if (fd < 0)
-            return -errno;
+    if (!path) {
+        target = STDERR_FILENO;
+        return 0;
     }
-    if (target != STDERR_FILENO)
-        (void)close(target);
-    target = fd;
-    return 0;
+    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+    if (fd < 0)
+        return -errno;
+    int number = file_fd >= 0 && dup3(fd, file_fd, O_CLOEXEC) < 0 ? errno : 0;
+    if (file_fd >= 0)
+        (void)close(fd);
+    else
+        file_fd = fd;
+    if (!number)
+        target = file_fd;
+    return -number;
+}
+
+static void log_relay_lines(void *unused)
+{
+    static char lines[RELAY_BYTES];
+    ssize_t length;
+
+    (void)unused;
+    while ((length = read(relay.ends[0], lines, sizeof lines)) > 0) {
+        (void)!write(target, lines, (size_t)length);
+        relay.waiting_bytes -= (size_t)length;
+    }
+}
+
+void log_begin_relay(bool (*start_thread)(void (*run)(void *argument), void *argument))
+{
+    relay.runs = pipe2(relay.ends, O_CLOEXEC) == 0 && start_thread(log_relay_lines, NULL);
+}
+
+void log_flush(void)
+{
+    for (int i = 0; i < FLUSH_MS && relay.waiting_bytes > 0; i++)
+        (void)poll(NULL, 0, 1);
+}
+
+/* A file always counts as ready, also on a frozen disk. */
+static bool log_needs_relay(void)
+{
+    struct stat status;
+
+    return relay.runs && fstat(target, &status) == 0 && S_ISREG(status.st_mode);
 }
 
 /* Writes a line only if the target accepts it at once: a log with a stalled reader must not delay a failover. A pipe
  * that is ready accepts a line of this length as a whole (pipe(7), PIPE_BUF). */
 static bool log_write(const char *line, size_t length)
 {
-    struct pollfd ready = { .fd = target, .events = POLLOUT };
+    bool relays = log_needs_relay();
+    struct pollfd ready = { .fd = relays ? relay.ends[1] : target, .events = POLLOUT };
 
     if (poll(&ready, 1, 0) != 1)
         return false;
-    ssize_t done = send(target, line, length, MSG_DONTWAIT | MSG_NOSIGNAL);
+    relay.waiting_bytes += relays ? length : 0;
+    ssize_t done = send(ready.fd, line, length, MSG_DONTWAIT | MSG_NOSIGNAL);
     if (done < 0 && errno == ENOTSOCK)
-        done = write(target, line, length);
+        done = write(ready.fd, line, length);
     return done >= 0;
 }
 

@@ -19,6 +19,11 @@ void log_set_level(enum log_level level);
 /* Appends lines to a file instead of stderr; NULL means stderr again. Returns 0, or -errno and keeps the old target. */
 int log_set_file(const char *path);
 
+/* From now on another thread writes the lines for a file, so that no disk holds this one up. */
+void log_begin_relay(bool (*start_thread)(void (*run)(void *argument), void *argument));
+/* Waits for that thread, for a second at most. Call it before the process ends, or executes a program. */
+void log_flush(void);
+
 /* Writes "2026-01-31 12:34:56.789+00 info name " and the formatted pairs. */
 void log_line(enum log_level level, const char *name, const char *format, ...) PRINTF_LIKE(3, 4);
 

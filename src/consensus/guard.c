@@ -35,24 +35,13 @@
 #define OF_IO(pointer) ((struct consensus *)(void *)((char *)(pointer)-offsetof(struct consensus, io)))
 
 /* libraft syncs term and vote in the caller's thread. */
-struct ballot {
-    struct raft_io *io;
-    int (*write)(struct raft_io *io, unsigned long long value);
-    unsigned long long value;
-    int failed;
-};
-
-static void ballot_work(void *argument)
+static int ballot_write(struct raft_io *io, int (*write)(struct raft_io *io, unsigned long long value),
+                        unsigned long long value)
 {
-    struct ballot *ballot = argument;
-
-    ballot->failed = ballot->write(ballot->io, ballot->value);
-}
-
-static int ballot_write(struct ballot ballot)
-{
-    blocking_call(ballot_work, &ballot);
-    return ballot.failed;
+    blocking_begin();
+    int failed = write(io, value);
+    blocking_end();
+    return failed;
 }
 
 static int set_term(struct raft_io *io, raft_term term)
@@ -62,7 +51,7 @@ static int set_term(struct raft_io *io, raft_term term)
     term = untrusted_own_term(consensus, term);
     /* Returns success also after a failure: an error makes libraft abort, and it is enough that this node sends
      * nothing. */
-    if (!consensus->down && ballot_write((struct ballot){ io, consensus->io_of_uv.set_term, term, 0 }))
+    if (!consensus->down && ballot_write(io, consensus->io_of_uv.set_term, term))
         consensus_down(consensus, "could not write the raft term: %s", io->errmsg);
     return 0;
 }
@@ -71,7 +60,7 @@ static int set_vote(struct raft_io *io, raft_id id)
 {
     struct consensus *consensus = OF_IO(io);
 
-    if (!consensus->down && ballot_write((struct ballot){ io, consensus->io_of_uv.set_vote, id, 0 }))
+    if (!consensus->down && ballot_write(io, consensus->io_of_uv.set_vote, id))
         consensus_down(consensus, "could not write the raft vote: %s", io->errmsg);
     return 0;
 }

@@ -9,6 +9,11 @@
  * far away count, and what is left of the lease is long enough for the next renewal.
  */
 #define REPEATED_FOR 2
+/*
+ * The fence module lets a primary wait long for a majority. A minority that hears it must not keep the others from
+ * replacing it meanwhile. So after so many tries in vain, 4 s with the defaults, a renewal is no sign of health.
+ */
+#define VAIN_TRIES_MAX 64
 
 void lease_voter_init(struct lease_voter *voter, int64_t now_us)
 {
@@ -133,6 +138,7 @@ void lease_renew(struct lease_holder *holder, const struct cluster *cluster, int
         now_us - holder->sent_us >= holder->length_us / REPEATED_FOR)
         lease_begin(holder, cluster, now_us);
     holder->tries++;
+    holder->vain_tries++;
     holder->repeated_us = now_us;
     *ret_ask = (struct lease_ask){
         .token = holder->token,
@@ -140,7 +146,7 @@ void lease_renew(struct lease_holder *holder, const struct cluster *cluster, int
         .start_no = start_no,
         .round = holder->round,
         .length_us = holder->length_us,
-        .healthy = healthy,
+        .healthy = healthy && (holder->vain_tries <= VAIN_TRIES_MAX || now_us < holder->end_us),
     };
 }
 
@@ -165,6 +171,7 @@ void lease_take(struct lease_holder *holder, const struct cluster *cluster, uint
     holder->grants[holder->grant_count++] = reply->node_id;
     if (!by_majority(holder, cluster))
         return;
+    holder->vain_tries = 0;
     int64_t end_us = holder->sent_us + holder->length_us - holder->length_us / LEASE_DRIFT;
     /* A shorter renewal leaves the end to the voters that granted it. They must not be replaced before that (R11). */
     if (end_us >= holder->end_us) {

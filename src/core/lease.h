@@ -59,6 +59,7 @@ struct lease_holder {
     uint64_t round;          /* number of the open renewal */
     uint64_t blank_round;    /* the last one that went out without a position (assess/lag_limit.h) */
     uint32_t tries;          /* how often renewals were sent under this token */
+    uint32_t vain_tries;     /* and since a majority has last granted one */
     int64_t sent_us;         /* when the open renewal was sent first: the lease counts from then */
     int64_t repeated_us;     /* and when it was sent last */
     int64_t length_us;       /* of the open renewal */

@@ -101,8 +101,9 @@ struct report {
     struct underway underway;        /* format 3 */
     char work[TEXT_SIZE];            /* format 3: what its worker does, for people; "": nothing */
     uint64_t compared; /* format 4: the version of the shared parameters that it has held against its server; 0: none */
-    uint32_t differing;       /* format 4: in_force_bit() of each of them that is not in force */
-    struct problems problems; /* the last field: see report_size() */
+    uint32_t differing;            /* format 4: in_force_bit() of each of them that is not in force */
+    struct silence_report silence; /* format 4 */
+    struct problems problems;      /* the last field: see report_size() */
 };
 
 /* How many bytes of a report are in use. Most of the list of problems is not, and is neither cleared nor copied. */

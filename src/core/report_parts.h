@@ -47,4 +47,28 @@ struct reported_lsn {
     uint64_t voted_at; /* not sent. config_version by which it got its vote, if `known` rests on that alone */
 };
 
+/* A primary that was replaced for its silence, and has come back without a restart of its daemon. */
+struct silent_primary {
+    struct token token; /* of that failover; 0: none */
+    int32_t node_id;
+    uint32_t silent_ms; /* 0: it is not back */
+    bool stalled;       /* its server answered */
+    bool graced;        /* and had the fence module */
+};
+
+/* The primary's longest silences of the last days that ended by themselves, as one member has measured them. */
+struct silence_record {
+    uint32_t host_ms;   /* nothing of it answered */
+    uint32_t daemon_ms; /* only its server did */
+    struct silent_primary replaced;
+};
+
+/* See leader/silence.h. */
+struct silence_report {
+    bool answered;        /* the primary's server has answered a knock of this member, */
+    uint32_t answered_ms; /* so long ago */
+    uint32_t grace_ms;    /* primary: its guard lets the server outlive the lease by so much */
+    struct silence_record record;
+};
+
 #endif

@@ -158,6 +158,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         keys_turn(&daemon->keys, now_us);
         distrust_turn(&daemon->keys, now_us);
         live_keep_peers(daemon);
+        knocker_turn(&daemon->knocker);
         note_policy(daemon);
         end_detach(daemon);
         note_member_settings(daemon);
@@ -379,6 +380,8 @@ void daemon_connect(struct daemon *daemon)
                                                         .ring = &daemon->keys.ring,
                                                         .checks = &keys_checks };
     daemon->address_keeper = (struct address_keeper){ .settings = &daemon->settings, .manager = daemon->manager };
+    daemon->knocker =
+        (struct knocker){ .pool.loop = &daemon->loop, .manager = daemon->manager, .crank = &daemon->crank };
     daemon->http_keeper =
         (struct http_keeper){ .loop = &daemon->loop, .control = &daemon->control, .manager = daemon->manager };
     daemon->join = (struct join){

@@ -1,5 +1,5 @@
 /*
- * daemon.h - raftmgrd: the shell around the manager. One loop, one thread; the parts hang on this one struct.
+ * daemon.h - raftmgrd: the shell around the manager. One loop; the parts hang on this one struct.
  *
  * main.c reads the command line, daemon.c opens and closes the parts and turns the crank, ports_live.c makes the
  * manager's ports out of them. The other files are parts with a struct of their own, which get only what they need.
@@ -27,6 +27,7 @@
 #include "daemon/keepers/guard_keeper.h"
 #include "daemon/keepers/http_keeper.h"
 #include "daemon/keepers/inspector.h"
+#include "daemon/keepers/knocker.h"
 #include "daemon/keepers/password_keeper.h"
 #include "daemon/keepers/publisher.h"
 #include "daemon/keepers/settings_keeper.h"
@@ -67,6 +68,7 @@ struct daemon {
     struct crank crank;
     bool stopping; /* daemon_stop() was called, and leadership is handed over */
     bool closing;
+    bool takes_message;  /* of a peer: no other one may be delivered meanwhile (disk_calls.h) */
     unsigned open_parts; /* that a closing daemon waits for */
     int exit_status;
     bool has_led;           /* until it switched to other data, and executed itself again */
@@ -81,6 +83,7 @@ struct daemon {
     struct password_keeper password_keeper;
     struct address_keeper address_keeper;
     struct http_keeper http_keeper;
+    struct knocker knocker;
     struct hook *hook;
     struct post_promote *post_promote; /* NULL on a witness */
     struct role_change *role_change;   /* likewise */

@@ -1,93 +1,95 @@
-/* disk_calls.c - see disk_calls.h. */
+/* disk_calls.c - see disk_calls.h. A call that ends in time costs a timer, and wakes no thread. */
 #include "daemon/disk_calls.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
 
 #include "base/blocking.h"
 #include "base/clock.h"
+#include "daemon/priority.h"
 
-#define USUAL_US INT64_C(100000)     /* for so long the daemon only waits */
-#define STEP_NS UINT64_C(10000000)   /* between two exchanges */
-#define CALL_MAX_US INT64_C(4000000) /* a call syncs a file and its directory */
+#define STEP_NS 10000000L        /* between two exchanges */
+#define USUAL_US INT64_C(100000) /* since the last turn or exchange: for so long the daemon only waits */
 
-static bool waiting;
+static struct {
+    pthread_mutex_t lock; /* the loop's thread holds it, except during a call */
+    int timer;
+    bool may_act; /* the loop has given the lock up */
+    bool waiting;
+    bool kept_up; /* during the present call */
+    bool gave_up; /* likewise */
+} deputy = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
-struct disk_call {
-    blocking_work *work;
-    void *argument;
-    uv_mutex_t mutex;
-    uv_cond_t ended;
-    bool done;
-};
-
-static void disk_call_work(void *argument)
+static void disk_calls_keep_up(struct daemon *daemon)
 {
-    struct disk_call *call = argument;
-
-    call->work(call->argument);
-    uv_mutex_lock(&call->mutex);
-    call->done = true;
-    uv_cond_signal(&call->ended);
-    uv_mutex_unlock(&call->mutex);
+    deputy.waiting = deputy.kept_up = true;
+    net_receive_messages(daemon->net);
+    deputy.gave_up = !manager_keep_up(daemon->manager, clock_boot_us());
+    deputy.waiting = false;
 }
 
-/* Waits for one step at most. */
-static bool disk_call_is_done(struct disk_call *call)
+static void disk_calls_deputize(void *argument)
 {
-    uv_mutex_lock(&call->mutex);
-    if (!call->done)
-        (void)uv_cond_timedwait(&call->ended, &call->mutex, STEP_NS);
-    bool done = call->done;
-    uv_mutex_unlock(&call->mutex);
-    return done;
-}
+    uint64_t ticks;
 
-static void disk_call_wait(struct daemon *daemon, struct disk_call *call)
-{
-    int64_t begun_us = clock_boot_us();
-
-    while (!disk_call_is_done(call)) {
-        int64_t waited_us = clock_boot_us() - begun_us;
-        if (waited_us > CALL_MAX_US)
-            return;
-        if (waited_us < USUAL_US)
+    while (read(deputy.timer, &ticks, sizeof ticks) > 0 || errno == EINTR) {
+        if (pthread_mutex_trylock(&deputy.lock) != 0)
             continue;
-        waiting = true;
-        net_receive_messages(daemon->net);
-        manager_keep_up(daemon->manager, clock_boot_us());
-        waiting = false;
+        if (!deputy.gave_up)
+            disk_calls_keep_up(argument);
+        (void)pthread_mutex_unlock(&deputy.lock);
     }
 }
 
-static void disk_call_run(void *context, blocking_work *work, void *argument)
+/* Many short calls in a row hold the loop up like a long one. So the time counts from the loop's last wake-up. */
+static void disk_calls_leave(struct daemon *daemon)
 {
-    struct daemon *daemon = context;
-    struct disk_call call = { .work = work, .argument = argument };
-    uv_thread_t thread;
-
     if (daemon->net)
         net_send_gathered(daemon->net);
-    if (!daemon->consensus || daemon->stopping || daemon->closing || uv_mutex_init(&call.mutex) != 0) {
-        work(argument);
+    if (!daemon->consensus || daemon->stopping || daemon->closing || daemon->takes_message)
         return;
+    int64_t left_us = USUAL_US - (int64_t)(uv_hrtime() / 1000 - uv_now(&daemon->loop) * 1000);
+    const struct itimerspec steps = { .it_value.tv_nsec = left_us > 0 && left_us <= USUAL_US ? left_us * 1000 : 1,
+                                      .it_interval.tv_nsec = STEP_NS };
+    deputy.kept_up = deputy.gave_up = false;
+    deputy.may_act = true;
+    (void)timerfd_settime(deputy.timer, 0, &steps, NULL);
+    (void)pthread_mutex_unlock(&deputy.lock);
+}
+
+static void disk_calls_watch(void *context, bool begins)
+{
+    const struct itimerspec never = { 0 };
+
+    if (begins) {
+        disk_calls_leave(context);
+    } else if (deputy.may_act) {
+        (void)pthread_mutex_lock(&deputy.lock);
+        deputy.may_act = false;
+        (void)timerfd_settime(deputy.timer, 0, &never, NULL);
+        if (deputy.kept_up)
+            daemon_wake(context);
     }
-    bool can_wait = uv_cond_init(&call.ended) == 0;
-    if (can_wait && uv_thread_create(&thread, disk_call_work, &call) == 0) {
-        disk_call_wait(daemon, &call);
-        (void)uv_thread_join(&thread);
-        daemon_wake(daemon);
-    } else {
-        work(argument);
-    }
-    if (can_wait)
-        uv_cond_destroy(&call.ended);
-    uv_mutex_destroy(&call.mutex);
+}
+
+/* A child has neither the deputy nor the connections. */
+static void disk_calls_forget(void)
+{
+    blocking_set_watcher(NULL, NULL);
 }
 
 void disk_calls_begin(struct daemon *daemon)
 {
-    blocking_set_runner(disk_call_run, daemon);
+    deputy.timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+    (void)pthread_mutex_lock(&deputy.lock);
+    if (deputy.timer >= 0 && pthread_atfork(NULL, NULL, disk_calls_forget) == 0 &&
+        priority_start_thread(disk_calls_deputize, daemon))
+        blocking_set_watcher(disk_calls_watch, daemon);
 }
 
 bool disk_calls_are_waiting(void)
 {
-    return waiting;
+    return deputy.waiting;
 }

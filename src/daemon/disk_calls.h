@@ -1,17 +1,18 @@
 /*
- * disk_calls.h - the lease goes on while the daemon waits for a slow disk.
+ * disk_calls.h - the lease goes on while the daemon waits for a slow or frozen disk.
  *
- * The daemon has one thread, and writes its small files, and libraft its term and vote, with a sync. One slow sync
- * would outlast failure_timeout and the lease. So another thread does the write. If that takes long, this one exchanges
- * reports and renewals meanwhile, and decides nothing. It does so for a limited time: a host whose disk is dead must
- * fall silent, so that it is replaced.
+ * The daemon's loop writes its small files, and libraft its term and vote, with a sync. One slow call would outlast
+ * failure_timeout and the lease. So a second thread, the deputy, exchanges reports and renewals while such a call
+ * lasts, and decides nothing. A lock lets only one of the two touch the daemon. The deputy gives up after
+ * stall_timeout: a host whose disk is dead must be replaced (manager_keep_up()).
  */
 #ifndef RAFTMGR_DAEMON_DISK_CALLS_H
 #define RAFTMGR_DAEMON_DISK_CALLS_H
 
 #include "daemon/daemon.h"
 
-/* From now on, the blocking calls of this thread (base/blocking.h) are run that way. */
+/* From now on, the blocking calls of this thread (base/blocking.h) are run that way. Without a thread they only wait.
+ */
 void disk_calls_begin(struct daemon *daemon);
 /* Messages are being delivered in the middle of other work. */
 bool disk_calls_are_waiting(void);

@@ -109,6 +109,7 @@ void daemon_close(struct daemon *daemon)
     control_socket_close(daemon->status_socket);
     daemon->control_socket = daemon->status_socket = NULL;
     http_keeper_close(&daemon->http_keeper);
+    knocker_close(&daemon->knocker);
     password_keeper_close(&daemon->password_keeper);
     hook_close(daemon->hook);
     daemon->hook = NULL;
@@ -183,6 +184,7 @@ void daemon_stop(struct daemon *daemon)
 
 void daemon_end_process(int status)
 {
+    log_flush();
     (void)fflush(NULL);
     _exit(status);
 }

@@ -193,6 +193,7 @@ static void main_execute_again(const struct daemon *daemon, char *const *argv)
         event_log(EVENT_DAEMON_RESTART, "node=%d in_ms=%u time=%u", daemon->settings.node_id, pause_ms, count + 1);
     if (daemon->has_led)
         restart_note_lead();
+    log_flush();
     restart_execute(argv, count, pause_ms);
 }
 
@@ -345,7 +346,10 @@ int main(int argc, char **argv)
     }
     if (daemon.settings.log_file[0])
         log_warnings();
+    /* Up to four lookups of names may hang, and the Raft log needs a thread too. */
+    (void)setenv("UV_THREADPOOL_SIZE", "5", 0);
     priority_raise();
+    log_begin_relay(priority_start_thread);
     note_exposed(&daemon);
     launch_keep_privileges();
     daemon_end_process(main_run_daemon(&daemon, argv));

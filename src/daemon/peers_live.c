@@ -132,7 +132,9 @@ static void peer_message(void *ctx, const struct net_hello *from, const uint8_t 
     /* libraft may be the one that waits. The proposer asks again. */
     if (disk_calls_are_waiting() && message.kind == MESSAGE_FORWARD)
         return;
+    daemon->takes_message = true;
     manager_message(daemon->manager, from->raft_id, &message, clock_boot_us());
+    daemon->takes_message = false;
     daemon_wake(daemon);
 }
 

@@ -16,6 +16,7 @@
 #include "core/log/apply.h"
 #include "core/log/codec.h"
 #include "daemon/common/event_log.h"
+#include "daemon/common/frozen.h"
 #include "daemon/disk_calls.h"
 #include "daemon/membership/distrust.h"
 
@@ -148,6 +149,11 @@ static void port_act(void *ctx, const struct pg_action *action)
     pg_act(daemon->pg, action);
 }
 
+static bool port_act_would_wait(void *ctx, enum act_kind kind)
+{
+    return frozen_now(&((struct daemon *)ctx)->settings, kind == ACT_SLOTS ? FROZEN_STATE : FROZEN_DATA);
+}
+
 static void port_act_cancel(void *ctx)
 {
     struct daemon *daemon = ctx;
@@ -161,6 +167,11 @@ static void port_try_upstream(void *ctx, const char *conninfo)
 
     live_send_gathered(daemon);
     pg_try_upstream(daemon->pg, conninfo);
+}
+
+static void port_knock(void *ctx, const char *conninfo, int64_t timeout_us)
+{
+    knocker_knock(&((struct daemon *)ctx)->knocker, conninfo, timeout_us);
 }
 
 static void port_query_status(void *ctx)
@@ -267,9 +278,11 @@ struct ports live_ports(struct daemon *daemon)
         .raft_change = port_raft_change,
         .act = port_act,
         .act_cancel = port_act_cancel,
+        .act_would_wait = port_act_would_wait,
         .work = port_work,
         .work_cancel = port_work_cancel,
         .try_upstream = port_try_upstream,
+        .knock = port_knock,
         .query_status = port_query_status,
         .guard = port_guard,
         .note_pause = port_note_pause,

@@ -7,7 +7,10 @@
 #include "daemon/priority.h"
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <sched.h>
+#include <signal.h>
+#include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -34,4 +37,40 @@ void priority_raise(void)
         return;
     if (sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &none) == 0 && setpriority(PRIO_PROCESS, 0, NICE) == 0)
         priority_raise_session();
+}
+
+struct thread_start {
+    void (*run)(void *argument);
+    void *argument;
+    int nice;
+};
+
+/* On Linux each thread has a priority of its own, and SCHED_RESET_ON_FORK resets that of a new one too. */
+static void *priority_run_thread(void *argument)
+{
+    struct thread_start start = *(struct thread_start *)argument;
+
+    free(argument);
+    (void)setpriority(PRIO_PROCESS, 0, start.nice);
+    start.run(start.argument);
+    return NULL;
+}
+
+bool priority_start_thread(void (*run)(void *argument), void *argument)
+{
+    struct thread_start *start = malloc(sizeof *start);
+    pthread_t thread;
+    sigset_t all;
+    sigset_t before;
+
+    if (!start)
+        return false;
+    *start = (struct thread_start){ run, argument, getpriority(PRIO_PROCESS, 0) };
+    (void)sigfillset(&all);
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    bool started = pthread_create(&thread, NULL, priority_run_thread, start) == 0;
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (!started)
+        free(start);
+    return started;
 }

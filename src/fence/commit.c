@@ -42,6 +42,7 @@ static void await_lease(void)
         if (ProcDiePending && InterruptHoldoffCount > 0)
             return;
         fence_lease_sleep(since_us);
+        fence_output_dismiss();
     }
 }
 

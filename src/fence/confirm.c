@@ -104,6 +104,7 @@ static void await_standbys(void)
         ResetLatch(MyLatch);
         if (MyProc->syncRepState != SYNC_REP_WAITING || !fence_shared->in_force)
             return;
+        fence_output_dismiss();
         if (ProcDiePending && fence_server_shuts_down())
             break;
         if (WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH, LOOK_EVERY_MS, WAIT_EVENT_SYNC_REP) &

@@ -161,6 +161,16 @@ bool fence_lease_holds(void)
     return mode == GUARD_PAUSED || (mode == GUARD_PRIMARY && now_us < closes_us);
 }
 
+bool fence_lease_is_overdue(void)
+{
+    uint64 sequence = page->sequence;
+    const struct guard_slot *slot = &page->slots[sequence % 2];
+    const struct guard_patience *patience = &page->patiences[sequence % 2];
+
+    return slot->mode == GUARD_PRIMARY && patience->sequence == sequence && patience->patience_us > 0 &&
+           fence_now_us() >= slot->kill_at_us + patience->patience_us && sequence == page->sequence;
+}
+
 /* The kernel closes the pipe before it sends the signal by which PostmasterIsAlive() learns of it. */
 bool fence_postmaster_lives(void)
 {

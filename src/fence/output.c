@@ -74,6 +74,20 @@ static bool must_end_at_once(void)
            (sigprocmask(SIG_BLOCK, NULL, &blocked) == 0 && sigismember(&blocked, SIGQUIT) == 1);
 }
 
+static void cut_connection(void)
+{
+    (void)shutdown(MyProcPort->sock, SHUT_RDWR);
+    cut_off = true;
+}
+
+void fence_output_dismiss(void)
+{
+    if (!MyProcPort || exempt || cut_off || needs_no_lease() || fence_lease_holds() || !fence_lease_is_overdue())
+        return;
+    cut_connection();
+    InterruptPending = ProcDiePending = true;
+}
+
 /* A session that cannot wait loses its connection. PostgreSQL then finds that its sends fail. */
 static void await_permission(void)
 {
@@ -85,11 +99,11 @@ static void await_permission(void)
         int64 waited_us = fence_now_us() - since_us;
         if (must_end_at_once() || (ends && waited_us >= END_PATIENCE_US) ||
             (am_walsender && waited_us >= SENDER_PATIENCE_US && fence_server_shuts_down())) {
-            (void)shutdown(MyProcPort->sock, SHUT_RDWR);
-            cut_off = true;
+            cut_connection();
             return;
         }
         fence_lease_sleep(since_us);
+        fence_output_dismiss();
     } while (!output_may_leave());
 }
 

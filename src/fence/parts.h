@@ -44,6 +44,9 @@ bool fence_lease_begin(const char *runtime_directory);
 /* The node has a lease at this moment, or failover is paused. */
 bool fence_lease_holds(void);
 
+/* The lease has been over for so long that clients shall not wait for it. Ask fence_lease_holds() first. */
+bool fence_lease_is_overdue(void);
+
 /* Sleeps between two looks at the lease, the longer the longer the wait has lasted. */
 void fence_lease_sleep(int64 since_us);
 
@@ -62,6 +65,9 @@ void fence_output_begin(void);
 
 /* This process serves raftmgrd or a standby, which must work without a lease. */
 bool fence_output_is_exempt(void);
+
+/* Ends the connection of a client that has waited too long for a lease. The session ends as after SIGTERM. */
+void fence_output_dismiss(void);
 
 /* Why clients get no answer now: one of the FENCE_CLOSED texts of protocol.h. NULL: they get answers. */
 const char *fence_output_closure(void);

@@ -75,6 +75,7 @@ static int guard_claim(struct guard *guard, struct err *err)
     struct guard_order same = guard->last;
     same.fast_time_us = guard->fast_time_us = 0;
     guard->grace_us = same.grace_us;
+    guard->patience_us = same.patience_us;
     /* Gives the same order a new number, so that a pending order of another daemon fails. */
     if (!guard_publish_order(guard, &same))
         return err_set(err, ERR_STALE, "another daemon controls the guard");
@@ -371,6 +372,11 @@ void guard_set_grace(struct guard *guard, int64_t grace_us)
     guard->grace_us = grace_us;
 }
 
+void guard_set_patience(struct guard *guard, int64_t patience_us)
+{
+    guard->patience_us = patience_us;
+}
+
 /* True when the guard must be woken for the new order. By itself it wakes only when the stop begins that it knows of.
  * If that moment has passed or is very near, the guard may already be stopping PostgreSQL, and must see the new order
  * at once. */
@@ -379,7 +385,7 @@ static bool guard_needs_wake(const struct guard_order *old, const struct guard_o
     int64_t begins_us = old->kill_at_us + old->grace_us - old->fast_time_us;
 
     if (old->mode != new->mode || old->kill_time_us != new->kill_time_us || old->fast_time_us != new->fast_time_us ||
-        old->grace_us != new->grace_us)
+        old->grace_us != new->grace_us || old->patience_us != new->patience_us)
         return true;
     return new->mode == GUARD_PRIMARY && (new->kill_at_us < old->kill_at_us || begins_us < clock_boot_us() + NEAR_US);
 }
@@ -393,6 +399,7 @@ int guard_set(struct guard *guard, enum guard_mode mode, int64_t kill_at_us, uin
         .fast_time_us = mode == GUARD_PRIMARY ? guard->fast_time_us : 0,
         .token = token,
         .grace_us = mode == GUARD_PRIMARY ? guard->grace_us : 0,
+        .patience_us = mode == GUARD_PRIMARY && guard->grace_us > guard->patience_us ? guard->patience_us : 0,
     };
 
     if (!guard_alive(guard))

@@ -23,6 +23,7 @@ struct guard {
     int64_t kill_time_us;
     int64_t fast_time_us;
     int64_t grace_us;
+    int64_t patience_us;
     uint64_t sequence;       /* the number of our last order */
     uint64_t kicked;         /* the number of the last order that the guard must have seen to be armed */
     struct guard_order last; /* the order in force */
@@ -62,6 +63,8 @@ void guard_set_times(struct guard *guard, int64_t kill_time_us, int64_t fast_tim
 
 /* From the next guard_set on, the stop begins so long after kill_at_us. A takeover keeps the grace in force. */
 void guard_set_grace(struct guard *guard, int64_t grace_us);
+/* Likewise, how long clients wait within that grace. */
+void guard_set_patience(struct guard *guard, int64_t patience_us);
 
 /*
  * Puts an order in force, atomically. Wakes the guard if it would otherwise see the order too late (another mode, an

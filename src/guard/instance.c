@@ -17,6 +17,7 @@
 
 #define ENTRY_BYTES 8192 /* of /proc, read at a time */
 #define NAME_BYTES 32    /* "PID/exe" */
+#define TITLE_BYTES 512
 #define DELETED " (deleted)"
 
 /* Server binaries; the second is EDB's. */
@@ -194,6 +195,29 @@ static bool pass_is_head(const struct pass *pass, pid_t pid)
     return !process_look(pid, &process) || !instance_owns_process(pass->instance, &pass->place, process.parent);
 }
 
+/* "postgres: [cluster_name: ]user database host(port) activity", with "[local]" for a Unix socket. */
+bool instance_title_is_client(const char *title)
+{
+    const char *port = strchr(title, '(');
+
+    while (port && (port[1] == ')' || port[1 + strspn(port + 1, "0123456789")] != ')'))
+        port = strchr(port + 1, '(');
+    return strstr(title, ": ") && (port || strstr(title, " [local]")) && !strstr(title, ": walsender ") &&
+           !strstr(title, " idle in transaction");
+}
+
+static bool pass_chooses(const struct pass *pass, pid_t pid)
+{
+    char name[NAME_BYTES];
+    char title[TITLE_BYTES];
+
+    if (pass->whom != INSTANCE_CLIENTS)
+        return pass->whom == INSTANCE_ALL || pass_is_head(pass, pid);
+    (void)snprintf(name, sizeof name, "%d/cmdline", (int)pid);
+    return !pass_is_head(pass, pid) && file_read_start(pass->instance->proc_fd, name, title, sizeof title) > 0 &&
+           instance_title_is_client(title);
+}
+
 static bool pass_send_signal(const struct pass *pass, pid_t pid)
 {
     int fd = pidfd_open(pid, 0);
@@ -216,7 +240,7 @@ static void pass_visit_process(struct pass *pass, pid_t pid)
     if (!instance_owns_process(pass->instance, &pass->place, pid))
         return;
     pass->found++;
-    if (pass->signal && (pass->whom == INSTANCE_ALL || pass_is_head(pass, pid)) && pass_send_signal(pass, pid))
+    if (pass->signal && pass_chooses(pass, pid) && pass_send_signal(pass, pid))
         pass->sent++;
 }
 

@@ -26,7 +26,8 @@ struct instance {
 
 enum instance_whom {
     INSTANCE_ALL,
-    INSTANCE_HEADS, /* processes whose parent is not of the instance: the postmaster, or the orphans of a dead one */
+    INSTANCE_HEADS,   /* processes whose parent is not of the instance: the postmaster, or the orphans of a dead one */
+    INSTANCE_CLIENTS, /* sessions, but for those that are idle in a transaction: instance_title_is_client() */
 };
 
 /* Opens /proc for an instance that need not exist. data_directory must outlive it. */
@@ -45,6 +46,10 @@ int instance_signal(struct instance *instance, enum instance_whom whom, int sign
 /* The process number in the first line of postmaster.pid, if that process belongs to the instance and is no
  * single-user server. Otherwise 0. */
 pid_t instance_postmaster_pid(struct instance *instance);
+
+/* The title of a process that serves a client, and is neither a walsender nor idle in a transaction. Such a session
+ * has work to lose, and learns all at its next statement. */
+bool instance_title_is_client(const char *title);
 
 /* True when this process belongs to the instance. */
 bool instance_has(struct instance *instance, pid_t pid);

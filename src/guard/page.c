@@ -217,6 +217,7 @@ uint64_t page_read_order(const struct guard_page *page, struct guard_order *ret_
         sequence = page->sequence;
         const struct guard_slot *slot = &page->slots[sequence % 2];
         const struct guard_grace *grace = &page->graces[sequence % 2];
+        const struct guard_patience *patience = &page->patiences[sequence % 2];
         *ret_order = (struct guard_order){
             .mode = (enum guard_mode)slot->mode,
             .kill_at_us = slot->kill_at_us,
@@ -224,6 +225,7 @@ uint64_t page_read_order(const struct guard_page *page, struct guard_order *ret_
             .fast_time_us = slot->fast_time_us,
             .token = slot->token,
             .grace_us = grace->sequence == sequence ? grace->grace_us : 0,
+            .patience_us = patience->sequence == sequence ? patience->patience_us : 0,
         };
     } while (sequence != page->sequence);
     return sequence;
@@ -242,6 +244,8 @@ uint64_t page_write_order(struct guard_page *page, uint64_t expected, const stru
     slot->token = order->token;
     page->graces[(expected + 1) % 2].grace_us = order->grace_us;
     page->graces[(expected + 1) % 2].sequence = expected + 1;
+    page->patiences[(expected + 1) % 2].patience_us = order->patience_us;
+    page->patiences[(expected + 1) % 2].sequence = expected + 1;
     return atomic_compare_exchange_strong(&page->sequence, &expected, expected + 1) ? expected + 1 : 0;
 }
 

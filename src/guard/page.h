@@ -25,6 +25,7 @@ struct guard_order {
     int64_t fast_time_us; /* a fast shutdown begins so long before kill_at_us; 0: none (R47) */
     uint64_t token;       /* the token of the lease; the guard only reports it */
     int64_t grace_us;     /* the stop begins so much later, because the fence module keeps the server silent */
+    int64_t patience_us;  /* but its clients are sent away so long after kill_at_us; 0: they are not */
 };
 
 /* The guard's report about itself. */

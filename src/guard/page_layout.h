@@ -57,6 +57,12 @@ struct guard_grace {
     _Atomic int64_t grace_us;
 };
 
+/* Clients wait for the lease until so long after kill_at_us of an order. Then their sessions end. */
+struct guard_patience {
+    _Atomic uint64_t sequence; /* of the order. Under any other one they wait until the server is stopped */
+    _Atomic int64_t patience_us;
+};
+
 struct guard_page {
     /* Written once, before the page is shared. The first two fields have this place in every version. */
     uint64_t magic;
@@ -96,8 +102,9 @@ struct guard_page {
     _Atomic int32_t oom_score_adj;
 
     uint8_t spare_of_guard[728];
-    struct guard_grace graces[2]; /* written by the daemon, beside the slot of the same index */
-    uint8_t spare_of_daemon[992];
+    struct guard_grace graces[2];       /* written by the daemon, beside the slot of the same index */
+    struct guard_patience patiences[2]; /* likewise */
+    uint8_t spare_of_daemon[960];
     uint8_t spare_of_server[1024];
 };
 
@@ -136,7 +143,9 @@ GUARD_PAGE_AT(guard_page, own_group, 1312);
 GUARD_PAGE_AT(guard_page, oom_score_adj, 1316);
 GUARD_PAGE_AT(guard_page, graces[0], 2048);
 GUARD_PAGE_AT(guard_page, graces[1], 2064);
-GUARD_PAGE_AT(guard_page, spare_of_daemon, 2080);
+GUARD_PAGE_AT(guard_page, patiences[0], 2080);
+GUARD_PAGE_AT(guard_page, patiences[1], 2096);
+GUARD_PAGE_AT(guard_page, spare_of_daemon, 2112);
 GUARD_PAGE_AT(guard_page, spare_of_server, 3072);
 #undef GUARD_PAGE_AT
 _Static_assert(sizeof(struct guard_page) == GUARD_PAGE_BYTES, "the struct is the whole page");

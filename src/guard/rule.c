@@ -14,7 +14,7 @@ void rule_inherit(struct rule *rule, int64_t deadline_us, int64_t kill_time_us)
 static void end_deadline(struct rule *rule)
 {
     rule->deadline_us = RULE_NEVER;
-    rule->fast_time_us = 0;
+    rule->fast_time_us = rule->dismiss_at_us = 0;
     rule->standby_wanted = false;
     rule->stopping = false;
 }
@@ -27,6 +27,9 @@ static void take_deadline(struct rule *rule, const struct guard_order *order, in
     /* During a stop, another deadline in the past must not go back from SIGKILL to SIGQUIT. */
     if (rule->stopping && deadline_us <= now_us)
         return;
+    int64_t dismiss_at_us = order->patience_us > 0 ? order->kill_at_us + order->patience_us : 0;
+    rule->dismissed = rule->dismissed && dismiss_at_us == rule->dismiss_at_us;
+    rule->dismiss_at_us = dismiss_at_us;
     rule->deadline_us = deadline_us;
     rule->kill_time_us = order->kill_time_us > 0 ? order->kill_time_us : 0;
     rule->fast_time_us = order->fast_time_us > 0 ? order->fast_time_us : 0;
@@ -73,6 +76,19 @@ static int64_t fast_from(const struct rule *rule)
     return rule->deadline_us - rule->fast_time_us;
 }
 
+static bool dismissal_is_open(const struct rule *rule)
+{
+    return rule->dismiss_at_us != 0 && !rule->dismissed && rule->dismiss_at_us < fast_from(rule);
+}
+
+bool rule_dismisses(struct rule *rule, int64_t now_us)
+{
+    bool due = dismissal_is_open(rule) && now_us >= rule->dismiss_at_us && now_us < fast_from(rule);
+
+    rule->dismissed = rule->dismissed || due;
+    return due;
+}
+
 enum rule_do rule_now(struct rule *rule, int64_t now_us)
 {
     if (now_us < fast_from(rule))
@@ -95,7 +111,7 @@ static int64_t watch_pause(int64_t cost_us)
 int64_t rule_wake_at(const struct rule *rule, int32_t left, int64_t cost_us, int64_t now_us)
 {
     if (now_us < fast_from(rule))
-        return fast_from(rule);
+        return dismissal_is_open(rule) ? rule->dismiss_at_us : fast_from(rule);
     if (now_us < rule->deadline_us)
         return now_us + RULE_WATCH_US < rule->deadline_us ? now_us + RULE_WATCH_US : rule->deadline_us;
     if (left == 0 || now_us > hard_from(rule) + RULE_PATIENCE_US)

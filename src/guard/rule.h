@@ -26,11 +26,13 @@
 #define RULE_PATIENCE_US 1000000
 
 struct rule {
-    int64_t deadline_us;  /* RULE_NEVER = nothing to stop */
-    int64_t kill_time_us; /* of the order that set the deadline */
-    int64_t fast_time_us; /* likewise */
-    bool standby_wanted;  /* STANDBY was ordered, and the guard waits for standby.signal */
-    bool stopping;        /* the guard has begun to stop PostgreSQL */
+    int64_t deadline_us;   /* RULE_NEVER = nothing to stop */
+    int64_t kill_time_us;  /* of the order that set the deadline */
+    int64_t fast_time_us;  /* likewise */
+    int64_t dismiss_at_us; /* when the clients of a silent server are sent away; 0: they are not */
+    bool dismissed;        /* that is done for this moment */
+    bool standby_wanted;   /* STANDBY was ordered, and the guard waits for standby.signal */
+    bool stopping;         /* the guard has begun to stop PostgreSQL */
 };
 
 enum rule_do {
@@ -55,6 +57,9 @@ bool rule_asks_for_signal(const struct rule *rule, int32_t left, int64_t now_us)
 
 /* standby.signal is in place: the deadline ends. */
 void rule_signal_seen(struct rule *rule);
+
+/* True once when a server that the fence module keeps silent has let its clients wait long enough. */
+bool rule_dismisses(struct rule *rule, int64_t now_us);
 
 /* The action for this moment. Any action but RULE_WAIT begins the stop. */
 enum rule_do rule_now(struct rule *rule, int64_t now_us);

@@ -182,6 +182,15 @@ static void watch_stop_instance(struct watch *watch, enum rule_do what)
     }
 }
 
+/* Another node may be the primary by now, and these clients would never learn of it. The server itself may go on. */
+static void watch_dismiss_clients(struct watch *watch)
+{
+    int sent = 0;
+
+    (void)instance_signal(&watch->instance, INSTANCE_CLIENTS, SIGTERM, &sent, NULL);
+    watch_log(watch, "guard.dismiss", "token=%" PRIu64 " sessions=%d", watch->token, sent);
+}
+
 static void watch_follow_rule(struct watch *watch, const struct guard_order *order, int64_t now_us)
 {
     struct guard_state *state = &watch->state;
@@ -189,6 +198,8 @@ static void watch_follow_rule(struct watch *watch, const struct guard_order *ord
     rule_take(&watch->rule, order, now_us);
     if (rule_asks_for_signal(&watch->rule, state->left, now_us) && access(watch->signal_path, F_OK) == 0)
         rule_signal_seen(&watch->rule);
+    if (rule_dismisses(&watch->rule, now_us))
+        watch_dismiss_clients(watch);
     enum rule_do what = rule_now(&watch->rule, now_us);
     if (what != RULE_WAIT && !state->stopping)
         state->left = -1;

@@ -7,6 +7,7 @@
 #include "http/checks.h"
 #include "view/last_failover.h"
 #include "view/patroni_json.h"
+#include "view/silences.h"
 
 struct metrics {
     FILE *out;
@@ -154,6 +155,21 @@ static void metrics_put_last_failover(const struct metrics *metrics, const struc
     metrics_put_phase(metrics, name, "promotion", last.promoted_us - last.elected_us);
 }
 
+static void metrics_put_silences(const struct metrics *metrics, const struct overview *overview)
+{
+    const struct policy *policy = &overview->cluster->policy;
+    struct silence_record longest = silences_find(overview->facts);
+
+    metrics_put_ms(metrics, "raftmgr_longest_silence_seconds", longest.host_ms,
+                   "Longest silence of the primary's host in the last days that ended by itself.");
+    metrics_put_ms(metrics, "raftmgr_failure_timeout_seconds", policy->failure_timeout_ms,
+                   "A longer silence of the primary's host causes a failover.");
+    metrics_put_ms(metrics, "raftmgr_longest_stall_seconds", longest.daemon_ms,
+                   "Longest silence of the primary's raftmgrd alone in the last days that ended by itself.");
+    metrics_put_ms(metrics, "raftmgr_stall_timeout_seconds", policy_stall_us(policy) / 1000,
+                   "A longer stall of the primary's raftmgrd or PostgreSQL causes a failover.");
+}
+
 /* The cluster as this node sees it. */
 static void metrics_put_cluster(const struct metrics *metrics, const struct overview *overview)
 {
@@ -170,6 +186,7 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
                 "Value is 1 if this node is the Raft leader.");
     metrics_put(metrics, "raftmgr_raft_term", (int64_t)overview->raft.term, "Term of the Raft group.");
     metrics_put_synchronous(metrics, overview);
+    metrics_put_silences(metrics, overview);
     metrics_put_last_failover(metrics, overview->cluster);
 }
 

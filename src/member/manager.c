@@ -20,8 +20,9 @@
 #include <stdlib.h>
 
 #define HELLO_EVERY_US 300000
-#define KEEP_UP_MAX_US INT64_C(12000000) /* after the last turn: then a daemon that only waits falls silent */
+#define LAST_REPORTS 3 /* for so many failure_timeouts a daemon that waits for its disk reports without renewals */
 #define QUERY_EVERY_US 10000
+#define THAW_EVERY_US 20000
 #define RESTART_ORDER_US INT64_C(60000000) /* as long as `rmctl restart` waits */
 
 void manager_event(struct manager *manager, enum event event, const char *format, ...)
@@ -237,11 +238,26 @@ static void set_guard(struct manager *manager, int64_t now_us)
                          plan->guard_grace_us, manager->cluster.token);
 }
 
+/* Housekeeping waits for the end of a snapshot outside of the loop. A failover needs the disk in any case. */
+static bool action_is_put_off(struct manager *manager, int64_t now_us)
+{
+    struct node_plan *plan = &manager->node_plan;
+    bool keeps_house = (plan->action.kind == ACT_CONFIGURE || plan->action.kind == ACT_SLOTS) &&
+                       manager->cluster.operation.kind == OPERATION_NONE;
+
+    if (!keeps_house || !manager->ports.act_would_wait ||
+        !manager->ports.act_would_wait(manager->ports.ctx, plan->action.kind))
+        return false;
+    if (now_us + THAW_EVERY_US < plan->wake_at_us)
+        plan->wake_at_us = now_us + THAW_EVERY_US;
+    return true;
+}
+
 static void start_action(struct manager *manager, int64_t now_us)
 {
     struct node_plan *plan = &manager->node_plan;
 
-    if (plan->action.kind == ACT_NONE ||
+    if (plan->action.kind == ACT_NONE || action_is_put_off(manager, now_us) ||
         (plan->forget_directory && !manager_save_identity(manager, (struct directory_id){ 0 })))
         return;
     plan->action.id = ++manager->action_id;
@@ -313,7 +329,9 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
     decide_node(manager, now_us);
     manager_decide_lead(manager, now_us);
     manager_try_upstreams(manager, now_us);
+    int64_t knock_at_us = manager_knock(manager, now_us);
     wake_at_us = manager_send_report(manager, now_us);
+    wake_at_us = knock_at_us < wake_at_us ? knock_at_us : wake_at_us;
     wake_at_us = care_at_us < wake_at_us ? care_at_us : wake_at_us;
     if (manager->node_plan.wake_at_us < wake_at_us)
         wake_at_us = manager->node_plan.wake_at_us;
@@ -328,18 +346,21 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
     return wake_at_us > now_us ? wake_at_us : now_us + 1000;
 }
 
-void manager_keep_up(struct manager *manager, int64_t now_us)
+/* The last reports keep the others from taking this for a new silence, which would get a stall_timeout of its own. */
+bool manager_keep_up(struct manager *manager, int64_t now_us)
 {
     struct node_plan *plan = &manager->node_plan;
+    int64_t over_us = now_us - manager->turned_at_us - policy_stall_us(&manager->cluster.policy);
 
-    if (now_us - manager->turned_at_us > KEEP_UP_MAX_US)
-        return;
-    if (node_keeps_lease(&manager->cluster, &manager->node, plan, now_us)) {
+    if (over_us > LAST_REPORTS * assess_current_us(&manager->cluster))
+        return false;
+    if (over_us <= 0 && node_keeps_lease(&manager->cluster, &manager->node, plan, now_us)) {
         keep_lease(manager, now_us);
         plan->guard = WISH_LEAVE; /* the deadline follows the lease */
         set_guard(manager, now_us);
     }
     (void)manager_send_report(manager, now_us);
+    return true;
 }
 
 /* -- what happened ------------------------------------------------------------------------------------------------ */

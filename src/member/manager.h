@@ -108,6 +108,8 @@ void manager_work_progress(struct manager *manager, const char *text);
 void manager_worked(struct manager *manager, const struct work_result *result, int64_t now_us);
 /* The result of ports.try_upstream(): why the connection failed; "": it could stream, or that is not known. */
 void manager_tried_upstream(struct manager *manager, const char *reason, int64_t now_us);
+/* The result of ports.knock(). */
+void manager_knocked(struct manager *manager, bool answered, int64_t now_us);
 /* Asks all data nodes to try the others now. Their reports show the result once trials_done has the returned number. */
 uint64_t manager_ask_for_trials(struct manager *manager);
 /* The guard: whether it runs, and what its page says (a restarted daemon finds it armed). */
@@ -179,9 +181,9 @@ void manager_plan_as_leader(const struct manager *manager, int64_t now_us, struc
 
 /*
  * In place of a turn, while the daemon waits for its disk: renews the lease and reports, as the last turn has decided.
- * It may be called from within a port. It uses only the ports send, guard and event.
+ * It may be called from within a port. It uses only the ports send, guard and event. False: the wait is too long.
  */
-void manager_keep_up(struct manager *manager, int64_t now_us);
+bool manager_keep_up(struct manager *manager, int64_t now_us);
 /* Decides and acts. Returns when it wants to be called again at the latest (CLOCK_BOOTTIME, microseconds). */
 int64_t manager_turn(struct manager *manager, int64_t now_us);
 

@@ -36,6 +36,8 @@ void manager_link_reports(struct manager *manager, int64_t now_us);
 void manager_link_leader(struct manager *manager, int64_t now_us);
 /* Tries a connection to the next of the other data nodes, when one is due. */
 void manager_try_upstreams(struct manager *manager, int64_t now_us);
+/* Knocks at the primary's server if that is due. Returns when it is due next. */
+int64_t manager_knock(struct manager *manager, int64_t now_us);
 /* Adds the nodes from which this node could not stream. */
 void manager_list_refusals(const struct manager *manager, struct problems *problems);
 /* What a person should repair about this member, most important first. */

@@ -29,11 +29,18 @@ struct ports {
     /* PostgreSQL: one action at a time; manager_acted() follows exactly once, never from inside. */
     void (*act)(void *ctx, const struct pg_action *action);
     void (*act_cancel)(void *ctx);
+    /* The disk on which an action of this kind writes is frozen now. May be NULL. */
+    bool (*act_would_wait)(void *ctx, enum act_kind kind);
     /*
      * Tries to connect to another node's server as a standby of it would; manager_tried_upstream() follows exactly
      * once, never from inside. NULL: nothing is tried.
      */
     void (*try_upstream)(void *ctx, const char *conninfo);
+    /*
+     * Asks the primary's server for the first answer of a connection; manager_knocked() follows exactly once, never
+     * from inside. May be NULL.
+     */
+    void (*knock)(void *ctx, const char *conninfo, int64_t timeout_us);
     /*
      * The worker: one task at a time; manager_worked() follows exactly once, never from inside. owns: no status is
      * queried until then. After a SWITCH to other data than it has started with, the daemon starts again instead.

@@ -385,6 +385,8 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->primary_seen_us = -1;
     if (manager->lead.primary_seen_us != 0)
         report->primary_seen_us = now_us > manager->lead.primary_seen_us ? now_us - manager->lead.primary_seen_us : 0;
+    silence_report(&manager->lead.silence, &manager->cluster, now_us, &report->silence);
+    report->silence.grace_ms = node->guard_mode == WISH_PRIMARY ? (uint32_t)(node->guard_grace_us / 1000) : 0;
     report->fence = node->fence;
     report->acting = node->acting;
     report_copy(manager, &report->copy);
@@ -411,6 +413,8 @@ static void report_copy_essence(const struct report *report, struct report *ret_
     ret_essence->reported_lsn.round = 0;
     ret_essence->reported_lsn.lsn = (struct lsn){ 0 };
     ret_essence->primary_seen_us = 0;
+    ret_essence->silence.answered_ms = 0;
+    ret_essence->silence.record.host_ms = ret_essence->silence.record.daemon_ms = 0;
     ret_essence->replay_lag_us = 0;
     ret_essence->reach = (struct reach){ 0 };
     wal_report_keep_essence(&ret_essence->wal);

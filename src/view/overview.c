@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "core/assess/sync_set.h"
 #include "view/change.h"
+#include "view/silences.h"
 
 #define LOST_CLUSTER_US INT64_C(60000000)
 
@@ -302,6 +303,8 @@ static void overview_add_problems(struct overview *overview, const struct leader
                             "left");
     if (plan->why == WHY_NO_STANDBY_READY)
         notes_add(problems, "%s (%s)", why_text(plan->why), plan->waiting);
+    if (plan->why == WHY_PRIMARY_STALLS)
+        notes_add(problems, "%s: start raftmgrd there, or a failover follows after stall_timeout", why_text(plan->why));
     if (plan->why == WHY_ALONE && plan->waiting[0])
         notes_add(problems,
                   "%s: start raftmgrd on %s. If %s is lost, and you did not promote it, run: rmctl failover "
@@ -318,6 +321,7 @@ static void overview_add_notes(struct overview *overview)
 
     if (failure)
         notes_add(&overview->notes, "%s: %s", moment_text(failure->wall_us, when), failure->text);
+    silences_add_notes(overview->facts, &overview->notes);
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct overview_member *row = &overview->members[i];
         uint32_t count = row->last && status_fresh(overview->facts, row->member) ? row->last->problems.count : 0;

@@ -8,6 +8,7 @@
 #include "view/json_put.h"
 #include "view/overview.h"
 #include "view/schedule_json.h"
+#include "view/silences.h"
 
 #define VERSION_OF_FORMAT 1
 
@@ -337,6 +338,35 @@ static json_t *json_survivable(const struct overview *overview)
     return part;
 }
 
+static json_t *json_replaced(const struct cluster *cluster, const struct silent_primary *replaced)
+{
+    json_t *part = json_object();
+    uint32_t value_s = 0;
+    char text[NOTE_SIZE];
+
+    silences_explain(cluster, replaced, text);
+    json_put_number(part, "node_id", replaced->node_id);
+    json_put_number(part, "silent_ms", replaced->silent_ms);
+    json_put_text(part, "setting", silences_find_remedy(replaced, &value_s));
+    json_put_number(part, "value_ms", value_s != 0 ? value_s * INT64_C(1000) : NOT_KNOWN);
+    json_put_text(part, "text", text);
+    return part;
+}
+
+static json_t *json_silence(const struct overview *overview)
+{
+    const struct cluster *cluster = overview->cluster;
+    struct silence_record longest = silences_find(overview->facts);
+    json_t *part = json_object();
+
+    json_put_number(part, "longest_ms", longest.host_ms);
+    json_put_number(part, "limit_ms", cluster->policy.failure_timeout_ms);
+    json_put_number(part, "longest_stall_ms", longest.daemon_ms);
+    json_put_number(part, "stall_limit_ms", policy_stall_us(&cluster->policy) / 1000);
+    json_put(part, "replaced", longest.replaced.silent_ms != 0 ? json_replaced(cluster, &longest.replaced) : NULL);
+    return part;
+}
+
 json_t *status_record_json(const struct record *record)
 {
     json_t *part = json_object();
@@ -421,6 +451,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "copies", copies_json(&overview));
     json_put(status, "candidates", json_candidates(&overview));
     json_put(status, "survivable", overview.takes_part ? json_survivable(&overview) : NULL);
+    json_put(status, "silence", overview.takes_part ? json_silence(&overview) : NULL);
     json_put(status, "history", json_history(&overview));
     return status;
 }

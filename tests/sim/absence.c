@@ -50,3 +50,18 @@ bool absence_handles(const struct host *host, const struct moment *moment)
 {
     return absence_waits_for_disk(host) && (moment->kind == AT_MESSAGE || moment->kind == AT_TIMER);
 }
+
+void absence_knock(void *ctx, const char *conninfo, int64_t timeout_us)
+{
+    struct host *host = ctx;
+    struct world *world = host->world;
+    const struct host *primary = world_host(world, host->manager.cluster.primary.node_id);
+
+    assert(primary && strcmp(primary->conninfo, conninfo) == 0);
+    int64_t takes_us = MS + 4 * world->profile.distance_us[host->index][primary->index];
+    bool answered = primary->up && !host_frozen(primary) && server_runs(&primary->server) &&
+                    server_listening(primary) == LISTENING_YES && takes_us < timeout_us &&
+                    net_open(world, host->index, primary->index, TRAFFIC_WAL) &&
+                    net_open(world, primary->index, host->index, TRAFFIC_WAL);
+    world_put(host, AT_KNOCKED, answered ? takes_us : timeout_us, answered, 0);
+}

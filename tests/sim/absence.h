@@ -25,5 +25,7 @@ bool absence_ends_daemon(struct host *host);
 bool absence_waits_for_disk(const struct host *host);
 /* Such a daemon handles this moment, although it is paused. */
 bool absence_handles(const struct host *host, const struct moment *moment);
+/* The port `knock` of this host. It takes the way of WAL. */
+void absence_knock(void *ctx, const char *conninfo, int64_t timeout_us);
 
 #endif

@@ -52,6 +52,7 @@ enum moment_kind {
     AT_WORK,       /* the next step of the worker's task; a: serial */
     AT_WORKED,     /* its result reaches the manager */
     AT_PART,       /* a primary flushes more of a long record. a: its run */
+    AT_KNOCKED,    /* the result of a knock reaches the manager; a: it was answered */
     AT_KIND_COUNT
 };
 

@@ -141,6 +141,7 @@ static struct ports ports_of(struct host *host)
         .act_cancel = port_act_cancel,
         .work = worker_begin,
         .work_cancel = worker_cancel,
+        .knock = absence_knock,
         .query_status = port_query_status,
         .guard = port_guard,
         .note_pause = port_note_pause,
@@ -197,7 +198,7 @@ void host_turn(struct host *host)
     if (!host->daemon_up || host->world->check.failed)
         return;
     if (absence_waits_for_disk(host)) {
-        manager_keep_up(&host->manager, clock_of(host));
+        (void)manager_keep_up(&host->manager, clock_of(host));
         check_cranked(host);
         set_timer(host, clock_of(host) + 10 * MS);
         return;
@@ -514,6 +515,10 @@ void host_moment(struct host *host, const struct moment *moment)
     case AT_WORKED:
         host->worker.owns = false;
         manager_worked(&host->manager, &host->worker.result, clock_of(host));
+        host_turn(host);
+        break;
+    case AT_KNOCKED:
+        manager_knocked(&host->manager, moment->a != 0, clock_of(host));
         host_turn(host);
         break;
     case AT_GUARD_TOLD:

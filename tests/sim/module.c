@@ -1,7 +1,8 @@
 /* module.c - see module.h. */
 #include "world.h"
 
-#define SLACK_US 2000 /* two events of one moment may come in either order */
+#define GRACE_MS 3600000 /* the default */
+#define SLACK_US 2000    /* two events of one moment may come in either order */
 
 /* Chance of its own, so that all else in a run stays as it is. */
 static uint64_t draw(const struct world *world, uint64_t what, uint64_t count)
@@ -15,11 +16,11 @@ static uint64_t draw(const struct world *world, uint64_t what, uint64_t count)
 void module_draw(struct world *world)
 {
     static const uint32_t permilles[] = { 500, 800, 1000 };
-    static const uint32_t graces_ms[] = { 0, 300, 5000, 5000, 20000 };
+    static const uint32_t graces_ms[] = { 0, 300, 5000, GRACE_MS, 20000 };
 
     if (profile_has(world, FAMILY_MODULE, profile_permille(world, FAMILY_MODULE, 500)))
         world->profile.module_permille = permilles[draw(world, 0, ARRAY_LEN(permilles))];
-    world->profile.module_grace_ms = world->story ? 5000 : graces_ms[draw(world, 1, ARRAY_LEN(graces_ms))];
+    world->profile.module_grace_ms = world->story ? GRACE_MS : graces_ms[draw(world, 1, ARRAY_LEN(graces_ms))];
 }
 
 void module_load(struct host *host)

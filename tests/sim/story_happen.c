@@ -117,6 +117,14 @@ static bool happen_freeze(struct story *story, struct host *node)
     return true;
 }
 
+static bool happen_daemon_stalls(struct story *story, struct host *node)
+{
+    if (!node->daemon_up)
+        return false;
+    node->paused_until_us = story->world->now_us + 10 * SEC;
+    return true;
+}
+
 static bool happen_module(struct story *story, struct host *node)
 {
     (void)node;
@@ -443,6 +451,7 @@ static const struct {
     { "NODE writes the first part of a long record", happen_long_record },
     { "raftmgrd on NODE dies", happen_daemon_dies },
     { "raftmgrd and the guard on NODE die", happen_both_die },
+    { "raftmgrd on NODE stands still for 10 s", happen_daemon_stalls },
     { "raftmgrd on NODE is stopped", happen_daemon_stopped },
     { "raftmgrd on NODE starts again", happen_daemon_starts },
     { "the host of NODE loses power", happen_power_off },

@@ -97,6 +97,9 @@ static void the_daemon_writes_each_key(void)
     for (uint32_t i = 0; i < MEMBERS_MAX; i++)
         served.manager.peers[i].report.copy =
             (struct copy_status){ .clones = true, .source = A, .progress = { COPY_WAITS_SOURCE, "copying", 1, 2, 3 } };
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        served.manager.peers[i].report.silence.record.replaced =
+            (struct silent_primary){ .token = cluster->token, .node_id = B, .silent_ms = 2300 };
     ask("{\"command\":\"status\"}\n", status_note);
     ask("{\"command\":\"unschedule\",\"work\":\"switchover\",\"dry_run\":true}\n", schedule_reply_note);
     ask("{\"command\":\"node_status\"}\n", node_reply_note);

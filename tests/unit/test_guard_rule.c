@@ -1,6 +1,7 @@
 /* test_guard_rule.c - when the guard stops PostgreSQL: every order against every moment. */
 #include "guard/rule.h"
 
+#include "guard/instance.h"
 #include "unit.h"
 
 #define DEADLINE 1000000
@@ -180,7 +181,53 @@ static void holds_for_every_pair_of_orders(void)
             }
 }
 
+static void clients_are_dismissed_once_in_a_grace(void)
+{
+    struct guard_order order = order_of(GUARD_PRIMARY, DEADLINE);
+    struct rule rule;
+
+    order.grace_us = 100 * DEADLINE;
+    order.patience_us = DEADLINE;
+    rule_init(&rule);
+    rule_take(&rule, &order, 0);
+    CU_ASSERT_EQUAL(rule_wake_at(&rule, 0, 0, 0), 2 * DEADLINE);
+    CU_ASSERT_FALSE(rule_dismisses(&rule, 2 * DEADLINE - 1));
+    CU_ASSERT(rule_dismisses(&rule, 2 * DEADLINE) && rule_now(&rule, 2 * DEADLINE) == RULE_WAIT);
+    rule_take(&rule, &order, 3 * DEADLINE);
+    CU_ASSERT_FALSE(rule_dismisses(&rule, 3 * DEADLINE));
+    CU_ASSERT_EQUAL(rule_wake_at(&rule, 0, 0, 3 * DEADLINE), 101 * DEADLINE);
+    order.kill_at_us = 4 * DEADLINE;
+    rule_take(&rule, &order, 3 * DEADLINE);
+    CU_ASSERT(!rule_dismisses(&rule, 4 * DEADLINE) && rule_dismisses(&rule, 5 * DEADLINE));
+    order.kill_at_us = 6 * DEADLINE;
+    rule_take(&rule, &order, 5 * DEADLINE);
+    order = order_of(GUARD_PAUSED, 0);
+    rule_take(&rule, &order, 5 * DEADLINE);
+    CU_ASSERT_FALSE(rule_dismisses(&rule, 8 * DEADLINE));
+}
+
+static void only_clients_are_dismissed(void)
+{
+    static const struct {
+        const char *title;
+        bool client;
+    } rows[] = {
+        { "postgres: app shop 192.0.2.1(40312) COMMIT waiting for 0/3000060", true },
+        { "postgres: 15/main: app shop [local] idle", true },
+        { "postgres: (eu): app shop 2001:db8::1(40312)", true },
+        { "postgres: app shop [local] idle in transaction", false },
+        { "postgres: 15/main: walsender repmgr 192.0.2.2(50110) streaming 0/3000060", false },
+        { "postgres: (eu): checkpointer ", false },
+        { "postgres: archiver last was 000000010000000000000002", false },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        CU_ASSERT_EQUAL(instance_title_is_client(rows[i].title), rows[i].client);
+}
+
 static const struct unit_test tests[] = {
+    { "clients are dismissed once in a grace", clients_are_dismissed_once_in_a_grace },
+    { "only clients are dismissed", only_clients_are_dismissed },
     { "stops from the deadline on, gently and then hard, for ever", stops_from_the_deadline_on },
     { "a fast shutdown comes first, where it is ordered", a_fast_shutdown_comes_first },
     { "checks again soon while a process is left, never very late", checks_as_often_as_it_must },

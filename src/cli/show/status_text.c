@@ -289,6 +289,23 @@ static void print_failover_time(const struct status_survivable *outlook, const s
     page_put(page, PAGE_PLAIN, "Failover time: ", "about %s if PostgreSQL fails%s%s", crash, host, replay);
 }
 
+static void print_silence(const struct status_silence *silence, const struct page *page)
+{
+    char longest[48];
+    char limit[48];
+    char stall[160] = "";
+
+    if (silence->longest_ms == 0)
+        return;
+    duration_text(silence->longest_stall_ms, longest, sizeof longest);
+    duration_text(silence->stall_limit_ms, limit, sizeof limit);
+    if (silence->longest_stall_ms > 0)
+        (void)text_print(stall, sizeof stall, "; of raftmgrd alone %s (stall_timeout: %s)", longest, limit);
+    duration_text(silence->longest_ms, longest, sizeof longest);
+    duration_text(silence->limit_ms, limit, sizeof limit);
+    page_put(page, PAGE_PLAIN, "Longest silence: ", "%s (failure_timeout: %s)%s", longest, limit, stall);
+}
+
 static void print_candidates(const struct status *status, const struct page *page)
 {
     size_t count = status->candidates.count;
@@ -416,6 +433,7 @@ void status_text(const struct status *status, bool verbose, const struct page *p
         print_members(status, page);
         print_synchronous(status, page);
         print_candidates(status, page);
+        print_silence(&status->silence, page);
         print_module(status, page);
         print_upgrade(status, page);
         if (status->keys.has_weakness)

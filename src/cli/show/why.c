@@ -27,6 +27,8 @@ static void print_changes(const struct why_reply *answer, const struct status *s
     if (answer->changes.count == 0)
         page_put(page, PAGE_PLAIN, "  ",
                  "The cluster no longer keeps these events. They are in the table repmgr.events.");
+    if (status->silence.replaced.given)
+        page_put(page, PAGE_WARNING, "", "%s", status->silence.replaced.text);
 }
 
 /* Why this node would not be elected. During a failover the standbys receive no more WAL. */

@@ -47,32 +47,10 @@ void leader_fence(struct leader_turn *turn, enum why why, const char *reason)
     leader_because(turn, why, reason);
 }
 
-/* Age of the newest sign of a healthy primary, as seen by this node and by every voter with a current report. */
-static int64_t sign_age_us(const struct leader_turn *turn)
-{
-    const struct leader_view *view = turn->view;
-    int64_t since_us = view->primary_seen_us > view->leader_since_us ? view->primary_seen_us : view->leader_since_us;
-    /* Under the previous settings, signs may have come less often. So the silence counts from the new settings. */
-    if (view->policy_since_us > since_us)
-        since_us = view->policy_since_us;
-    int64_t youngest_us = turn->now_us - since_us;
-
-    for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
-        const struct report *report = turn->plan->members.members[i].report;
-        if (!report || !turn->cluster->members[i].voter || report->primary_seen_us < 0 ||
-            !token_is(report->token, turn->cluster->token))
-            continue;
-        int64_t age_us = report->primary_seen_us + view->peers[i].age_us;
-        if (age_us < youngest_us)
-            youngest_us = age_us;
-    }
-    return youngest_us;
-}
-
 /*
  * Could a standby be elected if a FENCE came now? The reachable standbys together must hold all acknowledged commits.
  */
-static bool primary_is_replaceable(const struct leader_turn *turn)
+bool leader_can_replace(const struct leader_turn *turn)
 {
     const struct assessment *members = &turn->plan->members;
     struct directory_id reachable[MEMBERS_MAX];
@@ -177,7 +155,7 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
         return true;
     }
     bool works = report->trouble == TROUBLE_NO_SPACE || report->trouble == TROUBLE_UNHEARD;
-    if (primary_is_replaceable(turn) && (!works || standby_is_better(turn, report))) {
+    if (leader_can_replace(turn) && (!works || standby_is_better(turn, report))) {
         leader_fence(turn, WHY_SUSPECT_REPORT, trouble_text(report->trouble));
         return true;
     }
@@ -200,87 +178,28 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
     return true;
 }
 
-/*
- * Finds another voter that receives messages from the primary and reports to this leader. If it leads, log entries
- * reach the primary (R34).
- */
-static uint64_t who_reaches_primary(const struct leader_turn *turn, bool untrusted)
-{
-    const struct cluster *cluster = turn->cluster;
-
-    for (uint32_t i = 0; i < cluster->member_count; i++) {
-        const struct report *report = turn->plan->members.members[i].report;
-        if (report && cluster->members[i].voter && cluster->members[i].keys.untrusted == untrusted &&
-            cluster->members[i].node_id != cluster->primary.node_id &&
-            cluster->members[i].node_id != turn->view->node_id && report->primary_seen_us >= 0 &&
-            report->primary_seen_us < leader_failure_us(turn) / 2)
-            return cluster->members[i].raft_id;
-    }
-    return 0;
-}
-
-/* Time since the last report of the primary's daemon, even if the report is from an earlier start of the daemon. */
-static int64_t primary_silent_us(const struct leader_turn *turn)
-{
-    for (uint32_t i = 0; i < turn->cluster->member_count; i++)
-        if (turn->cluster->members[i].node_id == turn->cluster->primary.node_id && turn->view->peers[i].report)
-            return turn->view->peers[i].age_us;
-    return turn->now_us - turn->view->leader_since_us;
-}
-
 /* Checks that the primary is alive, reachable and healthy. True if this decides the turn. */
 static bool watch_primary(struct leader_turn *turn)
 {
-    const struct leader_view *view = turn->view;
     const struct report *report = leader_report(turn, turn->cluster->primary.node_id);
+    /* A report may have waited to be read. Only a server that has ended cannot have recovered since. */
+    bool counts =
+        report && (!leader_was_away(turn) || report->trouble == TROUBLE_STOPPED || report->trouble == TROUBLE_DOWN);
 
-    if (report && (primary_in_trouble(turn, report) || leader_hand_over(turn, report)))
-        return true;
-    int64_t sign_us = sign_age_us(turn);
-    if (sign_us >= leader_failure_us(turn)) {
-        if (report && report->hello && report->trouble == TROUBLE_NONE && report->lease_valid &&
-            !primary_is_replaceable(turn)) {
-            leader_because(turn, WHY_NO_STANDBY_READY, "no sign of the primary");
+    return (counts && (primary_in_trouble(turn, report) || leader_hand_over(turn, report))) ||
+           leader_watch_signs(turn, report);
+}
+
+/* The primary misses a standby of S, which may only have shared this leader's absence. */
+static bool standby_is_excused(const struct leader_turn *turn)
+{
+    const struct assessment *members = &turn->plan->members;
+
+    for (const struct assessed *row = members->members; row < members->members + members->count; row++) {
+        bool may_stream = row->report ? row->report->pg_state == PG_STANDBY : leader_was_away(turn);
+        if (requirement_names(cluster_requirement(turn->cluster), row->member->directory) && row->detached_us > 0 &&
+            may_stream && turn->now_us < turn->view->silence.streams_due_us)
             return true;
-        }
-        leader_fence(turn, WHY_SUSPECT_SILENT, "no sign of a healthy primary");
-        return true;
-    }
-    turn->plan->wake_at_us = turn->now_us + leader_failure_us(turn) - sign_us;
-
-    /*
-     * The primary's daemon has announced that it ends, and its lease is still valid. The leader waits for its return,
-     * unless the server has gone too. Then the failover can end as soon as the daemon is back, or an operator says that
-     * the host is off.
-     */
-    if (view->lost_since_us != 0 && turn->now_us - view->lost_since_us >= leader_failure_us(turn) &&
-        primary_is_replaceable(turn)) {
-        leader_fence(turn, WHY_SUSPECT_SILENT, "its raftmgrd is stopped, and its standbys have lost its PostgreSQL");
-        return true;
-    }
-    if (view->primary_seen_us > turn->now_us || view->away_until_us > turn->now_us)
-        return false;
-    bool own = turn->cluster->primary.node_id == view->node_id;
-    int64_t silent_us = primary_silent_us(turn);
-    if (view->behind_since_us != 0 && turn->now_us - view->behind_since_us > silent_us)
-        silent_us = turn->now_us - view->behind_since_us;
-    if (turn->now_us - view->policy_since_us < silent_us)
-        silent_us = turn->now_us - view->policy_since_us;
-    if (own || silent_us < leader_failure_us(turn) / 2)
-        return false;
-    uint64_t other = who_reaches_primary(turn, false);
-    /* An untrusted witness cannot lead. If this leader gives way, it can elect the primary (consensus_transfer()). */
-    if (other == 0 && silent_us >= leader_failure_us(turn) && !primary_is_replaceable(turn) &&
-        cluster_member(turn->cluster, turn->cluster->primary.node_id)->voter)
-        other = who_reaches_primary(turn, true);
-    if (other != 0 && turn->now_us - view->transfer_at_us > leader_failure_us(turn)) {
-        turn->plan->transfer_to = other;
-        leader_because(turn, WHY_PRIMARY_UNREACHED, NULL);
-        return true;
-    }
-    if (other == 0 && silent_us >= leader_failure_us(turn) && primary_is_replaceable(turn)) {
-        leader_fence(turn, WHY_SUSPECT_SILENT, "the primary cannot be reached");
-        return true;
     }
     return false;
 }
@@ -297,7 +216,7 @@ static bool requirement_can_wait(const struct leader_turn *turn, const struct re
     uint32_t kept = 0;
 
     if (wanted->k < newest->k)
-        return sync_set_awaits_primary(turn->cluster, &turn->plan->members);
+        return sync_set_awaits_primary(turn->cluster, &turn->plan->members) || standby_is_excused(turn);
     for (uint32_t i = 0; i < wanted->count; i++)
         kept += requirement_names(newest, wanted->directories[i]);
     return turn->cluster->policy.durability == DURABILITY_QUORUM && wanted->k == newest->k && kept > wanted->k &&
@@ -442,7 +361,8 @@ static void leader_idle(struct leader_turn *turn)
     if (watch_primary(turn) || leader_remove_members(turn) || leader_keep_members(turn) || lower_lease_max(turn) ||
         keep_requirements(turn) || raise_format(turn) || hand_over(turn))
         return;
-    leader_because(turn, sign_age_us(turn) > leader_failure_us(turn) / 2 ? WHY_PRIMARY_LATE : WHY_HEALTHY, NULL);
+    bool late = leader_sign_age_us(turn) > leader_failure_us(turn) / 2;
+    leader_because(turn, turn->primary_stalls ? WHY_PRIMARY_STALLS : late ? WHY_PRIMARY_LATE : WHY_HEALTHY, NULL);
 }
 
 static void leader_operate(struct leader_turn *turn)

@@ -9,6 +9,7 @@
 #include "core/assess/ranking.h"
 #include "core/leader/alone.h"
 #include "core/leader/flaps.h"
+#include "core/leader/silence.h"
 #include "core/log/command.h"
 #include "core/report.h"
 #include "core/why.h"
@@ -93,7 +94,7 @@ struct leader_view {
     uint32_t transfers;      /* recent attempts, up to TRANSFERS_MAX: each one doubles the pause before the next */
     uint64_t policy_version; /* version of the settings in force */
     int64_t policy_since_us; /* since when they are in force; or the end of the last pause, if that came later */
-    int64_t turned_at_us;    /* the turn before this one */
+    struct silence silence;
     struct asked_change asked;
     uint64_t primary_applied; /* newest version that the primary's daemon has applied */
     int64_t behind_since_us;  /* since when it lacks entries and applies none; 0: it does not */

@@ -10,6 +10,7 @@ struct leader_turn {
     const struct leader_view *view;
     int64_t now_us;
     struct leader_plan *plan;
+    bool primary_stalls; /* only the answers of its server keep it from a FENCE */
 };
 
 void leader_because(struct leader_turn *turn, enum why why, const char *detail);
@@ -17,8 +18,18 @@ struct command *leader_propose(struct leader_turn *turn, enum command_kind kind)
 /* Proposes FENCE against the present primary. */
 void leader_fence(struct leader_turn *turn, enum why why, const char *reason);
 int64_t leader_failure_us(const struct leader_turn *turn);
+/* This leader has just stood still, or heard no majority. So no silence of another member counts yet. */
+bool leader_was_away(const struct leader_turn *turn);
 /* The member's current report (core/assess/assess.h); NULL: none. */
 const struct report *leader_report(const struct leader_turn *turn, int32_t node_id);
+
+/* A standby could be elected if a FENCE came now. */
+bool leader_can_replace(const struct leader_turn *turn);
+
+/* signs.c: age of the newest sign of a healthy primary, at this node or at a voter with a current report. */
+int64_t leader_sign_age_us(const struct leader_turn *turn);
+/* Proposes FENCE, or a transfer, if signs or reports lack. report: the primary's. True when this decides the turn. */
+bool leader_watch_signs(struct leader_turn *turn, const struct report *report);
 
 /* membership.c: keeps the voters and the Raft group as they should be. True when this decides the turn. */
 bool leader_keep_members(struct leader_turn *turn);

@@ -321,20 +321,6 @@ static void observe_report(struct leader_view *view, const struct cluster *clust
     view->peers[index].unfit_us = view->unfit_since_us[index] ? now_us - view->unfit_since_us[index] : 0;
 }
 
-/*
- * This daemon has not run for a while, and the primary's signs may still wait to be read. A primary with the fence
- * module outlives such an absence of the majority, so it gets half of failure_timeout to show itself.
- */
-static void observe_own_absence(struct leader_view *view, const struct cluster *cluster, const struct report *primary,
-                                int64_t now_us)
-{
-    int64_t half_us = assess_current_us(cluster) / 2;
-
-    if (primary && primary->module == MODULE_ON && now_us - view->turned_at_us > half_us &&
-        view->policy_since_us < now_us - half_us)
-        view->policy_since_us = now_us - half_us;
-}
-
 void leader_observe_turn(struct leader_view *view, const struct cluster *cluster, int64_t now_us)
 {
     observe_places(view, cluster);
@@ -346,14 +332,13 @@ void leader_observe_turn(struct leader_view *view, const struct cluster *cluster
         observe_trouble(view, cluster, &cluster->members[i], &view->peers[i], now_us);
         observe_progress(view, cluster, view->peers[i].report, now_us);
         observe_walsenders(view, cluster, view->peers[i].report, now_us);
-        observe_own_absence(view, cluster, view->peers[i].report, now_us);
         observe_winner(view, view->peers[i].report, now_us);
         if (!observed_loss(view, cluster, view->peers[i].report))
             view->lost_since_us = 0;
         else if (view->lost_since_us == 0)
             view->lost_since_us = now_us;
     }
-    view->turned_at_us = now_us;
+    silence_observe(&view->silence, cluster, view->peers, view->primary_seen_us, now_us);
 }
 
 /* Counts each failed election once, even if its FENCE is proposed twice. */

@@ -394,7 +394,7 @@ static void operation_watch_winner(struct leader_turn *turn)
     turn->plan->wake_at_us = turn->now_us + 100000;
     if (winner && token_is(winner->token, cluster->token) && winner->trouble == TROUBLE_FAILED)
         leader_fence(turn, WHY_WINNER_FAILED, "the promotion of the elected node failed");
-    else if (!winner && waited_us > patience_us)
+    else if (!winner && waited_us > patience_us && !leader_was_away(turn))
         leader_fence(turn, WHY_WINNER_FAILED, "the elected node is silent");
     else if (winner && waited_us > 5 * patience_us + 10000000 && !winner->lease_valid)
         leader_fence(turn, WHY_WINNER_FAILED, "the elected node got no lease");
@@ -449,14 +449,14 @@ void leader_switchover(struct leader_turn *turn)
     }
     turn->plan->wake_at_us = turn->now_us + 100000;
     if (!old) {
-        if (waited_us > leader_failure_us(turn))
+        if (waited_us > leader_failure_us(turn) && !leader_was_away(turn))
             leader_fence(turn, WHY_SWITCHOVER_SILENT, "the old primary became silent during the switchover");
         else
             leader_because(turn, WHY_SWITCHOVER_STOPPING, NULL);
         return;
     }
     bool stopped = token_is(old->fence.token, reserved) && old->fence.stopped;
-    if (!stopped && old->trouble == TROUBLE_HUNG && token_is(old->token, cluster->token)) {
+    if (!stopped && old->trouble == TROUBLE_HUNG && token_is(old->token, cluster->token) && !leader_was_away(turn)) {
         leader_fence(turn, WHY_SWITCHOVER_SILENT, "the old primary hangs");
         return;
     }

@@ -246,6 +246,22 @@ static void walk_underway(struct walk *walk, struct underway *underway)
         walk_u64(walk, &underway->voters[i]);
 }
 
+static void walk_silence(struct walk *walk, struct silence_report *silence)
+{
+    struct silent_primary *replaced = &silence->record.replaced;
+
+    walk_bool(walk, &silence->answered);
+    walk_u32(walk, &silence->answered_ms);
+    walk_u32(walk, &silence->grace_ms);
+    walk_u32(walk, &silence->record.host_ms);
+    walk_u32(walk, &silence->record.daemon_ms);
+    walk_token(walk, &replaced->token);
+    walk_i32(walk, &replaced->node_id);
+    walk_u32(walk, &replaced->silent_ms);
+    walk_bool(walk, &replaced->stalled);
+    walk_bool(walk, &replaced->graced);
+}
+
 static void walk_report(struct walk *walk, struct report *report)
 {
     walk_i32(walk, &report->node_id);
@@ -300,6 +316,7 @@ static void walk_report(struct walk *walk, struct report *report)
         return;
     walk_u64(walk, &report->compared);
     walk_u32(walk, &report->differing);
+    walk_silence(walk, &report->silence);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

@@ -209,6 +209,7 @@ void guard_keeper_order(struct guard_keeper *keeper, enum guard_wish wish, int64
     guard_set_times(&keeper->guard,
                     (int64_t)manager_snapshot(keeper->manager).cluster->policy.guard_kill_time_ms * 1000, fast_us);
     guard_set_grace(&keeper->guard, grace_us);
+    guard_set_patience(&keeper->guard, policy_stall_us(&manager_snapshot(keeper->manager).cluster->policy));
     int failed = guard_set(&keeper->guard, guard_keeper_mode(wish), kill_at_us, token.no, &err);
     bool passed = wish == WISH_PRIMARY && kill_at_us <= clock_boot_us();
     if (failed || (before.mode != guard_keeper_mode(wish) && wish == WISH_PRIMARY && !passed &&

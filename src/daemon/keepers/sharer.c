@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/rand.h"
 #include "daemon/common/event_log.h"
+#include "daemon/common/frozen.h"
 
 #define CHECK_EVERY_US 1000000
 #define ASK_US 8000000 /* longer than the other node's trial */
@@ -164,6 +165,8 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
         sharer_log_override(sharer, now_us);
     }
     if (!sharer->pg || (now_us < sharer->next_at_us && sharer->version == version) || !sharer_may_write(sharer))
+        return;
+    if (sharer->version != version && frozen_now(sharer->settings, FROZEN_DATA))
         return;
     sharer->next_at_us = now_us + CHECK_EVERY_US;
     sharer->version = version;

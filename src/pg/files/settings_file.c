@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/blocking.h"
 #include "base/file.h"
 #include "base/path.h"
 #include "base/rand.h"
@@ -292,7 +293,9 @@ int settings_file_cut_off(const struct pg_config *config, struct err *err)
 
     settings_file_path(config, path);
     int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC | O_SYNC);
+    blocking_begin();
     bool written = fd >= 0 && write(fd, lines, strlen(lines)) == (ssize_t)strlen(lines);
+    blocking_end();
     int failed = written ? 0 : err_set_errno(err, errno, "could not write file '%s'", path);
     if (fd >= 0)
         (void)close(fd);

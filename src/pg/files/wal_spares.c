@@ -10,7 +10,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "base/blocking.h"
 #include "base/file.h"
 #include "pg/files/wal.h"
 
@@ -54,9 +53,8 @@ static bool spares_have_room(const char *data_directory, uint64_t segment_bytes)
 }
 
 /* PostgreSQL recycles segments to numbers without a gap. */
-static void spares_take(void *argument)
+static void spares_take(struct spares *spares)
 {
-    struct spares *spares = argument;
     char name[WAL_NAME_SIZE];
     char path[2 * PATH_SIZE];
     uint64_t bytes;
@@ -117,7 +115,7 @@ size_t wal_spares_drop(const char *data_directory, struct timeline timeline, str
     spares->data_directory = data_directory;
     spares->timeline = timeline;
     spares->end = end;
-    blocking_call(spares_take, spares);
+    spares_take(spares);
     size_t count = spares->count;
     if (count == 0 || !spares_give_to_thread(spares))
         spares_free(spares, 0);

@@ -8,7 +8,7 @@ from shell import Failure, ms, now_us, stays, wait_for
 from trial import BOTH, LEASE_S, scenario
 
 AWAY_S = 3
-GRACE_S = 5     # the default of fence_module_grace
+GRACE_S = 5     # fence_module_grace, as `run` sets it
 
 
 def wait_closed(node):

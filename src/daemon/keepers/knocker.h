@@ -1,0 +1,26 @@
+/* knocker.h - the manager's port `knock`: a greeting to the primary's PostgreSQL. Witnesses have one too. */
+#ifndef RAFTMGR_DAEMON_KEEPERS_KNOCKER_H
+#define RAFTMGR_DAEMON_KEEPERS_KNOCKER_H
+
+#include "daemon/common/crank.h"
+#include "member/manager.h"
+#include "pg/connections/greeting.h"
+#include "pg/connections/server_address.h"
+
+struct knocker {
+    /* Set by the owner. */
+    struct pool pool;
+    struct manager *manager;
+    struct crank *crank;
+
+    char conninfo[CONNINFO_SIZE]; /* that `address` is for */
+    struct server_address address;
+    struct greeting *greeting; /* under way */
+};
+
+/* Looks the primary's name up in advance: a knock has no time for that. */
+void knocker_turn(struct knocker *knocker);
+void knocker_knock(struct knocker *knocker, const char *conninfo, int64_t timeout_us);
+void knocker_close(struct knocker *knocker);
+
+#endif
