@@ -52,7 +52,8 @@ static const struct {
                 "killing what is left of the server\n"
                 "reading the control file\n"
                 "finding the end of the WAL on disk\n" },
-    { ACT_CONFIGURE, "removing settings from postgresql.auto.conf\n"
+    { ACT_CONFIGURE, "asking the old primary for its last WAL\n"
+                     "removing settings from postgresql.auto.conf\n"
                      "writing the settings file\n"
                      "writing pg_hba.conf\n"
                      "loading the settings\n"

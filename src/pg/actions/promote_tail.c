@@ -37,24 +37,65 @@ static int promote_miss_tail(struct action *action, const char *why)
     return 0;
 }
 
-int promote_ask_tail(struct action *action, struct err *err)
+/* Returns the connection on which the answer comes, or a negative error code. */
+static int promote_send_question(const struct action *action, struct err *err)
 {
     const struct tail_wish *wish = &action->what.tail;
-    struct promote_tail *tail = &((struct promote *)action->state)->tail;
     AUTO(buf) request = { .max = TAIL_REQUEST_BYTES };
 
-    tail->asked_us = clock_boot_us();
-    buf_init(&tail->answer, LINE_BYTES_MAX + TAIL_HEADER_BYTES + TAIL_BYTES_MAX);
-    tail->fd = relay_socket_call(action->config->runtime_directory, action->config->node_id, wish->node_id, err);
-    if (tail->fd < 0)
-        return promote_miss_tail(action, err->text);
-    tail->open = true;
+    int fd = relay_socket_call(action->config->runtime_directory, action->config->node_id, wish->node_id, err);
+    if (fd < 0)
+        return fd;
     buf_put_u32(&request, TAIL_MAGIC);
     buf_put_u32(&request, wish->timeline.no);
     buf_put_u64(&request, wish->from.at);
     buf_put_u64(&request, action->probe->status.system_identifier);
-    (void)send(tail->fd, request.bytes, request.length, MSG_NOSIGNAL | MSG_DONTWAIT); /* an empty socket has room */
+    (void)send(fd, request.bytes, request.length, MSG_NOSIGNAL | MSG_DONTWAIT); /* an empty socket has room */
+    return fd;
+}
+
+/* Takes the early question away. Returns its connection if this action has the same one, and otherwise -1. */
+static int promote_take_question(struct action *action)
+{
+    const struct tail_wish *wish = &action->what.tail;
+    struct probe *probe = action->probe;
+    const struct tail_wish early = probe->early_tail.wish;
+
+    probe->early_tail.wish.node_id = 0;
+    if (early.node_id == 0)
+        return -1;
+    if (early.node_id == wish->node_id && early.timeline.no == wish->timeline.no && early.from.at == wish->from.at &&
+        token_is(probe->early_tail.token, action->what.token))
+        return probe->early_tail.fd;
+    (void)close(probe->early_tail.fd);
+    return -1;
+}
+
+int promote_ask_tail_early(struct action *action, struct err *err)
+{
+    int fd = promote_take_question(action);
+
+    if (fd < 0 && promote_wants_tail(action))
+        fd = promote_send_question(action, err);
+    if (fd < 0)
+        return 0;
+    action->probe->early_tail.wish = action->what.tail;
+    action->probe->early_tail.token = action->what.token;
+    action->probe->early_tail.fd = fd;
     return 0;
+}
+
+int promote_ask_tail(struct action *action, struct err *err)
+{
+    struct promote_tail *tail = &((struct promote *)action->state)->tail;
+
+    tail->asked_us = clock_boot_us();
+    buf_init(&tail->answer, LINE_BYTES_MAX + TAIL_HEADER_BYTES + TAIL_BYTES_MAX);
+    tail->fd = promote_take_question(action);
+    if (tail->fd < 0)
+        tail->fd = promote_send_question(action, err);
+    tail->open = tail->fd >= 0;
+    return tail->open ? 0 : promote_miss_tail(action, err->text);
 }
 
 /* False: no more will come. */

@@ -576,6 +576,8 @@ void probe_begin(struct probe *probe)
 void probe_end(struct probe *probe)
 {
     probe->closed = true;
+    if (probe->early_tail.wish.node_id != 0)
+        (void)close(probe->early_tail.fd);
     probe_release_postmaster(probe);
     probe_drop_connections(probe);
     child_kill(probe->controldata);

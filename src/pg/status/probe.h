@@ -109,6 +109,11 @@ struct probe {
     pid_t archive_command;      /* which ran at the last check; 0: none did */
     int64_t archive_since_us;   /* and since which check */
     bool standby_silent;        /* by the last two queries: see health_standby_is_silent() */
+    struct {                    /* a question for a tail that the next promotion takes over (promote_tail.c) */
+        struct tail_wish wish;  /* node 0: none */
+        struct token token;
+        int fd;
+    } early_tail;
     enum stall stall;
     struct progress progress;
     struct test_commits commits;
