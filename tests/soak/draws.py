@@ -117,7 +117,7 @@ KINDS = {
         **{f"{number}.when": {"whole": 1} for number in range(1, STEPS + 1)}}),
     "changes": all_draws((0.7, 0.3, 0, 0, 0), {**EVENTS, **{name: 2 * weight for name, weight in DISTURBANCES.items()}}, {
         "change": {name: weight for name, weight in CHANGE["change"].items() if name != "none"},
-        "nodes": {"2": 3, "3": 1}, "segment_mb": {"1": 7, "4": 1}, "load": {"trickle": 6, "none": 5, "heavy": 1}}),
+        "nodes": {"2": 5, "3": 1}, "segment_mb": {"1": 7, "4": 1}, "load": {"trickle": 6, "none": 5, "heavy": 1}}),
 }
 PLAIN = {name: next(iter(weights)) for name, weights in DRAWS.items()}
 

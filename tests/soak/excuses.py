@@ -50,7 +50,7 @@ def excuse(harms, primary, members, module, limits_s):
         return Bystander.THINGS, why
     # A primary that gets no lease for so long may have been replaced, and its clients have to learn of that.
     if why := beyond("stall_timeout", own("silence", "link", "daemon", "majority") + (others if outvoted else [])):
-        return ("session",), why
+        return ("session", "transaction"), why
     return (), ""
 
 
