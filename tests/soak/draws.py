@@ -71,7 +71,7 @@ STEP = {
 }
 # After the steps.
 CHANGE = {
-    "change": {"none": 17, "restore": 1.6, "drill": 0.8, "upgrade": 0.6},
+    "change": {"none": 17, "restore": 1.6, "drill": 0.9, "upgrade": 0.5},
     "change.fault": {"sound": 5, "slow": 5, "stuck": 2, "lacks-one": 1, "lacks-nine": 1, "unreadable": 2, "cut-short": 1,
                      "garbled": 1, "backup-garbled": 1, "backup-cut-short": 1, "stray-timeline": 3, "foreign-backup": 1,
                      "foreign-segment": 1},
@@ -115,9 +115,9 @@ KINDS = {
     "disturbances": all_draws((1, 1, 0.5, 0, 0), {**DISTURBANCES, "daemon-stalls": 4, "daemon-killed": 4, "disk-hangs": 2}, {
         **NO_CHANGE, "stall_timeout": {"default": 1}, "module": {"on": 5, "off": 1}, "adopted": chance(0.1),
         **{f"{number}.when": {"whole": 1} for number in range(1, STEPS + 1)}}),
-    "changes": all_draws((0.7, 0.3, 0, 0, 0), {**EVENTS, **{name: 2 * weight for name, weight in DISTURBANCES.items()}}, {
+    "changes": all_draws((0.55, 0.15, 0, 0, 0), {**EVENTS, **{name: 2 * weight for name, weight in DISTURBANCES.items()}}, {
         "change": {name: weight for name, weight in CHANGE["change"].items() if name != "none"},
-        "nodes": {"2": 5, "3": 1}, "segment_mb": {"1": 7, "4": 1}, "load": {"trickle": 6, "none": 5, "heavy": 1}}),
+        "nodes": {"2": 5, "3": 1}, "segment_mb": {"1": 7, "4": 1}, "load": {"trickle": 8, "none": 11, "heavy": 1}}),
 }
 PLAIN = {name: next(iter(weights)) for name, weights in DRAWS.items()}
 
