@@ -42,6 +42,7 @@ struct pg_action {
     bool ends_idle;       /* STOP: idle sessions end first, since no client waits yet */
     bool planned;         /* CHECKPOINT, STOP: for an operator. What holds it up is ended (holders.h), */
     bool clients_wait;    /* and no standby but the target is waited for */
+    int64_t decoders_us;  /* STOP, for an upgrade: so long the consumers of logical slots may take for the last WAL */
     bool read_end;        /* STOP: then find the end of WAL on disk; with hands_over, unless the stop was clean */
     bool ends_sessions;   /* CONFIGURE: of all clients, since one of them holds up the replay */
     bool stopped;         /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
@@ -68,6 +69,8 @@ struct pg_action {
     uint32_t dropped_count;
     char dropped[MEMBERS_MAX][NAME_SIZE];   /* SLOTS: of removed nodes */
     struct connection_id foreign_walsender; /* SLOTS: a foreign connection to terminate; pid 0: none */
+    bool no_backup;     /* CLONE: the last copy from a backup was of no use, so this one is of the source */
+    bool last_try;      /* CLONE: if the command for a backup fails again, the source is copied */
     bool strange;       /* CLONE: the old data belongs to another PostgreSQL system: its settings files are not kept */
     bool cut_wal;       /* START_STANDBY: if pg_status.needs_wal, the WAL from `end` on is removed before the start */
     struct lsn torn_at; /* START_STANDBY: the torn record at this end of WAL is removed before the start; 0: none */
@@ -82,6 +85,7 @@ struct pg_result {
     bool clean;             /* STOP: ended by a fast shutdown */
     struct lsn end;         /* STOP: end of the shutdown checkpoint, where clean */
     bool unchanged;         /* REWIND, CLONE: it failed early, or had nothing to do: the data has not changed */
+    bool from_backup;       /* REWIND, CLONE: the copy is not of the source */
     struct timeline taken;  /* nothing was done: the archive (PROMOTE) or a promotion by hand (START) has this one */
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */
     char held_by[HOLDERS_TEXT_SIZE]; /* CHECKPOINT, STOP, PROMOTE: what has held it up, and what became of that */

@@ -348,6 +348,9 @@ static void report_copy(const struct manager *manager, struct copy_status *copy)
         copy->progress = (struct copy_progress){ 0 };
     copy->clones = node->acting == ACT_CLONE || (node->acting != ACT_REWIND && why == WHY_STANDBY_CLONE);
     copy->rewinds = node->acting == ACT_REWIND || (node->acting != ACT_CLONE && why == WHY_STANDBY_REWIND);
+    /* Such a rewind waits for an operator. */
+    if (manager->problems[SOURCE_OLD_INSIDE][0] || (manager->problems[SOURCE_REWIND][0] && node->acting != ACT_REWIND))
+        copy->rewinds = false;
 }
 
 void manager_build_report(struct manager *manager, int64_t now_us)

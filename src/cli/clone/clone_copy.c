@@ -244,13 +244,24 @@ static void clone_copy_clean_up(const struct clone_call *call)
                        copy);
 }
 
-/* Checks what the program has made, before anything in it is changed. */
+static int clone_copy_fit(const struct clone_call *call, const char *copy, struct err *err)
+{
+    AUTO(clone_lineage) lineage = { 0 };
+
+    int failed = clone_read_lineage(&call->options, &lineage, err);
+    return failed ? failed : clone_fit(copy, &lineage, err);
+}
+
+/* Checks what the program has made. ERR_STALE: it is a backup that does not fit the cluster. */
 static int clone_copy_check(const struct clone_call *call, struct err *err)
 {
     char copy[PATH_SIZE];
 
     (void)clone_paths_copy(call->config.data_directory, copy);
-    int failed = clone_check_copy(copy, call->facts.system_identifier, err);
+    bool restores = clone_is_restore(&call->options.how);
+    int failed = clone_check_copy(copy, restores ? 0 : call->facts.system_identifier, err);
+    if (!failed && restores && !call->offline)
+        failed = clone_copy_fit(call, copy, err);
     if (failed || !call->cli->options.verify_backup)
         return failed;
     say(SAY_INFO, "verifying the copy (pg_verifybackup)...");
@@ -307,7 +318,7 @@ static int clone_copy_data(struct clone_call *call, struct err *err)
         failed = clone_copy_run(call, err);
     if (!failed)
         failed = clone_copy_check(call, err);
-    if (failed)
+    if (failed && failed != -ERR_STALE)
         clone_copy_clean_up(call);
     return failed ? failed : clone_copy_finish(call, err);
 }
@@ -334,13 +345,39 @@ static int clone_copy_await_source(struct clone_call *call, struct err *err)
                    "the source node has not replayed WAL that the primary may remove: a copy of it could not follow");
 }
 
+/* The old data is set aside by now, and the mark still says that this node has none. */
+static int clone_copy_drop_backup(struct clone_call *call, struct err *err)
+{
+    say(SAY_WARNING, "%s", err->text);
+    say(SAY_NOTICE, "the source is copied instead. Take a new backup for the next clone");
+    clone_forget_restore(&call->options.how);
+    clone_forget_restore(&call->config.clone);
+    call->directory = CLONE_DIRECTORY_ABSENT;
+    int failed = clone_places_discard(&call->places, &call->config, err);
+    if (!failed)
+        failed = clone_copy_remove_remains(call, err);
+    return failed ? failed : clone_places_check(&call->places, &call->config, err);
+}
+
 static int clone_copy_make(struct clone_call *call, struct err *err)
 {
-    bool copies_standby = call->options.primary_conninfo[0] && !clone_is_restore(&call->options.how);
+    bool restores = clone_is_restore(&call->options.how);
+    struct err lacking = { 0 };
 
-    if (call->cli->options.conf_only)
+    if (call->cli->options.conf_only) {
+        if (!call->offline) /* raftmgrd rewinds data that does not fit */
+            (void)clone_copy_fit(call, call->config.data_directory, &lacking);
         return clone_copy_finish(call, err);
-    int failed = copies_standby ? clone_copy_await_source(call, err) : 0;
+    }
+    int failed = restores ? clone_copy_data(call, err) : 0;
+    if (restores && !failed && call->offline && clone_fetch_history(&call->config, &lacking) < 0)
+        say(SAY_WARNING, "the copy lacks the history file of its timeline: put that into its pg_wal (%s)",
+            lacking.text);
+    if (restores && (failed != -ERR_STALE || call->offline))
+        return failed;
+    failed = restores ? clone_copy_drop_backup(call, err) : 0;
+    if (!failed && call->options.primary_conninfo[0])
+        failed = clone_copy_await_source(call, err);
     return failed ? failed : clone_copy_data(call, err);
 }
 

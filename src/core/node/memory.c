@@ -417,6 +417,7 @@ static enum identity_change observe_effect(struct node_view *view, const struct 
         break;
     case ACT_REWIND:
     case ACT_CLONE:
+        view->from_backup = done ? result->from_backup : view->from_backup;
         if (done)
             return observe_rework(view, result->unchanged);
         if (result->unchanged && view->reworked.no != 0 && view->directory.no == 0)

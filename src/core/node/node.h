@@ -77,6 +77,8 @@ struct tail_wish node_find_tail(const struct node_turn *turn);
 
 /* The primary's own report, if it is about the token and timeline that the log names; otherwise NULL. */
 const struct report *node_primary_report(const struct node_turn *turn);
+/* The data is a copy from a backup, and has not streamed from this primary yet. */
+bool node_has_unproved_backup(const struct node_turn *turn);
 /* Plans a rewind or clone, or says what it waits for. Both give the directory a new identity. */
 void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why why);
 /* trail.c: neither may begin without an operator's order, and the plan says why. */

@@ -150,19 +150,20 @@ static void order_replace_data(struct node_turn *turn, bool discard)
     }
 }
 
-/* The role starts the copy. That of a primary which was replaced meanwhile may be of no use, and is made again. */
+/* The role starts the copy. That of a backup, or of a former primary, may be of no use, and is made again. */
 static void order_await_stream(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
     struct token token = turn->cluster->primary.token;
     bool useless = turn->plan->diverged_under.no != 0 || token_is(view->wal_gone_under, token);
+    bool broken =
+        view->failed_kind == ACT_START_STANDBY && (view->failed_count >= COPY_STARTS_MAX || repair_due(&view->repair));
 
-    if (useless && !token_is(view->rewound_under, token))
+    if ((useless && !token_is(view->rewound_under, token)) || ((useless || broken) && node_has_unproved_backup(turn)))
         order_replace_data(turn, true);
     else if (useless)
         order_report(turn, REINIT_FAILED, "the primary lacks WAL that the new copy needs");
-    else if (view->failed_kind == ACT_START_STANDBY &&
-             (view->failed_count >= COPY_STARTS_MAX || repair_due(&view->repair)))
+    else if (broken)
         order_report(turn, REINIT_FAILED,
                      "the copy is complete, but its server does not start: \"rmctl status\" says why");
     else if (view->pg.state == PG_STANDBY && node_follows(turn->cluster, &view->pg) &&

@@ -12,6 +12,7 @@
 
 #define PROMOTION_FIRST_US 1500000    /* from the FENCE */
 #define VERSION_NUMBERS_A_MAJOR 10000 /* server_version_num 150018 is PostgreSQL 15 */
+#define BACKUP_TRIES 3
 
 enum comparison { COMPARE_UNKNOWN, COMPARE_FOLLOW, COMPARE_DIVERGED };
 
@@ -141,6 +142,11 @@ static bool standby_fork_is_hidden(const struct node_turn *turn)
     return standby_may_be_twin(turn) || (directory_is_unpermitted(view->directory) && !shown);
 }
 
+bool node_has_unproved_backup(const struct node_turn *turn)
+{
+    return turn->view->from_backup && token_is(turn->view->rewound_under, turn->cluster->primary.token);
+}
+
 void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why why)
 {
     const struct member *primary = cluster_member(turn->cluster, turn->cluster->primary.node_id);
@@ -172,6 +178,8 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
     struct pg_action *action = node_want(turn, kind, REPLAY_TIMEOUT_US, &conf);
     const struct member *near = kind == ACT_CLONE ? node_find_near_source(turn, primary) : NULL;
     action->from_standby = near != NULL;
+    action->no_backup = node_has_unproved_backup(turn);
+    action->last_try = turn->view->failed_kind == ACT_CLONE && turn->view->failed_count + 1 >= BACKUP_TRIES;
     action->may_copy = turn->view->rejoin == REJOIN_CLONE;
     action->source_id = (near ? near : primary)->node_id;
     action->source_history = report->history;
@@ -320,7 +328,7 @@ static bool standby_repair_recovery(struct node_turn *turn)
     if (!repair_due(&view->repair) || kind == ACT_NONE)
         return false;
     node_rewind_or_clone(turn, kind, WHY_STANDBY_REPAIR);
-    turn->plan->action.once = true;
+    turn->plan->action.once = !node_has_unproved_backup(turn);
     return true;
 }
 
@@ -487,7 +495,7 @@ static bool standby_replace_data(struct node_turn *turn)
         return true;
     }
     node_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_WAL_GONE);
-    turn->plan->action.once = true;
+    turn->plan->action.once = !node_has_unproved_backup(turn);
     return true;
 }
 

@@ -102,6 +102,7 @@ struct node_view {
     bool stopped_for_lease;     /* it was the primary, and its lease had ended or was about to end */
     struct fence_report fence;  /* what has been reported under the newest fence or switchover */
     struct token rewound_under, unchanged_under; /* a rewind or clone replaced the data; pg_rewind changed nothing */
+    bool from_backup;                            /* that data came from a backup */
     int64_t failed_at_us;                        /* newest failed action, for pacing retries; 0: none */
     enum act_kind failed_kind;
     uint32_t failed_count;       /* in a row */

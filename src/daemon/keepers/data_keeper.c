@@ -5,6 +5,7 @@
 #include "pg/clone/old_data.h"
 #include "pg/connections/environment.h"
 #include "pg/files/aside.h"
+#include "pg/files/clone_paths.h"
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/own_files.h"
 #include "pg/files/package.h"
@@ -69,6 +70,16 @@ static void data_keeper_tell_old_data(const struct data_keeper *keeper, const st
     manager_problem(keeper->manager, SOURCE_OLD_DATA, text);
 }
 
+/* An open upgrade or restore keeps its candidate there too, and status names that. */
+static void data_keeper_tell_old_inside(const struct data_keeper *keeper)
+{
+    struct err obstacle = { 0 };
+
+    if (!change_is_open(&manager_snapshot(keeper->manager).cluster->change))
+        (void)clone_paths_check_rewind(keeper->settings->data_directory, &obstacle);
+    data_keeper_tell(keeper, SOURCE_OLD_INSIDE, "could not be rewound after a failure", obstacle.text);
+}
+
 static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
 {
     struct pg_config config = { 0 };
@@ -89,6 +100,7 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
     if (keeper->ran && !wal.code && volumes_note(&config, NULL) == 0) /* tried again at the next look */
         (void)volumes_note_links(&config, NULL);
     data_keeper_tell_old_data(keeper, &config);
+    data_keeper_tell_old_inside(keeper);
     settings_file_environment_path(&config, path, sizeof path);
     (void)environment_check_file(path, &environment);
     data_keeper_tell(keeper, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
@@ -166,6 +178,8 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
     if (node->pg.state == PG_UNKNOWN ||
         !disk_trial_turn(&keeper->disks, keeper->settings, keeper->manager, has_data, now_us))
         return;
+    if (manager_problem_text(keeper->manager, SOURCE_OLD_INSIDE)[0])
+        data_keeper_tell_old_inside(keeper);
     if (busy || node->acting == ACT_REMOVE_OLD || (now_us < keeper->next_at_us && (keeper->ran || !runs)))
         return;
     keeper->next_at_us = now_us + LOOK_EVERY_US;

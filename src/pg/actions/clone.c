@@ -4,13 +4,17 @@
  * An existing data directory is renamed, or deleted if an operator has said so, and only when the source has answered
  * and there is room for the copy. Before that, the action writes a mark into the state directory. Until the copy is
  * finished and the mark is gone, the node counts as having no data. Only an unfinished copy that raftmgr made is
- * removed (unfinished.h), so that failed attempts do not pile up.
+ * removed (unfinished.h), so that failed attempts do not pile up. A copy from a backup that does not fit the cluster is
+ * removed too, and the action begins again with a copy of the source.
  */
 #include "pg/clone/clone.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/file.h"
+#include "base/path.h"
+#include "core/history.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/rewind.h"
 #include "pg/clone/clone_files.h"
@@ -30,6 +34,9 @@
 #define OIDS_SQL CLONE_SIZES_SQL " UNION ALL SELECT '=' || oid || ' ' || pg_tablespace_location(oid) FROM pg_tablespace"
 
 struct clone {
+    struct pg_config config; /* the node's, with the way in which this copy is made */
+    struct clone_lineage lineage;
+    bool unfit; /* the backup is of no use */
     struct clone_options options;
     struct clone_command command;
     struct clone_places places;
@@ -46,6 +53,13 @@ static void clone_release(void *state)
 {
     struct clone *clone = state;
     buf_release(&clone->source);
+    clone_lineage_release(&clone->lineage);
+}
+
+static bool clone_is_of_backup(const struct action *action)
+{
+    const struct clone *clone = action->state;
+    return clone_is_restore(&clone->config.clone);
 }
 
 /* The WAL and the tablespaces stay where this node has them, unless a setting says otherwise. */
@@ -56,7 +70,7 @@ static int clone_recall_links(struct action *action, struct err *err)
     char what[UNFINISHED_WHAT_SIZE];
     struct token token;
 
-    if (clone_is_restore(&config->clone))
+    if (clone_is_of_backup(action))
         return 0;
     bool unmoved = !action->what.strange && !unfinished_read(config, what, &token);
     int failed = unmoved ? volumes_note_links(config, err) : 0;
@@ -89,9 +103,12 @@ static int clone_take_rows(struct clone *clone, const char *rows, bool oids, str
 static int clone_prepare(struct action *action, struct err *err)
 {
     struct clone *clone = action->state;
-    const struct pg_config *config = action->config;
+    const struct pg_config *config = &clone->config;
     struct clone_options *options = &clone->options;
 
+    clone->config = *action->config;
+    if (action->what.no_backup)
+        clone_forget_restore(&clone->config.clone);
     (void)text_copy(options->source_conninfo, sizeof options->source_conninfo, action->what.source_conninfo);
     clone_options_take(options, config);
     (void)text_copy(options->bindir, sizeof options->bindir, action->probe->bindir);
@@ -162,7 +179,7 @@ static int clone_have_sizes(struct action *action, const struct child_end *end, 
     if (!failed)
         failed = clone_command_make(&clone->command, &clone->options, err);
     clone_places_recall(&clone->places, action->config);
-    return failed ? failed : clone_places_check(&clone->places, action->config, err);
+    return failed ? failed : clone_places_check(&clone->places, &clone->config, err);
 }
 
 /* A clone that cannot begin leaves the old data where it is. */
@@ -191,6 +208,71 @@ static int clone_ask_addresses(struct action *action, struct err *err)
     return clone_ask_source(action,
                             "SELECT pg_catalog.current_setting('port'), pg_catalog.current_setting('listen_addresses')",
                             clone_have_addresses);
+}
+
+/* A history may be longer than the output that is kept of a program, so the answer comes in a file. */
+static struct path clone_answer_path(const struct action *action)
+{
+    return path_of("%s/clone-answer-%" PRId32, action->config->runtime_directory, action->config->node_id);
+}
+
+static int clone_ask_walsender(struct action *action, const char *command, program_fn then, struct err *err)
+{
+    static const struct conninfo_pair pairs[] = { { "replication", "true" }, { "dbname", "replication" } };
+    const struct clone_options *options = &((const struct clone *)action->state)->options;
+    const struct path answer = clone_answer_path(action);
+    char program[PROGRAM_PATH_SIZE];
+    char password[CONNINFO_ENV_SIZE];
+    AUTO(buf) ordinary = { .max = SETTINGS_CONNINFO_MAX };
+    AUTO(buf) conninfo = { .max = SETTINGS_CONNINFO_MAX };
+
+    int failed = conninfo_for_program(options->source_conninfo, options->replication_user, options->passfile, &ordinary,
+                                      password, err);
+    if (!failed)
+        failed = conninfo_change((const char *)ordinary.bytes, pairs, ARRAY_LEN(pairs), &conninfo, err);
+    buf_put_u8(&conninfo, 0);
+    if (failed)
+        return failed;
+    /* clang-format off */
+    const char *const argv[] = {
+        action_program(action, "psql", program), "--no-psqlrc", "--no-password", "--tuples-only", "--no-align",
+        "--output", answer.text, "--command", command, "--dbname", (const char *)conninfo.bytes, NULL
+    };
+    /* clang-format on */
+    action->copy_wait = COPY_WAITS_SOURCE;
+    action->run_limit_us = ASK_LIMIT_US;
+    return action_run(action, argv, password[0] ? password : NULL, then);
+}
+
+/* The first answer is "SYSTEM|TIMELINE|...", and the second "NAME|HISTORY". */
+static int clone_have_lineage(struct action *action, const struct child_end *end, struct err *err)
+{
+    struct clone_lineage *lineage = &((struct clone *)action->state)->lineage;
+    AUTO(buf) answer = { 0 };
+
+    if (end->problem[0])
+        return err_set(err, ERR_DB_CONN, "the source does not name its history: %s", end->problem);
+    int failed = file_read_text(clone_answer_path(action).text, HISTORY_BYTES_MAX, &answer, err);
+    const char *bar = failed ? NULL : strchr((const char *)answer.bytes, '|');
+    (void)unlink(clone_answer_path(action).text);
+    if (!bar)
+        return failed ? failed : err_set(err, ERR_DB_QUERY, "the source does not name its history");
+    if (lineage->timeline.no != 0) {
+        buf_init(&lineage->history, HISTORY_BYTES_MAX);
+        buf_put(&lineage->history, bar + 1, strlen(bar));
+        return lineage->history.failed ? err_set(err, ERR_MEMORY, "out of memory") : 0;
+    }
+    lineage->system_identifier = strtoull((const char *)answer.bytes, NULL, 10);
+    lineage->timeline.no = (uint32_t)strtoul(bar + 1, NULL, 10);
+    if (lineage->timeline.no <= 1)
+        return 0;
+    return clone_ask_walsender(action, path_of("TIMELINE_HISTORY %" PRIu32, lineage->timeline.no).text,
+                               clone_have_lineage, err);
+}
+
+static int clone_ask_lineage(struct action *action, struct err *err)
+{
+    return clone_ask_walsender(action, "IDENTIFY_SYSTEM", clone_have_lineage, err);
 }
 
 static int clone_removed(struct action *action, const struct child_end *end, struct err *err)
@@ -272,7 +354,7 @@ static int clone_move_logs_aside(const struct action *action, struct err *err)
 static int clone_make_room(struct action *action, struct err *err)
 {
     struct clone *clone = action->state;
-    const struct pg_config *config = action->config;
+    const struct pg_config *config = &clone->config;
     enum clone_directory found;
     struct token token;
     char suffix[32];
@@ -312,12 +394,42 @@ static int clone_begin(struct action *action, struct err *err)
 
 static int clone_copied(struct action *action, const struct child_end *end, struct err *err)
 {
+    struct clone *clone = action->state;
     char copy[PATH_SIZE];
 
-    if (end->problem[0])
-        return err_set(err, ERR_BACKUP, "%s", end->problem);
+    int failed = end->problem[0] ? err_set(err, ERR_BACKUP, "%s", end->problem) : 0;
+    action->result.from_backup = clone_is_of_backup(action);
+    if (!clone_is_of_backup(action))
+        return failed;
     (void)clone_paths_copy(action->config->data_directory, copy);
-    return clone_is_restore(&action->config->clone) ? clone_check_copy(copy, 0, err) : 0;
+    if (!failed)
+        failed = clone_check_copy(copy, 0, err);
+    if (!failed)
+        failed = clone_fit(copy, &clone->lineage, err);
+    clone->unfit = failed == -ERR_STALE || (failed == -ERR_BACKUP && action->what.last_try);
+    return clone->unfit ? 0 : failed;
+}
+
+static bool clone_is_unfit(const struct action *action)
+{
+    const struct clone *clone = action->state;
+    return clone->unfit;
+}
+
+static int clone_drop_backup(struct action *action, struct err *err)
+{
+    const struct clone *clone = action->state;
+
+    int failed = clone_places_discard(&clone->places, action->config, err);
+    return failed ? failed : clone_remove_remains(action, err);
+}
+
+static int clone_begin_again(struct action *action, struct err *err)
+{
+    (void)err;
+    action->what.no_backup = true;
+    action_go_over(action, &clone_procedure);
+    return 0;
 }
 
 static int clone_copy(struct action *action, struct err *err)
@@ -328,7 +440,7 @@ static int clone_copy(struct action *action, struct err *err)
     (void)err;
     action->while_silent = true; /* no time limit while the program reports progress */
     (void)action_run(action, command->words.items, command->environment[0] ? command->environment : NULL, clone_copied);
-    if (clone_is_restore(&action->config->clone)) /* Barman reports none */
+    if (clone_is_of_backup(action)) /* Barman reports none */
         child_watch_growth(action->child, action->config->data_directory);
     return STEP_WAITS;
 }
@@ -351,10 +463,13 @@ static const struct step clone_steps[] = {
     { "removing an unfinished copy", clone_remove_remains, ALWAYS },
     { "asking the source for its size", clone_ask_sizes, ALWAYS },
     { "asking the source for its addresses", clone_ask_addresses, ALWAYS },
+    { "asking the source for its history", clone_ask_lineage, clone_is_of_backup },
     { "making room for the copy", clone_make_room, ALWAYS },
     { "removing the data that is not kept", clone_remove_remains, ALWAYS },
     { "marking the copy as unfinished", clone_begin, ALWAYS },
     { "copying", clone_copy, ALWAYS },
+    { "removing a backup that does not fit the cluster, or cannot be had", clone_drop_backup, clone_is_unfit },
+    { "going on with a copy of the source", clone_begin_again, clone_is_unfit },
     { "making a standby of the copy", clone_make_standby, ALWAYS },
 };
 

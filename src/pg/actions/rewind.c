@@ -54,15 +54,8 @@ static int rewind_check_directory(struct action *action, struct err *err)
     struct control control;
     struct rewound_note note;
 
-    if (clone_paths_has_old(config->data_directory))
-        return err_set(err, ERR_REJOIN,
-                       CLONE_OLD " in its data directory holds data from before a clone, which pg_rewind would delete: "
-                                 "look at it, then run \"rmctl node cleanup NODE --force\". After an upgrade or a "
-                                 "restore, use its --finish");
-    if (clone_paths_has_old_outside(config->data_directory))
-        return err_set(err, ERR_REJOIN,
-                       CLONE_OLD " beside its WAL or in a tablespace holds data of a restore, which pg_rewind would "
-                                 "delete: run \"rmctl restore\" with --finish or --cancel");
+    if (clone_paths_check_rewind(config->data_directory, err) < 0)
+        return -ERR_REJOIN;
     rewind->interrupted = rewound_is_interrupted(config);
     if (rewind->interrupted && !rewind_again_is_safe(action, (struct lsn){ 0 }))
         return rewind_whole(action, err);

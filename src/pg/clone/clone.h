@@ -109,6 +109,8 @@ int clone_command_begin_recover(struct words *ret, const struct clone_options *o
 const char *clone_method(const struct clone_config *how);
 /* True for a copy that does not come from the source itself. */
 bool clone_is_restore(const struct clone_config *how);
+/* From now on the copy does. */
+void clone_forget_restore(struct clone_config *how);
 /* ERR_CONFIG: the program would not put the WAL or the tablespaces where the settings say. */
 int clone_check_method(const struct clone_config *how, struct err *err);
 
@@ -122,6 +124,20 @@ int clone_verify(const struct clone_options *options, struct err *err);
 
 /* ERR_BACKUP if this is no data directory of the system with that identifier. 0: of any system. */
 int clone_check_copy(const char *data_directory, uint64_t system_identifier, struct err *err);
+
+/* What the source descends from. */
+struct clone_lineage {
+    uint64_t system_identifier;
+    struct timeline timeline;
+    struct buf history; /* the text of that timeline's file, with a zero behind it; timeline 1 has none */
+};
+
+void clone_lineage_release(struct clone_lineage *lineage);
+int clone_read_lineage(const struct clone_options *options, struct clone_lineage *ret, struct err *err);
+/* ERR_STALE: this copy from a backup cannot follow the source. Otherwise it gets the history file that it lacks. */
+int clone_fit(const char *copy, const struct clone_lineage *source, struct err *err);
+/* Without a source, the data directory gets that file by restore_command. ERR_BACKUP. */
+int clone_fetch_history(const struct pg_config *config, struct err *err);
 
 /* Makes the copy a standby that is not started yet: writes standby.signal, the settings file for conf, and the include
  * line. Removes raftmgr's own files and settings that came with the copy from the source. */

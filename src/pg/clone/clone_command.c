@@ -76,6 +76,11 @@ bool clone_is_restore(const struct clone_config *how)
     return how->command[0] || how->barman_host[0];
 }
 
+void clone_forget_restore(struct clone_config *how)
+{
+    how->command[0] = how->barman_host[0] = '\0';
+}
+
 int clone_check_method(const struct clone_config *how, struct err *err)
 {
     if (!how->barman_host[0] || (!how->waldir[0] && !how->tablespace_mapping[0]))

@@ -8,9 +8,11 @@
 #include <unistd.h>
 
 #include "base/ini.h"
+#include "base/path.h"
 #include "pg/connections/child.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
+#include "pg/files/archive_reader.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_file.h"
@@ -130,6 +132,28 @@ int clone_check_copy(const char *data_directory, uint64_t system_identifier, str
         return 0;
     return err_set(err, ERR_BACKUP, "'%s' holds the data of another PostgreSQL system (%" PRIu64 ", not %" PRIu64 ")",
                    data_directory, control.system_identifier, system_identifier);
+}
+
+int clone_fetch_history(const struct pg_config *config, struct err *err)
+{
+    static struct archive_file file;
+    struct clone_command command = { .words = { .count = 0 } };
+    struct archive_reader reader;
+    struct control control;
+    char path[HISTORY_PATH_SIZE];
+
+    int failed = control_read(config->data_directory, &control, err);
+    if (failed || control.timeline.no == 1 || history_exists(config->data_directory, control.timeline))
+        return failed;
+    history_path(config->data_directory, control.timeline, path);
+    archive_reader_open(&reader, config, "", "");
+    archive_reader_find(&reader, path_name(path), path, &file);
+    if (!file.restore[0])
+        return err_set(err, ERR_BACKUP, "raftmgr.conf has no restore_command");
+    const char *const argv[] = { "sh", "-c", "cd \"$1\" && eval \"$2\"", "sh", config->data_directory, file.restore };
+    for (size_t i = 0; i < ARRAY_LEN(argv) && !failed; i++)
+        failed = words_add(&command.words, argv[i], err);
+    return failed ? failed : clone_run_program(&command, NULL, NULL, err);
 }
 
 static int clone_run_remove_entry(const char *path, const struct stat *found, int kind, struct FTW *where)

@@ -88,3 +88,17 @@ bool clone_paths_has_old_outside(const char *data_directory)
             return true;
     return clone_paths_has_old(path_of("%s/pg_wal", data_directory).text);
 }
+
+int clone_paths_check_rewind(const char *data_directory, struct err *err)
+{
+    if (clone_paths_has_old(data_directory))
+        return err_set(err, ERR_REJOIN,
+                       CLONE_OLD " in its data directory holds data from before a clone, which pg_rewind would delete: "
+                                 "look at it, then run \"rmctl node cleanup NODE --force\". After an upgrade or a "
+                                 "restore, use its --finish");
+    if (clone_paths_has_old_outside(data_directory))
+        return err_set(err, ERR_REJOIN,
+                       CLONE_OLD " beside its WAL or in a tablespace holds data of a restore, which pg_rewind would "
+                                 "delete: run \"rmctl restore\" with --finish or --cancel");
+    return 0;
+}

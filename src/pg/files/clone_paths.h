@@ -36,5 +36,7 @@ bool clone_paths_is_foreign(const char *name);
 bool clone_paths_has_old(const char *data_directory);
 /* The same for the directories of its WAL and its tablespaces, which only a restore uses so. */
 bool clone_paths_has_old_outside(const char *data_directory);
+/* ERR_REJOIN, with the remedy, if one of these two holds: pg_rewind would delete that data. */
+int clone_paths_check_rewind(const char *data_directory, struct err *err);
 
 #endif

@@ -165,8 +165,10 @@ def setup(node: Json) -> Json:
     if server and not server["name"]:
         require(server["content"] == "none",
                 f"{server['directory']} on {node['host']} is not empty, and is no server of Debian on port {node['port']}")
-        create = ["pg_createcluster", node["major"], node["server_name"], f"--port={node['port']}",
-                  f"--datadir={server['directory']}"]
+        create = ["pg_createcluster", node["major"], node["server_name"], f"--port={node['port']}"]
+        # Only without --datadir does Debian give the folder above to postgres, who renames the data at a clone.
+        if server["directory"] != f"/var/lib/postgresql/{node['major']}/{node['server_name']}":
+            create.append(f"--datadir={server['directory']}")
     options = {"cluster": node["cluster"], "node-id": node["id"], "node-name": node["name"], "address": node["address"],
                "peer-port": node["peer_port"], "pgdata": server.get("directory")}
     return {"create": create, "init": ["rmctl", "init", *(f"--{key}={value}" for key, value in options.items() if value)]}
