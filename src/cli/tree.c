@@ -305,10 +305,10 @@ static const struct command top_commands[] = {
     { .name = "propose-switchover", .topic = TOPIC_PLAN, SWITCHOVER, .brief = "the same as \"rmctl switchover\"" },
     { .name = "upgrade",
       .topic = TOPIC_PLAN,
-      CHANGE(TAKES(HOLD) | TAKES(MAX_PAUSE) | TAKES(FORCE) | TAKES(UPDATE_EXTENSIONS)),
+      CHANGE(TAKES(HOLD) | TAKES(MAX_PAUSE) | TAKES(ACCEPT) | TAKES(FORCE) | TAKES(UPDATE_EXTENSIONS)),
       .brief = "upgrade all nodes to another major version of PostgreSQL",
       .more = "--to 18 --dry-run checks each node, and says for how long writes will pause. The daemons do the work,\n"
-              "and go on if this command ends: without an option it watches again. --force accepts what the checks\n"
+              "and go on if this command ends: without an option it watches again. --accept takes what the checks\n"
               "name as lost. After the commit, only a restore goes back. Without --timeout, it waits until the end.",
       .run = run_upgrade },
     { .name = "restore",

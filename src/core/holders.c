@@ -10,13 +10,15 @@
 #define BUSY_US INT64_C(5000000)        /* the same for a process that computes: it may be on its way out */
 #define PROMOTION_US INT64_C(1000000)   /* the sessions that the startup process has named are gone by then */
 
-static int64_t holder_sender_patience_us(const struct stop_holder *holder, enum stop_phase phase)
+static int64_t holder_sender_patience_us(const struct stop_holder *holder, const struct stop_progress *stop)
 {
     int64_t usual_us = holder->kind == HOLDER_STANDBY ? STANDBY_US : HOLDERS_PATIENCE_US;
 
-    if (phase == STOP_SENDERS)
-        return holder->kind == HOLDER_DECODER || holder->congested ? usual_us : UNEXPLAINED_US;
-    return phase == STOP_LAST ? usual_us : NEVER;
+    if (stop->phase == STOP_SENDERS && holder->kind == HOLDER_DECODER)
+        return stop->decoders_us + usual_us;
+    if (stop->phase == STOP_SENDERS)
+        return holder->congested ? usual_us : stop->decoders_us + UNEXPLAINED_US;
+    return stop->phase == STOP_LAST ? usual_us : NEVER;
 }
 
 /* For how long the phase waits for the process. */
@@ -34,10 +36,10 @@ static int64_t holder_patience_us(const struct stop_holder *holder, const struct
         /* A failover may follow, and needs what this standby still takes. */
         if (!stop->clients_wait && holder->still_us < UNEXPLAINED_US)
             return NEVER;
-        return holder_sender_patience_us(holder, stop->phase);
+        return holder_sender_patience_us(holder, stop);
     case HOLDER_DECODER:
     case HOLDER_CLIENT:
-        return holder_sender_patience_us(holder, stop->phase);
+        return holder_sender_patience_us(holder, stop);
     default:
         return NEVER;
     }

@@ -57,6 +57,7 @@ struct stop_progress {
     int64_t phase_us;    /* since that began */
     int64_t quiet_us;    /* since a process last ended, within the phase */
     bool startup_sleeps; /* STOP_RECOVERY: it runs no program, and waits for no disk */
+    int64_t decoders_us; /* so much longer logical walsenders are waited for, since their slots depend on it */
 };
 
 enum holder_remedy {

@@ -31,6 +31,7 @@ static const struct field order_fields[] = {
     WISH(dry_run, false),
     WISH(hold, false),
     WISH(force, false),
+    WISH(accepted, false),
     WISH(update_extensions, false),
     WISH(max_pause_ms, false),
     WISH(target_kind, false),
@@ -41,6 +42,7 @@ static const struct field order_fields[] = {
     WISH(from_delayed, false),
     WISH(backup, true),
     NUMBER(work_order, maker),
+    NUMBER(work_order, all_compare),
     NUMBER(work_order, seal.timeline),
     NUMBER(work_order, seal.lsn),
     MADE(work_order),
@@ -186,24 +188,33 @@ int work_order_read(struct work_order *order, const char *word, struct err *err)
     return 0;
 }
 
-void work_result_write(const struct work_result *result, work_put_fn put, void *ctx)
+static void lines_write(const char *name, const char *lines, work_put_fn put, void *ctx)
 {
     char word[WORD_SIZE];
 
-    for (const char *line = result->notes; *line; line += strspn(line, "\n")) {
+    for (const char *line = lines; *line; line += strspn(line, "\n")) {
         int length = (int)strcspn(line, "\n");
-        (void)text_print(word, sizeof word, "note=%.*s", length, line);
+        (void)text_print(word, sizeof word, "%s=%.*s", name, length, line);
         put(ctx, word);
         line += length;
     }
+}
+
+void work_result_write(const struct work_result *result, work_put_fn put, void *ctx)
+{
+    lines_write("note", result->notes, put, ctx);
+    lines_write("refusal", result->refusals, put, ctx);
     fields_write(result_fields, ARRAY_LEN(result_fields), result, put, ctx);
 }
 
 int work_result_read(struct work_result *result, const char *word, struct err *err)
 {
-    if (strncmp(word, "note=", strlen("note=")) != 0)
+    bool is_note = strncmp(word, "note=", strlen("note=")) == 0;
+
+    if (!is_note && strncmp(word, "refusal=", strlen("refusal=")) != 0)
         return fields_read(result_fields, ARRAY_LEN(result_fields), result, word, err);
-    (void)text_append(result->notes, sizeof result->notes, word + strlen("note="));
-    (void)text_append(result->notes, sizeof result->notes, "\n");
+    char *lines = is_note ? result->notes : result->refusals;
+    (void)text_append(lines, CHANGE_NOTES_SIZE, strchr(word, '=') + 1);
+    (void)text_append(lines, CHANGE_NOTES_SIZE, "\n");
     return 0;
 }

@@ -63,6 +63,7 @@ struct work_order {
     uint64_t step;   /* with the task, this tells one order from the next */
     struct change_wish wish;
     bool maker;
+    bool all_compare;            /* an upgrade: the cluster has format 4, so no node has an earlier worker */
     struct wal_point seal;       /* an upgrade, from MAKE on: the end of the old primary's shutdown checkpoint */
     struct made made;            /* from BUILD on */
     int32_t source;              /* BUILD */
@@ -85,7 +86,8 @@ struct work_result {
     uint32_t pause_ms;
     int64_t last_commit_us;
     bool has_candidate;
-    char notes[CHANGE_NOTES_SIZE]; /* of the maker's CHECK, FETCH or MAKE, for people: one on each line */
+    char notes[CHANGE_NOTES_SIZE];    /* for people: one on each line */
+    char refusals[CHANGE_NOTES_SIZE]; /* likewise: each reason why a task of an upgrade has failed */
 };
 
 /* "check", for example. */

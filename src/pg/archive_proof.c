@@ -1,6 +1,7 @@
 /* archive_proof.c - see archive_proof.h. */
 #include "pg/archive_proof.h"
 
+#include "base/path.h"
 #include "pg/adapter.h"
 #include "pg/files/archive_reader.h"
 
@@ -9,15 +10,6 @@
 #define COPY "pg_wal/raftmgr-proof.tmp"
 /* Barman refuses a file while its first copy waits for the next run of `barman cron`. */
 #define SLOW_ARCHIVER "barman-wal-archive"
-
-/* Its arguments: the data directory, the file's name, restore_command, and the paths. */
-static const char script[] = "cd \"$1\" || exit 1; own=pg_wal/$2; restore=$3; shift 3\n"
-                             "for path; do\n"
-                             "    [ \"$path\" -ef \"$own\" ] && continue\n"
-                             "    cmp -s \"$path\" \"$own\" || gzip -dc <\"$path\" | cmp -s - \"$own\" && exit 0\n"
-                             "done\n"
-                             "trap 'rm -f " COPY "' EXIT; rm -f " COPY "\n"
-                             "sh -c \"$restore\" && cmp -s " COPY " \"$own\"";
 
 void archive_proof_end(struct pg *pg)
 {
@@ -41,15 +33,17 @@ static int archive_proof_compare(struct action *action, const struct conn_answer
     struct archive_reader *reader = action->state;
     bool answered = !answer->problem[0] && PQntuples(answer->rows) == 1;
     struct archive_file file;
-    const char *argv[8 + ARCHIVE_PATHS_MAX] = { "sh",           "-c",        script, "sh", pg->config.data_directory,
-                                                pg->proof.name, file.restore };
+    const struct path own = path_of("pg_wal/%s", pg->proof.name);
+    const char *script = ARCHIVE_PROOF_SCRIPT;
+    const char *argv[9 + ARCHIVE_PATHS_MAX] = { "sh",     "-c", script,      "sh", pg->config.data_directory,
+                                                own.text, COPY, file.restore };
 
     (void)err;
     archive_reader_open(reader, &pg->config, answered ? PQgetvalue(answer->rows, 0, 0) : "",
                         answered ? PQgetvalue(answer->rows, 0, 1) : "");
     archive_reader_find(reader, pg->proof.name, COPY, &file);
     for (size_t i = 0; i < file.path_count; i++)
-        argv[7 + i] = file.paths[i];
+        argv[8 + i] = file.paths[i];
     action->run_limit_us = PROGRAM_US;
     return action_run(action, argv, NULL, archive_proof_compared);
 }

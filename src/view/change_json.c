@@ -44,15 +44,17 @@ static json_t *change_json_nodes(const struct overview *overview)
     return list;
 }
 
-static json_t *change_json_notes(const struct change *change)
+/* mark: only the lines that begin with it, and without it; 0: all. */
+static json_t *change_json_lines(const char *lines, char mark)
 {
     json_t *list = json_array();
 
-    for (const char *line = change->notes + strspn(change->notes, "\n"); *line; line += strspn(line, "\n")) {
-        size_t length = strcspn(line, "\n");
-        json_t *text = json_stringn(line, length);
+    for (const char *line = lines + strspn(lines, "\n"); *line;
+         line += strcspn(line, "\n"), line += strspn(line, "\n")) {
+        if (mark && *line++ != mark)
+            continue;
+        json_t *text = json_stringn(line, strcspn(line, "\n"));
         (void)json_array_append_new(list, text ? text : json_string("(a note is not valid UTF-8)"));
-        line += length;
     }
     return list;
 }
@@ -89,7 +91,10 @@ json_t *change_json(const struct overview *overview)
     json_put_number(part, "pause_ms", change->pause_ms != 0 ? (int64_t)change->pause_ms : NOT_KNOWN);
     change_json_time(part, "last_commit", change->last_commit_us);
     json_put_text(part, "error", change->failure[0] ? change->failure : NULL);
-    json_put(part, "notes", change_json_notes(change));
+    json_put(part, "notes", change_json_lines(change->notes, 0));
+    json_put(part, "refusals", change_json_lines(change->findings, FINDING_REFUSES));
+    json_put(part, "warnings", change_json_lines(change->findings, FINDING_WARNS));
+    json_put_flag(part, "stopped_primary", change->seal.lsn.at != 0);
     json_put_number(part, "generation", cluster->generation.no);
     json_put_flag(part, "chores_due", cluster->generation.chores);
     json_put(part, "nodes", change_json_nodes(overview));

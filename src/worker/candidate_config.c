@@ -24,7 +24,6 @@ static const char *const alone[] = {
     "listen_addresses=",
     "unix_socket_group=",
     "unix_socket_permissions=0700",
-    "ssl=off",
     "archive_mode=off",
     "archive_cleanup_command=",
     "recovery_end_command=",
@@ -33,8 +32,6 @@ static const char *const alone[] = {
     "hot_standby=on",
     "wal_log_hints=on", /* without it, a reader would change files that an upgrade shares with the old data */
     "restart_after_crash=off",
-    "shared_buffers=128MB", /* the present server needs its memory */
-    "huge_pages=off",
     "cluster_name=candidate",
     "update_process_title=on",
     "logging_collector=off",
@@ -43,6 +40,9 @@ static const char *const alone[] = {
     "log_line_prefix=%m ",
     "lc_messages=C",
 };
+
+/* The present server needs its memory. */
+static const char *const beside[] = { "shared_buffers=128MB", "huge_pages=off", "ssl=off" };
 
 struct flat {
     unsigned major;
@@ -234,6 +234,8 @@ static int arguments_add_all(const struct work *work, const struct places *place
         failed = arguments_add(words, own[i].text, err);
     for (size_t i = 0; i < ARRAY_LEN(alone) && !failed; i++)
         failed = arguments_add(words, alone[i], err);
+    for (size_t i = 0; i < ARRAY_LEN(beside) && !failed && !places->real; i++)
+        failed = arguments_add(words, beside[i], err);
     if (!failed && places->major < NO_STATS_FILES_MAJOR)
         failed = arguments_add(words, "stats_temp_directory=pg_stat_tmp", err);
     if (!failed && places->major < NO_TRIGGER_FILE_MAJOR)

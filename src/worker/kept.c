@@ -11,6 +11,7 @@
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/file_tree.h"
+#include "worker/backlog.h"
 
 #define KEPT_BYTES_MAX (1U << 20)
 
@@ -100,7 +101,6 @@ int kept_add(const struct work *work, const struct layout *layout, struct err *e
         kept_put(&text, layout->generation, place_moves(place) ? place->present.text : "");
     }
     kept_put(&text, layout->generation, layout_parcel(layout).text);
-    kept_put(&text, layout->generation, kept_doubted(work, layout).text);
     return failed ? failed : kept_write(work, &text, err);
 }
 
@@ -155,12 +155,27 @@ static int kept_remove(const struct work *work, const char *path, struct err *er
     if (server_signal(path, 0, NULL) > 0)
         return err_set(err, ERR_REFUSED, "a PostgreSQL server runs in the old data '%s': stop it first", path);
     work_progress("removes %s", path);
+    const char *ending = strrchr(path, '-');
     if (!kept_is_in_use(work, real))
-        return kept_remove_tree(path, err);
+        return ending && strcmp(ending, "-parcel") == 0 ? kept_remove_tree(path, err)
+                                                        : kept_remove_replaced(work, path, err);
     /* A former directory of Debian's that has raftmgr.conf too. Without this file, it is no cluster. */
     bool former =
         !kept_holds(real, work->settings.config_directory) && file_exists(path_of("%s/start.conf", path).text);
     return former ? file_remove(path_of("%s/postgresql.conf", path).text, err) : 0;
+}
+
+int kept_archive(const struct work *work, struct err *err)
+{
+    AUTO(kept) kept = { 0 };
+
+    int failed = kept_open(work, &kept, err);
+    while (!failed && kept_next(&kept))
+        if (!file_is_same(path_of("%s/pg_wal", kept.path).text,
+                          path_of("%s/pg_wal", work->config.data_directory).text) &&
+            server_signal(kept.path, 0, NULL) <= 0)
+            failed = backlog_archive(work, kept.path, err);
+    return failed;
 }
 
 int generation_finish(struct work *work, struct err *err)
@@ -170,6 +185,8 @@ int generation_finish(struct work *work, struct err *err)
 
     buf_init(&text, KEPT_BYTES_MAX);
     int failed = generation_go_on(work, err);
+    if (!failed)
+        failed = kept_archive(work, err);
     if (!failed)
         failed = kept_open(work, &kept, err);
     while (!failed && kept_next(&kept))

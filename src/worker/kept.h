@@ -7,10 +7,17 @@
 /* Adds what the switch of this layout sets aside or leaves, and takes its final places off the list. */
 int kept_add(const struct work *work, const struct layout *layout, struct err *err);
 bool kept_has(const struct work *work, const char *path);
-/* Where that switch puts the copies of WAL that the archive has refused. */
+/* Where that switch puts the copies of WAL that the archive has refused. They stay. */
 struct path kept_doubted(const struct work *work, const struct layout *layout);
 
 /* Removes a directory of raftmgr's with all that is in it, and then what was made only to hold it. */
 int kept_remove_tree(const char *path, struct err *err);
+/* Archives what the old data directories still owe: see backlog.h. */
+int kept_archive(const struct work *work, struct err *err);
+
+/* replaced.c: PostgreSQL or raftmgr makes an entry of exactly this name at the top of a data directory. */
+bool kept_is_of_server(const char *name);
+/* Removes an old directory of data, WAL, tablespaces or configuration, but for what may be nowhere else. */
+int kept_remove_replaced(const struct work *work, const char *path, struct err *err);
 
 #endif

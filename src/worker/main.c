@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/no_core.h"
 #include "pg/node_config.h"
+#include "worker/kept.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -85,7 +86,12 @@ static int main_run_task(struct work *work, struct err *err)
     /* That worker may have changed the paths. */
     if (!failed)
         failed = main_read_settings(work, err);
-    return failed ? failed : tasks[work->order.task][work->order.wish.kind](work, err);
+    if (failed)
+        return failed;
+    failed = tasks[work->order.task][work->order.wish.kind](work, err);
+    /* post_upgrade may wait for an operator, and the old WAL need not wait for that. */
+    int unarchived = work->order.task == WORK_SETTLE ? kept_archive(work, failed ? NULL : err) : 0;
+    return failed ? failed : unarchived;
 }
 
 static void main_put_line(void *ctx, const char *word)

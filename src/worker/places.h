@@ -12,6 +12,7 @@ struct places {
     struct path config;  /* the files with which it runs until SWITCH (candidate.h), and its log */
     struct path parcel;  /* for the parcel of an upgrade, beside `data`. It stays until FINISH */
     struct path scratch; /* for anything else that is large, beside `data`. It goes with SWITCH and DISCARD */
+    bool real;           /* the present server has stopped, so the candidate gets its memory and its keys */
 };
 
 /*

@@ -1,16 +1,16 @@
 /*
  * places_belongings.c - what lies in the data directory and is no part of the data. See layout.h.
  *
- * It may be large, so it is moved and not copied. Otherwise FINISH would delete it with the old data.
+ * It may be large, so it is moved and not copied. What cannot move stays in the old directory, also after FINISH.
  */
 #include <errno.h>
+#include <sys/stat.h>
 
 #include "base/file.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/file_tree.h"
-#include "pg/files/named_paths.h"
 #include "pg/files/own_files.h"
-#include "worker/layout.h"
+#include "worker/kept.h"
 
 static int belongings_move(const struct place *data, const char *name, struct err *err)
 {
@@ -32,32 +32,14 @@ static int belongings_move(const struct place *data, const char *name, struct er
 
 static bool belongings_is_data(const struct layout *layout, const struct folder *entry)
 {
-    static const char *const beginnings[] = { "pg_",          "postmaster.",     "postgresql.",
-                                              "backup_label", "backup_manifest", "tablespace_map",
-                                              "raftmgr",      "current_logfiles" };
-    static const char *const names[] = {
-        "PG_VERSION", "base", "global", "promote", "standby.signal", "recovery.signal"
-    };
-
-    for (size_t i = 0; i < ARRAY_LEN(beginnings); i++)
-        if (strncmp(entry->name, beginnings[i], strlen(beginnings[i])) == 0)
-            return true;
-    for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        if (strcmp(entry->name, names[i]) == 0)
-            return true;
+    if (kept_is_of_server(entry->name))
+        return true;
     for (uint64_t i = PLACE_WAL; i < layout->count; i++)
         if (path_is_within(layout->places[i].present.text, entry->path.text))
             return true;
     return clone_paths_is_foreign(entry->name) ||
            path_is_within(layout_follow(path_of("%s/pg_wal", layout->places[PLACE_DATA].present.text).text).text,
                           entry->path.text);
-}
-
-static void belongings_note_command(void *ctx, const char *file, const char *name, const char *value)
-{
-    (void)file;
-    if (strcmp(name, "archive_command") == 0)
-        *(struct path *)ctx = path_of("%s", value);
 }
 
 /* A backup has an older copy of an archive in the data directory. */
@@ -70,11 +52,32 @@ static bool belongings_is_archive(const char *command, const struct folder *entr
             strstr(command, path_of(" ./%s/", entry->name).text));
 }
 
+/* The candidate has the files that the configuration names, but not those beside them. A backup's folder is left alone.
+ */
+/* NOLINTNEXTLINE(misc-no-recursion): the length of a path bounds the depth */
+static int belongings_add(const struct layout *layout, const char *name, struct err *err)
+{
+    const struct place *data = &layout->places[PLACE_DATA];
+    const struct path from = path_of("%s/%s", data->present.text, name);
+    struct stat found;
+    AUTO(folder) folder = { 0 };
+    int failed = 0;
+
+    if (lstat(path_of("%s/%s", data->candidate.text, name).text, &found) < 0)
+        return belongings_move(data, name, err);
+    if (layout->kind == CHANGE_UPGRADE && S_ISDIR(found.st_mode) && lstat(from.text, &found) == 0 &&
+        S_ISDIR(found.st_mode))
+        (void)folder_open(&folder, from.text, NULL);
+    while (!failed && folder_next(&folder))
+        failed = belongings_add(layout, path_of("%s/%s", name, folder.name).text, err);
+    return failed;
+}
+
 int places_move_belongings(const struct work *work, const struct layout *layout, struct err *err)
 {
     static struct own_files files;
     const struct place *data = &layout->places[PLACE_DATA];
-    struct path command = { "" };
+    const struct path command = work_setting(&work->config, "archive_command");
     AUTO(folder) folder = { 0 };
     int failed = 0;
 
@@ -84,11 +87,9 @@ int places_move_belongings(const struct work *work, const struct layout *layout,
     own_files_find(&work->config, &files);
     for (const struct own_file *file = files.list; file < files.list + files.count && !failed; file++)
         failed = file->kind == OWN_LOG ? belongings_move(data, file->name, err) : 0;
-    named_paths_each_setting(&work->config, belongings_note_command, &command);
     for ((void)folder_open(&folder, data->present.text, NULL); !failed && folder_next(&folder);)
-        if (!belongings_is_data(layout, &folder) &&
-            (belongings_is_archive(command.text, &folder) ||
-             !file_exists(path_of("%s/%s", data->candidate.text, folder.name).text)))
-            failed = belongings_move(data, folder.name, err);
+        if (!belongings_is_data(layout, &folder))
+            failed = belongings_is_archive(command.text, &folder) ? belongings_move(data, folder.name, err)
+                                                                  : belongings_add(layout, folder.name, err);
     return failed;
 }

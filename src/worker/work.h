@@ -27,6 +27,14 @@ struct work {
 void work_progress(const char *format, ...) PRINTF_LIKE(1, 2);
 /* A line for the operator, which rmctl prints when the maker's CHECK or FETCH has ended. */
 void work_note(struct work *work, const char *format, ...) PRINTF_LIKE(2, 3);
+/* A reason why the task fails. It goes on, so that the operator learns of all reasons at once, and ends with: */
+void work_refuse(struct work *work, const char *format, ...) PRINTF_LIKE(2, 3);
+/* ERR_REFUSED with the first of them; 0: there is none. `failed` is one more, unless it is 0. */
+int work_verdict(struct work *work, int failed, struct err *err);
+
+/* The operator's value of a parameter, as the next start reads it; "": the default. */
+struct path work_setting(const struct pg_config *config, const char *name);
+bool work_setting_is_on(const struct pg_config *config, const char *name);
 
 struct work_run {
     const char *const *argv; /* NULL-terminated; argv[0] is a path, or a name for PATH */

@@ -1,6 +1,7 @@
 /* test_cluster_change.c - the rules of the log for an upgrade or a restore: it ends in the old data or the new (G9). */
 #include "agreed_change.h"
 #include "agreed_epoch.h"
+#include "core/losses.h"
 
 static const struct change_wish upgrade = { .kind = CHANGE_UPGRADE, .major = 18 };
 static const struct change_wish restore = { .kind = CHANGE_RESTORE };
@@ -166,6 +167,23 @@ static void checks_decide_first(void)
     ACCEPTED(&cluster, slow);
     go_to(PHASE_CANCELED);
     CU_ASSERT_PTR_NOT_NULL(strstr(cluster.change.failure, "--max-pause"));
+}
+
+static void all_refusals_are_kept(void)
+{
+    struct change_wish wish = { .major = 18, .force = true };
+
+    CU_ASSERT_EQUAL(losses_read("origins,files", &wish.accepted, NULL), 0);
+    CU_ASSERT(loss_is_accepted(&wish, LOSS_ORIGINS) && loss_is_accepted(&wish, LOSS_SLOTS));
+    CU_ASSERT(!loss_is_accepted(&wish, LOSS_LIBRARIES));
+    CU_ASSERT_EQUAL(losses_read("origin", &wish.accepted, NULL), -ERR_USAGE);
+    begin(wish, 0, PHASE_CHECKING);
+    struct command refused = agreed_part(&cluster, B, WORK_CHECK);
+    refused.part.failed = true;
+    (void)text_copy(refused.part.result.refusals, CHANGE_NOTES_SIZE, "one\ntwo\n");
+    (void)text_copy(refused.part.result.notes, CHANGE_NOTES_SIZE, "three\n");
+    ACCEPTED(&cluster, refused);
+    CU_ASSERT_STRING_EQUAL(cluster.change.findings, "!on node2: one\n!on node2: two\n+on node2: three\n");
 }
 
 static void opening_is_refused(void)
@@ -345,6 +363,7 @@ static const struct unit_test tests[] = {
     { "a change does not open beside other work, or with too few nodes", opening_is_refused },
     { "a held upgrade waits for the operator", hold_waits },
     { "a failover ends an upgrade, and a restore goes on", failover_meets_the_stop },
+    { "losses are accepted by name, and all refusals of a node are kept", all_refusals_are_kept },
     { "a restore goes on after `unpause`, though no primary has armed its guard", restore_ends_a_pause },
     { "a restore that fails keeps its copy, and forgets the others", restore_keeps_its_copy },
     { "a node without a candidate is cloned, and a delayed one builds later", others_come_later },

@@ -44,7 +44,7 @@ static void each_process_gets_its_remedy(void)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        struct stop_progress stop = { true, true, rows[i].phase, rows[i].ms * MS, rows[i].ms * MS, false };
+        struct stop_progress stop = { true, true, rows[i].phase, rows[i].ms * MS, rows[i].ms * MS, false, 0 };
         CU_ASSERT_EQUAL(holder_decide(&rows[i].holder, &stop), rows[i].planned);
         stop.planned = stop.clients_wait = false;
         CU_ASSERT_EQUAL(holder_decide(&rows[i].holder, &stop), rows[i].unplanned);
@@ -78,7 +78,21 @@ static void a_promotion_ends_only_what_may_hold_it_up(void)
     }
 }
 
+static void an_upgrade_waits_for_consumers(void)
+{
+    const struct stop_holder decoder = { .kind = HOLDER_DECODER, .state = 'S' };
+    const struct stop_holder standby = { .kind = HOLDER_STANDBY, .state = 'S', .still_us = 9000 * MS };
+    struct stop_progress stop = {
+        .planned = true, .phase = STOP_SENDERS, .phase_us = 9000 * MS, .decoders_us = 10000 * MS
+    };
+
+    CU_ASSERT(holder_decide(&decoder, &stop) == REMEDY_WAIT && holder_decide(&standby, &stop) == REMEDY_WAIT);
+    stop.phase_us = 11000 * MS;
+    CU_ASSERT(holder_decide(&decoder, &stop) == REMEDY_END && holder_decide(&standby, &stop) == REMEDY_WAIT);
+}
+
 static const struct unit_test tests[] = {
+    { "the stop for an upgrade waits for the consumers of slots", an_upgrade_waits_for_consumers },
     { "each process gets its remedy", each_process_gets_its_remedy },
     { "a promotion ends only what may hold it up", a_promotion_ends_only_what_may_hold_it_up },
 };

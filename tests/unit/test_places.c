@@ -23,6 +23,7 @@
 #define NOBODY 65534
 #define KILLED 99
 #define SOME_POINTS 19 /* odd: some kills come before a rename, and some after one */
+#define SEGMENT "000000010000000000000001"
 #define SCRIPT_SIZE 8192
 
 static char top[PATH_SIZE];
@@ -97,7 +98,8 @@ static int build(struct work *work, struct err *err)
         script, sizeof script,
         "D=%s W=%s T=%s M=%u N=new%u; put $D/PG_VERSION $M; put $D/global/pg_control $N; put $D/base/1 $N\n"
         "put $D/postgresql.conf 'port = 1'; put $D/pg_hba.conf theirs; put $D/server.key theirs\n"
-        "put $D/raftmgr.id 'node 9'; mkdir $D/pg_tblspc; put ${W:-$D/pg_wal}/segment $N\n"
+        "put $D/raftmgr.id 'node 9'; mkdir -p $D/pg_tblspc ${W:-$D/pg_wal}/archive_status; put ${W:-$D/pg_wal}/" SEGMENT
+        " $N\n"
         "[ -z \"$W\" ] || ln -s $W $D/pg_wal\n"
         "[ -z \"$T\" ] || { put $T/PG_${M}_1/1 $N; ln -s $T $D/pg_tblspc/16400; }",
         places.data.text, places.wal.text, space.text, places.major, work->order.generation);
@@ -178,18 +180,19 @@ static void host(const char *variables, const char *more)
         script, sizeof script,
         "%s; P=$PWD; for m in 13 18; do for p in pg_ctl postgres; do put pg/$m/bin/$p \"#!/bin/sh\necho '(PostgreSQL) "
         "'$m\"\n"
-        "done; done; chmod +x pg/*/bin/*; mkdir -p run state/change $D/pg_tblspc ${W:-$D/pg_wal}\n"
+        "done; done; chmod +x pg/*/bin/*; mkdir -p run state/change $D/pg_tblspc ${W:-$D/pg_wal}/archive_status\n"
         "put ./raftmgr.conf \"node_id=1\nnode_name=one\nconninfo='port=5555'\npeer_listen='127.0.0.1:1'\n"
         "secret_file='$P/secret'\ndata_directory='$P/$D'\npg_bindir='$P/pg/13/bin'\nstate_directory='$P/state'\n"
         "runtime_directory='$P/run'\n${C:+config_directory='$P/$C'}\"\n"
         "put $D/PG_VERSION 13; put $D/global/pg_control old; put $D/base/1 old; put $D/server.key own; put $D/log/1 "
         "line\n"
-        "put $D/postgresql.auto.conf \"work_mem = '1MB'\"; put ${W:-$D/pg_wal}/segment old; put $D/raftmgr.id 'node "
+        "put $D/postgresql.auto.conf \"work_mem = '1MB'\"; put ${W:-$D/pg_wal}/" SEGMENT
+        " old; put $D/raftmgr.id 'node "
         "1'\n"
         "put ${C:-$D}/postgresql.conf \"port = 5555\ndata_directory = '$P/$D'\ninclude_dir 'conf.d'\n"
         "stats_temp_directory = '/run/13'\ncluster_name = '13/main'\"\n"
         "put ${C:-$D}/pg_hba.conf own; put ${C:-$D}/conf.d/own.conf \"ssl_ca_file = '$P/$D/ca'\"; put $D/ca own\n"
-        "put state/member 'system 1\nraft_id 5'; put state/archive old; put state/doubted/segment old\n"
+        "put state/member 'system 1\nraft_id 5'; put state/archive old; put state/doubted/refused own\n"
         "[ -z \"$W\" ] || ln -s $P/$W $D/pg_wal\n"
         "[ -z \"$T\" ] || { put $T/PG_13_1/1 old; put $T/PG_11_1/1 foreign; ln -s $P/$T $D/pg_tblspc/16400; }; %s",
         variables, more);
@@ -204,14 +207,15 @@ static void host(const char *variables, const char *more)
 
 #define IS_NEW                                                                                                         \
     "D=$(sed -n 1p paths); C=$(sed -n 2p paths); C=${C:-$D}; cd $D\n"                                                  \
-    "[ \"$(cat base/1 global/pg_control pg_wal/segment pg_tblspc/16400/PG_$(cat PG_VERSION)_1/1 | sort -u)\" = $N ]\n" \
+    "[ \"$(cat base/1 global/pg_control pg_wal/" SEGMENT                                                               \
+    " pg_tblspc/16400/PG_$(cat PG_VERSION)_1/1 | sort -u)\" = $N ]\n"                                                  \
     "[ \"$(cat server.key ca $C/pg_hba.conf | sort -u)\" = own ]; [ -e standby.signal ]; grep -qx 'directory d1' "     \
     "raftmgr.id\n"                                                                                                     \
     "grep -q \"^data_directory = '$D'\" $C/postgresql.conf; grep -q \"'$D/ca'\" $C/conf.d/own.conf; cd $OLDPWD\n"      \
     "[ $(readlink $D/pg_tblspc/16400) = $PWD/ts/one ]; [ -e ts/one/PG_11_1/1 ]; grep -qx 'system abc' state/member\n"  \
     "grep -qx 'raft_id 5' state/member; [ ! -e state/archive ]; [ ! -e state/change/places ]\n"                        \
     "[ -z \"$(find . -name '*next' -o -name '*scratch')\" ]\n"
-#define HAS_OLD "[ $(grep -rlx old . --include=1 --include=segment | wc -l) = 4 ]\n"
+#define HAS_OLD "[ $(grep -rlx old . --include=1 --include=" SEGMENT " | wc -l) = 3 ]\n"
 #define HAS_NO_OLD "[ -z \"$(grep -rlx old . ; find . -name '*before*' -o -name raftmgr.old)\" ]\n"
 
 static bool is(struct change_case change, const char *script)
@@ -287,12 +291,14 @@ static void old_data_stays_out_of_tablespaces(void)
 
 static void belongings_move_along(void)
 {
-    host(PLAIN, "put $D/notes/1.txt mine; put $D/kept/new mine; put $D/both/1.txt mine; put $D/pg_other/2 data\n"
+    host(PLAIN, "put $D/notes/1.txt mine; put $D/kept/new mine; put $D/both/1.txt mine; put $D/pg_other/2 mine\n"
                 "put $D/postgresql.auto.conf \"archive_command = 'cp %p kept/%f'\"");
     CU_ASSERT(run(build, restore) && sh("cd srv/*data*next; put kept/older backup; put both/1.txt backup"));
     CU_ASSERT(run(generation_switch, restore) && run(generation_finish, restore));
-    CU_ASSERT(sh("cd srv/data; [ \"$(cat notes/* kept/* both/* log/1 | xargs)\" = 'mine mine backup line' ]; [ ! -e "
-                 "pg_other ]"));
+    CU_ASSERT(sh(
+        "cd srv/data; [ \"$(cat notes/* kept/* pg_other/* both/* log/1 | xargs)\" = 'mine mine mine backup line' ]"));
+    CU_ASSERT(
+        sh("[ $(find srv/*before* -type f) = srv/data.before-1/both/1.txt ]; [ -e state/change/doubted-1/refused ]"));
 }
 
 static void links_stay(void)
@@ -328,9 +334,9 @@ static void wal_on_a_mount_point(void)
             mount(path_of("%s/disk", top).text, wal.text, NULL, MS_BIND, NULL) < 0)
             _exit(KILLED);
         _exit(!(run(build, upgrade) && run(generation_switch, upgrade) &&
-                is(upgrade,
-                   "N=new1;" IS_NEW "[ $D = $PWD/srv/13 ]; grep -qx old $D/raftmgr.old/*upgraded-1/pg_wal/segment") &&
-                run(generation_finish, upgrade) && sh("N=new1;" IS_NEW HAS_NO_OLD "grep -qx new1 disk/segment")));
+                is(upgrade, "N=new1;" IS_NEW
+                            "[ $D = $PWD/srv/13 ]; grep -qx old $D/raftmgr.old/*upgraded-1/pg_wal/" SEGMENT "") &&
+                run(generation_finish, upgrade) && sh("N=new1;" IS_NEW HAS_NO_OLD "grep -qx new1 disk/" SEGMENT "")));
     }
     int status = await(pid);
     if (status == KILLED)
@@ -349,7 +355,7 @@ static void later_generation(void)
     CU_ASSERT(run(build, back) && run(generation_switch, back));
     CU_ASSERT(is(back, "N=new2;" IS_NEW HAS_OLD "[ $D = $PWD/lib/13/main ]; [ $C = $PWD/etc/13/main ]"));
     CU_ASSERT(run(build, again) && run(generation_switch, again));
-    CU_ASSERT(is(again, "N=new3;" IS_NEW HAS_OLD "[ $(grep -rlx 'new[12]' . --include=segment | wc -l) = 2 ]"));
+    CU_ASSERT(is(again, "N=new3;" IS_NEW HAS_OLD "[ $(grep -rlx 'new[12]' . --include=" SEGMENT " | wc -l) = 2 ]"));
     CU_ASSERT(run(generation_finish, again));
     CU_ASSERT(is(again, "N=new3;" IS_NEW HAS_NO_OLD "[ -z \"$(grep -rlx 'new[12]' .)\" ]"));
 }
@@ -383,17 +389,18 @@ static void without_candidate(void)
 static void foreign_data_stays(void)
 {
     host(PLAIN, "echo 11111111 >$D/global/pg_control");
-    CU_ASSERT(run(generation_switch, restore) && run(generation_finish, restore) && sh(HAS_NO_OLD));
+    CU_ASSERT(run(generation_switch, restore) && run(generation_finish, restore));
+    CU_ASSERT(sh("[ -z \"$(grep -rlx old .)\" ]; grep -qx line srv/data.*before*/log/1"));
     host(PLAIN, "echo 22222222 >$D/global/pg_control");
     CU_ASSERT(run(generation_switch, restore) && run(generation_finish, restore));
-    CU_ASSERT(sh("grep -qx old srv/data.*before*/base/1; grep -qx old srv/data.*before*/pg_wal/segment"));
+    CU_ASSERT(sh("grep -qx old srv/data.*before*/base/1; grep -qx old srv/data.*before*/pg_wal/" SEGMENT ""));
 }
 
 static void data_is_gone(void)
 {
     host(PLAIN, "rm -r $D $W ts/one/PG_13_1; put state/links \"0 $P/$W\"");
     CU_ASSERT(run(build, restore) && run(generation_switch, restore));
-    CU_ASSERT(sh("grep -qx new1 srv/data/pg_tblspc/16400/PG_13_1/1; grep -qx new1 srv/wal/segment\n"
+    CU_ASSERT(sh("grep -qx new1 srv/data/pg_tblspc/16400/PG_13_1/1; grep -qx new1 srv/wal/" SEGMENT "\n"
                  "grep -qx theirs srv/data/pg_hba.conf; grep -q \"^port = '5555'\" srv/data/postgresql.conf"));
 }
 

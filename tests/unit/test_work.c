@@ -26,6 +26,7 @@ static void orders_and_results_come_back(void)
                   true,
                   true,
                   true,
+                  32,
                   true,
                   2,
                   TARGET_NAME,
@@ -48,7 +49,7 @@ static void orders_and_results_come_back(void)
         .branches = { { 17, { 18 }, 19 }, { 20, { 21 }, 0 } },
     };
     static const struct work_result result = {
-        -5, "why", { 1, 2, 3, { { 4 }, { 5 } }, { 6 } }, 7, 8, true, "one\ntwo\n"
+        -5, "why", { 1, 2, 3, { { 4 }, { 5 } }, { 6 } }, 7, 8, true, "one\ntwo\n", "three\nfour\n"
     };
     static struct work_order order_read;
     static struct work_result result_read;

@@ -15,11 +15,12 @@
 #include "cli/host/system.h"
 #include "cli/operate/change_watch.h"
 #include "cli/say.h"
+#include "core/losses.h"
 
 #define STEPS (TAKES(TO) | TAKES(LOOK) | TAKES(COMMIT) | TAKES(CANCEL) | TAKES(FINISH))
 #define OF_OPENING                                                                                                     \
-    (TAKES(NEW_BINDIR) | TAKES(HOLD) | TAKES(MAX_PAUSE) | TAKES(FORCE) | TAKES(UPDATE_EXTENSIONS) | TAKES(ON) |        \
-     TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE))
+    (TAKES(NEW_BINDIR) | TAKES(HOLD) | TAKES(MAX_PAUSE) | TAKES(ACCEPT) | TAKES(FORCE) | TAKES(UPDATE_EXTENSIONS) |    \
+     TAKES(ON) | TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE))
 
 static const char *or_empty(const char *text)
 {
@@ -84,7 +85,17 @@ static int upgrade_add_wish(const struct options *options, json_t *arguments, st
     char *end = NULL;
     long major = strtol(options->to, &end, 10);
     uint64_t pause_ms = 0;
+    char accepted[TEXT_SIZE] = "";
+    uint32_t bits;
 
+    for (size_t i = 0; i < OPTION_LIST_MAX && options->accept[i]; i++) {
+        (void)text_append(accepted, sizeof accepted, i ? "," : "");
+        (void)text_append(accepted, sizeof accepted, options->accept[i]);
+    }
+    if (losses_read(accepted, &bits, err) < 0)
+        return -ERR_USAGE;
+    if (bits != 0) /* an earlier daemon refuses an argument that it does not know */
+        (void)json_object_set_new(arguments, "accept", json_string(accepted));
     if (*end || major <= 0 || major > INT32_MAX)
         return err_set(err, ERR_USAGE, "--to needs a major version of PostgreSQL, such as 18");
     if (options->max_pause &&

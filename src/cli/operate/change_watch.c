@@ -5,12 +5,14 @@
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/say.h"
+#include "core/instance.h"
 #include "core/units.h"
 
 #define FOLLOW_S (30 * 86400)
 #define SILENT_MAX_US INT64_C(60000000) /* of the daemon of this host */
 #define RETURN_US INT64_C(5000000)      /* for a node whose daemon executes itself again */
 #define ATTACH_US INT64_C(30000000)     /* for the standbys to stream, once all else is done */
+#define NO_START_US INT64_C(15000000)   /* for another node to become the primary, if a new server does not start */
 #define FIGURES_EVERY_US INT64_C(5000000)
 
 enum ending { GOES_ON = 0, ENDED, REPLACED, NONE_TO_WATCH, FAILS };
@@ -24,6 +26,8 @@ struct watch {
     char text[ERR_TEXT_MAX]; /* of the change, as printed last */
     bool noted;              /* its first notes are printed, */
     size_t note_count;       /* and so many in all */
+    size_t warning_count;
+    int64_t no_start_us; /* since when a new server fails to start, and there is no primary; 0: none does */
     struct {
         char doing[TEXT_SIZE];
         int64_t shown_us, seen_us;
@@ -71,6 +75,9 @@ static void watch_show(struct watch *watch, const struct status *status)
     const struct status_change *change = &status->change;
 
     watch_show_notes(watch, change);
+    for (; watch->warning_count < change->warnings.count; watch->warning_count++)
+        if (!watch->cli->options.cancel && !watch->cli->options.finish)
+            say(SAY_WARNING, "%s", change->warnings.at[watch->warning_count]);
     if (change->open && !change->is_held && strcmp(change->text, watch->text) != 0)
         say(SAY_INFO, "%s", change->text);
     (void)text_copy(watch->text, sizeof watch->text, change->text);
@@ -109,6 +116,25 @@ static bool watch_has_work(struct watch *watch, const struct status *status, boo
     return works;
 }
 
+/* After the commit, only the operator can help a server that does not start. */
+static void watch_find_failing_start(struct watch *watch, const struct status *status)
+{
+    const char *start = act_name(ACT_START_STANDBY);
+    bool fails = false;
+
+    EACH (member, status->members)
+        EACH (problem, member->problems) {
+            if (!status->change.is_committed || status->writable || strncmp(*problem, start, strlen(start)) != 0)
+                continue;
+            fails = true;
+            if (watch->no_start_us == 0)
+                say(SAY_WARNING, "node \"%s\": %s", member->node_name, *problem);
+            else if (watch->answered_us - watch->no_start_us > NO_START_US)
+                (void)text_print(watch->error, sizeof watch->error, "node \"%s\": %s", member->node_name, *problem);
+        }
+    watch->no_start_us = !fails ? 0 : watch->no_start_us ? watch->no_start_us : watch->answered_us;
+}
+
 static enum ending watch_judge(struct watch *watch, const struct status *status)
 {
     const struct status_change *change = &status->change;
@@ -124,6 +150,7 @@ static enum ending watch_judge(struct watch *watch, const struct status *status)
     watch_show(watch, status);
     watch->error[0] = '\0';
     bool works = watch_has_work(watch, status, &attached);
+    watch_find_failing_start(watch, status);
     if (change->open)
         return change->is_held ? ENDED : GOES_ON;
     if (watch->error[0])
@@ -163,6 +190,29 @@ static void watch_say_committed(const struct watch *watch, const struct status *
         say(SAY_HINT, "take a new backup. Then \"rmctl %s --finish\" removes the old data", name);
 }
 
+/* A server that was stopped starts again as a standby, which empties its unlogged tables. */
+static const char *watch_data_text(const struct watch *watch, const struct status_change *change)
+{
+    return watch->kind == CHANGE_UPGRADE && change->stopped_primary
+               ? "the cluster has its data as before, but unlogged tables are empty, as after a switchover"
+               : "the cluster has its data as before";
+}
+
+static int watch_say_refusals(struct cli *cli, const struct watch *watch, const struct status_change *change,
+                              struct err *err)
+{
+    bool acceptable = false;
+
+    for (size_t i = 0; i < change->refusals.count; i++) {
+        acceptable = acceptable || strstr(change->refusals.at[i], "(--accept ");
+        if (i + 1 < change->refusals.count)
+            say(SAY_ERROR, "%s", change->refusals.at[i]);
+    }
+    (void)text_print(cli->hint, sizeof cli->hint, "%s; %s%s", change->text, watch_data_text(watch, change),
+                     acceptable ? ". --force stands for module, unlogged, slots and subscriptions together" : "");
+    return err_set(err, ERR_REFUSED, "%s", change->refusals.at[change->refusals.count - 1]);
+}
+
 static int watch_say_end(struct cli *cli, const struct watch *watch, const struct status *status, struct err *err)
 {
     const struct status_change *change = &status->change;
@@ -172,11 +222,13 @@ static int watch_say_end(struct cli *cli, const struct watch *watch, const struc
         watch_say_committed(watch, status);
         return 0;
     }
+    if (change->refusals.count > 0 && !options->cancel)
+        return watch_say_refusals(cli, watch, change, err);
     if (change->error[0] && !options->cancel) {
         EACH (node, change->nodes)
             if (node->error[0] && !strstr(change->error, node->node_name))
                 say(SAY_ERROR, "on %s: %s", node->node_name, node->error);
-        (void)text_print(cli->hint, sizeof cli->hint, "%s; the cluster has its data as before", change->text);
+        (void)text_print(cli->hint, sizeof cli->hint, "%s; %s", change->text, watch_data_text(watch, change));
         EACH (node, change->nodes)
             if (node->error[0] && strstr(change->error, node->node_name))
                 return err_set(err, ERR_REFUSED, "on %s: %s", node->node_name, node->error);
@@ -186,7 +238,8 @@ static int watch_say_end(struct cli *cli, const struct watch *watch, const struc
         say(watch->kind == CHANGE_UPGRADE ? SAY_WARNING : SAY_NOTICE, "%s is on node \"%s\"",
             watch->kind == CHANGE_UPGRADE ? "writes pause, and the new version" : "the copy",
             status_member_by_id(status, change->maker)->node_name);
-    say(SAY_NOTICE, "%s%s", change->text, change->is_held ? "" : "; the cluster has its data as before");
+    say(SAY_NOTICE, "%s%s%s", change->text, change->is_held ? "" : "; ",
+        change->is_held ? "" : watch_data_text(watch, change));
     return 0;
 }
 

@@ -9,6 +9,7 @@
 #include "control/confirm.h"
 #include "control/request.h"
 #include "core/log/generation.h"
+#include "core/losses.h"
 #include "core/operate/change_conditions.h"
 #include "core/units.h"
 
@@ -20,6 +21,7 @@ struct change_request {
     char without[MEMBERS_MAX * NAME_SIZE];
     char confirm[NAME_SIZE];
     char bindir[TEXT_SIZE];
+    char accept[TEXT_SIZE];
     int32_t major, max_pause_ms;
     bool dry_run, hold, force, update_extensions;
     char target[TEXT_SIZE], node_name[NAME_SIZE], backup[TEXT_SIZE];
@@ -41,6 +43,7 @@ static const struct argument upgrade_arguments[] = {
     { ARGUMENT(change_request, max_pause_ms, NUMBER) },
     { ARGUMENT(change_request, hold, FLAG) },
     { ARGUMENT(change_request, force, FLAG) },
+    { ARGUMENT(change_request, accept, TEXT) },
     { ARGUMENT(change_request, update_extensions, FLAG) },
     { .name = NULL },
 };
@@ -133,8 +136,15 @@ static bool change_read_wish(struct request *request, const struct status_facts 
         wish->max_pause_ms = (uint32_t)task->max_pause_ms;
         if (wish->max_pause_ms == 0 && facts->settings->pgbouncer[0])
             wish->max_pause_ms = POOLER_PAUSE_MS;
+        struct err err = { 0 };
         if (task->major > MAJOR_MOST)
             request_refuse(request, ERR_USAGE, NULL, "%" PRId32 " is no major version of PostgreSQL", task->major);
+        else if (losses_read(task->accept, &wish->accepted, &err) < 0)
+            request_fail(request, &err, NULL);
+        else if (wish->accepted != 0 && cluster->format < 4)
+            request_refuse(request, ERR_REFUSED,
+                           "upgrade raftmgr on all hosts first: \"rmctl status\" shows what is left",
+                           "--accept needs format 4, and the cluster still has format %" PRIu32, cluster->format);
         return request->open;
     }
     const struct member *named = task->node_name[0] ? request_find_node(request, task->node_name) : NULL;

@@ -20,6 +20,7 @@
 #define PAUSE_US (600 * SECOND_US)        /* without --max-pause, beyond what the rehearsal expects */
 #define FIRST_US (10 * SECOND_US)         /* for the preferred node and its synchronous standbys to report */
 #define FIRST_ABSENT_US (3 * SECOND_US)   /* a daemon executes itself again after its switch */
+#define WAY_BACK_US (3 * SECOND_US)       /* of --max-pause, for the old servers to start again; a quarter at most */
 #define READY_LAG_BYTES (64u << 20)
 
 static int64_t phase_us(const struct leader_turn *turn)
@@ -75,6 +76,17 @@ static bool gives_up_on_absent(struct leader_turn *turn)
     return false;
 }
 
+static bool gives_up_on_pause(struct leader_turn *turn)
+{
+    const struct change *change = &turn->cluster->change;
+    int64_t most_us = change->wish.max_pause_ms * INT64_C(1000);
+    int64_t back_us = most_us / 4 < WAY_BACK_US ? most_us / 4 : WAY_BACK_US;
+    int64_t limit_us = most_us != 0 ? most_us - back_us : PAUSE_US + change->pause_ms * INT64_C(5000);
+
+    return turn->view->paused_since_us != 0 && turn->now_us - turn->view->paused_since_us > limit_us &&
+           give_up(turn, NULL, "writes have paused for as long as --max-pause allows");
+}
+
 /* A standby that would make the pause longer, or would miss the seal. */
 static const struct member *find_unready(const struct leader_turn *turn)
 {
@@ -85,7 +97,8 @@ static const struct member *find_unready(const struct leader_turn *turn)
         if (!change_needs(turn->cluster, row->member))
             continue;
         if (row->primary ? !primary || primary->pg_state != PG_PRIMARY
-                         : !row->streams || (primary && row->report->replayed.at + READY_LAG_BYTES < primary->end.at))
+                         : !row->streams || problems_find(&row->report->problems, PROBLEM_REPLAY_PAUSED) ||
+                               (primary && row->report->replayed.at + READY_LAG_BYTES < primary->end.at))
             return row->member;
     }
     return NULL;
@@ -138,6 +151,8 @@ void leader_seal(struct leader_turn *turn, const struct report *old)
         leader_because(turn, WHY_CHANGE_WAITS, "the standbys receive the last WAL of the primary");
         if (turn->view->writer_over_since_us != 0 && turn->now_us - turn->view->writer_over_since_us > SEAL_US)
             (void)give_up(turn, row->member, "has not received the last WAL of the primary");
+        else
+            (void)gives_up_on_pause(turn);
         return;
     }
     struct command_advance *seal = advance(turn, ADVANCE_SEAL);
@@ -206,19 +221,13 @@ static void commit_when_quiet(struct leader_turn *turn)
 
 static void lead_sealed(struct leader_turn *turn)
 {
-    const struct change *change = &turn->cluster->change;
-    int64_t limit_us = change->wish.max_pause_ms != 0 ? change->wish.max_pause_ms * INT64_C(1000)
-                                                      : PAUSE_US + change->pause_ms * INT64_C(5000);
-
     assert(cluster_fenced(turn->cluster));
     turn->plan->writer_over = true;
     if (change_is_held(turn->cluster))
         leader_because(turn, WHY_CHANGE_HELD, NULL);
     else if (!change_find_unbuilt(turn->cluster))
         commit_when_quiet(turn);
-    else if (turn->now_us - turn->view->operation_since_us > limit_us)
-        (void)give_up(turn, NULL, "writes have paused for as long as --max-pause allows");
-    else
+    else if (!gives_up_on_pause(turn))
         leader_because(turn, WHY_CHANGE_WAITS, NULL);
 }
 

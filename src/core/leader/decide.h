@@ -82,6 +82,7 @@ struct leader_view {
     uint64_t operation_permitted_at;
     uint64_t phase_at;          /* of the newest upgrade or restore, */
     int64_t phase_since_us;     /* and when it was first seen */
+    int64_t paused_since_us;    /* since when it has been seen to keep clients from writing; 0: it does not */
     struct lsn winner_replayed; /* how far the elected node has replayed its WAL, */
     int64_t winner_replayed_us; /* and when this position was last seen to grow */
     int64_t proposed_at_us;     /* newest decision proposed and not yet seen applied; 0: none */

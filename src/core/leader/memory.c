@@ -258,8 +258,22 @@ static void observe_walsenders(struct leader_view *view, const struct cluster *c
  * Notes when the operation's present step began. FENCE and each ELECT begin a step. An ELECT after a failed winner
  * changes neither token nor phase, so the new winner is recognised by its permission.
  */
+/* Clients write during the checkpoint before the primary's stop. */
+static void observe_pause(struct leader_view *view, const struct cluster *cluster, int64_t now_us)
+{
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    const struct report *report = primary ? view->peers[primary - cluster->members].report : NULL;
+    bool stops = report && (report->acting == ACT_STOP || report->pg_state != PG_PRIMARY);
+
+    if (!cluster->change.sealed && cluster->change.phase != PHASE_STOPPING)
+        view->paused_since_us = 0;
+    else if (view->paused_since_us == 0 && (cluster->change.sealed || stops))
+        view->paused_since_us = now_us;
+}
+
 static void observe_operation(struct leader_view *view, const struct cluster *cluster, int64_t now_us)
 {
+    observe_pause(view, cluster, now_us);
     if (view->phase_at != cluster->change.phase_at)
         view->phase_since_us = now_us;
     view->phase_at = cluster->change.phase_at;

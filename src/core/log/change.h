@@ -14,6 +14,9 @@
 #include "core/types.h"
 
 #define CHANGE_NOTES_SIZE 2048
+#define CHANGE_FINDINGS_SIZE 4096
+#define FINDING_REFUSES '!' /* the first letter of a finding */
+#define FINDING_WARNS '+'
 #define PAST_BRANCHES_MAX 8 /* earlier generations that are remembered */
 
 enum change_kind { CHANGE_UPGRADE = 0, CHANGE_RESTORE = 1 };
@@ -27,8 +30,9 @@ struct change_wish {
 
     uint32_t major; /* an upgrade: to this version */
     bool dry_run;
-    bool hold;  /* it waits for the operator before COMMIT */
-    bool force; /* it goes on although the checks name something that is lost */
+    bool hold;         /* it waits for the operator before COMMIT */
+    bool force;        /* it goes on although some things are lost: see core/losses.def */
+    uint32_t accepted; /* format 4: and these, as bits by enum loss */
     bool update_extensions;
     uint32_t max_pause_ms; /* it is called off when writes have paused for so long; 0: no limit was named */
 
@@ -101,11 +105,12 @@ struct change {
     bool sealed;           /* the old writer is over, and no election is accepted */
     struct wal_point seal; /* the old primary's end of WAL after a clean stop; 0: not known */
     struct made made;
-    uint32_t pause_ms;             /* an upgrade: for how long the rehearsal expects writes to pause */
-    int64_t last_commit_us;        /* a restore: wall clock of the last commit that the copy has; 0: not known */
-    int64_t since_us;              /* wall clock, for people */
-    char failure[TEXT_SIZE];       /* why it was called off, or is held again */
-    char notes[CHANGE_NOTES_SIZE]; /* of the maker, for people: one on each line; MAKE's after an empty one */
+    uint32_t pause_ms;                   /* an upgrade: for how long the rehearsal expects writes to pause */
+    int64_t last_commit_us;              /* a restore: wall clock of the last commit that the copy has; 0: not known */
+    int64_t since_us;                    /* wall clock, for people */
+    char failure[TEXT_SIZE];             /* why it was called off, or is held again */
+    char notes[CHANGE_NOTES_SIZE];       /* of the maker, for people: one on each line; MAKE's after an empty one */
+    char findings[CHANGE_FINDINGS_SIZE]; /* format 4, an upgrade: lines with all refusals, and all other notes */
 };
 
 /* What a member has done for the open change, or has to undo of an earlier one. */

@@ -11,6 +11,8 @@ static void walk_wish(struct walk *walk, struct change_wish *wish)
     walk_bool(walk, &wish->force);
     walk_bool(walk, &wish->update_extensions);
     walk_u32(walk, &wish->max_pause_ms);
+    if (walk->format >= 4)
+        walk_u32(walk, &wish->accepted);
     WALK_ENUM(walk, &wish->target_kind, TARGET_NAME);
     walk_i64(walk, &wish->target_us);
     walk_lsn(walk, &wish->target_lsn);
@@ -61,6 +63,8 @@ void walk_change(struct walk *walk, struct change *change)
     walk_u32(walk, &change->pause_ms);
     walk_i64(walk, &change->last_commit_us);
     walk_i64(walk, &change->since_us);
+    if (walk->format >= 4)
+        walk_text(walk, change->findings, sizeof change->findings);
     walk_text(walk, change->failure, sizeof change->failure);
     walk_text(walk, change->notes, sizeof change->notes);
 }
@@ -120,6 +124,8 @@ void fields_part(struct walk *walk, struct command *command)
     walk_u64(walk, &part->step);
     walk_bool(walk, &part->failed);
     walk_text(walk, part->result.text, sizeof part->result.text);
+    if (walk->format >= 4)
+        walk_text(walk, part->result.refusals, sizeof part->result.refusals);
     walk_made(walk, &part->result.made);
     walk_u32(walk, &part->result.pause_ms);
     walk_i64(walk, &part->result.last_commit_us);

@@ -63,6 +63,20 @@ static void part_add_notes(struct change *change, const char *notes)
     (void)text_append(change->notes, sizeof change->notes, notes);
 }
 
+/* A line that does not fit is left out. The node's first refusal is in its part as well. */
+static void part_add_findings(struct change *change, const struct member *member, char mark, const char *lines)
+{
+    char text[3 * TEXT_SIZE];
+
+    for (const char *line = lines; *line; line += strcspn(line, "\n"), line += *line == '\n') {
+        size_t length =
+            text_print(text, sizeof text - 1, "%con %s: %.*s", mark, member->name, (int)strcspn(line, "\n"), line);
+        (void)text_copy(text + length, sizeof text - length, "\n");
+        if (strlen(change->findings) + length + 1 < sizeof change->findings)
+            (void)text_append(change->findings, sizeof change->findings, text);
+    }
+}
+
 static enum apply_result part_of_change(struct cluster *cluster, const struct command *command, struct member *member,
                                         char *reason)
 {
@@ -81,6 +95,13 @@ static enum apply_result part_of_change(struct cluster *cluster, const struct co
         change->last_commit_us = part->result.last_commit_us;
     } else if (part->task == WORK_MAKE && change->wish.kind == CHANGE_RESTORE && part->result.notes[0]) {
         part_add_notes(change, part->result.notes);
+    }
+    if (cluster->format >= 4 && change->wish.kind == CHANGE_UPGRADE) {
+        if (part->failed)
+            part_add_findings(change, member, FINDING_REFUSES,
+                              part->result.refusals[0] ? part->result.refusals : part->result.text);
+        if (member->node_id != change->maker || part->task != WORK_CHECK)
+            part_add_findings(change, member, FINDING_WARNS, part->result.notes);
     }
     member->part.work = part->failed ? PART_FAILED : part->task <= WORK_FETCH ? PART_CHECKED : PART_BUILT;
     (void)text_copy(member->part.failure, sizeof member->part.failure, part->failed ? part->result.text : "");

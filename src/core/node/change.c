@@ -54,6 +54,7 @@ static void order_fill(const struct node_turn *turn, struct work_key key, struct
         .change = open ? change->at : generation->change_at,
         .wish = open ? change->wish : generation->wish,
         .maker = open && change->maker == turn->self->node_id,
+        .all_compare = cluster->format >= 4 && (open ? change->wish.kind : generation->wish.kind) == CHANGE_UPGRADE,
         .seal = open ? change->seal : generation->seal,
         .made = open ? change->made : generation->made,
         .source = open ? change->maker : find_source(turn),
@@ -199,9 +200,16 @@ static bool hold_sealed(struct node_turn *turn)
         return hold_for(turn, WORK_NONE, 0, OLD_STOP_US);
     node_fenced_standby(turn);
     turn->plan->query_status = turn->plan->query_status || !at_seal;
-    if (at_seal && turn->plan->action.kind == ACT_NONE && view->pg.state == PG_STANDBY &&
-        view->checkpointed_for != turn->cluster->operation.at)
+    if (turn->plan->action.kind != ACT_NONE || view->pg.state != PG_STANDBY)
+        return true;
+    if (at_seal && view->checkpointed_for != turn->cluster->operation.at) {
         (void)node_want(turn, ACT_CHECKPOINT, CHECKPOINT_TIMEOUT_US, NULL);
+    } else if (!at_seal && view->pg.replay_blocked && !view->pg.from_files) {
+        struct pg_conf conf;
+        node_conf_detached(turn, &conf);
+        node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf)->ends_sessions = true;
+        node_because(turn, WHY_CHANGE_WAITS, "ends its queries, which hold up the replay");
+    }
     return true;
 }
 

@@ -13,6 +13,7 @@
 
 #include "base/text.h"
 
+#define DECODERS_US INT64_C(25000000)
 #define STOP_OVERTIME_US INT64_C(5000000) /* half of what the leader adds to a switchover's limit */
 
 static void report_data(struct node_turn *turn)
@@ -327,6 +328,16 @@ static bool prepares_stop(struct node_turn *turn)
     return true;
 }
 
+/* A logical slot outlives an upgrade only if its consumer has confirmed all WAL. It gets half of the time to spare. */
+static int64_t decoders_patience_us(const struct change *change)
+{
+    int64_t spare_us = ((int64_t)change->wish.max_pause_ms - change->pause_ms) * 500;
+
+    if (change->phase != PHASE_STOPPING || change->wish.kind != CHANGE_UPGRADE)
+        return 0;
+    return change->wish.max_pause_ms == 0 || spare_us > DECODERS_US ? DECODERS_US : spare_us > 0 ? spare_us : 1;
+}
+
 /*
  * The checkpoint, or else the shutdown, of a switchover. Each may take half of the time limit. The server is down
  * before the leader gives the switchover up, so that it can be elected again (G5).
@@ -348,6 +359,7 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
     action->hands_over = action->read_end = target != NULL;
     action->ends_idle = target && !turn->view->holds_clients;
     action->planned = true;
+    action->decoders_us = kind == ACT_STOP ? decoders_patience_us(&turn->cluster->change) : 0;
     action->clients_wait = target || turn->cluster->change.wish.kind == CHANGE_RESTORE;
     if (target)
         member_slot(target, action->slots[action->slot_count++]);

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "pg/connections/family.h"
 #include "pg/connections/postmaster.h"
+#include "pg/files/drained.h"
 #include "pg/files/wal.h"
 
 #define FIRST_LOOK_US INT64_C(100000) /* most shutdowns are over by then */
@@ -30,7 +31,7 @@ void hurry_begin(struct hurry *hurry, const char *data_directory, const struct p
     *hurry = (struct hurry){
         .data_directory = data_directory,
         .ahead = what->kind == ACT_CHECKPOINT,
-        .stop = { .planned = what->planned, .clients_wait = what->clients_wait },
+        .stop = { .planned = what->planned, .clients_wait = what->clients_wait, .decoders_us = what->decoders_us },
         .sender_count = status ? status->walsender_count : 0,
         .other_senders = what->hands_over ? HOLDER_TARGET : HOLDER_STANDBY,
     };
@@ -42,6 +43,7 @@ void hurry_begin(struct hurry *hurry, const char *data_directory, const struct p
     for (uint32_t i = 0; status && i < hurry->sender_count; i++) {
         hurry->senders[i] = status->walsenders[i];
         hurry->sender_kinds[i] = hurry_kind_of_known(&status->walsenders[i], what, status);
+        hurry->senders[i].streaming = hurry->senders[i].streaming && kill(hurry->senders[i].pid, 0) == 0;
         if (hurry->sender_kinds[i] == HOLDER_TARGET && kill(hurry->senders[i].pid, 0) == 0)
             hurry->other_senders = HOLDER_STANDBY;
     }
@@ -187,6 +189,8 @@ static void hurry_look_at(struct hurry *hurry, const struct family *family, cons
 {
     struct stop_holder holder = { hurry_kind(hurry, process), process->state, .program_us = process->program_us };
 
+    if (holder.kind == HOLDER_DECODER)
+        hurry->decoder_at_us = now_us;
     if (holder.kind == HOLDER_STANDBY)
         holder.still_us = now_us - hurry_remember(hurry, process, now_us)->changed_at_us;
     if (holder.kind == HOLDER_STANDBY || holder.kind == HOLDER_CLIENT || holder.kind == HOLDER_DECODER)
@@ -231,4 +235,20 @@ bool hurry_turn(struct hurry *hurry, pid_t postmaster, char ret_names[HOLDERS_TE
     int64_t rest_us = (clock_boot_us() - now_us) * REST_FACTOR;
     hurry->look_at_us = now_us + (rest_us > HURRY_EVERY_MS * INT64_C(1000) ? rest_us : HURRY_EVERY_MS * INT64_C(1000));
     return !hurry->hopeless;
+}
+
+void hurry_note_drained(const struct hurry *hurry, const char *state_directory, struct lsn end, int64_t begun_us)
+{
+    struct drained drained = { .end = end, .took_us = hurry->decoder_at_us ? hurry->decoder_at_us - begun_us : 0 };
+
+    for (uint32_t i = 0; i < hurry->sender_count; i++) {
+        bool whole = hurry->sender_kinds[i] == HOLDER_DECODER && hurry->senders[i].streaming;
+        for (const struct hurry_known *known = hurry->known; known < hurry->known + hurry->known_count; known++)
+            whole = whole && (known->pid != hurry->senders[i].pid || known->remedy <= REMEDY_CONTINUE);
+        if (whole && hurry->known_count < HURRY_KNOWN_MAX) {
+            (void)text_append(drained.slots, sizeof drained.slots, ",");
+            (void)text_append(drained.slots, sizeof drained.slots, hurry->senders[i].slot);
+        }
+    }
+    drained_write(state_directory, &drained);
 }

@@ -21,6 +21,7 @@ struct hurry {
     enum holder_kind sender_kinds[MEMBERS_MAX];
     enum holder_kind other_senders;
     int64_t look_at_us, phase_at_us, ended_at_us;
+    int64_t decoder_at_us; /* when a logical walsender was seen last */
     size_t process_count;
     size_t known_count;
     struct hurry_known {
@@ -39,5 +40,7 @@ void hurry_begin(struct hurry *hurry, const char *data_directory, const struct p
 /* Call it often: it keeps its own pace. ret_names gets all processes that it has touched so far. False: the
  * shutdown will not end cleanly, and should become an immediate one. */
 bool hurry_turn(struct hurry *hurry, pid_t postmaster, char ret_names[HOLDERS_TEXT_SIZE]);
+/* After a clean shutdown that began at begun_us: makes the note of drained.h. */
+void hurry_note_drained(const struct hurry *hurry, const char *state_directory, struct lsn end, int64_t begun_us);
 
 #endif

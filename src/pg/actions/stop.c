@@ -176,6 +176,8 @@ static int stop_read_end(struct action *action, struct err *err)
                     (control.state == CONTROL_SHUT_DOWN || control.state == CONTROL_SHUT_DOWN_IN_RECOVERY);
     if (result->clean && control.state == CONTROL_SHUT_DOWN)
         (void)control_end(data_directory, &control, &result->end, NULL); /* 0: unknown */
+    if (action->what.decoders_us != 0 && stop->orderly && stop->ran && result->end.at != 0)
+        hurry_note_drained(&stop->hurry, action->config->state_directory, result->end, action->begun_us);
     return 0;
 }
 

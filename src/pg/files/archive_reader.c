@@ -22,9 +22,8 @@ void archive_reader_open(struct archive_reader *reader, const struct pg_config *
                          (int)(push - archive_command), archive_command, push + strlen(PGBACKREST_PUSH));
 }
 
-/* Fills in the placeholders as PostgreSQL does. False: the result is too long. */
-static bool archive_reader_fill(const char *text, size_t length, const char *name, const char *copy,
-                                char ret[ARCHIVE_COMMAND_SIZE])
+bool archive_reader_fill(const char *text, size_t length, const char *name, const char *copy,
+                         char ret[ARCHIVE_COMMAND_SIZE])
 {
     bool fits = true;
 

@@ -18,6 +18,17 @@
     ", (SELECT setting FROM pg_file_settings WHERE lower(name) = 'restore_command'"                                    \
     "  AND sourcefile NOT LIKE '%/" SETTINGS_FILE "' ORDER BY seqno DESC LIMIT 1)"
 
+/* Ends with 0 if the archive has an equal copy. Arguments: a directory, the file, a place for a copy, and archive_file.
+ */
+#define ARCHIVE_PROOF_SCRIPT                                                                                           \
+    "cd \"$1\" || exit 1; own=$2; copy=$3; restore=$4; shift 4\n"                                                      \
+    "for path; do\n"                                                                                                   \
+    "    [ \"$path\" -ef \"$own\" ] && continue\n"                                                                     \
+    "    cmp -s \"$path\" \"$own\" || gzip -dc <\"$path\" | cmp -s - \"$own\" && exit 0\n"                             \
+    "done\n"                                                                                                           \
+    "trap 'rm -f \"$copy\"' EXIT; rm -f \"$copy\"\n"                                                                   \
+    "sh -c \"$restore\" && cmp -s \"$copy\" \"$own\""
+
 struct archive_reader {
     char archive_command[CONNINFO_SIZE];
     char restore_command[CONNINFO_SIZE];
@@ -33,6 +44,9 @@ struct archive_file {
 /* The restore_command of raftmgr.conf goes first. Without any, pgBackRest's is known from its archive_command. */
 void archive_reader_open(struct archive_reader *reader, const struct pg_config *config, const char *archive_command,
                          const char *restore_command);
+/* Fills in the placeholders as PostgreSQL does: %f is `name`, and %p is `copy`. False: the result is too long. */
+bool archive_reader_fill(const char *text, size_t length, const char *name, const char *copy,
+                         char ret[ARCHIVE_COMMAND_SIZE]);
 /* `copy`: where the command puts the file. */
 void archive_reader_find(const struct archive_reader *reader, const char *name, const char *copy,
                          struct archive_file *ret);

@@ -87,7 +87,7 @@ static int build_unpack(struct build *build, const char *within, struct err *err
             failed = build_unpack(build, path.text, err);
         else if (strcmp(path.text, UPGRADE_RELATIONS) != 0)
             failed = freeze_copy(folder.path.text, to.text, UINT64_MAX, build->file_mode, err);
-        if (!failed && folder.type != DT_DIR && strcmp(within, "pg_wal") == 0)
+        if (!failed && folder.type != DT_DIR && strcmp(within, "pg_wal") == 0 && wal_file_is_segment(folder.name))
             failed = build_fill_segment(build, to.text, err);
     }
     return failed || !folder.error ? failed : err_set_errno(err, folder.error, "could not read the parcel");
@@ -165,14 +165,28 @@ static int build_check_checksums(const struct upgrade *upgrade, struct err *err)
     return failed || has ? failed : err_set(err, ERR_REFUSED, UPGRADE_NO_CHECKSUMS);
 }
 
+static int build_compare(struct upgrade *upgrade, struct err *err)
+{
+    (void)plan_load(upgrade, NULL); /* only for what has been told */
+    slots_judge_standby(upgrade);
+    host_check_settings(upgrade->work);
+    return work_verdict(upgrade->work, 0, err);
+}
+
 int upgrade_build(struct work *work, struct err *err)
 {
     static struct build build;
     struct upgrade *upgrade = &build.upgrade;
+    const struct work_order *order = &work->order;
+    /* A delayed standby builds after the commit, when a refusal calls nothing off. */
+    bool late = order->branch_count > 0 &&
+                order->branches[order->branch_count - 1].system_identifier == order->made.system_identifier;
 
     int failed = old_directory_check_seal(work, CONTROL_SHUT_DOWN_IN_RECOVERY, err);
     if (!failed)
         failed = upgrade_begin(work, upgrade, err);
+    if (!failed && !late)
+        failed = build_compare(upgrade, err);
     if (!failed)
         failed = wal_segment_bytes(upgrade->old_data, &build.segment_bytes, err);
     if (!failed)
@@ -186,6 +200,8 @@ int upgrade_build(struct work *work, struct err *err)
     failed = build_unpack(&build, "", err);
     if (!failed)
         failed = build_check_checksums(upgrade, err);
+    if (!failed)
+        failed = slots_adopt(upgrade, late, err);
     if (!failed)
         failed = build_link(upgrade, err);
     if (!failed)

@@ -3,6 +3,7 @@
  *
  * Each node starts an empty server of the new version with its own configuration, and has it load the libraries that
  * the data needs. The maker also rehearses, and leaves an empty candidate, so that the pause has no initdb in it.
+ * A refusal ends only the checks that depend on it.
  */
 #include "worker/upgrade/parts.h"
 
@@ -21,7 +22,6 @@
 #define SPARE_BYTES (64 * MB)
 #define SPARE_SEGMENTS 3
 #define CATALOG_COPIES 3 /* candidate, parcel, and the dumps */
-#define UPDATES_SIZE 300
 
 /*
  * The pause: pg_upgrade repeats its check and the rehearsal. Its other steps, the parcel and the proofs cost about as
@@ -41,23 +41,26 @@ static const char transactions_sql[] =
     " (SELECT bytes_per_wal_segment FROM pg_control_init()),"
     " current_setting('max_locks_per_transaction')::bigint * current_setting('max_connections')::int"
     " FROM unnest('{pg_xact,pg_multixact/members,pg_multixact/offsets}'::text[]) d, pg_ls_dir(d) f";
-static const char libraries_sql[] =
-    "SELECT DISTINCT probin FROM pg_proc WHERE prolang = 13 AND oid >= 16384"
-    " UNION SELECT plugin FROM pg_replication_slots WHERE database = current_database() AND active AND $1"
-    " UNION SELECT setting FROM pg_settings WHERE name = 'archive_library' AND setting <> ''";
 static const char backlog_sql[] =
     "SELECT count(*), max(name COLLATE \"C\") FROM pg_ls_archive_statusdir()"
-    " WHERE current_setting('archive_mode') <> 'off' AND name LIKE '%.ready' AND name COLLATE \"C\" <= $1";
+    " WHERE current_setting('archive_mode') <> 'off' AND name ~ '(ready|queued|aside)$' AND name COLLATE \"C\" <= $1";
 
 struct check {
     struct upgrade upgrade;
     struct local_login old, fresh;
-    PGconn *fresh_session;
     uint64_t catalog_bytes;
     uint64_t tables;
-    char updates[UPDATES_SIZE]; /* extensions that have a newer version */
+    bool lacking; /* the new version lacks something that the schema needs */
     int64_t pause_us;
 };
+
+/* True if the check has passed. Otherwise its error is one of the refusals. */
+static bool check_passes(struct check *check, int failed, const struct err *err)
+{
+    if (failed)
+        work_refuse(check->upgrade.work, "%s", err->text);
+    return !failed;
+}
 
 static int check_add_catalog(void *ctx, PGconn *database, struct err *err)
 {
@@ -131,80 +134,48 @@ static int check_fence_module(struct work *work, struct err *err)
 
     if (!work->config.fence_module || fence_module_find(major, path, err) == 0)
         return 0;
-    if (work->order.wish.force) {
+    if (loss_is_accepted(&work->order.wish, LOSS_MODULE)) {
         work_note(work, "PostgreSQL %u will run without the fence module: %s.", major, err->text);
         return 0;
     }
     const struct err cause = *err;
     return err_set(err, ERR_REFUSED,
                    "the fence module %s: install a raftmgr that was built with the headers of PostgreSQL %u "
-                   "(Debian: \"make pg%u deb\"), or go on without the module by --force",
-                   cause.text, major, major);
+                   "(Debian: \"make pg%u deb\"), or go on without the module (%s)",
+                   cause.text, major, major, work->order.all_compare ? "--accept module" : "--force");
 }
 
-static int check_extensions(struct check *check, PGconn *database, struct err *err)
+/* What is left at the stop is archived while writes pause. Files that come meanwhile show how much that will be. */
+static int check_archive(struct check *check, struct err *err)
 {
-    AUTO_ROWS used = client_query(database, "SELECT extname, extversion FROM pg_extension ORDER BY 1", 0, NULL,
-                                  "could not list the extensions", err);
-
-    for (int i = 0; i < PQntuples(used); i++) {
-        const char *name = PQgetvalue(used, i, 0);
-        AUTO_ROWS known =
-            client_query(check->fresh_session, "SELECT default_version FROM pg_available_extensions WHERE name = $1", 1,
-                         &name, "could not list the new extensions", err);
-        if (!known)
-            return -ERR_DB_QUERY;
-        if (PQntuples(known) == 0)
-            return err_set(err, ERR_REFUSED,
-                           "PostgreSQL %u lacks the extension %s, which database %s has: install it, or drop it",
-                           check->upgrade.places.major, name, PQdb(database));
-        const struct path update = path_of(" %s %s to %s,", name, PQgetvalue(used, i, 1), first_value(known, 0));
-        if (strcmp(first_value(known, 0), PQgetvalue(used, i, 1)) != 0 && !strstr(check->updates, update.text))
-            (void)text_append(check->updates, sizeof check->updates, update.text);
-    }
-    return used ? 0 : -ERR_DB_QUERY;
-}
-
-static int check_libraries(void *ctx, PGconn *database, struct err *err)
-{
-    struct check *check = ctx;
-    const char *slots_move = PQserverVersion(database) >= 170000 ? "true" : "false";
-
-    int failed = check_extensions(check, database, err);
-    AUTO_ROWS rows =
-        failed ? NULL : client_query(database, libraries_sql, 1, &slots_move, "could not list the libraries", err);
-    for (int i = 0; i < PQntuples(rows); i++) {
-        char *library = PQescapeLiteral(check->fresh_session, PQgetvalue(rows, i, 0), (size_t)PQgetlength(rows, i, 0));
-        AUTO_ROWS loaded = PQexec(check->fresh_session, path_of("LOAD %s", library ? library : "").text);
-        const char *cause = PQresultErrorField(loaded, PG_DIAG_MESSAGE_PRIMARY);
-        PQfreemem(library);
-        if (PQresultStatus(loaded) != PGRES_COMMAND_OK)
-            return err_set(err, ERR_REFUSED, "install the library %s for PostgreSQL %u, which database %s needs: %s",
-                           PQgetvalue(rows, i, 0), check->upgrade.places.major, PQdb(database),
-                           cause ? cause : "the server has crashed");
-    }
-    return failed ? failed : rows ? 0 : -ERR_DB_QUERY;
-}
-
-/* The new version cannot archive what the old one has left. */
-static int check_archive(PGconn *old, struct err *err)
-{
+    int64_t begun_us = clock_boot_us();
     char newest[NAME_SIZE] = "~";
     const char *const values[] = { newest };
+    AUTO_CONNECTION old = login_connect(&check->old, "template1", err);
+    int64_t first = 0;
 
-    for (int waited_s = 0;; waited_s++) {
+    for (int waited_s = 0; old; waited_s++) {
         AUTO_ROWS rows = client_query(old, backlog_sql, 1, values, "could not look at the archiver", err);
-        if (!rows || PQgetisnull(rows, 0, 1))
+        int64_t count = rows ? strtoll(first_value(rows, 0), NULL, 10) : 0;
+        if (!rows || (count == 0 && waited_s == 0))
             return rows ? 0 : -ERR_DB_QUERY;
-        if (waited_s == ARCHIVE_WAIT_S)
+        if (waited_s > 0 && newest[0] == '~') {
+            check->pause_us += (clock_boot_us() - begun_us) / first * count;
+            return 0;
+        }
+        if (count > 0 && waited_s >= ARCHIVE_WAIT_S)
             return err_set(err, ERR_REFUSED,
                            "%s WAL files still wait for the archive after %d s: repair archive_command, or let it "
                            "catch up",
                            first_value(rows, 0), ARCHIVE_WAIT_S);
-        (void)text_copy(newest, sizeof newest, first_value(rows, 1));
-        work_progress("waits for the archive: %s files", first_value(rows, 0));
-        (void)sleep(1);
+        first = first ? first : count;
+        (void)text_copy(newest, sizeof newest, count ? first_value(rows, 1) : "~");
+        if (count > 0) {
+            work_progress("waits for the archive: %s files", first_value(rows, 0));
+            (void)sleep(1);
+        }
     }
+    return -ERR_DB_CONN;
 }
 
 static int check_primary(struct check *check, PGconn *old, struct err *err)
@@ -220,10 +191,10 @@ static int check_primary(struct check *check, PGconn *old, struct err *err)
     if (value_is_true(rows, 0, 3))
         return err_set(err, ERR_REFUSED, "this node is not the primary any more: run the upgrade again");
     if (!PQgetisnull(rows, 0, 0))
-        return err_set(err, ERR_REFUSED,
-                       "pg_upgrade cannot keep the prepared transaction '%.80s': end it by COMMIT PREPARED or ROLLBACK "
-                       "PREPARED",
-                       first_value(rows, 0));
+        work_refuse(work,
+                    "pg_upgrade cannot keep the prepared transaction '%.80s': end it by COMMIT PREPARED or ROLLBACK "
+                    "PREPARED",
+                    first_value(rows, 0));
     if (value_is_true(rows, 0, 2) && !work->settings.post_upgrade[0])
         work_note(work, "pgBackRest takes no WAL of the new version until it knows that version, its pg1-path is right "
                         "on each node, and "
@@ -232,8 +203,8 @@ static int check_primary(struct check *check, PGconn *old, struct err *err)
         work_note(work, "Each node needs a pgBackRest that knows the new version.");
     if (value_is_true(rows, 0, 1))
         work_note(work, "Take a new base backup afterwards: the present ones restore only the old version.");
-    int failed = losses_check(&check->upgrade, &check->old, err);
-    return failed ? failed : check_archive(old, err);
+    int failed = differences_of_primary(&check->upgrade, &check->old, err);
+    return failed ? failed : chores_foretell(&check->upgrade, &check->old, err);
 }
 
 /* The primary's pg_control goes to all nodes. BUILD looks again, also if the upstream has not answered here. */
@@ -252,57 +223,55 @@ static int check_standby(PGconn *old, struct err *err)
     return rows && strcmp(first_value(rows, 0), "on") == 0 ? err_set(err, ERR_REFUSED, UPGRADE_NO_CHECKSUMS) : 0;
 }
 
-static int check_old_server(struct check *check, struct err *err)
+/* False: no candidate can be made. */
+static bool check_old_server(struct check *check, struct err *err)
 {
     struct upgrade *upgrade = &check->upgrade;
+    bool maker = upgrade->work->order.maker;
     AUTO_CONNECTION old = login_connect(&check->old, "template1", err);
 
-    int failed = old ? plan_learn(old, upgrade->places.major, &upgrade->plan, err) : -ERR_DB_CONN;
-    if (!failed)
-        failed = check_room(check, old, err);
-    if (failed)
-        return failed;
-    return upgrade->work->order.maker ? check_primary(check, old, err) : check_standby(old, err);
+    if (!check_passes(check, old ? plan_learn(old, upgrade->places.major, &upgrade->plan, err) : -ERR_DB_CONN, err))
+        return false;
+    (void)check_passes(check, maker ? check_primary(check, old, err) : check_standby(old, err), err);
+    (void)check_passes(check, differences_of_followers(upgrade, old, err), err);
+    if (!maker)
+        slots_judge_standby(upgrade);
+    return check_passes(check, check_room(check, old, err), err);
 }
 
-static int check_new_server(struct check *check, struct err *err)
+/* False: it cannot be rehearsed with. */
+static bool check_new_server(struct check *check, struct err *err)
 {
     struct upgrade *upgrade = &check->upgrade;
 
     work_progress("loads the libraries into PostgreSQL %u", upgrade->places.major);
-    int failed = private_start(upgrade, &check->fresh, err);
-    AUTO_CONNECTION session = failed ? NULL : login_connect(&check->fresh, "template1", err);
-    if (!session)
-        return failed ? failed : -ERR_DB_CONN;
-    check->fresh_session = session;
-    failed = candidate_check_rules(upgrade->work, &upgrade->places, session, err);
-    if (!failed)
-        failed = login_visit_databases(&check->old, check_libraries, check, err);
-    return failed || !upgrade->work->order.maker ? failed : column_versions_check(upgrade, &check->old, session, err);
+    if (!check_passes(check, private_start(upgrade, PRIVATE_NEW_WITH_KEYS, &check->fresh, err), err) &&
+        !check_passes(check, private_start(upgrade, PRIVATE_NEW, &check->fresh, err), err))
+        return false;
+    AUTO_CONNECTION session = login_connect(&check->fresh, "template1", err);
+    if (!check_passes(check, session ? 0 : -ERR_DB_CONN, err))
+        return false;
+    (void)check_passes(check, candidate_check_rules(upgrade->work, &upgrade->places, session, err), err);
+    (void)check_passes(check, needs_check(upgrade, &check->old, session, &check->lacking, err), err);
+    if (upgrade->work->order.maker &&
+        !check_passes(check, column_versions_check(upgrade, &check->old, session, err), err))
+        check->lacking = true;
+    if (!check_passes(check, private_stop(upgrade, PRIVATE_NEW, err), err))
+        return false;
+    host_check_huge_pages(upgrade);
+    return true;
 }
 
-static int check_rehearse(struct check *check, struct err *err)
+static void check_rehearse(struct check *check, struct err *err)
 {
     struct upgrade *upgrade = &check->upgrade;
-    struct work *work = upgrade->work;
     int64_t begun_us = clock_boot_us();
 
     work_progress("runs pg_upgrade --check");
-    int failed = pg_upgrade_run(upgrade, &check->old, err);
-    if (!failed)
-        failed = private_start(upgrade, &check->fresh, err);
-    if (!failed)
-        failed = rehearsal_run(upgrade, &check->old, &check->fresh, err);
-    if (failed)
-        return failed;
+    (void)check_passes(check, pg_upgrade_run(upgrade, &check->old, err), err);
+    if (!check->lacking && check_passes(check, private_start(upgrade, PRIVATE_NEW, &check->fresh, err), err))
+        (void)check_passes(check, rehearsal_run(upgrade, &check->old, &check->fresh, err), err);
     check->pause_us += (clock_boot_us() - begun_us) * PAUSE_REHEARSAL_PERCENT / 100;
-    work->result.pause_ms = (uint32_t)(check->pause_us / 1000) + PAUSE_FIXED_MS;
-    if (check->updates[0])
-        work_note(work, "These extensions %s:%.*s",
-                  work->order.wish.update_extensions ? "are updated afterwards"
-                                                     : "keep their version without --update-extensions",
-                  (int)strlen(check->updates) - (strrchr(check->updates, '\0')[-1] == ','), check->updates);
-    return 0;
 }
 
 /* The hook first runs when there is no way back. Only a plain path at its beginning can be judged without a shell. */
@@ -316,30 +285,22 @@ static int check_hook(const struct work *work, struct err *err)
     return err_set(err, ERR_REFUSED, "post_upgrade cannot run %s: %s", program.text, strerror(errno));
 }
 
-static int check_all(struct check *check, struct err *err)
+static void check_all(struct check *check, struct err *err)
 {
     struct upgrade *upgrade = &check->upgrade;
+    struct work *work = upgrade->work;
 
-    int failed = check_fence_module(upgrade->work, err);
-    if (!failed)
-        failed = check_hook(upgrade->work, err);
-    if (!failed)
-        failed = login_find(upgrade->work, &check->old, err);
-    if (!failed)
-        failed = check_links(upgrade, err);
-    if (!failed)
-        failed = check_old_server(check, err);
-    if (!failed)
-        failed = plan_save(upgrade, err);
+    (void)check_passes(check, check_fence_module(work, err), err);
+    (void)check_passes(check, check_hook(work, err), err);
+    (void)check_passes(check, check_links(upgrade, err), err);
+    host_check_settings(work);
+    if (!check_passes(check, login_find(work, &check->old, err), err) || !check_old_server(check, err))
+        return;
     int64_t begun_us = clock_boot_us();
-    if (!failed)
-        failed = plan_make_candidate(upgrade, false, err);
+    bool made = check_passes(check, plan_make_candidate(upgrade, false, err), err);
     check->pause_us = (clock_boot_us() - begun_us) * PAUSE_INITDB_RUNS;
-    if (!failed)
-        failed = check_new_server(check, err);
-    if (!failed)
-        failed = candidate_stop(upgrade->work, &upgrade->places, err);
-    return failed || !upgrade->work->order.maker ? failed : check_rehearse(check, err);
+    if (made && check_new_server(check, err) && work->order.maker)
+        check_rehearse(check, err);
 }
 
 int upgrade_check(struct work *work, struct err *err)
@@ -350,12 +311,15 @@ int upgrade_check(struct work *work, struct err *err)
     int failed = upgrade_begin(work, upgrade, err);
     if (failed)
         return failed;
-    failed = check_all(&check, err);
-    if (failed || !work->order.maker || work->order.wish.dry_run) {
-        int uncleared = places_clear(work, &upgrade->places, failed ? NULL : err);
-        return failed ? failed : uncleared;
-    }
-    failed = plan_make_candidate(upgrade, true, err);
-    upgrade->plan.fresh = true;
-    return failed ? failed : plan_save(upgrade, err);
+    check_all(&check, err);
+    upgrade->plan.fresh = work->order.maker && !work->order.wish.dry_run && !work->result.refusals[0];
+    failed = upgrade->plan.fresh ? plan_make_candidate(upgrade, true, err) : places_clear(work, &upgrade->places, err);
+    if (!failed && work->order.maker && check.pause_us != 0) /* last, since the primary stops next */
+        failed = check_archive(&check, err);
+    if (!failed)
+        failed = plan_save(upgrade, err);
+    failed = work_verdict(work, failed, err);
+    if (!failed && work->order.maker)
+        work->result.pause_ms = (uint32_t)(check.pause_us / 1000) + PAUSE_FIXED_MS;
+    return failed;
 }

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "pg/files/file_tree.h"
 #include "pg/files/wal.h"
+#include "worker/kept.h"
 
 #define RELATIONS_BYTES_MAX ((size_t)1 << 31)
 #define RELATION_PATH_SIZE 80 /* "pg_tblspc/OID/PG_15_202209061/OID/NUMBER" */
@@ -133,7 +134,7 @@ static int freeze_list_relation(struct freeze *freeze, const struct folder *fold
 
 static int freeze_file(struct freeze *freeze, const struct folder *folder, const char *path, struct err *err)
 {
-    bool is_wal = strcmp(path_parent(path).text, "pg_wal") == 0;
+    bool is_wal = strcmp(path_parent(path).text, "pg_wal") == 0 && wal_file_is_segment(folder->name);
     int order = strcmp(folder->name, freeze->last_segment);
     struct stat file;
 
@@ -153,11 +154,10 @@ static bool freeze_is_wanted(const struct freeze *freeze, const struct folder *f
     const char *name = folder->name;
 
     if (within[0])
-        return strcmp(within, "pg_replslot") != 0 && !freeze_is_foreign(within, name, freeze->upgrade->places.major);
-    if (strcmp(name, "base") == 0 || strcmp(name, "global") == 0 || strcmp(name, "PG_VERSION") == 0)
-        return true;
-    return strncmp(name, "pg_", 3) == 0 && freeze_is_folder(folder, within) && !strchr(name, '.') &&
-           strcmp(name, "pg_log") != 0;
+        return (strcmp(within, "pg_replslot") != 0 || freeze->upgrade->work->order.all_compare) &&
+               !freeze_is_foreign(within, name, freeze->upgrade->places.major);
+    return strcmp(name, "PG_VERSION") == 0 ||
+           (kept_is_of_server(name) && freeze_is_folder(folder, within) && !strchr(name, '.'));
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): a data directory has few levels */

@@ -5,9 +5,14 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/rand.h"
+#include "core/history.h"
+#include "pg/files/archive_notes.h"
+#include "pg/files/data_directory.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/wal.h"
+#include "worker/backlog.h"
 #include "worker/candidate.h"
 #include "worker/parcel.h"
 
@@ -30,6 +35,7 @@ int upgrade_complete(struct upgrade *upgrade, const struct made *made, struct er
     const struct places *places = &upgrade->places;
     struct wal_point end = { 0 };
 
+    upgrade->places.real = true;
     int failed = candidate_prove(work, places, &end, err);
     if (failed)
         return failed;
@@ -66,6 +72,33 @@ static int make_prepare(struct upgrade *upgrade, struct err *err)
     return failed || fresh ? failed : plan_make_candidate(upgrade, false, err);
 }
 
+/*
+ * pg_upgrade would go back to timeline 1. The next history file would then disown all timelines of the old version,
+ * and no earlier backup would be restored from an archive that both share. pg_upgrade never lowers the number.
+ */
+static int make_take_timeline(const struct upgrade *upgrade, struct err *err)
+{
+    const struct path program = path_of("%s/pg_resetwal", upgrade->places.bindir.text);
+    const struct path first = path_of("%08" PRIX32 "0000000000000000", upgrade->work->order.seal.timeline.no);
+    const char *const argv[] = { program.text, "-l", first.text, upgrade->places.data.text, NULL };
+
+    return private_run(upgrade->work, argv, NULL, err);
+}
+
+static int make_take_history(const struct upgrade *upgrade, struct err *err)
+{
+    const char *data = upgrade->places.data.text;
+    char path[HISTORY_PATH_SIZE];
+    AUTO(buf) text = { .max = HISTORY_BYTES_MAX };
+
+    history_path(upgrade->old_data, upgrade->work->order.seal.timeline, path);
+    int failed = file_read(path, &text, err);
+    history_path(data, upgrade->work->order.seal.timeline, path);
+    if (!failed)
+        failed = data_directory_write(data, path, text.bytes, text.length, err);
+    return failed ? failed : archive_notes_change(data, path_name(path), NOTE_NONE, NOTE_DONE, err);
+}
+
 static int make_describe(const struct places *places, struct made *made, struct err *err)
 {
     struct control control;
@@ -92,8 +125,20 @@ int upgrade_make(struct work *work, struct err *err)
         failed = make_prepare(&upgrade, err);
     if (failed)
         return failed;
+    const struct timeline timeline = work->order.seal.timeline;
+    bool keeps_timeline = work->order.all_compare && timeline.no > 1 && history_exists(upgrade.old_data, timeline);
+    host_check_settings(work);
+    failed = work_verdict(work, 0, err);
+    if (!failed)
+        failed = backlog_archive(work, upgrade.old_data, err);
+    if (!failed && keeps_timeline)
+        failed = make_take_timeline(&upgrade, err);
+    if (failed)
+        return failed;
     work_progress("runs pg_upgrade");
-    failed = old_directory_upgrade(&upgrade, err);
+    failed = work_verdict(work, old_directory_upgrade(&upgrade, err), err);
+    if (!failed && keeps_timeline)
+        failed = make_take_history(&upgrade, err);
     if (!failed)
         failed = signal_files_make_standby(upgrade.places.data.text, err);
     if (!failed)

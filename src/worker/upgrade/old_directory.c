@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/crc.h"
 #include "base/file.h"
 #include "base/state_file.h"
 #include "base/text.h"
@@ -30,12 +29,7 @@
 #define STOP_FAST_POLLS 3000 /* then a server is told to quit at once */
 #define STOP_POLLS_MAX 6000
 #define CONTROL_BYTES 8192
-
-/* PostgreSQL's ReplicationSlotOnDisk. */
 #define SLOT_BYTES_MAX 1024
-#define SLOT_CHECKSUM_AT 4
-#define SLOT_CHECKED_FROM 8
-#define SLOT_DATABASE_AT 80
 
 static struct path old_directory_file(const struct work *work, const char *name)
 {
@@ -63,27 +57,6 @@ int old_directory_check_seal(const struct work *work, uint32_t state, struct err
                    ", and the primary has stopped at %" PRIX32 "/%" PRIX32 " on timeline %" PRIu32,
                    (uint32_t)(end.at >> 32), (uint32_t)end.at, control.timeline.no, (uint32_t)(seal->lsn.at >> 32),
                    (uint32_t)seal->lsn.at, seal->timeline.no);
-}
-
-/*
- * pg_upgrade fails at a logical slot that has WAL left. Without a database the slot is a physical one, which it
- * ignores. That still holds its WAL and its rows of the catalog, so it is whole if the upgrade is called off.
- */
-static int old_directory_hide_slot(const struct work *work, const char *name, struct err *err)
-{
-    const char *data = work->config.data_directory;
-    const struct path path = path_of("%s/pg_replslot/%s/state", data, name);
-    const struct path kept = path_of("%s/%s", old_directory_file(work, "slots").text, name);
-    AUTO(buf) state = { .max = SLOT_BYTES_MAX };
-
-    int failed = file_read(path.text, &state, err);
-    if (failed || state.length < SLOT_DATABASE_AT + sizeof(uint32_t))
-        return failed == -ERR_NOT_FOUND ? 0 : failed;
-    failed = file_replace(kept.text, state.bytes, state.length, 0600, err);
-    memset(state.bytes + SLOT_DATABASE_AT, 0, sizeof(uint32_t));
-    uint32_t sum = crc_of(state.bytes + SLOT_CHECKED_FROM, state.length - SLOT_CHECKED_FROM);
-    memcpy(state.bytes + SLOT_CHECKSUM_AT, &sum, sizeof sum);
-    return failed ? failed : data_directory_write(data, path.text, state.bytes, state.length, err);
 }
 
 static int old_directory_show_slots(const struct work *work, struct err *err)
@@ -115,15 +88,26 @@ static int old_directory_lend(const struct upgrade *upgrade, struct err *err)
     if (!failed)
         failed = state_file_write(old_directory_file(work, "lent").text,
                                   path_of("system %" PRIx64 "\n", control.system_identifier).text, NULL, err);
-    for (size_t i = 0; !failed && i < upgrade->plan.left_slots.count; i++)
-        failed = old_directory_hide_slot(work, upgrade->plan.left_slots.items[i], err);
     if (!failed)
         failed = settings_file_write_latch(&work->config, err);
     /* With it, the old server would delete its unlogged tables, and pg_upgrade would miss their files. */
     return failed ? failed : signal_files_remove_standby(upgrade->old_data, err);
 }
 
-int old_directory_upgrade(const struct upgrade *upgrade, struct err *err)
+/* Clients may have made a slot or filled a table since CHECK. This server reads no logged table of theirs. */
+static int old_directory_compare(struct upgrade *upgrade, struct err *err)
+{
+    struct local_login old;
+
+    int failed = private_start(upgrade, PRIVATE_OLD, &old, err);
+    if (failed)
+        return failed;
+    failed = differences_of_primary(upgrade, &old, err);
+    int running = private_stop(upgrade, PRIVATE_OLD, failed ? NULL : err);
+    return failed ? failed : running;
+}
+
+int old_directory_upgrade(struct upgrade *upgrade, struct err *err)
 {
     const struct path path = old_directory_file(upgrade->work, "lock");
     int lock = open(path.text, O_RDWR | O_CREAT, 0600); /* NOLINT(android-cloexec-open): to be inherited */
@@ -132,7 +116,14 @@ int old_directory_upgrade(const struct upgrade *upgrade, struct err *err)
                      ? err_set_errno(err, errno, "could not lock '%s'", path.text)
                      : old_directory_lend(upgrade, err);
     if (!failed)
+        failed = old_directory_compare(upgrade, err);
+    bool goes_on = !failed && !upgrade->work->result.refusals[0];
+    if (goes_on)
+        failed = slots_hide(upgrade, old_directory_file(upgrade->work, "slots").text, err);
+    if (goes_on && !failed)
         failed = pg_upgrade_run(upgrade, NULL, err);
+    if (goes_on && !failed)
+        failed = slots_complete(upgrade, err);
     if (!failed) /* the candidate gets the physical slots that it finds here */
         failed = old_directory_show_slots(upgrade->work, err);
     if (lock >= 0)

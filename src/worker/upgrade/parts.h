@@ -3,20 +3,22 @@
 #define RAFTMGR_WORKER_UPGRADE_PARTS_H
 
 #include "base/words.h"
+#include "core/losses.h"
 #include "pg/connections/client.h"
 #include "worker/places.h"
 
 #define UPGRADE_NO_CHECKSUMS                                                                                           \
     "this standby has no data checksums, and the primary has: clone it anew by \"rmctl node reinit\", or name it in "  \
     "--without"
-#define UPGRADE_PORT "50432"                  /* of the private servers: it is only a part of a socket's name */
+#define UPGRADE_PORT "50432" /* of the private servers: it is only a part of a socket's name */
+#define NAMES_SIZE 240
 #define UPGRADE_RELATIONS "raftmgr.relations" /* in the parcel: lines "OLD NEW", two paths in a data directory */
 
 /* What CHECK has learned from the running server, and MAKE needs when that is stopped. */
 struct plan {
     char superuser[NAME_SIZE]; /* the one that initdb has made */
     struct words initdb;       /* options */
-    struct words left_slots;   /* logical slots that cannot move */
+    uint32_t told[LOSS_KINDS]; /* a checksum of the names that the operator has been told */
     bool drop_versions;        /* column_versions.c */
     bool one_job;              /* the dumps of several databases would need too many locks at once */
     bool fresh;                /* the candidate is as plan_make_candidate() has left it, and durable */
@@ -30,6 +32,8 @@ struct upgrade {
     const char *old_data;
     unsigned old_major;
     char old_bindir[PATH_SIZE];
+    PGresult *slots;         /* MAKE: the logical slots at the seal, */
+    struct words left_slots; /* and those that do not go on */
 };
 
 /* Where a server of this host is reached. */
@@ -67,16 +71,19 @@ void login_fill_words(const struct local_login *login, struct login_words *ret);
 
 /* private.c: the servers that pg_upgrade and the rehearsal start. No application reaches them. */
 
+enum private_server { PRIVATE_OLD, PRIVATE_NEW, PRIVATE_NEW_WITH_KEYS };
+
 /* Makes what they need, and gives the options of the old server or the candidate, as one text for a shell. */
 int private_options(const struct upgrade *upgrade, bool old, struct path *ret, struct err *err);
-/* Starts the candidate as pg_upgrade does. candidate_stop() ends it. */
-int private_start(const struct upgrade *upgrade, struct local_login *ret, struct err *err);
+/* Starts one as pg_upgrade does. */
+int private_start(const struct upgrade *upgrade, enum private_server which, struct local_login *ret, struct err *err);
+int private_stop(const struct upgrade *upgrade, enum private_server which, struct err *err);
 /* Runs a program with the variables that the node's server gets. output may be NULL. */
 int private_run(const struct work *work, const char *const *argv, struct buf *output, struct err *err);
 
 /* pg_upgrade.c */
 
-/* live: only --check, beside this running server. NULL: the upgrade itself. */
+/* live: only --check, beside this running server. NULL: the upgrade itself. Its warnings become notes. */
 int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live, struct err *err);
 
 /* column_versions.c */
@@ -86,9 +93,43 @@ int column_versions_check(struct upgrade *upgrade, const struct local_login *old
 /* The new programs, with the pg_dump that the plan asks for. */
 int column_versions_bindir(const struct upgrade *upgrade, struct path *ret, struct err *err);
 
-/* The parts of the maker's CHECK: losses.c and rehearsal.c. */
+/* differences.c. What these and the following functions find is a note or a refusal of the task, and no error. */
 
-int losses_check(struct upgrade *upgrade, const struct local_login *old, struct err *err);
+struct names {
+    char text[NAMES_SIZE]; /* with commas; a long list ends in "..." */
+};
+void names_add(struct names *names, const char *name);
+/* Adds the first column of a query. */
+int names_ask(struct names *names, PGconn *server, const char *sql, struct err *err);
+/* "these LOSS: NAMES; REMEDY, or accept that". Does nothing without names. */
+void differences_tell(struct upgrade *upgrade, enum loss kind, const char *loss, const struct names *names,
+                      const char *remedy);
+int differences_of_primary(struct upgrade *upgrade, const struct local_login *old, struct err *err);
+/* Of any running server. */
+int differences_of_followers(struct upgrade *upgrade, PGconn *old, struct err *err);
+
+/* slots.c */
+
+int slots_judge(struct upgrade *upgrade, const struct local_login *old, PGconn *server, struct err *err);
+/* pg_upgrade fails at a slot that has changes left. Hides those from it, after it has saved them in this folder. */
+int slots_hide(const struct upgrade *upgrade, const char *kept, struct err *err);
+/* After pg_upgrade: makes the slots that it does not move, and compares. */
+int slots_complete(struct upgrade *upgrade, struct err *err);
+void slots_judge_standby(struct upgrade *upgrade);
+/* Fits the slots from the parcel to this standby. late: the new generation has had a primary. */
+int slots_adopt(const struct upgrade *upgrade, bool late, struct err *err);
+int slots_drop_spare(const struct work *work, struct err *err);
+
+/* needs.c, host.c, chores.c and rehearsal.c */
+
+/* *ret_lacking: a rehearsal would only fail at the same things. */
+int needs_check(struct upgrade *upgrade, const struct local_login *old, PGconn *fresh, bool *ret_lacking,
+                struct err *err);
+void host_check_settings(struct work *work);
+/* The candidate is stopped. */
+void host_check_huge_pages(const struct upgrade *upgrade);
+/* Names the indexes that CHORES will rebuild. */
+int chores_foretell(const struct upgrade *upgrade, const struct local_login *old, struct err *err);
 /* Loads the schema of the old server into the new one. */
 int rehearsal_run(const struct upgrade *upgrade, const struct local_login *old, const struct local_login *fresh,
                   struct err *err);
@@ -97,8 +138,8 @@ int rehearsal_run(const struct upgrade *upgrade, const struct local_login *old, 
 
 /* ERR_REFUSED unless the old server has stopped in this state, with the seal's checkpoint as its last one. */
 int old_directory_check_seal(const struct work *work, uint32_t state, struct err *err);
-/* Runs pg_upgrade on the maker's directory, so that upgrade_undo() can give it back at any moment. */
-int old_directory_upgrade(const struct upgrade *upgrade, struct err *err);
+/* Lists what the maker's directory has, and runs pg_upgrade on it. upgrade_undo() can give it back at any moment. */
+int old_directory_upgrade(struct upgrade *upgrade, struct err *err);
 
 /* freeze.c */
 

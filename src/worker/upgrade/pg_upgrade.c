@@ -2,17 +2,23 @@
  * pg_upgrade.c - runs pg_upgrade, and finds the cause in what it has printed.
  *
  * It leaves the details in files in the candidate, which goes after a failure. So they are kept in one of our own.
+ * After a success, what it has said and written is kept in a folder, and each warning becomes a note.
  */
 #include "worker/upgrade/parts.h"
 
+#include <fcntl.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/text.h"
+#include "pg/files/file_tree.h"
 #include "worker/candidate.h"
 
 #define NO_SYNC_MAJOR 15
+#define OUTPUT_FOLDER_MAJOR 15
+#define FINDING_SIZE 150
 #define JOBS_MAX 8
 #define OUTPUT_BYTES_MAX (16U << 20)
 #define DETAILS_BYTES_MAX (256U << 20)
@@ -95,6 +101,78 @@ static int pg_upgrade_explain(const struct work *work, struct buf *output, struc
     return err_set(err, ERR_COMMAND, "pg_upgrade: %s; see %s", shortened, report.text);
 }
 
+/* A step's line ends in its verdict, behind several blanks. */
+static bool pg_upgrade_is_step(const char *line)
+{
+    const char *blanks = strstr(line, "  ");
+
+    return line[0] != ' ' && blanks && !strchr(blanks + strspn(blanks, " "), ' ');
+}
+
+/* `text` is what follows the step. It may name a file that lists objects. */
+static void pg_upgrade_note(struct work *work, const char *step, const char *text, const char *report)
+{
+    const struct path file = pg_upgrade_find_details(work, text);
+    char listed[FINDING_SIZE];
+    char words[ERR_TEXT_MAX] = "";
+
+    pg_upgrade_append(words, text, strcspn(text, ".") + 1);
+    if (file.text[0] && file_read_start(AT_FDCWD, file.text, listed, sizeof listed) > 0) {
+        pg_upgrade_append(words, " ", 1);
+        pg_upgrade_append(words, listed, sizeof listed);
+    }
+    work_note(work, "pg_upgrade (%.*s): %.250s See %s", (int)(strstr(step, "  ") - step), step, words, report);
+}
+
+static void pg_upgrade_tell(struct work *work, char *output, const char *report)
+{
+    struct path text = { "" };
+    const char *step = NULL;
+
+    for (char *rest = output, *line; (line = strsep(&rest, "\n"));) {
+        bool next = pg_upgrade_is_step(line) || !rest;
+        if (step && next)
+            pg_upgrade_note(work, step, text.text, report);
+        const char *verdict = strrchr(line, ' ');
+        if (next) {
+            step = rest && (strcmp(verdict, " warning") == 0 || strcmp(verdict, " notice") == 0) ? line : NULL;
+            text.text[0] = '\0';
+        } else if (step) {
+            (void)text_append(text.text, sizeof text.text, path_of("%s\n", line).text);
+        } else if (strncasecmp(line, "warning", strlen("warning")) == 0) {
+            work_note(work, "pg_upgrade: %.250s. See %s", line, report);
+        }
+    }
+}
+
+/* Its script that deletes the old data would hit the new, which takes the same path. */
+static int pg_upgrade_keep(const struct upgrade *upgrade, struct buf *output, struct err *err)
+{
+    struct work *work = upgrade->work;
+    const struct path report = path_of("%s/pg_upgrade", work->home.text);
+    const struct path folder = path_of("%s/pg_upgrade_output.d", upgrade->places.data.text);
+    static const char *const endings[] = { "sql", "txt", "sh" };
+    glob_t found = { 0 };
+
+    (void)unlink(path_of("%s/delete_old_cluster.sh", work->home.text).text);
+    int failed = file_tree_remove(report.text, err);
+    if (!failed)
+        failed = file_make_directory(report.text, 0700, err);
+    if (!failed)
+        failed = file_replace(path_of("%s/output", report.text).text, output->bytes, output->length, 0600, err);
+    pg_upgrade_tell(work, (char *)output->bytes, report.text);
+    (void)glob(path_of("%s/*/*.txt", folder.text).text, 0, NULL, &found);
+    for (size_t i = 0; i < ARRAY_LEN(endings); i++)
+        (void)glob(path_of("%s/*.%s", work->home.text, endings[i]).text, GLOB_APPEND, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc && !failed; i++) {
+        failed = freeze_copy(found.gl_pathv[i], path_of("%s/%s", report.text, path_name(found.gl_pathv[i])).text,
+                             UINT64_MAX, 0600, err);
+        (void)unlink(found.gl_pathv[i]);
+    }
+    globfree(&found);
+    return failed ? failed : file_tree_remove(folder.text, err);
+}
+
 int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live, struct err *err)
 {
     const struct places *places = &upgrade->places;
@@ -122,8 +200,10 @@ int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live
         program.text, "--link", jobs.text, "--username", upgrade->plan.superuser, "--socketdir", sockets.text,
         "-b", upgrade->old_bindir, "-d", upgrade->old_data, "-p", live ? live->port : UPGRADE_PORT,
         "-B", bindir.text, "-D", places->data.text, "-P", new_port,
-        "-o", old_options.text, "-O", new_options.text, last, NULL
+        "-o", old_options.text, "-O", new_options.text,
+        places->major >= OUTPUT_FOLDER_MAJOR ? "--retain" : "--link", last, NULL
     };
     /* clang-format on */
-    return private_run(upgrade->work, argv, &output, err) < 0 ? pg_upgrade_explain(upgrade->work, &output, err) : 0;
+    return private_run(upgrade->work, argv, &output, err) < 0 ? pg_upgrade_explain(upgrade->work, &output, err)
+                                                              : pg_upgrade_keep(upgrade, &output, err);
 }

@@ -74,8 +74,8 @@ int plan_save(const struct upgrade *upgrade, struct err *err)
     plan_put(&lines, "superuser", plan->superuser);
     for (size_t i = 0; i < plan->initdb.count; i++)
         plan_put(&lines, "initdb", plan->initdb.items[i]);
-    for (size_t i = 0; i < plan->left_slots.count; i++)
-        plan_put(&lines, "left_slot", plan->left_slots.items[i]);
+    for (size_t i = 0; i < LOSS_KINDS; i++)
+        plan_put(&lines, path_of("told_%zu", i).text, path_of("%" PRIx32, plan->told[i]).text);
     buf_put_u8(&lines, 0);
     if (lines.failed)
         return err_set(err, ERR_TOO_BIG, "the plan of the upgrade is too large");
@@ -97,14 +97,14 @@ int plan_load(struct upgrade *upgrade, struct err *err)
     plan->one_job = state_file_number(&text, "one_job", &number) && number;
     plan->fresh = state_file_number(&text, "fresh", &number) && number;
     plan->drop_versions = state_file_number(&text, "drop_versions", &number) && number;
+    for (size_t i = 0; i < LOSS_KINDS; i++)
+        plan->told[i] = state_file_number(&text, path_of("told_%zu", i).text, &number) ? (uint32_t)number : 0;
     for (char *rest = (char *)text.bytes, *value; !failed && (value = strsep(&rest, "\n"));) {
         const char *name = strsep(&value, " ");
         if (value && strcmp(name, "superuser") == 0)
             (void)text_copy(plan->superuser, sizeof plan->superuser, value);
         else if (value && strcmp(name, "initdb") == 0)
             failed = words_add(&plan->initdb, value, err);
-        else if (value && strcmp(name, "left_slot") == 0)
-            failed = words_add(&plan->left_slots, value, err);
     }
     return failed;
 }

@@ -19,10 +19,11 @@
 
 #define ARCHIVE_LIBRARY_MAJOR 15
 #define LOGIN_TRIGGERS_MAJOR 17
+#define WITHOUT_KEYS " -c ssl=off"
 #define LOG_TAIL_BYTES 8192
 
 static const char common_options[] =
-    " -c listen_addresses= -c ssl=off -c external_pid_file= -c synchronous_standby_names= -c max_worker_processes=0"
+    " -c listen_addresses= -c external_pid_file= -c synchronous_standby_names= -c max_worker_processes=0"
     " -c logging_collector=off -c log_destination=stderr -c lc_messages=C -c log_statement=none"
     " -c shared_buffers=128MB -c huge_pages=off -c wal_log_hints=on";
 
@@ -47,45 +48,59 @@ int private_options(const struct upgrade *upgrade, bool old, struct path *ret, s
     for (size_t i = 0; i < ARRAY_LEN(paths); i++)
         if (strpbrk(paths[i], "'\"$`\\\n"))
             return err_set(err, ERR_CONFIG, "pg_upgrade cannot work with quotes, $ or \\ in the path %s", paths[i]);
-    *ret = path_of("-c config_file='%s' -c data_directory='%s' -c hba_file='%s' %s%s%s", config.text, data, hba.text,
-                   archive, common_options, major >= LOGIN_TRIGGERS_MAJOR ? " -c event_triggers=off" : "");
+    *ret = path_of("-c config_file='%s' -c data_directory='%s' -c hba_file='%s' %s%s%s" WITHOUT_KEYS, config.text, data,
+                   hba.text, archive, common_options, major >= LOGIN_TRIGGERS_MAJOR ? " -c event_triggers=off" : "");
     int failed = file_make_directory(candidate_socket_directory(work).text, 0700, err);
     return failed ? failed
                   : candidate_write_config(work, &upgrade->places, &(struct parameters){ { 0 } }, &unused, err);
 }
 
-static int private_explain_start(const struct upgrade *upgrade, const char *log, struct err *err)
+static int private_explain_start(unsigned major, const char *log, struct err *err)
 {
     char text[LOG_TAIL_BYTES];
     char *reason = file_read_start(AT_FDCWD, log, text, sizeof text) > 0 ? strstr(text, "FATAL:  ") : NULL;
 
     if (!reason)
-        return err_wrap(err, "PostgreSQL %u does not start", upgrade->places.major);
+        return err_wrap(err, "PostgreSQL %u does not start", major);
     reason += strlen("FATAL:  ");
     return err_set(err, ERR_CONFIG,
                    "PostgreSQL %u does not start with this node's configuration: %.*s; install what it lacks, or "
                    "correct the setting",
-                   upgrade->places.major, (int)strcspn(reason, "\n"), reason);
+                   major, (int)strcspn(reason, "\n"), reason);
 }
 
-int private_start(const struct upgrade *upgrade, struct local_login *ret, struct err *err)
+int private_start(const struct upgrade *upgrade, enum private_server which, struct local_login *ret, struct err *err)
 {
-    const struct path program = path_of("%s/pg_ctl", upgrade->places.bindir.text);
+    bool old = which == PRIVATE_OLD;
+    const struct path program = path_of("%s/pg_ctl", old ? upgrade->old_bindir : upgrade->places.bindir.text);
     const struct path log = path_of("%s/upgrade-server.log", upgrade->work->home.text);
     struct path options;
 
     *ret = (struct local_login){ .sockets = candidate_socket_directory(upgrade->work), .port = UPGRADE_PORT };
     (void)text_copy(ret->user, sizeof ret->user, upgrade->plan.superuser);
-    int failed = private_options(upgrade, false, &options, err);
+    int failed = private_options(upgrade, old, &options, err);
     if (failed)
         return failed;
-    options =
-        path_of("-b -p " UPGRADE_PORT " -k '%s' -c synchronous_commit=off -c fsync=off -c full_page_writes=off %s",
-                ret->sockets.text, options.text);
-    const char *const argv[] = { program.text, "start",  "--wait", "--pgdata",   upgrade->places.data.text,
-                                 "--log",      log.text, "-o",     options.text, NULL };
+    if (which == PRIVATE_NEW_WITH_KEYS)
+        options.text[strlen(options.text) - strlen(WITHOUT_KEYS)] = '\0';
+    options = path_of("-b -p " UPGRADE_PORT " -k '%s' -c max_slot_wal_keep_size=-1 %s%s", ret->sockets.text,
+                      old ? "" : "-c synchronous_commit=off -c fsync=off -c full_page_writes=off ", options.text);
+    const char *const argv[] = {
+        program.text, "start",  "--wait", "--pgdata",   old ? upgrade->old_data : upgrade->places.data.text,
+        "--log",      log.text, "-o",     options.text, NULL
+    };
     (void)unlink(log.text);
-    return private_run(upgrade->work, argv, NULL, err) < 0 ? private_explain_start(upgrade, log.text, err) : 0;
+    if (private_run(upgrade->work, argv, NULL, err) == 0)
+        return 0;
+    return private_explain_start(old ? upgrade->old_major : upgrade->places.major, log.text, err);
+}
+
+int private_stop(const struct upgrade *upgrade, enum private_server which, struct err *err)
+{
+    struct places places = upgrade->places;
+
+    places.data = which == PRIVATE_OLD ? path_of("%s", upgrade->old_data) : places.data;
+    return candidate_stop(upgrade->work, &places, err);
 }
 
 int private_run(const struct work *work, const char *const *argv, struct buf *output, struct err *err)

@@ -105,8 +105,13 @@ int rehearsal_run(const struct upgrade *upgrade, const struct local_login *old, 
     for (int i = 0; !failed && i < PQntuples(names); i++) {
         const char *name = PQgetvalue(names, i, 0);
         work_progress("rehearses the schema of database %s: %d of %d", name, i + 1, PQntuples(names));
-        if (rehearsal_move_database(&rehearsal, name, err) < 0)
-            failed = rehearsal_explain(upgrade, path_of("the schema of database %s", name).text, err);
+        if (rehearsal_move_database(&rehearsal, name, err) == 0)
+            continue;
+        failed = rehearsal_explain(upgrade, path_of("the schema of database %s", name).text, err);
+        if (i > 0) { /* the others need only template1 */
+            work_refuse(upgrade->work, "%s", err->text);
+            failed = 0;
+        }
     }
     (void)unlink(rehearsal.dump.text);
     return failed;

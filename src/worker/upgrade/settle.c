@@ -1,9 +1,8 @@
-/* settle.c - the tasks SETTLE and CHORES: what is left to do when the new version has a primary. */
+/* settle.c - the task SETTLE: what each node has left to do when the new version has a primary. */
 #include "worker/upgrade/parts.h"
 
 #include <stdlib.h>
 
-#include "base/state_file.h"
 #include "base/text.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
@@ -12,8 +11,6 @@
 #include "pg/files/wal.h"
 
 #define HOOK_LIMIT "600s"
-#define STATISTICS_KEPT_MAJOR 18
-#define ANALYZE_JOBS "--jobs=2"
 
 static int settle_run_hook(struct work *work, struct err *err)
 {
@@ -55,77 +52,9 @@ int upgrade_settle(struct work *work, struct err *err)
 {
     int failed = upgrade_undo(work, err); /* it only drops its note by now */
 
-    return failed || !work->settings.post_upgrade[0] ? failed : settle_run_hook(work, err);
-}
-
-/* The first stage replaces good statistics by rough ones, so this is not done again when something later fails. */
-static int chores_analyze(struct work *work, const struct local_login *login, struct err *err)
-{
-    bool kept = work->order.wish.major >= STATISTICS_KEPT_MAJOR;
-    const struct path path = path_of("%s/upgrade-analyzed", work->home.text);
-    AUTO(buf) note = { 0 };
-    uint64_t change = 0;
-    char bindir[PATH_SIZE];
-    struct login_words words;
-
-    if (state_file_read(path.text, &note, NULL) == 0 && state_file_number(&note, "change", &change) &&
-        change == work->order.change)
-        return 0;
-    int failed = programs_find(work->config.bindir, work->config.data_directory, bindir, err);
     if (failed)
         return failed;
-    const struct path program = path_of("%s/vacuumdb", bindir);
-    login_fill_words(login, &words);
-    /* clang-format off */
-    const char *const stages[] = {
-        program.text, words.host, words.port, words.user, "--no-password", "--all", ANALYZE_JOBS, "--analyze-in-stages",
-        kept ? "--missing-stats-only" : NULL, NULL
-    };
-    /* Kept statistics lack the counters that autovacuum goes by. */
-    const char *const all[] = {
-        program.text, words.host, words.port, words.user, "--no-password", "--all", ANALYZE_JOBS, "--analyze-only", NULL
-    };
-    /* clang-format on */
-    work_progress("makes statistics for the planner, in stages");
-    failed = private_run(work, stages, NULL, err);
-    if (!failed && kept) {
-        work_progress("analyzes all tables");
-        failed = private_run(work, all, NULL, err);
-    }
-    if (failed)
-        return failed;
-    return state_file_write(path.text, path_of("change %" PRIx64 "\n", work->order.change).text, NULL, err);
-}
-
-/* One that fails keeps no other from its update. ctx is the first such error. Older ones come first: others may need
- * them. */
-static int chores_update_extensions(void *ctx, PGconn *database, struct err *err)
-{
-    struct err *first = ctx;
-    AUTO_ROWS rows = client_query(database,
-                                  "SELECT extname, format('ALTER EXTENSION %I UPDATE', extname) FROM pg_extension e"
-                                  " JOIN pg_available_extensions ON name = extname WHERE extversion <> default_version"
-                                  " ORDER BY e.oid",
-                                  0, NULL, "could not list the extensions", err);
-
-    for (int i = 0; i < PQntuples(rows); i++) {
-        const struct path what =
-            path_of("could not update the extension %s in database %s", PQgetvalue(rows, i, 0), PQdb(database));
-        work_progress("updates the extension %s in database %s", PQgetvalue(rows, i, 0), PQdb(database));
-        PQclear(client_query(database, PQgetvalue(rows, i, 1), 0, NULL, what.text, first->code ? NULL : first));
-    }
-    return rows ? 0 : -ERR_DB_QUERY;
-}
-
-int upgrade_chores(struct work *work, struct err *err)
-{
-    struct err first = { 0 };
-    struct local_login login;
-
-    int failed = login_find(work, &login, err);
-    if (!failed && work->order.wish.update_extensions)
-        failed = login_visit_databases(&login, chores_update_extensions, &first, err);
-    if (!failed)
-        failed = chores_analyze(work, &login, err);
-    return failed || !first.code ? failed : err_set(err, first.code, "%s", first.text);
+    int undropped = slots_drop_spare(work, err);
+    failed = work->settings.post_upgrade[0] ? settle_run_hook(work, err) : 0;
+    return failed ? failed : undropped;
 }

@@ -97,8 +97,8 @@ def upgrade_lived_in(stage, note, old, new, pooled=False, **shape):
         expect(said, f"logical slots {'move along' if slots_move else 'are lost'}", cluster.subscriber.SLOT, "new base backup")
         note(re.search(r"expects writes to pause for about [\d.]+ ?\w+", said).group(0))
         primary = cluster.primary()
-        if primary is not trial.primary or has_slot(primary, cluster.subscriber.SLOT) != slots_move:
-            raise Failure(f"{trial.primary.name} should be the primary again, {'with' if slots_move else 'without'} its slot")
+        if primary is not trial.primary or not has_slot(primary, cluster.subscriber.SLOT):
+            raise Failure(f"{trial.primary.name} should be the primary again, with its slot: {said}")
         if inodes != [inode(node) for node in cluster.data_nodes]:
             raise Failure("a node has a copy of a table, and not its own file")
         wait_for("statistics", lambda: primary.value(

@@ -1,0 +1,24 @@
+/*
+ * drained.h - the logical slots whose consumers have taken all changes, in the stop for an upgrade.
+ *
+ * Before PostgreSQL 17 a shutdown does not save how far a slot is confirmed. But a logical walsender ends by itself
+ * only when its consumer has confirmed everything, or is lost. raftmgrd sees that, and tells raftmgr-worker by this
+ * note.
+ */
+#ifndef RAFTMGR_PG_FILES_DRAINED_H
+#define RAFTMGR_PG_FILES_DRAINED_H
+
+#include "core/types.h"
+
+struct drained {
+    struct lsn end;                          /* of the shutdown checkpoint */
+    int64_t took_us;                         /* until the last of these walsenders had ended */
+    char slots[MEMBERS_MAX * NAME_SIZE + 1]; /* each after a comma */
+};
+
+/* Without the note no slot counts as drained, so a failure is no error. */
+void drained_write(const char *state_directory, const struct drained *drained);
+/* No slots, unless the note is about the shutdown that has ended at `end`. */
+void drained_read(const char *state_directory, struct lsn end, struct drained *ret);
+
+#endif

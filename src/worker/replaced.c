@@ -1,0 +1,123 @@
+/*
+ * replaced.c - removes from an old directory what is known to be replaced. See kept.h.
+ *
+ * That is what PostgreSQL or raftmgr has made, by its exact name, and files of which the present directories have a
+ * copy. All else stays, with the folders above it.
+ */
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "pg/files/file_tree.h"
+#include "worker/kept.h"
+
+#define DIGITS "0123456789"
+#define DRAFT ".raftmgr-new" /* of file_replace() */
+#define SEGMENT_LETTERS 24
+#define TIMELINE_LETTERS 8
+
+static bool replaced_is_among(const char *name, const char *list)
+{
+    return strstr(list, path_of(" %s ", name).text) != NULL && !strchr(name, ' ');
+}
+
+static bool replaced_is_numbered(const char *name, const char *stem, const char *letters)
+{
+    return strncmp(name, stem, strlen(stem)) == 0 && name[strlen(stem)] &&
+           !name[strlen(stem) + strspn(name + strlen(stem), letters)];
+}
+
+bool kept_is_of_server(const char *name)
+{
+    static const char names[] =
+        " PG_VERSION base global pg_commit_ts pg_dynshmem pg_logical pg_multixact pg_notify pg_replslot pg_serial"
+        " pg_snapshots pg_stat pg_stat_tmp pg_subtrans pg_tblspc pg_twophase pg_wal pg_xact pg_upgrade_output.d"
+        " postgresql.conf postgresql.auto.conf postgresql.auto.conf.tmp pg_hba.conf pg_ident.conf postmaster.pid"
+        " postmaster.opts current_logfiles current_logfiles.tmp backup_label backup_label.old backup_manifest"
+        " tablespace_map tablespace_map.old promote logrotate standby.signal recovery.signal"
+        " raftmgr.id raftmgr.postgresql.conf raftmgr.limit.conf raftmgr.shared-parameters.conf raftmgr.start.conf"
+        " raftmgr.auto.conf raftmgr.pg_hba.conf raftmgr.cluster-settings raftmgr.copy raftmgr.unfinished"
+        " raftmgr-server.log ";
+    const char *number = strchr(name, '-');
+    bool of_node = strncmp(name, "raftmgr.accepted-", strlen("raftmgr.accepted-")) == 0 ||
+                   strncmp(name, "raftmgr.started-", strlen("raftmgr.started-")) == 0;
+
+    if (strlen(name) > strlen(DRAFT) && strcmp(name + strlen(name) - strlen(DRAFT), DRAFT) == 0)
+        return true;
+    return of_node ? replaced_is_among(number + 1 + strspn(number + 1, DIGITS), " .conf .pg_hba.conf ")
+                   : replaced_is_among(name, names);
+}
+
+/* All in pg_wal but archive_status, by which such a folder is known until the end. */
+static bool replaced_is_of_wal(const char *name)
+{
+    size_t letters = strspn(name, DIGITS "ABCDEF");
+    const char *rest = name + letters;
+    bool backup =
+        rest[0] == '.' && strlen(rest) > TIMELINE_LETTERS && strcmp(rest + 1 + TIMELINE_LETTERS, ".backup") == 0;
+
+    if (letters == SEGMENT_LETTERS)
+        return !rest[0] || strcmp(rest, ".partial") == 0 || backup;
+    return (letters == TIMELINE_LETTERS && strcmp(rest, ".history") == 0) ||
+           replaced_is_numbered(name, "xlogtemp.", DIGITS) ||
+           replaced_is_among(name, " summaries RECOVERYXLOG RECOVERYHISTORY xlogtemp.raftmgr raftmgr-received"
+                                   " raftmgr-bridge.tmp raftmgr-proof.tmp raftmgr-segment.tmp ");
+}
+
+/* A file of the configuration has got the new paths, and a link its new target. */
+static bool replaced_has_copy(const struct work *work, const struct folder *entry, const char *within)
+{
+    const char *const roots[] = { work->config.data_directory, work->config.config_directory };
+    const char *ending = strrchr(entry->name, '.');
+    bool adapted =
+        entry->type == DT_LNK || (ending && strcmp(ending, ".conf") == 0) || strcmp(entry->name, "environment") == 0;
+    struct stat found;
+
+    for (size_t i = 0; i < ARRAY_LEN(roots); i++) {
+        const struct path copy = path_of("%s/%s%s", roots[i], within, entry->name);
+        const char *const argv[] = { "cmp", "-s", entry->path.text, copy.text, NULL };
+        if (roots[i][0] && lstat(copy.text, &found) == 0 &&
+            (adapted ||
+             (entry->type == DT_REG && S_ISREG(found.st_mode) && !file_is_same(entry->path.text, copy.text) &&
+              work_run(work, &(struct work_run){ .argv = argv }, NULL) == 0)))
+            return true;
+    }
+    return false;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the length of a path bounds the depth */
+static int replaced_remove_in(const struct work *work, const char *path, const char *within, struct err *err)
+{
+    const struct path notes = path_of("%s/archive_status", path);
+    bool near = !within[0] || !strchr(within, '/')[1];
+    bool is_wal = near && (file_exists(notes.text) || strcmp(within, "pg_wal/") == 0);
+    bool has_twin = file_exists(path_of("%s/%s", work->config.data_directory, within).text);
+    AUTO(folder) folder = { 0 };
+    int failed = 0;
+
+    for ((void)folder_open(&folder, path, NULL); !failed && folder_next(&folder);) {
+        const char *name = folder.name;
+        bool is_folder = folder.type == DT_DIR;
+        bool known = (!within[0] && kept_is_of_server(name) && !(is_folder && strcmp(name, "pg_wal") == 0)) ||
+                     (is_wal && replaced_is_of_wal(name)) ||
+                     (is_folder && (has_twin || !within[0]) && replaced_is_numbered(name, "PG_", DIGITS "_"));
+        if (known || (!is_folder && replaced_has_copy(work, &folder, within)))
+            failed = file_tree_remove(folder.path.text, err);
+        else if (is_folder && !(is_wal && strcmp(name, "archive_status") == 0))
+            failed = replaced_remove_in(work, folder.path.text, path_of("%s%s/", within, name).text, err);
+    }
+    if (!failed && is_wal)
+        failed = file_tree_remove(notes.text, err);
+    (void)rmdir(path);
+    return failed;
+}
+
+int kept_remove_replaced(const struct work *work, const char *path, struct err *err)
+{
+    int failed = replaced_remove_in(work, path, "", err);
+
+    if (failed || file_exists(path))
+        return failed;
+    failed = file_sync_parent(path, err);
+    return failed ? failed : kept_remove_tree(path, err); /* for the folder that has held it */
+}

@@ -1,0 +1,261 @@
+/*
+ * slots.c - the logical slots in an upgrade.
+ *
+ * A slot goes on in the new version if its consumer has confirmed all changes at the seal. From an old version 17 on,
+ * pg_upgrade moves it. Before that, it is made anew here. Each candidate gets these slots, since each may become the
+ * first primary. The others drop them afterwards, unless they keep a copy of them as before.
+ */
+#include "worker/upgrade/parts.h"
+
+#include <stdlib.h>
+
+#include "base/crc.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "pg/files/data_directory.h"
+#include "pg/files/drained.h"
+#include "pg/files/file_tree.h"
+
+#define STANDBY_SLOTS_MAJOR 16
+#define SLOTS_MOVE_MAJOR 17
+#define ANY_WAL_LEVEL_MAJOR 19
+
+/* PostgreSQL's ReplicationSlotOnDisk. What follows the persistency is at these places from version 16 on. */
+#define SLOT_BYTES_MAX 1024
+#define SLOT_CHECKSUM_AT 4
+#define SLOT_CHECKED_FROM 8
+#define SLOT_DATABASE_AT 80
+#define SLOT_PERSISTENCY_AT 84
+#define SLOT_INVALID_AT 104
+#define SLOT_SYNCED_AT 193
+#define SLOT_FAILOVER_AT 194
+
+enum { SLOT_NAME, SLOT_DATABASE, SLOT_PLUGIN, SLOT_TWO_PHASE, SLOT_USABLE, SLOT_CONSUMED, SLOT_DRAINED };
+
+/* A walsender ends at wal_sender_timeout too. */
+static const char slots_sql[] =
+    "SELECT slot_name, database, plugin, coalesce(j->>'two_phase', 'false'),"
+    " wal_status IS DISTINCT FROM 'lost' AND j->>'invalidation_reason' IS NULL,"
+    " active_pid IN (SELECT pid FROM pg_stat_replication), slot_name = ANY (string_to_array($1, ','))"
+    "  AND (SELECT setting = '0' OR setting::bigint * 500 > $2::bigint FROM pg_settings WHERE name = "
+    "'wal_sender_timeout')"
+    " FROM pg_replication_slots s, to_jsonb(s) j WHERE slot_type = 'logical' AND NOT temporary ORDER BY 1";
+/* No client can have made a slot that is so old. */
+static const char spare_sql[] =
+    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots s WHERE pg_is_in_recovery()"
+    " AND slot_type = 'logical' AND NOT active AND confirmed_flush_lsn - '0/0' <= $1::numeric"
+    " AND to_jsonb(s)->>'synced' IS DISTINCT FROM 'true'";
+
+static struct path slots_file(const char *data, const char *name)
+{
+    return path_of("%s/pg_replslot/%s/state", data, name);
+}
+
+static uint32_t slots_number(const struct buf *state, size_t at)
+{
+    uint32_t number = 0;
+
+    memcpy(&number, state->bytes + at, sizeof number);
+    return number;
+}
+
+/* False: this is no lasting logical slot. */
+static bool slots_read(const char *data, const char *name, struct buf *ret_state)
+{
+    buf_init(ret_state, SLOT_BYTES_MAX);
+    return !strchr(name, '.') && file_read(slots_file(data, name).text, ret_state, NULL) == 0 &&
+           ret_state->length > SLOT_INVALID_AT + sizeof(uint32_t) && slots_number(ret_state, SLOT_DATABASE_AT) != 0 &&
+           slots_number(ret_state, SLOT_PERSISTENCY_AT) == 0;
+}
+
+static bool slots_has_flag(const struct buf *state, unsigned major, size_t at)
+{
+    return major >= SLOTS_MOVE_MAJOR && state->length > at && state->bytes[at] != 0;
+}
+
+static int slots_write(const char *data, const char *name, struct buf *state, struct err *err)
+{
+    uint32_t sum = crc_of(state->bytes + SLOT_CHECKED_FROM, state->length - SLOT_CHECKED_FROM);
+
+    memcpy(state->bytes + SLOT_CHECKSUM_AT, &sum, sizeof sum);
+    return data_directory_write(data, slots_file(data, name).text, state->bytes, state->length, err);
+}
+
+/* --- the maker --- */
+
+/* If the server cannot tell, pg_upgrade does. */
+static bool slots_has_caught_up(const struct local_login *old, const char *database, const char *name)
+{
+    AUTO_CONNECTION session = login_connect(old, database, NULL);
+    AUTO_ROWS rows =
+        session ? client_query(session, "SELECT binary_upgrade_logical_slot_has_caught_up($1)", 1, &name, "", NULL)
+                : NULL;
+
+    return !rows || value_is_true(rows, 0, 0);
+}
+
+int slots_judge(struct upgrade *upgrade, const struct local_login *old, PGconn *server, struct err *err)
+{
+    struct work *work = upgrade->work;
+    bool sealed = work->order.task == WORK_MAKE;
+    bool moves = upgrade->old_major >= SLOTS_MOVE_MAJOR;
+    struct names lost = { "" };
+    struct names moved = { "" };
+    struct drained drained;
+
+    drained_read(work->config.state_directory, work->order.seal.lsn, &drained);
+    const struct path took = path_of("%" PRId64, drained.took_us);
+    const char *const values[] = { drained.slots, took.text };
+    PGresult *rows = upgrade->slots =
+        client_query(server, slots_sql, 2, values, "could not list the logical slots", err);
+    int failed = rows ? 0 : -ERR_DB_QUERY;
+    for (int i = 0; !failed && i < PQntuples(rows); i++) {
+        const char *name = PQgetvalue(rows, i, SLOT_NAME);
+        bool goes_on = moves && value_is_true(rows, i, SLOT_CONSUMED);
+        if (sealed && value_is_true(rows, i, SLOT_USABLE))
+            goes_on = moves ? slots_has_caught_up(old, PQgetvalue(rows, i, SLOT_DATABASE), name)
+                            : value_is_true(rows, i, SLOT_DRAINED);
+        /* One that is made anew counts as accepted, since its consumer cannot be asked. */
+        goes_on = goes_on && (moves || loss_is_accepted(&work->order.wish, LOSS_SLOTS));
+        names_add(goes_on ? &moved : &lost, name);
+        failed = sealed && !goes_on ? words_add(&upgrade->left_slots, name, err) : 0;
+    }
+    if (moved.text[0] && !sealed)
+        work_note(work, "These logical slots move along, if their consumers stay connected: %s", moved.text);
+    if (!moves && sealed)
+        upgrade->plan.told[LOSS_SLOTS] = 0; /* CHECK could not know which ones */
+    const char *loss =
+        sealed  ? "logical slots are lost, since their consumers had not confirmed all changes"
+        : moves ? "logical slots without a consumer are lost"
+                : "logical slots are lost, and made anew only if their consumers confirm all changes at the stop";
+    differences_tell(upgrade, LOSS_SLOTS, loss, &lost, moves ? "start their consumers, drop them" : "drop them");
+    return failed;
+}
+
+/* Without a database the slot is a physical one. That still holds its WAL and its rows of the catalog. */
+int slots_hide(const struct upgrade *upgrade, const char *kept, struct err *err)
+{
+    int failed = 0;
+
+    for (size_t i = 0; !failed && upgrade->old_major >= SLOTS_MOVE_MAJOR && i < upgrade->left_slots.count; i++) {
+        const char *name = upgrade->left_slots.items[i];
+        AUTO(buf) state;
+        if (!slots_read(upgrade->old_data, name, &state))
+            continue;
+        failed = file_replace(path_of("%s/%s", kept, name).text, state.bytes, state.length, 0600, err);
+        memset(state.bytes + SLOT_DATABASE_AT, 0, sizeof(uint32_t));
+        if (!failed)
+            failed = slots_write(upgrade->old_data, name, &state, err);
+    }
+    return failed;
+}
+
+static bool slots_is_left(const struct upgrade *upgrade, const char *name)
+{
+    for (size_t i = 0; i < upgrade->left_slots.count; i++)
+        if (strcmp(upgrade->left_slots.items[i], name) == 0)
+            return true;
+    return false;
+}
+
+/* The new version may lack the plugin. The comparison names that slot then. */
+static int slots_make_anew(const struct upgrade *upgrade, struct err *err)
+{
+    const PGresult *rows = upgrade->slots;
+    struct local_login fresh;
+
+    int failed = private_start(upgrade, PRIVATE_NEW, &fresh, err);
+    for (int i = 0; !failed && i < PQntuples(rows); i++) {
+        const char *const values[] = { PQgetvalue(rows, i, SLOT_NAME), PQgetvalue(rows, i, SLOT_PLUGIN),
+                                       PQgetvalue(rows, i, SLOT_TWO_PHASE) };
+        AUTO_CONNECTION session =
+            slots_is_left(upgrade, values[0]) ? NULL : login_connect(&fresh, PQgetvalue(rows, i, SLOT_DATABASE), NULL);
+        if (session)
+            PQclear(client_query(session, "SELECT pg_create_logical_replication_slot($1, $2, false, $3)", 3, values, "",
+                                 NULL));
+    }
+    return failed ? failed : private_stop(upgrade, PRIVATE_NEW, err);
+}
+
+int slots_complete(struct upgrade *upgrade, struct err *err)
+{
+    bool anew = upgrade->old_major < SLOTS_MOVE_MAJOR && (size_t)PQntuples(upgrade->slots) > upgrade->left_slots.count;
+    struct names there = { "" };
+    struct names missing = { "" };
+
+    int failed = anew ? slots_make_anew(upgrade, err) : 0;
+    for (int i = 0; !failed && i < PQntuples(upgrade->slots); i++) {
+        const char *name = PQgetvalue(upgrade->slots, i, SLOT_NAME);
+        if (!slots_is_left(upgrade, name))
+            names_add(file_exists(slots_file(upgrade->places.data.text, name).text) ? &there : &missing, name);
+    }
+    if (anew && there.text[0])
+        work_note(upgrade->work, "These logical slots are made anew, and miss no change: %s", there.text);
+    differences_tell(upgrade, LOSS_SLOTS, "logical slots are missing in the new version", &missing,
+                     "install their plugins");
+    return failed;
+}
+
+/* --- the standbys --- */
+
+/* A slot with `failover` is the primary's, and an invalid one is lost already. */
+void slots_judge_standby(struct upgrade *upgrade)
+{
+    AUTO(folder) slots = { 0 };
+    struct names own = { "" };
+
+    if (upgrade->old_major < STANDBY_SLOTS_MAJOR)
+        return;
+    for ((void)folder_open(&slots, path_of("%s/pg_replslot", upgrade->old_data).text, NULL); folder_next(&slots);) {
+        AUTO(buf) state;
+        if (slots_read(upgrade->old_data, slots.name, &state) && slots_number(&state, SLOT_INVALID_AT) == 0 &&
+            !slots_has_flag(&state, upgrade->old_major, SLOT_FAILOVER_AT))
+            names_add(&own, slots.name);
+    }
+    differences_tell(upgrade, LOSS_STANDBY_SLOTS, "logical slots of a standby are lost", &own, "drop them");
+}
+
+int slots_adopt(const struct upgrade *upgrade, bool late, struct err *err)
+{
+    const char *data = upgrade->places.data.text;
+    bool decodes = upgrade->places.major >= ANY_WAL_LEVEL_MAJOR ||
+                   text_is_same(work_setting(&upgrade->work->config, "wal_level").text, "logical");
+    AUTO(folder) slots = { 0 };
+    int failed = 0;
+
+    for ((void)folder_open(&slots, path_of("%s/pg_replslot", data).text, NULL); !failed && folder_next(&slots);) {
+        AUTO(buf) before = { 0 };
+        AUTO(buf) state = { 0 };
+        if (late || !decodes) {
+            failed = file_tree_remove(slots.path.text, err);
+        } else if (slots_read(upgrade->old_data, slots.name, &before) &&
+                   slots_has_flag(&before, upgrade->old_major, SLOT_SYNCED_AT) &&
+                   slots_read(data, slots.name, &state) &&
+                   slots_has_flag(&state, upgrade->places.major, SLOT_FAILOVER_AT)) {
+            state.bytes[SLOT_SYNCED_AT] = 1;
+            failed = slots_write(data, slots.name, &state, err);
+        }
+    }
+    return failed;
+}
+
+int slots_drop_spare(const struct work *work, struct err *err)
+{
+    const struct path base = path_of("%" PRIu64, work->order.made.base.lsn.at);
+    const char *const values[] = { base.text };
+    AUTO(folder) slots = { 0 };
+    struct local_login login;
+    bool any = false;
+
+    for ((void)folder_open(&slots, path_of("%s/pg_replslot", work->config.data_directory).text, NULL);
+         folder_next(&slots);) {
+        AUTO(buf) state;
+        any = slots_read(work->config.data_directory, slots.name, &state) || any;
+    }
+    int failed = any ? login_find(work, &login, err) : 0;
+    if (failed || !any)
+        return failed;
+    AUTO_CONNECTION server = login_connect(&login, "template1", err);
+    AUTO_ROWS rows = server ? client_query(server, spare_sql, 1, values, "could not drop a spare slot", err) : NULL;
+    return rows ? 0 : -ERR_DB_QUERY;
+}
