@@ -464,7 +464,8 @@ cover: ## how much of each file unit tests and some seeds reach
 # --- installing and packing ------------------------------------------------------------------------------------------
 
 INSTALL_ROOT := $(DESTDIR)$(PREFIX)
-UNITS := raftmgrd.service raftmgr-address.service raftmgrd@.service raftmgr-address@.service
+UNITS := raftmgrd.service raftmgr-address.service raftmgrd@.service raftmgr-address@.service \
+	raftmgr-drill.service raftmgr-drill.timer raftmgr-drill@.service raftmgr-drill@.timer
 part = $(word $(1),$(subst :, ,$(file)))
 man_file = share/man/man$(subst .,,$(suffix $(1)))/$(notdir $(1))
 # What is installed: the file, its place below $(DESTDIR)$(PREFIX), its mode.

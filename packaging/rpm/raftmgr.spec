@@ -116,6 +116,7 @@ set -- remove
 %{_bindir}/rmctl
 %{lib}/raftmgr
 %{lib}/systemd/system/raftmgr*.service
+%{lib}/systemd/system/raftmgr*.timer
 %{lib}/sysusers.d/raftmgr.conf
 %{lib}/tmpfiles.d/raftmgr.conf
 %{_datadir}/bash-completion

@@ -21,6 +21,7 @@ static const struct {
     { "pause", "dry_run", 2 },
     { "unpause", "dry_run", 2 },
     { "member_invite", "untrusted", 3 },
+    { "restore", "drill", 4 },
 };
 
 int64_t revision_of_status(const struct status *status)

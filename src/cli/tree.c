@@ -313,12 +313,14 @@ static const struct command top_commands[] = {
       .run = run_upgrade },
     { .name = "restore",
       .topic = TOPIC_REPAIR,
-      CHANGE(TAKES(ON) | TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE) | TAKES(CONFIRM)),
+      CHANGE(TAKES(ON) | TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE) | TAKES(CONFIRM) | TAKES(ACCEPT_INCOMPLETE) |
+             TAKES(IMPORT) | TAKES(DRILL) | TAKES(AMCHECK) | TAKES(IF_PRIMARY)),
       .brief = "bring the cluster's data back to an earlier point",
       .more =
           "--to takes a time, an LSN, the name of a restore point, or \"latest\". It makes a copy while the cluster\n"
           "goes on. --look opens that, and another --to moves it. --commit gives it to all nodes. The daemons do\n"
-          "the work, and go on if this command ends: without an option it watches again.",
+          "the work, and go on if this command ends: without an option it watches again.\n"
+          "--drill restores the newest backup on a standby, checks the copy, and removes it.",
       .run = run_restore },
     { .name = "restart",
       .topic = TOPIC_PLAN,

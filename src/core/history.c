@@ -100,6 +100,18 @@ int history_parse(const char *text, size_t length, struct timeline timeline, str
     return 0;
 }
 
+bool history_next_row(const char **text, const char *end, struct history_row *ret_row)
+{
+    while (*text < end) {
+        const char *stop = memchr(*text, '\n', (size_t)(end - *text));
+        bool found = read_row(*text, stop ? stop : end, ret_row) && ret_row->timeline.no != 0;
+        *text = stop ? stop + 1 : end;
+        if (found)
+            return true;
+    }
+    return false;
+}
+
 bool history_leaves_before(const struct history *history, struct timeline timeline, struct lsn at)
 {
     for (uint32_t i = 0; i < history->count; i++)

@@ -28,6 +28,9 @@
 int history_parse(const char *text, size_t length, struct timeline timeline, struct history *ret_history,
                   struct err *err);
 
+/* Takes the next row off a text that history_parse() accepts, as it stands there. False: there is none. */
+bool history_next_row(const char **text, const char *end, struct history_row *ret_row);
+
 /*
  * This history has left `timeline` before the position. pg_rewind takes the positions of a file as they stand, so it
  * may name such a place as the fork.

@@ -103,7 +103,9 @@ struct report {
     uint64_t compared; /* format 4: the version of the shared parameters that it has held against its server; 0: none */
     uint32_t differing;            /* format 4: in_force_bit() of each of them that is not in force */
     struct silence_report silence; /* format 4 */
-    struct problems problems;      /* the last field: see report_size() */
+    struct timeline archived_on;   /* format 4: the furthest archive mark of this timeline that it has heard of */
+    struct lsn archived;
+    struct problems problems; /* the last field: see report_size() */
 };
 
 /* How many bytes of a report are in use. Most of the list of problems is not, and is neither cleared nor copied. */

@@ -41,6 +41,8 @@ static const struct field order_fields[] = {
     WISH(timeline, false),
     WISH(from_delayed, false),
     WISH(backup, true),
+    WISH(drill, false),
+    WISH(amcheck, false),
     NUMBER(work_order, maker),
     NUMBER(work_order, all_compare),
     NUMBER(work_order, seal.timeline),
@@ -166,6 +168,8 @@ void work_order_write(const struct work_order *order, work_put_fn put, void *ctx
         const struct past_branch *branch = &order->branches[i];
         (void)text_print(word + strlen(word), sizeof word - strlen(word), "%s%" PRIu64 ":%" PRIu32 ":%" PRIu64,
                          i ? "," : "", branch->system_identifier, branch->timeline.no, (uint64_t)branch->ended_us);
+        if (branch->end.at != 0)
+            (void)text_print(word + strlen(word), sizeof word - strlen(word), ":%" PRIu64, branch->end.at);
     }
     if (order->branch_count > 0)
         put(ctx, word);
@@ -177,13 +181,13 @@ int work_order_read(struct work_order *order, const char *word, struct err *err)
         return fields_read(order_fields, ARRAY_LEN(order_fields), order, word, err);
     order->branch_count = 0;
     for (const char *at = strchr(word, '='); *at; order->branch_count++) {
-        uint64_t numbers[3];
-        for (size_t i = 0; i < ARRAY_LEN(numbers) && at; i++)
+        uint64_t numbers[4] = { 0 };
+        for (size_t i = 0; i < ARRAY_LEN(numbers) && at && (i < 3 || *at == ':'); i++)
             at = *at ? number_read(at + 1, &numbers[i]) : NULL;
         if (!at || order->branch_count == ARRAY_LEN(order->branches))
-            return err_set(err, ERR_USAGE, "'%s' is no list of SYSTEM:TIMELINE:ENDED", word);
+            return err_set(err, ERR_USAGE, "'%s' is no list of SYSTEM:TIMELINE:ENDED[:END]", word);
         order->branches[order->branch_count] =
-            (struct past_branch){ numbers[0], { (uint32_t)numbers[1] }, (int64_t)numbers[2] };
+            (struct past_branch){ numbers[0], { (uint32_t)numbers[1] }, (int64_t)numbers[2], { numbers[3] } };
     }
     return 0;
 }

@@ -21,7 +21,8 @@ enum work_task {
     WORK_CHECK = 1,
     /*
      * A restore, on the maker: makes the candidate, and leaves it running at the target. It gives `last_commit_us`. It
-     * runs again under the same `change` for another target.
+     * runs again under the same `change` for another target. A drill also checks the copy, and gives `made.base`. A dry
+     * run only names the backup.
      */
     WORK_FETCH = 2,
     /*

@@ -170,6 +170,18 @@ static void metrics_put_silences(const struct metrics *metrics, const struct ove
                    "A longer stall of the primary's raftmgrd or PostgreSQL causes a failover.");
 }
 
+static void metrics_put_drills(const struct metrics *metrics, const struct drills *drills)
+{
+    metrics_put(metrics, "raftmgr_restore_drill_failed", drills->failure[0] != '\0',
+                "Value is 1 if the last restore drill has failed.");
+    if (drills->proved_us == 0)
+        return;
+    metrics_put_ms(metrics, "raftmgr_restore_proved_timestamp_seconds", drills->proved_us / 1000,
+                   "Time at which a restore drill last passed, in seconds since 1970.");
+    metrics_put_ms(metrics, "raftmgr_restore_proved_duration_seconds", drills->took_us / 1000,
+                   "How long that drill took.");
+}
+
 /* The cluster as this node sees it. */
 static void metrics_put_cluster(const struct metrics *metrics, const struct overview *overview)
 {
@@ -188,6 +200,7 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
     metrics_put_synchronous(metrics, overview);
     metrics_put_silences(metrics, overview);
     metrics_put_last_failover(metrics, overview->cluster);
+    metrics_put_drills(metrics, &overview->cluster->drills);
 }
 
 /* Those of the server, and those of the connections between the members. */

@@ -399,6 +399,8 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     if (node->work.running.task != WORK_NONE)
         (void)text_copy(report->work, sizeof report->work,
                         node->work.progress[0] ? node->work.progress : work_name(node->work.running.task));
+    report->archived_on = node->work.archived.timeline;
+    report->archived = node->work.archived.lsn;
     report->check = manager->check;
     report->common = manager->common;
     report->password = manager->password;
@@ -420,6 +422,8 @@ static void report_copy_essence(const struct report *report, struct report *ret_
     ret_essence->silence.record.host_ms = ret_essence->silence.record.daemon_ms = 0;
     ret_essence->replay_lag_us = 0;
     ret_essence->reach = (struct reach){ 0 };
+    ret_essence->archived_on.no = 0;
+    ret_essence->archived.at = 0;
     wal_report_keep_essence(&ret_essence->wal);
     memset(&ret_essence->copy, 0, sizeof ret_essence->copy);
     ret_essence->pg_needs_wal = false; /* only people wait for it */

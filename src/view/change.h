@@ -8,6 +8,8 @@
 
 /* "the upgrade to PostgreSQL 18 builds the standbys". There must have been a change. Returns ret_text. */
 const char *overview_change_text(const struct cluster *cluster, char ret_text[NOTE_SIZE]);
+/* "the restore to 2026-01-31 12:00:00 UTC is committed", of the present generation. Returns ret_text. */
+const char *overview_generation_text(const struct cluster *cluster, char ret_text[NOTE_SIZE]);
 /* The open switchover or failover is a part of it. */
 bool overview_change_pauses(const struct cluster *cluster);
 /* Its problems and notes. */
@@ -15,5 +17,7 @@ void overview_add_change(struct overview *overview);
 
 /* The key `change` of the status; NULL: there was none. */
 json_t *change_json(const struct overview *overview);
+/* The key `drill`, likewise. */
+json_t *change_json_drill(const struct cluster *cluster);
 
 #endif

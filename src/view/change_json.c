@@ -2,6 +2,7 @@
 #include "view/change.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "core/log/generation.h"
 #include "view/json_put.h"
 
@@ -77,6 +78,7 @@ json_t *change_json(const struct overview *overview)
     const struct cluster *cluster = overview->cluster;
     const struct change *change = &cluster->change;
     char text[NOTE_SIZE];
+    char lacks[CHANGE_NOTES_SIZE] = "";
 
     if (change->phase == PHASE_NONE)
         return NULL;
@@ -90,7 +92,15 @@ json_t *change_json(const struct overview *overview)
     json_put_number(part, "maker", change->maker);
     json_put_number(part, "pause_ms", change->pause_ms != 0 ? (int64_t)change->pause_ms : NOT_KNOWN);
     change_json_time(part, "last_commit", change->last_commit_us);
-    json_put_text(part, "error", change->failure[0] ? change->failure : NULL);
+    const char *shortfall = change_shortfall(change);
+    if (shortfall)
+        (void)text_print(lacks, sizeof lacks, "%.*s", (int)strcspn(shortfall, "\n"), shortfall);
+    json_put_text(part, "error",
+                  change->failure[0]                         ? change->failure
+                  : shortfall && change->phase == PHASE_HELD ? lacks
+                                                             : NULL);
+    json_put_text(part, "incomplete", shortfall ? lacks : NULL);
+    json_put_flag(part, "drill", wish_is_drill(&change->wish));
     json_put(part, "notes", change_json_lines(change->notes, 0));
     json_put(part, "refusals", change_json_lines(change->findings, FINDING_REFUSES));
     json_put(part, "warnings", change_json_lines(change->findings, FINDING_WARNS));
@@ -98,5 +108,22 @@ json_t *change_json(const struct overview *overview)
     json_put_number(part, "generation", cluster->generation.no);
     json_put_flag(part, "chores_due", cluster->generation.chores);
     json_put(part, "nodes", change_json_nodes(overview));
+    return part;
+}
+
+json_t *change_json_drill(const struct cluster *cluster)
+{
+    const struct drills *drills = &cluster->drills;
+
+    if (drills->ended_us == 0)
+        return NULL;
+    json_t *part = json_object();
+    json_put_flag(part, "passed", !drills->failure[0]);
+    change_json_time(part, "ended", drills->ended_us);
+    json_put_number(part, "node_id", drills->node_id);
+    json_put_text(part, "error", drills->failure[0] ? drills->failure : NULL);
+    change_json_time(part, "proved", drills->proved_us);
+    json_put_number(part, "duration_ms", drills->proved_us != 0 ? drills->took_us / 1000 : NOT_KNOWN);
+    json_put_lsn(part, "lsn", drills->reached);
     return part;
 }

@@ -13,11 +13,12 @@ static void change_name(const struct change_wish *wish, char text[TEXT_SIZE])
     if (wish->kind == CHANGE_UPGRADE)
         (void)text_print(text, TEXT_SIZE, "%s to PostgreSQL %" PRIu32,
                          wish->dry_run ? "the dry run of an upgrade" : "the upgrade", wish->major);
-    else if (wish->target_kind == TARGET_LSN)
-        (void)text_print(text, TEXT_SIZE, "the restore to %s", lsn_to_text(wish->target_lsn, when));
+    else if (wish_is_drill(wish))
+        (void)text_copy(text, TEXT_SIZE, "the restore drill");
     else
-        (void)text_print(text, TEXT_SIZE, "the restore to %s",
-                         wish->target_kind == TARGET_TIME   ? moment_text(wish->target_us, when)
+        (void)text_print(text, TEXT_SIZE, "%s to %s", wish->dry_run ? "the dry run of a restore" : "the restore",
+                         wish->target_kind == TARGET_LSN    ? lsn_to_text(wish->target_lsn, when)
+                         : wish->target_kind == TARGET_TIME ? moment_text(wish->target_us, when)
                          : wish->target_kind == TARGET_NAME ? wish->target_name
                                                             : "the end of the WAL");
 }
@@ -32,10 +33,21 @@ static const char *change_doing(const struct cluster *cluster)
         [PHASE_STOPPING] = { "stops the primary", "stops the primary" },
         [PHASE_COMMITTED] = { "is committed", "is committed" },
         [PHASE_CANCELED] = { "was called off", "was called off" },
-        [PHASE_REHEARSED] = { "has passed" },
+        [PHASE_REHEARSED] = { "has passed", "has passed" },
     };
     const struct change *change = &cluster->change;
+    const struct member *maker = cluster_member(cluster, change->maker);
 
+    if (change->phase == PHASE_FETCHING && change->wish.dry_run)
+        return "chooses the backup";
+    if (change->phase == PHASE_CANCELED && wish_is_drill(&change->wish) &&
+        strcmp(change->failure, cluster->drills.failure) == 0)
+        return "has failed";
+    if (change->phase == PHASE_HELD && maker && maker->part.work == PART_FAILED)
+        return "has failed: run \"rmctl restore\" with another --to, or --cancel";
+    if (change->phase == PHASE_HELD && change_shortfall(change))
+        return "has an incomplete copy: run \"rmctl restore\" with --to again, --look, --cancel, or --commit "
+               "--accept-incomplete";
     if (change_is_held(cluster))
         return change->wish.kind == CHANGE_UPGRADE ? "is held: run \"rmctl upgrade\" with --look, --commit or --cancel"
                                                    : "waits: run \"rmctl restore\" with --look, --commit or --cancel";
@@ -48,6 +60,15 @@ const char *overview_change_text(const struct cluster *cluster, char ret_text[NO
 
     change_name(&cluster->change.wish, name);
     (void)text_print(ret_text, NOTE_SIZE, "%s %s", name, change_doing(cluster));
+    return ret_text;
+}
+
+const char *overview_generation_text(const struct cluster *cluster, char ret_text[NOTE_SIZE])
+{
+    char name[TEXT_SIZE];
+
+    change_name(&cluster->generation.wish, name);
+    (void)text_print(ret_text, NOTE_SIZE, "%s is committed", name);
     return ret_text;
 }
 
@@ -66,6 +87,10 @@ void overview_add_change(struct overview *overview)
     char text[NOTE_SIZE];
     bool kept = false, late = false;
 
+    if (cluster->drills.failure[0])
+        notes_add(&overview->problems,
+                  "the last restore drill has failed, %s. Repair that, and run \"rmctl restore --drill\"",
+                  cluster->drills.failure);
     if (change_is_open(&cluster->change) && !overview_change_pauses(cluster))
         notes_add(&overview->notes, "%s", overview_change_text(cluster, text));
     for (uint32_t i = 0; i < cluster->member_count; i++) {

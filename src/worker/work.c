@@ -125,13 +125,14 @@ static void run_in_child(const struct work *work, const struct work_run *run, in
 static int run_await(const struct work_run *run, pid_t pid, int output)
 {
     struct pollfd watched[] = { { output, POLLIN, 0 }, { (int)syscall(SYS_pidfd_open, pid, 0), POLLIN, 0 } };
-    int64_t tick_at_us = clock_boot_us() + TICK_MS * INT64_C(1000);
+    int tick_ms = run->tick_ms ? run->tick_ms : TICK_MS;
+    int64_t tick_at_us = clock_boot_us() + tick_ms * INT64_C(1000);
     char bytes[4096];
     int status = 0;
 
     for (bool ended = false, more = true; !ended || more;) {
         ended = ended || waitpid(pid, &status, WNOHANG) != 0;
-        (void)poll(watched, ARRAY_LEN(watched), ended ? 0 : watched[1].fd >= 0 ? TICK_MS : 10);
+        (void)poll(watched, ARRAY_LEN(watched), ended ? 0 : watched[1].fd >= 0 ? tick_ms : 10);
         ssize_t length = watched[0].revents ? read(output, bytes, sizeof bytes) : -1;
         more = length > 0;
         if (more && run->output)
@@ -140,7 +141,7 @@ static int run_await(const struct work_run *run, pid_t pid, int output)
             watched[0].fd = -1;
         if (run->tick && clock_boot_us() >= tick_at_us) {
             run->tick(run->ctx);
-            tick_at_us = clock_boot_us() + TICK_MS * INT64_C(1000);
+            tick_at_us = clock_boot_us() + tick_ms * INT64_C(1000);
         }
     }
     if (watched[1].fd >= 0)
@@ -161,7 +162,7 @@ static int run_explain(const struct work_run *run, int status, int log, off_t be
         if (child_names_error(line, strlen(line)))
             break;
     }
-    return err_set(err, ERR_COMMAND, "%s failed: %s", path_name(run->argv[0]), reason);
+    return err_set(err, ERR_COMMAND, "%s failed: %s", run->name ? run->name : path_name(run->argv[0]), reason);
 }
 
 int work_run(const struct work *work, const struct work_run *run, struct err *err)

@@ -43,6 +43,8 @@ struct work_run {
     struct buf *output;      /* gets its standard output, with a NUL behind it; NULL: that goes to the log too */
     void (*tick)(void *ctx); /* is called about once a second while it runs; may be NULL */
     void *ctx;
+    int tick_ms;      /* or so often; 0: once a second */
+    const char *name; /* of the program, for errors; NULL: that of argv[0] */
 };
 
 /*

@@ -6,7 +6,7 @@
  */
 #include "fuzz.h"
 
-#include "worker/restore/parts.h"
+#include "worker/restore/recovery.h"
 
 #include <sys/mman.h>
 #include <unistd.h>

@@ -4,7 +4,7 @@
 
 #include "fill_values.h"
 
-static inline void fill_wish(struct change_wish *wish)
+static inline void fill_wish(struct change_wish *wish, uint32_t format)
 {
     FILL4(wish, major, max_pause_ms, target_us, target_lsn);
     FILL(wish, timeline);
@@ -15,6 +15,8 @@ static inline void fill_wish(struct change_wish *wish)
     wish->force = number_to(1);
     wish->update_extensions = number_to(1);
     wish->from_delayed = number_to(1);
+    wish->drill = format >= 4 && number_to(1);
+    wish->amcheck = format >= 4 && number_to(1);
     fill_text(wish->bindir, sizeof wish->bindir);
     fill_text(wish->target_name, sizeof wish->target_name);
     fill_text(wish->backup, sizeof wish->backup);
@@ -26,18 +28,20 @@ static inline void fill_made(struct made *made)
     FILL2(&made->base, timeline, lsn);
 }
 
-static inline void fill_generation(struct generation *generation)
+static inline void fill_generation(struct generation *generation, uint32_t format)
 {
     generation->no = 1 + number_to(9);
     FILL4(generation, change_at, token, timeline_before, seal.lsn);
     FILL(generation, seal.timeline);
-    fill_wish(&generation->wish);
+    fill_wish(&generation->wish, format);
     fill_made(&generation->made);
     generation->chores = number_to(1);
     generation->branch_count = number_to(PAST_BRANCHES_MAX);
     for (uint32_t i = 0; i < generation->branch_count; i++) {
         FILL2(&generation->branches[i], system_identifier, timeline);
         FILL(&generation->branches[i], ended_us);
+        if (format >= 4)
+            FILL(&generation->branches[i], end);
     }
 }
 
@@ -51,11 +55,16 @@ static inline void fill_cluster_change(struct cluster *cluster)
     change->phase = (enum change_phase)number_to(PHASE_REHEARSED);
     change->part_count = number_to(MEMBERS_MAX);
     change->sealed = number_to(1);
-    fill_wish(&change->wish);
+    fill_wish(&change->wish, cluster->format);
     fill_made(&change->made);
     fill_text(change->failure, sizeof change->failure);
     fill_text(change->notes, sizeof change->notes);
-    fill_generation(&cluster->generation);
+    fill_generation(&cluster->generation, cluster->format);
+    if (cluster->format >= 4) {
+        FILL4(&cluster->drills, ended_us, node_id, proved_us, took_us);
+        FILL(&cluster->drills, reached);
+        fill_text(cluster->drills.failure, sizeof cluster->drills.failure);
+    }
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         struct part *part = &cluster->members[i].part;
         part->work = (enum part_work)number_to(PART_UNDO);
@@ -71,7 +80,7 @@ static inline void fill_change_command(struct command *command)
     if (command->kind == COMMAND_CHANGE) {
         command->change.step = (enum change_step)number_to(CHANGE_FINISH);
         FILL2(&command->change, phase_at, maker);
-        fill_wish(&command->change.wish);
+        fill_wish(&command->change.wish, command->format);
         command->change.without_count = number_to(MEMBERS_MAX);
         for (uint32_t i = 0; i < command->change.without_count; i++)
             FILL(&command->change, without[i]);

@@ -353,7 +353,54 @@ static void notes_of_make_are_added(void)
     CU_ASSERT_PTR_NOT_NULL(strstr(cluster.change.notes, "\nsecond\n"));
 }
 
+static const struct change_wish drill = { .kind = CHANGE_RESTORE, .drill = true };
+
+static void end_drill(struct command part, int64_t wall_us)
+{
+    part.wall_us = wall_us;
+    ACCEPTED(&cluster, part);
+    CU_ASSERT(!change_is_open(&cluster.change) && part_of(B)->work == PART_DISCARD && cluster.generation.no == 0);
+    ACCEPTED(&cluster, agreed_part(&cluster, B, WORK_DISCARD));
+}
+
+static void a_drill_leaves_its_verdict(void)
+{
+    begin(drill, 0, PHASE_FETCHING);
+    CU_ASSERT(change_count_parts(&cluster) == 1 && part_of(B)->work == PART_ASKED);
+    expect_refusal(agreed_open(&cluster, drill, 0), "is open");
+    int64_t passed_us = cluster.change.since_us + 7000;
+    end_drill(agreed_part(&cluster, B, WORK_FETCH), passed_us);
+    CU_ASSERT(cluster.drills.proved_us == passed_us && cluster.drills.took_us == 7000 && !cluster.drills.failure[0]);
+    CU_ASSERT_EQUAL(cluster.drills.reached.at, AGREED_BASE);
+
+    ACCEPTED(&cluster, agreed_open(&cluster, drill, 0));
+    end_drill(failed_part(B, WORK_FETCH), passed_us + 1);
+    CU_ASSERT(cluster.drills.failure[0] && cluster.drills.proved_us == passed_us);
+    ACCEPTED(&cluster, agreed_open(&cluster, drill, 0));
+    ACCEPTED(&cluster, agreed_change(&cluster, CHANGE_CANCEL));
+    CU_ASSERT(cluster.drills.failure[0] && cluster.drills.ended_us == passed_us + 1);
+    ACCEPTED(&cluster, agreed_open(&cluster, (struct change_wish){ .kind = CHANGE_RESTORE, .dry_run = true }, 0));
+    end_drill(agreed_part(&cluster, B, WORK_FETCH), passed_us + 2);
+    CU_ASSERT(cluster.drills.failure[0] && cluster.change.phase == PHASE_REHEARSED);
+    ACCEPTED(&cluster, agreed_open(&cluster, drill, 0));
+    end_drill(agreed_part(&cluster, B, WORK_FETCH), passed_us + 3);
+    CU_ASSERT(!cluster.drills.failure[0] && cluster.drills.proved_us == passed_us + 3);
+}
+
+static void a_drill_gives_way(void)
+{
+    begin(drill, 0, PHASE_FETCHING);
+    const struct command late = agreed_part(&cluster, B, WORK_FETCH);
+    ACCEPTED(&cluster, agreed_open(&cluster, restore, 0));
+    CU_ASSERT(agreed_apply(&cluster, &late) != APPLY_OK);
+    CU_ASSERT(cluster.change.phase == PHASE_FETCHING && !cluster.change.wish.drill && cluster.drills.ended_us == 0);
+    go_to(PHASE_HELD);
+    expect_refusal(agreed_open(&cluster, drill, 0), "a restore is open");
+}
+
 static const struct unit_test tests[] = {
+    { "a drill has one node, and leaves its verdict until the next one", a_drill_leaves_its_verdict },
+    { "a drill gives way to a restore, and never takes its place", a_drill_gives_way },
     { "the notes of MAKE are added, and go with what it has made", notes_of_make_are_added },
     { "COMMIT replaces system and directories, and timelines go on", commit_replaces_the_data },
     { "COMMIT needs the seal, and a candidate on each node that takes part", commit_needs_all },

@@ -174,7 +174,7 @@ static void fill_report(struct report *report, uint32_t format)
     fill_service(&report->service, format);
     report->notifies = number_to(1);
     if (format >= 4) {
-        FILL2(report, compared, differing);
+        FILL4(report, compared, differing, archived_on, archived);
         report->silence = (struct silence_report){ number_to(1), 1, 2, { 3, 4, { { 5 }, 6, 7, number_to(1), true } } };
     }
     report->underway.adding = number_to(1);
@@ -546,7 +546,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 78752);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 83224);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 8160);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
@@ -575,7 +575,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 8200);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 26944); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 26960); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

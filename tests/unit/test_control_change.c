@@ -123,7 +123,47 @@ static void a_restore_is_committed_only_by_its_code(void)
     close_leads(fd);
 }
 
+static void an_incomplete_copy_needs_its_own_option(void)
+{
+    int fd = begin();
+    struct cluster *cluster = &served.manager.cluster;
+
+    say(fd, RESTORE("\"target\":\"latest\""));
+    expect(fd, "");
+    struct command fetched = agreed_by(cluster, A, COMMAND_PART);
+    fetched.part = (struct command_part){ .task = WORK_FETCH,
+                                          .step = cluster->change.phase_at,
+                                          .result.notes = CHANGE_INCOMPLETE "it lacks 3 MB\nanother note\n" };
+    ACCEPTED(cluster, fetched);
+    refuses(fd, STEP("restore", "commit", ""), "it lacks 3 MB");
+    refuses(fd, STEP("restore", "commit", ",\"confirm\":\"any\""), "--accept-incomplete");
+    say(fd, STEP("restore", "commit", ",\"accept_incomplete\":true"));
+    json_t *line = hear_answer(fd);
+    CU_ASSERT(json_is_string(json_object_get(json_object_get(line, "result"), "confirm")));
+    json_decref(line);
+    close_leads(fd);
+}
+
+static void a_drill_runs_on_a_standby_that_answers(void)
+{
+    int fd = begin();
+    struct cluster *cluster = &served.manager.cluster;
+
+    cluster->format = 3;
+    refuses(fd, RESTORE("\"drill\":true"), "needs format 4");
+    cluster->format = FORMAT_NEWEST;
+    silence(B);
+    say(fd, RESTORE("\"drill\":true"));
+    expect(fd, "");
+    CU_ASSERT(wish_is_drill(&cluster->change.wish) && cluster->change.maker == C);
+    refuses(fd, RESTORE("\"drill\":true"), "a restore drill is running");
+    refuses(fd, STEP("restore", "commit", ""), "a restore drill is running");
+    close_leads(fd);
+}
+
 static const struct unit_test tests[] = {
+    { "an incomplete copy needs its own option", an_incomplete_copy_needs_its_own_option },
+    { "a drill runs on a standby that answers", a_drill_runs_on_a_standby_that_answers },
     { "an upgrade needs each node, or the word to do without", an_upgrade_needs_each_node_or_the_word_to_do_without },
     { "an older format refuses both", an_older_format_refuses_both },
     { "each kind of target is told apart", each_kind_of_target_is_told_apart },

@@ -35,7 +35,9 @@ static void orders_and_results_come_back(void)
                   "a=b",
                   { 5 },
                   true,
-                  "/b" },
+                  "/b",
+                  true,
+                  true },
         .maker = true,
         .seal = { { 6 }, { UINT64_MAX } },
         .made = { 7, 8, 9, { { 10 }, { 11 } }, { 12 } },
@@ -46,7 +48,7 @@ static void orders_and_results_come_back(void)
         .slots = "a,b",
         .primary = "host=a port=1",
         .branch_count = 2,
-        .branches = { { 17, { 18 }, 19 }, { 20, { 21 }, 0 } },
+        .branches = { { 17, { 18 }, 19, { 0 } }, { 20, { 21 }, 0, { 22 } } },
     };
     static const struct work_result result = {
         -5, "why", { 1, 2, 3, { { 4 }, { 5 } }, { 6 } }, 7, 8, true, "one\ntwo\n", "three\nfour\n"

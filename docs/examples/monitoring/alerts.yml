@@ -72,6 +72,14 @@ groups:
           summary: "Failover has been paused for an hour"
           description: "`rmctl unpause` ends the pause."
 
+      - alert: RestoreDrillFailed
+        expr: max by (scope) (raftmgr_restore_drill_failed) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The newest backup could not be restored"
+          description: "`rmctl status` says why."
+
       - alert: FailoverHappened
         expr: time() - max by (scope) (raftmgr_last_failover_timestamp_seconds) < 600
         labels:

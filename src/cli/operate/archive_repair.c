@@ -9,7 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/buf.h"
+#include "base/file.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "cli/control.h"
 #include "cli/host/system.h"
@@ -23,8 +24,9 @@
  * Each script gets the directory, the option's value, "yes" to write, the primary's history and the last skipped
  * number.
  *
- * A file for Barman goes into `streaming`, from where Barman takes it into `wals`. A placeholder is never the newest
- * history, which a restore would follow.
+ * A file for Barman goes into `streaming`, from where Barman takes it into `wals`. The value is the primary's
+ * timeline here. It and its ancestors get their real history. A placeholder is never the newest one, which a restore
+ * would follow.
  */
 static const char script[] =
     "cd -- \"$1\" || exit 1\n"
@@ -35,31 +37,53 @@ static const char script[] =
     "    -e 's|.*/\\([0-9A-F]\\{8\\}\\)[0-9A-F]\\{16\\}[.a-z0-9]*$|\\1|p' | LC_ALL=C sort -u)\n"
     "[ -n \"$numbers\" ] || { echo \"there is no WAL archive in $PWD\" >&2; exit 1; }\n"
     "at=$((0x$(echo \"$numbers\" | head -n 1))) last=$((0x$(echo \"$numbers\" | tail -n 1)))\n"
-    "while [ $((at += 1)) -lt $last ]; do\n"
+    "while [ $((at += 1)) -le $last ]; do\n"
     "    name=$(printf %08X.history $at)\n"
-    "    [ -e $to/$name ] || [ -e wals/$name ] && continue\n"
+    "    find $from -maxdepth 1 -name \"$name*\" ! -name '*.tmp' | grep -q . && continue\n"
     "    echo \"$PWD lacks $name\" >&2\n"
+    "    rows=$(printf %s \"$4\" | awk -v at=$at -v own=\"$2\" '$1 == at { real = 1 }\n"
+    "        $1 ~ /^[0-9]+$/ && $1 < at { rows = rows $0 \"\\n\" } END { if (real || own == at) printf \"%s\", rows "
+    "}')\n"
+    "    [ -n \"$rows\" ] || [ $at -lt $last ] || {\n"
+    "        echo \"the history of timeline $at is not known here: run this on the cluster's primary\" >&2; exit 1; }\n"
     "    [ \"$3\" = yes ] || continue\n"
-    "    printf '1\\t0/28\\treserved\\n' >$to/$name.tmp && sync $to/$name.tmp && mv $to/$name.tmp $to/$name &&\n"
-    "        sync $to || exit 1\n"
+    "    printf '%s\\n' \"${rows:-$(printf '1\\t0/28\\treserved')}\" >$to/$name.tmp && sync $to/$name.tmp &&\n"
+    "        mv $to/$name.tmp $to/$name && sync $to || exit 1\n"
     "done\n"
     "[ $last -gt \"$5\" ] || { echo \"$PWD ends at timeline $last: let its receiver catch up\" >&2; exit 1; }\n"
     "[ $to = . ] || [ \"$3\" != yes ] || echo 'the next run of \"barman cron\" takes new files in' >&2\n";
 
+/* Each run gets a folder of its own, in which a file keeps its path. */
 #define SET_ASIDE                                                                                                      \
     "cd -- \"$1\" || exit 1\n"                                                                                         \
-    "writes=$3 top=$PWD\n"                                                                                             \
+    "writes=$3 top=$PWD to=\n"                                                                                         \
     "aside() {\n"                                                                                                      \
     "    echo \"$PWD/${1#./} goes to $top.raftmgr-aside\" >&2\n"                                                       \
     "    [ $writes = yes ] || return 0\n"                                                                              \
-    "    to=$top.raftmgr-aside\n"                                                                                      \
-    "    mkdir -p \"$to\" 2>/dev/null || { to=$top/raftmgr-aside; mkdir -p \"$to\"; echo \"it is in $to\" >&2; }\n"    \
-    "    mv -- \"$1\" \"$to/$(date +%s)-${1##*/}\" && sync \"$to\" \"${1%/*}\" || exit 1\n"                            \
+    "    if [ -z \"$to\" ]; then\n"                                                                                    \
+    "        to=$top.raftmgr-aside\n"                                                                                  \
+    "        mkdir -p \"$to\" 2>/dev/null || { to=$top/raftmgr-aside; mkdir -p \"$to\"; echo \"it is in $to\" >&2; "   \
+    "}\n"                                                                                                              \
+    "        to=$(mktemp -d \"$to/$(date +%s)-XXXXXX\") || exit 1\n"                                                   \
+    "    fi\n"                                                                                                         \
+    "    mkdir -p \"$to/${1%/*}\" && mv -- \"$1\" \"$to/$1\" && sync \"$to/${1%/*}\" \"${1%/*}\" || exit 1\n"          \
     "}\n"
 
-/* A placeholder takes the place of a history file, unless that was the newest: a restore would stop at the gap. */
+/*
+ * The files of all clusters have the same names, so the directory must have only one archive. pgBackRest and Barman
+ * divide theirs into folders. A base backup has such files too, in its pg_wal.
+ *
+ * A placeholder takes the place of a history file, unless that was the newest: a restore would stop at the gap.
+ */
 static const char take_out_script[] = SET_ASIDE
-    "files=$(find . -type f -name \"$2*\" ! -name '*.backup*' ! -path '*/raftmgr-aside/*')\n"
+    "all=$(find . -name '*raftmgr-aside' -prune -o -name pg_wal -prune -o -type f -print |\n"
+    "    LC_ALL=C grep -E '/[0-9A-F]{8}([.]history|[0-9A-F]{16})[^/]*$')\n"
+    "archives=$(printf '%s\\n' \"$all\" | LC_ALL=C sed -E -e 's,/[^/]*$,,' -e 's,/[0-9A-F]{16}$,,' \\\n"
+    "    -e 's,/(wals|streaming|incoming|errors)$,,' | sort -u)\n"
+    "[ \"$(printf '%s\\n' \"$archives\" | wc -l)\" -le 1 ] || {\n"
+    "    printf '%s has several archives. Name the one of this cluster:\\n%s\\n' \"$PWD\" \"$archives\" >&2; exit 1; "
+    "}\n"
+    "files=$(printf '%s\\n' \"$all\" | grep \"/$2[^/]*\\$\" | grep -v '[.]backup[^/]*$')\n"
     "[ -n \"$files\" ] || { echo \"there is no file $2 in $PWD\" >&2; exit 1; }\n"
     "IFS='\n'\n"
     "for file in $files; do\n"
@@ -203,6 +227,34 @@ static int follow_advice(struct cli *cli, const char *place, struct err *err)
     return failed || options->dry_run || skipped == 0 ? failed : ask_cluster(cli, skipped, &skipped, err);
 }
 
+/* The file itself if this node has it. Else the rows that the primary reports, unless it has dropped some. */
+static int fill_histories(struct cli *cli, const char *place, bool asks, json_int_t skipped, struct err *err)
+{
+    json_t *result = NULL;
+    struct system_user owner;
+    AUTO(buf) file = { 0 };
+
+    if (asks)
+        (void)control_ask(control_socket_path(&cli->settings, (char[PATH_SIZE]){ "" }), "archive_repair",
+                          json_pack("{s:s}", "advice", "none"), CONTROL_WAIT_MS, &result, cli->hint, NULL);
+    cli->hint[0] = '\0';
+    int64_t timeline = result_number(result, "timeline", 0);
+    const struct path path = path_of("%s/pg_wal/%08" PRIX64 ".history", cli->settings.data_directory, timeline);
+    /* Root reads no file by a path that another user can change. */
+    bool is_root = geteuid() == 0;
+    bool has_file = timeline > 1 &&
+                    (!is_root || (system_find_owner(cli->settings.data_directory, &owner, NULL) == 0 &&
+                                  system_act_as(&owner, NULL) == 0)) &&
+                    file_read_text(path.text, COMMAND_BYTES_LIMIT / 2, &file, NULL) == 0;
+    if (is_root && geteuid() != 0)
+        system_act_as_root();
+    const char *history = result_true(result, "whole") ? result_text(result, "history") : "";
+    int failed = run_script(script, place, path_of("%" PRId64, timeline).text,
+                            has_file ? (const char *)file.bytes : history, skipped, !cli->options.dry_run, err);
+    json_decref(result);
+    return failed;
+}
+
 int run_archive_repair(struct cli *cli, struct err *err)
 {
     const char *place = cli->options.argument_count > 0 ? cli->options.arguments[0] : NULL;
@@ -217,7 +269,7 @@ int run_archive_repair(struct cli *cli, struct err *err)
     if (!place && !asked)
         return -(int)err->code;
     cli->hint[0] = '\0';
-    int failed = place ? run_script(script, place, "", "", skipped, !cli->options.dry_run, err) : 0;
+    int failed = place ? fill_histories(cli, place, asked, skipped, err) : 0;
     if (failed || cli->options.dry_run)
         return failed ? err_wrap(err, "the archive is not repaired") : 0;
     if (place)

@@ -8,19 +8,21 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/moment.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "cli/host/system.h"
 #include "cli/operate/change_watch.h"
+#include "cli/operate/restore_time.h"
 #include "cli/say.h"
+#include "cli/tree.h"
 #include "core/losses.h"
 
-#define STEPS (TAKES(TO) | TAKES(LOOK) | TAKES(COMMIT) | TAKES(CANCEL) | TAKES(FINISH))
+#define STEPS (TAKES(TO) | TAKES(LOOK) | TAKES(COMMIT) | TAKES(CANCEL) | TAKES(FINISH) | TAKES(DRILL))
+#define OF_DRILL (TAKES(DRILL) | TAKES(AMCHECK) | TAKES(IF_PRIMARY))
 #define OF_OPENING                                                                                                     \
     (TAKES(NEW_BINDIR) | TAKES(HOLD) | TAKES(MAX_PAUSE) | TAKES(ACCEPT) | TAKES(FORCE) | TAKES(UPDATE_EXTENSIONS) |    \
-     TAKES(ON) | TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE))
+     TAKES(ON) | TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE) | TAKES(IMPORT))
 
 static const char *or_empty(const char *text)
 {
@@ -33,8 +35,12 @@ static int change_check_options(const struct cli *cli, struct err *err)
     option_set steps = options->given & STEPS;
 
     if (steps & (steps - 1))
-        return err_set(err, ERR_USAGE, "give only one of --to, --look, --commit, --cancel and --finish");
-    if (!options->to && (options->given & OF_OPENING || (options->dry_run && !(steps & ~TAKES(LOOK)))))
+        return err_set(err, ERR_USAGE, "give only one of --to, --look, --commit, --cancel, --finish and --drill");
+    if ((options->given & OF_DRILL && !options->drill) || (options->accept_incomplete && !options->commit))
+        return err_set(err, ERR_USAGE,
+                       "--amcheck and --if-primary need --drill, and --accept-incomplete needs --commit");
+    option_set allowed = options->drill ? TAKES(ON) | TAKES(BACKUP) | TAKES(NEW_BINDIR) : 0;
+    if (!options->to && (options->given & OF_OPENING & ~allowed || (options->dry_run && !(steps & ~TAKES(LOOK)))))
         return err_set(err, ERR_USAGE, "these options need --to");
     if ((options->code && !options->commit) || (options->without && !options->to && !options->commit))
         return err_set(err, ERR_USAGE, "--confirm needs --commit, and --without needs that or --to");
@@ -65,6 +71,10 @@ static int change_look(struct cli *cli, enum change_kind kind, struct err *err)
     if (change->maker != cli->settings.node_id)
         return err_set(err, ERR_REFUSED, "the copy is on node \"%s\": run this command there",
                        status_member_by_id(&status, change->maker)->node_name);
+    if (change->error[0])
+        say(SAY_WARNING, "%s%s",
+            change->incomplete[0] ? "" : "this is the copy of an earlier --to. The last step has failed ",
+            change->error);
     failed = geteuid() == 0 ? system_become_owner(cli->settings.state_directory, err) : 0;
     if (failed)
         return failed;
@@ -107,23 +117,63 @@ static int upgrade_add_wish(const struct options *options, json_t *arguments, st
                                             "update_extensions", options->update_extensions));
 }
 
-static int restore_add_wish(const struct options *options, json_t *arguments, struct err *err)
+static int restore_add_wish(struct cli *cli, json_t *arguments, struct err *err)
 {
+    const struct options *options = &cli->options;
     char exact[MOMENT_TEXT_SIZE];
     int64_t at_us = 0;
-    bool timed = moment_is_meant(options->to);
-    int failed = timed ? moment_read_past(options->to, clock_wall_us(), &at_us, err) : 0;
     char *backup = options->backup && options->backup[0] == '.' ? realpath(options->backup, NULL) : NULL;
+    int failed = options->to ? restore_time_read(cli, options->to, &at_us, err) : 0;
 
     if (!failed &&
-        json_object_update_new(arguments,
-                               json_pack("{s:s, s:s, s:b, s:s, s:i}", "target",
-                                         timed ? moment_exact_text(at_us, exact) : options->to, "node_name",
-                                         or_empty(options->from ? options->from : options->on), "from_delayed",
-                                         options->from != NULL, "backup", or_empty(backup ? backup : options->backup),
-                                         "timeline", options->timeline)) < 0)
+        json_object_update_new(
+            arguments, json_pack("{s:s, s:s, s:b, s:s, s:i, s:b, s:b, s:b}", "target",
+                                 at_us != 0 ? moment_exact_text(at_us, exact) : or_empty(options->to), "node_name",
+                                 or_empty(options->from ? options->from : options->on), "from_delayed",
+                                 options->from != NULL, "backup", or_empty(backup ? backup : options->backup),
+                                 "timeline", options->timeline, "drill", options->drill, "amcheck", options->amcheck,
+                                 "name_backup", !options->no_wait && !options->import)) < 0)
         failed = err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
     free(backup);
+    return failed;
+}
+
+/* A cluster that was founded for the restore finds the archive by these settings. */
+static int restore_import(struct cli *cli, struct err *err)
+{
+    bool json = cli->options.json;
+
+    cli->options.arguments[0] = cli->options.import;
+    cli->options.json = false; /* only the order has a result */
+    int failed = run_config_import(cli, err);
+    cli->options.json = json;
+    return failed;
+}
+
+/* The backups from before a restore lead to the present only as long as the archive has all of both histories. */
+static void restore_warn_of_finish(struct cli *cli)
+{
+    AUTO(status) status = { 0 };
+    bool kept = false;
+
+    (void)status_ask(cli, &status, cli->hint, NULL);
+    cli->hint[0] = '\0';
+    EACH (node, status.change.nodes)
+        kept = kept || node->keeps_old_data;
+    if (kept && strcmp(status.drill.proved, status.change.since) < 0)
+        say(SAY_WARNING, "without the old data, only backups and the archive lead back. No drill has proved them since "
+                         "the restore: take a new backup, and run \"rmctl restore --drill\"");
+}
+
+/* *ret_skips: another node is the primary. */
+static int restore_check_primary(struct cli *cli, bool *ret_skips, struct err *err)
+{
+    AUTO(status) status = { 0 };
+
+    int failed = status_ask(cli, &status, cli->hint, err);
+    *ret_skips = !failed && status.primary.node_id != cli->settings.node_id;
+    if (*ret_skips)
+        say(SAY_NOTICE, "this node is not the primary: nothing is done");
     return failed;
 }
 
@@ -131,15 +181,21 @@ static int restore_add_wish(const struct options *options, json_t *arguments, st
 static int change_order(struct cli *cli, enum change_kind kind, int64_t *ret_number, struct err *err)
 {
     const struct options *options = &cli->options;
-    const char *step = options->to ? "open" : options->commit ? "commit" : options->cancel ? "cancel" : "finish";
+    const char *step = options->to || options->drill ? "open"
+                       : options->commit             ? "commit"
+                       : options->cancel             ? "cancel"
+                                                     : "finish";
     json_t *result = NULL;
     json_t *arguments =
         json_pack("{s:s, s:s, s:s, s:b, s:s*}", "step", step, "without", or_empty(options->without), "bindir",
                   or_empty(options->new_bindir), "dry_run", options->dry_run, "confirm", options->code);
 
     int failed = arguments ? 0 : err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
-    if (!failed && options->to)
-        failed = (kind == CHANGE_UPGRADE ? upgrade_add_wish : restore_add_wish)(options, arguments, err);
+    if (!failed && (options->to || options->drill))
+        failed =
+            kind == CHANGE_UPGRADE ? upgrade_add_wish(options, arguments, err) : restore_add_wish(cli, arguments, err);
+    if (!failed && options->accept_incomplete)
+        (void)json_object_set_new(arguments, "accept_incomplete", json_true());
     if (failed) {
         json_decref(arguments);
         return failed;
@@ -153,7 +209,8 @@ static int change_order(struct cli *cli, enum change_kind kind, int64_t *ret_num
     else if (*ret_number == 0)
         say(SAY_NOTICE, "there is no old data");
     if (result_has(result, "confirm"))
-        say(SAY_HINT, "to confirm, run: rmctl restore --commit%s%s --confirm=%s", options->without ? " --without=" : "",
+        say(SAY_HINT, "to confirm, run: rmctl restore --commit%s%s%s --confirm=%s",
+            options->accept_incomplete ? " --accept-incomplete" : "", options->without ? " --without=" : "",
             or_empty(options->without), result_text(result, "confirm"));
     json_decref(result);
     return 0;
@@ -163,12 +220,19 @@ static int change_run(struct cli *cli, enum change_kind kind, struct err *err)
 {
     const struct options *options = &cli->options;
     int64_t number = 0;
+    bool skips = false;
 
     int failed = change_check_options(cli, err);
     if (!failed)
         failed = cli_load_settings(cli, err);
-    if (failed)
+    if (!failed && options->if_primary)
+        failed = restore_check_primary(cli, &skips, err);
+    if (!failed && options->import)
+        failed = restore_import(cli, err);
+    if (failed || skips)
         return failed;
+    if (options->finish && kind == CHANGE_RESTORE)
+        restore_warn_of_finish(cli);
     if (options->look)
         return change_look(cli, kind, err);
     if (!(options->given & STEPS))

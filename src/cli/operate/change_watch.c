@@ -51,6 +51,15 @@ static void watch_show_node(struct watch *watch, size_t index, const struct stat
     say(SAY_INFO, "%s: %s", node->node_name, node->doing);
 }
 
+/* What a copy lacks is the error of the command. */
+static void watch_show_note(const char *note)
+{
+    bool warns = strncmp(note, CHANGE_WARNING, strlen(CHANGE_WARNING)) == 0;
+
+    if (strncmp(note, CHANGE_INCOMPLETE, strlen(CHANGE_INCOMPLETE)) != 0)
+        say(warns ? SAY_WARNING : SAY_NOTICE, "%s", note + (warns ? strlen(CHANGE_WARNING) : 0));
+}
+
 /* --commit repeats no note, as far as it can tell: a restore may get more at the end of the phase "making". */
 static void watch_show_notes(struct watch *watch, const struct status_change *change)
 {
@@ -62,7 +71,7 @@ static void watch_show_notes(struct watch *watch, const struct status_change *ch
     if (options->commit && !watch->noted && (watch->kind == CHANGE_UPGRADE || change->is_held || change->is_making))
         watch->note_count = change->notes.count;
     for (size_t i = watch->note_count; i < change->notes.count; i++)
-        say(SAY_NOTICE, "%s", change->notes.at[i]);
+        watch_show_note(change->notes.at[i]);
     watch->note_count = change->notes.count;
     duration_text(change->pause_ms, time, sizeof time);
     if (change->has_pause_ms && !watch->noted && !options->commit)
@@ -224,6 +233,12 @@ static int watch_say_end(struct cli *cli, const struct watch *watch, const struc
     }
     if (change->refusals.count > 0 && !options->cancel)
         return watch_say_refusals(cli, watch, change, err);
+    if (change->incomplete[0] && !options->cancel &&
+        (change->drill || strcmp(change->error, change->incomplete) == 0)) {
+        (void)text_print(cli->hint, sizeof cli->hint, "%s; the cluster has its data as before", change->text);
+        return err_set(err, ERR_REFUSED, "on %s: %s", status_member_by_id(status, change->maker)->node_name,
+                       change->incomplete);
+    }
     if (change->error[0] && !options->cancel) {
         EACH (node, change->nodes)
             if (node->error[0] && !strstr(change->error, node->node_name))

@@ -111,7 +111,9 @@ static void import_tell(const struct cli *cli, const json_t *result)
         say(SAY_NOTICE, "the file is valid, and an import would make these changes");
     else
         say(SAY_NOTICE, "the cluster has the settings of the file");
-    if (parameters && result_true(result, "applied"))
+    if (parameters && result_true(result, "applied") && cli->options.import)
+        say(SAY_HINT, "do not restart PostgreSQL, even if status asks for it: the restore does that");
+    else if (parameters && result_true(result, "applied"))
         say(SAY_HINT, "if a parameter needs a restart, \"rmctl status\" says so: then run \"rmctl restart --all\"");
 }
 

@@ -392,6 +392,15 @@ static void print_module(const struct status *status, const struct page *page)
         page_put(page, PAGE_PLAIN, "Fence module: ", "%s", text);
 }
 
+static void print_drill(const struct status *status, const struct page *page)
+{
+    char took[48];
+
+    duration_text(status->drill.duration_ms, took, sizeof took);
+    if (status->drill.has_proved)
+        page_put(page, PAGE_PLAIN, "Restore last proved: ", "%.19s UTC, by a drill of %s", status->drill.proved, took);
+}
+
 /* Only while the members differ, or the format is not the newest. --verbose always shows the versions. */
 static void print_upgrade(const struct status *status, const struct page *page)
 {
@@ -435,6 +444,7 @@ void status_text(const struct status *status, bool verbose, const struct page *p
         print_candidates(status, page);
         print_silence(&status->silence, page);
         print_module(status, page);
+        print_drill(status, page);
         print_upgrade(status, page);
         if (status->keys.has_weakness)
             page_put(page, PAGE_PLAIN, "Keys: ", "%s", status->keys.weakness);

@@ -26,12 +26,24 @@ static void archive_repair_propose(struct request *request, const struct cluster
     (void)request_propose(request, &command);
 }
 
-/* Whether a member's problem names these options, and the history of the primary as its files have it. */
+/* The history of the primary, as its file has it. */
+static json_t *archive_repair_history(const struct report *primary)
+{
+    char history[HISTORY_MAX * 48] = "";
+    size_t used = 0;
+
+    for (uint32_t i = 0; primary && i < primary->history.count; i++) {
+        const struct history_row *row = &primary->history.rows[i];
+        used += text_print(history + used, sizeof history - used, "%" PRIu32 "\t%" PRIX64 "/%" PRIX64 "\trepaired\n",
+                           row->timeline.no, row->end.at >> 32, row->end.at & UINT32_MAX);
+    }
+    return json_string(history);
+}
+
+/* Whether a member's problem names these options. `whole`: the history lacks none of its older rows. */
 static void archive_repair_check_advice(struct request *request, const struct cluster *cluster, const char *advice)
 {
     const struct report *primary = request_report(request, cluster->primary.node_id);
-    char history[HISTORY_MAX * 48] = "";
-    size_t used = 0;
     bool named = false;
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
@@ -39,12 +51,10 @@ static void archive_repair_check_advice(struct request *request, const struct cl
         for (uint32_t j = 0; report && j < report->problems.count; j++)
             named = named || strstr(report->problems.list[j].text, advice);
     }
-    for (uint32_t i = 0; primary && i < primary->history.count; i++) {
-        const struct history_row *row = &primary->history.rows[i];
-        used += text_print(history + used, sizeof history - used, "%" PRIu32 "\t%" PRIX64 "/%" PRIX64 "\trepaired\n",
-                           row->timeline.no, row->end.at >> 32, row->end.at & UINT32_MAX);
-    }
-    request_answer(request, json_pack("{s:b, s:s}", "named", named, "history", history));
+    request_answer(request,
+                   json_pack("{s:b, s:o, s:I, s:b}", "named", named, "history", archive_repair_history(primary),
+                             "timeline", (json_int_t)(primary ? primary->timeline.no : 0), "whole",
+                             primary && primary->history.count < HISTORY_MAX));
 }
 
 static void archive_repair_step(struct request *request)

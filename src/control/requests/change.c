@@ -26,7 +26,7 @@ struct change_request {
     bool dry_run, hold, force, update_extensions;
     char target[TEXT_SIZE], node_name[NAME_SIZE], backup[TEXT_SIZE];
     int32_t timeline;
-    bool from_delayed;
+    bool from_delayed, drill, amcheck, accept_incomplete, name_backup;
     struct command command; /* kind 0: not made yet */
 };
 
@@ -56,6 +56,10 @@ static const struct argument restore_arguments[] = {
     { ARGUMENT(change_request, backup, TEXT) },
     { ARGUMENT(change_request, timeline, NUMBER) },
     { ARGUMENT(change_request, confirm, TEXT) },
+    { ARGUMENT(change_request, accept_incomplete, FLAG) },
+    { ARGUMENT(change_request, drill, FLAG) },
+    { ARGUMENT(change_request, amcheck, FLAG) },
+    { ARGUMENT(change_request, name_backup, FLAG) },
     { .name = NULL },
 };
 
@@ -153,13 +157,26 @@ static bool change_read_wish(struct request *request, const struct status_facts 
                        task->node_name);
         return false;
     }
-    bool again = change_is_open(&cluster->change) && !named;
+    const struct member *maker = cluster_member(cluster, cluster->change.maker);
+    const struct sight sight = status_sight(facts);
+    bool again = cluster->change.phase == PHASE_HELD && !named;
     if (named || again || facts->settings->node_kind == NODE_DATA)
         wanted->maker = named ? named->node_id : again ? cluster->change.maker : facts->settings->node_id;
-    wish->from_delayed = task->from_delayed || (again && cluster->change.wish.from_delayed && !task->backup[0]);
+    (void)text_copy(wish->backup, sizeof wish->backup, task->backup);
+    if (task->drill) {
+        wanted->maker = named ? named->node_id : change_choose_driller(&sight, facts->settings->node_id);
+        wish->drill = true;
+        wish->amcheck = task->amcheck;
+        if (cluster->format < 4)
+            request_refuse(request, ERR_REFUSED, "\"rmctl status\" shows what the upgrade waits for",
+                           "a drill needs format 4, and the cluster still has format %" PRIu32, cluster->format);
+        return request->open;
+    }
+    /* A source that has failed is not kept. The maker knows of which backup its copy is. */
+    wish->from_delayed = task->from_delayed || (again && cluster->change.wish.from_delayed && !task->backup[0] &&
+                                                maker && maker->part.work != PART_FAILED);
     wish->timeline.no = (uint32_t)task->timeline;
-    (void)text_copy(wish->backup, sizeof wish->backup,
-                    again && !task->backup[0] ? cluster->change.wish.backup : task->backup);
+    wish->dry_run = task->dry_run && task->name_backup && cluster->format >= 4 && !change_is_open(&cluster->change);
     return change_read_target(request, facts, wish);
 }
 
@@ -172,6 +189,13 @@ static void change_tell_loss(struct request *request, const struct status_facts 
     char when[MOMENT_TEXT_SIZE];
     char span[48];
 
+    for (const char *line = change->notes; *line; line += strspn(line, "\n")) {
+        int length = (int)strcspn(line, "\n");
+        if (strncmp(line, CHANGE_INCOMPLETE, strlen(CHANGE_INCOMPLETE)) == 0 ||
+            strncmp(line, CHANGE_WARNING, strlen(CHANGE_WARNING)) == 0)
+            request_tell(request, "WARNING", "%.*s", length - (int)strcspn(line, " ") - 1, strchr(line, ' ') + 1);
+        line += length;
+    }
     if (kept_us != 0)
         request_tell(
             request, "WARNING",
@@ -197,8 +221,15 @@ static bool change_is_confirmed(struct request *request, const struct status_fac
 {
     const struct change_request *task = request->task;
     uint64_t sum = confirm_add(confirm_add(CONFIRM_BEGIN, change_cluster(request)->cluster_id), wanted->phase_at);
+    const char *shortfall = change_shortfall(&change_cluster(request)->change);
     char code[CONFIRM_SIZE];
 
+    if (shortfall && !task->accept_incomplete) {
+        request_refuse(request, ERR_REFUSED,
+                       "repair the archive and repeat --to. Or give that data up, with --commit --accept-incomplete",
+                       "%.*s", (int)strcspn(shortfall, "\n"), shortfall);
+        return false;
+    }
     for (uint32_t i = 0; i < wanted->without_count; i++)
         sum = confirm_add(sum, (uint64_t)wanted->without[i]);
     confirm_text(sum, code);
@@ -225,15 +256,21 @@ static bool change_is_of_kind(struct request *request, const struct command_chan
     const struct change *change = &change_cluster(request)->change;
     const char *other = change_kind_name(change->wish.kind);
     enum change_kind last = change_cluster(request)->generation.wish.kind;
+    const struct change_request *task = request->task;
+    bool tries = change_is_open(change) && change_only_tries(change_cluster(request), &change->wish);
 
     if (!change_is_open(change) && (wanted->step == CHANGE_GO || wanted->step == CHANGE_CANCEL))
         request_refuse(request, ERR_REFUSED,
                        change->phase == PHASE_COMMITTED ? "the last one is committed: only \"rmctl restore\" goes back"
                                                         : NULL,
                        "no %s is open", change_kind_name(wanted->wish.kind));
-    else if (change_is_open(change) && change->wish.kind != wanted->wish.kind)
+    else if (tries && (wanted->step == CHANGE_GO || (wanted->step == CHANGE_OPEN && (task->drill || task->dry_run))))
+        request_refuse(request, ERR_REFUSED, "\"rmctl restore\" shows it, and --cancel calls it off", "%s is running",
+                       change->wish.drill ? "a restore drill" : "the dry run of a restore");
+    else if (change_is_open(change) && change->wish.kind != wanted->wish.kind &&
+             (!tries || wanted->step == CHANGE_CANCEL))
         request_refuse(request, ERR_REFUSED, NULL, "the %s is still open: 'rmctl %s' shows it", other, other);
-    else if (!change_is_open(change) && wanted->step == CHANGE_FINISH && last != wanted->wish.kind &&
+    else if ((!change_is_open(change) || tries) && wanted->step == CHANGE_FINISH && last != wanted->wish.kind &&
              change_keeps_old_data(change_cluster(request)))
         request_refuse(request, ERR_REFUSED, NULL,
                        "the last change was the %s: take a new backup, then 'rmctl %s --finish' removes all old data",
@@ -285,7 +322,7 @@ static bool change_is_logged(const struct cluster *cluster, const struct command
     switch (wanted->step) {
     case CHANGE_OPEN:
         return change->phase_at != wanted->phase_at && has->kind == wish->kind && has->major == wish->major &&
-               has->dry_run == wish->dry_run && has->target_us == wish->target_us &&
+               has->dry_run == wish->dry_run && has->drill == wish->drill && has->target_us == wish->target_us &&
                has->target_lsn.at == wish->target_lsn.at && strcmp(has->target_name, wish->target_name) == 0;
     case CHANGE_GO:
         return change->phase_at != wanted->phase_at && change->phase != PHASE_FETCHING;

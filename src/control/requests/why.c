@@ -7,6 +7,8 @@
 #include "control/request.h"
 
 #include "core/assess/outlook.h"
+#include "view/change.h"
+#include "view/json_put.h"
 #include "view/status_json.h"
 
 /* Events that tell how a node became the primary, and how a server went on in its place. */
@@ -15,7 +17,8 @@ static bool why_is_about_primary(const struct record *record)
     static const enum record_kind events[] = {
         RECORD_CLUSTER_CREATED,  RECORD_FENCE,           RECORD_HOST_OFF,   RECORD_ACCEPT_LOSS,
         RECORD_WRITE_OFF,        RECORD_ELECT,           RECORD_BEGIN_ANEW, RECORD_STANDBY_SWITCHOVER,
-        RECORD_FAILOVER_PROMOTE, RECORD_STANDBY_PROMOTE, RECORD_RESTART,
+        RECORD_FAILOVER_PROMOTE, RECORD_STANDBY_PROMOTE, RECORD_RESTART,    RECORD_RESTORE,
+        RECORD_UPGRADE,
     };
 
     for (size_t i = 0; i < ARRAY_LEN(events); i++)
@@ -24,16 +27,32 @@ static bool why_is_about_primary(const struct record *record)
     return false;
 }
 
+/* Other events of an upgrade or a restore have not made the primary. */
+static bool why_is_commit(const struct cluster *cluster, const struct record *record)
+{
+    const struct generation *generation = &cluster->generation;
+
+    return generation->branch_count > 0 &&
+           record->wall_us == generation->branches[generation->branch_count - 1].ended_us;
+}
+
 /* The events of the newest token, oldest first. */
 static json_t *why_changes(const struct cluster *cluster)
 {
     struct records records = records_since(cluster, 0);
     json_t *list = json_array();
+    char text[NOTE_SIZE];
 
     for (const struct record *record; (record = records_take_newest(&records));) {
         if (!token_is(record->token, cluster->token) || !why_is_about_primary(record))
             continue;
-        (void)json_array_insert_new(list, 0, status_record_json(record));
+        bool changes = record->kind == RECORD_RESTORE || record->kind == RECORD_UPGRADE;
+        if (changes && !why_is_commit(cluster, record))
+            continue;
+        json_t *row = status_record_json(record);
+        if (changes)
+            json_put_text(row, "text", overview_generation_text(cluster, text));
+        (void)json_array_insert_new(list, 0, row);
     }
     return list;
 }

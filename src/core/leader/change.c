@@ -60,7 +60,8 @@ static bool gives_up_on_absent(struct leader_turn *turn)
     const struct cluster *cluster = turn->cluster;
     const struct change *change = &cluster->change;
     const struct member *maker = cluster_member(cluster, change->maker);
-    bool checks = change->phase == PHASE_CHECKING;
+    bool tries = change_only_tries(cluster, &change->wish);
+    bool checks = change->phase == PHASE_CHECKING || tries;
     bool builds = (change->phase == PHASE_MAKING || change->phase == PHASE_BUILDING) && change_find_unbuilt(cluster);
 
     if (!maker || !part_takes_part(&maker->part) || change_count_parts(cluster) != change->part_count)
@@ -71,7 +72,9 @@ static bool gives_up_on_absent(struct leader_turn *turn)
             checks ? part_takes_part(&member->part)
                    : builds && change_needs(cluster, member) && (member->part.work != PART_BUILT || member == maker);
         if (due && is_absent(turn, i, change->sealed ? ABSENT_SEALED_US : ABSENT_US))
-            return give_up(turn, member, "does not answer: start it, or leave it out with --without");
+            return give_up(turn, member,
+                           tries ? "does not answer: start it, or name another node by --on"
+                                 : "does not answer: start it, or leave it out with --without");
     }
     return false;
 }

@@ -17,7 +17,9 @@
 #define CHANGE_FINDINGS_SIZE 4096
 #define FINDING_REFUSES '!' /* the first letter of a finding */
 #define FINDING_WARNS '+'
-#define PAST_BRANCHES_MAX 8 /* earlier generations that are remembered */
+#define CHANGE_INCOMPLETE "Incomplete: " /* begins the first note of a copy that may lack commits up to its target */
+#define CHANGE_WARNING "Warning: "       /* begins a note that `restore --commit` repeats */
+#define PAST_BRANCHES_MAX 8              /* earlier generations that are remembered */
 
 enum change_kind { CHANGE_UPGRADE = 0, CHANGE_RESTORE = 1 };
 
@@ -43,6 +45,9 @@ struct change_wish {
     struct timeline timeline;    /* on this timeline; 0: as the branches say */
     bool from_delayed;           /* from the maker's own delayed server */
     char backup[TEXT_SIZE];      /* from this backup: a path on the maker's host, or a label; "": any that fits */
+
+    bool drill;   /* format 4: a restore that only proves the backup and the archive, and then removes its copy */
+    bool amcheck; /* it also runs pg_amcheck */
 };
 
 struct wal_point {
@@ -64,6 +69,7 @@ struct past_branch {
     uint64_t system_identifier;
     struct timeline timeline; /* of its last primary */
     int64_t ended_us;         /* wall clock; 0: this is the present generation */
+    struct lsn end;           /* format 4: its WAL goes at least so far; 0: not known */
 };
 
 struct generation {
@@ -113,6 +119,16 @@ struct change {
     char findings[CHANGE_FINDINGS_SIZE]; /* format 4, an upgrade: lines with all refusals, and all other notes */
 };
 
+/* Format 4: what the drills have shown. One that an operator calls off shows nothing. */
+struct drills {
+    int64_t ended_us;        /* wall clock, of the newest one; 0: there was none */
+    int32_t node_id;         /* where it ran */
+    char failure[TEXT_SIZE]; /* why it has failed; "": it has passed */
+    int64_t proved_us;       /* when the newest one ended that has passed; 0: none has */
+    int64_t took_us;
+    struct lsn reached;
+};
+
 /* What a member has done for the open change, or has to undo of an earlier one. */
 enum part_work {
     PART_NONE = 0,
@@ -146,6 +162,11 @@ struct part {
 static inline bool change_is_open(const struct change *change)
 {
     return change->phase != PHASE_NONE && change->phase < PHASE_COMMITTED;
+}
+
+static inline bool wish_is_drill(const struct change_wish *wish)
+{
+    return wish->kind == CHANGE_RESTORE && wish->drill && !wish->dry_run;
 }
 
 static inline bool part_takes_part(const struct part *part)

@@ -95,6 +95,7 @@ struct cluster {
     struct schedule schedule;
     struct generation generation; /* format 3 */
     struct change change;         /* format 3 */
+    struct drills drills;         /* format 4 */
     struct log_key log_key;       /* format 3 */
     struct trail trail;           /* format 3 */
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */

@@ -20,6 +20,10 @@ static void walk_wish(struct walk *walk, struct change_wish *wish)
     walk_timeline(walk, &wish->timeline);
     walk_bool(walk, &wish->from_delayed);
     walk_text(walk, wish->backup, sizeof wish->backup);
+    if (walk->format >= 4) {
+        walk_bool(walk, &wish->drill);
+        walk_bool(walk, &wish->amcheck);
+    }
 }
 
 static void walk_point(struct walk *walk, struct wal_point *point)
@@ -86,6 +90,8 @@ void walk_generation(struct walk *walk, struct generation *generation)
         walk_u64(walk, &generation->branches[i].system_identifier);
         walk_timeline(walk, &generation->branches[i].timeline);
         walk_i64(walk, &generation->branches[i].ended_us);
+        if (walk->format >= 4)
+            walk_lsn(walk, &generation->branches[i].end);
     }
 }
 

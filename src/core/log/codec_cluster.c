@@ -69,6 +69,16 @@ static int32_t former_primary_of_format_1(const struct record *record)
     return replaced && last ? (int32_t)strtol(last + 1, NULL, 10) : 0;
 }
 
+static void walk_drills(struct walk *walk, struct drills *drills)
+{
+    walk_i64(walk, &drills->ended_us);
+    walk_i32(walk, &drills->node_id);
+    walk_text(walk, drills->failure, sizeof drills->failure);
+    walk_i64(walk, &drills->proved_us);
+    walk_i64(walk, &drills->took_us);
+    walk_lsn(walk, &drills->reached);
+}
+
 static void walk_record(struct walk *walk, struct record *record)
 {
     walk_i64(walk, &record->wall_us);
@@ -169,6 +179,8 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     walk_u64(walk, &cluster->trail.count);
     for (uint64_t i = 0; i < cluster->trail.count && i < TRAIL_STAMPS_MAX; i++)
         walk_u64(walk, &cluster->trail.stamps[i]);
+    if (walk->format >= 4)
+        walk_drills(walk, &cluster->drills);
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)

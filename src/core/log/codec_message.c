@@ -317,6 +317,8 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_u64(walk, &report->compared);
     walk_u32(walk, &report->differing);
     walk_silence(walk, &report->silence);
+    walk_timeline(walk, &report->archived_on);
+    walk_lsn(walk, &report->archived);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

@@ -55,6 +55,26 @@ bool change_has_data_of(const struct cluster *cluster, const struct member *memb
            (cluster->change.sealed && (member->part.work == PART_BUILT || member->node_id == cluster->change.maker));
 }
 
+bool change_only_tries(const struct cluster *cluster, const struct change_wish *wish)
+{
+    return cluster->format >= 4 && wish->kind == CHANGE_RESTORE && (wish->drill || wish->dry_run);
+}
+
+bool change_gives_way(const struct cluster *cluster, const struct change_wish *wish)
+{
+    return change_is_open(&cluster->change) && change_only_tries(cluster, &cluster->change.wish) && !wish->dry_run &&
+           !wish->drill;
+}
+
+const char *change_shortfall(const struct change *change)
+{
+    size_t length = sizeof CHANGE_INCOMPLETE - 1;
+
+    return change->wish.kind == CHANGE_RESTORE && memcmp(change->notes, CHANGE_INCOMPLETE, length) == 0
+               ? change->notes + length
+               : NULL;
+}
+
 bool change_is_held(const struct cluster *cluster)
 {
     const struct change *change = &cluster->change;

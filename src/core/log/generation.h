@@ -15,6 +15,12 @@ const struct member *change_find_unbuilt(const struct cluster *cluster);
 uint32_t change_count_parts(const struct cluster *cluster);
 /* A change has taken this member's data directory out of service, until the member reports the end of a task. */
 bool change_has_data_of(const struct cluster *cluster, const struct member *member);
+/* A drill, or the dry run of a restore. Only the maker takes part, and it ends with FETCH. */
+bool change_only_tries(const struct cluster *cluster, const struct change_wish *wish);
+/* This order calls such a change off: nobody has to wait for a drill. */
+bool change_gives_way(const struct cluster *cluster, const struct change_wish *wish);
+/* What the restored copy lacks, or may lack, up to the end of that line. NULL: nothing. */
+const char *change_shortfall(const struct change *change);
 /* The change waits for `--commit`. */
 bool change_is_held(const struct cluster *cluster);
 /* The open switchover only stops the primary, for SEAL. */

@@ -96,6 +96,8 @@ void rules_change_record(struct cluster *cluster, const struct command *command,
 /* Calls the change off, if one is open. After giving up, a restore that has its copy is only held again. */
 void rules_change_cancel(struct cluster *cluster, const struct command *command, const char *why);
 void rules_change_give_up(struct cluster *cluster, const struct command *command, const char *why);
+/* Notes the result, if the open change is a drill. failure: NULL if it has passed, by this PART. */
+void rules_change_judge_drill(struct cluster *cluster, const struct command *command, const char *failure);
 /* This FENCE, ELECT or CALL_OFF may have ended the stop of the primary that a change has asked for. */
 void rules_change_disturb(struct cluster *cluster, const struct command *command, const char *why);
 /* rules_generation.c */

@@ -44,8 +44,30 @@ void rules_change_cancel(struct cluster *cluster, const struct command *command,
         return;
     (void)text_copy(cluster->change.failure, sizeof cluster->change.failure, why);
     rules_change_end(cluster, PHASE_CANCELED);
-    if (!cluster->change.wish.dry_run)
+    if (!cluster->change.wish.dry_run && !wish_is_drill(&cluster->change.wish))
         rules_change_record(cluster, command, false, "is called off", why);
+}
+
+void rules_change_judge_drill(struct cluster *cluster, const struct command *command, const char *failure)
+{
+    const struct change *change = &cluster->change;
+    struct drills *drills = &cluster->drills;
+
+    if (!wish_is_drill(&change->wish))
+        return;
+    drills->ended_us = command->wall_us;
+    drills->node_id = change->maker;
+    (void)text_copy(drills->failure, sizeof drills->failure, !failure ? "" : failure[0] ? failure : "no reason");
+    rules_record(cluster, command, change->maker, RECORD_RESTORE_DRILL, "the restore drill has %s%s",
+                 failure ? "failed: " : "passed", drills->failure);
+    rules_last_record(cluster)->successful = !failure;
+    if (failure)
+        return;
+    drills->proved_us = command->wall_us;
+    drills->took_us = command->wall_us > change->since_us && change->since_us >= 0 /* they are of two hosts */
+                          ? command->wall_us - change->since_us
+                          : 0;
+    drills->reached = command->part.result.made.base.lsn;
 }
 
 /* A restore has taken hours to fetch its copy, so it keeps that, and waits for the operator again. */
@@ -56,6 +78,7 @@ void rules_change_give_up(struct cluster *cluster, const struct command *command
 
     if (change->wish.kind == CHANGE_UPGRADE || change->phase_at == change->at || !maker ||
         !part_takes_part(&maker->part)) {
+        rules_change_judge_drill(cluster, command, why);
         rules_change_cancel(cluster, command, why);
         return;
     }
@@ -102,6 +125,9 @@ static enum apply_result change_check_parts(struct cluster *cluster, char *reaso
     if (!maker || !part_takes_part(&maker->part))
         return rules_refuse(reason, "%s makes the new data, so it has to take part",
                             rules_node(cluster, cluster->change.maker).text);
+    cluster->change.part_count = change_count_parts(cluster);
+    if (change_only_tries(cluster, &cluster->change.wish))
+        return APPLY_OK;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
         needed += change_needs(cluster, member);
@@ -113,7 +139,6 @@ static enum apply_result change_check_parts(struct cluster *cluster, char *reaso
         return rules_refuse(reason,
                             "too few standbys would take part for durability = strict: begin again with more of "
                             "them, or run 'rmctl config set durability quorum'");
-    cluster->change.part_count = change_count_parts(cluster);
     return APPLY_OK;
 }
 
@@ -129,7 +154,8 @@ static enum apply_result change_open(struct cluster *cluster, const struct comma
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         struct member *member = &cluster->members[i];
         member->part.failure[0] = '\0';
-        if (member->kind != NODE_DATA || !member->registered || change_is_without(wanted, member->node_id))
+        if (member->kind != NODE_DATA || !member->registered || change_is_without(wanted, member->node_id) ||
+            (change_only_tries(cluster, &wanted->wish) && member->node_id != wanted->maker))
             continue;
         if (member->being_removed || part_is_behind(&member->part) || member->part.work == PART_UNDO)
             return rules_refuse(
@@ -143,7 +169,7 @@ static enum apply_result change_open(struct cluster *cluster, const struct comma
                                        .token = upgrade ? cluster->token : (struct token){ 0 },
                                        .since_us = command->wall_us };
     rules_change_enter(cluster, upgrade ? PHASE_CHECKING : PHASE_FETCHING);
-    if (!wanted->wish.dry_run)
+    if (!wanted->wish.dry_run && !wish_is_drill(&wanted->wish))
         rules_change_record(cluster, command, true, "is prepared", "");
     return change_check_parts(cluster, reason);
 }
@@ -155,7 +181,7 @@ static enum apply_result change_retarget(struct cluster *cluster, const struct c
     const char *name = change_kind_name(change->wish.kind);
 
     if (change->phase != PHASE_HELD || wanted->wish.kind != CHANGE_RESTORE || wanted->maker != change->maker ||
-        !maker || !part_takes_part(&maker->part))
+        change_only_tries(cluster, &wanted->wish) || !maker || !part_takes_part(&maker->part))
         return rules_refuse(reason, "%s %s is open: 'rmctl %s' shows it, and 'rmctl %s --cancel' calls it off",
                             change->wish.kind == CHANGE_UPGRADE ? "an" : "a", name, name, name);
     maker->part.work = PART_ASKED;
@@ -208,6 +234,8 @@ enum apply_result rules_change(struct cluster *cluster, const struct command *co
         return rules_refuse(reason, "the %s has gone on meanwhile", change_kind_name(change->wish.kind));
     switch (wanted->step) {
     case CHANGE_OPEN:
+        if (change_gives_way(cluster, &wanted->wish))
+            rules_change_cancel(cluster, command, "an operator has begun other work");
         return change_is_open(change) ? change_retarget(cluster, wanted, reason)
                                       : change_open(cluster, command, reason);
     case CHANGE_GO:

@@ -28,6 +28,8 @@ static void commit_generation(struct cluster *cluster, const struct command *com
         memmove(generation->branches, generation->branches + 1,
                 --generation->branch_count * sizeof generation->branches[0]);
     generation->branches[generation->branch_count] = generation_branch(cluster);
+    if (cluster->format >= 4 && change->seal.timeline.no == generation_branch(cluster).timeline.no)
+        generation->branches[generation->branch_count].end = change->seal.lsn;
     generation->branches[generation->branch_count++].ended_us = command->wall_us;
     generation->no++;
     generation->change_at = change->at;
@@ -131,7 +133,7 @@ enum apply_result rules_generation_finish(struct cluster *cluster, const struct 
 {
     bool kept = false;
 
-    if (change_is_open(&cluster->change))
+    if (change_is_open(&cluster->change) && !change_only_tries(cluster, &cluster->change.wish))
         return rules_refuse(reason, "the %s is not committed: --cancel removes what it has made",
                             change_kind_name(cluster->change.wish.kind));
     for (uint32_t i = 0; i < cluster->member_count; i++) {

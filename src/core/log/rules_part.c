@@ -110,6 +110,9 @@ static enum apply_result part_of_change(struct cluster *cluster, const struct co
     } else if (part->failed) {
         part_explain(member, text);
         rules_change_give_up(cluster, command, text);
+    } else if (change_only_tries(cluster, &change->wish)) {
+        rules_change_judge_drill(cluster, command, NULL);
+        rules_change_end(cluster, PHASE_REHEARSED);
     } else if (part->task == WORK_FETCH) {
         rules_change_enter(cluster, PHASE_HELD);
     } else if (part->task == WORK_MAKE || !change_find_unbuilt(cluster)) {

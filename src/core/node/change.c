@@ -39,6 +39,25 @@ static int32_t find_source(const struct node_turn *turn)
     return cluster->primary.node_id;
 }
 
+/* What a restore to the end of the WAL must reach: all that was archived, and all that a node still has. */
+static struct past_branch find_present_branch(const struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    struct past_branch branch = generation_branch(turn->cluster);
+
+    if (view->work.archived.timeline.no == branch.timeline.no)
+        branch.end = view->work.archived.lsn;
+    if (view->pg.system_identifier == branch.system_identifier && view->pg.timeline.no == branch.timeline.no)
+        branch.end = lsn_max(branch.end, view->pg.end);
+    for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
+        const struct report *report = view->reports[i];
+        if (report && report->system_identifier == branch.system_identifier &&
+            report->timeline.no == branch.timeline.no)
+            branch.end = lsn_max(branch.end, report->end);
+    }
+    return branch;
+}
+
 static void order_fill(const struct node_turn *turn, struct work_key key, struct work_order *order)
 {
     const struct cluster *cluster = turn->cluster;
@@ -64,7 +83,11 @@ static void order_fill(const struct node_turn *turn, struct work_key key, struct
         .branch_count = generation->branch_count + 1,
     };
     memcpy(order->branches, generation->branches, sizeof generation->branches);
-    order->branches[generation->branch_count] = generation_branch(cluster);
+    order->branches[generation->branch_count] = find_present_branch(turn);
+    /* Format 3 has noted the end of the last generation only there. */
+    if (generation->branch_count > 0 &&
+        generation->branches[generation->branch_count - 1].timeline.no == generation->seal.timeline.no)
+        order->branches[generation->branch_count - 1].end = generation->seal.lsn;
     if (!cluster_fenced(cluster))
         (void)text_copy(order->primary, sizeof order->primary,
                         cluster_member(cluster, cluster->primary.node_id)->conninfo);
@@ -349,4 +372,28 @@ void node_observe_seal(struct node_view *view, const struct cluster *cluster)
 
     if ((late || cluster->change.sealed) && seal->lsn.at != 0 && (replayed || mute))
         view->work.at_seal = late ? cluster->generation.change_at : cluster->change.at;
+}
+
+static void take_mark(struct wal_point *furthest, struct timeline timeline, struct lsn at)
+{
+    if (timeline.no == furthest->timeline.no)
+        furthest->lsn = lsn_max(furthest->lsn, at);
+}
+
+/* A node saves its own mark only now and then. So each member remembers the furthest one, a witness too. */
+void node_observe_marks(struct node_view *view, const struct cluster *cluster)
+{
+    struct wal_point *furthest = &view->work.archived;
+    const struct timeline present = generation_branch(cluster).timeline;
+
+    if (furthest->timeline.no != present.no)
+        *furthest = (struct wal_point){ .timeline = present };
+    take_mark(furthest, view->pg.wal.archive.mark.timeline, view->pg.wal.archive.mark.wal);
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = view->reports[i];
+        if (!report)
+            continue;
+        take_mark(furthest, report->wal.archive.timeline, report->wal.archive.wal);
+        take_mark(furthest, report->archived_on, report->archived);
+    }
 }

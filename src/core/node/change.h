@@ -22,6 +22,8 @@ struct work_memory {
     char failure[TEXT_SIZE]; /* and the newest error of one that is repeated */
     uint64_t at_seal;        /* the server has replayed all WAL of the generation that this change ends */
     uint64_t left;           /* or it never will */
+
+    struct wal_point archived; /* the furthest archive mark of the present timeline, of any member */
 };
 
 /* raftmgrd leaves the data directory alone, and does not even look at it. */

@@ -69,5 +69,6 @@ void node_observe_work_plan(struct node_view *view, const struct cluster *cluste
 void node_observe_work(struct node_view *view, const struct cluster *cluster, const struct work_result *result,
                        int64_t now_us);
 void node_observe_seal(struct node_view *view, const struct cluster *cluster);
+void node_observe_marks(struct node_view *view, const struct cluster *cluster);
 
 #endif

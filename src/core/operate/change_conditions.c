@@ -1,6 +1,8 @@
 /* change_conditions.c - see change_conditions.h. */
 #include "core/operate/change_conditions.h"
 
+#include "core/log/generation.h"
+
 #define VERSION_NUMBERS_A_MAJOR 10000
 
 static enum change_obstacle judge_for_upgrade(const struct cluster *cluster, const struct change_wish *wish,
@@ -24,6 +26,9 @@ static enum change_obstacle judge_member(const struct sight *sight, const struct
     if (opens && member->node_id == wanted->maker && wanted->wish.from_delayed &&
         member->replication.apply_delay_ms == 0)
         return CHANGE_NODE_NOT_DELAYED;
+    if (opens && wish_is_drill(&wanted->wish) && member->node_id == sight->cluster->primary.node_id &&
+        (!report || report->pg_state != PG_PRIMARY || cluster_fenced(sight->cluster)))
+        return CHANGE_NODE_NO_PRIMARY;
     if (member->kind != NODE_DATA || !member->registered || change_is_without(wanted, member->node_id) ||
         (!opens && !part_takes_part(&member->part)))
         return CHANGE_MAY_BEGIN;
@@ -49,4 +54,23 @@ enum change_obstacle change_find_obstacle(const struct sight *sight, const struc
             return obstacle;
     }
     return CHANGE_MAY_BEGIN;
+}
+
+int32_t change_choose_driller(const struct sight *sight, int32_t asked_on)
+{
+    const struct cluster *cluster = sight->cluster;
+    int32_t chosen = cluster->primary.node_id;
+    unsigned best = 0;
+
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
+        const struct report *report = sight_recent(sight, member);
+        if (!report || report->pg_state != PG_STANDBY || member->node_id == cluster->primary.node_id ||
+            !member->registered || member->being_removed || change_has_data_of(cluster, member) ||
+            reinit_is_open(&member->reinit))
+            continue;
+        unsigned rank = member->node_id == asked_on ? 3 : cluster_requires(cluster, member) ? 1 : 2;
+        chosen = rank > best ? member->node_id : chosen;
+        best = rank > best ? rank : best;
+    }
+    return chosen;
 }

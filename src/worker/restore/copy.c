@@ -40,3 +40,14 @@ int copy_withdraw(struct restore *restore, struct err *err)
     restore->copy.parcel = 0;
     return failed;
 }
+
+int copy_stop(struct restore *restore, struct err *err)
+{
+    char answer[TEXT_SIZE];
+
+    if (candidate_runs(&restore->places)) {
+        AUTO_CONNECTION session = session_of_candidate(restore, NULL, NULL);
+        (void)session_ask(session, "SET statement_timeout = 0; CHECKPOINT", answer);
+    }
+    return candidate_stop(restore->work, &restore->places, err);
+}

@@ -57,7 +57,7 @@ static int delayed_list(struct restore *restore, struct err *err)
     if (!wish->from_delayed)
         return -ERR_NOT_FOUND;
     AUTO_CONNECTION session = delayed_connect(work, err);
-    int failed = session ? delayed_pause(work, session, err) : -ERR_DB_CONN;
+    int failed = !session ? -ERR_DB_CONN : wish->dry_run ? 0 : delayed_pause(work, session, err);
     AUTO_ROWS rows = failed ? NULL : client_query(session, REPLAYED_SQL, 0, NULL, "the delayed standby refused", err);
     if (!rows || control_read(work->config.data_directory, &control, err) < 0)
         return -(int)(err->code = ERR_REFUSED);

@@ -1,20 +1,19 @@
 /*
  * fetch.c - WORK_FETCH: chooses the branch of history that has the target, and the newest backup that leads there.
  *
- * No list of backups says where a restore point is. So for a name, earlier backups and branches are tried in turn.
+ * No list of backups says where a restore point is. So for a name, earlier backups and branches are tried in turn. An
+ * earlier backup also stands in for a damaged one, but not in a drill.
  */
+#include <fcntl.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "core/history.h"
 #include "pg/connections/programs.h"
-#include "worker/restore/parts.h"
+#include "worker/restore/recovery.h"
 
 #define COPIES_MAX 6 /* of backups, in one search */
-#define MARK_SQL "SELECT pg_logical_emit_message(true, 'raftmgr', 'restore')"
-#define SWITCH_SQL "SELECT pg_switch_wal() WHERE NOT pg_is_in_recovery()"
 
 struct search {
     struct restore *restore;
@@ -24,20 +23,6 @@ struct search {
     bool blind;     /* the backups may be of another system, so their timelines say nothing */
     struct err why; /* the best reason so far why the target was not reached */
 };
-
-/* PostgreSQL stops at a time only when it meets a later commit. The node's own WAL serves if the switch is refused. */
-static struct lsn fetch_mark_present(const struct work *work)
-{
-    AUTO_CONNECTION primary = work->order.primary[0] ? session_of_role(work, work->order.primary, NULL) : NULL;
-    char text[TEXT_SIZE];
-    struct lsn mark = source_read_lsn(session_ask(primary, MARK_SQL, text));
-
-    if (mark.at != 0 && !session_ask(primary, SWITCH_SQL, text)[0]) {
-        AUTO_CONNECTION superuser = session_of_superuser(work, NULL, NULL);
-        (void)session_ask(superuser, SWITCH_SQL, text);
-    }
-    return mark;
-}
 
 static const struct past_branch *fetch_present_branch(const struct work_order *order)
 {
@@ -60,24 +45,25 @@ static int fetch_choose_timeline(struct search *search, struct wal_point from, s
 {
     struct restore *restore = search->restore;
     struct copy *copy = &restore->copy;
-    struct history history;
-    bool reserved;
 
     fetch_find_own_wal(restore);
     copy->follows = restore->work->order.wish.timeline;
     if (copy->follows.no == 0 && search->branch)
         copy->follows = search->branch->timeline;
+    restore->guesses = copy->follows.no == 0;
     if (from.timeline.no == 0)
         return 0;
-    if (copy->follows.no == 0)
-        (void)supply_newest(restore, from.timeline, &copy->follows);
+    if (restore->guesses)
+        (void)branches_newest(restore, from.timeline, &copy->follows);
     int failed = from.timeline.no > copy->follows.no ? -ERR_STALE
-                                                     : supply_history(restore, copy->follows, &history, &reserved, err);
+                                                     : branches_read(restore, copy->follows, &restore->descent, err);
     if (failed == -ERR_NOT_FOUND && from.timeline.no == copy->follows.no)
         copy->follows.no = 0; /* it began before the archive */
     if (failed == -ERR_NOT_FOUND)
         return copy->follows.no == 0 || copy->stage == COPY_NONE ? 0 : -(int)(err->code = ERR_REFUSED);
-    return failed || history_contains(&history, copy->follows, from.timeline, from.lsn) ? failed : -ERR_STALE;
+    if (failed || branches_contain(&restore->descent, from))
+        return failed;
+    return restore->guesses ? branches_refuse(restore, from, err) : -ERR_STALE;
 }
 
 static bool fetch_may_lead_to_target(const struct search *search, const struct backup *backup)
@@ -99,16 +85,26 @@ static int fetch_replay(struct search *search, struct wal_point from, struct err
     struct timeline real;
 
     copy->stage = COPY_UNPACKED;
+    copy->wish = order->wish;
+    restore->shortfall[0] = '\0';
     int failed = fetch_choose_timeline(search, from, err);
+    if (!failed && restore->guesses)
+        failed = branches_check_single(restore, err);
+    if (failed)
+        return failed;
     bool is_present = search->branch && search->branch == fetch_present_branch(order) &&
                       (order->wish.timeline.no == 0 || order->wish.timeline.no == search->branch->timeline.no);
-    if (!failed && is_present && search->present.at == 0)
-        search->present = fetch_mark_present(restore->work);
+    if (order->wish.drill && !is_present)
+        return err_set(err, ERR_REFUSED, "%.100s is not of the cluster's present data: take a new backup",
+                       copy->backup.name);
+    if (is_present && search->present.at == 0)
+        search->present = reach_mark_present(restore->work, !copy->own_data.text[0]);
     restore->present = is_present ? search->present : (struct lsn){ 0 };
-    copy->wish = order->wish;
+    copy->timeline_seen = branches_newest(restore, restore->descent.timeline, &real);
     copy->until_us = order->wish.target_kind == TARGET_TIME ? order->wish.target_us : 0;
+    failed = places_configure(restore->work, &restore->places, err);
     if (!failed)
-        failed = places_configure(restore->work, &restore->places, err);
+        failed = branches_save(restore, err);
     if (!failed)
         failed = copy_save(restore, COPY_UNPACKED, err);
     if (!failed)
@@ -117,7 +113,7 @@ static int fetch_replay(struct search *search, struct wal_point from, struct err
         return failed;
     if (restore->work->result.last_commit_us != 0)
         copy->until_us = restore->work->result.last_commit_us;
-    copy->timeline_seen = supply_newest(restore, copy->follows.no ? copy->follows : copy->base.timeline, &real);
+    reach_judge_system(restore);
     return copy_save(restore, COPY_AT_TARGET, err);
 }
 
@@ -128,7 +124,7 @@ static int fetch_go_on(struct search *search, const struct copy *earlier, struct
     const struct change_wish *wish = &restore->work->order.wish;
     struct control control;
 
-    if (earlier->stage == COPY_NONE || strcmp(earlier->wish.backup, wish->backup) != 0 ||
+    if (earlier->stage == COPY_NONE || earlier->segment_bytes == 0 || strcmp(earlier->wish.backup, wish->backup) != 0 ||
         earlier->wish.from_delayed != wish->from_delayed || !fetch_may_lead_to_target(search, &earlier->backup) ||
         (wish->target_kind == TARGET_TIME && (earlier->until_us == 0 || wish->target_us < earlier->until_us)))
         return -ERR_STALE;
@@ -144,6 +140,13 @@ static int fetch_go_on(struct search *search, const struct copy *earlier, struct
     if (supply_knows_archive(&archive))
         restore->copy.archive = archive;
     failed = fetch_replay(search, (struct wal_point){ control.minimum_timeline, control.minimum }, err);
+    /* A later backup may begin behind the hole. */
+    for (size_t i = 0; i < restore->backup_count && !failed && restore->shortfall[0]; i++) {
+        const struct backup *other = &restore->backups[i];
+        if (other->ended_us > earlier->backup.ended_us && fetch_may_lead_to_target(search, other) &&
+            (other->begin.lsn.at == 0 || other->begin.lsn.at > restore->copy.base.lsn.at))
+            return -ERR_STALE;
+    }
     return failed == -ERR_NOT_FOUND && wish->target_kind == TARGET_NAME ? -ERR_STALE : failed;
 }
 
@@ -181,16 +184,31 @@ static bool fetch_find_system(struct search *search, uint64_t system)
     return serves;
 }
 
+/* ERR_STALE: the search goes on. */
+static int fetch_pass_over(struct search *search, struct backup *backup, struct err *err)
+{
+    struct work *work = search->restore->work;
+
+    backup->unusable = true;
+    (void)err_wrap(err, "backup '%.80s' cannot be used", path_name(backup->name));
+    if (work->order.wish.drill || search->restore->backup_count == 1)
+        return -(int)err->code;
+    work_note(work, CHANGE_WARNING "%s", err->text);
+    if (search->why.code == ERR_OK)
+        search->why = *err;
+    return -ERR_STALE;
+}
+
 static int fetch_try(struct search *search, struct backup *backup, struct err *err)
 {
     struct restore *restore = search->restore;
     const struct source *source = restore->source;
     struct copy *copy = &restore->copy;
 
-    if (!fetch_may_lead_to_target(search, backup))
+    if (backup->unusable || !fetch_may_lead_to_target(search, backup))
         return -ERR_STALE;
     int failed = source->describe ? source->describe(restore, backup, err) : 0;
-    *copy = (struct copy){ .backup = *backup, .archive = copy->archive };
+    *copy = (struct copy){ .backup = *backup, .wish = restore->work->order.wish, .archive = copy->archive };
     if (source->name_archive)
         (void)text_print(copy->source, sizeof copy->source, "%s's backup ", source->name);
     if (!failed && !fetch_may_lead_to_target(search, backup))
@@ -200,7 +218,19 @@ static int fetch_try(struct search *search, struct backup *backup, struct err *e
     if (failed)
         return failed;
     search->copies++;
+    if (backup->has_bad_pages && copy->wish.drill)
+        return err_set(err, ERR_BACKUP, "%s has met pages with wrong checksums in backup %s", source->name,
+                       backup->name);
+    if (backup->has_bad_pages)
+        work_note(restore->work, CHANGE_WARNING "%s has met pages with wrong checksums in backup %s.", source->name,
+                  backup->name);
+    if (copy->wish.dry_run) {
+        work_note(restore->work, "The restore would begin with %s%s.", copy->source, backup->name);
+        return 0;
+    }
     failed = fetch_unpack(restore, err);
+    if (failed == -ERR_COMMAND || failed == -ERR_BACKUP || failed == -ERR_CORRUPT)
+        return fetch_pass_over(search, backup, err);
     if (failed)
         return failed;
     struct search own = *search;
@@ -284,6 +314,12 @@ static int fetch_search(struct restore *restore, const struct copy *earlier, str
         return err_set(err, ERR_REFUSED,
                        "all backups are from before the last upgrade or restore, and cannot reach the target: name an "
                        "earlier time, or a newer backup by --backup");
+    if (order->wish.drill && !supply_knows_archive(&restore->copy.archive))
+        return err_set(err, ERR_REFUSED,
+                       "no way to the WAL archive is known here: set restore_command in raftmgr.conf");
+    /* The archiver has its time while the backup is unpacked. */
+    if (order->wish.drill && (search.present = reach_mark_present(restore->work, true)).at == 0)
+        return err_set(err, ERR_REFUSED, "the primary takes no commit from this node: see \"rmctl status\"");
     int failed = fetch_go_on(&search, earlier, err);
     if (failed == -ERR_NOT_FOUND)
         search.why = *err;
@@ -300,6 +336,39 @@ static int fetch_search(struct restore *restore, const struct copy *earlier, str
     return failed == -ERR_STALE || failed == -ERR_NOT_FOUND ? fetch_refuse(&search, err) : failed;
 }
 
+/* A further target is looked for where the last one was found. */
+static void fetch_inherit_backup(struct restore *restore)
+{
+    struct change_wish *wish = &restore->work->order.wish;
+
+    if (!wish->backup[0] && !wish->from_delayed &&
+        file_read_start(AT_FDCWD, copy_scratch(restore, "named").text, wish->backup, sizeof wish->backup) > 0)
+        work_note(restore->work, "The last --backup goes on: %s. --cancel forgets it.", wish->backup);
+}
+
+static int fetch_end(struct restore *restore, struct err *err)
+{
+    const struct change_wish *wish = &restore->work->order.wish;
+
+    if (wish->dry_run)
+        return 0;
+    notes_write(restore);
+    return wish->drill
+               ? drill_check(restore, err)
+               : file_replace(copy_scratch(restore, "named").text, wish->backup, strlen(wish->backup), 0600, err);
+}
+
+/* It would follow the archive for ever. And the running server needs the room more. */
+static void fetch_give_up(struct restore *restore)
+{
+    if (source_check_full(&restore->places, NULL) == 0) {
+        (void)candidate_stop(restore->work, &restore->places, NULL);
+        return;
+    }
+    (void)places_clear(restore->work, &restore->places, NULL);
+    (void)copy_save(restore, COPY_NONE, NULL);
+}
+
 int restore_fetch(struct work *work, struct err *err)
 {
     static struct restore restore;
@@ -311,6 +380,8 @@ int restore_fetch(struct work *work, struct err *err)
     /* If this task fails, the copy must not be committed in place of the one that was asked for. */
     if (!failed && has_copy && restore.copy.stage > COPY_UNPACKED)
         failed = copy_save(&restore, COPY_UNPACKED, err);
+    if (has_copy)
+        fetch_inherit_backup(&restore);
     earlier = restore.copy;
     restore.copy = (struct copy){ 0 };
     supply_learn(&restore, &work->config);
@@ -323,8 +394,8 @@ int restore_fetch(struct work *work, struct err *err)
     if (!failed)
         failed = fetch_search(&restore, &earlier, err);
     if (!failed)
-        notes_write(&restore);
-    else if (restore.copy.stage != COPY_NONE)
-        (void)candidate_stop(work, &restore.places, NULL); /* it would follow the archive for ever */
+        failed = fetch_end(&restore, err);
+    if (failed && restore.copy.stage != COPY_NONE)
+        fetch_give_up(&restore);
     return failed;
 }

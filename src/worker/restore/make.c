@@ -12,7 +12,7 @@
 #include "base/file.h"
 #include "base/rand.h"
 #include "worker/parcel.h"
-#include "worker/restore/parts.h"
+#include "worker/restore/recovery.h"
 
 #define OWN_NAMES_MAX 256
 
@@ -86,13 +86,8 @@ static int make_cut(const struct restore *restore, uint64_t segment_bytes, struc
 static int make_stop(struct restore *restore, struct err *err)
 {
     struct control control;
-    char answer[TEXT_SIZE];
 
-    if (candidate_runs(&restore->places)) {
-        AUTO_CONNECTION session = session_of_candidate(restore, NULL, NULL);
-        (void)session_ask(session, "SET statement_timeout = 0; CHECKPOINT", answer);
-    }
-    int failed = candidate_stop(restore->work, &restore->places, err);
+    int failed = copy_stop(restore, err);
     if (!failed)
         failed = control_read(restore->places.data.text, &control, err);
     if (!failed && (control_was_primary(&control) || control.minimum.at > restore->copy.base.lsn.at))

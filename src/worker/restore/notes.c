@@ -1,11 +1,11 @@
 /* notes.c - what the operator should know about the candidate before committing it. */
 #include "base/clock.h"
+#include "base/text.h"
 #include "pg/actions/own_slots.h"
 #include "pg/connections/programs.h"
-#include "worker/restore/parts.h"
+#include "worker/restore/recovery.h"
 
 #define DATABASES_MAX 5
-#define BEYOND_SEGMENTS 8
 #define ARCHIVER_US (3 * SECOND_US)
 /* The locks of a transaction that was open at the target belong to the startup process. */
 #define LOCKS "FROM pg_locks WHERE locktype = 'relation' AND mode = 'AccessExclusiveLock'"
@@ -63,15 +63,12 @@ static void notes_check_superuser(struct work *work, PGconn *candidate)
 static void notes_check_archive(const struct restore *restore)
 {
     const struct copy *copy = &restore->copy;
-    struct history history = { 0 };
     struct lsn end = { copy->base.lsn.at - copy->base.lsn.at % copy->segment_bytes };
     char name[WAL_NAME_SIZE];
 
-    if (end.at <= copy->backup.begin.lsn.at ||
-        history_read(restore->places.data.text, copy->base.timeline, &history, NULL) < 0)
+    if (end.at <= copy->backup.begin.lsn.at)
         return;
-    wal_name(history_timeline_at(&history, copy->base.timeline, end), (struct lsn){ end.at - 1 }, copy->segment_bytes,
-             name);
+    branches_name_segment(restore, (struct lsn){ end.at - 1 }, name);
     if (!supply_is_archived(restore, name, ARCHIVER_US))
         work_note(restore->work,
                   "No archive that this node can read has segment %s, which the copy has used. Take a "
@@ -79,26 +76,14 @@ static void notes_check_archive(const struct restore *restore)
                   name);
 }
 
-/* Recovery takes a missing segment for the end. */
-static void notes_check_end(const struct restore *restore)
+/* It goes before all others, where the cluster looks for it. */
+static void notes_put_shortfall(struct restore *restore)
 {
-    const struct copy *copy = &restore->copy;
-    bool goes_on = copy->follows.no > copy->base.timeline.no;
-    char name[WAL_NAME_SIZE];
+    struct work_result *result = &restore->work->result;
+    char others[sizeof result->notes];
 
-    if (copy->wish.target_kind != TARGET_LATEST || restore->present.at != 0)
-        return;
-    for (uint64_t i = 1; i <= BEYOND_SEGMENTS && !goes_on; i++) {
-        wal_name(copy->base.timeline, (struct lsn){ copy->base.lsn.at + i * copy->segment_bytes }, copy->segment_bytes,
-                 name);
-        goes_on = supply_is_archived(restore, name, 0);
-    }
-    wal_name(copy->base.timeline, copy->base.lsn, copy->segment_bytes, name);
-    if (goes_on)
-        work_note(restore->work,
-                  "The archive has later WAL or a later timeline, which the copy does not reach: the WAL "
-                  "breaks off at segment %s.",
-                  name);
+    (void)text_copy(others, sizeof others, result->notes);
+    (void)text_print(result->notes, sizeof result->notes, CHANGE_INCOMPLETE "%s\n%s", restore->shortfall, others);
 }
 
 void notes_write(struct restore *restore)
@@ -106,15 +91,23 @@ void notes_write(struct restore *restore)
     struct work *work = restore->work;
     const struct copy *copy = &restore->copy;
     AUTO_CONNECTION session = session_of_candidate(restore, NULL, NULL);
+    struct err err = { 0 };
     char text[TEXT_SIZE];
 
+    if (restore->shortfall[0])
+        notes_put_shortfall(restore);
     work_note(work, "The copy comes from %s%s, and stands at " LSN_FORMAT " on timeline %" PRIu32 ".", copy->source,
               copy->backup.name, LSN_PARTS(copy->base.lsn), copy->base.timeline.no);
     clock_wall_text(work->result.last_commit_us, text, sizeof text);
     if (work->result.last_commit_us)
         work_note(work, "Its last commit is of %s.", text);
-    if (!session)
+    if (!copy->verified)
+        work_note(work, "The backup has no manifest, so its files are not verified.");
+    if (!session || work->order.wish.drill)
         return;
+    if (inspect_databases(restore, &err) < 0)
+        work_note(work, CHANGE_WARNING "%s", err.text);
+    inspect_prepared(restore, session);
     notes_name_locks(restore, session);
     notes_name_readers(work);
     if (session_ask(session, "SELECT string_agg(subname, ', ') FROM pg_subscription", text)[0])
@@ -124,7 +117,6 @@ void notes_write(struct restore *restore)
                         "other tools cannot restore an earlier one to a later time.");
     notes_check_superuser(work, session);
     notes_check_archive(restore);
-    notes_check_end(restore);
     unsigned major = programs_major(work->config.data_directory);
     if (major != 0 && major != restore->places.major)
         work_note(work,

@@ -2,7 +2,8 @@
  * parts.h - what the files of a restore share.
  *
  * fetch.c chooses a backup of a source, and replay.c recovers it. The candidate gets all its WAL through supply.c, so
- * screen.c sees each record before the server does. make.c ends that WAL at the target.
+ * screen.c sees each record before the server does. reach.c says whether the copy is whole. make.c ends its WAL at the
+ * target.
  */
 #ifndef RAFTMGR_WORKER_RESTORE_PARTS_H
 #define RAFTMGR_WORKER_RESTORE_PARTS_H
@@ -15,6 +16,8 @@
 #include "worker/candidate.h"
 
 #define LISTED_MAX 1024 /* of a source; of more, the newest count */
+#define TIMELINES_MAX 10000
+#define PREPARED_BYTES 136 /* of the state of a prepared transaction: its header, and the beginning of its name */
 #define SECOND_US INT64_C(1000000)
 #define LSN_PARTS(lsn) (uint32_t)((lsn).at >> 32), (uint32_t)(lsn).at
 #define LSN_FORMAT "%" PRIX32 "/%" PRIX32
@@ -29,6 +32,8 @@ struct backup {
     int64_t ended_us; /* no earlier time can be restored from it */
     int64_t begun_us; /* its WAL has each commit after this time */
     uint64_t bytes;
+    bool has_bad_pages; /* its tool has met wrong checksums */
+    bool unusable;      /* this task has tried it */
 };
 
 enum copy_stage { COPY_NONE, COPY_UNPACKED, COPY_AT_TARGET, COPY_CUT };
@@ -49,6 +54,14 @@ struct copy {
     uint64_t segment_bytes;
     struct timeline timeline_seen;
     uint64_t parcel;
+    bool verified; /* by its manifest, or by its tool */
+};
+
+/* A timeline with all its ancestors, oldest first. */
+struct descent {
+    struct timeline timeline;
+    size_t count;
+    struct history_row rows[TIMELINES_MAX];
 };
 
 struct restore {
@@ -56,10 +69,15 @@ struct restore {
     struct places places;
     struct copy copy;
     const struct source *source;
-    struct words program; /* of the source, with the options that all its commands get */
+    char program[CONNINFO_SIZE];    /* of the source, for a shell: with the options that all its commands get */
+    char newest_wal[WAL_NAME_SIZE]; /* that the source has, if it says so */
     size_t backup_count;
     struct backup backups[LISTED_MAX];
-    struct lsn present; /* the primary has committed something behind this position; 0: it has not */
+    struct lsn present;            /* the primary has committed something behind this position; 0: it has not */
+    struct descent descent;        /* that the copy follows */
+    bool guesses;                  /* neither the log nor the operator has named that timeline */
+    bool serves;                   /* this process is the candidate's restore_command */
+    char shortfall[2 * TEXT_SIZE]; /* what the copy lacks, or may lack; "": nothing */
 };
 
 struct source {
@@ -85,10 +103,14 @@ void source_add(struct restore *restore, const struct backup *backup);
 int source_unpack(struct restore *restore, struct err *err);
 /* Runs a program with the server's environment. output: NULL for one that copies, with progress. */
 int source_run(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err);
+/* The same for one whose messages are its result. */
+int source_run_check(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err);
 /* Adds words up to a NULL. */
 int source_add_words(struct words *words, const char *const *more, struct err *err);
-/* The words as a command for restore_command, with `rest` behind them as it is. Size CONNINFO_SIZE. */
-void source_join_words(const struct words *words, const char *rest, char *ret);
+/* The words as a command for a shell, with `rest` behind them as it is. "": it does not fit. */
+void source_join_words(const struct words *words, const char *rest, char *ret, size_t size);
+/* So much may be written to this directory. */
+uint64_t source_room(const char *directory);
 /* ERR_NO_SPACE unless a copy of this size fits beside the node's data. */
 int source_check_room(const struct work *work, const struct places *places, uint64_t bytes, struct err *err);
 /* ERR_NO_SPACE if the candidate must stop growing, so that the running server can go on. */
@@ -103,6 +125,9 @@ struct lsn source_read_lsn(const char *text);
 int plain_read_control(const char *directory, struct backup *backup, struct err *err);
 /* pgbackrest.c: a command of pgBackRest becomes one that serves the candidate. */
 void pgbackrest_adapt_archive(struct archive_reader *archive);
+/* verify.c: ERR_BACKUP unless the unpacked backup is as this manifest says. Sets copy.verified. */
+int verify_backup(struct restore *restore, const char *manifest, struct err *err);
+uint64_t verify_measure(const char *manifest);
 
 /* -- copy.c -- */
 
@@ -113,33 +138,33 @@ struct path copy_scratch(const struct restore *restore, const char *name);
 /* Ends the offer of the parcel, before the candidate changes. */
 int copy_withdraw(struct restore *restore, struct err *err);
 
-/* -- supply.c -- */
+/* A restartpoint, and a shutdown. */
+int copy_stop(struct restore *restore, struct err *err);
 
+/* -- answer.c, supply.c -- */
+
+struct answer {
+    enum answer_kind { ANSWER_WHOLE, ANSWER_ABSENT, ANSWER_FAILED, ANSWER_FOREIGN } kind;
+    char said[TEXT_SIZE];  /* unless it is whole: the words of the archive's command */
+    uint32_t record_bytes; /* supply_ask(): of the record at the position; 0: there is none */
+};
+
+bool answer_copy(const char *from, const char *to);
+/* A server keeps old segments under the names of later ones. A file that is being written may be short. */
+struct answer answer_check_file(const struct restore *restore, const char *name, const char *path);
+/* `to` is there afterwards if it is whole. `as`: the name under which the archive may have it. */
+struct answer answer_fetch(const struct restore *restore, const char *name, const char *as, const char *to);
 bool supply_knows_archive(const struct archive_reader *archive);
 /* Takes the ways to the archive from this configuration, unless some are known. */
 void supply_learn(struct restore *restore, const struct pg_config *config);
-/* ERR_NOT_FOUND: neither the archive nor this node has it. */
-int supply_history(const struct restore *restore, struct timeline timeline, struct history *ret, bool *ret_reserved,
-                   struct err *err);
-/* The newest timeline that follows `from` in the archive without a gap. ret_real: the newest that has had a primary. */
-struct timeline supply_newest(const struct restore *restore, struct timeline from, struct timeline *ret_real);
-/* Asks the archive alone, for at most so long. False also if no way to it is known. */
+/* From the archive, this node or the backup. ret_answer: of the archive; may be NULL. */
+bool supply_file(const struct restore *restore, const char *name, const char *to, struct answer *ret_answer);
+/* Asks the archive alone. at: a position in that segment, or 0. */
+struct answer supply_ask(const struct restore *restore, const char *name, struct lsn at);
+/* The same, for at most so long. False also if no way to it is known. */
 bool supply_is_archived(const struct restore *restore, const char *name, int64_t patience_us);
-
-/* -- screen.c -- */
-
-/* Keeps the segment in this file from leading the candidate into a tablespace of the running server. */
-int screen_segment(struct restore *restore, const char *name, const char *path, struct err *err);
-/* Where screen_segment() has ended the WAL for a target's time; 0: nowhere. */
-struct lsn screen_read_end(const struct restore *restore);
-/* Removes the links that were made for records behind the base. True: a record in the base's segment was changed. */
-bool screen_settle(const struct restore *restore, bool remove);
-
-/* -- replay.c, notes.c -- */
-
-/* Brings the candidate to the target. ERR_STALE: it is beyond it. ERR_NOT_FOUND: its WAL ends before it. */
-int replay_to_target(struct restore *restore, struct err *err);
-void notes_write(struct restore *restore);
+/* The names of the archive's files, as far as it shows them. */
+void supply_list(const struct restore *restore, void (*take)(void *ctx, const char *name), void *ctx);
 
 /* -- session.c: each returns NULL with the error -- */
 

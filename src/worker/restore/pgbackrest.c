@@ -2,7 +2,7 @@
  * pgbackrest.c - backups of pgBackRest. Program, configuration and stanza come from a command that the node has anyway.
  *
  * Its configuration may name links and tablespaces for a restore in place, and a spool that the running server uses.
- * The command line overrides all of these.
+ * The command line overrides all of these. What that command does to get its environment is kept, for the shell.
  */
 #include <jansson.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 
 #define INFO_BYTES_MAX (64U << 20)
 /* It finds the archive by the control file of that directory. */
-#define ARCHIVE_GET "--pg1-path=\"$PWD\" --no-archive-async --log-level-console=warn archive-get %f \"%p\""
+#define ARCHIVE_GET " --pg1-path=\"$RAFTMGR_DATA\" --no-archive-async --log-level-console=warn archive-get %f \"%p\""
 
 static void pgbackrest_release(json_t **json)
 {
@@ -33,34 +33,134 @@ static bool pgbackrest_is_common(const char *word)
            strncmp(word, "--stanza", 8) == 0 || strncmp(word, "--repo", 6) == 0;
 }
 
-/* Variables that the command sets for pgBackRest are kept, as arguments of env. */
-static bool pgbackrest_take_command(struct words *program, const char *command)
+#define BLANKS " \t"
+#define OPERATORS ";&|"
+
+/* The length of the word at the beginning of a command, with its quotes. Operators are words of their own. */
+static size_t pgbackrest_measure_word(const char *at)
+{
+    size_t length = strspn(at, OPERATORS);
+    char closer = '\0';
+
+    if (length > 0)
+        return length;
+    for (; at[length] && (closer || !strchr(BLANKS OPERATORS, at[length])); length++) {
+        const char *here = at + length;
+        if (here[1] && ((here[0] == '\\' && closer != '\'') || (here[0] == '>' && here[1] == '&')))
+            length++;
+        else if (closer)
+            closer = (char)(here[0] == closer ? '\0' : closer);
+        else if (strchr("'\"`", here[0]) || (here[0] == '$' && here[1] == '('))
+            closer = (char)(here[0] == '$' ? ')' : here[0]);
+    }
+    return length;
+}
+
+static const char *pgbackrest_skip_word(const char *at)
+{
+    at += pgbackrest_measure_word(at);
+    return at + strspn(at, BLANKS);
+}
+
+static struct path pgbackrest_word(const char *at)
+{
+    return path_of("%.*s", (int)pgbackrest_measure_word(at), at);
+}
+
+static struct path pgbackrest_unquote(const char *at)
 {
     struct words words = { .count = 0 };
-    size_t at = 0;
 
-    (void)words_split(&words, command, NULL);
-    while (at < words.count && strcmp(path_name(words.items[at]), "pgbackrest") != 0)
-        at++;
-    if (at == words.count)
-        return false;
-    for (size_t i = 0; i < at; i++)
-        if (strncmp(words.items[i], "PGBACKREST_", 11) == 0)
-            (void)source_add_words(program, (const char *[]){ "env", words.items[i], NULL }, NULL);
-    (void)words_add(program, words.items[at], NULL);
-    for (at++; at < words.count && !strchr(";&|", words.items[at][0]); at++) {
-        if (!pgbackrest_is_common(words.items[at]))
-            continue;
-        (void)words_add(program, words.items[at], NULL);
-        if (!strchr(words.items[at], '=') && strncmp(words.items[at], "--no-", 5) != 0 && at + 1 < words.count)
-            (void)words_add(program, words.items[++at], NULL);
+    (void)words_split(&words, pgbackrest_word(at).text, NULL);
+    return path_of("%s", words.count > 0 ? words.items[0] : "");
+}
+
+static bool pgbackrest_is_one_of(const char *at, const char *words)
+{
+    return strstr(words, path_of(" %s ", path_name(pgbackrest_word(at).text)).text) != NULL;
+}
+
+/* A file of variables may have the program's name too. NULL: the command does not run pgBackRest. */
+static const char *pgbackrest_find_program(const char *command)
+{
+    for (const char *at = command + strspn(command, BLANKS); *at; at = pgbackrest_skip_word(at)) {
+        const struct path word = pgbackrest_unquote(at);
+        const struct path next = pgbackrest_unquote(pgbackrest_skip_word(at));
+        if (strcmp(path_name(word.text), "pgbackrest") == 0 && !strchr(word.text, '=') &&
+            (next.text[0] == '-' || pgbackrest_is_one_of(next.text, " archive-get archive-push restore ")))
+            return at;
     }
+    return NULL;
+}
+
+static void pgbackrest_append(char *text, const char *from, const char *to)
+{
+    (void)text_append(text, CONNINFO_SIZE, path_of("%.*s", (int)(to - from), from).text);
+}
+
+/*
+ * What precedes the program, as far as it makes the environment. Other commands are about one file of WAL, and a time
+ * limit or a lock for that would not fit a whole backup.
+ */
+static void pgbackrest_take_environment(char *text, const char *command, const char *program)
+{
+    const char *first = command + strspn(command, BLANKS);
+
+    for (const char *at = first; at < program; at = pgbackrest_skip_word(at)) {
+        if (at == first && pgbackrest_is_one_of(at, " if then else do { ( ! "))
+            first = pgbackrest_skip_word(at);
+        if (!strchr(OPERATORS, *at))
+            continue;
+        bool sets = pgbackrest_is_one_of(first, " . source export set cd eval umask ") ||
+                    strchr(pgbackrest_word(first).text, '=');
+        if (sets && !memchr(first, '%', (size_t)(at - first))) {
+            pgbackrest_append(text, first, at);
+            (void)text_append(text, CONNINFO_SIZE, *at == '&' ? "&& " : "; ");
+        }
+        first = pgbackrest_skip_word(at);
+    }
+    bool wraps = true;
+    for (const char *at = first; at < program; at = pgbackrest_skip_word(at)) {
+        wraps = wraps && !pgbackrest_is_one_of(at, " timeout flock ") && !strchr(pgbackrest_word(at).text, '%');
+        if (wraps || strncmp(at, "PGBACKREST_", strlen("PGBACKREST_")) == 0)
+            pgbackrest_append(text, at, pgbackrest_skip_word(at));
+    }
+}
+
+/* Adds the program and its common options, as they are written. Returns where its arguments end. */
+static const char *pgbackrest_take_options(char *text, const char *program)
+{
+    const char *at = pgbackrest_skip_word(program);
+    bool is_value = false;
+
+    (void)text_append(text, CONNINFO_SIZE, pgbackrest_word(program).text);
+    for (; *at && !strchr(OPERATORS ")", *at); at = pgbackrest_skip_word(at)) {
+        const struct path word = pgbackrest_unquote(at);
+        bool takes = is_value || pgbackrest_is_common(word.text);
+        if (takes)
+            (void)text_append(text, CONNINFO_SIZE, path_of(" %s", pgbackrest_word(at).text).text);
+        is_value = takes && !is_value && !strchr(word.text, '=') && strncmp(word.text, "--no-", 5) != 0;
+    }
+    return at;
+}
+
+/* Size CONNINFO_SIZE. */
+static bool pgbackrest_take_command(char *ret_program, const char *command)
+{
+    const char *program = pgbackrest_find_program(command);
+
+    if (!program)
+        return false;
+    ret_program[0] = '\0';
+    pgbackrest_take_environment(ret_program, command, program);
+    (void)pgbackrest_take_options(ret_program, program);
     return true;
 }
 
 static int pgbackrest_begin(const struct restore *restore, struct words *ret, const char *const *more, struct err *err)
 {
-    int failed = source_add_words(ret, restore->program.items, err);
+    const struct path script = path_of("%s \"$@\"", restore->program);
+    int failed = source_add_words(ret, (const char *[]){ "sh", "-c", script.text, "pgbackrest", NULL }, err);
 
     return failed ? failed : source_add_words(ret, more, err);
 }
@@ -101,6 +201,7 @@ static void pgbackrest_add(struct restore *restore, const json_t *stanza, const 
         .end = source_read_lsn(pgbackrest_text(pgbackrest_get(item, "lsn", "stop"))),
         .ended_us = json_integer_value(pgbackrest_get(item, "timestamp", "stop")) * SECOND_US,
         .bytes = (uint64_t)json_integer_value(pgbackrest_get(item, "info", "size")),
+        .has_bad_pages = json_is_true(json_object_get(item, "error")),
     };
     const json_t *systems = json_object_get(stanza, "db");
 
@@ -135,14 +236,13 @@ static const json_t *pgbackrest_find_stanza(const struct work_order *order, cons
 /* A node whose configuration was lost with its data has no such command. pgBackRest's own configuration may do. */
 static int pgbackrest_list(struct restore *restore, struct err *err)
 {
-    struct words *program = &restore->program;
+    char *program = restore->program;
     bool named = pgbackrest_take_command(program, restore->copy.archive.restore_command) ||
                  pgbackrest_take_command(program, restore->work->config.clone.command) ||
                  pgbackrest_take_command(program, restore->copy.archive.archive_command);
-    bool has_stanza = false;
 
     if (!named)
-        (void)words_add(program, "pgbackrest", NULL);
+        (void)text_copy(program, CONNINFO_SIZE, "pgbackrest");
     AUTO_JSON info = pgbackrest_ask(restore, NULL, err);
     const json_t *stanza = pgbackrest_find_stanza(&restore->work->order, info);
     if (!stanza && !named)
@@ -157,11 +257,16 @@ static int pgbackrest_list(struct restore *restore, struct err *err)
         return err_set(err, ERR_REFUSED, "pgBackRest has no backup in stanza '%s' (%.100s): name one by --backup PATH",
                        pgbackrest_text(json_object_get(stanza, "name")),
                        pgbackrest_text(pgbackrest_get(stanza, "status", "message")));
-    for (size_t i = 0; i < program->count; i++)
-        has_stanza = has_stanza || strncmp(program->items[i], "--stanza", 8) == 0;
-    return has_stanza
-               ? 0
-               : words_add(program, path_of("--stanza=%s", pgbackrest_text(json_object_get(stanza, "name"))).text, err);
+    const json_t *archives = json_object_get(stanza, "archive");
+    (void)text_copy(restore->newest_wal, sizeof restore->newest_wal,
+                    pgbackrest_text(json_object_get(json_array_get(archives, json_array_size(archives) - 1), "max")));
+    if (strstr(program, "--stanza"))
+        return 0;
+    struct words option = { .count = 0 };
+    int failed = words_add(&option, path_of("--stanza=%s", pgbackrest_text(json_object_get(stanza, "name"))).text, err);
+    (void)text_append(program, CONNINFO_SIZE, " ");
+    source_join_words(&option, "", program + strlen(program), CONNINFO_SIZE - strlen(program));
+    return failed;
 }
 
 /* A version that does not name the tablespaces puts them into the scratch folder, from where they are copied. */
@@ -201,6 +306,7 @@ static int pgbackrest_unpack(struct restore *restore, struct err *err)
                                     "--reset-db-exclude",
                                     "--reset-recovery-option",
                                     "--no-delta",
+                                    "--target-timeline=current", /* it would hold the backup against the highest one */
                                     "--log-level-console=warn",
                                     NULL };
     struct words words = { .count = 0 };
@@ -208,22 +314,31 @@ static int pgbackrest_unpack(struct restore *restore, struct err *err)
     int failed = pgbackrest_begin(restore, &words, options, err);
     if (!failed)
         failed = pgbackrest_map_tablespaces(restore, set.text, &words, err);
+    restore->copy.verified = true; /* it compares the checksum of each file */
     return failed ? failed : source_run(restore, words.items, NULL, err);
 }
 
 static void pgbackrest_name_archive(struct restore *restore)
 {
     if (!restore->copy.archive.restore_command[0])
-        source_join_words(&restore->program, ARCHIVE_GET, restore->copy.archive.restore_command);
+        (void)text_print(restore->copy.archive.restore_command, CONNINFO_SIZE, "%s%s", restore->program, ARCHIVE_GET);
 }
 
+/* Of a restore_command, only pgBackRest's own arguments change. */
 void pgbackrest_adapt_archive(struct archive_reader *archive)
 {
-    struct words program = { .count = 0 };
+    const char *program = pgbackrest_find_program(archive->restore_command);
+    const char *rest = "";
+    char text[CONNINFO_SIZE] = "";
 
-    if (pgbackrest_take_command(&program,
-                                archive->restore_command[0] ? archive->restore_command : archive->archive_command))
-        source_join_words(&program, ARCHIVE_GET, archive->restore_command);
+    if (program) {
+        pgbackrest_append(text, archive->restore_command, program);
+        rest = pgbackrest_take_options(text, program);
+    } else if (archive->restore_command[0] || !pgbackrest_take_command(text, archive->archive_command)) {
+        return;
+    }
+    if (text_append(text, sizeof text, ARCHIVE_GET " ") && text_append(text, sizeof text, rest))
+        (void)text_copy(archive->restore_command, sizeof archive->restore_command, text);
 }
 
 const struct source source_pgbackrest = { "pgBackRest", pgbackrest_list, NULL, pgbackrest_unpack,

@@ -17,10 +17,17 @@
 #define CONTROL_AT_TIME 24 /* of its last change. It is copied last, so that lies within the backup */
 #define SMALL_FILE_MAX 65536
 
+/* It gets the decompressor, the file, the room, the directory, and two files for what has gone wrong. */
+static const char extract_script[] =
+    "{ \"$1\" -dc <\"$2\" || echo >\"$5\"; } | { head -c \"$3\" && head -c 1 >\"$6\"; } |"
+    " { tar -xf - -C \"$4\" && cat >/dev/null; } && test ! -s \"$5\"";
+
 static const struct {
     const char *ending;
-    const char *option; /* of tar */
-} tars[] = { { ".tar", "--no-auto-compress" }, { ".tar.gz", "-z" }, { ".tar.lz4", "-Ilz4" }, { ".tar.zst", "-Izstd" } };
+    const char *option; /* of tar: "-I" and the decompressor */
+} tars[] = {
+    { ".tar", "--no-auto-compress" }, { ".tar.gz", "-Igzip" }, { ".tar.lz4", "-Ilz4" }, { ".tar.zst", "-Izstd" }
+};
 
 /* The tar file with this name in the backup; "": there is none. */
 static struct path plain_find_tar(const char *backup, const char *name, const char **ret_option)
@@ -135,7 +142,31 @@ static bool plain_is_backup(const char *path)
     return file_exists(path_of("%s/global/pg_control", path).text) || plain_find_tar(path, "base", &option).text[0];
 }
 
-/* One backup that cannot be read does not spoil the others of a folder. */
+/* One backup that cannot be read does not spoil the others. But if it is the newest, a drill has to fail. */
+static int plain_add_all(struct restore *restore, struct folder *folder, struct err *err)
+{
+    struct err newest = { 0 };
+    int64_t newest_us = 0;
+    struct stat found;
+
+    while (folder_next(folder)) {
+        const char *path = folder->path.text;
+        bool is_meant = plain_is_backup(path) || file_exists(path_of("%s/backup_label", path).text) ||
+                        file_exists(path_of("%s/backup_manifest", path).text);
+        if (!is_meant || plain_add(restore, path, err) == 0 || strstr(err->text, "is incremental") ||
+            stat(path, &found) < 0 || (found.st_mtime + 1) * SECOND_US <= newest_us)
+            continue;
+        newest_us = (found.st_mtime + 1) * SECOND_US;
+        (void)err_set(&newest, ERR_REFUSED, "backup '%.100s' cannot be used: %s", folder->name, err->text);
+    }
+    if (restore->backup_count == 0 || newest_us <= restore->backups[0].ended_us)
+        return 0;
+    if (restore->work->order.wish.drill)
+        return err_set(err, ERR_REFUSED, "%s", newest.text);
+    work_note(restore->work, CHANGE_WARNING "%s", newest.text);
+    return 0;
+}
+
 static int plain_list(struct restore *restore, struct err *err)
 {
     const char *wanted = restore->work->order.wish.backup;
@@ -152,14 +183,12 @@ static int plain_list(struct restore *restore, struct err *err)
                   "'%.100s' has no base backup: name what pg_basebackup has written, or a folder of such", wanted);
     if (plain_is_backup(path.text))
         (void)plain_add(restore, path.text, err);
-    else
-        while (folder_next(&folder))
-            if (plain_is_backup(folder.path.text))
-                (void)plain_add(restore, folder.path.text, err);
+    else if (plain_add_all(restore, &folder, err) < 0)
+        return -ERR_REFUSED;
     return restore->backup_count > 0 ? 0 : -(int)(err->code = ERR_REFUSED);
 }
 
-/* Of compressed files, this is too little. */
+/* Only a manifest says how large compressed files will be. */
 static int plain_measure(struct restore *restore, struct backup *backup, struct err *err)
 {
     const char *const argv[] = { "du", "-sLb", "--", backup->name, NULL };
@@ -168,7 +197,27 @@ static int plain_measure(struct restore *restore, struct backup *backup, struct 
     (void)err;
     if (source_run(restore, argv, &output, NULL) == 0)
         backup->bytes = strtoull((const char *)output.bytes, NULL, 10);
+    uint64_t listed = verify_measure(path_of("%s/backup_manifest", backup->name).text);
+    backup->bytes = listed > backup->bytes ? listed : backup->bytes;
     return 0;
+}
+
+/* The pipe lets no more through than there is room for. */
+static int plain_decompress(struct restore *restore, const char *tool, const char *tar, const char *to, struct err *err)
+{
+    const struct path room = path_of("%" PRIu64, source_room(to));
+    const struct path broken = copy_scratch(restore, "broken");
+    const struct path more = copy_scratch(restore, "more");
+    const char *const argv[] = { "sh",      "-c", extract_script, "tar",     tool, tar,
+                                 room.text, to,   broken.text,    more.text, NULL };
+    struct stat found;
+
+    (void)unlink(broken.text);
+    (void)unlink(more.text);
+    int failed = source_run(restore, argv, NULL, err);
+    if (stat(more.text, &found) == 0 && found.st_size > 0)
+        return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%.120s': make room there", to);
+    return failed;
 }
 
 static int plain_extract(struct restore *restore, const char *backup, const char *name, const char *to, struct err *err)
@@ -179,16 +228,20 @@ static int plain_extract(struct restore *restore, const char *backup, const char
 
     if (!tar.text[0])
         return err_set(err, ERR_BACKUP, "backup '%.100s' lacks the file %s.tar", backup, name);
-    return source_run(restore, argv, NULL, err);
+    return option[1] == 'I' ? plain_decompress(restore, option + 2, tar.text, to, err)
+                            : source_run(restore, argv, NULL, err);
 }
 
 static int plain_extract_all(struct restore *restore, const char *backup, struct err *err)
 {
     const char *data = restore->places.data.text;
+    const struct path manifest = path_of("%s/backup_manifest", backup);
     const char *option;
     AUTO(buf) map = { 0 };
 
     int failed = plain_extract(restore, backup, "base", data, err);
+    if (!failed && file_exists(manifest.text) && !answer_copy(manifest.text, path_of("%s/backup_manifest", data).text))
+        failed = err_set_errno(err, errno, "could not copy '%s'", manifest.text);
     if (!failed && plain_find_tar(backup, "pg_wal", &option).text[0])
         failed = plain_extract(restore, backup, "pg_wal", path_of("%s/pg_wal", data).text, err);
     if (failed || file_read_text(path_of("%s/tablespace_map", data).text, SETTINGS_BYTES_MAX, &map, NULL) < 0)

@@ -12,11 +12,12 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "pg/files/parameters.h"
-#include "worker/restore/parts.h"
+#include "worker/restore/recovery.h"
 
 #define LOOK_US 50000
-#define END_US (3 * SECOND_US)      /* without new WAL for so long, the archive has ended, */
-#define AWAITED_US (60 * SECOND_US) /* unless the primary is known to have more */
+#define END_US                                                                                                         \
+    (3 * SECOND_US) /* without new WAL for so long, it has ended, unless the primary is known to have more             \
+                     */
 #define STARTS_MAX 8
 
 #define STANDING_SQL                                                                                                   \
@@ -30,6 +31,7 @@ struct standing {
     int64_t commit_us; /* 0: none since the server's start */
     bool paused;
     bool starved;
+    bool ended; /* the WAL has, before any target */
     struct parameters parameters;
 };
 
@@ -89,7 +91,7 @@ static int replay_start(struct restore *restore, struct lsn goal, struct err *er
                            (const char *[]){ self.text, "-f", realpath(work->config_path, config) ? config : "",
                                              "fetch", "kind=1", change.text, NULL },
                            NULL);
-    source_join_words(&words, "--wal %f \"%p\"", command);
+    source_join_words(&words, "--wal %f \"%p\"", command, sizeof command);
     replay_put(&lines, "restore_command", command);
     replay_put(&lines, "wal_retrieve_retry_interval", "300ms");
     replay_put_target(restore, goal, &lines);
@@ -118,49 +120,20 @@ static const char *replay_time(int64_t commit_us, char text[NAME_SIZE])
     return commit_us ? text : "none";
 }
 
-/* A branch that has ended has no later commit, at which PostgreSQL would stop. */
-static int replay_judge_end(struct restore *restore, const struct standing *now, struct err *err)
-{
-    const struct work_order *order = &restore->work->order;
-    char time[NAME_SIZE];
-
-    if (order->wish.target_kind == TARGET_LATEST && now->replayed.at >= restore->present.at)
-        return 0;
-    for (uint32_t i = 0; i < order->branch_count && order->wish.target_kind == TARGET_TIME; i++)
-        if (order->branches[i].timeline.no == restore->copy.follows.no &&
-            order->branches[i].system_identifier == restore->copy.backup.system_identifier &&
-            order->branches[i].ended_us > order->wish.target_us) {
-            work_note(restore->work, "The WAL of that timeline ends before the target: the copy has all of it.");
-            return 0;
-        }
-    if (now->replayed.at < restore->present.at)
-        return err_set(err, ERR_BACKUP,
-                       "the WAL after " LSN_FORMAT
-                       " (last commit: %s) is not in the archive: check archive_command and "
-                       "restore_command, or make the copy on the primary by --on",
-                       LSN_PARTS(now->replayed), replay_time(now->commit_us, time));
-    if (order->wish.target_kind == TARGET_NAME)
-        return err_set(
-            err, ERR_NOT_FOUND,
-            "the WAL after %.60s has no restore point \"%s\": check the name, or name an earlier backup by --backup",
-            restore->copy.backup.name, order->wish.target_name);
-    return err_set(err, ERR_NOT_FOUND,
-                   "the WAL ends before the target, at " LSN_FORMAT
-                   " (last commit: %s): name an earlier target, or latest",
-                   LSN_PARTS(now->replayed), replay_time(now->commit_us, time));
-}
-
 /* The WAL has ended when the server has asked for more in vain, at the beginning and at the end of a while. */
 static int replay_await(struct restore *restore, struct standing *now, struct err *err)
 {
     AUTO_CONNECTION session = session_of_candidate(restore, NULL, err);
     struct lsn before = { 0 };
+    struct patience patience = { 0 };
     int64_t starved_at_us = 0;
     char time[TEXT_SIZE];
     int failed = session ? 0 : -ERR_DB_CONN;
 
     for (unsigned looks = 0; !failed; looks++, before = now->replayed, (void)usleep(LOOK_US)) {
         failed = replay_look(session, now, err);
+        if (!failed && source_check_full(&restore->places, err) < 0) /* one record may copy a whole database */
+            return -ERR_NO_SPACE;
         bool moved = now->replayed.at != before.at;
         if (failed || (now->paused && !moved))
             return failed;
@@ -169,16 +142,16 @@ static int replay_await(struct restore *restore, struct standing *now, struct er
                           replay_time(now->commit_us, time));
         if (moved || starved_at_us == 0)
             starved_at_us = now->starved ? clock_boot_us() : 0;
-        int64_t patience_us = now->replayed.at < restore->present.at ? AWAITED_US : END_US;
+        if (moved)
+            patience = (struct patience){ 0 };
         struct lsn goal = lsn_max(replay_goal(restore), screen_read_end(restore));
         bool arrived = now->starved && goal.at != 0 && now->replayed.at >= goal.at;
         /* Under load the WAL never ends. But a target that exists lies before the primary's own commit. */
-        bool ended = now->starved && !now->paused &&
-                     ((restore->present.at != 0 && now->replayed.at > restore->present.at) ||
-                      (starved_at_us != 0 && clock_boot_us() - starved_at_us > patience_us));
-        if (ended && !arrived)
-            failed = replay_judge_end(restore, now, err);
-        if (!failed && (ended || arrived))
+        if (now->starved && !now->paused && !arrived)
+            now->ended = (restore->present.at != 0 && now->replayed.at > restore->present.at) ||
+                         (starved_at_us != 0 && clock_boot_us() - starved_at_us > END_US &&
+                          (now->replayed.at >= restore->present.at || !reach_awaits(restore, &patience)));
+        if (now->ended || arrived)
             (void)session_ask(session, "SELECT pg_wal_replay_pause()", time);
     }
     return failed;
@@ -209,23 +182,16 @@ static int replay_explain(const struct restore *restore, int failed, struct err 
 }
 
 /* Where a timeline begins within a segment, the server reads all of that segment from the new timeline's file. */
-static int replay_note_base(struct restore *restore, struct lsn base, struct err *err)
+static void replay_note_base(struct restore *restore, struct lsn base)
 {
     struct copy *copy = &restore->copy;
-    const char *data = restore->places.data.text;
-    struct timeline last = copy->follows.no ? copy->follows : copy->backup.begin.timeline;
-    struct history history = { 0 };
+    const struct descent *descent = &restore->descent;
 
-    int failed = wal_segment_bytes(data, &copy->segment_bytes, err);
-    if (!failed && copy->follows.no)
-        failed = history_read(data, last, &history, err);
-    if (failed)
-        return failed;
-    copy->base = (struct wal_point){ history_timeline_at(&history, last, base), base };
-    copy->base_file = last;
-    for (uint32_t i = history.count; i > 0 && !wal_exists(data, copy->base_file, base, copy->segment_bytes); i--)
-        copy->base_file = history.rows[i - 1].timeline;
-    return 0;
+    copy->base = (struct wal_point){ branches_timeline_at(descent, base), base };
+    copy->base_file = descent->timeline;
+    for (size_t i = descent->count;
+         i > 0 && !wal_exists(restore->places.data.text, copy->base_file, base, copy->segment_bytes); i--)
+        copy->base_file = descent->rows[i - 1].timeline;
 }
 
 int replay_to_target(struct restore *restore, struct err *err)
@@ -236,22 +202,25 @@ int replay_to_target(struct restore *restore, struct err *err)
 
     for (unsigned starts = 0; starts < STARTS_MAX; starts++) {
         failed = candidate_stop(restore->work, &restore->places, err);
-        (void)unlink(copy_scratch(restore, "end").text);
+        screen_begin(restore);
         if (!failed)
             failed = replay_start(restore, replay_goal(restore), err);
         if (failed)
             break;
         failed = replay_await(restore, &now, err);
-        if (failed == -ERR_NOT_FOUND || failed == -ERR_BACKUP || !replay_is_limited(restore, &now))
+        if (failed == -ERR_NO_SPACE || now.ended || !replay_is_limited(restore, &now))
             break;
     }
     if (failed)
         return replay_explain(restore, failed, err);
+    if (!now.ended && replay_is_limited(restore, &now))
+        return err_set(err, ERR_REFUSED, "the WAL has raised the server's limits too often: repeat the command");
     /* Commits between the target and the backup's checkpoint are in the files, and PostgreSQL does not notice. */
     if (wish->target_kind == TARGET_TIME && now.commit_us == 0 && wish->target_us < restore->copy.backup.begun_us)
         return -ERR_STALE;
     restore->work->result.last_commit_us = now.commit_us;
+    replay_note_base(restore, now.replayed);
+    failed = now.ended ? reach_judge_end(restore, now.replayed, err) : 0;
     /* A later start, as for --look after a boot, must stop here too. */
-    failed = replay_start(restore, now.replayed, err);
-    return failed ? failed : replay_note_base(restore, now.replayed, err);
+    return failed ? failed : replay_start(restore, now.replayed, err);
 }

@@ -6,7 +6,8 @@
  * and the link to the candidate's own place is made here. That also holds for each later start, on each node.
  *
  * PostgreSQL stops just before the first commit after a time. If that is the DROP TABLE that is to be undone, the table
- * is locked already, and --look cannot read it. So the WAL ends here before a lock that no earlier commit follows.
+ * is locked already, and --look cannot read it. DROP DATABASE has removed its files by then. So the WAL ends here
+ * before each such record that no earlier commit follows.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -16,7 +17,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "worker/restore/parts.h"
+#include "worker/restore/recovery.h"
 
 /* The format of WAL, which is the same in all supported versions of PostgreSQL. */
 #define PAGE_BYTES 8192
@@ -25,18 +26,22 @@
 #define PAGE_AT_ADDRESS 8
 #define PAGE_AT_REST 16 /* so many bytes of a record are still to come */
 #define RECORD_HEADER_BYTES 24
+#define RECORD_AT_XID 4
 #define RECORD_AT_INFO 16
 #define RECORD_AT_MANAGER 17
 #define RECORD_AT_CHECKSUM 20
 #define MANAGER_XLOG 0
 #define MANAGER_TRANSACTION 1
+#define MANAGER_DATABASE 4
 #define MANAGER_TABLESPACE 5
 #define MANAGER_STANDBY 8
+#define MANAGER_HEAP 10
 #define INFO_MASK 0xF0
 #define INFO_CREATE 0x00
 #define INFO_NOTHING 0x20
 #define INFO_BACKUP_END 0x50
 #define INFO_LOCK 0x00
+#define INFO_IN_PLACE 0x70
 #define INFO_TRANSACTION_MASK 0x70
 #define INFO_PREPARE 0x10
 #define INFO_LAST_WITH_TIME 0x40 /* commits and aborts, also of prepared transactions */
@@ -48,13 +53,16 @@
 #define DATA_TOP 0xFC    /* or four */
 #define RECORD_BYTES_MAX (2 * PATH_SIZE)
 #define CONTROL_AT_CATALOG 12
+#define AHEAD_SEGMENTS_MAX 64 /* that are searched for the next commit */
 
 struct segment {
     uint8_t *bytes;
     size_t size;
     struct lsn begin;
-    size_t lock_at; /* the first lock since the last transaction has ended; 0: none */
-    size_t end_at;  /* the server is to get no record from here on; 0: it gets all */
+    struct lsn floor; /* the candidate needs the WAL up to here in any case */
+    struct lsn harm;  /* the first record since the last transaction that takes effect without a commit; 0: none */
+    bool has_commit;  /* a transaction or the backup ends here before the target, */
+    bool has_later;   /* and one after it */
 };
 
 /* A link that was made, as the file "screened" has it. */
@@ -148,25 +156,47 @@ static const uint8_t *screen_find_data(const uint8_t *record)
     return data + (*data == DATA_SHORT ? 2 : 1 + sizeof(uint32_t));
 }
 
-/* False: this record is the first one behind a target's time. */
-static bool screen_watch_locks(const struct copy *copy, struct segment *segment, size_t at, const uint8_t *kind)
+static bool screen_is_harmful(const uint8_t *kind)
+{
+    return (kind[1] == MANAGER_STANDBY && (kind[0] & INFO_MASK) == INFO_LOCK) || kind[1] == MANAGER_DATABASE ||
+           (kind[1] == MANAGER_TABLESPACE && (kind[0] & INFO_MASK) != INFO_CREATE) ||
+           (kind[1] == MANAGER_HEAP && (kind[0] & INFO_IN_PLACE) == INFO_IN_PLACE);
+}
+
+static void screen_take_commit(struct segment *segment)
+{
+    segment->has_commit = true;
+    segment->harm.at = 0;
+}
+
+/* For a target's time. */
+static void screen_watch_commits(const struct copy *copy, struct segment *segment, size_t at, const uint8_t *kind)
 {
     uint8_t record[RECORD_BEGINNING_BYTES] = { 0 };
     unsigned operation = kind[0] & INFO_TRANSACTION_MASK;
+    bool ends_transaction = kind[1] == MANAGER_TRANSACTION && operation <= INFO_LAST_WITH_TIME;
     int64_t time_us = 0;
 
-    if (kind[1] == MANAGER_STANDBY && (kind[0] & INFO_MASK) == INFO_LOCK && segment->lock_at == 0)
-        segment->lock_at = at;
-    if (kind[1] == MANAGER_XLOG && (kind[0] & INFO_MASK) == INFO_BACKUP_END)
-        segment->lock_at = 0;
-    if (kind[1] != MANAGER_TRANSACTION || operation > INFO_LAST_WITH_TIME || copy->wish.target_kind != TARGET_TIME)
-        return true;
+    if (segment->has_later || copy->wish.target_kind != TARGET_TIME)
+        return;
+    if (segment->harm.at == 0 && segment->begin.at + at >= segment->floor.at && screen_is_harmful(kind))
+        segment->harm.at = segment->begin.at + at;
+    if (!ends_transaction && (kind[1] != MANAGER_XLOG || (kind[0] & INFO_MASK) != INFO_BACKUP_END))
+        return;
     (void)screen_walk(segment, at, sizeof record, record, false);
     memcpy(&time_us, screen_find_data(record), sizeof time_us);
-    if (operation != INFO_PREPARE && time_us > copy->wish.target_us - YEAR_2000_US)
-        return false;
-    segment->lock_at = 0;
-    return true;
+    segment->has_later = ends_transaction && operation != INFO_PREPARE && time_us > copy->wish.target_us - YEAR_2000_US;
+    if (!segment->has_later)
+        screen_take_commit(segment);
+}
+
+static void screen_note_prepared(const struct restore *restore, const struct segment *segment, size_t at)
+{
+    uint8_t record[RECORD_BEGINNING_BYTES + PREPARED_BYTES] = { 0 };
+
+    (void)screen_walk(segment, at, sizeof record, record, false);
+    inspect_note_prepared(restore, (struct lsn){ segment->begin.at + at }, screen_u32(record + RECORD_AT_XID),
+                          screen_find_data(record));
 }
 
 /* A record with a wrong checksum is none, and one without a path is for a folder in pg_tblspc itself. */
@@ -222,23 +252,27 @@ static size_t screen_skip(const struct segment *segment, size_t at, size_t lengt
     return (end + 7) / 8 * 8;
 }
 
-static int screen_records(struct restore *restore, struct segment *segment, struct err *err)
+/* only_looks: the server does not get this segment yet. */
+static int screen_records(struct restore *restore, struct segment *segment, bool only_looks, struct err *err)
 {
     size_t rest = screen_u32(segment->bytes + PAGE_AT_REST);
-    bool before_target = true;
-    int failed = screen_begins_within_creation(segment, rest) ? screen_refuse(segment, 0, err) : 0;
+    int failed = !only_looks && screen_begins_within_creation(segment, rest) ? screen_refuse(segment, 0, err) : 0;
 
     for (size_t at = screen_skip(segment, 0, rest); !failed && at < segment->size;) {
         uint8_t header[RECORD_HEADER_BYTES] = { 0 };
+        const uint8_t *kind = header + RECORD_AT_INFO;
         bool has_kind = screen_walk(segment, at, sizeof header, header, false) <= segment->size;
         size_t length = screen_u32(header);
         if (length < RECORD_HEADER_BYTES)
             break;
-        if (has_kind && before_target && !screen_watch_locks(&restore->copy, segment, at, header + RECORD_AT_INFO)) {
-            before_target = false;
-            segment->end_at = segment->lock_at;
-        }
-        if (has_kind && screen_is_creation(header + RECORD_AT_INFO))
+        if (has_kind)
+            screen_watch_commits(&restore->copy, segment, at, kind);
+        else if (!segment->has_later) /* it may be a commit */
+            screen_take_commit(segment);
+        if (has_kind && !only_looks && restore->serves && kind[1] == MANAGER_TRANSACTION &&
+            (kind[0] & INFO_TRANSACTION_MASK) == INFO_PREPARE)
+            screen_note_prepared(restore, segment, at);
+        if (has_kind && !only_looks && screen_is_creation(kind))
             failed = length <= RECORD_BYTES_MAX && at + length > segment->size
                          ? screen_refuse(segment, at, err)
                          : screen_record(restore, segment, at, length, err);
@@ -247,50 +281,95 @@ static int screen_records(struct restore *restore, struct segment *segment, stru
     return failed;
 }
 
-/* The server waits there as at the end of the archive. The file "end" tells replay.c that this is the target. */
-static int screen_end_early(const struct restore *restore, const struct segment *segment, struct err *err)
+static void segment_release(struct segment *segment)
 {
-    const struct lsn end = { segment->begin.at + segment->end_at };
-    size_t from = segment->end_at % PAGE_BYTES ? segment->end_at : segment->end_at + PAGE_HEADER_BYTES;
-    struct control control;
+    if (segment->bytes)
+        (void)munmap(segment->bytes, segment->size);
+}
 
-    if (segment->end_at == 0 || control_read(restore->places.data.text, &control, NULL) < 0 ||
-        end.at < lsn_max(control.minimum, control.backup_end).at)
-        return 0;
-    memset(segment->bytes + from, 0, segment->size - from);
-    return file_replace(copy_scratch(restore, "end").text, &end, sizeof end, 0600, err);
+/* shares: changes go to the file. */
+static int screen_open(struct segment *segment, const char *name, const char *path, bool shares, struct err *err)
+{
+    struct stat found = { 0 };
+    void *bytes = MAP_FAILED;
+    int file = open(path, (shares ? O_RDWR : O_RDONLY) | O_CLOEXEC);
+
+    if (file >= 0 && fstat(file, &found) == 0)
+        bytes = mmap(NULL, (size_t)found.st_size, PROT_READ | PROT_WRITE, shares ? MAP_SHARED : MAP_PRIVATE, file, 0);
+    int error = errno;
+    if (file >= 0)
+        (void)close(file);
+    if (bytes == MAP_FAILED)
+        return err_set_errno(err, error, "could not read file '%s'", path);
+    *segment = (struct segment){ .bytes = bytes, .size = (size_t)found.st_size };
+    (void)wal_file_position(name, segment->size, &segment->begin);
+    return 0;
+}
+
+static struct lsn screen_read_position(const struct restore *restore, const char *name)
+{
+    char bytes[sizeof(struct lsn) + 1] = { 0 };
+    struct lsn at;
+
+    (void)file_read_start(AT_FDCWD, copy_scratch(restore, name).text, bytes, sizeof bytes);
+    memcpy(&at, bytes, sizeof at);
+    return at;
 }
 
 struct lsn screen_read_end(const struct restore *restore)
 {
-    char bytes[sizeof(struct lsn) + 1] = { 0 };
-    struct lsn end;
-
-    (void)file_read_start(AT_FDCWD, copy_scratch(restore, "end").text, bytes, sizeof bytes);
-    memcpy(&end, bytes, sizeof end);
-    return end;
+    return screen_read_position(restore, "end");
 }
 
+void screen_begin(const struct restore *restore)
+{
+    (void)unlink(copy_scratch(restore, "end").text);
+    (void)unlink(copy_scratch(restore, "passed").text);
+}
+
+/* The next commit is in a later segment, and after the target. A segment that the server has got whole stays so. */
+static bool screen_looks_ahead(struct restore *restore, const struct segment *from)
+{
+    const struct path path = copy_scratch(restore, "ahead");
+    char name[WAL_NAME_SIZE];
+    bool is_later = false;
+
+    if (screen_read_end(restore).at == from->harm.at)
+        return true;
+    if (!restore->serves || restore->descent.timeline.no == 0 ||
+        screen_read_position(restore, "passed").at >= from->begin.at)
+        return false;
+    for (uint64_t i = 1; i <= AHEAD_SEGMENTS_MAX && !is_later; i++) {
+        AUTO(segment) next = { 0 };
+        branches_name_segment(restore, (struct lsn){ from->begin.at + i * from->size }, name);
+        if (!supply_file(restore, name, path.text, NULL) || screen_open(&next, name, path.text, false, NULL) < 0 ||
+            !next.bytes || screen_records(restore, &next, true, NULL) < 0 || next.has_commit)
+            break;
+        is_later = next.has_later;
+    }
+    (void)unlink(path.text);
+    if (!is_later)
+        (void)file_replace(copy_scratch(restore, "passed").text, &from->begin, sizeof from->begin, 0600, NULL);
+    return is_later;
+}
+
+/* The server waits at that end as at the end of the archive. The file "end" tells replay.c that this is the target. */
 int screen_segment(struct restore *restore, const char *name, const char *path, struct err *err)
 {
-    struct segment segment = { .bytes = MAP_FAILED };
-    struct stat found;
-    int file = open(path, O_RDWR | O_CLOEXEC);
+    AUTO(segment) segment = { 0 };
+    struct control control;
 
-    if (file >= 0 && fstat(file, &found) == 0) {
-        segment.size = (size_t)found.st_size;
-        segment.bytes = mmap(NULL, segment.size, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
-    }
-    int failed = segment.bytes == MAP_FAILED ? err_set_errno(err, errno, "could not read file '%s'", path) : 0;
-    if (!failed) {
-        (void)wal_file_position(name, segment.size, &segment.begin);
-        failed = screen_records(restore, &segment, err);
-        failed = failed ? failed : screen_end_early(restore, &segment, err);
-        (void)munmap(segment.bytes, segment.size);
-    }
-    if (file >= 0)
-        (void)close(file);
-    return failed;
+    int failed = screen_open(&segment, name, path, true, err);
+    if (failed || !segment.bytes)
+        return failed;
+    bool knows = control_read(restore->places.data.text, &control, NULL) == 0;
+    segment.floor = knows ? lsn_max(control.minimum, control.backup_end) : (struct lsn){ UINT64_MAX };
+    failed = screen_records(restore, &segment, false, err);
+    if (failed || segment.harm.at == 0 || (!segment.has_later && !screen_looks_ahead(restore, &segment)))
+        return failed;
+    size_t from = wal_record_end(segment.harm.at, 1, segment.size) - 1 - segment.begin.at;
+    memset(segment.bytes + from, 0, segment.size - from);
+    return file_replace(copy_scratch(restore, "end").text, &segment.harm, sizeof segment.harm, 0600, err);
 }
 
 bool screen_settle(const struct restore *restore, bool remove)

@@ -7,15 +7,19 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "pg/connections/environment.h"
+#include "pg/connections/programs.h"
 #include "pg/files/file_tree.h"
 #include "pg/files/settings_file.h"
 #include "worker/restore/parts.h"
 
 #define SPARE_BYTES (128 * UINT64_C(1048576)) /* for the running server */
 #define FILE_SYSTEMS_MAX 64
+#define WATCH_MS 10 /* a fast disk takes that spare room in a fraction of a second */
+#define CHILDREN_SIZE 4096
 
 /* The first that a node has counts. */
 static const struct source *const sources[] = { &source_delayed, &source_plain, &source_command, &source_barman,
@@ -40,7 +44,7 @@ int source_find(struct restore *restore, struct err *err)
 
     for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
         restore->source = sources[i];
-        restore->program.count = restore->program.used = 0;
+        restore->program[0] = '\0';
         int failed = sources[i]->list(restore, err);
         if (failed == -ERR_NOT_FOUND)
             continue;
@@ -61,6 +65,7 @@ int source_find(struct restore *restore, struct err *err)
 struct copying {
     const struct restore *restore;
     uint64_t free_before;
+    int64_t tell_at_us;
     struct err full;
 };
 
@@ -69,6 +74,13 @@ static uint64_t source_free_bytes(const char *path)
     struct statvfs room;
 
     return statvfs(path, &room) == 0 ? (uint64_t)room.f_bavail * room.f_frsize : 0;
+}
+
+uint64_t source_room(const char *directory)
+{
+    uint64_t left = source_free_bytes(directory);
+
+    return left > SPARE_BYTES ? left - SPARE_BYTES : 0;
 }
 
 int source_check_full(const struct places *places, struct err *err)
@@ -84,17 +96,22 @@ int source_check_full(const struct places *places, struct err *err)
     return 0;
 }
 
-/* The size of a compressed backup is not known before. No server is a child of this process meanwhile. */
-static void source_end_if_full(struct copying *copying)
+/* The program may be a script, or work with several processes. No server is a child of this process meanwhile. */
+static void source_end_programs(void)
 {
-    char children[NAME_SIZE] = "";
+    char left[CHILDREN_SIZE];
+    char children[CHILDREN_SIZE];
 
-    if (source_check_full(&copying->restore->places, &copying->full) == 0)
-        return;
-    (void)file_read_start(AT_FDCWD, path_of("/proc/self/task/%d/children", (int)getpid()).text, children,
-                          sizeof children);
-    for (char *at = children; strtol(at, NULL, 10) > 1;)
-        (void)kill((pid_t)strtol(at, &at, 10), SIGTERM);
+    (void)text_print(left, sizeof left, "%d ", (int)getpid());
+    for (char *at = left; strtol(at, NULL, 10) > 1;) {
+        pid_t pid = (pid_t)strtol(at, &at, 10);
+        const struct path list = path_of("/proc/%d/task/%d/children", (int)pid, (int)pid);
+        ssize_t length = file_read_start(AT_FDCWD, list.text, children, sizeof children);
+        if (length > 0 && strlen(left) + (size_t)length + 1 < sizeof left) /* no number is cut */
+            (void)text_append(left, sizeof left, children);
+        if (pid != getpid())
+            (void)kill(pid, SIGKILL);
+    }
 }
 
 static void source_tell_progress(void *ctx)
@@ -105,7 +122,11 @@ static void source_tell_progress(void *ctx)
     uint64_t copied = left < copying->free_before ? copying->free_before - left : 0; /* others may write there too */
     char whole[NAME_SIZE] = "";
 
-    source_end_if_full(copying);
+    if (source_check_full(&copying->restore->places, &copying->full) < 0)
+        source_end_programs();
+    if (clock_boot_us() < copying->tell_at_us)
+        return;
+    copying->tell_at_us = clock_boot_us() + SECOND_US;
     if (backup->bytes)
         (void)text_print(whole, sizeof whole, " of %" PRIu64 " MB", backup->bytes >> 20);
     work_progress("copies %s: about %" PRIu64 " MB%s", backup->name,
@@ -114,7 +135,9 @@ static void source_tell_progress(void *ctx)
 
 int source_run(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err)
 {
-    struct copying copying = { .restore = restore, .free_before = source_free_bytes(restore->places.data.text) };
+    struct copying copying = { .restore = restore,
+                               .free_before = source_free_bytes(restore->places.data.text),
+                               .tell_at_us = clock_boot_us() + SECOND_US };
     AUTO(environment) environment;
     char file[FILE_PATH_SIZE];
 
@@ -125,9 +148,26 @@ int source_run(const struct restore *restore, const char *const *argv, struct bu
                                   .env = (const char *const *)environment.pairs,
                                   .output = output,
                                   .tick = output ? NULL : source_tell_progress,
-                                  .ctx = &copying };
+                                  .ctx = &copying,
+                                  .tick_ms = output ? 0 : WATCH_MS,
+                                  .name = strcmp(argv[0], "sh") == 0 && argv[1] && strcmp(argv[1], "-c") == 0 && argv[2]
+                                              ? argv[3]
+                                              : NULL };
     int failed = work_run(restore->work, &run, err);
     return failed && copying.full.code != ERR_OK ? err_set(err, ERR_NO_SPACE, "%s", copying.full.text) : failed;
+}
+
+/* As the candidate, it is an ordinary victim when memory runs out. */
+int source_run_check(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err)
+{
+    const char *const shell[] = { "sh", "-c", "echo 0 >/proc/self/oom_score_adj; exec \"$@\" 2>&1", path_name(argv[0]),
+                                  NULL };
+    struct words words = { .count = 0 };
+
+    int failed = source_add_words(&words, shell, err);
+    if (!failed)
+        failed = source_add_words(&words, argv, err);
+    return failed ? failed : source_run(restore, words.items, output, err);
 }
 
 int source_add_words(struct words *words, const char *const *more, struct err *err)
@@ -139,18 +179,18 @@ int source_add_words(struct words *words, const char *const *more, struct err *e
     return failed;
 }
 
-void source_join_words(const struct words *words, const char *rest, char *ret)
+void source_join_words(const struct words *words, const char *rest, char *ret, size_t size)
 {
     bool fits = true;
 
     ret[0] = '\0';
     for (size_t i = 0; i < words->count; i++) {
-        fits = text_append(ret, CONNINFO_SIZE, "'") && fits;
+        fits = text_append(ret, size, "'") && fits;
         for (const char *at = words->items[i]; *at; at++)
-            fits = text_append(ret, CONNINFO_SIZE, *at == '\'' ? "'\\''" : (char[]){ *at, '\0' }) && fits;
-        fits = text_append(ret, CONNINFO_SIZE, "' ") && fits;
+            fits = text_append(ret, size, *at == '\'' ? "'\\''" : (char[]){ *at, '\0' }) && fits;
+        fits = text_append(ret, size, "' ") && fits;
     }
-    if (!text_append(ret, CONNINFO_SIZE, rest) || !fits)
+    if (!text_append(ret, size, rest) || !fits)
         ret[0] = '\0';
 }
 
@@ -275,7 +315,7 @@ static bool source_is_for_recovery(const void *ctx, const char *name)
 /* By tablespace_map, the server would link the tablespaces to where they were: that is where they are in use. */
 static int source_remove_recovery(struct restore *restore, struct err *err)
 {
-    static const char *const names[] = { "tablespace_map", "recovery.signal", "postmaster.pid", "backup_manifest" };
+    static const char *const names[] = { "tablespace_map", "recovery.signal", "postmaster.pid" };
     struct pg_config config = restore->work->config;
     bool changed = false;
     int failed = 0;
@@ -306,9 +346,38 @@ static int source_adopt(struct restore *restore, mode_t mode, struct err *err)
     return failed ? failed : plain_read_control(data, &restore->copy.backup, err);
 }
 
+/* The candidate has no segment yet that would tell. */
+static int source_read_segment_size(struct restore *restore, struct err *err)
+{
+    static const char label[] = "Bytes per WAL segment:";
+    const struct path program = path_of("%s/pg_controldata", restore->places.bindir.text);
+    const char *const argv[] = { program.text, "-D", restore->places.data.text, NULL };
+    AUTO(buf) output = { .max = SETTINGS_BYTES_MAX };
+
+    int failed = source_run(restore, argv, &output, err);
+    const char *line = failed ? NULL : strstr((const char *)output.bytes, label);
+    restore->copy.segment_bytes = line ? strtoull(line + strlen(label), NULL, 10) : 0;
+    if (!failed && (restore->copy.segment_bytes == 0 || strstr((const char *)output.bytes, "checksum does not match")))
+        return err_set(err, ERR_BACKUP, "its control file is damaged");
+    return failed;
+}
+
+/* A command may have brought another version than was expected. Then this is all done again. */
+static int source_verify(struct restore *restore, struct err *err)
+{
+    const struct path manifest = path_of("%s/backup_manifest", restore->places.data.text);
+
+    if (programs_major(restore->places.data.text) != restore->places.major)
+        return programs_major(restore->places.data.text) != 0 ? 0 : err_set(err, ERR_BACKUP, "it lacks PG_VERSION");
+    int failed = restore->copy.verified ? 0 : verify_backup(restore, manifest.text, err);
+    if (!failed)
+        failed = file_remove(manifest.text, err);
+    return failed ? failed : source_read_segment_size(restore, err);
+}
+
 int source_unpack(struct restore *restore, struct err *err)
 {
-    static const char *const notes[] = { "wal", "spaces", "backup", "screened" };
+    static const char *const notes[] = { "wal", "spaces", "backup", "screened", "prepared" };
     struct stat data = { 0 };
 
     work_progress("copies %s", restore->copy.backup.name);
@@ -326,6 +395,8 @@ int source_unpack(struct restore *restore, struct err *err)
         (void)stat(restore->places.data.text, &data);
     if (!failed)
         failed = source_adopt(restore, data.st_mode, err);
+    if (!failed)
+        failed = source_verify(restore, err);
     if (failed)
         (void)places_clear(restore->work, &restore->places, NULL);
     /* These two codes would say that another backup may serve. */

@@ -6,6 +6,7 @@ import re
 import shutil
 import signal
 
+import manual
 from cluster import server_major
 from shell import Failure, now_us, stays, wait_for, write_file
 from trial import scenario
@@ -73,10 +74,10 @@ class Archive:
 
     def confirm_backup(self, primary):
         """Runs the command that status names."""
-        named = re.search(r'"rmctl (archive confirm-backup \w+/\w+)"', primary.status_text())
+        named = re.search(r'"rmctl archive confirm-backup (\w+/\w+)"', primary.status_text())
         if not named:
             raise Failure(f"status names no command: {primary.status_text()}")
-        primary.rmctl(*named.group(1).split())
+        primary.rmctl(*manual.rmctl_words("The WAL archive", {"0/1A000000": named.group(1)}))
 
     def check_restore(self, primary):
         self.await_all(primary)

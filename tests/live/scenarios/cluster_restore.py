@@ -532,7 +532,7 @@ def restore_debian_all_lost(stage, note):
     lose_all_data(cluster)
     path = glob.glob(f"{home}/repository/archive/**/{segments[1]}*", recursive=True)[0]
     os.rename(path, f"{home}/aside")
-    expect(restore(first, "--to", "latest"), f"breaks off at segment {segments[1]}")
+    expect(restore(first, "--to", "latest", check=False), f"breaks off at segment {segments[1]}")
     sees(first, "a")
     note("the gap is named")
     os.rename(f"{home}/aside", path)

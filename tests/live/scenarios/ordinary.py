@@ -2,6 +2,7 @@
 
 import os
 
+import manual
 from cluster import server_major
 from lived.backup import Copy
 from shell import Failure, now_us, wait_for
@@ -121,9 +122,11 @@ def incremental_backups(stage, note):
     if server_major() < INCREMENTAL_MAJOR:
         note(f"left out: all, for it needs PostgreSQL {INCREMENTAL_MAJOR}")
         return
-    cluster = new_cluster(stage, "summarize_wal = on\n")
+    cluster = new_cluster(stage)
     cluster.found()
     first, second = cluster.data_nodes
+    first.rmctl(*manual.rmctl_words("Incremental backups"))
+    wait_for("the summarizers", lambda: all(node.value("SHOW summarize_wal") == "on" for node in (first, second)), PATIENCE_S)
     copy = cluster.stranger(9, "copy")
     backups = [copy.host.path(name) for name in ("full", "after-switchover", "after-failover")]
     back_up(copy, first, backups[0])

@@ -4,6 +4,7 @@ import glob
 import os
 import re
 
+import manual
 from scenarios.archives import check_copy
 from shell import Failure, wait_for, write_file
 from trial import scenario
@@ -148,7 +149,8 @@ def strand(cluster, receiver, lose):
 def follow_remedy(receiver, primary):
     says(primary, f"no program has used the slot {SLOT}")
     status = " ".join(primary.status_text().split())
-    repair = ["archive", "repair", receiver.folder, "--resume", re.search(r"--resume (\w{24}:\w{24})", status).group(1)]
+    repair = manual.rmctl_words("Slots of backup programs", {"barman@backup1:/var/lib/barman/main": receiver.folder})
+    repair[-1] = re.search(r"--resume (\w{24}:\w{24})", status).group(1)
     primary.rmctl(*repair)
     receiver.lead_to(primary)
     is_well(primary)

@@ -1,0 +1,187 @@
+/*
+ * answer.c - asks the archive for one file, and tells "it has no such file" from "it could not say".
+ *
+ * PostgreSQL takes each failure of a restore_command for the end of the archive. Only the first of the two is.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "pg/connections/child.h"
+#include "pg/connections/environment.h"
+#include "pg/files/settings_file.h"
+#include "worker/restore/parts.h"
+
+#define SEGMENT_BYTES_MIN 1048576
+#define OUTPUT_BYTES_MAX 8192
+#define STATUS_OF_SHELL 126 /* and above: the program did not run, or a signal has ended it */
+#define STATUS_NOT_IN_WAL_G 74
+
+/* How each segment begins. */
+struct first_page {
+    uint64_t magic_and_timeline, address, rest, system_identifier;
+    uint32_t segment_bytes, page_bytes;
+};
+
+bool answer_copy(const char *from, const char *to)
+{
+    int in = open(from, O_RDONLY | O_CLOEXEC);
+    int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    ssize_t length = out < 0 ? -1 : 1;
+
+    while (length > 0)
+        length = sendfile(out, in, NULL, 1 << 30);
+    int error = errno;
+    if (in >= 0)
+        (void)close(in);
+    if (out >= 0 && close(out) != 0)
+        return false;
+    errno = error;
+    return length == 0;
+}
+
+static struct answer answer_of(enum answer_kind kind, const char *said)
+{
+    struct answer answer = { .kind = kind };
+
+    (void)text_copy(answer.said, sizeof answer.said, said);
+    return answer;
+}
+
+struct answer answer_check_file(const struct restore *restore, const char *name, const char *path)
+{
+    uint64_t system = restore->copy.backup.system_identifier;
+    struct first_page page;
+    struct stat file;
+    struct lsn named;
+
+    if (stat(path, &file) < 0)
+        return answer_of(ANSWER_ABSENT, "no such file");
+    if (wal_file_is_history(name))
+        return file.st_size > 0 ? answer_of(ANSWER_WHOLE, "") : answer_of(ANSWER_FAILED, "the file is empty");
+    if (wal_read_at(path, 0, &page, sizeof page, NULL) < 0 || file.st_size != page.segment_bytes ||
+        page.segment_bytes % SEGMENT_BYTES_MIN != 0 || !wal_file_position(name, page.segment_bytes, &named) ||
+        named.at != page.address)
+        return answer_of(ANSWER_FAILED, path_of("the file has %jd bytes, and is damaged", (intmax_t)file.st_size).text);
+    if (system != 0 && page.system_identifier != system)
+        return answer_of(ANSWER_FOREIGN,
+                         path_of("the file is of another PostgreSQL system, %" PRIu64, page.system_identifier).text);
+    return answer_of(ANSWER_WHOLE, "");
+}
+
+/* pgBackRest says it by its status alone, and uses the same words for a repository that is missing. */
+static bool answer_means_absent(const char *command, int status, const char *output)
+{
+    static const char *const words[] = { "no such file", "not found",     "does not exist",
+                                         "nosuchkey",    "not available", "error: 404" };
+    bool silent = !output[strspn(output, " \t\r\n")];
+
+    if (status >= STATUS_OF_SHELL)
+        return false;
+    if (strstr(command, "pgbackrest") && strstr(command, "archive-get"))
+        return status == 1 && !strstr(output, "ERROR");
+    for (size_t i = 0; i < ARRAY_LEN(words); i++)
+        if (strcasestr(output, words[i]))
+            return true;
+    return status == STATUS_NOT_IN_WAL_G || (silent && status <= 1);
+}
+
+/* The first line that names an error, or else the last one. */
+static struct answer answer_of_output(const char *command, int status, char *output)
+{
+    struct answer answer = { .kind = answer_means_absent(command, status, output) ? ANSWER_ABSENT : ANSWER_FAILED };
+
+    (void)text_print(answer.said, sizeof answer.said, "%s (exit status %d)",
+                     answer.kind == ANSWER_ABSENT ? "no such file" : "nothing", status);
+    for (char *rest = output, *line; (line = strsep(&rest, "\r\n"));) {
+        if (line[strspn(line, " \t")])
+            (void)text_copy(answer.said, sizeof answer.said, line + strspn(line, " \t"));
+        if (child_names_error(line, strlen(line)))
+            break;
+    }
+    return answer;
+}
+
+/* Relative paths in the commands mean the data directory, and pgBackRest wants its control file. */
+static struct answer answer_run(const struct restore *restore, const char *command, const char *name, const char *to)
+{
+    const char *directory = restore->copy.stage == COPY_NONE ? restore->copy.own_data.text : restore->places.data.text;
+    const char *const argv[] = { "sh", "-c", command, NULL };
+    AUTO(environment) environment;
+    char file[FILE_PATH_SIZE];
+    char output[OUTPUT_BYTES_MAX] = "";
+    struct stat found;
+    int status = 0;
+
+    settings_file_environment_path(&restore->work->config, file, sizeof file);
+    environment_of_program(&environment, file);
+    environment_put(&environment, "LC_ALL=C");
+    environment_put(&environment, path_of("RAFTMGR_DATA=%s", directory[0] ? directory : "/").text);
+    int said = memfd_create("said", MFD_CLOEXEC);
+    pid_t pid = fork();
+    if (pid == 0) {
+        if (dup2(said, STDOUT_FILENO) >= 0 && dup2(said, STDERR_FILENO) >= 0 &&
+            (chdir(directory) == 0 || chdir("/") == 0))
+            (void)execve("/bin/sh", (char *const *)argv, environment.pairs);
+        _exit(STATUS_OF_SHELL);
+    }
+    status = pid > 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : STATUS_OF_SHELL;
+    (void)!pread(said, output, sizeof output - 1, 0);
+    (void)close(said);
+    /* The end of a pipe succeeds, also if it got nothing. */
+    if (status == 0 && stat(to, &found) == 0 && found.st_size > 0)
+        return answer_check_file(restore, name, to);
+    return answer_of_output(command, status, output);
+}
+
+/* An archive_command may name its file with the ending of a compressor. No answer names the path: that word of the
+ * command may have a secret. */
+static struct answer answer_from_path(const struct restore *restore, const char *name, const char *from, const char *to)
+{
+    static const char *const tools[][2] = {
+        { ".gz", "gzip" }, { ".zst", "zstd" }, { ".lz4", "lz4" }, { ".bz2", "bzip2" }, { ".xz", "xz" }
+    };
+    const char *ending = strrchr(from, '.');
+    const struct path path =
+        from[0] == '/' ? path_of("%s", from) : path_of("%s/%s", restore->work->config.data_directory, from);
+
+    if (access(path.text, R_OK) < 0)
+        return answer_of(errno == ENOENT || errno == ENOTDIR ? ANSWER_ABSENT : ANSWER_FAILED, strerror(errno));
+    for (size_t i = 0; i < ARRAY_LEN(tools) && ending; i++)
+        if (strcmp(ending, tools[i][0]) == 0) {
+            struct answer answer =
+                answer_run(restore, path_of("%s -dc <'%s' >'%s'", tools[i][1], path.text, to).text, name, to);
+            answer.kind = answer.kind == ANSWER_ABSENT ? ANSWER_FAILED : answer.kind;
+            return answer;
+        }
+    return answer_copy(path.text, to) ? answer_check_file(restore, name, to)
+                                      : answer_of(ANSWER_FAILED, strerror(errno));
+}
+
+struct answer answer_fetch(const struct restore *restore, const char *name, const char *as, const char *to)
+{
+    struct answer answer = answer_of(ANSWER_ABSENT, "no way to an archive is known here");
+    struct archive_file file;
+
+    archive_reader_find(&restore->copy.archive, as, to, &file);
+    (void)unlink(to);
+    if (file.restore[0])
+        answer = answer_run(restore, file.restore, name, to);
+    for (size_t i = 0; i < file.path_count && answer.kind != ANSWER_WHOLE; i++) {
+        (void)unlink(to); /* a command may have made it a link into the archive */
+        const struct answer other = answer_from_path(restore, name, file.paths[i], to);
+        /* What lies at a path may be packed in a way that only the command knows. */
+        if (other.kind == ANSWER_WHOLE ||
+            (answer.kind == ANSWER_ABSENT && (other.kind != ANSWER_ABSENT || !file.restore[0])))
+            answer = other;
+    }
+    if (answer.kind != ANSWER_WHOLE)
+        (void)unlink(to);
+    return answer;
+}

@@ -1,0 +1,174 @@
+/*
+ * branches.c - the timelines of the archive: which one the copy follows, and whether another history is possible.
+ *
+ * A backup may be older than the few timelines that the nodes compare, so a history is read whole here. Where the log
+ * does not know the system, the highest number proves nothing: a copy that somebody has promoted for a test has it too.
+ */
+#include "base/file.h"
+#include "core/history.h"
+#include "worker/restore/recovery.h"
+
+/* ERR_NOT_FOUND: neither the archive nor this node has it. */
+static int branches_fetch(const struct restore *restore, struct timeline timeline, struct buf *ret, struct err *err)
+{
+    const struct path path = path_of("%s/asked.history", restore->work->home.text);
+    char name[WAL_NAME_SIZE];
+    struct history checked;
+    struct answer answer;
+
+    wal_file_name_history(timeline, name);
+    int failed = supply_file(restore, name, path.text, &answer) ? file_read(path.text, ret, err) : -ERR_NOT_FOUND;
+    (void)file_remove(path.text, NULL);
+    if (failed && answer.kind == ANSWER_FAILED)
+        return err_set(err, ERR_NOT_FOUND, "the archive does not give %s. It says: %s", name, answer.said);
+    if (failed)
+        return err_set(err, ERR_NOT_FOUND,
+                       "the archive has no history of timeline %" PRIu32 ": name another by --timeline", timeline.no);
+    return history_parse((const char *)ret->bytes, ret->length, timeline, &checked, err);
+}
+
+int branches_read(const struct restore *restore, struct timeline timeline, struct descent *ret, struct err *err)
+{
+    AUTO(buf) text = { .max = (size_t)HISTORY_BYTES_MAX };
+
+    ret->timeline = timeline;
+    ret->count = 0;
+    int failed = timeline.no == 1 ? 0 : branches_fetch(restore, timeline, &text, err);
+    if (failed || text.length == 0)
+        return failed;
+    const char *end = (const char *)text.bytes + text.length;
+    struct history_row row;
+    for (const char *at = (const char *)text.bytes; history_next_row(&at, end, &row);) {
+        if (ret->count == TIMELINES_MAX)
+            return err_set(err, ERR_TOO_BIG, "timeline %" PRIu32 " has too many ancestors", timeline.no);
+        ret->rows[ret->count++] = row;
+    }
+    /* As in history_parse(): a timeline that was never reached has no length. */
+    for (size_t i = ret->count; i > 1; i--)
+        if (ret->rows[i - 2].end.at > ret->rows[i - 1].end.at)
+            ret->rows[i - 2].end = ret->rows[i - 1].end;
+    return 0;
+}
+
+struct lsn branches_end_of(const struct descent *descent, struct timeline timeline)
+{
+    for (size_t i = 0; i < descent->count; i++)
+        if (descent->rows[i].timeline.no == timeline.no)
+            return descent->rows[i].end;
+    return (struct lsn){ timeline.no == descent->timeline.no ? UINT64_MAX : 0 };
+}
+
+bool branches_contain(const struct descent *descent, struct wal_point point)
+{
+    struct lsn end = branches_end_of(descent, point.timeline);
+
+    return end.at != 0 && point.lsn.at <= end.at;
+}
+
+struct timeline branches_timeline_at(const struct descent *descent, struct lsn end)
+{
+    for (size_t i = 0; i < descent->count; i++)
+        if (end.at <= descent->rows[i].end.at)
+            return descent->rows[i].timeline;
+    return descent->timeline;
+}
+
+void branches_name_segment(const struct restore *restore, struct lsn at, char *ret_name)
+{
+    uint64_t bytes = restore->copy.segment_bytes;
+    const struct lsn end = { at.at - at.at % bytes + bytes };
+
+    wal_name(branches_timeline_at(&restore->descent, end), at, bytes, ret_name);
+}
+
+struct timeline branches_newest(const struct restore *restore, struct timeline from, struct timeline *ret_real)
+{
+    size_t length = strlen(HISTORY_RESERVED);
+
+    *ret_real = from;
+    for (unsigned i = 0; i < TIMELINES_MAX; i++, from.no++) {
+        AUTO(buf) text = { .max = (size_t)HISTORY_BYTES_MAX };
+        int failed = branches_fetch(restore, (struct timeline){ from.no + 1 }, &text, NULL);
+        if (failed == -ERR_NOT_FOUND)
+            break;
+        if (!failed &&
+            (text.length < length || memcmp(text.bytes + text.length - length, HISTORY_RESERVED, length) != 0))
+            ret_real->no = from.no + 1;
+    }
+    return from;
+}
+
+int branches_save(const struct restore *restore, struct err *err)
+{
+    const struct descent *descent = &restore->descent;
+
+    return file_replace(copy_scratch(restore, "descent").text, descent,
+                        offsetof(struct descent, rows) + descent->count * sizeof descent->rows[0], 0600, err);
+}
+
+void branches_load(struct restore *restore)
+{
+    AUTO(buf) bytes = { .max = sizeof restore->descent };
+
+    if (file_read(copy_scratch(restore, "descent").text, &bytes, NULL) == 0 && bytes.length > 0)
+        memcpy(&restore->descent, bytes.bytes, bytes.length);
+}
+
+/* -- two histories -- */
+
+int branches_refuse(const struct restore *restore, struct wal_point other, struct err *err)
+{
+    const struct descent *descent = &restore->descent;
+    struct lsn fork = branches_end_of(descent, other.timeline);
+
+    return err_set(err, ERR_REFUSED,
+                   "the archive has two histories: timeline %" PRIu32 " has WAL after " LSN_FORMAT
+                   " that timeline %" PRIu32 " lacks. One may be of a test, or was given up: name one by --timeline",
+                   other.timeline.no, LSN_PARTS(fork.at != 0 ? fork : other.lsn), descent->timeline.no);
+}
+
+/* The archive has a record of this timeline at this position, or the next segment. */
+static bool branches_goes_on(const struct restore *restore, struct wal_point from)
+{
+    const struct change_wish *wish = &restore->work->order.wish;
+    uint64_t bytes = restore->copy.segment_bytes;
+    char name[WAL_NAME_SIZE];
+
+    if (wish->target_kind == TARGET_LSN && wish->target_lsn.at <= from.lsn.at)
+        return false;
+    wal_name(from.timeline, from.lsn, bytes, name);
+    if (supply_ask(restore, name, from.lsn).record_bytes != 0)
+        return true;
+    wal_name(from.timeline, (struct lsn){ from.lsn.at + bytes }, bytes, name);
+    return supply_ask(restore, name, (struct lsn){ 0 }).kind == ANSWER_WHOLE;
+}
+
+int branches_check_single(const struct restore *restore, struct err *err)
+{
+    static struct descent sibling;
+    const struct descent *descent = &restore->descent;
+    struct wal_point oldest = restore->copy.backup.begin; /* no backup leads to what has forked before it */
+
+    for (const struct backup *at = restore->backups; at < restore->backups + restore->backup_count; at++) {
+        if (at->system_identifier != restore->copy.backup.system_identifier || at->begin.timeline.no == 0)
+            continue;
+        if (!branches_contain(descent, at->begin))
+            return branches_refuse(restore, at->begin, err);
+        oldest = at->begin.lsn.at < oldest.lsn.at ? at->begin : oldest;
+    }
+    for (size_t i = 0; i < descent->count; i++) {
+        const struct wal_point end = { descent->rows[i].timeline, descent->rows[i].end };
+        bool has_wal = i == 0 || descent->rows[i - 1].end.at < end.lsn.at;
+        if (has_wal && end.lsn.at >= oldest.lsn.at && branches_goes_on(restore, end))
+            return branches_refuse(restore, end, err);
+    }
+    for (struct timeline at = { oldest.timeline.no + 1 }; at.no < descent->timeline.no; at.no++) {
+        if (branches_end_of(descent, at).at != 0 || branches_read(restore, at, &sibling, NULL) < 0 ||
+            sibling.count == 0)
+            continue;
+        const struct wal_point begin = { at, sibling.rows[sibling.count - 1].end };
+        if (begin.lsn.at >= oldest.lsn.at && branches_goes_on(restore, begin))
+            return branches_refuse(restore, begin, err);
+    }
+    return 0;
+}

@@ -1,0 +1,108 @@
+/*
+ * drill.c - the end of a drill: the copy ends its recovery as a real restore would, and is checked.
+ *
+ * It has no network and no archive. It has no background worker either, so no subscription and no scheduled job reaches
+ * out of it. A standby cannot do without those, so the server starts anew, and recovers from its own pg_wal.
+ */
+#include "base/file.h"
+#include "base/text.h"
+#include "worker/restore/recovery.h"
+
+#define OUTPUT_BYTES_MAX (16U << 20)
+#define OPEN_S "86400"
+
+static const char *const closed[] = { "-cmax_worker_processes=0",
+                                      "-cautovacuum=off",
+                                      "-csynchronous_standby_names=",
+                                      "-cdefault_transaction_read_only=off",
+                                      "-csession_replication_role=replica", /* no event trigger fires */
+                                      "-cfsync=off",
+                                      "-cfull_page_writes=off",
+                                      NULL };
+
+/* After a restartpoint, the shutdown notes the timeline on which the replay stands. */
+static int drill_open(struct restore *restore, struct err *err)
+{
+    const struct places *places = &restore->places;
+    const struct path program = path_of("%s/pg_ctl", places->bindir.text);
+    const struct path log = candidate_log(places);
+    static char options[2 * WORDS_BYTES_MAX];
+    const char *const argv[] = { program.text, "start",  "-D", places->data.text, "-wt", OPEN_S,
+                                 "-l",         log.text, "-o", options,           NULL };
+    struct words words = { .count = 0 };
+    struct parameters required;
+    AUTO(buf) output = { .max = OUTPUT_BYTES_MAX };
+
+    work_progress("ends the recovery of the copy");
+    int failed = copy_stop(restore, err);
+    if (!failed)
+        failed = candidate_read_limits(restore->work, places, &required, err);
+    if (!failed)
+        failed = candidate_write_config(restore->work, places, &required, &words, err);
+    if (!failed)
+        failed = source_add_words(&words, closed, err);
+    if (!failed)
+        failed = file_remove(path_of("%s/standby.signal", places->data.text).text, err);
+    if (failed)
+        return failed;
+    source_join_words(&words, "", options, sizeof options);
+    return source_run_check(restore, argv, &output, err) < 0 ? candidate_explain(places, "does not open", err) : 0;
+}
+
+static int drill_amcheck(struct restore *restore, struct err *err)
+{
+    const struct path program = path_of("%s/pg_amcheck", restore->places.bindir.text);
+    AUTO_CONNECTION session = session_of_candidate(restore, NULL, err);
+    AUTO(buf) output = { .max = OUTPUT_BYTES_MAX };
+
+    if (!session)
+        return -ERR_DB_CONN;
+    if (!file_exists(program.text))
+        return err_set(err, ERR_REFUSED, "--amcheck needs '%s', which comes with PostgreSQL 14 and later",
+                       program.text);
+    const struct path maintenance = path_of("--maintenance-db=%s", PQdb(session));
+    /* A prepared transaction may hold a lock for good. */
+    const char *const argv[] = {
+        "env",
+        "PGOPTIONS=-c statement_timeout=0 -c lock_timeout=60s -c default_transaction_read_only=off",
+        program.text,
+        "--all",
+        "--install-missing",
+        "--heapallindexed",
+        maintenance.text,
+        "-wh",
+        PQhost(session),
+        "-p",
+        PQport(session),
+        "-U",
+        PQuser(session),
+        NULL
+    };
+    work_progress("runs pg_amcheck");
+    int failed = source_run_check(restore, argv, &output, err);
+    if (!failed)
+        work_note(restore->work, "pg_amcheck has found no fault in any table or index.");
+    if (!failed || output.length == 0)
+        return failed;
+    char text[TEXT_SIZE];
+    (void)text_print(text, sizeof text, "%.*s", (int)output.length, (const char *)output.bytes);
+    for (char *at = text; (at = strchr(at, '\n'));)
+        *at = ' ';
+    return err_set(err, ERR_CORRUPT, "pg_amcheck has failed: %s", text);
+}
+
+int drill_check(struct restore *restore, struct err *err)
+{
+    struct work *work = restore->work;
+
+    if (restore->shortfall[0])
+        return err_set(err, ERR_BACKUP, "%s", restore->shortfall);
+    int failed = drill_open(restore, err);
+    if (!failed)
+        failed = inspect_databases(restore, err);
+    if (!failed && work->order.wish.amcheck)
+        failed = drill_amcheck(restore, err);
+    work->result.made.base = restore->copy.base;
+    (void)candidate_end_servers(restore->places.data.text, NULL);
+    return failed;
+}

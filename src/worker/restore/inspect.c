@@ -1,0 +1,142 @@
+/*
+ * inspect.c - what cannot be used in the copy, although its recovery has gone well: databases, tables without their
+ * files, unlogged tables, and prepared transactions.
+ *
+ * A standby does not list prepared transactions. So they are noted as their records go by, and it is asked for each.
+ */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "worker/restore/recovery.h"
+
+#define PREPARED_AT_XID 8
+#define PREPARED_AT_NAME 72
+#define PREPARED_AT_NAME_BEFORE_15 64
+#define INVALID_LIMIT "-2" /* datconnlimit, once DROP DATABASE has begun */
+
+#define DATABASES_SQL "SELECT datname, datconnlimit FROM pg_database WHERE datallowconn ORDER BY 1"
+#define TABLES_SQL                                                                                                     \
+    "SELECT string_agg(oid::regclass::text, ', ') FILTER (WHERE relpersistence = 'u' AND relkind = 'r')"               \
+    ", string_agg(oid::regclass::text, ', ') FILTER (WHERE relpersistence = 'p' AND relkind IN ('r', 'i', 't', 'm', "  \
+    "'S')"                                                                                                             \
+    " AND (pg_stat_file(pg_relation_filepath(oid), true)).size IS NULL) FROM pg_class"
+#define OLDEST_SQL "SELECT txid_snapshot_xmin(txid_current_snapshot())"
+
+struct prepared {
+    struct lsn at; /* 0: it is from before the backup */
+    uint32_t xid;
+    char name[PREPARED_BYTES - PREPARED_AT_NAME];
+};
+
+static struct prepared inspect_read_prepared(const struct restore *restore, struct lsn at, const uint8_t *state)
+{
+    struct prepared prepared = { .at = at };
+
+    memcpy(&prepared.xid, state + PREPARED_AT_XID, sizeof prepared.xid);
+    memcpy(prepared.name, state + (restore->places.major < 15 ? PREPARED_AT_NAME_BEFORE_15 : PREPARED_AT_NAME),
+           sizeof prepared.name - 1);
+    return prepared;
+}
+
+void inspect_note_prepared(const struct restore *restore, struct lsn at, uint32_t xid, const uint8_t *state)
+{
+    struct prepared prepared = inspect_read_prepared(restore, at, state);
+    int file = open(copy_scratch(restore, "prepared").text, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+
+    prepared.xid = xid; /* the state may lie in the next segment */
+    if (file < 0)
+        return;
+    (void)!write(file, &prepared, sizeof prepared);
+    (void)close(file);
+}
+
+static void inspect_add_name(char list[TEXT_SIZE], const char *name)
+{
+    if (strstr(list, name))
+        return;
+    (void)text_append(list, TEXT_SIZE, list[0] ? ", " : "");
+    (void)text_append(list, TEXT_SIZE, name);
+}
+
+static void inspect_add_prepared(PGconn *session, uint64_t oldest, const struct prepared *prepared, char *list)
+{
+    int32_t ahead = (int32_t)(prepared->xid - (uint32_t)oldest);
+    char answer[TEXT_SIZE];
+
+    if (ahead >= 0 &&
+        strcmp(session_ask(session, path_of("SELECT txid_status(%" PRIu64 ")", oldest + (uint64_t)ahead).text, answer),
+               "in progress") == 0)
+        inspect_add_name(list, path_of("'%s'", prepared->name).text);
+}
+
+void inspect_prepared(struct restore *restore, PGconn *session)
+{
+    FILE *file = fopen(copy_scratch(restore, "prepared").text, "re");
+    char list[TEXT_SIZE];
+    uint64_t oldest = strtoull(session_ask(session, OLDEST_SQL, list), NULL, 10);
+    struct prepared prepared;
+    AUTO(folder) states = { 0 };
+
+    list[0] = '\0';
+    while (file && fread(&prepared, sizeof prepared, 1, file) == 1)
+        if (prepared.at.at < restore->copy.base.lsn.at)
+            inspect_add_prepared(session, oldest, &prepared, list);
+    if (file)
+        (void)fclose(file);
+    (void)folder_open(&states, path_of("%s/pg_twophase", restore->places.data.text).text, NULL);
+    while (folder_next(&states)) {
+        char state[PREPARED_BYTES] = "";
+        (void)file_read_start(AT_FDCWD, states.path.text, state, sizeof state);
+        prepared = inspect_read_prepared(restore, (struct lsn){ 0 }, (const uint8_t *)state);
+        inspect_add_prepared(session, oldest, &prepared, list);
+    }
+    if (list[0])
+        work_note(restore->work,
+                  CHANGE_WARNING "these transactions are prepared at the target, and hold their locks: %s. After "
+                                 "--commit, end each by COMMIT PREPARED or ROLLBACK PREPARED.",
+                  list);
+}
+
+/* Adds its unlogged tables to the list. */
+static int inspect_database(const struct restore *restore, const char *name, char *unlogged, struct err *err)
+{
+    AUTO_CONNECTION session = session_of_candidate(restore, name, err);
+    AUTO_ROWS rows = session ? client_query(session, TABLES_SQL, 0, NULL, "its catalog cannot be read", err) : NULL;
+
+    if (!rows)
+        return err_wrap(err, "database %s cannot be used", name);
+    if (!PQgetisnull(rows, 0, 0))
+        inspect_add_name(unlogged, path_of("%.200s in %s", PQgetvalue(rows, 0, 0), name).text);
+    if (!PQgetisnull(rows, 0, 1))
+        return err_set(err, ERR_CORRUPT, "database %s lacks the files of %.150s", name, PQgetvalue(rows, 0, 1));
+    return 0;
+}
+
+int inspect_databases(struct restore *restore, struct err *err)
+{
+    AUTO_CONNECTION session = session_of_candidate(restore, NULL, err);
+    AUTO_ROWS rows = session ? client_query(session, DATABASES_SQL, 0, NULL, "the copy lists no databases", err) : NULL;
+    char unlogged[TEXT_SIZE] = "";
+    int failed = rows ? 0 : -ERR_DB_QUERY;
+
+    for (int i = 0; i < PQntuples(rows); i++) {
+        struct err later = { 0 };
+        const char *name = PQgetvalue(rows, i, 0);
+        if (strcmp(PQgetvalue(rows, i, 1), INVALID_LIMIT) == 0)
+            work_note(restore->work,
+                      CHANGE_WARNING "database %s is being dropped at the target, and cannot be used. To keep it, name "
+                                     "an earlier target.",
+                      name);
+        else if (!failed)
+            failed = inspect_database(restore, name, unlogged, err);
+        else if (inspect_database(restore, name, unlogged, &later) < 0)
+            work_note(restore->work, CHANGE_WARNING "%s", later.text);
+    }
+    if (unlogged[0])
+        work_note(restore->work, CHANGE_WARNING "these tables are unlogged, so a restore leaves them empty: %s.",
+                  unlogged);
+    return failed;
+}

@@ -1,0 +1,34 @@
+"""The recipes of docs/backups.md, taken from the page itself."""
+
+import os
+import re
+import shlex
+
+from shell import Failure
+
+ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+
+
+def read(*path):
+    with open(os.path.join(ROOT, *path), encoding="utf-8") as file:
+        return file.read()
+
+
+def blocks(heading):
+    """The examples of a section: for each its lines, without prompts and comments."""
+    section = read("docs", "backups.md").partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    found = [[re.sub(r"^(db\d# |\$ )|  +#.*$", "", line[4:]) for line in block.splitlines()]
+             for block in re.findall(r"(?:^    .*\n)+", section + "\n", re.M)]
+    if not found:
+        raise Failure(f"docs/backups.md has no example under '{heading}'")
+    return found
+
+
+def with_places(text, places):
+    """The names of the page become those of the test."""
+    return re.sub("|".join(map(re.escape, places)), lambda found: places[found.group()], text) if places else text
+
+
+def rmctl_words(heading, places=None):
+    """The arguments of the last command of a section."""
+    return [with_places(word, places) for word in shlex.split(blocks(heading)[-1][-1])[1:]]
