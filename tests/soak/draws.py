@@ -117,6 +117,7 @@ KINDS = {
         **{f"{number}.when": {"whole": 1} for number in range(1, STEPS + 1)}}),
     "changes": all_draws((0.55, 0.15, 0, 0, 0), {**EVENTS, **{name: 2 * weight for name, weight in DISTURBANCES.items()}}, {
         "change": {name: weight for name, weight in CHANGE["change"].items() if name != "none"},
+        "archive": {**INSTALLATION["archive"], "pgbackrest": 1},
         "nodes": {"2": 5, "3": 1}, "segment_mb": {"1": 7, "4": 1}, "load": {"trickle": 8, "none": 11, "heavy": 1}}),
 }
 PLAIN = {name: next(iter(weights)) for name, weights in DRAWS.items()}
