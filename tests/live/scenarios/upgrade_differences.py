@@ -448,3 +448,5 @@ def old_data_blocks_rewind(stage, _note):
     finally:
         standby.host.kill()
         subprocess.run(["umount", "-l", standby.data], check=False)
+    standby.boot()
+    cluster.wait_settled(WAIT_S)
