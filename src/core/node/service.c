@@ -12,7 +12,7 @@
 #define NEW_ADDRESS_US (60 * SECOND_US) /* an operator sets it up on one host after the other */
 #define QUIET_US (5 * SECOND_US)        /* by then a commit of a busy client has been seen */
 #define ACCEPTS_US (10 * SECOND_US)     /* after a switchover, the faults that only a primary has show so soon */
-#define SLOW_LOGIN_US (10 * SECOND_US)
+#define SLOW_LOGIN_US (6 * SECOND_US)
 #define HANDOVERS_KEPT_US (3600 * SECOND_US)
 
 void service_tell(struct service *service, enum hindrance kind, const char *text)

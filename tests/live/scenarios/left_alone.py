@@ -12,7 +12,7 @@ from scenarios.directories import SmallDisks, fill, trial_on
 from scenarios.host_faults import named
 from scenarios.logical import LogicalCluster
 from scenarios.new_clients import HTTP, SHOWN_S, primary_check, set_parameter
-from scenarios.routes import VIRTUAL
+from scenarios.routes import VIRTUAL, listen_everywhere
 from scenarios.virtual_address import reload_with, start_holder
 from session import Session
 from shell import Failure, ms, now_us, stays, wait_for, write_file
@@ -54,8 +54,9 @@ def stalls_are_no_deaths(stage, note):
     """a snapshot freezes the disk, a checkpoint is slower than stall_timeout: sessions live. A freeze that lasts: a failover"""
     cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **HTTP)
     disks = {node: Disk(node, 600) for node in cluster.data_nodes}
-    with trial_on(cluster, note) as trial:
+    with trial_on(cluster, note) as trial, contextlib.ExitStack() as ending:
         disk = disks[trial.primary]
+        ending.callback(disk.relieve)
         with left_alone(trial):
             disk.freeze()
             is_offered(trial, 5)
@@ -152,6 +153,7 @@ def switchover_is_not_undone(trial):
     trial.load.stop()
     with contextlib.suppress(Failure):  # an earlier release has no such wait
         cluster.config_set("stall_timeout", f"{STALL_S}s")
+    listen_everywhere(trial)
     reload_with(old, VIRTUAL)
     start_holder(old)
     cluster.wait_settled()
