@@ -420,7 +420,8 @@ static void pg_has_status(void *ctx, const struct pg_status *status)
     struct daemon *daemon = ctx;
 
     daemon->seen = *status;
-    daemon->seen.module.grace_ms = daemon->settings.fence_module_grace;
+    if (status->module.state != MODULE_ON || status->module.grace_ms > daemon->settings.fence_module_grace)
+        daemon->seen.module.grace_ms = daemon->settings.fence_module_grace;
     if (daemon_is_managed(daemon))
         manager_pg_status(daemon->manager, &daemon->seen, clock_boot_us());
     daemon_wake(daemon);

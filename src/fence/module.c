@@ -30,6 +30,7 @@ struct fence_shared *fence_shared;
 
 static char *state_setting;
 static char *output_setting;
+static bool dismisses_setting = true;
 static char *written_setting;
 
 /*
@@ -109,6 +110,8 @@ void _PG_init(void)
     DefineCustomStringVariable(FENCE_OUTPUT_SETTING, "Whether raftmgr's fence lets answers pass.", NULL,
                                &output_setting, FENCE_OPEN, PGC_INTERNAL, GUC_DISALLOW_IN_FILE, NULL, NULL,
                                show_output);
+    DefineCustomBoolVariable(FENCE_DISMISSES_SETTING, "Whether raftmgr's fence can disconnect waiting clients.", NULL,
+                             &dismisses_setting, true, PGC_INTERNAL, GUC_DISALLOW_IN_FILE, NULL, NULL, NULL);
     fence_output_begin();
     fence_confirm_begin();
     fence_commit_begin();

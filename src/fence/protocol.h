@@ -26,6 +26,9 @@
 #define FENCE_CLOSED_NO_LEASE "closed: no lease"
 #define FENCE_CLOSED_UNCONFIRMED "closed: unconfirmed commit"
 
+/* "on": the module disconnects clients when the guard dismisses them. Those of 0.3.0 and earlier lack this setting. */
+#define FENCE_DISMISSES_SETTING "raftmgr.fence_dismisses"
+
 /* "pid address name" of a replication connection that was refused in the last seconds, or nothing. */
 #define FENCE_REFUSED_SETTING "raftmgr.refused_standby"
 

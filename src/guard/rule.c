@@ -28,7 +28,8 @@ static void take_deadline(struct rule *rule, const struct guard_order *order, in
     if (rule->stopping && deadline_us <= now_us)
         return;
     int64_t dismiss_at_us = order->patience_us > 0 ? order->kill_at_us + order->patience_us : 0;
-    rule->dismissed = rule->dismissed && dismiss_at_us == rule->dismiss_at_us;
+    if (dismiss_at_us != rule->dismiss_at_us)
+        rule->dismiss_next_us = dismiss_at_us;
     rule->dismiss_at_us = dismiss_at_us;
     rule->deadline_us = deadline_us;
     rule->kill_time_us = order->kill_time_us > 0 ? order->kill_time_us : 0;
@@ -78,14 +79,16 @@ static int64_t fast_from(const struct rule *rule)
 
 static bool dismissal_is_open(const struct rule *rule)
 {
-    return rule->dismiss_at_us != 0 && !rule->dismissed && rule->dismiss_at_us < fast_from(rule);
+    return rule->dismiss_at_us != 0 && rule->dismiss_next_us < fast_from(rule);
 }
 
 bool rule_dismisses(struct rule *rule, int64_t now_us)
 {
-    bool due = dismissal_is_open(rule) && now_us >= rule->dismiss_at_us && now_us < fast_from(rule);
+    bool due = dismissal_is_open(rule) && now_us >= rule->dismiss_next_us && now_us < fast_from(rule);
 
-    rule->dismissed = rule->dismissed || due;
+    /* A session that was idle in a transaction may go on, and wait for a lock that is never released. */
+    if (due)
+        rule->dismiss_next_us = now_us + RULE_DISMISS_AGAIN_US;
     return due;
 }
 
@@ -111,7 +114,7 @@ static int64_t watch_pause(int64_t cost_us)
 int64_t rule_wake_at(const struct rule *rule, int32_t left, int64_t cost_us, int64_t now_us)
 {
     if (now_us < fast_from(rule))
-        return dismissal_is_open(rule) ? rule->dismiss_at_us : fast_from(rule);
+        return dismissal_is_open(rule) ? rule->dismiss_next_us : fast_from(rule);
     if (now_us < rule->deadline_us)
         return now_us + RULE_WATCH_US < rule->deadline_us ? now_us + RULE_WATCH_US : rule->deadline_us;
     if (left == 0 || now_us > hard_from(rule) + RULE_PATIENCE_US)

@@ -20,19 +20,20 @@
  * that they must be in uninterruptible sleep, where more signals do not help. The pause is RULE_WATCH_US. It grows,
  * up to RULE_WATCH_MAX_US, where many processes make a pass costly, so that a guard with real-time priority leaves
  * the CPU to others. */
+#define RULE_DISMISS_AGAIN_US INT64_C(10000000)
 #define RULE_WATCH_US 25000
 #define RULE_WATCH_MAX_US 50000
 #define RULE_COST_SHARE 20
 #define RULE_PATIENCE_US 1000000
 
 struct rule {
-    int64_t deadline_us;   /* RULE_NEVER = nothing to stop */
-    int64_t kill_time_us;  /* of the order that set the deadline */
-    int64_t fast_time_us;  /* likewise */
-    int64_t dismiss_at_us; /* when the clients of a silent server are sent away; 0: they are not */
-    bool dismissed;        /* that is done for this moment */
-    bool standby_wanted;   /* STANDBY was ordered, and the guard waits for standby.signal */
-    bool stopping;         /* the guard has begun to stop PostgreSQL */
+    int64_t deadline_us;     /* RULE_NEVER = nothing to stop */
+    int64_t kill_time_us;    /* of the order that set the deadline */
+    int64_t fast_time_us;    /* likewise */
+    int64_t dismiss_at_us;   /* when the clients of a silent server are sent away; 0: they are not */
+    int64_t dismiss_next_us; /* and when that is done next */
+    bool standby_wanted;     /* STANDBY was ordered, and the guard waits for standby.signal */
+    bool stopping;           /* the guard has begun to stop PostgreSQL */
 };
 
 enum rule_do {
@@ -58,7 +59,7 @@ bool rule_asks_for_signal(const struct rule *rule, int32_t left, int64_t now_us)
 /* standby.signal is in place: the deadline ends. */
 void rule_signal_seen(struct rule *rule);
 
-/* True once when a server that the fence module keeps silent has let its clients wait long enough. */
+/* True at intervals, once a server that the fence module keeps silent has let its clients wait long enough. */
 bool rule_dismisses(struct rule *rule, int64_t now_us);
 
 /* The action for this moment. Any action but RULE_WAIT begins the stop. */

@@ -188,7 +188,8 @@ static void watch_dismiss_clients(struct watch *watch)
     int sent = 0;
 
     (void)instance_signal(&watch->instance, INSTANCE_CLIENTS, SIGTERM, &sent, NULL);
-    watch_log(watch, "guard.dismiss", "token=%" PRIu64 " sessions=%d", watch->token, sent);
+    if (sent > 0)
+        watch_log(watch, "guard.dismiss", "token=%" PRIu64 " sessions=%d", watch->token, sent);
 }
 
 static void watch_follow_rule(struct watch *watch, const struct guard_order *order, int64_t now_us)

@@ -181,7 +181,7 @@ static void holds_for_every_pair_of_orders(void)
             }
 }
 
-static void clients_are_dismissed_once_in_a_grace(void)
+static void clients_are_dismissed_in_a_grace(void)
 {
     struct guard_order order = order_of(GUARD_PRIMARY, DEADLINE);
     struct rule rule;
@@ -194,8 +194,9 @@ static void clients_are_dismissed_once_in_a_grace(void)
     CU_ASSERT_FALSE(rule_dismisses(&rule, 2 * DEADLINE - 1));
     CU_ASSERT(rule_dismisses(&rule, 2 * DEADLINE) && rule_now(&rule, 2 * DEADLINE) == RULE_WAIT);
     rule_take(&rule, &order, 3 * DEADLINE);
-    CU_ASSERT_FALSE(rule_dismisses(&rule, 3 * DEADLINE));
-    CU_ASSERT_EQUAL(rule_wake_at(&rule, 0, 0, 3 * DEADLINE), 101 * DEADLINE);
+    CU_ASSERT_FALSE(rule_dismisses(&rule, 2 * DEADLINE + RULE_DISMISS_AGAIN_US - 1));
+    CU_ASSERT_EQUAL(rule_wake_at(&rule, 0, 0, 2 * DEADLINE), 2 * DEADLINE + RULE_DISMISS_AGAIN_US);
+    CU_ASSERT_TRUE(rule_dismisses(&rule, 2 * DEADLINE + RULE_DISMISS_AGAIN_US));
     order.kill_at_us = 4 * DEADLINE;
     rule_take(&rule, &order, 3 * DEADLINE);
     CU_ASSERT(!rule_dismisses(&rule, 4 * DEADLINE) && rule_dismisses(&rule, 5 * DEADLINE));
@@ -226,7 +227,7 @@ static void only_clients_are_dismissed(void)
 }
 
 static const struct unit_test tests[] = {
-    { "clients are dismissed once in a grace", clients_are_dismissed_once_in_a_grace },
+    { "clients are dismissed in a grace", clients_are_dismissed_in_a_grace },
     { "only clients are dismissed", only_clients_are_dismissed },
     { "stops from the deadline on, gently and then hard, for ever", stops_from_the_deadline_on },
     { "a fast shutdown comes first, where it is ordered", a_fast_shutdown_comes_first },

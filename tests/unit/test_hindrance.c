@@ -22,6 +22,7 @@ static void only_known_refusals_concern_raftmgr_alone(void)
         { FATAL("42501", "read_relmap_file"), LOGIN_LACKS },
         { FATAL("58P01", "internal_load_library"), LOGIN_LACKS },
         { FATAL("58P01", "dsm_impl_posix"), LOGIN_NO_SHARED },
+        { FATAL("42501", "dsm_impl_posix"), LOGIN_NO_SHARED },
         { FATAL("53100", "dsm_impl_posix"), LOGIN_USED_UP },
         { FATAL("53200", "LockAcquireExtended"), LOGIN_USED_UP },
         { FATAL("58030", "mdread"), LOGIN_BROKEN },

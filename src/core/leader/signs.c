@@ -59,7 +59,7 @@ bool leader_was_away(const struct leader_turn *turn)
 
 /*
  * The primary's server answers, so only its daemon stands still. That may last for stall_timeout. If no standby could
- * be elected, a FENCE would only cost a crash recovery.
+ * be elected, a FENCE would only cost a crash recovery. So a silent host that may keep its server gets that time too.
  */
 static int64_t primary_spared_until_us(const struct leader_turn *turn, int64_t stalled_us)
 {
@@ -69,6 +69,8 @@ static int64_t primary_spared_until_us(const struct leader_turn *turn, int64_t s
         turn->now_us - stalled_us > silence->back_at_us ? turn->now_us - stalled_us : silence->back_at_us;
     int64_t limit_us = since_us + policy_stall_us(&turn->cluster->policy);
 
+    if (silence->graced && limit_us > vouched_us && !leader_can_replace(turn))
+        return limit_us < silence->stops_at_us ? limit_us : silence->stops_at_us;
     return limit_us < vouched_us && leader_can_replace(turn) ? limit_us : vouched_us;
 }
 
@@ -79,12 +81,13 @@ static bool fence_silent(struct leader_turn *turn, int64_t silent_us, const char
     int64_t spared_us = primary_spared_until_us(turn, silent_us);
     int64_t until_us = spared_us > silence->excused_until_us ? spared_us : silence->excused_until_us;
 
-    turn->primary_stalls = turn->now_us < spared_us;
+    bool answers = turn->now_us < silence_vouched_until_us(silence, turn->cluster);
+
+    turn->primary_stalls = answers && turn->now_us < spared_us;
     if (turn->now_us < until_us) {
         turn->plan->wake_at_us = until_us < turn->plan->wake_at_us ? until_us : turn->plan->wake_at_us;
         return false;
     }
-    bool answers = turn->now_us < silence_vouched_until_us(silence, turn->cluster);
     leader_fence(turn, WHY_SUSPECT_SILENT, answers ? "its raftmgrd has not answered for stall_timeout" : reason);
     return true;
 }

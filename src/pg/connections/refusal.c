@@ -72,6 +72,7 @@ enum login refusal_judge(const char *verbose)
         { "42501", LOCATION "InitPostgres,", LOGIN_OWN },
         { "", LOCATION "set_config_", LOGIN_OWN },
         { "", LOCATION "internal_load_library,", LOGIN_LACKS },
+        { "42501", LOCATION "dsm_", LOGIN_NO_SHARED },
         { "42501", "", LOGIN_LACKS }, /* the rights of a file */
         { "53", "", LOGIN_USED_UP },
         { "58", LOCATION "dsm_", LOGIN_NO_SHARED },

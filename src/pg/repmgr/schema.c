@@ -11,6 +11,7 @@
 
 #include "pg/adapter.h"
 #include "pg/repmgr/schema_sql.h"
+#include "pg/status/health.h"
 
 #define CONNECT_MS 5000
 #define QUERY_MS 15000
@@ -30,6 +31,8 @@ static void schema_finish(struct pg *pg, int code, const char *text)
     run->schema = NULL;
     run->running = false;
     test_commits_beside(&pg->probe.commits, false);
+    if (!pg->closing && pg->probe.conn)
+        health_test_commit(&pg->probe); /* the next one needs it, to see the commits of clients between them */
     if (!pg->closing && pg->callbacks.schema_done)
         pg->callbacks.schema_done(pg->callbacks.ctx, code, text);
 }

@@ -9,7 +9,8 @@
 #include "pg/status/disk_wait.h"
 
 #define LOOK_EVERY_US 450000
-#define CROWD 5 /* a few long queries may also run beside a server that hangs */
+#define CROWD 5
+#define CROWD_MAX_US INT64_C(20000000) /* readers may also keep a server busy whose commits hang for good */
 
 struct server_census {
     unsigned running;
@@ -71,6 +72,8 @@ void progress_look(struct progress *progress, const char *data_directory, pid_t 
     /* Once, while the disk still answers. */
     if (!late && progress->wal_device == 0 && stat(path_of("%s/pg_wal", data_directory).text, &wal) == 0)
         progress->wal_device = wal.st_dev;
+    if (!late || progress->calm_at_us == 0)
+        progress->calm_at_us = now_us;
     if (!late) {
         progress->counters.at_us = 0;
         progress->checkpointer_sleeps = progress->postmaster_sleeps = 0;
@@ -81,7 +84,8 @@ void progress_look(struct progress *progress, const char *data_directory, pid_t 
     struct path process = path_of("/proc/%d", (int)postmaster);
     struct server_census census = progress_count(progress, postmaster);
     bool disk_works = disk_counters_move(&progress->counters, progress->wal_device, now_us);
-    if ((disk_works && census.waits_for_disk) || census.checkpointer_got_on || census.running >= CROWD)
+    bool crowded = census.running >= CROWD && now_us - progress->calm_at_us < CROWD_MAX_US;
+    if ((disk_works && census.waits_for_disk) || census.checkpointer_got_on || crowded)
         progress->got_on_at_us = now_us;
     (void)disk_wait_read_state(AT_FDCWD, process.text, &state);
     if (state.letter == 'R' || (progress->postmaster_sleeps != 0 && progress->postmaster_sleeps != state.sleeps) ||

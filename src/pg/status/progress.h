@@ -3,7 +3,7 @@
  * load.
  *
  * It gets on while it waits for a disk that completes writes, while its checkpointer goes from one wait for the disk to
- * the next, or while many of its processes want a processor.
+ * the next, or for a while if many of its processes want a processor.
  */
 #ifndef RAFTMGR_PG_STATUS_PROGRESS_H
 #define RAFTMGR_PG_STATUS_PROGRESS_H
@@ -13,6 +13,7 @@
 struct progress {
     int64_t got_on_at_us;         /* 0: never */
     int64_t postmaster_ran_at_us; /* when it last answered, ran, or waited for a disk that works */
+    int64_t calm_at_us;           /* when it was last not late */
     int64_t looked_at_us;
     dev_t wal_device;
     struct disk_counters counters;

@@ -21,6 +21,7 @@
 #include "pg/status/standby_end.h"
 #include "pg/status/wal_end.h"
 
+#define OLD_MODULE_GRACE_MS 20000
 #define NO_WAL_US 10000000      /* after so long without WAL the reason is searched in the log, */
 #define NO_WAL_EVERY_US 5000000 /* and again after so long */
 
@@ -57,6 +58,8 @@ static void pg_status_check_module(struct probe *probe)
     if (!probe->postmaster.role_known)
         return;
     module->state = fence_module_judge(probe->config, probe->answer.module_on, module->problem);
+    /* The clients of an earlier module learn of a successor only when their server ends. */
+    module->grace_ms = probe->answer.module_dismisses ? UINT32_MAX : OLD_MODULE_GRACE_MS;
     if (probe->conn)
         module->refused = probe->answer.refused;
     if (module->state == MODULE_ON && (probe->conn || probe->answer.module_output == MODULE_OUTPUT_UNTOLD))

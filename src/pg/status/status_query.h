@@ -61,6 +61,7 @@ struct status_answer {
     bool module_on;                  /* the fence module says that it is in force */
     struct walsender_status refused; /* by it */
     enum module_output module_output;
+    bool module_dismisses;
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
     struct copy_status copy; /* only its backups */

@@ -162,7 +162,7 @@ def daemon_stopped(trial, keeps_all=False):
 def daemon_gone(trial):
     """SIGTERM of the primary's daemon, which does not come back: PostgreSQL is stopped by the lease's end"""
     trial.fault(trial.primary.stop_daemon())
-    trial.failover()
+    trial.failover(deadline_s=30)   # daemon_restart_time, the lease and the module's grace
     trial.all_silent(trial.primary)
 
 

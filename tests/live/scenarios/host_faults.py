@@ -220,6 +220,7 @@ def serve_certificate(node, authority, days):
 def server_certificate_expired(trial):
     """the certificates of both servers have expired: status says so, and the first one with a new one takes over"""
     authority = Authority(trial.cluster.place)
+    trial.load.stop()
     for node in (*trial.standbys, trial.primary):
         serve_certificate(node, authority, -1)
     denied(trial, "certificate has expired", "200", problems=2)
@@ -229,6 +230,7 @@ def server_certificate_expired(trial):
     serve_certificate(other_one(trial), authority, 90)
     moves(trial, other_one(trial))
     serve_certificate(old, authority, 90)
+    begin_anew(trial)
 
 
 def remount(path, options):
