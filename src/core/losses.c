@@ -22,7 +22,7 @@ bool loss_is_forced(enum loss kind)
 
 bool loss_is_accepted(const struct change_wish *wish, enum loss kind)
 {
-    return (wish->accepted >> kind & 1U) != 0 || (wish->force && kinds[kind].forced);
+    return (wish->accepted >> kind & 1U) != 0 || (wish->force && loss_is_forced(kind));
 }
 
 int losses_read(const char *names, uint32_t *ret_bits, struct err *err)

@@ -70,11 +70,11 @@ void differences_tell(struct upgrade *upgrade, enum loss kind, const char *loss,
 {
     struct work *work = upgrade->work;
     uint32_t sum = crc_of((const uint8_t *)names->text, strlen(names->text));
-    bool by_force = !work->order.all_compare && loss_is_forced(kind);
+    bool by_force = !work->order.all_compare; /* before format 4, no loss can be accepted by its name */
 
     if (!names->text[0])
         return;
-    if (!loss_is_accepted(&work->order.wish, kind))
+    if (!loss_is_accepted(&work->order.wish, kind) && !(by_force && work->order.wish.force))
         work_refuse(work, "these %s: %s; %s, or accept that (--%s%s)", loss, names->text, remedy,
                     by_force ? "force" : "accept ", by_force ? "" : loss_name(kind));
     else if (upgrade->plan.told[kind] != sum)

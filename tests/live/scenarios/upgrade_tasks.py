@@ -60,9 +60,11 @@ def upgrade_tasks(stage, note):
     before = majors.digests(primary)
     primary.sql("SELECT pg_create_logical_replication_slot('idle', 'test_decoding')", database="app")
     primary.sql("INSERT INTO live_rows VALUES (-1, 0, 'for the idle slot')", database="app")
+    primary.sql("SELECT pg_replication_origin_create('capture')")  # the order is one of format 3, so force=1 accepts it
     primary.rmctl("pause")
-    if "without a consumer are lost: idle" not in (said := " ".join(work(primary, "check", "maker=1"))):
-        raise Failure(f"CHECK does not name the slot: {said}")
+    said = " ".join(work(primary, "check", "maker=1"))
+    if "without a consumer are lost: idle" not in said or "with their positions: capture" not in said:
+        raise Failure(f"CHECK does not name the slot and the origin: {said}")
     work(standby, "check")
     wait_caught_up(cluster, [behind])
     for node in cluster.nodes:
