@@ -15,6 +15,8 @@ static inline void fill_wish(struct change_wish *wish, uint32_t format)
     wish->force = number_to(1);
     wish->update_extensions = number_to(1);
     wish->from_delayed = number_to(1);
+    if (format >= 4)
+        FILL(wish, accepted);
     wish->drill = format >= 4 && number_to(1);
     wish->amcheck = format >= 4 && number_to(1);
     fill_text(wish->bindir, sizeof wish->bindir);
@@ -61,6 +63,7 @@ static inline void fill_cluster_change(struct cluster *cluster)
     fill_text(change->notes, sizeof change->notes);
     fill_generation(&cluster->generation, cluster->format);
     if (cluster->format >= 4) {
+        fill_text(change->findings, sizeof change->findings);
         FILL4(&cluster->drills, ended_us, node_id, proved_us, took_us);
         FILL(&cluster->drills, reached);
         fill_text(cluster->drills.failure, sizeof cluster->drills.failure);
@@ -99,6 +102,8 @@ static inline void fill_change_command(struct command *command)
         fill_made(&command->part.result.made);
         fill_text(command->part.result.text, sizeof command->part.result.text);
         fill_text(command->part.result.notes, sizeof command->part.result.notes);
+        if (command->format >= 4)
+            fill_text(command->part.result.refusals, sizeof command->part.result.refusals);
     }
 }
 
