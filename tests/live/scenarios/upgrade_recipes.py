@@ -85,9 +85,10 @@ def back_up(cluster):
 
 
 def made_by(node):
-    """The first word of the label of the backup that the node's data comes from."""
+    """The first word of the label of the backup that the node's data comes from. pg_rewind writes none."""
     with open(os.path.join(node.data, "backup_label.old"), encoding="utf-8") as file:
-        return re.search(r"^LABEL: (\w+)", file.read(), re.M).group(1)
+        label = re.search(r"^LABEL: (\w+)", file.read(), re.M)
+    return label.group(1) if label else "pg_rewind"
 
 
 def reinit(cluster, node, maker):
