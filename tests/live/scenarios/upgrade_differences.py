@@ -14,17 +14,18 @@ import time
 import gates
 import majors
 import restoring
-from acks import wait_caught_up
+from acks import Load, longest_gap, lost_rows, wait_caught_up
 from cluster import bindir_of_major
 from lived.neighbours import has_slot
 from restoring import BARE, ArchivingCluster, mark
 from scenarios.major_upgrade import expect, needs
-from shell import Failure, wait_for, write_file
+from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
 from wal import PATIENT, SmallWalCluster, says
 
 WAIT_S = 120
 SLOW_CONSUMER_S = 4  # longer than a switchover waits for one
+BUSY_HOST_MS = 5000  # by which a busy machine may delay the way back
 LOGICAL = "wal_level = logical\n"
 OWN_FILES = ("pg_hba.conf.bak", "postgresql.conf.orig", "pg_dump_shop.sql", "raftmgr.conf.bak", "pg_exports/orders.csv")
 
@@ -237,6 +238,33 @@ def major_changed_since_check(stage, _note):
     for node in cluster.data_nodes:
         give_key(node, 0o600)
     majors.take_over(cluster, 17)
+
+
+@scenario(durability=None, root=True, bare="only the pause matters")
+@needs(15, 17)
+def major_max_pause(stage, note):
+    """a standby that never builds its data: --max-pause calls the upgrade off, and the old version takes writes in time"""
+    cluster = found(stage, 15)
+    primary = cluster.primary()
+    standby = cluster.data_nodes[1]
+    primary.rmctl(*majors.words(17, "--dry-run"), timeout_s=majors.UPGRADE_S)
+    limit_ms = 2 * gates.change_of(cluster)["pause_ms"] + 4000  # the next rehearsal may be slower
+    gates.wait_done(cluster)
+    gates.close(standby, "build")
+    load = Load(cluster, 0, pinned=False)
+    try:
+        load.main.wait_acks(20)
+        status, said = begin(primary, *majors.words(17, "--max-pause", f"{limit_ms}ms"))()
+        hold(f"it is called off: {said}", status == 1 and "for as long as --max-pause allows" in said)
+        load.main.wait_acks(20, now_us(), WAIT_S)
+    finally:
+        load.stop()
+    pause_us = longest_gap(load.main.rows())[0]
+    note(f"writes paused for {ms(pause_us)} of {ms(limit_ms * 1000)}")
+    hold(f"a pause of {ms(pause_us)} keeps to {ms(limit_ms * 1000)}", pause_us <= (limit_ms + BUSY_HOST_MS) * 1000)
+    cluster.wait_settled(WAIT_S)
+    hold("the old version goes on", {majors.major_of(node) for node in cluster.data_nodes} == {15})
+    hold("no acknowledged row is lost", not lost_rows(cluster, load))
 
 
 FAILS_TO_ANALYZE = """
