@@ -163,6 +163,8 @@ bool supply_file(const struct restore *restore, const char *name, const char *to
 struct answer supply_ask(const struct restore *restore, const char *name, struct lsn at);
 /* The same, for at most so long. False also if no way to it is known. */
 bool supply_is_archived(const struct restore *restore, const char *name, int64_t patience_us);
+/* Since the last call, the candidate has asked for a segment once more. */
+bool supply_was_asked_again(const struct restore *restore);
 /* The names of the archive's files, as far as it shows them. */
 void supply_list(const struct restore *restore, void (*take)(void *ctx, const char *name), void *ctx);
 

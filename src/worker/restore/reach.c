@@ -15,6 +15,7 @@
 #define AWAITED_US (60 * SECOND_US)   /* for the archiver to take one more file */
 #define TAKEN_IN_US (150 * SECOND_US) /* Barman takes files in once a minute */
 #define HOLE_US (5 * SECOND_US)       /* archivers that work in parallel leave one for a moment */
+#define HOLE_LOOKS 2                  /* with a slow archive, a whole request of the server lies between two */
 #define CHECKPOINT_BYTES 256          /* of a shutdown: no archive gets that record */
 #define RECORD_BYTES_MAX (1U << 30)
 #define NEXT_SEGMENTS 16 /* so many are asked for one by one, and then at doubled distances */
@@ -83,7 +84,7 @@ bool reach_awaits(const struct restore *restore, struct patience *patience)
     if (patience->hole_us == 0 && supply_ask(restore, name, (struct lsn){ 0 }).kind == ANSWER_WHOLE)
         patience->hole_us = now_us;
     if (patience->hole_us != 0)
-        return now_us - patience->hole_us < HOLE_US;
+        return ++patience->hole_looks <= HOLE_LOOKS || now_us - patience->hole_us < HOLE_US;
     return now_us - patience->since_us < (reach_is_streamed(restore) ? TAKEN_IN_US : AWAITED_US);
 }
 

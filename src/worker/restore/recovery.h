@@ -41,6 +41,7 @@ bool screen_settle(const struct restore *restore, bool remove);
 /* Zeroed whenever the replay gets on. */
 struct patience {
     int64_t since_us, asked_us, hole_us;
+    unsigned hole_looks;
     char archived[TEXT_SIZE]; /* the last file of the primary's archiver */
 };
 

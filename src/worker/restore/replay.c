@@ -15,9 +15,7 @@
 #include "worker/restore/recovery.h"
 
 #define LOOK_US 50000
-#define END_US                                                                                                         \
-    (3 * SECOND_US) /* without new WAL for so long, it has ended, unless the primary is known to have more             \
-                     */
+#define END_US (3 * SECOND_US) /* without new WAL for so long, it has ended, unless the primary has more */
 #define STARTS_MAX 8
 
 #define STANDING_SQL                                                                                                   \
@@ -97,6 +95,7 @@ static int replay_start(struct restore *restore, struct lsn goal, struct err *er
     replay_put_target(restore, goal, &lines);
     buf_put_u8(&lines, 0);
     (void)unlink(copy_scratch(restore, "refusal").text);
+    (void)unlink(copy_scratch(restore, "furthest").text);
     return candidate_start(restore->work, &restore->places, (const char *)lines.bytes, err);
 }
 
@@ -131,10 +130,13 @@ static int replay_await(struct restore *restore, struct standing *now, struct er
     int failed = session ? 0 : -ERR_DB_CONN;
 
     for (unsigned looks = 0; !failed; looks++, before = now->replayed, (void)usleep(LOOK_US)) {
+        bool asked_again = supply_was_asked_again(restore);
         failed = replay_look(session, now, err);
         if (!failed && source_check_full(&restore->places, err) < 0) /* one record may copy a whole database */
             return -ERR_NO_SPACE;
         bool moved = now->replayed.at != before.at;
+        /* The server does not wait between two requests if the archive is slower than its interval. */
+        now->starved = now->starved || (asked_again && !moved);
         if (failed || (now->paused && !moved))
             return failed;
         if (looks % (SECOND_US / LOOK_US) == 0)

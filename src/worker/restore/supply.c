@@ -168,6 +168,28 @@ static int supply_check_waiting(const struct restore *restore, const char *name,
                    supply_ask(restore, now.furthest, (struct lsn){ 0 }).said);
 }
 
+/* A server asks for its furthest segment again only if it could not read on. */
+static void supply_note_ask(const struct restore *restore, const char *name)
+{
+    const struct path path = copy_scratch(restore, "furthest");
+    char furthest[WAL_NAME_SIZE] = "";
+
+    (void)file_read_start(AT_FDCWD, path.text, furthest, sizeof furthest);
+    bool again = strcmp(name, furthest) == 0;
+    if (!again && strcmp(name + 8, furthest + 8) <= 0)
+        return;
+    int file = open(again ? copy_scratch(restore, "again").text : path.text, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (file < 0)
+        return;
+    (void)!write(file, name, strlen(name));
+    (void)close(file);
+}
+
+bool supply_was_asked_again(const struct restore *restore)
+{
+    return unlink(copy_scratch(restore, "again").text) == 0;
+}
+
 /* Without the first segment of a timeline, PostgreSQL reads on in its parent: into all that the fork has given up. */
 static int supply_end_at_fork(const struct restore *restore, const char *name, const char *to, struct err *err)
 {
@@ -192,6 +214,7 @@ static int supply_serve(struct restore *restore, const char *name, const char *t
 
     if (!wal_file_is_segment(name))
         return supply_file(restore, name, to, NULL) ? 0 : -ERR_NOT_FOUND;
+    supply_note_ask(restore, name);
     int failed = source_check_full(&restore->places, err);
     if (!failed)
         failed = supply_check_waiting(restore, name, err);

@@ -78,12 +78,16 @@ class Harm:
 
 
 class LimitedCluster(ArchivingCluster):
-    """Its servers read the archive by a command that fails as an object store does, for the files that `denied` lists."""
+    """Its servers read the archive by a command that fails as an object store does, for the files that `denied` lists.
+
+    It takes its time while the file `slow` is there."""
 
     def __init__(self, *args, **kwargs):
         super().__init__(*args, **kwargs)
         self.denied, script = self.store.path("denied"), self.store.path("get.sh")
-        write_file(script, f'! grep -qs $1 {self.denied} || {{ echo "403 Forbidden" >&2; exit 1; }}\n'
+        self.slow = self.store.path("slow")
+        write_file(script, f'test ! -e {self.slow} || sleep 0.4\n'
+                           f'! grep -qs $1 {self.denied} || {{ echo "403 Forbidden" >&2; exit 1; }}\n'
                            f'exec cp {self.archive}/$1 "$2"\n', 0o644)
         self.conf += f"restore_command = 'sh {script} %f %p'\n"
 
@@ -132,6 +136,13 @@ def restore_falls_short(stage, note):
             run(["rm", *later])
             falls_short("No such file")
 
+    def slow():
+        write_file(cluster.slow, "", 0o644)
+        try:
+            cut_off()
+        finally:
+            os.unlink(cluster.slow)
+
     def damaged():
         with Harm(cluster, segments[2]):
             overwrite(segments[2], 60, b"\xff" * 8)
@@ -146,7 +157,7 @@ def restore_falls_short(stage, note):
         restore(first, *re.search(r"rmctl restore (--commit .*--confirm=\w+)", said).group(1).split())
         cluster.wait_settled(RESTORE_S)
         check_marks(cluster, "m0 m1")
-    each_case(first, note, unreadable, hole_before_a_time, cut_off, damaged, accepted)
+    each_case(first, note, unreadable, hole_before_a_time, cut_off, slow, damaged, accepted)
 
 
 @scenario(durability=(), bare=BARE)
