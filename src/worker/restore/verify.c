@@ -67,8 +67,10 @@ int verify_backup(struct restore *restore, const char *manifest, struct err *err
     const char *first = NULL;
     unsigned count = 0;
 
-    /* A server that was cloned keeps the manifest of that day, and a copy of its files has it too. */
-    restore->copy.verified = file_exists(manifest) && (read.is_of_it || !read.is_whole) && file_exists(program.text);
+    /* A server that was cloned keeps the manifest of that day, and a copy of its files has it too. Its start has taken
+     * the label away. */
+    restore->copy.verified = file_exists(manifest) && (read.is_of_it || !read.is_whole) && file_exists(program.text) &&
+                             file_exists(path_of("%s/backup_label", restore->places.data.text).text);
     if (!restore->copy.verified)
         return 0;
     work_progress("verifies %s", restore->copy.backup.name);
