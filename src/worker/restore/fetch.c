@@ -249,6 +249,13 @@ static int fetch_search_branch(struct search *search, struct err *err)
         failed = fetch_try(search, &restore->backups[i], err);
         if (failed == -ERR_NOT_FOUND)
             search->why = *err;
+        /* The restore point may lie behind the hole, and an earlier one may have the same name. */
+        if (failed == -ERR_NOT_FOUND && restore->shortfall[0] && restore->present.at != 0)
+            return -(int)(err->code = ERR_BACKUP);
+        if (failed == -ERR_NOT_FOUND && restore->shortfall[0])
+            work_note(restore->work,
+                      CHANGE_WARNING "the WAL after '%.80s' breaks off, and may hide that restore point.",
+                      path_name(restore->copy.backup.name));
         if (failed != -ERR_STALE && (failed != -ERR_NOT_FOUND || restore->work->order.wish.target_kind != TARGET_NAME))
             break;
     }

@@ -220,6 +220,7 @@ def restore_checks_backup(stage, note):
     """a damaged backup gives way to an older one, another system's is named, and a wrong --backup is not kept"""
     cluster, primary, _ = switched(stage)
     older = cluster.back_up()
+    primary.sql("SELECT pg_create_restore_point('twice')")
     primary.sql("CREATE TABLE many AS SELECT generate_series(1, 10000)", database="app")
     newer, folder = cluster.back_up(), ("--backup", cluster.backups)
     target = mark(cluster, "a")
@@ -248,6 +249,15 @@ def restore_checks_backup(stage, note):
         expect(restore(primary, "--to", "latest", "--backup", other.host.path("backup"), check=False), "another PostgreSQL")
         expect(restore(primary, "--commit", check=False), "another PostgreSQL system")
 
+    def point_behind_a_hole():
+        mark(cluster, "b")
+        hole = end_segment(primary)
+        primary.sql("SELECT pg_create_restore_point('twice')")
+        cluster.wait_archived()
+        with Harm(cluster, os.path.join(cluster.archive, hole), *glob.glob(f"{primary.data}/pg_wal/{hole}")) as paths:
+            run(["truncate", "-s", "0", *paths])
+            expect(restore(primary, "--to", "twice", *folder, check=False), "lacks at least")
+
     def lost_history():
         cluster.wait_archived()
         with Harm(cluster, f"{cluster.archive}/00000002.history") as (path,):
@@ -256,7 +266,7 @@ def restore_checks_backup(stage, note):
             primary.rmctl(*manual.rmctl_words("A streamed archive", {"barman@backup1:/var/lib/barman/main": cluster.archive}))
             if not os.path.exists(path) or manual.read(path).split()[:2] != wanted:
                 raise Failure("the archive lacks the primary's history")
-    each_case(primary, note, dry_run, damaged, typo, foreign, lost_history)
+    each_case(primary, note, dry_run, damaged, typo, foreign, point_behind_a_hole, lost_history)
 
 
 @scenario(durability=(), bare=BARE)
