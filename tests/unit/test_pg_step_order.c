@@ -126,10 +126,13 @@ static const struct {
                  "removing an unfinished copy\n"
                  "asking the source for its size\n"
                  "asking the source for its addresses\n"
+                 "asking the source for its history\n"
                  "making room for the copy\n"
                  "removing the data that is not kept\n"
                  "marking the copy as unfinished\n"
                  "copying\n"
+                 "removing a backup that does not fit the cluster, or cannot be had\n"
+                 "going on with a copy of the source\n"
                  "making a standby of the copy\n" },
     { ACT_SLOTS, "noting shared slots and archived WAL\n"
                  "connecting\n"
