@@ -10,7 +10,7 @@
 /* No commit waits for a standby: that may need what is committed here. */
 static const char options[] =
     "-c search_path= -c synchronous_commit=local -c default_transaction_read_only=off -c lock_timeout=10s "
-    "-c statement_timeout=60s -c client_min_messages=error " CONNINFO_READ_COMMITTED;
+    "-c statement_timeout=60s -c client_min_messages=error -c exit_on_error=off " CONNINFO_READ_COMMITTED;
 
 /* Empty values leave those of `conninfo` in force. */
 static PGconn *session_open(const struct work *work, const char *conninfo, const char *database, const char *server,

@@ -11,7 +11,7 @@
 
 /* Whatever the operator has set for the role or the database. */
 static const char session_options[] =
-    "-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=20s -c lc_messages=C"
+    "-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=20s -c lc_messages=C -c exit_on_error=off"
     " -c client_min_messages=error -c default_transaction_read_only=off " CONNINFO_READ_COMMITTED;
 
 PGconn *login_connect(const struct local_login *login, const char *database, struct err *err)
