@@ -78,7 +78,9 @@ void advice_check_held(struct host *host)
 {
     const struct overview *overview = advice_ask_status(host);
     const char *kind = change_kind_name(host->manager.cluster.change.wish.kind);
-    const char *option = plant_advice(host->world, "--commit");
+    const struct member *maker = cluster_member(&host->manager.cluster, host->manager.cluster.change.maker);
+    /* The rules refuse --commit for a copy that has failed. */
+    const char *option = plant_advice(host->world, maker && maker->part.work == PART_FAILED ? "--to" : "--commit");
     char program[NAME_SIZE];
     char text[NOTE_SIZE];
 
