@@ -10,7 +10,7 @@ import signal
 from disturbances import suspend
 from place import send
 from session import Session
-from shell import Failure, now_us, wait_for
+from shell import Failure, now_us, run, wait_for
 
 EVENTS = {}
 ASK_S = 1
@@ -108,8 +108,14 @@ def daemon_restarted(play, node, _step):
 
 @event(estimate="host_failover_ms", harm="silence")
 def cable(_play, node, _step):
+    """Linux may take a second to use a link that has come back, and the silence lasts until then."""
+    def plug():
+        node.host.link(True)
+        wait_for("the link", lambda: "state forwarding" in run(
+            ["bridge", "-n", node.host.place.switch, "link", "show", "dev", f"v-{node.host.name}"]).stdout and
+            "state UP" in run(["ip", "-n", node.host.namespace, "link", "show", "eth0"]).stdout, 10, 0.05)
     node.host.link(False)
-    return lambda: node.host.link(True)
+    return plug
 
 
 @event(estimate="host_failover_ms", harm="silence")

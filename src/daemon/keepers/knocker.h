@@ -15,7 +15,9 @@ struct knocker {
 
     char conninfo[CONNINFO_SIZE]; /* that `address` is for */
     struct server_address address;
-    struct greeting *greeting; /* under way */
+    struct greeting *greeting; /* under way, */
+    struct greeting *repeat;   /* and a short one beside it */
+    int64_t repeat_ms;
 };
 
 /* Looks the primary's name up in advance: a knock has no time for that. */
