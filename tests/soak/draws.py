@@ -195,6 +195,8 @@ def fit_change(case, plain):
         fault = "unreadable" if fault in ("slow", "stuck") else fault   # WAL that waits is gone with the data
         case["archive_set_by"] = "rmctl" if case["archive"] == "pgbackrest" else case["archive_set_by"]
         plain("change.then")
+    if change == "restore" and case["change.then"] == "undo":
+        plain("archive_mode")   # a standby archives the segment of the fork, and this script would overwrite the whole one
     if case["change.target"] == "latest":
         plain("change.mark")
     case["change.fault"] = fault
@@ -206,6 +208,8 @@ def fit_disturbances(case, plain):
         plain("state_on_disk")
     if whats & set(DISTURBANCES) or not whats & {"disk-hangs", "daemon-stalls", "daemon-killed"}:
         plain("stall_timeout")
+    if "locks-used-up" in whats:                            # the autovacuum launcher would take the server with it
+        plain("pg.exit_on_error")
     if "temporary-file" in whats:                           # nothing else may fill the little room that is left
         case.update({"pg.max_wal_size": "32MB", "segment_mb": "4"})
         plain("load", "load.large_records", "load.ddl", "pg.wal_keep_size", "pg.min_wal_size")
