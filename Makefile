@@ -116,7 +116,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
-.PHONY: layers circles observers purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands unit unit-bin sim sim-bin \
+.PHONY: layers circles observers purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands advice unit unit-bin sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
 
@@ -264,6 +264,9 @@ schemas:
 monitoring commands:
 	@tests/lint/$@.py
 
+advice: $(BUILD)/bin/rmctl ## each command that raftmgr advises can be pasted into a shell
+	@tests/lint/advice.py
+
 limits: ## files stay readable: lengths of files and lines
 	@awk -f tests/lint/limits.awk $(C_FILES) $(HEADERS)
 
@@ -392,7 +395,7 @@ test test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
 LINT_GOALS = purity circles observers hardening hdr-check format-check limits man-check references texts schemas monitoring \
-	commands $(LINTERS)
+	commands advice $(LINTERS)
 # $(call idle_steps,SEEDS) have no time limits, and use the processors while the later steps wait (tools/tally.sh).
 idle_steps = $(foreach goal,$(LINT_GOALS) stories jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)") \
 	"sim&=$(MAKE) sim-many N=$(1)"

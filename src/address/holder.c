@@ -124,8 +124,8 @@ static int holder_check_told(const struct ip *ip, struct err *err)
     if (!failed && (!interface.in_network || router_has(ip)))
         failed = err_set(
             err, ERR_REFUSED,
-            "%s %s: correct it by \"rmctl config set\". Only this node's raftmgr.conf may name such an address",
-            ip->text, interface.in_network ? "is a router of this host" : "is not inside a network of this host");
+            "%s %s: correct it by 'rmctl config set'. Only this node's raftmgr.conf may name such an address", ip->text,
+            interface.in_network ? "is a router of this host" : "is not inside a network of this host");
     return failed;
 }
 

@@ -537,7 +537,7 @@ void command_help(const struct command *command, FILE *out)
             help_children(command, command->name, command->topic, TOPIC_OF_GROUP, out);
         fprintf(out, "\nOptions of all commands:\n");
         help_options(command, TAKES_ALWAYS | TAKES(CONFIG_FILE), out);
-        fprintf(out, "\n\"rmctl COMMAND --help\" tells a command's own.\n");
+        fprintf(out, "\n'rmctl COMMAND --help' tells a command's own.\n");
         return;
     }
     fprintf(out, "Usage: %s%s%s [OPTION...]\n\n%s.\n", path, command->args ? " " : "",

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/host_cluster.h"
+#include "cli/advice.h"
 #include "cli/printable.h"
 
 static const char *const names[] = {
@@ -64,9 +65,12 @@ void say(enum say_level level, const char *format, ...)
         return;
     }
     printable_make(text, "\n\t");
-    char *advice = host_cluster_advise(text);
-    fprintf(stderr, "%s: %s\n", names[level], advice ? advice : text);
-    free(advice);
+    char *named = host_cluster_advise(text);
+    struct advice advice;
+    advice_take(named ? named : text, &advice);
+    fprintf(stderr, "%s: %s\n", names[level], named ? named : text);
+    advice_print(&advice, 0, stderr);
+    free(named);
     free(text);
 }
 

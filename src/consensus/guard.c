@@ -117,8 +117,8 @@ static void guard_receive_entries(struct consensus *consensus, struct raft_io *i
     if (consensus->raft_phase == RAFT_OPEN && guard_is_split(raft, &message->append_entries)) {
         consensus_down(consensus,
                        "the Raft leader lacks entries that were committed here, so a member has broken its vote. If "
-                       "this repeats at each start, stop raftmgrd and copy its data directory. Then run 'rmctl node "
-                       "forget', and join again");
+                       "this repeats at each start, stop raftmgrd and copy its data directory. Then run \"rmctl node "
+                       "forget\", and join again");
         message->append_entries.term = 0; /* libraft refuses an old term */
     }
     if (raft->configuration_uncommitted_index != 0 &&

@@ -129,8 +129,9 @@ int consensus_set_lost(struct err *err, const char *directory, const char *forma
     (void)text_vprint(what, sizeof what, format, args);
     va_end(args);
     return err_set(err, ERR_CORRUPT,
-                   "%s, " CONSENSUS_LOST ": run 'rmctl standby register --force' (a witness: 'rmctl witness register "
-                   "--force'). It sets the state in '%.*s' aside",
+                   "%s, " CONSENSUS_LOST
+                   ": run \"rmctl standby register --force\" (a witness: \"rmctl witness register "
+                   "--force\"). It sets the state in '%.*s' aside",
                    what, (int)(name - directory), directory);
 }
 

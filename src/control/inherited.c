@@ -1,6 +1,7 @@
 /* inherited.c - see inherited.h. */
 #include "control/inherited.h"
 
+#include "base/shell.h"
 #include "core/shared_rules.h"
 
 static void inherited_tell_settings(struct request *request, const struct inheritance *found)
@@ -13,12 +14,16 @@ static void inherited_tell_settings(struct request *request, const struct inheri
             request_tell(request, "NOTICE", "taken over from an earlier cluster: the setting %s = %s", row.name, value);
         else
             request_tell(request, "WARNING",
-                         "not taken over, because of this node's raftmgr.conf: rmctl config set %s %s", row.name,
-                         row.value);
+                         "not taken over, because of this node's raftmgr.conf. To set it, run: rmctl config set %s %s",
+                         shell_word(row.name).text, shell_word(row.value).text);
     }
-    for (const char *at = found->members; *at; at += strcspn(at, "\n") + 1)
-        request_tell(request, "WARNING", "not taken over; run it when that node is registered: rmctl member set %.*s",
-                     (int)strcspn(at, "\n"), at);
+    for (const char *at = found->members; *at; at += strcspn(at, "\n") + 1) {
+        char node[SETTING_TEXT_SIZE], name[SETTING_TEXT_SIZE];
+        if (sscanf(at, "%63s %63s %63[^\n]", node, name, value) == 3)
+            request_tell(request, "WARNING",
+                         "not taken over. When that node is registered, run: rmctl member set %s %s %s",
+                         shell_word(node).text, shell_word(name).text, shell_word(value).text);
+    }
 }
 
 static void inherited_tell_common(struct request *request, const struct common_settings *common)
@@ -29,13 +34,13 @@ static void inherited_tell_common(struct request *request, const struct common_s
             continue;
         if (common_of_file(request->control->settings).named >> which & 1)
             request_tell(request, "WARNING",
-                         "not taken over, because of this node's raftmgr.conf: rmctl config set %s '%s'", name,
-                         common_get(common, which));
+                         "not taken over, because of this node's raftmgr.conf. To set it, run: rmctl config set %s %s",
+                         shell_word(name).text, shell_word(common_get(common, which)).text);
         else if (!inheritance_takes(which))
             request_tell(request, "WARNING",
                          "not taken over, because it would lead the earlier cluster's clients here. If that cluster is "
-                         "gone, run: rmctl config set %s '%s'",
-                         name, common_get(common, which));
+                         "gone, run: rmctl config set %s %s",
+                         shell_word(name).text, shell_word(common_get(common, which)).text);
         else
             request_tell(request, "NOTICE", "taken over from an earlier cluster: the setting %s = %s", name,
                          common_get(common, which));
@@ -55,9 +60,9 @@ void inherited_tell_taken(struct request *request, const struct inheritance *fou
     }
     for (const char *at = shared_next(found->overridden.text, &row); at; at = shared_next(at, &row))
         request_tell(request, "WARNING",
-                     "not taken over, because this server has its own value: the parameter %s = '%s'. \"rmctl config "
-                     "set --postgresql\" sets it on all nodes",
-                     row.name, row.value);
+                     "not taken over, because this server has its own value: the parameter %s = '%s'. To set it on all "
+                     "nodes, run: rmctl config set --postgresql %s %s",
+                     row.name, row.value, shell_word(row.name).text, shell_word(row.value).text);
     inherited_tell_settings(request, found);
     inherited_tell_common(request, &found->common);
 }
@@ -72,12 +77,12 @@ void inherited_tell_replaced(struct request *request, const struct inheritance *
         own = row;
         if (shared_is_rule(row.name) && !shared_find_rule(agreed, &own))
             request_tell(request, "WARNING",
-                         "this node had a rule of all nodes that this cluster lacks. To keep it: rmctl hba add '%s'",
-                         row.value);
+                         "this node had a rule of all nodes that this cluster lacks. To keep it, run: rmctl hba add %s",
+                         shell_word(row.value).text);
         if (!shared_is_rule(row.name) && (!shared_find(agreed, row.name, &own) || strcmp(own.value, row.value) != 0))
             request_tell(request, "WARNING",
                          "this node had the parameter %s = '%s' for all nodes, which this cluster does not have. "
-                         "\"rmctl config set --postgresql\" sets it again",
-                         row.name, row.value);
+                         "To set it again, run: rmctl config set --postgresql %s %s",
+                         row.name, row.value, shell_word(row.name).text, shell_word(row.value).text);
     }
 }

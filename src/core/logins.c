@@ -1,6 +1,7 @@
 /* logins.c - see logins.h. */
 #include "core/logins.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 
 void logins_report(const struct login_rules *rules, struct login_report *ret_report)
@@ -86,9 +87,13 @@ void logins_compare(const struct login_rules *own, bool primary, const struct lo
         problems_add(problems, PROBLEM_HBA,
                      "%s lacks a line of this node's pg_ident.conf%s: add '%s' there, and reload", other_name, more,
                      first->text);
-    else
-        problems_add(problems, PROBLEM_HBA, "%s lacks a rule of this node's pg_hba.conf%s: %s'%s'", other_name, more,
-                     first->rejects ? "add it there, and reload: " : "run rmctl hba add ", first->text);
+    else if (first->rejects || strstr(first->text, "..."))
+        problems_add(problems, PROBLEM_HBA,
+                     "%s lacks a rule of this node's pg_hba.conf%s: add it there, and reload: '%s'", other_name, more,
+                     first->text);
+    else /* the rule is shown whole: it has no password, and was not cut */
+        problems_add(problems, PROBLEM_HBA, "%s lacks a rule of this node's pg_hba.conf%s. Run: rmctl hba add %s",
+                     other_name, more, shell_word(first->text).text);
     if (problems->count > before)
         problems->list[before].node_id = other_id;
 }

@@ -221,7 +221,7 @@ static int manifest_take_member(struct manifest *manifest, const char *value, st
     char name[NAME_SIZE];
 
     if (!manifest_next_word(&value, member.name) || !name_is_plain(member.name) || !manifest_next_word(&value, name))
-        return err_set(err, ERR_CONFIG, "write " MANIFEST_MEMBER " = 'NODE NAME VALUE', as for \"rmctl member set\"");
+        return err_set(err, ERR_CONFIG, "write " MANIFEST_MEMBER " = 'NODE NAME VALUE', as for 'rmctl member set'");
     if (member_settings_read(name, value, &set, err) < 0)
         return -(int)ERR_CONFIG;
     if (set.which == MEMBER_SET_ADDRESS)

@@ -194,9 +194,10 @@ static int check_traffic(const struct settings *settings, struct err *err)
                        "secret_file and certificates are both set: remove either secret_file, or tls_cert_file, "
                        "tls_key_file and tls_ca_file");
     if (!settings->secret_file[0] && !certificates)
-        return err_set(err, ERR_CONFIG,
-                       "neither secret_file nor certificates are set: make a file with 'rmctl secret create FILE', and "
-                       "set secret_file. To join a cluster, register with --join and an invitation then");
+        return err_set(
+            err, ERR_CONFIG,
+            "neither secret_file nor certificates are set: make a file with \"rmctl secret create FILE\", and "
+            "set secret_file. To join a cluster, register with --join and an invitation then");
     if (settings->tls_crl_file[0] && !certificates)
         return err_set(err, ERR_CONFIG,
                        "tls_crl_file revokes certificates, and this node has a secret: remove the setting");

@@ -2,6 +2,7 @@
 #include "core/traits.h"
 
 #include "base/ip.h"
+#include "base/shell.h"
 
 #define DIGEST_BEGIN 2166136261U /* FNV-1a */
 #define DIGEST_PRIME 16777619U
@@ -88,8 +89,7 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
     switch (kind) {
     case TRAIT_SETTING:
         problems_add(problems, PROBLEM_NOTE,
-                     "%s has other values of %s. \"rmctl config set --postgresql\" sets one on all nodes", other,
-                     names);
+                     "%s has other values of %s. 'rmctl config set --postgresql' sets one on all nodes", other, names);
         break;
     case TRAIT_EXTENSION:
         problems_add(
@@ -112,15 +112,15 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
     case TRAIT_ADDRESS:
         problems_add(
             problems, PROBLEM_UNLIKE,
-            "%s lacks the virtual address %s, so its clients are cut off while that node is the primary: \"rmctl "
-            "config set virtual_address\" gives it to all nodes whose raftmgr.conf has none",
+            "%s lacks the virtual address %s, so its clients are cut off while that node is the primary: 'rmctl "
+            "config set virtual_address' gives it to all nodes whose raftmgr.conf has none",
             other, names);
         break;
     case TRAIT_LOGICAL:
         problems_add(problems, PROBLEM_UNLIKE,
                      "%s could not serve logical slots as the primary: set wal_level = logical there, and run \"rmctl "
                      "restart %s\"",
-                     other, other);
+                     other, shell_word(other).text);
         break;
     }
 }

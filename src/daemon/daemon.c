@@ -16,8 +16,9 @@
 #include <unistd.h>
 
 #define REMOVED_TEXT(stopped, role)                                                                                    \
-    "this node was removed from the cluster" stopped ": to let it join again, run 'rmctl " role                        \
-    " register --force --join' with an invitation of 'rmctl member invite --expires 1h'. With the cluster's secret, "  \
+    "this node was removed from the cluster" stopped ": to let it join again, run \"rmctl " role                       \
+    " register --force --join\" with an invitation of \"rmctl member invite --expires 1h\". With the cluster's "       \
+    "secret, "                                                                                                         \
     "or after a forced promotion, leave out --join"
 
 /* -- the crank ---------------------------------------------------------------------------------------------------- */
@@ -46,8 +47,8 @@ static void note_member_settings(struct daemon *daemon)
     daemon->member_compared = true;
     if (member && member_settings_diff(member, &daemon->settings, text, sizeof text))
         event_log(EVENT_CONFIG_NOTICE,
-                  "text=\"the file differs from what an operator has set, which is in effect: %s; to change it, run "
-                  "rmctl member set\"",
+                  "text=\"the file differs from what an operator has set, which is in effect: %s; to change it, use "
+                  "'rmctl member set'\"",
                   text);
 }
 
@@ -77,8 +78,8 @@ static void note_policy(struct daemon *daemon)
         return;
     (void)text_copy(daemon->policy_notice, sizeof daemon->policy_notice, text);
     event_log(EVENT_CONFIG_NOTICE,
-              "text=\"the file differs from the settings of the cluster, which are in effect: %s; to change them, run "
-              "rmctl config set\"",
+              "text=\"the file differs from the settings of the cluster, which are in effect: %s; to change them, use "
+              "'rmctl config set'\"",
               text);
 }
 

@@ -88,8 +88,8 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
         break;
     case ADMIT_REMOVED:
         (void)snprintf(ret_reason, size,
-                       "raft id %" PRIu64 " is not a member any more: to let its node join again, run 'rmctl "
-                       "standby register --force' on it",
+                       "raft id %" PRIu64 " is not a member any more: to let its node join again, run \"rmctl "
+                       "standby register --force\" on it",
                        hello->raft_id);
         break;
     }

@@ -1,6 +1,7 @@
 /* problems.c - what this member reports for people to repair, most important first. */
 #include "member/parts.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "core/assess/sync_set.h"
 #include "core/log/generation.h"
@@ -37,7 +38,7 @@ void manager_logins(struct manager *manager, const struct login_rules *rules)
     manager_hindrance(manager, HINDRANCE_RULES,
                       rules && rules->shut && !rules->local
                           ? "its pg_hba.conf admits no client of another host: correct the file and reload "
-                            "PostgreSQL, or run \"rmctl hba add\""
+                            "PostgreSQL, or run \"rmctl hba add RULE\""
                           : "");
 }
 
@@ -79,7 +80,7 @@ static void problems_of_differences(const struct manager *manager, struct proble
     if (primary && manager->logins->shut && manager->logins->local)
         problems_add(problems, PROBLEM_OTHER,
                      "its pg_hba.conf admits no client of another host any more. Unless they come through a pooler on "
-                     "this host, correct the file and reload PostgreSQL, or run \"rmctl hba add\"");
+                     "this host, correct the file and reload PostgreSQL, or run \"rmctl hba add RULE\"");
     if (manager->logins->problem[0])
         problems_add(problems, PROBLEM_HBA, "%s", manager->logins->problem);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
@@ -156,12 +157,15 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
         problems_add(problems, PROBLEM_NO_REWIND,
                      "could not be rewound after a failure: it has no data checksums, and wal_log_hints takes effect "
                      "with a restart: run \"rmctl restart\" on that node");
-    if (pg->inherited[0] && pg->state == PG_PRIMARY)
+    if (pg->inherited[0] && pg->state == PG_PRIMARY) {
+        char name[NAME_SIZE];
+        size_t length = text_print(name, sizeof name, "%.*s", (int)strcspn(pg->inherited, " "), pg->inherited);
         problems_add(
             problems, PROBLEM_OTHER,
-            "its files have a lower %.*s than it runs with, so a restart would lower that. To keep the value, run "
-            "\"rmctl config set --postgresql %s\"",
-            (int)strcspn(pg->inherited, " "), pg->inherited, pg->inherited);
+            "its files have a lower %s than it runs with, so a restart would lower that. To keep the value, run "
+            "\"rmctl config set --postgresql %s %s\"",
+            name, shell_word(name).text, shell_word(pg->inherited + length + (pg->inherited[length] == ' ')).text);
+    }
     if ((pg->pending_restart[0] || pg->pending_parameters[0]) && !hints_only)
         problems_add(problems, PROBLEM_RESTART, "needs a restart of PostgreSQL (\"rmctl restart\"): %s%s%s",
                      pg->pending_restart, pg->pending_restart[0] && pg->pending_parameters[0] ? " " : "",
@@ -195,7 +199,7 @@ static void problems_of_timelines(const struct manager *manager, struct problems
     if (last.no > skipped_repaired(&manager->cluster).no && skipped_find_receiver(pg) && pg->state == PG_PRIMARY)
         problems_add(problems, PROBLEM_OTHER,
                      "the archive that %s streams lacks the skipped timeline %" PRIu32
-                     ", so a restore from it stops early: run \"rmctl archive repair [HOST:]DIRECTORY\"",
+                     ", so a restore from it stops early: run \"rmctl archive repair DIRECTORY\" (or HOST:DIRECTORY)",
                      skipped_find_receiver(pg), last.no);
 }
 

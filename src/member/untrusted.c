@@ -1,6 +1,7 @@
 /* untrusted.c - what a member remembers because of untrusted witnesses: their attempts, and its mark on the trail. */
 #include "member/parts.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 
 #define ATTEMPT_AGAIN_US INT64_C(60000000)
@@ -86,12 +87,12 @@ static void problems_of_witness(const struct manager *manager, const struct memb
         problems_add(problems, PROBLEM_OTHER,
                      "has refused %s from an untrusted witness, whose host may be in other hands: run \"rmctl member "
                      "remove %s\"",
-                     last->what, witness->name);
+                     last->what, shell_word(witness->name).text);
     if (trail_is_broken(manager))
         problems_add(problems, PROBLEM_OTHER,
                      "the cluster has lost a decision that this node has followed, so an untrusted witness has broken "
                      "its vote: run \"rmctl member remove %s\"",
-                     witness->name);
+                     shell_word(witness->name).text);
     bool holds = key_is_set(&witness->keys.secret) && key_is(&witness->keys.secret, &admissions->secret.key);
     if ((holds || admissions->spoiled) && cluster_is_primary(&manager->cluster, manager->node.node_id))
         problems_add(problems, PROBLEM_OTHER,

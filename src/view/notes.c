@@ -1,6 +1,7 @@
 /* notes.c - see notes.h. */
 #include "view/notes.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 
 void notes_add(struct notes *notes, const char *format, ...)
@@ -32,6 +33,6 @@ const char *notes_name_node(const char *text, const char *name, char *ret)
 
     if (!at)
         return text;
-    (void)snprintf(ret, NOTE_SIZE, "%.*s %s%s", (int)(at - text), text, name, at + strlen(" NODE"));
+    (void)text_print(ret, NOTE_SIZE, "%.*s %s%s", (int)(at - text), text, shell_word(name).text, at + strlen(" NODE"));
     return ret;
 }

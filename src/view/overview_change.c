@@ -2,6 +2,7 @@
 #include "view/change.h"
 
 #include "base/moment.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "core/log/generation.h"
 #include "core/units.h"
@@ -44,13 +45,13 @@ static const char *change_doing(const struct cluster *cluster)
         strcmp(change->failure, cluster->drills.failure) == 0)
         return "has failed";
     if (change->phase == PHASE_HELD && maker && maker->part.work == PART_FAILED)
-        return "has failed: run \"rmctl restore\" with another --to, or --cancel";
+        return "has failed: run 'rmctl restore' with another --to, or --cancel";
     if (change->phase == PHASE_HELD && change_shortfall(change))
-        return "has an incomplete copy: run \"rmctl restore\" with --to again, --look, --cancel, or --commit "
+        return "has an incomplete copy: run 'rmctl restore' with --to again, --look, --cancel, or --commit "
                "--accept-incomplete";
     if (change_is_held(cluster))
-        return change->wish.kind == CHANGE_UPGRADE ? "is held: run \"rmctl upgrade\" with --look, --commit or --cancel"
-                                                   : "waits: run \"rmctl restore\" with --look, --commit or --cancel";
+        return change->wish.kind == CHANGE_UPGRADE ? "is held: run 'rmctl upgrade' with --look, --commit or --cancel"
+                                                   : "waits: run 'rmctl restore' with --look, --commit or --cancel";
     return texts[change->phase][change->wish.kind] ? texts[change->phase][change->wish.kind] : "is open";
 }
 
@@ -106,5 +107,5 @@ void overview_add_change(struct overview *overview)
     if (kept && !late && !change_is_open(&cluster->change))
         notes_add(&overview->notes,
                   "the nodes keep their data from before the %s. Take a new backup, and then run \"rmctl %s --finish\"",
-                  last, last);
+                  last, shell_word(last).text);
 }

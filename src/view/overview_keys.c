@@ -9,7 +9,7 @@ static const char *keys_find_remedy(const struct overview *overview)
         return "This ends with format 2: upgrade all hosts, and run \"rmctl config set " FORMAT_MAX_SETTING " none\"";
     if (overview->keys.certificates)
         return "Give each a certificate with its node_name, and run \"systemctl reload raftmgrd\" there";
-    return "A member records its own key as soon as its raftmgrd runs: start that, or run \"rmctl member remove\"";
+    return "A member records its own key as soon as its raftmgrd runs: start that, or run \"rmctl member remove NODE\"";
 }
 
 void overview_add_keys(struct overview *overview)

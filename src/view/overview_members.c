@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/shell.h"
 #include "core/assess/sync_set.h"
 #include "core/log/generation.h"
 #include "view/repmgr_rows.h"
@@ -203,7 +204,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
         notes_add(list,
                   "the primary does not see it stream: its disk or its WAL receiver hangs, or it is catching up. If "
                   "this lasts, repair the disk, or run: rmctl restart %s",
-                  member->name);
+                  shell_word(member->name).text);
     if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !explained &&
         !(report->service.hindered & (HINDERED(LOGIN) | HINDERED(STALL))))
         notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");

@@ -5,6 +5,7 @@
  */
 #include "view/overview.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "view/change.h"
 
@@ -57,18 +58,22 @@ static void say_member(struct notes *list, const struct status_facts *facts, con
         notes_add(list, "the old primary may still have a lease from %s", member->name);
 }
 
+struct electable {
+    const char *setting, *value;
+};
+
 /* The setting that keeps this member from being elected, with a value that does not; NULL: it is none of these. */
-static const char *outlook_permit(const struct member *member)
+static struct electable outlook_permit(const struct member *member)
 {
-    switch (member_may_be_elected(member)) {
+    switch (member ? member_may_be_elected(member) : VERDICT_SILENT) {
     case VERDICT_PRIORITY:
-        return "priority 100";
+        return (struct electable){ "priority", "100" };
     case VERDICT_MANUAL:
-        return "failover automatic";
+        return (struct electable){ "failover", "automatic" };
     case VERDICT_DELAYED:
-        return "recovery_min_apply_delay 0";
+        return (struct electable){ "recovery_min_apply_delay", "0" };
     default:
-        return NULL;
+        return (struct electable){ NULL, NULL };
     }
 }
 
@@ -80,15 +85,16 @@ static void say_barred_standby(struct notes *list, const struct status_facts *fa
 {
     const struct member *furthest = cluster_member(status_cluster(facts), plan->ranking.furthest);
     const struct report *report = status_fresh(facts, furthest);
-    const char *permit = furthest ? outlook_permit(furthest) : NULL;
+    const struct electable permit = outlook_permit(furthest);
 
-    if (plan->why != WHY_COPY_WAL_FIRST || !permit ||
+    if (plan->why != WHY_COPY_WAL_FIRST || !permit.setting ||
         (plan->fetch.node_id != 0 && report && report->pg_state == PG_STANDBY))
         return;
-    notes_add(list, "no other node can copy the WAL of %s; to let it become primary, run: rmctl member set %s %s",
-              furthest->name, furthest->name, permit);
+    notes_add(list, "no other node can copy the WAL of %s; to let it become primary, run: rmctl member set %s %s %s",
+              furthest->name, shell_word(furthest->name).text, shell_word(permit.setting).text,
+              shell_word(permit.value).text);
     if (furthest->replication.apply_delay_ms == 0)
-        notes_add(list, "or, for this failover only, run on the standby of your choice: rmctl standby promote");
+        notes_add(list, "or, for this failover only, go to the standby of your choice, and run: rmctl standby promote");
 }
 
 /* A missing node may never come back. Suggests the commands by which an operator can confirm this (G6). */
@@ -109,7 +115,7 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
         notes_add(list,
                   "failover was paused, so only %s itself can report that it has stopped; if its host is off for "
                   "sure, run: rmctl failover host-off %s",
-                  from->name, from->name);
+                  from->name, shell_word(from->name).text);
         notes_add(list, "if %s was detached, and its PostgreSQL goes on, run \"rmctl detach\" on each other node",
                   from->name);
     }

@@ -31,7 +31,7 @@ static void upgrade_add_reasons(struct overview *overview)
                          "\"rmctl config set " FORMAT_MAX_SETTING " none\", after which no host can go back");
     upgrade_name_members(overview, upgrade->older, "the upgrade of raftmgr on ", "");
     upgrade_name_members(overview, upgrade->unheard, "a sign of raftmgrd on ",
-                         " (start it, or run \"rmctl member remove\")");
+                         " (start it, or run \"rmctl member remove NODE\")");
     if (!text[0])
         (void)text_copy(text, size,
                         overview->cluster->operation.kind != OPERATION_NONE ? "the end of the failover or switchover"

@@ -1,6 +1,7 @@
 /* silences.c - see silences.h. */
 #include "view/silences.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 
 #define NEAR_PERCENT 60
@@ -47,8 +48,8 @@ static void silences_add_note(struct notes *notes, const char *what, uint32_t si
     if (value_s * INT64_C(1000000) < limit_us + 1000000 && value_s != 0)
         value_s = silences_find_value_s(name, (uint32_t)(limit_us / 1000));
     if (value_s * INT64_C(1000000) > limit_us)
-        (void)text_print(advice, sizeof advice, ". For more patience, run: rmctl config set %s %" PRIu32 "s", name,
-                         value_s);
+        (void)text_print(advice, sizeof advice, ". For more patience, run: rmctl config set %s %" PRIu32 "s",
+                         shell_word(name).text, value_s);
     notes_add(notes, "%s for %s, and came back by itself. After %s (%s) a failover ends all sessions%s", what,
               status_duration(silent_ms * INT64_C(1000), silent, sizeof silent), name,
               status_duration(limit_us, limit, sizeof limit), advice);

@@ -7,6 +7,7 @@
 #include <errno.h>
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "pg/files/named_paths.h"
 #include "pg/files/parameters.h"
@@ -135,7 +136,7 @@ static int refusal_explain(const struct pg_config *source, unsigned major, const
     named_paths_each_setting(source, refusal_find_file, &refusal);
     if (strcmp(path_name(refusal.file.text), SHARED_FILE) == 0)
         return err_set(err, ERR_CONFIG, "PostgreSQL %u refuses %s: run \"rmctl config reset %s\"", major, refusal.names,
-                       refusal.first);
+                       shell_word(refusal.first).text);
     return err_set(err, ERR_CONFIG, "PostgreSQL %u refuses %s: remove or correct that, first in '%s'", major,
                    refusal.names, refusal.file.text);
 }

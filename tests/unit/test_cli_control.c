@@ -69,7 +69,7 @@ static void hands_over_what_clone_was_told(void)
     CU_ASSERT_EQUAL(file_replace(path_of("cli-state/clone-settings"), told, strlen(told), 0600, &err), 0);
     RMCTL(answer, "standby", "register");
     CU_ASSERT_EQUAL(run.status, 0);
-    SAYS("HINT: later, run: rmctl member set node2 upstream_node_id 7\n");
+    SAYS("HINT: later, run:\n    rmctl member set node2 upstream_node_id 7\n");
     RMCTL(answer, "standby", "register");
     CU_ASSERT_PTR_NULL(strstr(run.errors, "member set"));
     write_config("data");

@@ -48,7 +48,7 @@ static void barman_gets_quoted_words(void)
     CU_ASSERT_EQUAL(clone_command_make(&command, &options, NULL), 0);
     CU_ASSERT_EQUAL_FATAL(command.words.count, 6);
     CU_ASSERT_STRING_EQUAL(command.words.items[4], "barman@b");
-    CU_ASSERT_PTR_NOT_NULL(strstr(command.words.items[5], "@db2' 'ma'\\''in' 'latest' '/no/da ta'"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(command.words.items[5], "@db2' 'ma'\\''in' latest '/no/da ta'"));
     (void)text_copy(options.how.ssh_options, sizeof options.how.ssh_options, "-i '/my key'");
     CU_ASSERT_EQUAL(clone_command_make(&command, &options, NULL), 0);
     CU_ASSERT_EQUAL_FATAL(command.words.count, 8);

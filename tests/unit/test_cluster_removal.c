@@ -84,7 +84,7 @@ static void the_primary_stays(void)
     agreed_four(&cluster, 1);
     struct command command = ask_removal(&cluster, A);
     CU_ASSERT(cluster_apply(&cluster, &command, reason) == APPLY_REFUSED);
-    CU_ASSERT_PTR_NOT_NULL(strstr(reason, "propose-switchover"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(reason, "is the primary: run \"rmctl switchover\""));
 }
 
 static void none_begins_during_an_operation(void)

@@ -108,7 +108,8 @@ static void expect_named(const char *own, const char *other, bool primary, bool 
 
 static void differences_are_named(void)
 {
-    expect_named(OWN APP, OWN, true, false, "db2 lacks a rule of this node's pg_hba.conf: run rmctl hba add '" APP "'");
+    expect_named(OWN APP, OWN, true, false,
+                 "db2 lacks a rule of this node's pg_hba.conf. Run: rmctl hba add '" APP "'");
     expect_named(APP "\n" ALL, "host shop app samenet trust", true, false, "(and 1 more)");
     expect_named("host a b all ldap ldapbindpasswd=x", "", true, false, "'host a b all ldap ...'");
     expect_named(APP "\n" NONE, NONE "\n" APP, true, false, "move '" APP "' up");

@@ -120,7 +120,7 @@ static void the_format_waits_for_every_member(void)
     upgrade_all();
     (void)world_hear(&world, C, 60000000);
     CU_ASSERT_EQUAL(next_format(), 0);
-    expect_waiting_for("a sign of raftmgrd on node3 (start it, or run \"rmctl member remove\")");
+    expect_waiting_for("a sign of raftmgrd on node3 (start it, or run \"rmctl member remove NODE\")");
     (void)world_hear(&world, C, 0);
     CU_ASSERT_EQUAL(next_format(), FORMAT_NEWEST);
     struct command format = agreed_by(&world.manager.cluster, W, COMMAND_FORMAT);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "base/writable.h"
 #include "cli/clone/clone_call.h"
@@ -46,7 +47,8 @@ int clone_call_check_directory(struct clone_call *call, struct err *err)
         return 0;
     case CLONE_DIRECTORY_RUNNING:
         (void)snprintf(cli->hint, sizeof cli->hint,
-                       "run \"rmctl node reinit %s\"; or stop raftmgrd and that server first", call->config.node_name);
+                       "run \"rmctl node reinit %s\"; or stop raftmgrd and that server first",
+                       shell_word(call->config.node_name).text);
         return err_set(err, ERR_REFUSED, "a PostgreSQL server runs in directory \"%s\"", directory);
     case CLONE_DIRECTORY_OTHER:
         if (unfinished_read(&call->config, what, &token)) /* its data was being set aside */
@@ -279,8 +281,8 @@ static int clone_checks_upstream(struct clone_call *call, struct err *err)
         failed = err_set(err, ERR_REFUSED, "node %d is this node: it cannot stream from itself", (int)upstream);
     if (failed)
         (void)snprintf(call->cli->hint, sizeof call->cli->hint,
-                       "without this option the node streams from the primary; \"rmctl standby follow "
-                       "--upstream-node-id\" changes that later");
+                       "without this option the node streams from the primary; 'rmctl standby follow "
+                       "--upstream-node-id' changes that later");
     call->later.upstream_id = upstream == call->facts.primary_id ? 0 : upstream;
     return failed;
 }

@@ -2,6 +2,7 @@
 #include "cli/clone/clone_settings.h"
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "base/state_file.h"
 #include "cli/control.h"
 #include "cli/say.h"
@@ -26,11 +27,11 @@ void clone_settings_save(const struct clone_settings *settings, const char *stat
         return;
     }
     if (state_file_write(path, text, "upstream_node_id recovery_min_apply_delay", &err) == 0) {
-        say(SAY_HINT, "\"rmctl standby register\" sets the upstream node and the delay that you have given");
+        say(SAY_HINT, "'rmctl standby register' sets the upstream node and the delay that you have given");
         return;
     }
     say(SAY_WARNING, "the upstream node and the delay that you have given are forgotten: %s", err.text);
-    say(SAY_HINT, "after \"rmctl standby register\", set them with \"rmctl member set\":\n%s", text);
+    say(SAY_HINT, "after 'rmctl standby register', set them with 'rmctl member set':\n%s", text);
 }
 
 struct clone_hand_over {
@@ -51,12 +52,13 @@ static int clone_settings_set(void *context, const struct ini_entry *entry, stru
         return 0;
     json_t *arguments = json_pack("{s:s, s:s, s:s}", "node_name", node, "name", entry->name, "value", entry->value);
     if (control_ask(cli->settings.control_socket, "member_set", arguments, CONTROL_WAIT_MS, &result, hint, err) < 0) {
-        say(SAY_WARNING, "%s = %s, as given to \"rmctl standby clone\", is not set: %s", entry->name, entry->value,
+        say(SAY_WARNING, "%s = %s, as given to 'rmctl standby clone', is not set: %s", entry->name, entry->value,
             err->text);
-        say(SAY_HINT, "later, run: rmctl member set %s %s %s", node, entry->name, entry->value);
+        say(SAY_HINT, "later, run: rmctl member set %s %s %s", shell_word(node).text, shell_word(entry->name).text,
+            shell_word(entry->value).text);
         return 0;
     }
-    say(SAY_INFO, "%s = %s is set, as given to \"rmctl standby clone\"", entry->name, entry->value);
+    say(SAY_INFO, "%s = %s is set, as given to 'rmctl standby clone'", entry->name, entry->value);
     json_decref(result);
     task->cascaded = task->cascaded || upstream;
     return 0;
@@ -77,6 +79,6 @@ bool clone_settings_hand_over(struct cli *cli)
     if (!failed)
         failed = file_remove(path, &err);
     if (failed)
-        say(SAY_WARNING, "the options of \"rmctl standby clone\" are not set: %s", err.text);
+        say(SAY_WARNING, "the options of 'rmctl standby clone' are not set: %s", err.text);
     return task.cascaded;
 }

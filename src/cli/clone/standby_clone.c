@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "cli/await.h"
 #include "cli/clone/clone_call.h"
 #include "cli/host/system.h"
@@ -63,7 +64,7 @@ static int standby_clone_keep_daemon_away(const struct clone_call *call, struct 
     if (failed == -(int)ERR_REFUSED)
         (void)snprintf(call->cli->hint, sizeof call->cli->hint,
                        "run \"rmctl node reinit %s\"; or stop raftmgrd, clone, and start it again",
-                       call->config.node_name);
+                       shell_word(call->config.node_name).text);
     return failed;
 }
 

@@ -201,7 +201,7 @@ int run_daemon_stop(struct cli *cli, struct err *err)
         return failed;
     if (harm && !cli->options.force) {
         (void)snprintf(cli->hint, sizeof cli->hint,
-                       "run \"rmctl service pause\" first, or \"rmctl propose-switchover\"; --force stops it anyway");
+                       "run \"rmctl service pause\" first, or \"rmctl switchover\"; --force stops it anyway");
         return err_set(err, ERR_REFUSED, "%s", harm);
     }
     if (harm)

@@ -131,7 +131,7 @@ static const struct service_action {
     int (*run)(struct cli *cli, struct err *err);
 } service_actions[] = {
     { "start", "rmctl daemon start", node_service_start },
-    { "stop", "rmctl propose-switchover; rmctl daemon stop; pg_ctl stop -m fast", node_service_stop },
+    { "stop", "rmctl switchover; rmctl daemon stop; pg_ctl stop -m fast", node_service_stop },
     { "restart", "rmctl restart", run_restart },
     { "reload", "pg_ctl reload", node_service_reload },
     { "promote", "rmctl standby switchover", run_standby_switchover },

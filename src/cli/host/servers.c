@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/host/neighbours.h"
 #include "cli/say.h"
@@ -347,20 +348,21 @@ int servers_control(const struct host_server *server, const char *action, struct
     int failed = server->is_debian ? debian_control(&server->debian, action, err)
                                    : system_control(action, server->unit.name, err);
     if (!failed && server->is_debian)
-        say(SAY_NOTICE, "ran \"pg_ctlcluster %s %s %s\"", server->debian.version, server->debian.name, action);
+        say(SAY_NOTICE, "ran 'pg_ctlcluster %s %s %s'", server->debian.version, server->debian.name, action);
     else if (!failed)
-        say(SAY_NOTICE, "ran \"systemctl %s %s\"", action, server->unit.name);
+        say(SAY_NOTICE, "ran 'systemctl %s %s'", action, server->unit.name);
     return failed;
 }
 
 void servers_name_start(const struct host_server *server, char *ret)
 {
     if (server->is_debian)
-        (void)text_print(ret, HINT_SIZE, "start it: pg_ctlcluster %s %s start", server->debian.version,
-                         server->debian.name);
+        (void)text_print(ret, HINT_SIZE, "to start it, run: pg_ctlcluster %s %s start",
+                         shell_word(server->debian.version).text, shell_word(server->debian.name).text);
     else if (server->unit.name[0])
-        (void)text_print(ret, HINT_SIZE, "start it: systemctl start %s", server->unit.name);
+        (void)text_print(ret, HINT_SIZE, "to start it, run: systemctl start %s", shell_word(server->unit.name).text);
     else
-        (void)text_print(ret, HINT_SIZE, "start it: runuser -u %s -- %s/pg_ctl start -D '%s'", server->owner.name,
-                         server->bindir, server->data_directory);
+        (void)text_print(ret, HINT_SIZE, "to start it, run: runuser -u %s -- %s/pg_ctl start -D %s",
+                         shell_word(server->owner.name).text, shell_word(server->bindir).text,
+                         shell_word(server->data_directory).text);
 }

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "base/text.h"
 
 #define SYSTEMD_RUNS "/run/systemd/system"
@@ -205,10 +206,11 @@ static bool system_runs_service(const char *config_path)
 const char *system_start_command(const char *config_path, char ret[SYSTEM_START_SIZE])
 {
     if (system_runs_service(config_path))
-        (void)text_print(ret, SYSTEM_START_SIZE, "sudo systemctl start %s", system_service(config_path).text);
+        (void)text_print(ret, SYSTEM_START_SIZE, "sudo systemctl start %s",
+                         shell_word(system_service(config_path).text).text);
     else
         (void)text_print(ret, SYSTEM_START_SIZE, "%sraftmgrd -f %s", geteuid() == 0 ? "sudo -u postgres " : "",
-                         config_path);
+                         shell_word(config_path).text);
     return ret;
 }
 

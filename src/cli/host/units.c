@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
@@ -159,5 +160,6 @@ void units_give_back(const char *data_directory)
     globfree(&notes);
     /* That of a host which has joined, or of a newer major version, may never have been enabled. */
     if (left.name[0] || (data_directory[0] && units_find(data_directory, &left) && !left.enabled))
-        say(SAY_WARNING, "nothing starts PostgreSQL at a boot: as root, run \"systemctl enable %s\"", left.name);
+        say(SAY_WARNING, "nothing starts PostgreSQL at a boot: as root, run \"systemctl enable %s\"",
+            shell_word(left.name).text);
 }

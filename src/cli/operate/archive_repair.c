@@ -11,6 +11,7 @@
 
 #include "base/file.h"
 #include "base/path.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/control.h"
 #include "cli/host/system.h"
@@ -117,26 +118,17 @@ static const char resume_script[] = SET_ASIDE
     "done\n"
     ": >\"$at.partial\" && sync .\n";
 
-static void put_quoted(struct buf *command, const char *word)
-{
-    buf_put(command, " '", 2);
-    for (; *word; word++)
-        buf_put(command, *word == '\'' ? "'\\''" : word, *word == '\'' ? 4 : 1);
-    buf_put_u8(command, '\'');
-}
-
 static int run_there(const char *place, size_t host_length, const char *const *words, struct err *err)
 {
     char host[TEXT_SIZE];
-    AUTO(buf) command;
+    char command[COMMAND_BYTES_LIMIT] = "";
+    bool fits = true;
 
-    buf_init(&command, COMMAND_BYTES_LIMIT);
-    for (; *words; words++)
-        put_quoted(&command, *words);
-    buf_put_u8(&command, 0);
-    if (command.failed || !text_print(host, sizeof host, "%.*s", (int)host_length, place))
+    for (; *words && fits; words++)
+        fits = text_append(command, sizeof command, " ") && shell_append(command, sizeof command, *words);
+    if (!fits || !text_print(host, sizeof host, "%.*s", (int)host_length, place))
         return err_set(err, ERR_TOO_BIG, "the name of the archive is too long");
-    return system_run((const char *const[]){ "ssh", "--", host, (const char *)command.bytes, NULL }, err);
+    return system_run((const char *const[]){ "ssh", "--", host, command, NULL }, err);
 }
 
 static int run_script(const char *text, const char *place, const char *value, const char *history, json_int_t skipped,

@@ -10,6 +10,7 @@
 
 #include "base/moment.h"
 #include "base/path.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/host/system.h"
 #include "cli/operate/change_watch.h"
@@ -211,7 +212,7 @@ static int change_order(struct cli *cli, enum change_kind kind, int64_t *ret_num
     if (result_has(result, "confirm"))
         say(SAY_HINT, "to confirm, run: rmctl restore --commit%s%s%s --confirm=%s",
             options->accept_incomplete ? " --accept-incomplete" : "", options->without ? " --without=" : "",
-            or_empty(options->without), result_text(result, "confirm"));
+            options->without ? shell_word(options->without).text : "", shell_word(result_text(result, "confirm")).text);
     json_decref(result);
     return 0;
 }

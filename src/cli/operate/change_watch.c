@@ -2,6 +2,7 @@
 #include "cli/operate/change_watch.h"
 
 #include "base/clock.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/say.h"
@@ -196,7 +197,7 @@ static void watch_say_committed(const struct watch *watch, const struct status *
     }
     say(SAY_NOTICE, "%s", status->change.text);
     if (kept)
-        say(SAY_HINT, "take a new backup. Then \"rmctl %s --finish\" removes the old data", name);
+        say(SAY_HINT, "take a new backup. Then \"rmctl %s --finish\" removes the old data", shell_word(name).text);
 }
 
 /* A server that was stopped starts again as a standby, which empties its unlogged tables. */
@@ -303,7 +304,7 @@ int change_watch(struct cli *cli, enum change_kind kind, int64_t number, struct 
         return err_set(err, ERR_COMMAND, "%s", watch->error);
     default:
         (void)text_print(cli->hint, sizeof cli->hint,
-                         "the daemons go on without this command: \"rmctl %s\" watches again", name);
+                         "the daemons go on without this command: \"rmctl %s\" watches again", shell_word(name).text);
         if (clock_boot_us() - watch->answered_us >= RETURN_US)
             return err_set(err, ERR_DAEMON, "raftmgrd on this host does not answer, or reaches no majority");
         return err_set(err, ERR_TIMEOUT, "it has not ended yet: %s", watch->text);

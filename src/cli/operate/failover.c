@@ -1,6 +1,7 @@
 /* failover.c - rmctl failover: status, accept-loss, write-off, host-off, start-alone. */
 #include <unistd.h>
 
+#include "base/shell.h"
 #include "cli/control.h"
 #include "cli/say.h"
 #include "pg/other_server.h"
@@ -135,10 +136,11 @@ int run_start_alone(struct cli *cli, struct err *err)
         say(SAY_HINT, "\"rmctl status --watch\" shows the progress");
     } else if (options->dry_run) {
         say(SAY_INFO, "this node would go on without node \"%s\"", name);
-        say(SAY_HINT, "to confirm, run: rmctl failover start-alone --confirm=%s", code);
+        say(SAY_HINT, "to confirm, run: rmctl failover start-alone --confirm=%s", shell_word(code).text);
     } else {
-        failed = err_set(err, ERR_REFUSED,
-                         "nothing was changed. To confirm, run: rmctl failover start-alone --confirm=%s", code);
+        failed =
+            err_set(err, ERR_REFUSED, "nothing was changed. To confirm, run: rmctl failover start-alone --confirm=%s",
+                    shell_word(code).text);
     }
     json_decref(result);
     return failed;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/host/system.h"
@@ -47,7 +48,7 @@ static void order_show(struct order_watch *watch, const struct status *status, c
             continue;
         (void)text_copy(watch->problem, sizeof watch->problem, *problem);
         say(SAY_WARNING, "%s", *problem);
-        say(SAY_HINT, "raftmgrd tries again, until \"rmctl node reinit %s --cancel\"", watch->name);
+        say(SAY_HINT, "raftmgrd tries again, until \"rmctl node reinit %s --cancel\"", shell_word(watch->name).text);
     }
 }
 

@@ -1,4 +1,5 @@
 /* restart.c - rmctl restart: one node, or all of them one after the other, as core/operate/rolling.h decides. */
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/control.h"
@@ -169,7 +170,7 @@ static int restart_next(struct cli *cli, const struct interval *interval, struct
     int failed = run_switchover(cli, err);
     if (failed)
         (void)snprintf(cli->hint, sizeof cli->hint, "\"rmctl restart %s\" restarts the primary without a switchover",
-                       node_name);
+                       shell_word(node_name).text);
     return failed;
 }
 

@@ -3,6 +3,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "base/shell.h"
 #include "cli/control.h"
 #include "cli/say.h"
 #include "core/password.h"
@@ -57,8 +58,8 @@ static void password_tell(const json_t *result)
     }
     say(SAY_NOTICE, "role \"%s\" has a new password, which is in the password files of the nodes", user);
     if (result_has(result, "replication_user"))
-        say(SAY_HINT, "the replication user keeps its password. To change it: rmctl role password -U %s",
-            result_text(result, "replication_user"));
+        say(SAY_HINT, "the replication user keeps its password. To change it, run: rmctl role password -U %s",
+            shell_word(result_text(result, "replication_user")).text);
     say(SAY_HINT, "other programs that log in as this role need it too");
 }
 

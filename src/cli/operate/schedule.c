@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/moment.h"
+#include "base/shell.h"
 #include "cli/control.h"
 #include "cli/say.h"
 #include "core/units.h"
@@ -70,7 +71,7 @@ static void schedule_print(const struct options *options, const char *work, json
     if (reply.jobs.count == 0)
         say(SAY_NOTICE, "no such %s is scheduled", work);
     else if (!options->cancel && !options->dry_run)
-        say(SAY_HINT, "\"rmctl status\" shows it, and \"rmctl %s --cancel\" calls it off", work);
+        say(SAY_HINT, "\"rmctl status\" shows it, and \"rmctl %s --cancel\" calls it off", shell_word(work).text);
 }
 
 int schedule_command(struct cli *cli, const char *work, const char *node_name, int (*now)(struct cli *, struct err *),

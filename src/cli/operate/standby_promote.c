@@ -3,6 +3,7 @@
  *
  * After the confirmation the daemon executes itself again, and the server is promoted. This command waits for that.
  */
+#include "base/shell.h"
 #include "cli/await.h"
 #include "cli/say.h"
 
@@ -48,9 +49,10 @@ static int promote_tell_code(const struct cli *cli, const char *code, struct err
         return err_set(err, ERR_PROMOTE,
                        "this node was not promoted. If all missing servers are certainly stopped, run: rmctl standby "
                        "promote --confirm=%s",
-                       code);
+                       shell_word(code).text);
     say(SAY_NOTICE, "nothing was changed");
-    say(SAY_HINT, "if all missing servers are certainly stopped, run: rmctl standby promote --confirm=%s", code);
+    say(SAY_HINT, "if all missing servers are certainly stopped, run: rmctl standby promote --confirm=%s",
+        shell_word(code).text);
     return 0;
 }
 

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "cli/host/debian.h"
 #include "cli/host/neighbours.h"
 #include "cli/host/system.h"
@@ -37,7 +38,7 @@
 #include "pg/files/settings_text.h"
 #include "pg/repmgr/repmgr_cluster.h"
 
-#define STOPS "stop raftmgrd, for example: sudo systemctl disable --now raftmgrd"
+#define STOPS "to stop raftmgrd, run: sudo systemctl disable --now raftmgrd"
 
 /* Takes the lock of raftmgrd until this process ends. False: raftmgrd runs. */
 static bool detach_lock(const struct settings *settings)
@@ -97,7 +98,7 @@ static void detach_tell_members(struct cli *cli)
 
     if (control_ask(cli->settings.control_socket, "detach", NULL, CONTROL_WAIT_MS, &result, cli->hint, &err) < 0) {
         say(SAY_WARNING, "the other nodes do not learn that the primary is detached: %s", err.text);
-        say(SAY_HINT, "do not run \"rmctl unpause\" there");
+        say(SAY_HINT, "do not use 'rmctl unpause' there");
         cli->hint[0] = '\0';
     }
     json_decref(result);
@@ -240,7 +241,7 @@ static int detach_finish(struct cli *cli, const struct system_user *acted, struc
     detach_note_path(settings, path, sizeof path);
     if (!file_exists(path)) {
         (void)snprintf(cli->hint, sizeof cli->hint, "start raftmgrd, and run \"rmctl pause\" and \"rmctl detach\"");
-        return err_set(err, ERR_REFUSED, "raftmgrd was stopped before \"rmctl detach\" had checked the pause");
+        return err_set(err, ERR_REFUSED, "raftmgrd was stopped before 'rmctl detach' had checked the pause");
     }
     int failed = witness ? 0 : detach_server(settings, path, cli->options.dry_run, err);
     if (failed || cli->options.dry_run)
@@ -332,7 +333,8 @@ static int detach_configure_copy(const struct settings *settings, const char *di
         say(SAY_NOTICE, "these lines of its postgresql.auto.conf are comments now: %s", copy.suspended);
     if (!copy.has_parameters)
         say(SAY_WARNING, "pg_controldata could not be run: set max_connections and the like as on the primary");
-    say(SAY_HINT, "connect to it by: psql -h '%s' -p " COPY_CONFIG_PORT, directory);
+    say(SAY_HINT, "to connect to it, run: psql -h %s -p %s", shell_word(directory).text,
+        shell_word(COPY_CONFIG_PORT).text);
     return 0;
 }
 

@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/shell.h"
+#include "base/text.h"
 #include "cli/host/debian.h"
 #include "cli/old_path.h"
 #include "cli/say.h"
@@ -30,7 +32,7 @@ static int first_use_check_server(struct migration *migration, struct err *err)
         return 0;
     if (failed)
         return failed;
-    (void)snprintf(migration->cli->hint, HINT_SIZE, "run \"rmctl migrate %.400s\"", migration->source);
+    (void)text_print(migration->cli->hint, HINT_SIZE, "run \"rmctl migrate %s\"", shell_word(migration->source).text);
     return err_set(err, ERR_REFUSED, "the server of this node belongs to a repmgr cluster");
 }
 

@@ -474,7 +474,6 @@ static void init_say_next(const struct init *init)
 {
     const struct options *options = &init->cli->options;
     char command[INVITED_COMMAND_SIZE];
-    const char *force = init->invitation.replaces ? " --force" : "";
     const struct path unit = host_cluster_unit(init->cli->cluster, "raftmgrd");
     struct err absent = { 0 };
 
@@ -496,10 +495,10 @@ static void init_say_next(const struct init *init)
     say(SAY_NOTICE, "this host is ready as node \"%s\" (ID: %d), at the address %s", init->node_name,
         (int)init->node_id, init->address);
     if (options->witness)
-        say(SAY_HINT, "next: \"rmctl witness register%s\"", force);
+        say(SAY_HINT, "next: \"rmctl witness register%s\"", init->invitation.replaces ? " --force" : "");
     else if (options->join)
         say(SAY_HINT, "next: \"%s\", then \"rmctl standby register%s\"",
-            invitation_clone_command(&init->invitation, command), force);
+            invitation_clone_command(&init->invitation, command), init->invitation.replaces ? " --force" : "");
     else
         say(SAY_HINT, "next: \"rmctl primary register\"");
 }

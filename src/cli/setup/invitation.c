@@ -6,6 +6,8 @@
 
 #include "base/file.h"
 #include "base/key.h"
+#include "base/shell.h"
+#include "base/text.h"
 #include "base/utf8.h"
 
 #define INVITATION_SIZE (4 * PASSFILE_SIZE)
@@ -96,7 +98,7 @@ int invitation_read(const char *line, struct invitation *ret, struct err *err)
                                                     : "the secret or the password in this invitation");
     return whole ? 0
                  : err_set(err, ERR_USAGE,
-                           "this is no invitation: it is the whole line that \"rmctl member invite\" "
+                           "this is no invitation: it is the whole line that 'rmctl member invite' "
                            "prints");
 }
 
@@ -147,7 +149,7 @@ int invitation_receive(FILE *in, struct invitation *ret, struct err *err)
 int invitation_ask(struct invitation *ret, struct err *err)
 {
     if (isatty(STDIN_FILENO))
-        fputs("Invitation (\"rmctl member invite\" prints it on a member): ", stderr);
+        fputs("Invitation ('rmctl member invite' prints it on a member): ", stderr);
     return invitation_receive(stdin, ret, err);
 }
 
@@ -155,8 +157,9 @@ const char *invitation_clone_command(const struct invitation *invitation, char *
 {
     const char *port = invitation->port;
 
-    (void)snprintf(ret, INVITED_COMMAND_SIZE, "rmctl standby clone --force -h %s%s%s",
-                   invitation->host[0] ? invitation->host : "PRIMARY", port[0] ? " -p " : "", port);
+    (void)text_print(ret, INVITED_COMMAND_SIZE, "rmctl standby clone --force -h %s%s%s",
+                     shell_word(invitation->host[0] ? invitation->host : "PRIMARY").text, port[0] ? " -p " : "",
+                     port[0] ? shell_word(port).text : "");
     return ret;
 }
 

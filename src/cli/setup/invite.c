@@ -13,7 +13,7 @@
 #define EXPIRES_DEFAULT "1h"
 #define EXPIRES_MAX_S (365 * 86400)
 #define GIVE_TEXT                                                                                                      \
-    "give this line to \"rmctl init --join\" on a new host, or to \"rmctl migrate\" on a node of repmgr; keep it "     \
+    "give this line to 'rmctl init --join' on a new host, or to 'rmctl migrate' on a node of repmgr; keep it "         \
     "secret"
 
 static int invite_describe_member(const struct settings *settings, struct invitation *invitation, struct err *err)
@@ -78,7 +78,7 @@ static int invite_for_a_while(struct cli *cli, struct invitation *invitation, st
             result_text(result, "expires"));
         if (options->replace)
             say(SAY_HINT,
-                "give this line to \"rmctl %s register --force --join\" on that node, or to \"rmctl init --join\" on "
+                "give this line to 'rmctl %s register --force --join' on that node, or to 'rmctl init --join' on "
                 "its new host; keep it secret",
                 result_true(result, "witness") ? "witness" : "standby");
         else

@@ -150,7 +150,7 @@ static int migrate_stop_repmgrd(struct migration *migration, struct err *err)
     int failed = is_repmgrd(pid) ? migrate_end_repmgrd(pid, err) : 0;
 
     if (!failed && !migrate_disable_repmgrd(migration))
-        say(SAY_HINT, "keep repmgrd from starting at the next boot, for example: sudo systemctl disable --now repmgrd");
+        say(SAY_HINT, "to keep repmgrd from starting at the next boot, run: sudo systemctl disable --now repmgrd");
     return failed;
 }
 
@@ -172,8 +172,8 @@ static int migrate_pause_all(struct migration *migration, struct err *err)
 
 static void migrate_print_start(const struct migration *migration)
 {
-    say(SAY_HINT, "start raftmgrd, for example: sudo systemctl enable --now raftmgrd");
-    say(SAY_HINT, "then run \"rmctl migrate\" here again, with the same arguments");
+    say(SAY_HINT, "to start raftmgrd, run: sudo systemctl enable --now raftmgrd");
+    say(SAY_HINT, "then repeat 'rmctl migrate' here, with the same arguments");
     say(SAY_HINT, "the way back: stop and disable raftmgrd, and remove '%s'", migration->target);
 }
 

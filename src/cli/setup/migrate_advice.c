@@ -7,6 +7,7 @@
 #include "cli/setup/migrate.h"
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "cli/say.h"
 
 const char *migrate_role_name(enum repmgr_role role)
@@ -48,7 +49,7 @@ void migrate_print_cascade(const struct migration *migration)
     say(SAY_HINT,
         "to let it stream from another standby again, set upstream_node_id when both have moved: \"rmctl member set %s "
         "upstream_node_id ID\"",
-        migration->settings.node_name);
+        shell_word(migration->settings.node_name).text);
 }
 
 /* raftmgrd may manage the server already. A repmgrd beside it could promote the server of another node. */
@@ -88,8 +89,7 @@ static void migrate_print_nodes_of_primary(const struct migration *migration)
         const struct repmgr_node *node = &migration->old.nodes[i];
         if (node->node_id == migration->settings.node_id || !node->active)
             continue;
-        say(SAY_HINT,
-            "next, on \"%s\": \"rmctl migrate\", with the invitation that \"rmctl member invite\" prints here",
+        say(SAY_HINT, "next, on \"%s\": 'rmctl migrate', with the invitation that \"rmctl member invite\" prints here",
             node->name);
     }
 }
@@ -99,7 +99,7 @@ static void migrate_print_followers(const struct migration *migration)
     for (uint32_t i = 0; i < migration->registered.count; i++) {
         const struct repmgr_registration *node = &migration->registered.nodes[i];
         if (migrate_node_follows(migration, node))
-            say(SAY_HINT, "next, on the %s with the ID %d: \"rmctl migrate\", with the same invitation",
+            say(SAY_HINT, "next, on the %s with the ID %d: 'rmctl migrate', with the same invitation",
                 node->witness ? "witness" : "standby", node->node_id);
     }
 }

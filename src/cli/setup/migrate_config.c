@@ -4,6 +4,7 @@
  * Settings with a common name are copied. Values that did something in repmgr and have no effect here become comments
  * with the reason. Some settings have the same name and are about repmgrd: they stay behind.
  */
+#include "base/shell.h"
 #include "cli/host/neighbours.h"
 #include "cli/setup/migrate.h"
 
@@ -224,11 +225,10 @@ static void migrate_warn_of_manual(const struct migration *migration)
 {
     if (migration->self.role == REPMGR_ROLE_WITNESS || migrate_is_automatic(migration))
         return;
-    say(SAY_WARNING,
-        "this node gets failover = manual, %s: a failover promotes it only after \"rmctl standby promote\"",
+    say(SAY_WARNING, "this node gets failover = manual, %s: a failover promotes it only after 'rmctl standby promote'",
         migration->has_failover ? "as in repmgr.conf" : "which is repmgr's default");
     say(SAY_HINT, "to change that once it is registered, run \"rmctl member set %s failover automatic\"",
-        migration->settings.node_name);
+        shell_word(migration->settings.node_name).text);
 }
 
 /* A server gets the module at its next start. The migration causes none. */

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/clone/clone_settings.h"
@@ -29,7 +30,8 @@ static int register_load_settings(struct cli *cli, enum repmgr_role role, struct
         return failed;
     if (cli->settings.node_kind == (uint32_t)kind)
         return 0;
-    (void)snprintf(cli->hint, sizeof cli->hint, "use \"rmctl %s register\", or set node_kind", instead);
+    (void)snprintf(cli->hint, sizeof cli->hint, "use \"rmctl %s register\", or set node_kind",
+                   shell_word(instead).text);
     return err_set(err, ERR_CONFIG, "configuration file '%s' is that of a %s node", cli->config_path,
                    cli->settings.node_kind == NODE_WITNESS ? "witness" : "data");
 }

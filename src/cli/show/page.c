@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/host_cluster.h"
+#include "cli/advice.h"
 #include "cli/printable.h"
 
 #define INDENT_MAX 20
@@ -31,7 +32,7 @@ static const char *colour_code(enum page_colour colour)
     return codes[colour];
 }
 
-/* How many bytes of the text fit into a line. A word that is longer than a line gets its own line. */
+/* How many bytes of the text fit into a line. A command counts as one word. A longer word gets its own line. */
 static size_t line_length(const char *text, size_t columns)
 {
     size_t fits = 0;
@@ -39,6 +40,9 @@ static size_t line_length(const char *text, size_t columns)
     if (printable_columns(text, strlen(text)) <= columns)
         return strlen(text);
     for (size_t i = 0; text[i]; i++) {
+        i += advice_length(text, text + i);
+        if (!text[i])
+            break;
         if (text[i] != ' ')
             continue;
         if (printable_columns(text, i) > columns && fits)
@@ -56,6 +60,7 @@ void page_put(const struct page *page, enum page_colour colour, const char *firs
     bool coloured = page->colour && colour != PAGE_PLAIN;
     char label[TEXT_MAX];
     char text[TEXT_MAX];
+    struct advice advice;
     va_list args;
 
     va_start(args, format);
@@ -63,6 +68,7 @@ void page_put(const struct page *page, enum page_colour colour, const char *firs
     va_end(args);
     host_cluster_advise_in(text, sizeof text);
     printable_make(text, "\n\t");
+    advice_take(text, &advice);
     (void)text_copy(label, sizeof label, first);
     printable_make(label, "");
     fprintf(page->out, "%s%s", coloured ? colour_code(colour) : "", label);
@@ -80,4 +86,5 @@ void page_put(const struct page *page, enum page_colour colour, const char *firs
         used = indent;
     }
     fprintf(page->out, "%s\n", coloured ? "\033[0m" : "");
+    advice_print(&advice, (int)indent, page->out);
 }

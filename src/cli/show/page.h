@@ -20,7 +20,7 @@ bool page_wants_colour(FILE *out);
 
 /*
  * Prints `first`, which may be empty, and then the text. Further lines are indented by the length of `first`, but by 20
- * columns at most.
+ * columns at most. Each command that the text advises follows on a line of its own, however long it is.
  */
 void page_put(const struct page *page, enum page_colour colour, const char *first, const char *format, ...)
     PRINTF_LIKE(4, 5);

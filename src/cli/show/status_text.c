@@ -368,7 +368,7 @@ static void print_module(const struct status *status, const struct page *page)
     static const struct {
         const char *state, *words;
     } rows[] = { { "on", "in force on" },
-                 { "pending", "after \"rmctl restart\" on" },
+                 { "pending", "after 'rmctl restart' on" },
                  { "failed", "NOT LOADED on" },
                  { "off", "off on" },
                  { "", "not known of" } };

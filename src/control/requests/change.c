@@ -5,6 +5,7 @@
  * The request ends when the command is in the log. The status shows what becomes of it.
  */
 #include "base/moment.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "control/confirm.h"
 #include "control/request.h"
@@ -261,19 +262,20 @@ static bool change_is_of_kind(struct request *request, const struct command_chan
 
     if (!change_is_open(change) && (wanted->step == CHANGE_GO || wanted->step == CHANGE_CANCEL))
         request_refuse(request, ERR_REFUSED,
-                       change->phase == PHASE_COMMITTED ? "the last one is committed: only \"rmctl restore\" goes back"
+                       change->phase == PHASE_COMMITTED ? "the last one is committed: only 'rmctl restore' goes back"
                                                         : NULL,
                        "no %s is open", change_kind_name(wanted->wish.kind));
     else if (tries && (wanted->step == CHANGE_GO || (wanted->step == CHANGE_OPEN && (task->drill || task->dry_run))))
-        request_refuse(request, ERR_REFUSED, "\"rmctl restore\" shows it, and --cancel calls it off", "%s is running",
+        request_refuse(request, ERR_REFUSED, "'rmctl restore' shows it, and --cancel calls it off", "%s is running",
                        change->wish.drill ? "a restore drill" : "the dry run of a restore");
     else if (change_is_open(change) && change->wish.kind != wanted->wish.kind &&
              (!tries || wanted->step == CHANGE_CANCEL))
-        request_refuse(request, ERR_REFUSED, NULL, "the %s is still open: 'rmctl %s' shows it", other, other);
+        request_refuse(request, ERR_REFUSED, NULL, "the %s is still open: \"rmctl %s\" shows it", other,
+                       shell_word(other).text);
     else if ((!change_is_open(change) || tries) && wanted->step == CHANGE_FINISH && last != wanted->wish.kind &&
              change_keeps_old_data(change_cluster(request)))
         request_refuse(request, ERR_REFUSED, NULL,
-                       "the last change was the %s: take a new backup, then 'rmctl %s --finish' removes all old data",
+                       "the last change was the %s: take a new backup, then \"rmctl %s --finish\" removes all old data",
                        change_kind_name(last), change_kind_name(last));
     return request->open;
 }

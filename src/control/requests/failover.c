@@ -203,7 +203,7 @@ static void override_refuse(const struct inquiry *inquiry, enum override_obstacl
     case OVERRIDE_WRITER:
         request_refuse(request, ERR_REFUSED,
                        situation->cluster->pause != PAUSE_OFF
-                           ? "if its host is certainly off, say so: \"rmctl failover host-off\""
+                           ? "if its host is certainly off, say so: \"rmctl failover host-off NODE\""
                            : "wait until its lease has ended",
                        "the old primary may still accept writes, so the loss is not known yet");
         break;

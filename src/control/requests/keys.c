@@ -2,6 +2,7 @@
 #include "control/request.h"
 
 #include "base/clock.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "core/join_right.h"
 
@@ -252,9 +253,9 @@ static void secret_rotate_step(struct request *request)
     for (uint32_t i = 0; i < admissions->permit_count && !task->dry_run; i++)
         if (permit_admits(&admissions->permits[i], clock_wall_us()))
             request_tell(request, "WARNING",
-                         "node %d was left behind, and its former key still admits it. To end that: rmctl member "
+                         "node %d was left behind, and its former key still admits it. To end that, run: rmctl member "
                          "withdraw %s",
-                         admissions->permits[i].node_id, key_id(&admissions->permits[i].pass.key, id));
+                         admissions->permits[i].node_id, shell_word(key_id(&admissions->permits[i].pass.key, id)).text);
     request_answer(request, json_pack("{s:s, s:i}", "secret", key_id(secret, id), "withdrawn", (int)task->count));
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 
 struct member_remove {
@@ -45,12 +46,12 @@ static void member_remove_tell_ways_back(struct request *request)
         if (permit->node_id == 0 && permit_admits(permit, clock_wall_us()) &&
             !cluster_permit_is_held(cluster, permit, task->node_id))
             request_tell(request, "WARNING",
-                         "an open invitation would admit node \"%s\" again. To end it: rmctl member withdraw %s",
-                         task->name, key_id(&permit->pass.key, id));
+                         "an open invitation would admit node \"%s\" again. To end it, run: rmctl member withdraw %s",
+                         task->name, shell_word(key_id(&permit->pass.key, id)).text);
     if (key_is_set(&task->secret) && key_is(&task->secret, &admissions->secret.key))
         request_tell(
             request, "WARNING",
-            "node \"%s\" has the cluster's secret, which would admit it again. To end that: rmctl secret rotate",
+            "node \"%s\" has the cluster's secret, which would admit it again. To end that, run: rmctl secret rotate",
             task->name);
 }
 
@@ -211,7 +212,7 @@ static void member_remove_step(struct request *request)
         task->seen = true;
         member_remove_wait(request, member);
     } else if (task->seen) {
-        request_refuse(request, ERR_REFUSED, "run \"rmctl propose-switchover\", then remove it",
+        request_refuse(request, ERR_REFUSED, "run \"rmctl switchover\", then remove it",
                        "a failover has made node \"%s\" the primary, so it stays", member->name);
     } else {
         struct command command = member_remove_command(task);

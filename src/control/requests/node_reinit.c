@@ -3,6 +3,7 @@
  *
  * The request ends when the order is in the log. The status shows what becomes of it.
  */
+#include "base/shell.h"
 #include "base/text.h"
 #include "control/request.h"
 #include "core/operate/reinit.h"
@@ -69,7 +70,7 @@ static void reinit_warn(struct request *request, const struct sight *sight, cons
     else
         request_tell(request, "INFO",
                      "the present data of node \"%s\" is kept beside the copy, until \"rmctl node cleanup %s\"",
-                     member->name, member->name);
+                     member->name, shell_word(member->name).text);
     if (reinit_has_own_wal(cluster, sight_recent(sight, member), primary))
         request_tell(request, "WARNING", "that data may have commits that the primary lacks");
     if (task->command.reinit.order.permits & REINIT_COMMITS_WAIT)

@@ -6,6 +6,7 @@
  * goes on alone (R18). Then only the operator can know that the missing servers do not write any more. So the request
  * lists them and the possible loss, and needs a confirmation code.
  */
+#include "base/shell.h"
 #include "control/confirm.h"
 #include "control/request.h"
 
@@ -75,8 +76,8 @@ static void promote_by_majority(struct request *request, const struct status_fac
         request_refuse(request, ERR_REFUSED, "run \"rmctl unpause\": then the failover begins",
                        "failover is paused, and the primary does not answer");
     } else if (sight_shows_writes(&sight)) {
-        (void)snprintf(hint, sizeof hint, "run \"rmctl propose-switchover --to=%s\"",
-                       request->control->settings->node_name);
+        (void)snprintf(hint, sizeof hint, "run \"rmctl switchover --to=%s\"",
+                       shell_word(request->control->settings->node_name).text);
         request_refuse(request, ERR_REFUSED, hint, "node \"%s\" is the primary and accepts writes",
                        primary ? primary->name : "");
     } else {

@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 
+#include "view/notes.h"
 #include "view/overview.h"
 
 #define TRIALS_US 5000000 /* two connections that time out. After this, older results count */
@@ -76,6 +77,7 @@ static void switchover_warn_of_differences(struct request *request, const struct
     const struct report *report = assessment_report(sight->members, member->node_id);
     const struct report *primary = assessment_report(sight->members, sight->applied->primary.node_id);
     bool restarts = primary && primary->restart_need != RESTART_NOT_NEEDED;
+    char named[NOTE_SIZE];
 
     for (uint32_t i = 0; report && i < report->problems.count; i++) {
         const struct problem *problem = &report->problems.list[i];
@@ -86,10 +88,10 @@ static void switchover_warn_of_differences(struct request *request, const struct
             continue;
         if (problem->kind == PROBLEM_UNLIKE || problem->kind == PROBLEM_NOTE)
             request_tell(request, problem->kind == PROBLEM_NOTE ? "NOTICE" : "WARNING", "node \"%s\" says: %s",
-                         member->name, problem->text);
+                         member->name, notes_name_node(problem->text, member->name, named));
         if (problem->kind == PROBLEM_HBA)
             request_tell(request, "WARNING", "applications may be refused after the switchover. Node \"%s\" says: %s",
-                         member->name, problem->text);
+                         member->name, notes_name_node(problem->text, member->name, named));
     }
 }
 

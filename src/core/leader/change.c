@@ -120,7 +120,7 @@ static bool stops_for_upgrade(struct leader_turn *turn)
         return advance(turn, ADVANCE_STOP);
     if (phase_us(turn) < READY_US)
         return false;
-    return give_up(turn, unready, unready ? "does not run, or lags: see 'rmctl status'" : "failover is paused");
+    return give_up(turn, unready, unready ? "does not run, or lags: see \"rmctl status\"" : "failover is paused");
 }
 
 static bool stops_for_restore(struct leader_turn *turn)
@@ -131,7 +131,7 @@ static bool stops_for_restore(struct leader_turn *turn)
         return false;
     if (cluster_fenced(cluster) || (cluster->operation.kind == OPERATION_NONE && cluster->pause == PAUSE_OFF))
         return advance(turn, ADVANCE_STOP);
-    return cluster->pause == PAUSE_ON && give_up(turn, NULL, "failover is paused: run 'rmctl unpause'");
+    return cluster->pause == PAUSE_ON && give_up(turn, NULL, "failover is paused: run \"rmctl unpause\"");
 }
 
 void leader_seal(struct leader_turn *turn, const struct report *old)

@@ -4,6 +4,7 @@
  * Each command names the phase that it was decided in, so none of them counts late or twice. COMMIT is in
  * rules_generation.c, and what the nodes report in rules_part.c.
  */
+#include "base/shell.h"
 #include "core/log/generation.h"
 #include "core/log/rules.h"
 
@@ -138,7 +139,7 @@ static enum apply_result change_check_parts(struct cluster *cluster, char *reaso
     if (cluster->policy.durability == DURABILITY_STRICT && needed <= cluster_requirement(cluster)->k)
         return rules_refuse(reason,
                             "too few standbys would take part for durability = strict: begin again with more of "
-                            "them, or run 'rmctl config set durability quorum'");
+                            "them, or run \"rmctl config set durability quorum\"");
     return APPLY_OK;
 }
 
@@ -148,7 +149,7 @@ static enum apply_result change_open(struct cluster *cluster, const struct comma
     bool upgrade = wanted->wish.kind == CHANGE_UPGRADE;
 
     if (cluster->pause != PAUSE_OFF && upgrade)
-        return rules_refuse(reason, "failover is paused: run 'rmctl unpause' first");
+        return rules_refuse(reason, "failover is paused: run \"rmctl unpause\" first");
     if (upgrade && (cluster->operation.kind != OPERATION_NONE || wanted->maker != cluster->primary.node_id))
         return rules_refuse(reason, "a failover or switchover is in progress: wait until it has ended");
     for (uint32_t i = 0; i < cluster->member_count; i++) {
@@ -182,8 +183,9 @@ static enum apply_result change_retarget(struct cluster *cluster, const struct c
 
     if (change->phase != PHASE_HELD || wanted->wish.kind != CHANGE_RESTORE || wanted->maker != change->maker ||
         change_only_tries(cluster, &wanted->wish) || !maker || !part_takes_part(&maker->part))
-        return rules_refuse(reason, "%s %s is open: 'rmctl %s' shows it, and 'rmctl %s --cancel' calls it off",
-                            change->wish.kind == CHANGE_UPGRADE ? "an" : "a", name, name, name);
+        return rules_refuse(reason, "%s %s is open: \"rmctl %s\" shows it, and \"rmctl %s --cancel\" calls it off",
+                            change->wish.kind == CHANGE_UPGRADE ? "an" : "a", name, shell_word(name).text,
+                            shell_word(name).text);
     maker->part.work = PART_ASKED;
     change->wish = wanted->wish;
     change->failure[0] = change->notes[0] = '\0';
@@ -207,7 +209,7 @@ static enum apply_result change_go(struct cluster *cluster, const struct command
         return rules_refuse(reason, "the copy has not reached its target: name another one with --to");
     /* Without a primary, the end of a pause is complete only with the next election or with COMMIT. */
     if (cluster->pause == PAUSE_ON)
-        return rules_refuse(reason, "failover is paused: run 'rmctl unpause' first");
+        return rules_refuse(reason, "failover is paused: run \"rmctl unpause\" first");
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         struct member *member = &cluster->members[i];
         member->part.failure[0] = '\0';

@@ -4,6 +4,7 @@
  * COMMIT elects nobody. It leaves the state of a failover whose winner was lost before its promotion: all candidates
  * end at the base, and no commit has been acknowledged beyond it. So the ordinary rules go on from there.
  */
+#include "base/shell.h"
 #include "core/log/generation.h"
 #include "core/log/rules.h"
 
@@ -141,8 +142,8 @@ enum apply_result rules_generation_finish(struct cluster *cluster, const struct 
         if (member->part.data == DATA_LATE)
             return rules_refuse(reason,
                                 "node \"%s\" is delayed, and has not reached the upgrade yet: wait for it, or run "
-                                "'rmctl node reinit %s'",
-                                member->name, member->name);
+                                "\"rmctl node reinit %s\"",
+                                member->name, shell_word(member->name).text);
         if (member->part.old != OLD_KEPT)
             continue;
         kept = true;

@@ -172,7 +172,7 @@ static enum apply_result join_refused(const struct cluster *cluster, const struc
     if (!wanted->force)
         return rules_refuse(reason,
                             "node id %d belongs to member '%s' already; if that node lost its state directory, run "
-                            "'rmctl standby register --force' (a witness: 'rmctl witness register --force') on it",
+                            "\"rmctl standby register --force\" (a witness: \"rmctl witness register --force\") on it",
                             wanted->node_id, same->name);
     if (cluster->primary.node_id == wanted->node_id)
         return rules_refuse(reason, "node %d is the primary: it can join again after another node has become primary",

@@ -238,7 +238,7 @@ enum apply_result rules_switchover(struct cluster *cluster, const struct command
     if (cluster->operation.kind != OPERATION_NONE)
         return rules_refuse(reason, "another failover or switchover is in progress");
     if (cluster->pause != PAUSE_OFF)
-        return rules_refuse(reason, "failover is paused: run 'rmctl unpause' first");
+        return rules_refuse(reason, "failover is paused: run \"rmctl unpause\" first");
     if (!target || target->kind != NODE_DATA || !target->registered || target->written_off || target->being_removed ||
         target->directory.no == 0 || target->node_id == cluster->primary.node_id)
         return rules_refuse(reason, "node %d cannot become primary", wanted->node_id);
@@ -318,8 +318,8 @@ enum apply_result rules_pause(struct cluster *cluster, const struct command *com
         /* A failover would begin that no report can end. The primary's own daemon calls the detach off. */
         if (primary->detached && proposer != primary)
             return rules_refuse(reason,
-                                "node %d, the primary, was detached: run 'rmctl detach' on each other node. If its "
-                                "raftmgrd still runs, 'rmctl unpause' there calls that off",
+                                "node %d, the primary, was detached: run \"rmctl detach\" on each other node. If its "
+                                "raftmgrd still runs, \"rmctl unpause\" there calls that off",
                                 primary->node_id);
         cluster->pause = PAUSE_ENDING;
         cluster->pause_version = cluster->version;

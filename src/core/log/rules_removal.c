@@ -61,7 +61,7 @@ static enum apply_result removal_begin(struct cluster *cluster, const struct com
         return rules_refuse(reason,
                             "durability = strict needs %" PRIu32
                             " standbys besides node %d: add another standby, or run "
-                            "'rmctl config set durability quorum' first",
+                            "\"rmctl config set durability quorum\" first",
                             policy->synchronous_count, member->node_id);
     member->being_removed = true;
     if (cluster->format >= 3)
@@ -109,7 +109,7 @@ enum apply_result rules_remove(struct cluster *cluster, const struct command *co
     if (!remove->finish && cluster->operation.kind != OPERATION_NONE)
         return rules_refuse(reason, "a failover or switchover is in progress: wait until it has ended");
     if (cluster->primary.node_id == member->node_id)
-        return rules_refuse(reason, "node %d is the primary: run 'rmctl propose-switchover' first", member->node_id);
+        return rules_refuse(reason, "node \"%s\" is the primary: run \"rmctl switchover\" first", member->name);
     return remove->finish ? removal_finish(cluster, command, member, reason)
                           : removal_begin(cluster, command, member, reason);
 }

@@ -72,7 +72,7 @@ enum apply_result rules_distrust(struct cluster *cluster, const struct command *
         led = led || (other != member && member_may_lead(other));
     if (!led)
         return rules_refuse(reason,
-                            "no other voter could lead: run 'rmctl member set NODE vote voter' for a data node");
+                            "no other voter could lead: run \"rmctl member set NODE vote voter\" for a data node");
     rules_record(cluster, command, member->node_id, RECORD_MEMBER_SET, "%s", "untrusted: no -> yes");
     rules_mark_untrusted(cluster, command, rules_member(cluster, member->node_id), true);
     return APPLY_OK;

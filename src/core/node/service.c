@@ -65,7 +65,7 @@ static uint32_t service_find_login(struct service *service, const struct pg_stat
     if (pg->full || pg->login == LOGIN_FULL)
         return service_find(service, HINDRANCE_LOGIN,
                             "all connections are taken: end sessions with pg_terminate_backend(), or raise the limit "
-                            "with \"rmctl config set --postgresql max_connections\"",
+                            "with \"rmctl config set --postgresql max_connections NUMBER\"",
                             "");
     if (pg->login == LOGIN_NO_FORK)
         return service_find(service, HINDRANCE_LOGIN,
@@ -382,9 +382,9 @@ void service_list_problems(const struct node_view *view, struct problems *proble
         problems_add(problems, kind, "%s", view->service.findings[i].text);
     }
     if (shown & view->service.held & ~hindrances_with_remedy(REMEDY_NONE))
-        problems_add(problems, PROBLEM_NOTE, "stays the primary in spite of its fault, because %s. To move it, run: %s",
-                     shown & view->service.accepted ? "an operator has chosen it" : "its clients can commit",
-                     "rmctl switchover");
+        problems_add(problems, PROBLEM_NOTE,
+                     "stays the primary in spite of its fault, because %s. To move it, run: rmctl switchover",
+                     shown & view->service.accepted ? "an operator has chosen it" : "its clients can commit");
 }
 
 /* -- remedies ----------------------------------------------------------------------------------------------------- */

@@ -1,6 +1,7 @@
 /* wal_report.c - see wal_report.h. */
 #include "core/node/wal_report.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "core/archive.h"
 #include "core/node/slots.h"
@@ -139,7 +140,8 @@ static bool wal_report_advise(const struct cluster *cluster, const struct node_v
         return near;
     }
     if (member) {
-        (void)text_print(ret, size, "bring %s back, or run \"rmctl member remove %s\"", member->name, member->name);
+        (void)text_print(ret, size, "bring %s back, or run \"rmctl member remove %s\"", member->name,
+                         shell_word(member->name).text);
         return true;
     }
     if (slot->kind == SLOT_OF_RAFTMGR) {
@@ -227,7 +229,7 @@ static void wal_report_stranded(const struct pg_status *pg, const struct slot_st
     problems_add(problems, PROBLEM_OTHER,
                  "no program has used the slot %s since the promotion. If pg_receivewal or Barman fails, run "
                  "\"rmctl archive repair DIRECTORY --resume %s:%s\", and take a base backup",
-                 slot->name, names[0], names[1]);
+                 slot->name, shell_word(names[0]).text, shell_word(names[1]).text);
 }
 
 static void wal_report_slot(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot,
@@ -243,7 +245,7 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
     if (member && primary && idle && (slot->lost || slot->from.at == 0))
         problems_add(problems, PROBLEM_OTHER,
                      "has given up the WAL for %s: without an archive, that node needs \"rmctl node reinit %s\"",
-                     member->name, member->name);
+                     member->name, shell_word(member->name).text);
     else if (foreign && slot->lost && (primary || !(slot->shared || slot->synced)))
         problems_add(problems, PROBLEM_OTHER,
                      "PostgreSQL has invalidated the slot %s: drop it, and set its client up anew", slot->name);
@@ -281,7 +283,7 @@ static void wal_report_damage(const struct archive_mark *mark, struct problems *
     char backup[TEXT_SIZE];
 
     (void)text_print(backup, sizeof backup, "a new base backup, then run \"rmctl archive confirm-backup %s\" there",
-                     lsn_to_text(archive_is_sound_from(mark), texts[0]));
+                     shell_word(lsn_to_text(archive_is_sound_from(mark), texts[0])).text);
     if (mark->gap_to.at != 0)
         problems_add(problems, PROBLEM_OTHER,
                      "the archive has a gap: WAL between %s and %s was lost with an earlier primary, and a restore "
@@ -291,7 +293,7 @@ static void wal_report_damage(const struct archive_mark *mark, struct problems *
         problems_add(problems, PROBLEM_OTHER,
                      "the archive refuses %s, so a restore may end there. Run \"rmctl archive repair DIRECTORY "
                      "--take-out %s\", or take %s",
-                     mark->doubted, mark->doubted, backup);
+                     mark->doubted, shell_word(mark->doubted).text, backup);
     else if (mark->doubted[0])
         problems_add(problems, PROBLEM_OTHER,
                      "the archive refuses %s, and may have it damaged: a restore ends there. Take %s", mark->doubted,

@@ -189,7 +189,7 @@ void admission_request(struct admission *admission, struct net_reply *reply, con
         admission_refuse(reply, ENDING_TEXT);
     else if (cluster->cluster_id == 0)
         admission_refuse(
-            reply, "this node is not a member of a cluster itself: run 'rmctl primary register' on the first node");
+            reply, "this node is not a member of a cluster itself: run \"rmctl primary register\" on the first node");
     else if (raft->leader && !admission->identity->begun)
         /* If this node lost its Raft log now, it would found a second cluster with the same cluster id. */
         admission_refuse(reply, "the leader cannot write its state directory: try again");

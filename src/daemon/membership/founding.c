@@ -29,8 +29,8 @@ static int founding_check_directory(const struct founding *founding, struct err 
         return failed;
     return err_set(err, ERR_REFUSED,
                    "the data directory belongs to cluster %016" PRIx64
-                   " already: set join to its members and run 'rmctl "
-                   "standby register --force'; or, if that cluster is gone for good, remove raftmgr.id from the data "
+                   " already: set join to its members and run \"rmctl "
+                   "standby register --force\"; or, if that cluster is gone for good, remove raftmgr.id from the data "
                    "directory",
                    cluster_id);
 }

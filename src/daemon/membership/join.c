@@ -94,10 +94,10 @@ static const char *join_find_obstacle(const struct join *join)
     case PG_UNKNOWN:
         return "the state of PostgreSQL is not known yet";
     case PG_ABSENT:
-        return "there is no complete PostgreSQL data directory: run 'rmctl standby clone' first";
+        return "there is no complete PostgreSQL data directory: run \"rmctl standby clone\" first";
     case PG_PRIMARY:
         return "the PostgreSQL of this node is a primary, but a new node must be a standby: stop the server, and run "
-               "'rmctl standby clone'";
+               "\"rmctl standby clone\"";
     default:
         return join->pg_status->system_identifier == 0 ? "the system identifier is not known yet" : NULL;
     }

@@ -165,7 +165,7 @@ bool keys_believe(const struct keys *keys, const struct net_claim *claim, char *
         (void)text_print(ret_reason, size, "raft id %" PRIu64 " %s%s", claim->raft_id, reasons[verdict],
                          verdict == KEY_WRONG && claim->inbound
                              ? ". If its key is lost or old, move raft, member and start out of its state directory, "
-                               "and run 'rmctl standby register --force'"
+                               "and run \"rmctl standby register --force\""
                              : "");
     return verdict == KEY_PROVEN;
 }

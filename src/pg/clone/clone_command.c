@@ -6,6 +6,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "base/shell.h"
 #include "pg/clone/clone.h"
 
 #include "pg/connections/programs.h"
@@ -170,19 +171,6 @@ static int clone_command_make_own(struct clone_command *ret, const struct clone_
 
 /* --- Barman --- */
 
-/* Appends a word in single quotes, for the shell of Barman's host. */
-static bool clone_command_quote(char *text, size_t size, const char *word)
-{
-    char letter[2] = "";
-    bool fits = text_append(text, size, " '");
-
-    for (; *word; word++) {
-        letter[0] = *word;
-        fits = text_append(text, size, *word == '\'' ? "'\\''" : letter) && fits;
-    }
-    return text_append(text, size, "'") && fits;
-}
-
 /* Barman copies to this host by ssh, as the user that runs this program. */
 static int clone_command_make_remote(struct words *words, const struct words *barman, const struct clone_config *how,
                                      struct err *err)
@@ -191,7 +179,7 @@ static int clone_command_make_remote(struct words *words, const struct words *ba
     bool fits = true;
 
     for (size_t i = 1; i < barman->count; i++)
-        fits = clone_command_quote(text, sizeof text, barman->items[i]) && fits;
+        fits = fits && text_append(text, sizeof text, " ") && shell_append(text, sizeof text, barman->items[i]);
     if (!fits)
         return err_set(err, ERR_CONFIG, "the command for Barman is too long");
     const char *const all[] = { "--", how->barman_host, text };

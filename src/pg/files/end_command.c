@@ -1,6 +1,7 @@
 /* end_command.c - see end_command.h. */
 #include "pg/files/end_command.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "pg/files/passing_line.h"
 
@@ -11,11 +12,9 @@
 static bool end_command_wrap(const char *command, char ret[END_COMMAND_SIZE])
 {
     size_t size = END_COMMAND_SIZE - RESTART_POINT_ROOM;
-    bool fits = text_print(ret, size, MARK "timeout -k 1 %d sh -c '", END_COMMAND_S) > 0;
+    bool fits = text_print(ret, size, MARK "timeout -k 1 %d sh -c ", END_COMMAND_S) > 0;
 
-    for (const char *at = command; *at && fits; at++)
-        fits = text_append(ret, size, *at == '\'' ? "'\\''" : (const char[]){ *at, '\0' });
-    return fits && text_append(ret, size, "' || exit 1");
+    return fits && shell_append(ret, size, command) && text_append(ret, size, " || exit 1");
 }
 
 int end_command_limit(const struct pg_config *config, const char *command, struct err *err)

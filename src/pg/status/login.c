@@ -3,6 +3,7 @@
 
 #include <sys/stat.h>
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "core/password.h"
 
@@ -27,7 +28,8 @@ static bool login_ignores_passfile(const char *problem, const char *passfile)
 void login_explain_password(const char *role, const char *user, const char *passfile, char *text, size_t size)
 {
     (void)text_print(text, size, PASSWORD_FAILED "%s\": the password in %s is refused. Run: rmctl role password%s%s",
-                     user[0] ? user : role, passfile[0] ? passfile : "~/.pgpass", user[0] ? " -U " : "", user);
+                     user[0] ? user : role, passfile[0] ? passfile : "~/.pgpass", user[0] ? " -U " : "",
+                     user[0] ? shell_word(user).text : "");
 }
 
 void login_explain(const char *problem, const char *passfile, char *text, size_t size)
@@ -45,7 +47,7 @@ void login_explain(const char *problem, const char *passfile, char *text, size_t
         (void)text_print(text, size,
                          "no password: libpq ignores the passfile, because other users have access to it. "
                          "Run: chmod 600 %s",
-                         passfile);
+                         shell_word(passfile).text);
         return;
     }
     for (size_t i = 0; i < ARRAY_LEN(login_refusals); i++) {

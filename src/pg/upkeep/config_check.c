@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "fence/protocol.h"
 #include "pg/connections/programs.h"
@@ -153,7 +154,7 @@ static void config_check_note_with_remedy(struct probe *probe, const char *error
         settings_text_find((const char *)shared.bytes, name, value, sizeof value);
     }
     (void)text_print(quote, sizeof quote, "%s", error);
-    (void)text_print(text, sizeof text, "%s; to undo it: rmctl config reset %s", quote, name);
+    (void)text_print(text, sizeof text, "%s; to undo it, run: rmctl config reset %s", quote, shell_word(name).text);
     config_check_note(probe, value[0] ? text : error, true);
 }
 

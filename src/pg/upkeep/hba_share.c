@@ -132,7 +132,7 @@ static void hba_share_end_trial(struct probe *probe, const char *reason)
 static void hba_share_note(struct hba_share *share, const char *reason)
 {
     (void)text_print(share->rules.problem, sizeof share->rules.problem,
-                     "its pg_hba.conf does not have the rules of \"rmctl hba list\": %s", reason);
+                     "its pg_hba.conf does not have the rules of 'rmctl hba list': %s", reason);
 }
 
 static void hba_share_fail(struct probe *probe, const char *reason)

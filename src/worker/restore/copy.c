@@ -21,7 +21,7 @@ int copy_open(struct restore *restore, struct err *err)
         failed = file_read(copy_scratch(restore, "copy").text, &bytes, err);
     if (failed || bytes.length != sizeof restore->copy ||
         memcmp(bytes.bytes, RAFTMGR_VERSION, sizeof RAFTMGR_VERSION) != 0)
-        return err_set(err, ERR_NOT_FOUND, "this node has no restored copy: run \"rmctl restore --to\" again");
+        return err_set(err, ERR_NOT_FOUND, "this node has no restored copy: run \"rmctl restore --to TARGET\" again");
     memcpy(&restore->copy, bytes.bytes, bytes.length);
     return 0;
 }

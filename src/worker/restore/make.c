@@ -91,7 +91,7 @@ static int make_stop(struct restore *restore, struct err *err)
     if (!failed)
         failed = control_read(restore->places.data.text, &control, err);
     if (!failed && (control_was_primary(&control) || control.minimum.at > restore->copy.base.lsn.at))
-        return err_set(err, ERR_REFUSED, "the copy has left its target: run \"rmctl restore --to\" again");
+        return err_set(err, ERR_REFUSED, "the copy has left its target: run \"rmctl restore --to TARGET\" again");
     return failed;
 }
 
@@ -104,7 +104,7 @@ static int make_prove(struct work *work, const struct places *places, const stru
     if (!failed && (end.lsn.at != made->base.lsn.at || end.timeline.no != made->base.timeline.no))
         return err_set(err, ERR_CORRUPT,
                        "the WAL of the copy ends at " LSN_FORMAT " on timeline %" PRIu32 ", and not at " LSN_FORMAT
-                       " on %" PRIu32 ": run \"rmctl restore --to\" again",
+                       " on %" PRIu32 ": run \"rmctl restore --to TARGET\" again",
                        LSN_PARTS(end.lsn), end.timeline.no, LSN_PARTS(made->base.lsn), made->base.timeline.no);
     return failed ? failed : places_complete(work, places, made, err);
 }
@@ -138,7 +138,8 @@ int restore_make(struct work *work, struct err *err)
     restore.work = work;
     int failed = copy_open(&restore, err);
     if (!failed && copy->stage < COPY_AT_TARGET)
-        return err_set(err, ERR_REFUSED, "the copy has not reached its target: run \"rmctl restore --to\" again");
+        return err_set(err, ERR_REFUSED,
+                       "the copy has not reached its target: run \"rmctl restore --to TARGET\" again");
     if (!failed)
         failed = copy_withdraw(&restore, err);
     work_progress("ends the WAL of the copy at the target");

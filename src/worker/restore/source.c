@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
@@ -184,12 +185,8 @@ void source_join_words(const struct words *words, const char *rest, char *ret, s
     bool fits = true;
 
     ret[0] = '\0';
-    for (size_t i = 0; i < words->count; i++) {
-        fits = text_append(ret, size, "'") && fits;
-        for (const char *at = words->items[i]; *at; at++)
-            fits = text_append(ret, size, *at == '\'' ? "'\\''" : (char[]){ *at, '\0' }) && fits;
-        fits = text_append(ret, size, "' ") && fits;
-    }
+    for (size_t i = 0; i < words->count && fits; i++)
+        fits = shell_append(ret, size, words->items[i]) && text_append(ret, size, " ");
     if (!text_append(ret, size, rest) || !fits)
         ret[0] = '\0';
 }

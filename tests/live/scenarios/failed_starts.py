@@ -33,7 +33,7 @@ def restart_with_too_little(stage, _note):
     first.sql("BEGIN; CREATE TABLE prepared (); PREPARE TRANSACTION 'open'")
     wait_for("the standby to get the value", lambda: second.value("SHOW max_prepared_transactions") == "10", WAIT_S, 0.2)
     switch(cluster)
-    says(second, 'run "rmctl config set --postgresql max_prepared_transactions 10"')
+    says(second, "rmctl config set --postgresql max_prepared_transactions 10")
     if "needs a restart" in second.status_text():
         raise Failure(f"status asks for the restart that lowers the value: {second.status_text()}")
     order(second, "restart")

@@ -40,7 +40,7 @@ def open_invitations(trial):
     numbers = [member["node_id"] for member in keys_of(primary)["members"]]
     if numbers != sorted(numbers):
         raise Failure(f"member keys lists {numbers}")
-    expect(init_joining(late, invite(primary, "--replace", late.name), "--witness").stderr, '"rmctl witness register --force"')
+    expect(init_joining(late, invite(primary, "--replace", late.name), "--witness").stderr, "rmctl witness register --force")
     primary.rmctl("member", "remove", late.name, timeout_s=2 * TOLD_S)
     expect(register(late, line, "--force", check=False).stderr, "the invitation was withdrawn")
     if [one["state"] for one in keys_of(primary)["invitations"]].count("open") != 1:

@@ -166,7 +166,7 @@ def move_all(cluster, others):
     for number, node in enumerate(others):
         said = move(node)
         if node.is_data and number + 1 < len(others):
-            expect(said, f"with the ID {others[-1].number}: \"rmctl migrate\"")
+            expect(said, f"with the ID {others[-1].number}: 'rmctl migrate'")
             if "needs a third member" in said:
                 raise Failure(f"{node.name} misses a member that will follow: {said}")
     cluster.wait_settled()

@@ -97,7 +97,7 @@ def reinit(trial):
 def needs_reinit(cluster, node):
     """Status and `node rejoin` name the command, and it repairs the node."""
     witness = cluster.witnesses[0]
-    command = f'"rmctl node reinit {node.name}"'
+    command = f"rmctl node reinit {node.name}"
     wait_for(f"status to name {command}", lambda: command in witness.status_text(), COPY_S, 0.5)
     begun = now_us()
     refused(node, command, "node", "rejoin")

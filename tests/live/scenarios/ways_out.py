@@ -94,7 +94,7 @@ def hidden_writes(trial):
     trial.primary.pass_wal(32)
     cluster.start_plain(node)
     node.start_daemon()
-    command = f'"rmctl node reinit {node.name}"'
+    command = f"rmctl node reinit {node.name}"
     wait_for(f"status to name {command}", lambda: command in trial.primary.status_text(), 40, 0.5)
     trial.primary.rmctl("node", "reinit", node.name, timeout_s=COPY_S)
     hold("its own rows are gone", node.value("SELECT count(*) FROM pg_class WHERE relname = 'by_hand'") == "0")

@@ -1,0 +1,27 @@
+/*
+ * shell.h - the one way to put a name into a command for the shell: for ssh, for PostgreSQL, and for people.
+ *
+ * A text advises a command in one of two forms: in double quotes (run "rmctl unpause" first), or at its end behind
+ * "run: ". rmctl prints both on a line of their own (cli/advice.h). A command that is only
+ * mentioned, or that needs more words, stands in single quotes. `make advice` pastes each one into a shell.
+ */
+#ifndef RAFTMGR_BASE_SHELL_H
+#define RAFTMGR_BASE_SHELL_H
+
+#include "base/base.h"
+
+/* What needs no quotes. Not '%', which PostgreSQL and Barman replace by a path. */
+#define SHELL_PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_@+=:,./-"
+
+struct shell_word {
+    char text[2560];
+};
+
+/* Appends `word` to a text, in single quotes where it needs them. False: it does not fit, and `to` is no command. */
+bool shell_append(char *to, size_t size, const char *word);
+
+/* The same as a value, which lives until the end of the statement: printf("%s", shell_word(name).text). The quote of
+ * a word that is too long stays open, so no shell runs it. */
+struct shell_word shell_word(const char *word);
+
+#endif
