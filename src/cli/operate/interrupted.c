@@ -5,9 +5,13 @@
 #include <stdarg.h>
 #include <unistd.h>
 
+#include "base/host_cluster.h"
+#include "base/text.h"
+#include "cli/advice.h"
+
 #define TEXTS 2 /* the signal may come while the next text is being written */
 
-static char texts[TEXTS][1024];
+static char texts[TEXTS][2048];
 static const char *volatile current = "";
 
 static void interrupted_write(void)
@@ -31,11 +35,15 @@ void interrupted_say(const char *format, ...)
 
     text[0] = '\0';
     if (format) {
-        char what[sizeof texts[0] - 16];
+        char what[sizeof texts[0] / 2];
+        struct advice advice;
         va_start(args, format);
-        (void)vsnprintf(what, sizeof what, format, args);
+        (void)text_vprint(what, sizeof what, format, args);
         va_end(args);
-        (void)snprintf(text, sizeof texts[0], "WARNING: %s\n", what);
+        host_cluster_advise_in(what, sizeof what);
+        advice_take(what, &advice);
+        (void)text_print(text, sizeof texts[0], "WARNING: %s\n%s%s", what, advice.lines[0] ? ADVICE_INDENT : "",
+                         advice.lines);
     }
     current = text;
     (void)sigaction(SIGINT, &action, NULL);
