@@ -48,6 +48,7 @@ int err_set_errno(struct err *err, int number, const char *format, ...)
         size_t used = strlen(err->text);
         (void)text_print(err->text + used, sizeof err->text - used, ": %s", text);
     }
+    errno = number;
     return -(int)code;
 }
 

@@ -25,6 +25,8 @@ struct path path_of(const char *format, ...)
     return path;
 }
 
+struct path text_of(const char *format, ...) __attribute__((alias("path_of")));
+
 struct path path_parent(const char *path)
 {
     const char *slash = strrchr(path, '/');
@@ -50,11 +52,19 @@ bool path_is_within(const char *path, const char *directory)
     return directory[0] && strncmp(path, directory, length) == 0 && (path[length] == '\0' || path[length] == '/');
 }
 
+struct folder folder_of(const char *path)
+{
+    struct folder folder = { .path = path_of("%s/", path) };
+
+    folder.length = strlen(folder.path.text);
+    folder.handle = opendir(path);
+    folder.error = folder.handle ? 0 : errno;
+    return folder;
+}
+
 int folder_open(struct folder *folder, const char *path, struct err *err)
 {
-    *folder = (struct folder){ .path = path_of("%s/", path) };
-    folder->length = strlen(folder->path.text);
-    folder->handle = opendir(folder->path.text);
+    *folder = folder_of(path);
     if (folder->handle)
         return 0;
     if (errno == ENOENT)
@@ -67,9 +77,11 @@ bool folder_next(struct folder *folder)
     const struct dirent *entry;
     struct stat status;
 
+    if (!folder->handle)
+        return false;
     do {
         errno = 0;
-        entry = folder->handle ? readdir(folder->handle) : NULL;
+        entry = readdir(folder->handle);
     } while (entry && (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0));
     folder->error = errno;
     if (!entry)
@@ -84,6 +96,14 @@ bool folder_next(struct folder *folder)
     if (folder->type == DT_UNKNOWN && fstatat(dirfd(folder->handle), name, &status, AT_SYMLINK_NOFOLLOW) == 0)
         folder->type = IFTODT(status.st_mode);
     return true;
+}
+
+int folder_end(const struct folder *folder, int failed, struct err *err)
+{
+    if (failed || !folder->error)
+        return failed;
+    return err_set_errno(err, folder->error, "could not read directory '%.*s'", (int)folder->length - 1,
+                         folder->path.text);
 }
 
 void folder_release(struct folder *folder)

@@ -19,6 +19,8 @@ struct path {
 
 /* The text of a returned path lives until the end of the statement: unlink(path_of("%s/PG_VERSION", data).text). */
 struct path path_of(const char *format, ...) PRINTF_LIKE(1, 2);
+/* The same for a text that is no path, such as a line of a file or an option of a program. */
+struct path text_of(const char *format, ...) PRINTF_LIKE(1, 2);
 /* All before the last slash; "/" and "." where that is nothing. */
 struct path path_parent(const char *path);
 /* All after the last slash. Borrowed from `path`. */
@@ -26,7 +28,7 @@ const char *path_name(const char *path);
 /* `path` is `directory`, or lies below it, by their texts. */
 bool path_is_within(const char *path, const char *directory);
 
-/* AUTO(folder) folder = { 0 };  if (folder_open(&folder, path, err) == 0) while (folder_next(&folder)) ... */
+/* for (AUTO(folder) folder = folder_of(path); folder_next(&folder);) ...; or folder_open(), to learn why it fails. */
 struct folder {
     DIR *handle;
     struct path path; /* of the present entry, */
@@ -36,10 +38,14 @@ struct folder {
     size_t length;
 };
 
+/* A directory that cannot be opened has no entries, and `error`. */
+struct folder folder_of(const char *path);
 /* ERR_NOT_FOUND, ERR_SYSTEM. */
 int folder_open(struct folder *folder, const char *path, struct err *err);
 /* The next entry other than "." and "..". False: there is none, or `error` is set. */
 bool folder_next(struct folder *folder);
+/* After a walk: `failed`, or else the error that has ended it early. */
+int folder_end(const struct folder *folder, int failed, struct err *err);
 void folder_release(struct folder *folder);
 
 #endif

@@ -78,6 +78,10 @@ WRAP(ftruncate, int, (int fd, off_t size), fd, size)
 WRAP(posix_fallocate, int, (int fd, off_t from, off_t size), fd, from, size)
 WRAP(pwrite, ssize_t, (int fd, const void *bytes, size_t size, off_t at), fd, bytes, size, at)
 WRAP(sendfile, ssize_t, (int to, int from, off_t *at, size_t size), to, from, at, size)
+WRAP(copy_file_range, ssize_t, (int in, off_t *from, int out, off_t *to, size_t size, unsigned how), in, from, out, to,
+     size, how)
+WRAP(futimens, int, (int fd, const struct timespec *times), fd, times)
+WRAP(syncfs, int, (int fd), fd)
 WRAP(fsync, int, (int fd), fd)
 WRAP(fdatasync, int, (int fd), fd)
 /* clang-format on */

@@ -62,9 +62,9 @@ static int backlog_compare(const void *left, const void *right)
 
 static int backlog_run(const struct backlog *backlog, const char *const *argv, struct err *err)
 {
-    const struct work_run run = { .argv = argv,
-                                  .env = (const char *const *)backlog->environment.pairs,
-                                  .directory = backlog->config.data_directory };
+    const struct program run = { .argv = argv,
+                                 .env = (const char *const *)backlog->environment.pairs,
+                                 .directory = backlog->config.data_directory };
 
     return work_run(backlog->work, &run, err);
 }

@@ -165,7 +165,7 @@ static int refusal_ask(const struct work *work, const struct places *places, con
                                  NULL };
 
     buf_init(output, OUTPUT_BYTES_MAX);
-    return work_run(work, &(struct work_run){ .argv = argv, .output = output }, err);
+    return work_run(work, &(struct program){ .argv = argv, .output = output }, err);
 }
 
 int candidate_check_settings(struct work *work, const struct places *places, struct err *err)
@@ -213,7 +213,7 @@ int candidate_read_limits(const struct work *work, const struct places *places, 
     AUTO(buf) output;
 
     buf_init(&output, OUTPUT_BYTES_MAX);
-    int failed = work_run(work, &(struct work_run){ .argv = argv, .output = &output }, err);
+    int failed = work_run(work, &(struct program){ .argv = argv, .output = &output }, err);
     parameters_from_control(failed ? "" : (const char *)output.bytes, ret);
     return failed;
 }

@@ -79,7 +79,7 @@ static bool replaced_has_copy(const struct work *work, const struct folder *entr
         if (roots[i][0] && lstat(copy.text, &found) == 0 &&
             (adapted ||
              (entry->type == DT_REG && S_ISREG(found.st_mode) && !file_is_same(entry->path.text, copy.text) &&
-              work_run(work, &(struct work_run){ .argv = argv }, NULL) == 0)))
+              work_run(work, &(struct program){ .argv = argv }, NULL) == 0)))
             return true;
     }
     return false;

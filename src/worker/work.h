@@ -9,8 +9,8 @@
 #ifndef RAFTMGR_WORKER_WORK_H
 #define RAFTMGR_WORKER_WORK_H
 
-#include "base/buf.h"
 #include "base/path.h"
+#include "base/program.h"
 #include "core/work.h"
 #include "pg/files/config.h"
 
@@ -36,22 +36,8 @@ int work_verdict(struct work *work, int failed, struct err *err);
 struct path work_setting(const struct pg_config *config, const char *name);
 bool work_setting_is_on(const struct pg_config *config, const char *name);
 
-struct work_run {
-    const char *const *argv; /* NULL-terminated; argv[0] is a path, or a name for PATH */
-    const char *const *env;  /* "NAME=value", NULL-terminated, added to this process's and LC_ALL=C; may be NULL */
-    const char *directory;   /* where it runs; NULL: work->home */
-    struct buf *output;      /* gets its standard output, with a NUL behind it; NULL: that goes to the log too */
-    void (*tick)(void *ctx); /* is called about once a second while it runs; may be NULL */
-    void *ctx;
-    int tick_ms;      /* or so often; 0: once a second */
-    const char *name; /* of the program, for errors; NULL: that of argv[0] */
-};
-
-/*
- * Runs a program to its end. Its messages are appended to the file "log" in work->home. ERR_COMMAND, with its name and
- * the first message that names an error, or else its last one.
- */
-int work_run(const struct work *work, const struct work_run *run, struct err *err);
+/* program_run() in English, tied to this process. Its log is "log" in work->home, where it also runs by default. */
+int work_run(const struct work *work, const struct program *given, struct err *err);
 
 /* The tasks. Each returns 0 or a negative error code. */
 int upgrade_check(struct work *work, struct err *err);

@@ -4,7 +4,8 @@
 BEGIN {
     # A change that is to last needs one of these too, if it begins with open() and write().
     split("unlink unlinkat remove rename renameat renameat2 link linkat symlink symlinkat mkdir mkdirat rmdir creat " \
-          "truncate ftruncate fsync fdatasync chmod fchmod fchmodat mkstemp mkostemp pwrite sendfile", names, " ")
+          "truncate ftruncate fsync fdatasync chmod fchmod fchmodat mkstemp mkostemp pwrite sendfile " \
+          "copy_file_range syncfs posix_fallocate", names, " ")
     for (i in names)
         changes[names[i]] = changes[names[i] "64"] = 1
 }

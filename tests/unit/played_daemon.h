@@ -23,7 +23,7 @@ struct run {
 static struct run run;
 static unsigned lives_s; /* ends a command that would run for ever; 0: not needed */
 
-static inline const char *path_of(const char *name)
+static inline const char *at_host(const char *name)
 {
     static char paths[4][256];
     static unsigned next;
@@ -38,7 +38,7 @@ static inline void read_back(const char *name, char *text, size_t size)
     struct err err;
 
     buf_init(&content, size - 1);
-    (void)file_read(path_of(name), &content, &err);
+    (void)file_read(at_host(name), &content, &err);
     if (content.length)
         memcpy(text, content.bytes, content.length);
     text[content.length] = '\0';
@@ -50,7 +50,7 @@ static inline int listen_on_socket(void)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     CU_ASSERT_FATAL(fd >= 0);
-    CU_ASSERT_FATAL(text_copy(address.sun_path, sizeof address.sun_path, path_of("cli.sock")));
+    CU_ASSERT_FATAL(text_copy(address.sun_path, sizeof address.sun_path, at_host("cli.sock")));
     (void)unlink(address.sun_path);
     CU_ASSERT_FATAL(bind(fd, (struct sockaddr *)&address, sizeof address) == 0);
     CU_ASSERT_FATAL(listen(fd, 4) == 0);
@@ -71,7 +71,7 @@ static inline void serve_answer(int listener, const char *answer)
             _exit(1);
         used += (size_t)got;
     }
-    (void)file_replace(path_of("cli.request"), request, used, 0600, &err);
+    (void)file_replace(at_host("cli.request"), request, used, 0600, &err);
     size_t length = strlen(answer);
     while (length > 0) {
         ssize_t sent = send(fd, answer, length, MSG_NOSIGNAL);
@@ -99,14 +99,14 @@ static inline void write_config(const char *kind)
     int length = snprintf(text, sizeof text,
                           "node_id=2\nnode_name=node2\nnode_kind=%s\n%speer_advertise='h:1'\nsecret_file='/s'\n"
                           "control_socket='%s'\n",
-                          kind, witness ? "" : "conninfo='host=h'\ndata_directory='/nowhere/d'\n", path_of("cli.sock"));
+                          kind, witness ? "" : "conninfo='host=h'\ndata_directory='/nowhere/d'\n", at_host("cli.sock"));
 
-    CU_ASSERT_EQUAL(file_replace(path_of("cli.conf"), text, (size_t)length, 0600, &err), 0);
+    CU_ASSERT_EQUAL(file_replace(at_host("cli.conf"), text, (size_t)length, 0600, &err), 0);
 }
 
 static inline void run_words(const char *const *words)
 {
-    char *argv[16] = { (char *)"rmctl", (char *)"-f", (char *)path_of("cli.conf") };
+    char *argv[16] = { (char *)"rmctl", (char *)"-f", (char *)at_host("cli.conf") };
     int argc = 3;
     int status;
 
@@ -114,7 +114,7 @@ static inline void run_words(const char *const *words)
         argv[argc++] = (char *)*words++;
     pid_t child = fork();
     if (child == 0) {
-        if (!freopen(path_of("cli.out"), "w", stdout) || !freopen(path_of("cli.err"), "w", stderr))
+        if (!freopen(at_host("cli.out"), "w", stdout) || !freopen(at_host("cli.err"), "w", stderr))
             _exit(99);
         (void)setvbuf(stderr, NULL, _IONBF, 0); /* unbuffered, as it is without freopen() */
         (void)alarm(lives_s);
@@ -135,7 +135,7 @@ static inline void rmctl(const char *const *answers, const char *const *words)
     pid_t daemon = -1;
 
     memset(&run, 0, sizeof run);
-    (void)unlink(path_of("cli.request"));
+    (void)unlink(at_host("cli.request"));
     if (*answers && (daemon = fork()) == 0)
         serve_answers(listener, answers);
     run_words(words);

@@ -13,7 +13,7 @@
 
 static void put_file(const char *name, const char *text, unsigned mode)
 {
-    CU_ASSERT_EQUAL_FATAL(file_replace(path_of(name), text, strlen(text), mode, NULL), 0);
+    CU_ASSERT_EQUAL_FATAL(file_replace(at_host(name), text, strlen(text), mode, NULL), 0);
 }
 
 /* A whole raftmgr.conf, with `more` from line 8 on. */
@@ -23,7 +23,7 @@ static void put_config(const char *name, const char *more)
 
     (void)snprintf(text, sizeof text,
                    SERVER "peer_advertise='h:1'\nsecret_file='%s'\nstate_directory='%s'\n%s\nruntime_directory='%s'\n",
-                   path_of("secret"), path_of("state"), more, path_of("run"));
+                   at_host("secret"), at_host("state"), more, at_host("run"));
     put_file(name, text, 0600);
     put_file("secret", SECRET "\n", 0600);
 }
@@ -86,7 +86,7 @@ static void the_secret_is_read(void)
         put_file("secret", rows[i].text, rows[i].mode);
         RMCTL(NULL, "config", "check");
         CU_ASSERT_EQUAL(run.status, rows[i].status);
-        PRINTS(rows[i].status ? path_of("secret") : "is valid");
+        PRINTS(rows[i].status ? at_host("secret") : "is valid");
     }
 }
 
@@ -95,9 +95,9 @@ static void check_certificate(const char *key, int status, const char *said)
 {
     char lines[4096];
 
-    (void)snprintf(lines, sizeof lines, "secret_file=''\ntls_cert_file='%s'\n", path_of("node.crt"));
+    (void)snprintf(lines, sizeof lines, "secret_file=''\ntls_cert_file='%s'\n", at_host("node.crt"));
     (void)snprintf(lines + strlen(lines), sizeof lines - strlen(lines), "tls_key_file='%s'\ntls_ca_file='%s'",
-                   path_of(key), path_of("ca.crt"));
+                   at_host(key), at_host("ca.crt"));
     check(lines, status, said);
 }
 
@@ -105,7 +105,7 @@ static void certificates_are_loaded(void)
 {
     char directory[PATH_SIZE];
 
-    (void)text_copy(directory, sizeof directory, path_of("."));
+    (void)text_copy(directory, sizeof directory, at_host("."));
     certificate_make(directory, "ca", "ca", -400, 400);
     certificate_make(directory, "other", "other", -400, 400);
     certificate_make(directory, "node", "ca", -1, 300);
@@ -145,11 +145,11 @@ static void files_of_repmgr(void)
 
 static void includes_lie_beside_the_link(void)
 {
-    (void)mkdir(path_of("versions"), 0700);
+    (void)mkdir(at_host("versions"), 0700);
     put_config("versions/one.conf", "INCLUDE_IF_EXISTS \"here.conf\"");
     put_file("here.conf", "priority = 7\n", 0600);
-    (void)unlink(path_of("cli.conf"));
-    CU_ASSERT_EQUAL_FATAL(symlink("versions/one.conf", path_of("cli.conf")), 0);
+    (void)unlink(at_host("cli.conf"));
+    CU_ASSERT_EQUAL_FATAL(symlink("versions/one.conf", at_host("cli.conf")), 0);
     RMCTL(NULL, "--dump-config");
     PRINTS("priority|7\n");
     put_file("here.conf", "include 'here.conf'\n", 0600);
@@ -182,14 +182,14 @@ static void a_member_goes_on_with_its_old_file(void)
     put_config("cli.conf", "location = east;");
     RMCTL(NULL, "--dump-config");
     CU_ASSERT_EQUAL(run.status, 1);
-    (void)mkdir(path_of("state"), 0700);
+    (void)mkdir(at_host("state"), 0700);
     put_file("state/member", "", 0600);
     RMCTL(NULL, "--dump-config");
     PRINTS("location|east;\n");
     SAYS("WARNING: the configuration is taken literally");
     check("location = east;", 1, ":8: the semicolon");
     check("http_listen = 9187", 1, "starts with it all the same");
-    CU_ASSERT_EQUAL(unlink(path_of("state/member")), 0);
+    CU_ASSERT_EQUAL(unlink(at_host("state/member")), 0);
 }
 
 static const struct unit_test tests[] = {

@@ -61,12 +61,12 @@ static void hands_over_what_clone_was_told(void)
 
     buf_init(&text, 4096);
     write_config("data");
-    (void)mkdir(path_of("cli-state"), 0700);
-    (void)snprintf(line, sizeof line, "state_directory='%s'\n", path_of("cli-state"));
-    CU_ASSERT_EQUAL(file_read(path_of("cli.conf"), &text, &err), 0);
+    (void)mkdir(at_host("cli-state"), 0700);
+    (void)snprintf(line, sizeof line, "state_directory='%s'\n", at_host("cli-state"));
+    CU_ASSERT_EQUAL(file_read(at_host("cli.conf"), &text, &err), 0);
     buf_put(&text, line, strlen(line));
-    CU_ASSERT_EQUAL(file_replace(path_of("cli.conf"), text.bytes, text.length, 0600, &err), 0);
-    CU_ASSERT_EQUAL(file_replace(path_of("cli-state/clone-settings"), told, strlen(told), 0600, &err), 0);
+    CU_ASSERT_EQUAL(file_replace(at_host("cli.conf"), text.bytes, text.length, 0600, &err), 0);
+    CU_ASSERT_EQUAL(file_replace(at_host("cli-state/clone-settings"), told, strlen(told), 0600, &err), 0);
     RMCTL(answer, "standby", "register");
     CU_ASSERT_EQUAL(run.status, 0);
     SAYS("HINT: later, run:\n    rmctl member set node2 upstream_node_id 7\n");
@@ -225,7 +225,7 @@ static void checks_repmgrs_file(void)
         "repmgrd_service_start_command='sudo systemctl start repmgrd'\n";
     struct err err;
 
-    CU_ASSERT_EQUAL(file_replace(path_of("cli.conf"), text, strlen(text), 0600, &err), 0);
+    CU_ASSERT_EQUAL(file_replace(at_host("cli.conf"), text, strlen(text), 0600, &err), 0);
     RMCTL(NULL, "config", "check");
     CU_ASSERT_PTR_NOT_NULL(strstr(run.out, "\nNot taken over by \"rmctl migrate\":\n"
                                            "  repmgrd_service_start_command: the command starts repmgrd\n"));
@@ -312,7 +312,7 @@ static void no_daemon(void)
     char long_answer[40000];
 
     write_config("data");
-    (void)unlink(path_of("cli.sock"));
+    (void)unlink(at_host("cli.sock"));
     RMCTL(NULL, "status");
     SAYS("ERROR: could not reach the local daemon at '");
     SAYS("No such file or directory\nHINT: is raftmgrd running");
@@ -341,7 +341,7 @@ static void no_daemon(void)
 static void nothing_but_json_while_watching(void)
 {
     write_config("data");
-    (void)unlink(path_of("cli.sock"));
+    (void)unlink(at_host("cli.sock"));
     lives_s = 1;
     RMCTL(NULL, "status", "--json", "--watch=60");
     SAYS("ERROR: could not reach the local daemon at '");
@@ -359,13 +359,13 @@ static void slow_daemon(void)
     char hint[HINT_SIZE];
     struct err err;
 
-    CU_ASSERT_EQUAL(control_ask(path_of("cli.sock"), "status", NULL, 50, &result, hint, &err), -ERR_TIMEOUT);
+    CU_ASSERT_EQUAL(control_ask(at_host("cli.sock"), "status", NULL, 50, &result, hint, &err), -ERR_TIMEOUT);
     CU_ASSERT_PTR_NULL(result);
     CU_ASSERT_PTR_NOT_NULL(strstr(hint, "another host"));
-    CU_ASSERT_EQUAL(control_ask(path_of("cli.sock"), "pause", NULL, 50, &result, hint, &err), -ERR_TIMEOUT);
+    CU_ASSERT_EQUAL(control_ask(at_host("cli.sock"), "pause", NULL, 50, &result, hint, &err), -ERR_TIMEOUT);
     CU_ASSERT_PTR_NOT_NULL(strstr(hint, "rmctl status"));
     (void)close(listener);
-    CU_ASSERT_EQUAL(control_ask(path_of("cli.sock"), "status", NULL, 50, &result, hint, &err), -ERR_DAEMON);
+    CU_ASSERT_EQUAL(control_ask(at_host("cli.sock"), "status", NULL, 50, &result, hint, &err), -ERR_DAEMON);
 }
 
 static void bad_configuration(void)
@@ -373,12 +373,12 @@ static void bad_configuration(void)
     struct err err;
     static const char text[] = "node_id=2\npriority=high\nlocation=''\n";
 
-    CU_ASSERT_EQUAL(file_replace(path_of("cli.conf"), text, sizeof text - 1, 0600, &err), 0);
+    CU_ASSERT_EQUAL(file_replace(at_host("cli.conf"), text, sizeof text - 1, 0600, &err), 0);
     RMCTL(NULL, "status");
     SAYS("priority must be a whole number, not 'high'");
     SAYS("location must not be empty");
     CU_ASSERT_EQUAL(run.status, 1);
-    (void)unlink(path_of("cli.conf"));
+    (void)unlink(at_host("cli.conf"));
     RMCTL(NULL, "status");
     SAYS("cannot be found: No such file or directory\n");
     CU_ASSERT_EQUAL(run.status, 1);

@@ -13,7 +13,7 @@
 /* Root becomes the owner of the directory. A file of this name then belongs to that user. */
 static void make_theirs(const char *name, const char *text)
 {
-    const char *path = path_of(name);
+    const char *path = at_host(name);
     int made = text ? file_replace(path, text, strlen(text), 0600, NULL) : mkdir(path, 0700);
 
     CU_ASSERT_EQUAL_FATAL(made, 0);
@@ -26,24 +26,24 @@ static void write_node(void)
     int length = snprintf(text, sizeof text,
                           "node_id=2\nnode_name=node2\nconninfo='host=h'\npeer_advertise='h:1'\nsecret_file='/s'\n"
                           "data_directory='%s'\nstate_directory='%s'\n",
-                          path_of(COPY), path_of(STATE));
+                          at_host(COPY), at_host(STATE));
 
-    CU_ASSERT_EQUAL(file_replace(path_of("cli.conf"), text, (size_t)length, 0644, NULL), 0);
+    CU_ASSERT_EQUAL(file_replace(at_host("cli.conf"), text, (size_t)length, 0644, NULL), 0);
 }
 
 static void any_path(void)
 {
     int before = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-    CU_ASSERT_EQUAL(chmod(path_of("."), 0711), 0);
-    CU_ASSERT_EQUAL(chdir(path_of(".")), 0);
+    CU_ASSERT_EQUAL(chmod(at_host("."), 0711), 0);
+    CU_ASSERT_EQUAL(chdir(at_host(".")), 0);
     make_theirs(COPY, NULL);
     make_theirs(COPY "/PG_VERSION", "15\n");
     make_theirs(COPY "/raftmgr.postgresql.conf", "");
     make_theirs(STATE, NULL);
     make_theirs(STATE "/lock", "");
     write_node();
-    int lock = open(path_of(STATE "/lock"), O_RDWR | O_CLOEXEC);
+    int lock = open(at_host(STATE "/lock"), O_RDWR | O_CLOEXEC);
     CU_ASSERT_EQUAL(flock(lock, LOCK_EX | LOCK_NB), 0);
     run_words((const char *const[]){ "detach", COPY "/", NULL });
     SAYS("raftmgrd runs on this host");
@@ -64,9 +64,9 @@ static void unreadable_configuration(void)
 
     cli.options.argument_count = 1;
     cli.options.arguments[0] = "/";
-    cli.options.config_file = path_of("cli.conf");
-    CU_ASSERT_EQUAL(chmod(path_of("."), 0711), 0);
-    CU_ASSERT_EQUAL(file_replace(path_of("cli.conf"), "", 0, 0, NULL), 0);
+    cli.options.config_file = at_host("cli.conf");
+    CU_ASSERT_EQUAL(chmod(at_host("."), 0711), 0);
+    CU_ASSERT_EQUAL(file_replace(at_host("cli.conf"), "", 0, 0, NULL), 0);
     CU_ASSERT_FATAL(user != 0 || setresuid(OTHER_USER, OTHER_USER, 0) == 0);
     CU_ASSERT_EQUAL(run_detach(&cli, &err), -(int)ERR_CONFIG);
     CU_ASSERT_FATAL(user != 0 || setresuid(0, 0, 0) == 0);

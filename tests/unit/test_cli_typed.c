@@ -54,17 +54,17 @@ static void invite(void)
     for (int i = 0; i < 100; i++)
         (void)snprintf(text + strlen(text), sizeof text - strlen(text), "db.example.org:5432:shop:user_%d:secret\n", i);
     (void)text_append(text, sizeof text, "*:*:*:repmgr:a “b” }c\r\n");
-    CU_ASSERT_EQUAL(file_replace(path_of("pgpass"), text, strlen(text), 0600, NULL), 0);
-    CU_ASSERT_EQUAL(file_replace(path_of("secret"), SECRET, strlen(SECRET), 0600, NULL), 0);
+    CU_ASSERT_EQUAL(file_replace(at_host("pgpass"), text, strlen(text), 0600, NULL), 0);
+    CU_ASSERT_EQUAL(file_replace(at_host("secret"), SECRET, strlen(SECRET), 0600, NULL), 0);
     (void)snprintf(text, sizeof text,
                    "node_id=2\nnode_name=b\nconninfo='host=h user=repmgr'\ndata_directory=/nowhere/d\n"
                    "peer_advertise=h\nsecret_file='%s'\npassfile='%s'\nstate_directory='%s'\n",
-                   path_of("secret"), path_of("pgpass"), path_of("state"));
-    CU_ASSERT_EQUAL(file_replace(path_of("cli.conf"), text, strlen(text), 0600, NULL), 0);
-    CU_ASSERT_EQUAL(file_make_directory(path_of("state"), 0700, NULL), 0);
+                   at_host("secret"), at_host("pgpass"), at_host("state"));
+    CU_ASSERT_EQUAL(file_replace(at_host("cli.conf"), text, strlen(text), 0600, NULL), 0);
+    CU_ASSERT_EQUAL(file_make_directory(at_host("state"), 0700, NULL), 0);
     if (geteuid() == 0) /* root acts as the owner, and refuses to be that */
         for (const char *const *name = (const char *const[]){ "", "state", "secret", "pgpass", NULL }; *name; name++)
-            CU_ASSERT_EQUAL(chown(path_of(*name), 65534, 65534), 0);
+            CU_ASSERT_EQUAL(chown(at_host(*name), 65534, 65534), 0);
     RMCTL(NULL, "member", "invite");
     CU_ASSERT_EQUAL_FATAL(run.status, 0);
 }

@@ -6,7 +6,7 @@
 #include "agreed_settings.h"
 #include "core/log/check.h"
 
-static const char *text_of(const struct cluster *cluster)
+static const char *parameters_of(const struct cluster *cluster)
 {
     return cluster->shared.text;
 }
@@ -19,10 +19,11 @@ static void parameters_are_set_changed_and_removed(void)
     ACCEPTED(&cluster, agreed_parameter(&cluster, "work_mem", "64MB"));
     ACCEPTED(&cluster, agreed_parameter(&cluster, "max_connections", "200"));
     ACCEPTED(&cluster, agreed_parameter(&cluster, "pg_stat_statements.track", "all"));
-    CU_ASSERT_STRING_EQUAL(text_of(&cluster), "max_connections=200\npg_stat_statements.track=all\nwork_mem=64MB\n");
+    CU_ASSERT_STRING_EQUAL(parameters_of(&cluster),
+                           "max_connections=200\npg_stat_statements.track=all\nwork_mem=64MB\n");
     ACCEPTED(&cluster, agreed_parameter(&cluster, "max_connections", "90"));
     ACCEPTED(&cluster, agreed_parameter(&cluster, "work_mem", NULL));
-    CU_ASSERT_STRING_EQUAL(text_of(&cluster), "max_connections=90\npg_stat_statements.track=all\n");
+    CU_ASSERT_STRING_EQUAL(parameters_of(&cluster), "max_connections=90\npg_stat_statements.track=all\n");
     CU_ASSERT_EQUAL(cluster.shared.version, cluster.version);
 }
 
@@ -48,7 +49,7 @@ static void an_old_change_is_refused(void)
     CU_ASSERT_EQUAL(cluster_apply(&cluster, &late, NULL), APPLY_REFUSED);
     struct command nothing = agreed_parameter(&cluster, "port", NULL);
     CU_ASSERT_EQUAL(cluster_apply(&cluster, &nothing, NULL), APPLY_NOTHING);
-    CU_ASSERT_STRING_EQUAL(text_of(&cluster), "work_mem=2MB\n");
+    CU_ASSERT_STRING_EQUAL(parameters_of(&cluster), "work_mem=2MB\n");
 }
 
 static void bad_names_and_values_are_refused(void)
@@ -76,7 +77,7 @@ static void bad_names_and_values_are_refused(void)
         struct command command = agreed_parameter(&cluster, bad[i].name, bad[i].value);
         CU_ASSERT_EQUAL(cluster_apply(&cluster, &command, NULL), APPLY_REFUSED);
     }
-    CU_ASSERT_STRING_EQUAL(text_of(&cluster), "");
+    CU_ASSERT_STRING_EQUAL(parameters_of(&cluster), "");
 }
 
 /* The last parameter that finds no room changes nothing, and one that is removed makes room again. */

@@ -133,10 +133,12 @@ static void no_link_is_followed(void)
 }
 
 static bool disk_is_full;
+static _Thread_local unsigned syncs;
 
 /* Replaces libc's function in this whole program. File systems that allocate late report a full disk here. */
 int fsync(int fd)
 {
+    syncs++;
     if (!disk_is_full)
         return (int)syscall(SYS_fsync, fd);
     errno = ENOSPC;
@@ -194,7 +196,132 @@ static void directory_can_be_synced(void)
     CU_ASSERT_EQUAL(file_sync_dir("/nowhere/at/all", &err), -(int)ERR_SYSTEM);
 }
 
+static struct path at(const char *name)
+{
+    struct path path;
+
+    (void)unit_path(path.text, sizeof path.text, name);
+    return path;
+}
+
+static bool has(const char *name, const char *bytes, size_t length)
+{
+    char text[64];
+
+    return file_read_start(AT_FDCWD, at(name).text, text, sizeof text) == (ssize_t)length &&
+           memcmp(text, bytes, length) == 0;
+}
+
+static unsigned mode_of(const char *name)
+{
+    struct stat found;
+
+    return lstat(at(name).text, &found) == 0 ? found.st_mode & 07777 : 0;
+}
+
+static void writes_in_place(void)
+{
+    char end[4];
+    struct err err;
+
+    CU_ASSERT(file_write(at("w").text, "x", 1, 0, &err) < 0 && errno == ENOENT);
+    CU_ASSERT(file_write(at("w").text, "longer", 6, 0660, &err) == 0 && mode_of("w") == 0660);
+    CU_ASSERT(file_write(at("w").text, "abc", 3, 0600, &err) == 0 && has("w", "abc", 3) && mode_of("w") == 0660);
+    CU_ASSERT(file_write(at("w").text, "x", 1, 0600 | FILE_NEW, &err) < 0 && errno == EEXIST);
+    CU_ASSERT(file_write(at("w").text, "def", 3, FILE_APPEND | FILE_SYNC, &err) == 0 && has("w", "abcdef", 6));
+    CU_ASSERT(file_read_end(at("w").text, 0, end, sizeof end) == 3 && strcmp(end, "def") == 0);
+    CU_ASSERT(file_read_end(at("w").text, 5, end, sizeof end) == 1 && strcmp(end, "f") == 0);
+    CU_ASSERT(file_read_end(at("w").text, 7, end, sizeof end) == 3 && file_read_end("/nowhere", 0, end, 4) < 0);
+    CU_ASSERT(file_write_at(at("w").text, 1, "X", 1, &err) == 0 && has("w", "aXcdef", 6));
+    CU_ASSERT(file_fill(at("w").text, 2, 5, FILE_SYNC, &err) == 0 && has("w", "aX\0\0\0", 5));
+    CU_ASSERT(file_size(at("w").text) == 5 && file_size("/nowhere") == -1);
+    CU_ASSERT(file_write_at("/nowhere", 0, "x", 1, &err) < 0 && file_fill("/nowhere", 0, 1, 0, &err) < 0);
+    CU_ASSERT(file_room(at("w").text, 0) > 0 && file_room("/nowhere", 7) == 7);
+}
+
+static int refuse_step(void *ctx, struct err *err)
+{
+    (void)ctx;
+    return err_set(err, ERR_CANCELED, "enough");
+}
+
+static void copy_is_a_new_and_whole_file(void)
+{
+    struct stat found;
+    struct err err;
+
+    CU_ASSERT(file_replace(at("c").text, "content", 7, 0754, &err) == 0);
+    CU_ASSERT(file_replace(at("c-other").text, "other", 5, 0600, &err) == 0);
+    CU_ASSERT(file_symlink("c-other", at("c2").text, 0, &err) == 0 && file_set_time(at("c").text, 2000, &err) == 0);
+    CU_ASSERT(file_copy(at("c").text, at("c2").text, FILE_TIMES, &err) == 0 && has("c2", "content", 7));
+    CU_ASSERT(has("c-other", "other", 5) && mode_of("c2") == 0754);
+    CU_ASSERT(stat(at("c2").text, &found) == 0 && found.st_mtime == 2000);
+    CU_ASSERT(file_copy_part(at("c").text, at("c2").text, 3, 0640, NULL, &err) == 0 && has("c2", "con", 3));
+    CU_ASSERT_EQUAL(mode_of("c2"), 0640);
+    disk_is_full = true;
+    CU_ASSERT_EQUAL(file_copy(at("c").text, at("c2").text, FILE_SYNC, &err), -(int)ERR_NO_SPACE);
+    disk_is_full = false;
+    CU_ASSERT(has("c2", "con", 3) && !file_exists(at("c2" FILE_DRAFT).text));
+    const struct file_watch watch = { refuse_step, NULL };
+    CU_ASSERT_EQUAL(file_copy_part(at("c").text, at("c3").text, FILE_WHOLE, 0, &watch, &err), -(int)ERR_CANCELED);
+    CU_ASSERT(file_copy(at("none").text, at("c3").text, FILE_IF_THERE, &err) == 0 && !file_exists(at("c3").text));
+    CU_ASSERT(file_copy(at("none").text, at("c3").text, 0, &err) < 0);
+    for (int again = 0; again < 2; again++)
+        CU_ASSERT(file_copy(at("c").text, at("c2").text, FILE_LINK | FILE_SYNC, &err) == 0);
+    CU_ASSERT(file_is_same(at("c").text, at("c2").text) && !file_exists(at("c2" FILE_DRAFT).text));
+    if (chown(at("c-other").text, geteuid() + 1, 0) == 0 && file_set_mode(at("c-other").text, 0640, &err) == 0)
+        CU_ASSERT(file_copy(at("c-other").text, at("c3").text, 0, &err) == 0 && mode_of("c3") == 0600);
+}
+
+static void rename_syncs_both_directories(void)
+{
+    struct err err;
+
+    CU_ASSERT(file_make_directory(at("r/a").text, 0700 | FILE_PARENTS, &err) == 0);
+    CU_ASSERT(file_write(at("r/f").text, "1", 1, 0600, &err) == 0 &&
+              file_write(at("r/g").text, "2", 1, 0600, &err) == 0);
+    CU_ASSERT(file_rename(at("r/f").text, at("r/g").text, FILE_NEW, &err) < 0 && errno == EEXIST && has("r/g", "2", 1));
+    CU_ASSERT(file_rename(at("r/f").text, at("r/none/f").text, FILE_IF_THERE, &err) < 0);
+    for (int again = 0; again < 2; again++) {
+        syncs = 0;
+        CU_ASSERT(file_rename(at("r/f").text, at("r/a/f").text, FILE_SYNC | FILE_IF_THERE, &err) == 0);
+        CU_ASSERT_EQUAL(syncs, 2);
+    }
+    CU_ASSERT(file_rename(at("r/f").text, at("r/a/f").text, 0, &err) < 0 && errno == ENOENT);
+    CU_ASSERT(file_rename(at("r/a/f").text, at("r/g").text, 0, &err) == 0 && has("r/g", "1", 1) && syncs == 2);
+    CU_ASSERT(file_rename("/nowhere/a", "/nowhere/b", FILE_SYNC | FILE_IF_THERE, &err) == 0);
+    CU_ASSERT(file_sync(at("r").text, FILE_SYSTEM, &err) == 0 && file_sync("/nowhere", FILE_IF_THERE, &err) == 0);
+}
+
+static void links_and_directories(void)
+{
+    struct err err;
+    mode_t old = umask(077);
+
+    CU_ASSERT(file_make_directory(at("l/d").text, 0750 | FILE_PARENTS | FILE_EXACT | FILE_SYNC, &err) == 0);
+    umask(old);
+    CU_ASSERT(mode_of("l") == 0700 && mode_of("l/d") == 0750 && file_is_directory(at("l/d").text));
+    CU_ASSERT(file_make_directory(at("l/d").text, 0700 | FILE_EXACT, &err) == 0 && mode_of("l/d") == 0750);
+    CU_ASSERT(file_make_directory(at("l/d").text, 0700 | FILE_NEW, &err) < 0 && errno == EEXIST);
+    CU_ASSERT(file_symlink("d", at("l/s").text, 0, &err) == 0 && file_symlink("d", at("l/s").text, 0, &err) == 0);
+    CU_ASSERT(file_symlink("e", at("l/s").text, FILE_NEW, &err) < 0);
+    CU_ASSERT(file_symlink("e", at("l/s").text, FILE_SYNC, &err) == 0);
+    CU_ASSERT_STRING_EQUAL(file_read_link(at("l/s").text).text, "e");
+    CU_ASSERT(file_symlink("e", at("l/d").text, 0, &err) < 0 && !file_exists(at("l/" FILE_LINK_DRAFT).text));
+    CU_ASSERT_STRING_EQUAL(file_read_link(at("l/d").text).text, "");
+    CU_ASSERT(file_link(at("l/f").text, at("l/d/f").text, 0, &err) < 0);
+    CU_ASSERT(file_link(at("l/f").text, at("l/d/f").text, FILE_IF_THERE, &err) == 0);
+    CU_ASSERT(file_write(at("l/f").text, "", 0, 0600, &err) == 0);
+    CU_ASSERT(file_link(at("l/f").text, at("l/d/f").text, FILE_SYNC, &err) == 0);
+    CU_ASSERT(file_drop_directory(at("l/d").text, &err) < 0 && file_drop(at("l/d/f").text, &err) == 0);
+    CU_ASSERT(file_drop_directory(at("l/d").text, &err) == 0 && file_set_mode(at("l/d").text, 0700, &err) < 0);
+}
+
 static const struct unit_test tests[] = {
+    { "a file is written, extended and cut in place", writes_in_place },
+    { "a copy is a new file, and whole or not there", copy_is_a_new_and_whole_file },
+    { "a durable rename syncs both directories, also if it is repeated", rename_syncs_both_directories },
+    { "links and directories are made, and replace only what they may", links_and_directories },
     { "what was replaced is read back", replaced_is_read_back },
     { "the mode is the requested one under any umask", mode_is_the_one_asked_for },
     { "a missing file has its own error", missing_file_has_its_own_error },

@@ -15,7 +15,7 @@
 
 static struct pg_config config;
 
-static void path_of(const char *directory, const char *name, char *path)
+static void in_directory(const char *directory, const char *name, char *path)
 {
     (void)snprintf(path, FILE_PATH_SIZE, "%s/%s", directory, name);
 }
@@ -24,7 +24,7 @@ static void write_file(const char *directory, const char *name, const char *text
 {
     char path[FILE_PATH_SIZE];
 
-    path_of(directory, name, path);
+    in_directory(directory, name, path);
     CU_ASSERT_EQUAL_FATAL(file_replace(path, text, strlen(text), 0600, NULL), 0);
 }
 
@@ -32,7 +32,7 @@ static bool file_is_there(const char *directory, const char *name)
 {
     char path[FILE_PATH_SIZE];
 
-    path_of(directory, name, path);
+    in_directory(directory, name, path);
     return file_exists(path);
 }
 
@@ -43,7 +43,7 @@ static bool file_contains(const char *directory, const char *name, const char *t
     AUTO(buf) file;
 
     buf_init(&file, SETTINGS_BYTES_MAX);
-    path_of(directory, name, path);
+    in_directory(directory, name, path);
     CU_ASSERT_EQUAL_FATAL(file_read(path, &file, NULL), 0);
     buf_put_u8(&file, 0);
     return strstr((const char *)file.bytes, text) != NULL;
@@ -54,7 +54,7 @@ static void remove_all(const char *const *names, size_t count)
     char path[FILE_PATH_SIZE];
 
     for (size_t i = 0; i < count; i++) {
-        path_of(config.data_directory, names[i], path);
+        in_directory(config.data_directory, names[i], path);
         (void)remove(path);
     }
     CU_ASSERT_EQUAL(remove(config.data_directory), 0);
@@ -153,17 +153,17 @@ static void copies_keep_length_and_mode(void)
     struct err err;
 
     begin_host();
-    path_of(config.config_directory, "postgresql.conf", path);
+    in_directory(config.config_directory, "postgresql.conf", path);
     CU_ASSERT_EQUAL(truncate(path, 1 << 20), 0);
     CU_ASSERT_EQUAL(chmod(path, 0640), 0);
     (void)snprintf(to, sizeof to, "%.900s/kept", config.data_directory);
     CU_ASSERT_EQUAL(preserve_files_copy_confs(config.config_directory, to, &err), 0);
     CU_ASSERT_EQUAL(preserve_files_copy_confs(to, config.data_directory, &err), 0);
-    path_of(config.data_directory, "postgresql.conf", path);
+    in_directory(config.data_directory, "postgresql.conf", path);
     CU_ASSERT_EQUAL(stat(path, &file), 0);
     CU_ASSERT_EQUAL(file.st_size, 1 << 20);
     CU_ASSERT_EQUAL(file.st_mode & 0777, 0640);
-    path_of(to, "postgresql.conf", path);
+    in_directory(to, "postgresql.conf", path);
     CU_ASSERT_EQUAL(remove(path), 0);
     CU_ASSERT_EQUAL(remove(to), 0);
     end_host();
@@ -189,7 +189,7 @@ static void the_accepted_configuration_stands_in(void)
     CU_ASSERT_EQUAL(start_file_write(&config, false, &err), 0);
     CU_ASSERT_FALSE(start_file_uses_accepted(&config));
     char path[FILE_PATH_SIZE];
-    path_of(config.data_directory, "raftmgr.accepted-1.conf", path);
+    in_directory(config.data_directory, "raftmgr.accepted-1.conf", path);
     (void)remove(path);
     end_host();
 }
@@ -210,9 +210,9 @@ static void alter_system_is_left_out_of_a_fallback(void)
     write_file(config.data_directory, "postgresql.auto.conf", "shared_buffers = '8GB'\n");
     start_file_bring_back_alter_system(&config);
     CU_ASSERT_TRUE(file_contains(config.data_directory, "postgresql.auto.conf", "'8GB'"));
-    path_of(config.data_directory, "postgresql.auto.conf", path);
+    in_directory(config.data_directory, "postgresql.auto.conf", path);
     (void)remove(path);
-    path_of(config.data_directory, "raftmgr.auto.conf", path);
+    in_directory(config.data_directory, "raftmgr.auto.conf", path);
     (void)remove(path);
     end_host();
 }
@@ -228,7 +228,7 @@ static void the_accepted_rules_stand_in(void)
     CU_ASSERT_EQUAL(hba_prepare_accepted(&hba, false, &args, &err), -ERR_NOT_FOUND);
     CU_ASSERT_PTR_NULL(args.args[0]);
     write_file(config.config_directory, "pg_hba.conf", "host all all all md5\n");
-    path_of(config.config_directory, "pg_hba.conf", operators_file);
+    in_directory(config.config_directory, "pg_hba.conf", operators_file);
     hba_note(&hba, operators_file, "");
     CU_ASSERT_FALSE(hba_judged(&hba, 0, false, (char[TEXT_SIZE]){ "" }));
     write_file(config.config_directory, "pg_hba.conf", "hosst all all all md5\n");

@@ -4,6 +4,7 @@
  */
 #include "unit.h"
 
+#include "base/program.h"
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -323,8 +324,8 @@ static void finds_the_error_of_each_program(void)
                                           "ERROR: [075]: no backup set" };
 
     for (size_t i = 0; i < ARRAY_LEN(errors); i++)
-        CU_ASSERT_TRUE(child_names_error(errors[i], strlen(errors[i])));
-    CU_ASSERT_FALSE(child_names_error("INFO: restore command end", 25));
+        CU_ASSERT_TRUE(program_names_error(errors[i], strlen(errors[i])));
+    CU_ASSERT_FALSE(program_names_error("INFO: restore command end", 25));
 }
 
 static void knows_what_needs_no_name_service(void)

@@ -9,7 +9,7 @@
 
 #include "base/ini.h"
 #include "base/path.h"
-#include "pg/connections/child.h"
+#include "base/program.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
 #include "pg/files/archive_reader.h"
@@ -33,7 +33,7 @@ static void clone_run_read_output(int fd, char *last, void (*line)(void *ctx, co
         text[strcspn(text, "\r\n")] = '\0';
         if (text[0] && !named)
             (void)text_copy(last, LINE_SIZE, text);
-        named = named || child_names_error(text, strlen(text));
+        named = named || program_names_error(text, strlen(text));
         if (line)
             line(ctx, text);
     }

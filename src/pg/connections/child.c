@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/program.h"
 #include "pg/connections/environment.h"
 
 #define GROWTH_BYTES (1u << 20)
@@ -71,12 +72,6 @@ static void child_close_handles(struct child *child)
     uv_close((uv_handle_t *)&child->errors.pipe, child_handle_closed);
 }
 
-bool child_names_error(const char *line, size_t length)
-{
-    return memmem(line, length, ": error: ", 9) || memmem(line, length, ": fatal: ", 9) ||
-           memmem(line, length, "ERROR: [", 8); /* pgBackRest */
-}
-
 /* The line that tells the reason: the first line that names an error, or else the last line with text. Lines that begin
  * with a tab continue the line before, and do not count. Lines after the first error only report its consequences. */
 static const char *child_find_telling_line(const char *text, char *line, size_t size)
@@ -88,7 +83,7 @@ static const char *child_find_telling_line(const char *text, char *line, size_t 
         size_t length = strcspn(text, "\r\n");
         if (length > 0 && text[0] != '\t' && text[0] != ' ' && !named)
             (void)text_print(line, size, "%.*s", (int)length, text);
-        named = named || child_names_error(text, length);
+        named = named || program_names_error(text, length);
         text += length;
         text += strspn(text, "\r\n");
     }

@@ -38,9 +38,6 @@ typedef void (*child_done_fn)(void *ctx, const struct child_end *end);
  * started. */
 struct child *child_run(struct pool *pool, const struct child_spec *spec, child_done_fn done, void *ctx);
 
-/* True for a line in which a program of PostgreSQL names an error. Later lines may report errors of its cleanup. */
-bool child_names_error(const char *line, size_t length);
-
 /* Its process number; 0: it could not be started. */
 pid_t child_pid(const struct child *child);
 

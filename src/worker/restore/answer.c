@@ -102,7 +102,7 @@ static struct answer answer_of_output(const char *command, int status, char *out
     for (char *rest = output, *line; (line = strsep(&rest, "\r\n"));) {
         if (line[strspn(line, " \t")])
             (void)text_copy(answer.said, sizeof answer.said, line + strspn(line, " \t"));
-        if (child_names_error(line, strlen(line)))
+        if (program_names_error(line, strlen(line)))
             break;
     }
     return answer;

@@ -145,15 +145,15 @@ int source_run(const struct restore *restore, const char *const *argv, struct bu
     settings_file_environment_path(&restore->work->config, file, sizeof file);
     environment_of_program(&environment, file);
     environment_put(&environment, "LC_ALL=C");
-    const struct work_run run = { .argv = argv,
-                                  .env = (const char *const *)environment.pairs,
-                                  .output = output,
-                                  .tick = output ? NULL : source_tell_progress,
-                                  .ctx = &copying,
-                                  .tick_ms = output ? 0 : WATCH_MS,
-                                  .name = strcmp(argv[0], "sh") == 0 && argv[1] && strcmp(argv[1], "-c") == 0 && argv[2]
-                                              ? argv[3]
-                                              : NULL };
+    const struct program run = { .argv = argv,
+                                 .env = (const char *const *)environment.pairs,
+                                 .output = output,
+                                 .tick = output ? NULL : source_tell_progress,
+                                 .ctx = &copying,
+                                 .tick_ms = output ? 0 : WATCH_MS,
+                                 .name = strcmp(argv[0], "sh") == 0 && argv[1] && strcmp(argv[1], "-c") == 0 && argv[2]
+                                             ? argv[3]
+                                             : NULL };
     int failed = work_run(restore->work, &run, err);
     return failed && copying.full.code != ERR_OK ? err_set(err, ERR_NO_SPACE, "%s", copying.full.text) : failed;
 }

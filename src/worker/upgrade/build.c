@@ -146,7 +146,7 @@ static int build_read_checksums(const struct work *work, const char *bindir, con
     const char *const argv[] = { program.text, "-D", data, NULL };
     AUTO(buf) output = { .max = CONTROL_TEXT_BYTES_MAX };
 
-    int failed = work_run(work, &(struct work_run){ .argv = argv, .output = &output }, err);
+    int failed = work_run(work, &(struct program){ .argv = argv, .output = &output }, err);
     const char *line = failed ? NULL : strstr((const char *)output.bytes, name);
     *ret = line && strtoul(line + strlen(name), NULL, 10) > 0;
     return failed;

@@ -115,6 +115,6 @@ int private_run(const struct work *work, const char *const *argv, struct buf *ou
     environment_put(&environment, "PGOPTIONS=-c statement_timeout=0 -c default_transaction_read_only=off");
     environment_put(&environment, "PGHOST="); /* pg_upgrade refuses another host */
     environment_put(&environment, "PGHOSTADDR=");
-    const struct work_run run = { .argv = argv, .env = (const char *const *)environment.pairs, .output = output };
+    const struct program run = { .argv = argv, .env = (const char *const *)environment.pairs, .output = output };
     return work_run(work, &run, err);
 }

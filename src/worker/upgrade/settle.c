@@ -41,7 +41,7 @@ static int settle_run_hook(struct work *work, struct err *err)
     work_progress("runs post_upgrade");
     settings_file_environment_path(&work->config, file.text, sizeof file.text);
     environment_of_program(&environment, file.text); /* it may have the variables of the archive */
-    if (work_run(work, &(struct work_run){ .argv = argv, .env = (const char *const *)environment.pairs }, err) == 0)
+    if (work_run(work, &(struct program){ .argv = argv, .env = (const char *const *)environment.pairs }, err) == 0)
         return 0;
     const struct err cause = *err;
     const char *words = strstr(cause.text, "failed: ");
