@@ -116,7 +116,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
-.PHONY: layers circles observers purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands advice unit unit-bin sim sim-bin \
+.PHONY: layers circles observers one-way purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands advice unit unit-bin sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
 
@@ -216,6 +216,9 @@ circles: $(call objects,*) ## no files call each other in a circle across folder
 
 observers: $(call objects,base) $(call objects,guard) $(call objects,pg) ## nothing that src/pg/status calls changes a file
 	@objdump -dr $^ | awk -v top=$(BUILD)/obj/ -f tests/lint/observers.awk
+
+one-way: $(call objects,*) ## only the files of tests/lint/one-way.txt ask the kernel to change files or to start programs
+	@nm -A -u $^ | awk -v top=$(BUILD)/obj/ -f tests/lint/one-way.awk tests/lint/one-way.txt - $(call sources,*)
 
 purity: $(CORE) ## core's objects may need nothing but what tests/lint/core-symbols.txt allows
 	@$(if $(SANITIZE),echo "purity: look at objects without sanitizers"; false,:)
@@ -394,7 +397,7 @@ PARALLEL = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
 test test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
-LINT_GOALS = purity circles observers hardening hdr-check format-check limits man-check references texts schemas monitoring \
+LINT_GOALS = purity circles observers one-way hardening hdr-check format-check limits man-check references texts schemas monitoring \
 	commands advice $(LINTERS)
 # $(call idle_steps,SEEDS) have no time limits, and use the processors while the later steps wait (tools/tally.sh).
 idle_steps = $(foreach goal,$(LINT_GOALS) stories jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)") \

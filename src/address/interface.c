@@ -10,6 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 #define ANSWER_BYTES 32768
 #define KERNEL_METRIC_V6 256u /* of the route that comes with an address */
 #define ROUTE_METRIC 765400u  /* worse than that of any route which the host has to the same network */
@@ -261,16 +263,12 @@ static int route_keep(const struct interface *interface, const struct ip *ip, ui
 static bool promotion_is_on(const struct interface *interface)
 {
     char name[IF_NAMESIZE] = "";
-    char path[64 + IF_NAMESIZE];
-    char value = '1';
+    char value[2];
 
     (void)if_indextoname(interface->index, name);
-    (void)snprintf(path, sizeof path, "/proc/sys/net/ipv4/conf/%s/promote_secondaries", name);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    bool is_off = fd >= 0 && read(fd, &value, 1) == 1 && value == '0';
-    if (fd >= 0)
-        (void)close(fd);
-    return !is_off;
+    (void)file_read_start(AT_FDCWD, path_of("/proc/sys/net/ipv4/conf/%s/promote_secondaries", name).text, value,
+                          sizeof value);
+    return value[0] != '0';
 }
 
 /* Only root may write that file. */

@@ -19,6 +19,7 @@
 #include "address/order.h"
 #include "address/server.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/host_cluster.h"
 #include "base/path.h"
 #include "base/state_file.h"
@@ -113,7 +114,7 @@ static int open_socket(struct err *err)
     if (fd >= 0 && connect(fd, (struct sockaddr *)&name, sizeof name) == 0)
         return err_set(err, ERR_REFUSED, "another raftmgr-address has the socket '%s'", name.sun_path);
     (void)umask(0077);
-    (void)unlink(name.sun_path);
+    (void)file_drop(name.sun_path, NULL);
     if (fd < 0 || bind(fd, (struct sockaddr *)&name, sizeof name) < 0)
         return err_set_errno(err, errno, "could not open the socket '%s'", name.sun_path);
     return fd;

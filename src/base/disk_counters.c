@@ -6,7 +6,6 @@
 #include <sys/sysmacros.h>
 
 #include "base/file.h"
-#include "base/text.h"
 
 #define SECTORS_A_SECOND 128 /* 64 kB */
 
@@ -31,11 +30,10 @@ bool disk_counters_take(struct disk_counters *counters, const char *text, int64_
 
 bool disk_counters_move(struct disk_counters *counters, dev_t device, int64_t now_us)
 {
-    char path[64];
     char text[512];
 
     if (counters->device != device)
         *counters = (struct disk_counters){ .device = device };
-    (void)text_print(path, sizeof path, "/sys/dev/block/%u:%u/stat", major(device), minor(device));
-    return file_read_start(AT_FDCWD, path, text, sizeof text) > 0 && disk_counters_take(counters, text, now_us);
+    const struct path path = path_of("/sys/dev/block/%u:%u/stat", major(device), minor(device));
+    return file_read_start(AT_FDCWD, path.text, text, sizeof text) > 0 && disk_counters_take(counters, text, now_us);
 }

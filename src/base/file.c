@@ -218,7 +218,8 @@ int file_write_at(const char *path, uint64_t at, const void *bytes, size_t lengt
 
     if (fd < 0)
         return fd;
-    return file_finish(fd, lseek(fd, (off_t)at, SEEK_SET) >= 0 && file_put(fd, bytes, length), path, FILE_SYNC, err);
+    bool written = lseek(fd, (off_t)at, SEEK_SET) >= 0 && file_put(fd, bytes, length) && fdatasync(fd) == 0;
+    return file_finish(fd, written, path, 0, err);
 }
 
 int file_fill(const char *path, uint64_t keep, uint64_t size, unsigned how, struct err *err)

@@ -82,12 +82,10 @@ bool host_cluster_next(char *name)
 {
     const char *after = host_cluster_is_named(name) ? name : "";
     char next[HOST_CLUSTER_SIZE] = "";
-    AUTO(folder) folder = { 0 };
 
     if (!name[0] && file_exists(host_cluster_config("").text))
         return text_copy(name, HOST_CLUSTER_SIZE, HOST_CLUSTER_DEFAULT);
-    bool opened = folder_open(&folder, HOST_CLUSTER_ROOT, NULL) == 0;
-    while (opened && folder_next(&folder)) {
+    for (AUTO(folder) folder = folder_of(HOST_CLUSTER_ROOT); folder_next(&folder);) {
         if (strcmp(folder.name, after) <= 0 || (next[0] && strcmp(folder.name, next) > 0) ||
             !host_cluster_is_apart(folder.name))
             continue;

@@ -197,7 +197,6 @@ static int ini_is_conf_file(const struct dirent *found)
 
 static int ini_load_directory(struct loader *loader, const char *path, struct err *err)
 {
-    char file[PATH_BYTES];
     struct dirent **found = NULL;
     int count = scandir(path, &found, ini_is_conf_file, alphasort);
     int failed = 0;
@@ -207,10 +206,8 @@ static int ini_load_directory(struct loader *loader, const char *path, struct er
     if (count > DIRECTORY_FILES_MAX)
         failed = err_set(err, ERR_CONFIG, "directory '%s' holds more than %d files", path, DIRECTORY_FILES_MAX);
     for (int i = 0; i < count; i++) {
-        if (!failed && snprintf(file, sizeof file, "%s/%s", path, found[i]->d_name) >= (int)sizeof file)
-            failed = err_set(err, ERR_CONFIG, "path '%s' is too long", path);
         if (!failed)
-            failed = ini_load_file(loader, file, err);
+            failed = ini_load_file(loader, path_of("%s/%s", path, found[i]->d_name).text, err);
         free(found[i]);
     }
     free(found);

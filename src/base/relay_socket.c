@@ -1,6 +1,7 @@
 /* relay_socket.c - see relay_socket.h. */
 #include "base/relay_socket.h"
 
+#include "base/file.h"
 #include "base/path.h"
 
 #include <errno.h>
@@ -44,7 +45,7 @@ int relay_socket_listen(const char *runtime_directory, int32_t own_id, struct er
     const struct path path = relay_socket_path(runtime_directory, own_id);
     struct sockaddr_un name;
 
-    (void)unlink(path.text);
+    (void)file_drop(path.text, NULL);
     int fd = relay_socket_open(&path, SOCK_NONBLOCK, &name);
     /* Linux gives the file the mode of the socket, so it is never open to others. */
     if (fd >= 0 && fchmod(fd, 0600) == 0 && bind(fd, (struct sockaddr *)&name, sizeof name) == 0)

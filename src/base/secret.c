@@ -13,7 +13,6 @@
 
 #define SECRET_RANDOM_BYTES 32
 #define SECRET_BITS_MIN 64
-#define PATH_BYTES_MAX 1100
 
 void secret_wipe(char *text, size_t size)
 {
@@ -40,27 +39,24 @@ static size_t random_text(char text[2 * SECRET_RANDOM_BYTES + 2])
 
 int secret_create(const char *path, struct err *err)
 {
-    char temporary[PATH_BYTES_MAX];
+    const struct path temporary = path_of("%s.%ld", path, (long)getpid());
     char text[2 * SECRET_RANDOM_BYTES + 2];
 
-    if (snprintf(temporary, sizeof temporary, "%s.%ld", path, (long)getpid()) >= (int)sizeof temporary)
-        return err_set(err, ERR_CONFIG, "path '%s' is too long", path);
     if (file_exists(path))
         return err_set(err, ERR_REFUSED, "'%s' exists already; a secret is never overwritten", path);
     size_t length = random_text(text);
-    int failed = file_replace(temporary, text, length, 0600, err);
+    int failed = file_replace(temporary.text, text, length, 0600, err);
     secret_wipe(text, sizeof text);
     if (failed)
         return err_wrap(err, "could not make secret '%s'", path);
 
-    /* link(2), unlike rename(2), fails when another process has created the file first. */
-    int number = link(temporary, path) < 0 ? errno : 0;
-    (void)unlink(temporary);
-    if (number == EEXIST)
+    /* A link, unlike a rename, fails when another process has created the file first. */
+    failed = file_link(temporary.text, path, 0, err);
+    bool exists = failed && errno == EEXIST;
+    (void)file_drop(temporary.text, NULL);
+    if (exists)
         return err_set(err, ERR_REFUSED, "'%s' exists already; a secret is never overwritten", path);
-    if (number)
-        return err_set_errno(err, number, "could not make secret '%s'", path);
-    return file_sync_parent(path, err);
+    return failed ? err_wrap(err, "could not make secret '%s'", path) : file_sync_parent(path, err);
 }
 
 /* A rough estimate. A character does not count if it goes on with a run such as "aaa" or "123", or with an earlier
@@ -107,13 +103,10 @@ static int check_file(int fd, const char *what, const char *path, mode_t closed_
 
 int secret_check_key(const char *path, struct err *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    AUTO_FD fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
-    if (fd < 0)
-        return err_set_errno(err, errno, "could not open private key '%s'", path);
-    int failed = check_file(fd, "private key", path, 037, err);
-    (void)close(fd);
-    return failed;
+    return fd < 0 ? err_set_errno(err, errno, "could not open private key '%s'", path)
+                  : check_file(fd, "private key", path, 037, err);
 }
 
 /* Removes blanks from both ends, checks the rest and copies it. */

@@ -26,10 +26,10 @@ static bool tree_leads_out(const struct walk *walk, const char *link)
            realpath(path_parent(link).text, other) && !path_is_within(other, target);
 }
 
-static bool tree_passes_over(unsigned how, int number, unsigned depth)
+static bool tree_passes_over(unsigned how, int number)
 {
     if (number == ENOENT || number == ENOTDIR)
-        return depth > 0 || how & FILE_IF_THERE;
+        return how & FILE_IF_THERE;
     return number == EACCES && how & TREE_READABLE;
 }
 
@@ -44,8 +44,7 @@ static int tree_walk_from(const struct walk *walk, const char *path, unsigned de
         (!visits || (walk->how & TREE_FOLLOW && (depth == 0 || tree_leads_out(walk, path)))))
         result = stat(path, &entry.status);
     if (result < 0)
-        return tree_passes_over(walk->how, errno, depth) ? 0
-                                                         : err_set_errno(err, errno, "could not look at '%s'", path);
+        return tree_passes_over(walk->how, errno) ? 0 : err_set_errno(err, errno, "could not look at '%s'", path);
     int failed = visits ? walk->visit(walk->ctx, &entry, err) : 0;
     if (failed || !S_ISDIR(entry.status.st_mode))
         return failed == TREE_SKIP ? 0 : failed;
@@ -54,7 +53,7 @@ static int tree_walk_from(const struct walk *walk, const char *path, unsigned de
     AUTO(folder) folder = folder_of(path);
     while (!failed && folder_next(&folder))
         failed = tree_walk_from(walk, folder.path.text, depth + 1, err);
-    if (!tree_passes_over(walk->how, folder.error, depth))
+    if (!tree_passes_over(walk->how, folder.error))
         failed = folder_end(&folder, failed, err);
     return failed || !walk->leave ? failed : walk->leave(walk->ctx, &entry, err);
 }
@@ -88,7 +87,7 @@ uint64_t tree_size(const char *path)
 {
     uint64_t bytes = 0;
 
-    (void)tree_walk(path, TREE_FOLLOW | TREE_READABLE, tree_add_size, &bytes, NULL);
+    (void)tree_walk(path, FILE_IF_THERE | TREE_FOLLOW | TREE_READABLE, tree_add_size, &bytes, NULL);
     return bytes;
 }
 
@@ -110,6 +109,8 @@ static int tree_copy_entry(void *ctx, const struct tree_entry *entry, struct err
     if (how & TREE_READABLE && !S_ISLNK(mode) && access(entry->path, R_OK) < 0 && errno == EACCES)
         return TREE_SKIP;
     if (S_ISDIR(mode)) {
+        if (entry->within[0] && file_is_same(entry->path, copying->to))
+            return err_set(err, ERR_REFUSED, "could not copy a directory into itself, '%s'", copying->to);
         int failed = file_make_directory(to.text, 0700 | (how & FILE_SYNC), err);
         if (!failed) /* this fails for a directory of another user, which has its mode */
             (void)file_set_mode(to.text, (mode & FILE_MODE) | S_IRWXU, NULL);

@@ -39,8 +39,8 @@ struct tree_entry {
 /* Returns 0, an error that ends the walk, or TREE_SKIP to leave out what is in this directory. */
 typedef int tree_visit_fn(void *ctx, const struct tree_entry *entry, struct err *err);
 
-/* Visits each directory before its entries. One that goes meanwhile is left out. FILE_IF_THERE, TREE_INSIDE,
- * TREE_FOLLOW, TREE_READABLE. */
+/* Visits each directory before its entries. FILE_IF_THERE, which also passes over what goes meanwhile;
+ * TREE_INSIDE, TREE_FOLLOW, TREE_READABLE. */
 int tree_walk(const char *path, unsigned how, tree_visit_fn *visit, void *ctx, struct err *err);
 
 /* The bytes of all that can be read, also behind links. */

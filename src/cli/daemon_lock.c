@@ -7,18 +7,19 @@
 
 #include "cli/await.h"
 
+#include "base/path.h"
+
 #define TRY_EVERY_MS 100
 
 int await_lock(struct cli *cli, int32_t wait_s, struct err *err)
 {
     const char *directory = cli->settings.state_directory;
     const struct timespec pause = { .tv_nsec = TRY_EVERY_MS * 1000000L };
-    char path[PATH_SIZE + 16];
 
-    (void)snprintf(path, sizeof path, "%s/lock", directory);
-    int fd = open(path, O_RDWR | O_CLOEXEC);
+    const struct path path = path_of("%s/lock", directory);
+    int fd = open(path.text, O_RDWR | O_CLOEXEC);
     if (fd < 0)
-        return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not open '%s'", path);
+        return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not open '%s'", path.text);
     for (int waited_ms = 0; flock(fd, LOCK_EX | LOCK_NB) < 0; waited_ms += TRY_EVERY_MS) {
         if (waited_ms >= wait_s * 1000) {
             (void)close(fd);

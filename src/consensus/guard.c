@@ -12,9 +12,9 @@
 #include "consensus/private.h"
 
 #include <stdlib.h>
-#include <sys/statvfs.h>
 
 #include "base/blocking.h"
+#include "base/file.h"
 
 #define LOOK_MS 500
 #define WRITE_SLOW_MS 3000    /* a longer write is reported as a problem */
@@ -334,7 +334,6 @@ void guard_io(struct consensus *consensus)
 /* Sets consensus->problem while this member continues with a problem, and clears it when the problem is over. */
 static void guard_report_problem(struct consensus *consensus, bool slow)
 {
-    struct statvfs disk;
     bool far = consensus->far_term && uv_now(consensus->loop) - consensus->far_term_at < FAR_TERM_TOLD_MS;
     enum problem_kind kind = slow ? PROBLEM_SLOW_WRITE : far ? PROBLEM_FAR_TERM : PROBLEM_NONE;
 
@@ -348,8 +347,7 @@ static void guard_report_problem(struct consensus *consensus, bool slow)
                        "forges messages, or a member's state directory is damaged",
                        consensus->far_term, consensus->raft.current_term);
     } else if (slow) {
-        unsigned long long free_bytes =
-            statvfs(consensus->directory, &disk) ? 0 : (unsigned long long)disk.f_bavail * disk.f_frsize;
+        unsigned long long free_bytes = file_room(consensus->directory, 0);
         (void)snprintf(consensus->problem, sizeof consensus->problem,
                        "the raft log in '%s' cannot be written (%llu KiB free): free some disk space, then the member "
                        "continues automatically",

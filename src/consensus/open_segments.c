@@ -7,12 +7,9 @@
  * A segment is a u64 with its format, then batches, then zeros. A batch is the checksums of its header and of its data,
  * the header (u64 count, then for each entry u64 term, u32 type, u32 length), and the data.
  */
-#include <dirent.h>
-#include <limits.h>
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "base/text.h"
 #include "consensus/private.h"
 
 #define WORD 8
@@ -119,18 +116,13 @@ int open_segments_check(const char *directory, struct err *err)
     uint64_t bad = UINT64_MAX; /* the first one */
     bool damaged = false;
     size_t bad_at = 0;
-    DIR *files = opendir(directory);
 
-    if (!files)
-        return 0;
-    for (const struct dirent *file = readdir(files); file; file = readdir(files)) {
-        char path[PATH_MAX];
+    for (AUTO(folder) files = folder_of(directory); folder_next(&files);) {
         size_t at = 0;
-        if (strncmp(file->d_name, prefix, strlen(prefix)) != 0)
+        if (strncmp(files.name, prefix, strlen(prefix)) != 0)
             continue;
-        uint64_t number = strtoull(file->d_name + strlen(prefix), NULL, 10);
-        (void)text_print(path, sizeof path, "%s/%s", directory, file->d_name);
-        enum segment_state state = segment_judge(path, &at);
+        uint64_t number = strtoull(files.name + strlen(prefix), NULL, 10);
+        enum segment_state state = segment_judge(files.path.text, &at);
         if (state != SEGMENT_UNUSED && number > last)
             last = number;
         if (state >= SEGMENT_TORN && number < bad) {
@@ -139,7 +131,6 @@ int open_segments_check(const char *directory, struct err *err)
             damaged = state == SEGMENT_DAMAGED;
         }
     }
-    (void)closedir(files);
     if (!damaged && bad >= last)
         return 0;
     return consensus_set_lost(err, directory, "the raft log in '%s' is damaged (open-%" PRIu64 ", from byte %zu on)",

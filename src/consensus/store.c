@@ -9,7 +9,6 @@
 #include "base/text.h"
 #include "consensus/private.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -27,36 +26,28 @@ struct inventory { /* libraft's files in a directory */
 };
 
 /* libraft creates open segments in advance, full of zeros: before the first entry, and even before the first term. */
-static bool is_unwritten(const char *directory, const char *name)
+static bool is_unwritten(const char *path)
 {
-    char path[PATH_BYTES_MAX];
-    uint64_t format = 0;
+    static const char zeros[sizeof(uint64_t)];
+    char format[sizeof zeros + 1] = "";
 
-    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return false;
-    ssize_t got = read(fd, &format, sizeof format);
-    (void)close(fd);
-    return got >= 0 && format == 0;
+    return file_read_start(AT_FDCWD, path, format, sizeof format) >= 0 && memcmp(format, zeros, sizeof zeros) == 0;
 }
 
 /* Segments are open-N and FIRST-LAST. */
-static bool is_segment(const char *directory, const char *name)
+static bool is_segment(const char *path, const char *name)
 {
     size_t digits = strspn(name, "0123456789");
 
     if (strncmp(name, "open-", 5) == 0)
-        return !is_unwritten(directory, name);
+        return !is_unwritten(path);
     return digits > 0 && name[digits] == '-' && strspn(name + digits + 1, "0123456789") > 0;
 }
 
-static void inventory_read_metadata(const char *directory, const char *name, struct inventory *inventory)
+static void inventory_read_metadata(const char *path, struct inventory *inventory)
 {
-    char path[PATH_BYTES_MAX];
     AUTO(buf) text;
 
-    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
     buf_init(&text, 4096);
     if (file_read(path, &text, NULL) || text.length < METADATA_BYTES)
         return; /* written halfway: libraft does not count it either */
@@ -72,17 +63,13 @@ static void inventory_read_metadata(const char *directory, const char *name, str
 static struct inventory inventory_read(const char *directory)
 {
     struct inventory inventory = { 0 };
-    struct dirent *entry;
-    DIR *dir = opendir(directory);
 
-    while (dir && (entry = readdir(dir))) {
-        if (strcmp(entry->d_name, "metadata1") == 0 || strcmp(entry->d_name, "metadata2") == 0)
-            inventory_read_metadata(directory, entry->d_name, &inventory);
-        inventory.segments += is_segment(directory, entry->d_name);
-        inventory.snapshots += strncmp(entry->d_name, "snapshot-", 9) == 0;
+    for (AUTO(folder) files = folder_of(directory); folder_next(&files);) {
+        if (strcmp(files.name, "metadata1") == 0 || strcmp(files.name, "metadata2") == 0)
+            inventory_read_metadata(files.path.text, &inventory);
+        inventory.segments += is_segment(files.path.text, files.name);
+        inventory.snapshots += strncmp(files.name, "snapshot-", 9) == 0;
     }
-    if (dir)
-        (void)closedir(dir);
     return inventory;
 }
 
@@ -102,18 +89,16 @@ bool consensus_holds(const char *directory)
 
 int store_lock(const char *directory, int *ret_fd, struct err *err)
 {
-    char path[PATH_BYTES_MAX];
-
-    (void)snprintf(path, sizeof path, "%s/%s", directory, LOCK_NAME);
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    const struct path path = path_of("%s/%s", directory, LOCK_NAME);
+    int fd = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0)
-        return err_set_errno(err, errno, "could not open '%s'", path);
+        return err_set_errno(err, errno, "could not open '%s'", path.text);
     if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
         int number = errno;
         (void)close(fd);
         if (number == EWOULDBLOCK)
             return err_set(err, ERR_REFUSED, "the raft log in '%s' is in use by another process", directory);
-        return err_set_errno(err, number, "could not lock '%s'", path);
+        return err_set_errno(err, number, "could not lock '%s'", path.text);
     }
     *ret_fd = fd;
     return 0;
@@ -166,15 +151,9 @@ int store_failure(const char *directory, int status, const char *detail, struct 
 /* Removes the metadata of an interrupted creation. No other member can have relied on it. */
 static int remove_remains(const char *directory, struct err *err)
 {
-    static const char *const names[] = { "metadata1", "metadata2" };
-    char path[PATH_BYTES_MAX];
+    int failed = file_remove(path_of("%s/metadata1", directory).text, err);
 
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        (void)snprintf(path, sizeof path, "%s/%s", directory, names[i]);
-        if (unlink(path) < 0 && errno != ENOENT)
-            return err_set_errno(err, errno, "could not remove '%s'", path);
-    }
-    return file_sync_dir(directory, err);
+    return failed ? failed : file_remove(path_of("%s/metadata2", directory).text, err);
 }
 
 static void nothing_done(struct raft *raft)

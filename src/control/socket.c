@@ -17,6 +17,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/log.h"
 #include "control/request.h"
 
@@ -390,9 +391,7 @@ static int socket_remove_stale(const char *path, struct err *err)
         return err_set(err, ERR_REFUSED, "another daemon listens on the control socket '%s'", path);
     if (failed != ECONNREFUSED && failed != ENOENT)
         return err_set_errno(err, failed, "could not find out whether a daemon listens on '%s'", path);
-    if (unlink(path) < 0 && errno != ENOENT)
-        return err_set_errno(err, errno, "could not remove the stale control socket '%s'", path);
-    return 0;
+    return file_drop(path, err);
 }
 
 static int socket_listen(struct control_socket *socket, const char *path, struct err *err)
@@ -406,8 +405,9 @@ static int socket_listen(struct control_socket *socket, const char *path, struct
     if (status < 0)
         return err_set_errno(err, -status, "could not make the control socket '%s'", path);
     /* Before listening, so that no other user can connect in between. */
-    if (chmod(path, mode) < 0)
-        return err_set_errno(err, errno, "could not set the mode of the control socket '%s'", path);
+    failed = file_set_mode(path, mode, err);
+    if (failed)
+        return failed;
     status = uv_listen((uv_stream_t *)&socket->pipe, BACKLOG, socket_connected);
     if (status < 0)
         return err_set_errno(err, -status, "could not listen on the control socket '%s'", path);

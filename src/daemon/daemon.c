@@ -1,5 +1,6 @@
 /* daemon.c - opens the parts of raftmgrd, and turns the crank before the loop sleeps. See daemon.h. */
 #include "daemon/daemon.h"
+#include "base/file.h"
 #include "daemon/membership/state_aside.h"
 
 #include "base/clock.h"
@@ -56,13 +57,12 @@ static void note_member_settings(struct daemon *daemon)
 static void end_detach(struct daemon *daemon)
 {
     const struct cluster *cluster = manager_snapshot(daemon->manager).cluster;
-    char path[PATH_SIZE + 16];
 
     if (cluster->pause == PAUSE_ON || daemon->detach_checked == cluster->pause_version + cluster->primary.permitted_at)
         return;
     daemon->detach_checked = cluster->pause_version + cluster->primary.permitted_at;
-    (void)snprintf(path, sizeof path, "%.*s/detach", PATH_SIZE - 1, daemon->settings.runtime_directory);
-    (void)unlink(path); /* in /run: no disk can delay this */
+    /* It is in /run: no disk can delay this. */
+    (void)file_drop(path_of("%s/detach", daemon->settings.runtime_directory).text, NULL);
 }
 
 static void note_policy(struct daemon *daemon)

@@ -6,10 +6,6 @@
  */
 #include "daemon/daemon.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/rand.h"
@@ -191,29 +187,23 @@ static void port_guard(void *ctx, enum guard_wish wish, int64_t kill_at_us, int6
     address_keeper_order(&daemon->address_keeper, clock_boot_us()); /* also while no turn ends: manager_keep_up() */
 }
 
-static void pause_note_path(const struct daemon *daemon, char path[PATH_SIZE + 32])
+static struct path pause_note_path(const struct daemon *daemon)
 {
-    (void)snprintf(path, PATH_SIZE + 32, "%s/paused-%d", daemon->settings.runtime_directory, daemon->settings.node_id);
+    return path_of("%s/paused-%d", daemon->settings.runtime_directory, daemon->settings.node_id);
 }
 
 bool live_pause_is_noted(const struct daemon *daemon)
 {
-    char path[PATH_SIZE + 32];
-
-    pause_note_path(daemon, path);
-    return file_exists(path);
+    return file_exists(pause_note_path(daemon).text);
 }
 
 /* An empty file in /run: no disk can delay this, and it needs no room. */
 static bool port_note_pause(void *ctx, bool noted)
 {
-    char path[PATH_SIZE + 32];
-
-    pause_note_path(ctx, path);
+    const struct path path = pause_note_path(ctx);
     if (!noted)
-        return unlink(path) == 0 || errno == ENOENT;
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    return fd >= 0 && close(fd) == 0;
+        return file_drop(path.text, NULL) == 0;
+    return file_exists(path.text) || file_write(path.text, "", 0, 0600 | FILE_NEW, NULL) == 0;
 }
 
 static int port_save_directory(void *ctx, struct directory_id directory)

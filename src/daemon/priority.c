@@ -14,6 +14,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 #define NICE (-15)
 #define NICE_TEXT "-15"
 
@@ -21,12 +23,8 @@
  * So has each program that the daemon starts. */
 static void priority_raise_session(void)
 {
-    int fd = getsid(0) == getpid() ? open("/proc/self/autogroup", O_WRONLY | O_CLOEXEC) : -1;
-
-    if (fd < 0)
-        return;
-    (void)!write(fd, NICE_TEXT, sizeof NICE_TEXT - 1);
-    (void)close(fd);
+    if (getsid(0) == getpid())
+        (void)file_write("/proc/self/autogroup", NICE_TEXT, strlen(NICE_TEXT), 0, NULL);
 }
 
 void priority_raise(void)

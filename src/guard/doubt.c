@@ -2,12 +2,11 @@
 #include "guard/doubt.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/file.h"
+#include "base/proc.h"
 #include "guard/process.h"
 
 #define STATUS_BYTES 2048 /* enough for the lines up to "NSpid:" of a user with many groups */
@@ -21,20 +20,11 @@ bool doubt_denied(int error)
     return error != ENOENT && error != ESRCH;
 }
 
-/* Reads /proc/PID/<name>, terminated. Returns the length, or -1 with errno. */
-static ssize_t doubt_read_file(pid_t pid, const char *name, char *text, size_t size)
-{
-    char path[48];
-
-    (void)snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
-    return file_read_start(AT_FDCWD, path, text, size);
-}
-
 static bool doubt_is_server_name(pid_t pid)
 {
     char name[32];
 
-    if (doubt_read_file(pid, "comm", name, sizeof name) < 0)
+    if (proc_read(pid, "comm", name, sizeof name) < 0)
         return doubt_denied(errno);
     name[strcspn(name, "\n")] = '\0';
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
@@ -57,7 +47,7 @@ static bool doubt_runs_as(pid_t pid, uid_t owner)
 {
     char text[STATUS_BYTES];
 
-    if (doubt_read_file(pid, "status", text, sizeof text) < 0)
+    if (proc_read(pid, "status", text, sizeof text) < 0)
         return doubt_denied(errno);
     if (doubt_is_contained(text))
         return false;
@@ -71,7 +61,7 @@ static bool doubt_runs_as(pid_t pid, uid_t owner)
 /* The data directory on a postmaster's command line: "-D", "DIR" or "-DDIR". NULL when it is not there. */
 static const char *doubt_find_directory(pid_t pid, char *words, size_t size)
 {
-    ssize_t length = doubt_read_file(pid, "cmdline", words, size);
+    ssize_t length = proc_read(pid, "cmdline", words, size);
     const char *end = words + (length > 0 ? length : 0);
 
     for (const char *word = words; word < end; word += strlen(word) + 1) {

@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/linux.h"
+#include "base/path.h"
 #include "guard/fds.h"
 #include "guard/instance.h"
 #include "guard/launch.h"
@@ -86,17 +87,14 @@ static int guard_claim(struct guard *guard, struct err *err)
 /* Opens and locks guard.lock. Returns the descriptor. *ret_ours is false when a guard holds the lock. */
 static int open_lock(const char *runtime_directory, bool *ret_ours, struct err *err)
 {
-    char path[GUARD_PATH_SIZE + sizeof LOCK_NAME + 1];
-
-    if (snprintf(path, sizeof path, "%s/%s", runtime_directory, LOCK_NAME) >= (int)sizeof path)
-        return err_set(err, ERR_CONFIG, "path '%s' is too long", runtime_directory);
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    const struct path path = path_of("%s/" LOCK_NAME, runtime_directory);
+    int fd = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0)
-        return err_set_errno(err, errno, "could not open file '%s'", path);
+        return err_set_errno(err, errno, "could not open file '%s'", path.text);
     *ret_ours = flock(fd, LOCK_EX | LOCK_NB) == 0;
     if (*ret_ours || errno == EWOULDBLOCK)
         return fd;
-    int failed = err_set_errno(err, errno, "could not lock file '%s'", path);
+    int failed = err_set_errno(err, errno, "could not lock file '%s'", path.text);
     (void)close(fd);
     return failed;
 }
@@ -123,10 +121,8 @@ static int open_holder(int lock_fd, pid_t *ret_pid)
 /* *ret_copied: the guard has a page of version 1, and does not read the page that is returned. */
 static int map_page_of(pid_t pid, struct guard *found, bool *ret_copied, struct err *err)
 {
-    char path[48];
-
-    (void)snprintf(path, sizeof path, "/proc/%d/fd/%d", (int)pid, GUARD_FD_PAGE);
-    int fd = open(path, O_RDWR | O_CLOEXEC);
+    const struct path path = path_of("/proc/%d/fd/%d", (int)pid, GUARD_FD_PAGE);
+    int fd = open(path.text, O_RDWR | O_CLOEXEC);
     if (fd < 0)
         return err_set_errno(err, errno, "could not open the page of the guard, process %d", (int)pid);
     found->page_fd = fd;
@@ -337,13 +333,11 @@ bool guard_is_outdated(const struct guard *guard, const char *binary)
     struct guard_state state;
     struct stat running;
     struct stat installed;
-    char path[48];
 
     if (!guard_alive(guard))
         return false;
     page_read_state(guard->page, &state);
-    (void)snprintf(path, sizeof path, "/proc/%d/exe", (int)state.pid);
-    return stat(path, &running) == 0 && stat(binary, &installed) == 0 &&
+    return stat(path_of("/proc/%d/exe", (int)state.pid).text, &running) == 0 && stat(binary, &installed) == 0 &&
            (running.st_dev != installed.st_dev || running.st_ino != installed.st_ino);
 }
 

@@ -2,17 +2,17 @@
 #include "guard/process.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/file.h"
 #include "base/linux.h"
+#include "base/proc.h"
 
 #define STAT_BYTES_MAX 1024
 #define FIELD_PARENT 4
+#define FIELD_SESSION 6
 #define FIELD_STARTED 22
 
 /* Field `number` of a stat line, counted from 1 as in proc(5); fields is the text behind the name, at field 3. */
@@ -28,11 +28,9 @@ static const char *field_of(const char *fields, int number)
 
 bool process_look(pid_t pid, struct process *ret_process)
 {
-    char path[48];
     char text[STAT_BYTES_MAX];
 
-    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    if (file_read_start(AT_FDCWD, path, text, sizeof text) <= 0)
+    if (proc_read(pid, "stat", text, sizeof text) <= 0)
         return false;
 
     /* The name is in parentheses and may hold any character, so the last parenthesis counts. */
@@ -41,11 +39,14 @@ bool process_look(pid_t pid, struct process *ret_process)
         return false;
     const char *parent = field_of(fields + 2, FIELD_PARENT);
     const char *started = field_of(fields + 2, FIELD_STARTED);
-    if (!parent || !started)
+    const char *session = field_of(fields + 2, FIELD_SESSION);
+    if (!parent || !session || !started)
         return false;
     *ret_process = (struct process){
         .pid = pid,
         .parent = (pid_t)strtol(parent, NULL, 10),
+        .session = (pid_t)strtol(session, NULL, 10),
+        .state = fields[2],
         .started = strtoull(started, NULL, 10),
     };
     return true;

@@ -13,6 +13,8 @@
 struct process {
     pid_t pid;
     pid_t parent;
+    pid_t session;
+    char state;       /* as ps shows it */
     uint64_t started; /* clock ticks since boot: field 22 of /proc/PID/stat (proc(5)) */
 };
 

@@ -1,7 +1,6 @@
 /* self.c - the guard's own protection. See self.h. */
 #include "guard/self.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <sched.h>
@@ -17,6 +16,7 @@
 #include <linux/capability.h>
 #include <linux/magic.h>
 
+#include "base/file.h"
 #include "base/linux.h"
 #include "guard/fds.h"
 #include "guard/process.h"
@@ -27,17 +27,6 @@
 #define GROUP_MOUNT "/sys/fs/cgroup"
 #define GROUP_PATH GROUP_MOUNT "/raftmgr-guard"
 
-static bool write_text(const char *path, const char *text)
-{
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
-
-    if (fd < 0)
-        return false;
-    ssize_t done = write(fd, text, strlen(text));
-    (void)close(fd);
-    return done == (ssize_t)strlen(text);
-}
-
 /* Takes the lowest score that is allowed. The kernel refuses a score below the lowest one that a privileged process
  * has set. */
 static int32_t take_oom_score(void)
@@ -46,15 +35,10 @@ static int32_t take_oom_score(void)
 
     for (int score = OOM_LEAST; score < 0; score += OOM_STEP) {
         (void)snprintf(text, sizeof text, "%d", score);
-        if (write_text("/proc/self/oom_score_adj", text))
+        if (file_write("/proc/self/oom_score_adj", text, strlen(text), 0, NULL) == 0)
             return score;
     }
-    int fd = open("/proc/self/oom_score_adj", O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    ssize_t got = read(fd, text, sizeof text - 1);
-    (void)close(fd);
-    text[got > 0 ? got : 0] = '\0';
+    (void)file_read_start(AT_FDCWD, "/proc/self/oom_score_adj", text, sizeof text);
     return (int32_t)strtol(text, NULL, 10);
 }
 
@@ -68,10 +52,10 @@ static bool take_group(void)
 
     if (statfs(GROUP_MOUNT, &found) < 0 || (unsigned long)found.f_type != CGROUP2_SUPER_MAGIC)
         return false;
-    if (mkdir(GROUP_PATH, 0755) < 0 && errno != EEXIST)
+    if (file_make_directory(GROUP_PATH, 0755, NULL) < 0)
         return false;
     (void)snprintf(text, sizeof text, "%d", (int)getpid());
-    return write_text(GROUP_PATH "/cgroup.procs", text);
+    return file_write(GROUP_PATH "/cgroup.procs", text, strlen(text), 0, NULL) == 0;
 }
 
 static bool take_priority(void)

@@ -52,7 +52,6 @@ int node_config_read(const char *path, struct settings *ret, struct settings_rea
 static bool node_config_read_file_literally(const char *path, struct settings *ret)
 {
     struct settings_reader *reader = malloc(sizeof *reader);
-    char member[PATH_SIZE + 16];
     struct err err;
 
     if (!reader)
@@ -61,8 +60,7 @@ static bool node_config_read_file_literally(const char *path, struct settings *r
     reader->literal = true;
     bool read = ini_load_literally(path, settings_accept, reader, &err) == 0 && settings_finish(reader, &err) == 0;
     free(reader);
-    (void)snprintf(member, sizeof member, "%s/member", ret->state_directory);
-    return read && (access(member, F_OK) == 0 || errno == EACCES);
+    return read && (access(path_of("%s/member", ret->state_directory).text, F_OK) == 0 || errno == EACCES);
 }
 
 bool node_config_read_literally(const char *path, struct settings *ret)

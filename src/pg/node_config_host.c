@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "base/text.h"
 #include "base/writable.h"
 #include "net/address.h"
@@ -20,11 +21,10 @@ static uid_t host_find_user(const struct settings *settings)
 {
     const char *const owned[] = { settings->node_kind == NODE_DATA ? settings->data_directory : "",
                                   settings->state_directory, settings->secret_file, settings->tls_key_file };
-    char member[PATH_SIZE + 16];
     struct stat found;
 
-    (void)snprintf(member, sizeof member, "%s/member", settings->state_directory);
-    if (lstat(member, &found) == 0 && (found.st_uid != 0 || settings->node_kind != NODE_DATA))
+    const struct path member = path_of("%s/member", settings->state_directory);
+    if (lstat(member.text, &found) == 0 && (found.st_uid != 0 || settings->node_kind != NODE_DATA))
         return found.st_uid;
     for (size_t i = 0; i < ARRAY_LEN(owned); i++)
         if (stat(owned[i], &found) == 0 && found.st_uid != 0)

@@ -62,10 +62,9 @@ const struct login_rules *pg_read_rules(struct pg *pg)
     return &pg->upkeep.hba_share.rules;
 }
 
-static void parameter_trial_path(const struct pg *pg, char *path)
+static struct path parameter_trial_path(const struct pg *pg)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/parameter-%" PRId32 ".conf", pg->config.runtime_directory,
-                   pg->config.node_id);
+    return path_of("%s/parameter-%" PRId32 ".conf", pg->config.runtime_directory, pg->config.node_id);
 }
 
 /* The present configuration, and the new value behind it. */
@@ -102,20 +101,15 @@ static int parameter_judge(struct action *action, const struct child_end *end, s
 
 static int parameter_read(struct action *action, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
     (void)err;
-    parameter_trial_path(action->ctx, path);
-    return action_read_setting_of(action, path, action->state, parameter_judge);
+    return action_read_setting_of(action, parameter_trial_path(action->ctx).text, action->state, parameter_judge);
 }
 
 static void parameter_tried(void *ctx, const struct pg_result *result)
 {
     struct pg *pg = ctx;
-    char path[FILE_PATH_SIZE];
 
-    parameter_trial_path(pg, path);
-    (void)file_remove(path, NULL);
+    (void)file_remove(parameter_trial_path(pg).text, NULL);
     pg->callbacks.tried_parameter(pg->callbacks.ctx, result->text);
 }
 
@@ -133,7 +127,6 @@ int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct e
 {
     static const struct step steps[] = { { "reading the value", parameter_read, ALWAYS } };
     static const struct procedure procedure = { steps, ARRAY_LEN(steps), sizeof row->name, NULL };
-    char path[FILE_PATH_SIZE];
     const char *refusal = shared_file_refusal(row->name, row->value);
 
     if (shared_is_rule(row->name)) {
@@ -143,10 +136,10 @@ int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct e
     }
     if (refusal)
         return err_set(err, ERR_REFUSED, "%s cannot be set for all nodes: %s", row->name, refusal);
-    parameter_trial_path(pg, path);
+    const struct path path = parameter_trial_path(pg);
     int failed = parameter_check_tls(pg, row, err);
     if (!failed)
-        failed = parameter_trial_write(pg, row, path, err);
+        failed = parameter_trial_write(pg, row, path.text, err);
     if (!failed)
         memcpy(pg_begin_aside(pg, ASIDE_PARAMETER, &procedure, TRIAL_US, parameter_tried), row->name, sizeof row->name);
     return failed;

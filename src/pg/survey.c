@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "base/clock.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
@@ -176,12 +177,11 @@ static void survey_ended(void *ctx, const struct pg_result *result)
 /* The promotion has written the history file of the timeline. */
 static bool survey_is_promoted_after(const struct pg *pg, int64_t moment_s)
 {
-    char path[FILE_PATH_SIZE];
     struct stat file;
 
-    (void)text_print(path, sizeof path, "%s/pg_wal/%08" PRIX32 ".history", pg->config.data_directory,
-                     pg->probe.status.timeline.no);
-    return stat(path, &file) == 0 && file.st_mtime > moment_s;
+    const struct path path =
+        path_of("%s/pg_wal/%08" PRIX32 ".history", pg->config.data_directory, pg->probe.status.timeline.no);
+    return stat(path.text, &file) == 0 && file.st_mtime > moment_s;
 }
 
 static void survey_take_row(struct pg *pg, const struct question *question, const PGresult *rows, int row)

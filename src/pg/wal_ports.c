@@ -1,8 +1,5 @@
 /* wal_ports.c - pg_wal, the spare copies and the archiver of the real server. See core/wal_ports.h. */
-#include <errno.h>
 #include <stdlib.h>
-#include <sys/statvfs.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "pg/adapter.h"
@@ -50,10 +47,7 @@ static int wal_ports_sync(void *ctx, struct err *err)
 
 static int wal_ports_spare(const struct pg *pg, const char *path, const char *spares, const char *name, struct err *err)
 {
-    struct statvfs disk;
-
-    if (statvfs(pg->config.state_directory, &disk) < 0 ||
-        (uint64_t)disk.f_bavail * disk.f_frsize < pg->probe.status.wal.room.segment_bytes + SPARE_ROOM_BYTES)
+    if (file_room(pg->config.state_directory, 0) < pg->probe.status.wal.room.segment_bytes + SPARE_ROOM_BYTES)
         return err_set(err, ERR_NO_SPACE, "the state directory has no room for a copy of %s", name);
     int failed = file_make_directory(spares, 0700, err);
     return failed ? failed : wal_folder_copy(path, spares, name, err);
@@ -62,23 +56,20 @@ static int wal_ports_spare(const struct pg *pg, const char *path, const char *sp
 static int wal_ports_file(void *ctx, const char *name, enum wal_deed deed, struct err *err)
 {
     struct pg *pg = ctx;
-    char folder[FOLDER_SIZE];
-    char spares[FOLDER_SIZE];
     char path[WAL_PATH_SIZE];
-    char spare[WAL_PATH_SIZE];
 
-    (void)snprintf(folder, sizeof folder, "%s/pg_wal", pg->config.data_directory);
-    (void)snprintf(spares, sizeof spares, "%s/" SPARES, pg->config.state_directory);
-    (void)snprintf(path, sizeof path, "%s/%s%s", folder, name, deed == DEED_UNPARTIAL ? ".partial" : "");
-    (void)snprintf(spare, sizeof spare, "%s/%s", spares, name);
+    const struct path folder = path_of("%s/pg_wal", pg->config.data_directory);
+    const struct path spares = path_of("%s/" SPARES, pg->config.state_directory);
+    (void)snprintf(path, sizeof path, "%s/%s%s", folder.text, name, deed == DEED_UNPARTIAL ? ".partial" : "");
+    const struct path spare = path_of("%s/%s", spares.text, name);
     if (deed == DEED_SPARE)
-        return wal_ports_spare(pg, path, spares, name, err);
+        return wal_ports_spare(pg, path, spares.text, name, err);
     if (deed == DEED_DROP_SPARE)
-        return file_remove(spare, err);
+        return file_remove(spare.text, err);
     pg->probe.wal_watch.looked_at_us = 0;
     if (deed == DEED_REMOVE)
-        return unlink(path) < 0 ? err_set_errno(err, errno, "could not remove file '%s'", path) : 0;
-    return wal_folder_copy(deed == DEED_PUT_BACK ? spare : path, folder, name, err);
+        return file_drop(path, err);
+    return wal_folder_copy(deed == DEED_PUT_BACK ? spare.text : path, folder.text, name, err);
 }
 
 static int wal_ports_save(void *ctx, const struct archive_record *record, struct err *err)

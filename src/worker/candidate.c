@@ -1,8 +1,6 @@
 /* candidate.c - starts and stops the candidate. See candidate.h. */
 #include "worker/candidate.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -68,23 +66,12 @@ int candidate_stop(struct work *work, const struct places *places, struct err *e
     return err_set(err, ERR_TIMEOUT, "the candidate in '%s' does not stop", places->data.text);
 }
 
-static void candidate_read_log(const struct places *places, char ret[LOG_TAIL_BYTES])
-{
-    int fd = open(candidate_log(places).text, O_RDONLY | O_CLOEXEC);
-    off_t end = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
-    ssize_t got = fd < 0 ? 0 : pread(fd, ret, LOG_TAIL_BYTES - 1, end < LOG_TAIL_BYTES ? 0 : end - LOG_TAIL_BYTES + 1);
-
-    ret[got > 0 ? got : 0] = '\0';
-    if (fd >= 0)
-        (void)close(fd);
-}
-
 int candidate_explain(const struct places *places, const char *what, struct err *err)
 {
     char log[LOG_TAIL_BYTES];
     const char *reason = "its log is empty";
 
-    candidate_read_log(places, log);
+    (void)file_read_end(candidate_log(places).text, 0, log, sizeof log);
     for (char *rest = log, *line; (line = strsep(&rest, "\n"));) {
         const char *fatal = strstr(line, "FATAL:  ");
         fatal = fatal ? fatal : strstr(line, "PANIC:  ");
@@ -95,21 +82,6 @@ int candidate_explain(const struct places *places, const char *what, struct err 
         }
     }
     return err_set(err, ERR_COMMAND, "the candidate %s: %s (see '%s')", what, reason, candidate_log(places).text);
-}
-
-/* The server outlives this process and raftmgrd, and is an ordinary victim when memory runs out. */
-static void candidate_execute(const struct words *arguments, const struct environment *environment, int log)
-{
-    int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
-    int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-
-    (void)!write(score, "0", 1);
-    (void)signal(SIGPIPE, SIG_DFL);
-    if (setsid() >= 0 && dup2(nothing, STDIN_FILENO) >= 0 && dup2(log, STDOUT_FILENO) >= 0 &&
-        dup2(log, STDERR_FILENO) >= 0 && chdir(arguments->items[2]) == 0)
-        (void)execve(arguments->items[0], (char *const *)arguments->items, environment->pairs);
-    (void)dprintf(log, "FATAL:  could not run '%s': %s\n", arguments->items[0], strerror(errno));
-    _exit(127);
 }
 
 static int candidate_launch(struct work *work, const struct places *places, const struct parameters *required,
@@ -133,19 +105,20 @@ static int candidate_launch(struct work *work, const struct places *places, cons
     if (failed)
         return failed;
     /* Another process may have the number in them by now. */
-    (void)unlink(path_of("%s/postmaster.pid", places->data.text).text);
-    (void)unlink(path_of("%s/.s.PGSQL." CANDIDATE_PORT ".lock", sockets.text).text);
+    (void)file_drop(path_of("%s/postmaster.pid", places->data.text).text, NULL);
+    (void)file_drop(path_of("%s/.s.PGSQL." CANDIDATE_PORT ".lock", sockets.text).text, NULL);
     const struct pg_config source = places_config_source(work, layout_storage());
     settings_file_environment_path(&source, file, sizeof file);
     environment_of_server(&environment, file, places->data.text);
-    int log = open(candidate_log(places).text, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);
-    *ret_pid = log < 0 ? -1 : fork();
-    if (*ret_pid == 0)
-        candidate_execute(&arguments, &environment, log);
-    failed = *ret_pid < 0 ? err_set_errno(err, errno, "could not start the candidate") : 0;
-    if (log >= 0)
-        (void)close(log);
-    return failed;
+    const struct path log = candidate_log(places);
+    const struct program server = { .argv = arguments.items,
+                                    .env = (const char *const *)environment.pairs,
+                                    .directory = places->data.text,
+                                    .log = log.text,
+                                    .alone = true };
+    failed = file_write(log.text, "", 0, 0600, err);
+    *ret_pid = failed ? failed : program_start(&server, err);
+    return *ret_pid < 0 ? err_wrap(err, "could not start the candidate") : 0;
 }
 
 /* A standby waits for missing WAL for ever. Before it replays, it may sync its files for a long time. */
@@ -168,7 +141,7 @@ static int candidate_await(const struct places *places, pid_t pid, bool child, s
         tell_at_us = now_us + TELL_EVERY_US;
         (void)postmaster_read_segment(postmaster_find_startup(pid), segment, sizeof segment);
         work_progress("%s%s", segment[0] ? "replays " : "starts the candidate", segment);
-        candidate_read_log(places, log);
+        (void)file_read_end(candidate_log(places).text, 0, log, sizeof log);
         if (strcmp(segment, before) != 0 || (!segment[0] && !strstr(log, "entering standby mode")))
             moved_at_us = now_us;
         (void)text_copy(before, sizeof before, segment);

@@ -4,7 +4,6 @@
  * The node's files cannot serve as they are: they name the present directories, and include the settings of the present
  * server. So all their lines are put into one file, without those by which a server reaches beyond its directory.
  */
-#include <errno.h>
 
 #include "base/file.h"
 #include "base/shell.h"
@@ -283,11 +282,5 @@ struct path candidate_socket_directory(const struct work *work)
 
 int candidate_put_file(const struct places *places, const char *name, const void *bytes, size_t length, struct err *err)
 {
-    const struct path path = path_of("%s/%s", places->config.text, name);
-    FILE *file = fopen(path.text, "we");
-    bool written = file && fwrite(bytes, 1, length, file) == length;
-
-    if ((file && fclose(file) != 0) || !written)
-        return err_set_errno(err, errno, "could not write file '%s'", path.text);
-    return 0;
+    return file_write(path_of("%s/%s", places->config.text, name).text, bytes, length, 0600, err);
 }

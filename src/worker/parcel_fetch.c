@@ -7,6 +7,7 @@
 #include "worker/parcel.h"
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/relay_socket.h"
 #include "worker/parcel_stream.h"
 
@@ -97,13 +98,10 @@ static int receiver_take_folder(struct receiver *receiver, struct cursor *from, 
     int failed = asks ? target->place(target->ctx, name.text, theirs.text, &place, err) : 0;
     if (failed)
         return failed;
-    if (place.text[0]) {
-        (void)(rmdir(path) == 0 || (errno == ENOTDIR && unlink(path) == 0));
-        return symlink(place.text, path) == 0 ? 0 : err_set_errno(err, errno, "could not make the link '%s'", path);
-    }
-    if (mkdir(path, 0700) == 0 ? chmod(path, (mode_t)mode) < 0 : errno != EEXIST)
-        return err_set_errno(err, errno, "could not make directory '%s'", path);
-    return 0;
+    if (!place.text[0])
+        return file_make_directory(path, ((unsigned)mode & FILE_MODE) | FILE_EXACT, err);
+    (void)file_drop_directory(path, NULL);
+    return file_symlink(place.text, path, 0, err);
 }
 
 static int receiver_take_size(struct receiver *receiver, struct cursor *from, struct err *err)
@@ -141,10 +139,8 @@ static int receiver_take_file(struct receiver *receiver, struct cursor *from, st
     int mode = receiver_read_entry(receiver, from, &name, NULL, err);
     if (mode < 0)
         return mode;
-    receiver->fd = open(receiver->path.text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (receiver->fd < 0 || fchmod(receiver->fd, (mode_t)mode) < 0)
-        return err_set_errno(err, errno, "could not make file '%s'", receiver->path.text);
-    return 0;
+    receiver->fd = file_open(receiver->path.text, ((unsigned)mode & FILE_MODE) | FILE_NEW, err);
+    return receiver->fd < 0 ? receiver->fd : 0;
 }
 
 static int receiver_take_data(struct receiver *receiver, const struct cursor *from, struct err *err)
@@ -206,7 +202,7 @@ static int receiver_run(struct receiver *receiver, int fd, struct err *err)
     }
     if (receiver->fd >= 0) {
         (void)close(receiver->fd);
-        (void)unlink(receiver->path.text);
+        (void)file_drop(receiver->path.text, NULL);
     }
     receiver->fd = -1;
     receiver->file_bytes = 0;

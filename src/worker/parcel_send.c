@@ -53,7 +53,7 @@ static void offer_remove_ended(const struct work *work)
         struct path directory;
         if (strncmp(folder.name, OFFER_PREFIX, strlen(OFFER_PREFIX)) == 0 &&
             offer_read(folder.path.text, &text, &directory, NULL) == 0 && !file_exists(directory.text))
-            (void)unlink(folder.path.text);
+            (void)file_drop(folder.path.text, NULL);
     }
 }
 

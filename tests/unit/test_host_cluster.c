@@ -58,20 +58,19 @@ static void units(void)
         "ExecStart={ path=/usr/bin/backup ; argv[]=/usr/bin/backup -D /d ; "
         "}\nEnvironment=PGDATA=/d\nId=backup.service\n";
     struct server_unit unit;
-    FILE *shown = fmemopen(text, strlen(text), "r");
+    char *shown = text;
 
-    CU_ASSERT_TRUE_FATAL(units_next(shown, &unit));
+    CU_ASSERT_TRUE_FATAL(units_next(&shown, &unit));
     CU_ASSERT_STRING_EQUAL(unit.data_directory, "/srv/my data/");
     CU_ASSERT_STRING_EQUAL(unit.bindir, "/usr/pgsql-17/bin");
     CU_ASSERT(unit.main_pid == 41 && unit.port == 5440 && unit.enabled && !unit.active);
-    CU_ASSERT_TRUE(units_next(shown, &unit));
+    CU_ASSERT_TRUE(units_next(&shown, &unit));
     CU_ASSERT_STRING_EQUAL(unit.data_directory, "/d");
     CU_ASSERT_STRING_EQUAL(unit.user, "pg");
     CU_ASSERT(unit.port == 5441 && !unit.enabled && unit.active);
-    CU_ASSERT_TRUE(units_next(shown, &unit));
+    CU_ASSERT_TRUE(units_next(&shown, &unit));
     CU_ASSERT_STRING_EQUAL(unit.data_directory, "");
-    CU_ASSERT_FALSE(units_next(shown, &unit));
-    (void)fclose(shown);
+    CU_ASSERT_FALSE(units_next(&shown, &unit));
 }
 
 static void paths(void)

@@ -6,8 +6,6 @@
 #include "base/file.h"
 #include "cli/host/system.h"
 
-#define LIST "pg_lsclusters --no-header 2>/dev/null"
-#define LINE_SIZE 4096
 #define START_MANUAL "# raftmgrd starts this server.\nmanual\n"
 #define START_BYTES_MAX 4096
 
@@ -30,33 +28,26 @@ bool debian_read_line(const char *line, struct debian_server *ret)
 /* Replaces a path by that of the server's configuration, if it has one. The list cuts a path at its first blank. */
 static void debian_ask_path(const struct debian_server *server, const char *parameter, char *path)
 {
-    char line[LINE_SIZE];
+    const char *const argv[] = { "pg_conftool", "--short", server->version, server->name, "show", parameter, NULL };
+    AUTO(buf) output = { 0 };
+    const char *line = system_read(argv, &output);
 
-    if (strchr(server->version, '\'') || strchr(server->name, '\''))
-        return;
-    (void)snprintf(line, sizeof line, "pg_conftool --short '%s' '%s' show %s 2>/dev/null", server->version,
-                   server->name, parameter);
-    FILE *answer = popen(line, "re");
-    if (answer && fgets(line, sizeof line, answer) && line[0] == '/' && strcspn(line, "\n") < PATH_SIZE)
+    if (line && line[0] == '/' && strcspn(line, "\n") < PATH_SIZE)
         (void)snprintf(path, PATH_SIZE, "%.*s", (int)strcspn(line, "\n"), line);
-    if (answer)
-        (void)pclose(answer);
 }
 
 void debian_list_servers(void (*found)(void *context, const struct debian_server *server), void *context)
 {
     struct debian_server server;
-    char line[LINE_SIZE];
+    AUTO(buf) output = { 0 };
+    char *list = system_read((const char *const[]){ "pg_lsclusters", "--no-header", NULL }, &output);
 
-    FILE *list = popen(LIST, "re");
-    while (list && fgets(line, sizeof line, list)) {
+    for (const char *line; (line = strsep(&list, "\n"));) {
         if (!debian_read_line(line, &server))
             continue;
         debian_ask_path(&server, "data_directory", server.data_directory);
         found(context, &server);
     }
-    if (list)
-        (void)pclose(list);
 }
 
 struct debian_search {
@@ -100,28 +91,27 @@ static bool debian_has_line(const char *text, const char *word)
 
 int debian_keep_from_starting(const char *config_directory, struct err *err)
 {
-    char path[PATH_SIZE + 16];
     AUTO(buf) text = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/start.conf", config_directory);
-    if (!file_exists(path))
+    const struct path path = path_of("%s/start.conf", config_directory);
+    if (!file_exists(path.text))
         return 0;
-    int failed = file_read_text(path, START_BYTES_MAX, &text, err);
+    int failed = file_read_text(path.text, START_BYTES_MAX, &text, err);
     if (failed || debian_has_line((const char *)text.bytes, "manual") ||
         debian_has_line((const char *)text.bytes, "disabled"))
         return failed;
-    return file_replace(path, START_MANUAL, strlen(START_MANUAL), 0644, err);
+    return file_replace(path.text, START_MANUAL, strlen(START_MANUAL), 0644, err);
 }
 
 int debian_let_start(const char *config_directory, struct err *err)
 {
-    char path[PATH_SIZE + 16];
     AUTO(buf) text = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/start.conf", config_directory);
-    if (file_read_text(path, START_BYTES_MAX, &text, NULL) < 0 || strcmp((const char *)text.bytes, START_MANUAL) != 0)
+    const struct path path = path_of("%s/start.conf", config_directory);
+    if (file_read_text(path.text, START_BYTES_MAX, &text, NULL) < 0 ||
+        strcmp((const char *)text.bytes, START_MANUAL) != 0)
         return 0;
-    return file_replace(path, "auto\n", strlen("auto\n"), 0644, err);
+    return file_replace(path.text, "auto\n", strlen("auto\n"), 0644, err);
 }
 
 int debian_control(const struct debian_server *server, const char *action, struct err *err)

@@ -22,20 +22,19 @@ static const char harmless_stop[] =
 
 static int node_claim_stop_unit(const char *unit, struct err *err)
 {
-    char directory[PATH_SIZE];
     char path[PATH_SIZE];
 
-    (void)text_print(directory, sizeof directory, "/run/systemd/system/%s.d", unit);
-    (void)text_print(path, sizeof path, "%s/zz-raftmgr.conf", directory); /* the last one wins */
-    int failed = file_make_directory(directory, 0755, err);
+    const struct path directory = path_of("/run/systemd/system/%s.d", unit);
+    (void)text_print(path, sizeof path, "%s/zz-raftmgr.conf", directory.text); /* the last one wins */
+    int failed = file_make_directory(directory.text, 0755, err);
     if (!failed)
         failed = file_replace(path, harmless_stop, strlen(harmless_stop), 0644, err);
     if (!failed)
         failed = system_control("daemon-reload", NULL, err);
     if (!failed)
         failed = system_control("stop", unit, err);
-    (void)unlink(path);
-    (void)rmdir(directory);
+    (void)file_drop(path, NULL);
+    (void)file_drop_directory(directory.text, NULL);
     (void)system_control("daemon-reload", NULL, NULL);
     return failed;
 }
@@ -78,15 +77,12 @@ int node_claim_server(const char *data_directory, struct err *err)
 
 int run_node_claim(struct cli *cli, struct err *err)
 {
-    char path[PATH_SIZE + 16];
-
     int failed = cli_load_settings(cli, err);
     if (failed)
         return failed;
     if (cli->settings.node_kind == NODE_WITNESS)
         return err_set(err, ERR_REFUSED, "a witness has no PostgreSQL");
-    (void)text_print(path, sizeof path, "%s/member", cli->settings.state_directory);
-    if (!file_exists(path))
+    if (!file_exists(path_of("%s/member", cli->settings.state_directory).text))
         return err_set(err, ERR_REFUSED, "this node is no member of a cluster: register it first");
     return node_claim_server(cli->settings.data_directory, err);
 }

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/proc.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/host/neighbours.h"
@@ -71,19 +72,16 @@ static void servers_offer_debian(void *context, const struct debian_server *serv
 /* Any user can start a server. raftmgrd gets that user's name and some of root's rights, so root has to ask for it. */
 static void servers_offer_running(struct search *search)
 {
-    AUTO(folder) processes = { 0 };
+    pid_t pid;
     struct postmaster_file postmaster;
     struct system_user usual = { 0 };
     struct stat owner;
 
     (void)system_find_user(search->cli->options.owner ? search->cli->options.owner : "postgres", &usual, NULL);
-    bool opened = folder_open(&processes, "/proc", NULL) == 0;
-    while (opened && folder_next(&processes)) {
+    for (AUTO(folder) processes = folder_of("/proc"); proc_next(&processes, &pid);) {
         char name[sizeof "post"] = ""; /* postgres or postmaster. Another process may be in a directory that hangs */
-        if (file_read_start(AT_FDCWD, path_of("%s/comm", processes.path.text).text, name, sizeof name) <= 0 ||
-            strcmp(name, "post") != 0)
+        if (proc_read(pid, "comm", name, sizeof name) <= 0 || strcmp(name, "post") != 0)
             continue;
-        pid_t pid = (pid_t)strtol(processes.name, NULL, 10);
         const struct path directory = system_process_link(pid, "cwd");
         if (stat(directory.text, &owner) < 0 || !S_ISDIR(owner.st_mode))
             continue;
@@ -115,13 +113,11 @@ static void servers_offer_installed(struct search *search)
     const char *wanted = search->cli->options.new_bindir;
     struct server_unit unit;
     glob_t programs;
-    FILE *shown = units_open();
+    AUTO(buf) output = { 0 };
 
-    while (units_next(shown, &unit))
+    for (char *shown = units_show(&output); units_next(&shown, &unit);)
         if (unit.data_directory[0] && (!wanted || file_is_same(wanted, unit.bindir)))
             servers_offer(search, unit.data_directory, RANK_OF_UNIT);
-    if (shown)
-        (void)fclose(shown);
     servers_list_programs(&programs);
     for (size_t i = 0; i < programs.gl_pathc; i++) {
         const struct path bindir = path_parent(programs.gl_pathv[i]);
@@ -133,10 +129,7 @@ static void servers_offer_installed(struct search *search)
 
 static bool servers_has_databases(const char *directory)
 {
-    AUTO(folder) base = { 0 };
-    bool opened = folder_open(&base, path_of("%s/base", directory).text, NULL) == 0;
-
-    while (opened && folder_next(&base))
+    for (AUTO(folder) base = folder_of(path_of("%s/base", directory).text); folder_next(&base);)
         if (strtoul(base.name, NULL, 10) >= FIRST_USER_OID)
             return true;
     return false;
@@ -214,13 +207,10 @@ static int servers_ask_port(const struct host_server *server)
 {
     const struct path program = path_of("%s/postgres", server->bindir);
     const char *const argv[] = { program.text, "-C", "port", "-D", server->data_directory, NULL };
-    char line[16];
-    FILE *answer = system_read(argv);
+    AUTO(buf) output = { 0 };
+    const char *answer = system_read(argv, &output);
 
-    int port = answer && fgets(line, sizeof line, answer) ? (int)strtol(line, NULL, 10) : 0;
-    if (answer)
-        (void)fclose(answer);
-    return port;
+    return answer ? (int)strtol(answer, NULL, 10) : 0;
 }
 
 /* As the owner. */

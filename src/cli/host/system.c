@@ -2,22 +2,21 @@
 #include "cli/host/system.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <sys/fsuid.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/program.h"
 #include "base/shell.h"
 #include "base/text.h"
 
 #define SYSTEMD_RUNS "/run/systemd/system"
+#define OUTPUT_BYTES_MAX (64U << 20)
 
 static int system_take_user(const struct passwd *found, const char *name, struct system_user *ret, struct err *err)
 {
@@ -79,46 +78,18 @@ int system_become_owner(const char *directory, struct err *err)
     return 0;
 }
 
-static int system_run_into(const char *const *argv, int output, struct err *err)
-{
-    union {
-        const char *const *borrowed;
-        char *const *given;
-    } words = { .borrowed = argv }; /* execvp() does not write to them */
-    int status = 0;
-
-    (void)fflush(NULL);
-    pid_t child = fork();
-    if (child < 0)
-        return err_set_errno(err, errno, "could not fork");
-    if (child == 0) {
-        (void)dup2(output, STDOUT_FILENO);
-        if (output != STDERR_FILENO)
-            (void)dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
-        (void)execvp(argv[0], words.given);
-        _exit(127);
-    }
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR)
-        ;
-    if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
-        return 0;
-    return err_set(err, ERR_COMMAND, "'%s %s' failed", argv[0], argv[1]);
-}
-
 int system_run(const char *const *argv, struct err *err)
 {
-    return system_run_into(argv, STDERR_FILENO, err);
+    if (program_run(&(struct program){ .argv = argv }, NULL) < 0)
+        return err_set(err, ERR_COMMAND, "'%s %s' failed", argv[0], argv[1]);
+    return 0;
 }
 
-FILE *system_read(const char *const *argv)
+char *system_read(const char *const *argv, struct buf *ret)
 {
-    int output = memfd_create("output", MFD_CLOEXEC);
-
-    if (output < 0)
-        return NULL;
-    (void)system_run_into(argv, output, NULL);
-    (void)lseek(output, 0, SEEK_SET);
-    return fdopen(output, "r");
+    buf_init(ret, OUTPUT_BYTES_MAX);
+    (void)program_run(&(struct program){ .argv = argv, .output = ret, .log = PROGRAM_SILENT }, NULL);
+    return ret->failed ? NULL : (char *)ret->bytes;
 }
 
 bool system_has_systemd(void)
@@ -155,16 +126,15 @@ struct path system_real_path(const char *path)
 struct path system_process_link(pid_t pid, const char *name)
 {
     const struct path link = path_of("/proc/%d/%s", (int)pid, name);
-    struct path target = { "" };
+    struct path target = file_read_link(link.text);
     struct stat owner;
 
-    if (readlink(link.text, target.text, sizeof target.text - 1) > 0 || lstat(link.text, &owner) < 0)
+    if (target.text[0] || lstat(link.text, &owner) < 0)
         return target;
     /* In a container, root may look at a process only as its user. */
     (void)setfsgid(owner.st_gid);
     (void)setfsuid(owner.st_uid);
-    if (readlink(link.text, target.text, sizeof target.text - 1) < 0)
-        target.text[0] = '\0';
+    target = file_read_link(link.text);
     (void)setfsuid(geteuid());
     (void)setfsgid(getegid());
     return target;

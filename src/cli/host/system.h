@@ -9,6 +9,7 @@
 
 #include <sys/types.h>
 
+#include "base/buf.h"
 #include "base/err.h"
 #include "base/host_cluster.h"
 #include "core/types.h"
@@ -44,8 +45,8 @@ int system_control(const char *verb, const char *unit, struct err *err);
 /* Runs a program and waits. Its output goes to standard error. ERR_COMMAND when it cannot be run or fails. */
 int system_run(const char *const *argv, struct err *err);
 
-/* The same for its standard output, which the caller closes. Its messages are dropped. NULL: there is none. */
-FILE *system_read(const char *const *argv);
+/* Returns its standard output, in *ret, which the caller releases. Its messages are dropped. NULL: it is too long. */
+char *system_read(const char *const *argv, struct buf *ret);
 
 bool system_has_systemd(void);
 /* Writes a file into the unit's directory for drop-ins. */

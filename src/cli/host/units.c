@@ -20,11 +20,11 @@
     "systemctl show -p Id,User,MainPID,ExecStart,Environment,RuntimeDirectory,UnitFileState,ActiveState -- "           \
     "'*.service' $(systemctl list-unit-files --no-legend '*postgres*.service' 'pg*.service' | sed '/@[.]/d; s/ .*//')"
 
-FILE *units_open(void)
+char *units_show(struct buf *ret)
 {
     const char *const argv[] = { "/bin/sh", "-c", SHOW, NULL };
 
-    return system_has_systemd() ? system_read(argv) : NULL;
+    return system_has_systemd() ? system_read(argv, ret) : NULL;
 }
 
 /* Copies the word that follows `key`. systemctl puts a variable with blanks in quotes. "${PGDATA}" is no value. */
@@ -61,9 +61,8 @@ static void units_take_command(const char *command, const char *environment, str
     unit->port = (int)strtol(port, NULL, 10);
 }
 
-bool units_next(FILE *shown, struct server_unit *ret)
+bool units_next(char **shown, struct server_unit *ret)
 {
-    char line[LINE_SIZE];
     char command[LINE_SIZE] = "";
     char environment[LINE_SIZE] = "";
     char pid[16] = "";
@@ -81,8 +80,7 @@ bool units_next(FILE *shown, struct server_unit *ret)
     };
 
     *ret = (struct server_unit){ 0 };
-    while (shown && fgets(line, sizeof line, shown) && (line[0] != '\n' || !ret->name[0])) {
-        line[strcspn(line, "\n")] = '\0';
+    for (const char *line; (line = strsep(shown, "\n")) && (line[0] || !ret->name[0]);) {
         for (size_t i = 0; i < ARRAY_LEN(fields); i++)
             if (strncmp(line, fields[i].key, strlen(fields[i].key)) == 0)
                 (void)text_copy(fields[i].value, fields[i].size, line + strlen(fields[i].key));
@@ -102,13 +100,14 @@ bool units_find(const char *data_directory, struct server_unit *ret)
     struct server_unit unit;
     char around[PACKAGE_UNIT_SIZE] = "";
     int best = 0;
-    FILE *shown = units_open();
+    AUTO(buf) output = { 0 };
+    char *shown = units_show(&output);
     bool runs = shown && system_server_runs(data_directory, &postmaster);
 
     *ret = (struct server_unit){ 0 };
     if (runs && !package_find_unit(data_directory, around)) /* a unit that runs a script has no main process */
         around[0] = '\0';
-    while (units_next(shown, &unit)) {
+    while (units_next(&shown, &unit)) {
         bool has_server = runs && (unit.main_pid == postmaster.pid || strcmp(unit.name, around) == 0);
         bool names = unit.data_directory[0] &&
                      strcmp(system_real_path(unit.data_directory).text, system_real_path(data_directory).text) == 0;
@@ -118,8 +117,6 @@ bool units_find(const char *data_directory, struct server_unit *ret)
             *ret = unit;
         }
     }
-    if (shown)
-        (void)fclose(shown);
     return best > 0;
 }
 
@@ -154,8 +151,8 @@ void units_give_back(const char *data_directory)
             continue;
         }
         say(SAY_NOTICE, "enabled %s again, which starts PostgreSQL at a boot", unit.text);
-        (void)unlink(notes.gl_pathv[i]);
-        (void)rmdir(folder.text);
+        (void)file_drop(notes.gl_pathv[i], NULL);
+        (void)file_drop_directory(folder.text, NULL);
     }
     globfree(&notes);
     /* That of a host which has joined, or of a newer major version, may never have been enabled. */

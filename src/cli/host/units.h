@@ -2,6 +2,7 @@
 #ifndef RAFTMGR_CLI_UNITS_H
 #define RAFTMGR_CLI_UNITS_H
 
+#include "base/buf.h"
 #include "base/err.h"
 #include "pg/files/package.h"
 
@@ -17,10 +18,10 @@ struct server_unit {
     bool enabled, active;
 };
 
-/* The output of "systemctl show" for the services of this host, which the caller closes. NULL: there is no systemd. */
-FILE *units_open(void);
+/* The output of "systemctl show" for the services of this host, as system_read(). NULL: there is no systemd. */
+char *units_show(struct buf *ret);
 /* Reads the next service of that output. False: there is none. */
-bool units_next(FILE *shown, struct server_unit *ret);
+bool units_next(char **shown, struct server_unit *ret);
 
 /* The unit that runs the server of this directory, or would start it. */
 bool units_find(const char *data_directory, struct server_unit *ret);

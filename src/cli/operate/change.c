@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/moment.h"
 #include "base/path.h"
 #include "base/shell.h"
@@ -59,7 +60,6 @@ static int change_check_options(const struct cli *cli, struct err *err)
 static int change_look(struct cli *cli, enum change_kind kind, struct err *err)
 {
     AUTO(status) status = { 0 };
-    char own[PATH_SIZE] = "";
     char words[2][NAME_SIZE];
 
     int failed = status_ask(cli, &status, cli->hint, err);
@@ -79,8 +79,7 @@ static int change_look(struct cli *cli, enum change_kind kind, struct err *err)
     failed = geteuid() == 0 ? system_become_owner(cli->settings.state_directory, err) : 0;
     if (failed)
         return failed;
-    (void)!readlink("/proc/self/exe", own, sizeof own - 1);
-    struct path program = path_of("%s/raftmgr-worker", path_parent(own).text);
+    struct path program = path_of("%s/raftmgr-worker", path_parent(file_read_link("/proc/self/exe").text).text);
     (void)text_print(words[0], sizeof words[0], "change=%" PRId64, change->number);
     (void)text_print(words[1], sizeof words[1], "kind=%d", (int)kind);
     if (cli->options.argument_count > 0)

@@ -11,15 +11,14 @@
 #include "cli/control.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/shell.h"
+#include "cli/await.h"
 #include "cli/host/debian.h"
 #include "cli/host/neighbours.h"
 #include "cli/host/system.h"
@@ -41,18 +40,14 @@
 #define STOPS "to stop raftmgrd, run: sudo systemctl disable --now raftmgrd"
 
 /* Takes the lock of raftmgrd until this process ends. False: raftmgrd runs. */
-static bool detach_lock(const struct settings *settings)
+static bool detach_lock(struct cli *cli)
 {
-    char path[PATH_SIZE + 16];
-
-    (void)snprintf(path, sizeof path, "%s/lock", settings->state_directory);
-    int fd = open(path, O_RDWR | O_CLOEXEC);
-    return fd < 0 ? errno == ENOENT : flock(fd, LOCK_EX | LOCK_NB) == 0;
+    return await_lock(cli, 0, NULL) == 0;
 }
 
-static void detach_note_path(const struct settings *settings, char *path, size_t size)
+static struct path detach_note_path(const struct settings *settings)
 {
-    (void)snprintf(path, size, "%s/detach", settings->runtime_directory);
+    return path_of("%s/detach", settings->runtime_directory);
 }
 
 /* After a pause, a failover elects no node while the primary's daemon is gone. That primary may have been detached. */
@@ -110,21 +105,20 @@ static int detach_prepare(struct cli *cli, struct err *err)
 {
     AUTO(status) status = { 0 };
     AUTO(status) again = { 0 };
-    char path[PATH_SIZE + 16];
     bool standby;
 
-    detach_note_path(&cli->settings, path, sizeof path);
+    const struct path path = detach_note_path(&cli->settings);
     int failed = detach_check_cluster(cli, &status, err);
     if (!failed && cli->settings.node_kind != NODE_WITNESS)
         failed = detached_server_look(&cli->settings, &standby, err); /* it is needed after the end of raftmgrd */
     if (!failed && !cli->options.dry_run) {
         if (status.primary.node_id == cli->settings.node_id)
             detach_tell_members(cli);
-        failed = detach_write_note(&cli->settings, &status, path, err);
+        failed = detach_write_note(&cli->settings, &status, path.text, err);
         if (!failed)
             failed = detach_check_cluster(cli, &again, err);
         if (failed)
-            (void)unlink(path);
+            (void)file_drop(path.text, NULL);
     }
     if (failed)
         return failed;
@@ -171,12 +165,12 @@ static void detach_print_witnesses(const struct settings *settings)
 static void detach_print_inheritance(const struct settings *settings)
 {
     static const char *const names[] = { SHARED_FILE, CLUSTER_FILE };
-    char path[FILE_PATH_SIZE];
 
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        (void)snprintf(path, sizeof path, "%s/%s", settings->data_directory, names[i]);
-        if (file_exists(path))
-            say(SAY_HINT, "a new cluster takes over '%s'. After pg_upgrade, copy it into the new data directory", path);
+        const struct path path = path_of("%s/%s", settings->data_directory, names[i]);
+        if (file_exists(path.text))
+            say(SAY_HINT, "a new cluster takes over '%s'. After pg_upgrade, copy it into the new data directory",
+                path.text);
     }
 }
 
@@ -236,14 +230,13 @@ static int detach_finish(struct cli *cli, const struct system_user *acted, struc
 {
     const struct settings *settings = &cli->settings;
     bool witness = settings->node_kind == NODE_WITNESS;
-    char path[PATH_SIZE + 16];
 
-    detach_note_path(settings, path, sizeof path);
-    if (!file_exists(path)) {
+    const struct path path = detach_note_path(settings);
+    if (!file_exists(path.text)) {
         (void)snprintf(cli->hint, sizeof cli->hint, "start raftmgrd, and run \"rmctl pause\" and \"rmctl detach\"");
         return err_set(err, ERR_REFUSED, "raftmgrd was stopped before 'rmctl detach' had checked the pause");
     }
-    int failed = witness ? 0 : detach_server(settings, path, cli->options.dry_run, err);
+    int failed = witness ? 0 : detach_server(settings, path.text, cli->options.dry_run, err);
     if (failed || cli->options.dry_run)
         return failed;
     if (acted)
@@ -253,7 +246,7 @@ static int detach_finish(struct cli *cli, const struct system_user *acted, struc
     if (!failed)
         failed = detach_forget_cluster(settings->state_directory, err);
     if (!failed)
-        failed = file_remove(path, err);
+        failed = file_remove(path.text, err);
     if (failed)
         return failed;
     detach_set_config_aside(cli->config_path);
@@ -272,7 +265,7 @@ static int detach_node(struct cli *cli, struct err *err)
     int failed = root ? system_find_owner(cli->settings.state_directory, &owner, err) : 0;
     if (!failed && root)
         failed = system_act_as(&owner, err);
-    if (failed || detach_lock(&cli->settings))
+    if (failed || detach_lock(cli))
         return failed ? failed : detach_finish(cli, root ? &owner : NULL, err);
     failed = detach_prepare(cli, err);
     if (failed || cli->options.dry_run)
@@ -282,7 +275,7 @@ static int detach_node(struct cli *cli, struct err *err)
         (void)system_control("disable", system_service(cli->config_path).text, NULL);
         (void)system_control("stop", system_service(cli->config_path).text, NULL);
         failed = system_act_as(&owner, err);
-        if (failed || detach_lock(&cli->settings))
+        if (failed || detach_lock(cli))
             return failed ? failed : detach_finish(cli, root ? &owner : NULL, err);
         (void)text_copy(cli->hint, sizeof cli->hint, "stop it, then run \"rmctl detach\" again");
         return err_set(err, ERR_COMMAND, "this node is not detached: raftmgrd still runs after \"systemctl stop\"");
@@ -353,7 +346,7 @@ static int detach_copy(struct cli *cli, const char *directory, struct err *err)
         failed = clone_directory(directory, &found, err);
     if (failed)
         return failed;
-    if (file_is_same(cli->settings.data_directory, directory) && !detach_lock(&cli->settings))
+    if (file_is_same(cli->settings.data_directory, directory) && !detach_lock(cli))
         return err_set(err, ERR_REFUSED, "raftmgrd runs on this host, and '%s' is the data directory of its node",
                        directory);
     if (found == CLONE_DIRECTORY_RUNNING)

@@ -6,14 +6,13 @@
  */
 #include "cli/setup/detach_host.h"
 
-#include <dirent.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/tree.h"
 #include "cli/await.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
@@ -24,7 +23,6 @@
 
 int detach_check_standbys(const struct status *status, int32_t node_id, char *hint, struct err *err)
 {
-
     if (!status_member_by_id(status, node_id)->is_primary)
         return 0;
     EACH (member, status->members) {
@@ -40,75 +38,52 @@ int detach_check_standbys(const struct status *status, int32_t node_id, char *hi
 
 int detach_find_postmaster(const char *data_directory, pid_t *ret, struct err *err)
 {
-    char path[PATH_SIZE + 16];
     AUTO(buf) text = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/postmaster.pid", data_directory);
-    int failed = file_read_text(path, PATH_SIZE, &text, err);
+    const struct path path = path_of("%s/postmaster.pid", data_directory);
+    int failed = file_read_text(path.text, PATH_SIZE, &text, err);
     if (failed)
         return failed;
     *ret = (pid_t)strtol((const char *)text.bytes, NULL, 10);
-    return *ret > 1 ? 0 : err_set(err, ERR_CORRUPT, "'%s' does not name a process", path);
+    return *ret > 1 ? 0 : err_set(err, ERR_CORRUPT, "'%s' does not name a process", path.text);
 }
 
 bool detach_is_started_by_daemon(pid_t postmaster)
 {
-    char path[32];
     AUTO(buf) text = { 0 };
 
-    (void)snprintf(path, sizeof path, "/proc/%d/cgroup", (int)postmaster);
-    return file_read_text(path, CGROUP_BYTES_MAX, &text, NULL) == 0 &&
+    return file_read_text(path_of("/proc/%d/cgroup", (int)postmaster).text, CGROUP_BYTES_MAX, &text, NULL) == 0 &&
            (strstr((const char *)text.bytes, "/raftmgrd.service") || strstr((const char *)text.bytes, "/raftmgrd@"));
 }
 
-static int detach_move(const char *from, const char *to, const char *name, struct err *err)
-{
-    char old[PATH_SIZE + NAME_MAX + 2];
-    char new[PATH_SIZE + NAME_MAX + 64];
-
-    (void)snprintf(old, sizeof old, "%s/%s", from, name);
-    (void)snprintf(new, sizeof new, "%s/%s", to, name);
-    return rename(old, new) == 0 || errno == ENOENT ? 0 : err_set_errno(err, errno, "could not move '%s'", old);
-}
-
 /* raftmgr.conf may still have the paths from before an upgrade, and the old data may still be there. */
-static bool detach_is_of_host(const char *name)
+static bool detach_is_of_cluster(const void *ctx, const char *name)
 {
-    return strcmp(name, "lock") == 0 || strcmp(name, "generation") == 0 || strcmp(name, "change") == 0 ||
-           strncmp(name, ASIDE, strlen(ASIDE)) == 0;
+    (void)ctx;
+    return name[0] != '.' && strcmp(name, "lock") != 0 && strcmp(name, "generation") != 0 &&
+           strcmp(name, "change") != 0 && strncmp(name, ASIDE, strlen(ASIDE)) != 0;
 }
 
 int detach_forget_cluster(const char *state_directory, struct err *err)
 {
-    char aside[PATH_SIZE + 32];
+    const struct path aside = path_of("%s/" ASIDE "%lld", state_directory, (long long)time(NULL));
 
-    (void)snprintf(aside, sizeof aside, "%s/" ASIDE "%lld", state_directory, (long long)time(NULL));
-    int failed = file_make_directory(aside, 0700, err);
+    int failed = file_make_directory(aside.text, 0700, err);
     if (!failed)
-        failed = detach_move(state_directory, aside, "member", err);
+        failed = file_rename(path_of("%s/member", state_directory).text, path_of("%s/member", aside.text).text,
+                             FILE_SYNC | FILE_IF_THERE, err);
     if (!failed)
-        failed = file_sync_dir(state_directory, err);
-    DIR *files = failed ? NULL : opendir(state_directory);
-    if (!files)
-        return failed ? failed : err_set_errno(err, errno, "could not open '%s'", state_directory);
-    for (const struct dirent *file = readdir(files); file && !failed; file = readdir(files))
-        if (file->d_name[0] != '.' && !detach_is_of_host(file->d_name))
-            failed = detach_move(state_directory, aside, file->d_name, err);
-    (void)closedir(files);
+        failed = tree_move(state_directory, aside.text, 0, detach_is_of_cluster, NULL, err);
     if (!failed)
-        failed = file_sync_dir(state_directory, err);
-    if (!failed)
-        say(SAY_NOTICE, "this node has left its cluster: the old state is in '%s'", aside);
+        say(SAY_NOTICE, "this node has left its cluster: the old state is in '%s'", aside.text);
     return failed;
 }
 
 void detach_set_config_aside(const char *config_path)
 {
-    char aside[PATH_SIZE + 16];
-
-    (void)snprintf(aside, sizeof aside, "%s.detached", config_path);
-    if (rename(config_path, aside) == 0)
-        say(SAY_NOTICE, "'%s' is renamed to '%s'", config_path, aside);
+    const struct path aside = path_of("%s.detached", config_path);
+    if (file_rename(config_path, aside.text, 0, NULL) == 0)
+        say(SAY_NOTICE, "'%s' is renamed to '%s'", config_path, aside.text);
     else
         say(SAY_HINT, "remove '%s' before this node moves to raftmgr again", config_path);
 }

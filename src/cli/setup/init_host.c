@@ -19,15 +19,13 @@
 /* The directory above may be another user's, so no link is followed. anew: also if the directory exists. */
 static int init_host_make(const char *path, mode_t mode, const struct system_user *owner, bool anew, struct err *err)
 {
-    if (mkdir(path, mode) < 0 && (errno != EEXIST || !anew))
-        return errno == EEXIST ? 0 : err_set_errno(err, errno, "could not make '%s'", path);
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    int failed = fd < 0 || fchown(fd, owner->uid, owner->gid) < 0 || fchmod(fd, mode) < 0
-                     ? err_set_errno(err, errno, "could not give '%s' to user %s", path, owner->name)
-                     : 0;
-    if (fd >= 0)
-        (void)close(fd);
-    return failed ? failed : file_sync_parent(path, err);
+    int failed = file_make_directory(path, mode | (anew ? 0 : FILE_NEW), err);
+    if (failed)
+        return errno == EEXIST ? 0 : failed;
+    AUTO_FD fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 || fchown(fd, owner->uid, owner->gid) < 0 || fchmod(fd, mode) < 0)
+        return err_set_errno(err, errno, "could not give '%s' to user %s", path, owner->name);
+    return file_sync_parent(path, err);
 }
 
 static int init_host_give(const char *path, mode_t mode, const struct system_user *owner, struct err *err)

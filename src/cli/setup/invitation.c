@@ -42,7 +42,7 @@ bool invitation_leaves_secret(const char *path, bool dry_run)
 
     secret_wipe(text, sizeof text);
     if (invited && !dry_run)
-        (void)unlink(path); /* if it stays, the next write says why */
+        (void)file_drop(path, NULL); /* if it stays, the next write says why */
     return !invited && file_exists(path);
 }
 

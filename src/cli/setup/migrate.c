@@ -13,7 +13,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "cli/choice.h"
@@ -120,15 +119,11 @@ static void migrate_give_rights(struct migration *migration)
 /* repmgr's extension names the process, which may have ended since. A zombie has no program any more. */
 static bool is_repmgrd(int32_t pid)
 {
-    char path[32];
-    char program[PATH_SIZE];
+    const struct path program = file_read_link(path_of("/proc/%d/exe", (int)pid).text);
 
-    (void)snprintf(path, sizeof path, "/proc/%d/exe", (int)pid);
-    ssize_t length = pid > 0 ? readlink(path, program, sizeof program - 1) : -1;
-    if (length < 0)
-        return pid > 0 && errno == EACCES; /* it runs as another user */
-    program[length] = '\0';
-    return strstr(program, "/repmgrd") != NULL;
+    if (!program.text[0])
+        return errno == EACCES; /* it runs as another user */
+    return strstr(program.text, "/repmgrd") != NULL;
 }
 
 static int migrate_end_repmgrd(int32_t pid, struct err *err)

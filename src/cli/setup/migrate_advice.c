@@ -19,12 +19,11 @@ const char *migrate_role_name(enum repmgr_role role)
 
 void migrate_print_plan(const struct migration *migration, const struct settings *settings)
 {
-    char path[PATH_SIZE + 16];
     enum repmgr_role role = migration->self.role;
 
-    (void)snprintf(path, sizeof path, "%s/start.conf", settings->config_directory);
-    if (role != REPMGR_ROLE_WITNESS && settings->config_directory[0] && file_exists(path))
-        say(SAY_INFO, "would write \"manual\" into '%s', because only raftmgrd may start PostgreSQL then", path);
+    const struct path path = path_of("%s/start.conf", settings->config_directory);
+    if (role != REPMGR_ROLE_WITNESS && settings->config_directory[0] && file_exists(path.text))
+        say(SAY_INFO, "would write \"manual\" into '%s', because only raftmgrd may start PostgreSQL then", path.text);
     if (role == REPMGR_ROLE_PRIMARY)
         say(SAY_INFO, "would pause repmgrd on all nodes: no standby is promoted until a second node has moved");
     say(SAY_INFO, "would stop repmgrd on this host, and register this node as a %s of raftmgr",

@@ -56,13 +56,12 @@ static void register_name_start(struct cli *cli)
 /* The daemon may refuse to start, because its state is damaged. This file lets it set that state aside. */
 static void register_leave_wish(const char *directory)
 {
-    char path[PATH_SIZE + sizeof JOIN_ANEW_FILE];
     struct system_user owner;
     bool root = geteuid() == 0;
 
-    (void)snprintf(path, sizeof path, "%s/" JOIN_ANEW_FILE, directory);
+    const struct path path = path_of("%s/" JOIN_ANEW_FILE, directory);
     if (!root || (system_find_owner(directory, &owner, NULL) == 0 && system_act_as(&owner, NULL) == 0))
-        (void)(file_exists(path) || file_replace(path, "", 0, 0600, NULL));
+        (void)(file_exists(path.text) || file_replace(path.text, "", 0, 0600, NULL));
     if (root)
         system_act_as_root();
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "base/path.h"
 #include "base/text.h"
 #include "cli/control.h"
 
@@ -305,18 +306,17 @@ static void check_replication(const struct node_view *view, struct check *check)
 
 static void check_owner(const struct node_view *view, struct check *check)
 {
-    char path[PATH_SIZE + 32];
     struct stat directory;
     struct stat file;
 
-    (void)snprintf(path, sizeof path, "%s/postgresql.auto.conf", view->settings->data_directory);
+    const struct path path = path_of("%s/postgresql.auto.conf", view->settings->data_directory);
     if (view->self->is_witness)
         check_say(check, CHECK_OK, "N/A - node is witness");
-    else if (stat(view->settings->data_directory, &directory) < 0 || stat(path, &file) < 0)
-        check_say(check, CHECK_UNKNOWN, "could not look at '%s': %s", path, strerror(errno));
+    else if (stat(view->settings->data_directory, &directory) < 0 || stat(path.text, &file) < 0)
+        check_say(check, CHECK_UNKNOWN, "could not look at '%s': %s", path.text, strerror(errno));
     else
         check_say(check, file.st_uid == directory.st_uid ? CHECK_OK : CHECK_CRITICAL,
-                  "the data directory and '%s' %s the same owner", path,
+                  "the data directory and '%s' %s the same owner", path.text,
                   file.st_uid == directory.st_uid ? "have" : "do not have");
     (void)text_print(check->options, sizeof check->options, "--replication-config-owner=%s",
                      check_status_name(check->status));

@@ -12,10 +12,9 @@
 #define LIMIT_MAX_S (7 * 24 * 3600)
 #define VARIABLE_SIZE (PATH_SIZE + 64)
 
-static void job_runner_errors_path(const struct job_runner *runner, char path[VARIABLE_SIZE])
+static struct path job_runner_errors_path(const struct job_runner *runner)
 {
-    (void)text_print(path, VARIABLE_SIZE, "%s/job-errors-%d", runner->settings->runtime_directory,
-                     runner->settings->node_id);
+    return path_of("%s/job-errors-%d", runner->settings->runtime_directory, runner->settings->node_id);
 }
 
 /* rmctl's first error is the cause; later ones follow from it. */
@@ -23,11 +22,10 @@ static void job_runner_ended(void *context, const char *problem)
 {
     struct job_runner *runner = context;
     AUTO(buf) errors = { 0 };
-    char path[VARIABLE_SIZE];
     char text[TEXT_SIZE];
 
-    job_runner_errors_path(runner, path);
-    const char *error = file_read_text(path, ERRORS_BYTES_MAX, &errors, NULL) >= 0 && errors.bytes
+    const struct path path = job_runner_errors_path(runner);
+    const char *error = file_read_text(path.text, ERRORS_BYTES_MAX, &errors, NULL) >= 0 && errors.bytes
                             ? strstr((const char *)errors.bytes, "ERROR: ")
                             : NULL;
     if (error)
@@ -36,7 +34,7 @@ static void job_runner_ended(void *context, const char *problem)
     else
         (void)text_print(text, sizeof text, "rmctl %s", problem ? problem : "");
     runner->end = jobs_make_end(runner->started, problem ? text : NULL);
-    (void)file_remove(path, NULL);
+    (void)file_remove(path.text, NULL);
     crank_wake(runner->crank);
 }
 
@@ -45,16 +43,15 @@ static void job_runner_start(struct job_runner *runner, const struct cluster *cl
     const struct member *member = cluster_member(cluster, job->node_id);
     char program[PATH_SIZE] = "";
     size_t size = sizeof program;
-    char errors[VARIABLE_SIZE];
     char texts[4][VARIABLE_SIZE];
     const char *variables[] = { texts[0], texts[1], texts[2], texts[3] };
     char command[TEXT_SIZE];
 
     (void)uv_exepath(program, &size); /* if it fails, so does the command */
-    job_runner_errors_path(runner, errors);
+    const struct path errors = job_runner_errors_path(runner);
     (void)text_print(texts[0], VARIABLE_SIZE, "RAFTMGRD=%s", program);
     (void)text_print(texts[1], VARIABLE_SIZE, "CONFIG=%s", runner->config_path);
-    (void)text_print(texts[2], VARIABLE_SIZE, "ERRORS=%s", errors);
+    (void)text_print(texts[2], VARIABLE_SIZE, "ERRORS=%s", errors.text);
     (void)text_print(texts[3], VARIABLE_SIZE, "TARGET=%s", member ? member->name : job->location);
     const char *target = member                         ? "-- \"$TARGET\""
                          : job->location[0]             ? "--to-location=\"$TARGET\""

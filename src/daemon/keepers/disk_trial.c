@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/linux.h"
 #include "base/text.h"
 
@@ -39,7 +40,6 @@ struct disk_results {
 static int disk_trial_write(const char *directory, uint64_t room_bytes)
 {
     static const char zeros[TRIAL_BYTES];
-    char path[PATH_MAX + sizeof TRIAL_NAME];
     struct statvfs room;
     int error = 0;
 
@@ -49,10 +49,10 @@ static int disk_trial_write(const char *directory, uint64_t room_bytes)
         return ENOSPC;
     int fd = open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR)) {
-        (void)snprintf(path, sizeof path, "%s/" TRIAL_NAME, directory);
-        fd = open(path, O_CREAT | O_WRONLY | O_NOFOLLOW | O_CLOEXEC, 0600);
+        const struct path path = path_of("%s/" TRIAL_NAME, directory);
+        fd = open(path.text, O_CREAT | O_WRONLY | O_NOFOLLOW | O_CLOEXEC, 0600);
         if (fd >= 0)
-            (void)unlink(path);
+            (void)file_drop(path.text, NULL);
     }
     if (fd < 0)
         return errno == ENOSPC ? NO_FILES : errno;
@@ -65,7 +65,6 @@ static int disk_trial_write(const char *directory, uint64_t room_bytes)
 static void disk_trial_try(struct disk_results *results, enum hindrance kind, const char *directory, const char *below)
 {
     char *path = results->places[kind].path;
-    char pattern[PATH_MAX + 8];
     glob_t versions = { 0 };
     struct stat found;
 
@@ -76,10 +75,9 @@ static void disk_trial_try(struct disk_results *results, enum hindrance kind, co
     results->device = 0;
     if (stat(path, &found) == 0)
         results->device = found.st_dev;
-    (void)snprintf(pattern, sizeof pattern, "%s/PG_*", path);
     if (kind != HINDRANCE_TABLESPACE)
         results->places[kind].error = disk_trial_write(path, results->room_bytes);
-    else if (glob(pattern, GLOB_NOESCAPE, NULL, &versions) == 0)
+    else if (glob(path_of("%s/PG_*", path).text, GLOB_NOESCAPE, NULL, &versions) == 0)
         results->places[kind].error = disk_trial_write(versions.gl_pathv[versions.gl_pathc - 1], results->room_bytes);
     else
         results->places[kind].error = ENOENT;
@@ -90,7 +88,6 @@ static void disk_trial_try(struct disk_results *results, enum hindrance kind, co
 
 static void disk_trial_run(struct disk_results *results, const struct settings *settings, bool with_data)
 {
-    char path[PATH_MAX];
     glob_t links = { 0 };
 
     (void)close_range(0, UINT_MAX, 0); /* locks and sockets must end with the daemon */
@@ -105,8 +102,7 @@ static void disk_trial_run(struct disk_results *results, const struct settings *
     disk_trial_try(results, HINDRANCE_DISK, settings->data_directory, "");
     disk_trial_try(results, HINDRANCE_DISK, settings->data_directory, "/base");
     disk_trial_try(results, HINDRANCE_DISK, settings->data_directory, "/pg_wal");
-    (void)snprintf(path, sizeof path, "%s/pg_tblspc/[0-9]*", settings->data_directory);
-    (void)glob(path, GLOB_NOESCAPE, NULL, &links);
+    (void)glob(path_of("%s/pg_tblspc/[0-9]*", settings->data_directory).text, GLOB_NOESCAPE, NULL, &links);
     for (size_t i = 0; i < links.gl_pathc; i++)
         disk_trial_try(results, HINDRANCE_TABLESPACE, links.gl_pathv[i], "");
     globfree(&links);

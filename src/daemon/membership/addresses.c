@@ -2,6 +2,7 @@
  * epoch address number". The number may be missing. */
 #include "daemon/membership/addresses.h"
 
+#include "base/path.h"
 #include "base/state_file.h"
 #include "core/settings.h"
 #include "daemon/common/event_log.h"
@@ -10,9 +11,9 @@
 
 #define FILE_BYTES_MAX (ADDRESSES_MAX * (2 * ADDRESS_SIZE + 56))
 
-static bool addresses_path(const struct addresses *addresses, char path[PATH_SIZE + 16])
+static struct path addresses_path(const struct addresses *addresses)
 {
-    return snprintf(path, PATH_SIZE + 16, "%s/addresses", addresses->directory) < PATH_SIZE + 16;
+    return path_of("%s/addresses", addresses->directory);
 }
 
 static bool addresses_read_line(char *line, struct known_address *ret_known)
@@ -31,10 +32,9 @@ static bool addresses_read_line(char *line, struct known_address *ret_known)
 
 void addresses_open(struct addresses *addresses)
 {
-    char path[PATH_SIZE + 16];
     AUTO(buf) text = { 0 };
 
-    if (!addresses_path(addresses, path) || state_file_read(path, &text, NULL) < 0)
+    if (state_file_read(addresses_path(addresses).text, &text, NULL) < 0)
         return;
     char *rest = (char *)text.bytes;
     for (char *line = strsep(&rest, "\n"); line && addresses->count < ADDRESSES_MAX; line = strsep(&rest, "\n"))
@@ -43,7 +43,6 @@ void addresses_open(struct addresses *addresses)
 
 static void addresses_save(const struct addresses *addresses)
 {
-    char path[PATH_SIZE + 16];
     char text[FILE_BYTES_MAX] = "";
     char quoted[ERR_TEXT_MAX * 2];
     size_t used = 0;
@@ -55,7 +54,7 @@ static void addresses_save(const struct addresses *addresses)
                                  known->raft_id, known->start_no, known->epoch, known->address,
                                  known->number[0] ? " " : "", known->number);
     }
-    if (addresses_path(addresses, path) && state_file_write(path, text, NULL, &err) < 0)
+    if (state_file_write(addresses_path(addresses).text, text, NULL, &err) < 0)
         event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(quoted, sizeof quoted, err.text));
 }
 

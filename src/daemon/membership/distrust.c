@@ -2,6 +2,7 @@
 #include "daemon/membership/distrust.h"
 
 #include "base/clock.h"
+#include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
 #include "core/log/blank.h"
@@ -10,7 +11,6 @@
 #include "net/sign.h"
 
 #define PROPOSE_AGAIN_US 300000
-#define MARK_PATH_SIZE (PATH_SIZE + 8)
 
 _Static_assert(RAFT_ID_ENDINGS % CONSENSUS_TERM_OWNERS == 0 && CONSENSUS_TERM_OWNERS % RAFT_ID_ENDINGS == 0,
                "each member needs terms of its own");
@@ -80,20 +80,18 @@ void distrust_turn(struct keys *keys, int64_t now_us)
         keys->propose_at_us = now_us + PROPOSE_AGAIN_US;
 }
 
-static const char *distrust_mark_path(const struct identity *identity, char path[MARK_PATH_SIZE])
+static struct path distrust_mark_path(const struct identity *identity)
 {
-    (void)text_print(path, MARK_PATH_SIZE, "%s/trail", identity->settings->state_directory);
-    return path;
+    return path_of("%s/trail", identity->settings->state_directory);
 }
 
 struct trail_mark distrust_read_mark(const struct identity *identity)
 {
     struct trail_mark mark = { 0 };
-    char path[MARK_PATH_SIZE];
     uint64_t epoch = 0;
     AUTO(buf) text = { 0 };
 
-    int failed = state_file_read(distrust_mark_path(identity, path), &text, NULL);
+    int failed = state_file_read(distrust_mark_path(identity).text, &text, NULL);
     if (failed == -ERR_NOT_FOUND)
         return mark;
     if (failed || !state_file_number(&text, "cluster", &mark.cluster_id) ||
@@ -106,14 +104,13 @@ struct trail_mark distrust_read_mark(const struct identity *identity)
 
 bool distrust_write_mark(const struct identity *identity, const struct trail_mark *mark)
 {
-    char path[MARK_PATH_SIZE];
     char text[2 * ERR_TEXT_MAX];
     struct err err = { 0 };
 
     (void)text_print(text, sizeof text,
                      "cluster %" PRIx64 "\nepoch %" PRIx32 "\ncount %" PRIx64 "\nstamp %" PRIx64 "\n", mark->cluster_id,
                      mark->epoch, mark->count, mark->stamp);
-    if (state_file_write(distrust_mark_path(identity, path), text, NULL, &err) == 0)
+    if (state_file_write(distrust_mark_path(identity).text, text, NULL, &err) == 0)
         return true;
     event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(text, sizeof text, err.text));
     return false;

@@ -8,61 +8,40 @@
 
 #include "base/file.h"
 #include "base/state_file.h"
+#include "base/tree.h"
 #include "consensus/consensus.h"
 #include "daemon/common/event_log.h"
 #include "daemon/membership/state_aside.h"
 #include "pg/files/data_directory.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #define IDENTITY_BYTES_MAX 4096
 #define SAVE_AGAIN_US 10000000
 
-static int path_in(char *path, size_t size, const char *directory, const char *name, struct err *err)
-{
-    if (snprintf(path, size, "%s/%s", directory, name) >= (int)size)
-        return err_set(err, ERR_CONFIG, "path '%s/%s' is too long", directory, name);
-    return 0;
-}
-
 int identity_make_directory(const char *path, mode_t mode, const char *what, struct err *err)
 {
-    char above[PATH_SIZE + 16];
-
-    if (mkdir(path, mode) < 0) {
-        if (errno == EEXIST)
-            return 0;
-        return err_set_errno(err, errno, "could not create %s '%s' (create it for the user that runs raftmgrd)", what,
-                             path);
-    }
-    (void)text_copy(above, sizeof above, path);
-    char *slash = strrchr(above, '/');
-    if (!slash)
-        return file_sync_dir(".", err);
-    slash[slash == above] = '\0';
-    return file_sync_dir(above, err);
+    if (file_make_directory(path, mode | FILE_NEW | FILE_SYNC, NULL) == 0 || errno == EEXIST)
+        return 0;
+    return err_set_errno(err, errno, "could not create %s '%s' (create it for the user that runs raftmgrd)", what,
+                         path);
 }
 
 static int lock_state(struct identity *identity, struct err *err)
 {
     const char *directory = identity->settings->state_directory;
-    char path[PATH_SIZE + 16];
 
     int failed = identity_make_directory(directory, 0700, "state_directory", err);
-    if (!failed)
-        failed = path_in(path, sizeof path, directory, "lock", err);
     if (failed)
         return failed;
-    identity->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    const struct path path = path_of("%s/lock", directory);
+    identity->lock_fd = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (identity->lock_fd < 0)
-        return err_set_errno(err, errno,
-                             "could not open '%s' (state_directory must belong to the user that runs raftmgrd)", path);
+        return err_set_errno(
+            err, errno, "could not open '%s' (state_directory must belong to the user that runs raftmgrd)", path.text);
     if (flock(identity->lock_fd, LOCK_EX | LOCK_NB) < 0)
         return err_set(err, ERR_REFUSED, "another raftmgrd uses state_directory '%s': stop it first", directory);
     return 0;
@@ -70,42 +49,36 @@ static int lock_state(struct identity *identity, struct err *err)
 
 static int identity_lost(const struct identity *identity, const char *path, const char *how, struct err *err)
 {
-    char raft[PATH_SIZE + 16];
-
-    (void)path_in(raft, sizeof raft, identity->settings->state_directory, "raft", NULL);
-    return consensus_set_lost(err, raft, "'%s' is %s", path, how);
+    return consensus_set_lost(err, path_of("%s/raft", identity->settings->state_directory).text, "'%s' is %s", path,
+                              how);
 }
 
 /* Reads the number of starts, adds one, and writes it durably. If a member's number is missing, this is an error,
  * because the node would use old numbers again. */
 static int count_start(struct identity *identity, struct err *err)
 {
-    char path[PATH_SIZE + 16];
     AUTO(buf) text = { 0 };
     char line[32];
     uint64_t start_no = 0;
 
-    int failed = path_in(path, sizeof path, identity->settings->state_directory, "start", err);
-    if (failed)
-        return failed;
-    failed = state_file_read(path, &text, err);
+    const struct path path = path_of("%s/start", identity->settings->state_directory);
+    int failed = state_file_read(path.text, &text, err);
     if (failed == -ERR_NOT_FOUND && identity->raft_id == 0)
         start_no = 0;
     else if (failed == -ERR_NOT_FOUND)
-        return identity_lost(identity, path, "missing", err);
+        return identity_lost(identity, path.text, "missing", err);
     else if (failed)
         return failed;
     else if (!state_file_number(&text, "start", &start_no))
-        return identity_lost(identity, path, "damaged", err);
+        return identity_lost(identity, path.text, "damaged", err);
     identity->start_no = start_no + 1;
     (void)snprintf(line, sizeof line, "start %" PRIx64 "\n", identity->start_no);
-    failed = state_file_write(path, line, NULL, err);
+    failed = state_file_write(path.text, line, NULL, err);
     return failed ? err_wrap(err, "could not write the number of this start") : 0;
 }
 
 static int read_member(struct identity *identity, struct err *err)
 {
-    char path[PATH_SIZE + 16];
     AUTO(buf) text = { 0 };
     uint64_t epoch = 0;
     uint64_t founder = 0;
@@ -115,24 +88,19 @@ static int read_member(struct identity *identity, struct err *err)
     uint64_t timing[2] = { 0 };
     struct identity read = *identity;
 
-    int failed = path_in(path, sizeof path, identity->settings->state_directory, "member", err);
-    if (failed)
-        return failed;
-    failed = state_file_read(path, &text, err);
-    if (failed == -ERR_NOT_FOUND) {
-        char raft[PATH_SIZE + 16];
-        (void)path_in(raft, sizeof raft, identity->settings->state_directory, "raft", NULL);
-        if (consensus_exists(raft))
-            return identity_lost(identity, path, "missing", err);
-        return 0;
-    }
+    const struct path path = path_of("%s/member", identity->settings->state_directory);
+    int failed = state_file_read(path.text, &text, err);
+    if (failed == -ERR_NOT_FOUND)
+        return consensus_exists(path_of("%s/raft", identity->settings->state_directory).text)
+                   ? identity_lost(identity, path.text, "missing", err)
+                   : 0;
     if (failed)
         return failed;
     if (!state_file_number(&text, "cluster", &read.cluster_id) || !state_file_number(&text, "raft_id", &read.raft_id) ||
         !state_file_number(&text, "epoch", &epoch) || !state_file_number(&text, "system", &read.system_identifier) ||
         !state_file_number(&text, "founder", &founder) || !state_file_number(&text, "begun", &begun) ||
         read.cluster_id == 0 || read.raft_id == 0 || epoch > UINT32_MAX)
-        return identity_lost(identity, path, "damaged", err);
+        return identity_lost(identity, path.text, "damaged", err);
     read.epoch = (uint32_t)epoch;
     read.founder = founder != 0;
     read.begun = begun != 0;
@@ -171,11 +139,9 @@ static int check_versions(const struct settings *settings, struct err *err)
 
     (void)snprintf(rewound, sizeof rewound, "rewound-%d", settings->node_id);
     (void)snprintf(again, sizeof again, "rewind-again-%d", settings->node_id);
-    for (size_t i = 0; i < ARRAY_LEN(files) && !failed; i++) {
-        char path[PATH_SIZE + 32];
-        if (files[i].directory[0] && path_in(path, sizeof path, files[i].directory, files[i].name, NULL) == 0)
-            failed = state_file_check(path, err);
-    }
+    for (size_t i = 0; i < ARRAY_LEN(files) && !failed; i++)
+        if (files[i].directory[0])
+            failed = state_file_check(path_of("%s/%s", files[i].directory, files[i].name).text, err);
     return failed;
 }
 
@@ -196,19 +162,15 @@ int identity_open(struct identity *identity, struct err *err)
 
 int identity_save(struct identity *identity, const struct identity *next, struct err *err)
 {
-    char path[PATH_SIZE + 16];
     char text[IDENTITY_BYTES_MAX];
 
-    int failed = path_in(path, sizeof path, identity->settings->state_directory, "member", err);
-    if (failed)
-        return failed;
     (void)snprintf(text, sizeof text,
                    "cluster %" PRIx64 "\nraft_id %" PRIx64 "\nepoch %" PRIx32 "\nsystem %" PRIx64
                    "\nfounder %x\nbegun %x\nraft_election_timeout_ms %x\nraft_heartbeat_ms %x\nremoved %x\nalone %x\n",
                    next->cluster_id, next->raft_id, next->epoch, next->system_identifier, next->founder ? 1u : 0u,
                    next->begun ? 1u : 0u, next->raft_election_timeout_ms, next->raft_heartbeat_ms,
                    next->removed ? 1u : 0u, next->alone ? 1u : 0u);
-    failed = state_file_write(path, text, NULL, err);
+    int failed = state_file_write(path_of("%s/member", identity->settings->state_directory).text, text, NULL, err);
     if (!failed)
         *identity = *next;
     return failed;
@@ -216,21 +178,9 @@ int identity_save(struct identity *identity, const struct identity *next, struct
 
 int identity_forget_log(const struct identity *identity, struct err *err)
 {
-    char directory[PATH_SIZE + 16];
-    char path[PATH_SIZE + 32 + NAME_MAX];
-    int failed = path_in(directory, sizeof directory, identity->settings->state_directory, "raft", err);
-
     assert(identity->removed);
-    DIR *files = failed ? NULL : opendir(directory);
-    if (!files)
-        return failed || errno == ENOENT ? failed : err_set_errno(err, errno, "could not open '%s'", directory);
-    for (const struct dirent *file = readdir(files); file && !failed; file = readdir(files)) {
-        (void)snprintf(path, sizeof path, "%s/%s", directory, file->d_name);
-        if (file->d_name[0] != '.' && unlink(path) < 0)
-            failed = err_set_errno(err, errno, "could not remove '%s'", path);
-    }
-    (void)closedir(files);
-    return failed ? failed : file_sync_dir(directory, err);
+    return tree_remove(path_of("%s/raft", identity->settings->state_directory).text, TREE_INSIDE | TREE_ALL | FILE_SYNC,
+                       err);
 }
 
 bool identity_try_save(struct identity *identity, const struct identity *next, int64_t now_us)
@@ -267,16 +217,12 @@ void identity_save_agreed(struct identity *identity, const struct policy *policy
 int identity_read_directory(const struct identity *identity, uint64_t *ret_cluster_id,
                             struct directory_id *ret_directory, struct err *err)
 {
-    char path[PATH_SIZE + 16];
     AUTO(buf) text = { 0 };
     uint64_t cluster_id = 0;
     uint64_t node_id = 0;
     struct directory_id directory = { 0 };
 
-    int failed = path_in(path, sizeof path, identity->settings->data_directory, "raftmgr.id", err);
-    if (failed)
-        return failed;
-    failed = state_file_read(path, &text, err);
+    int failed = state_file_read(path_of("%s/raftmgr.id", identity->settings->data_directory).text, &text, err);
     if (failed && failed != -ERR_NOT_FOUND)
         return failed;
     /* The file may have come with a copy of another node's directory. Then it does not describe this one. */
@@ -301,25 +247,19 @@ static bool is_of_other_node(const struct identity *identity, const char *path)
 
 int identity_save_directory(const struct identity *identity, struct directory_id directory, struct err *err)
 {
-    char path[PATH_SIZE + 16];
     char text[IDENTITY_BYTES_MAX];
 
-    int failed = path_in(path, sizeof path, identity->settings->data_directory, "raftmgr.id", err);
-    if (failed)
-        return failed;
+    const struct path path = path_of("%s/raftmgr.id", identity->settings->data_directory);
     if (directory.no == 0) {
-        if (unlink(path) < 0 && errno != ENOENT)
-            return err_set_errno(err, errno, "could not remove '%s'", path);
-        /* data_directory may be a link whose target does not exist during a clone. */
-        return access(identity->settings->data_directory, F_OK) == 0
-                   ? file_sync_dir(identity->settings->data_directory, err)
-                   : 0;
+        const char *data = identity->settings->data_directory; /* a link whose target may be missing during a clone */
+        int failed = file_drop(path.text, err);
+        return failed || !file_is_directory(data) ? failed : file_sync_dir(data, err);
     }
-    if (is_of_other_node(identity, path))
-        (void)unlink(path);
+    if (is_of_other_node(identity, path.text))
+        (void)file_drop(path.text, NULL);
     (void)snprintf(text, sizeof text, "cluster %" PRIx64 "\nnode %" PRIx64 "\ndirectory %" PRIx64 "\n",
                    identity->cluster_id, (uint64_t)identity->settings->node_id, directory.no);
-    failed = state_file_write(path, text, NULL, err);
+    int failed = state_file_write(path.text, text, NULL, err);
     data_directory_adapt_modes(identity->settings->data_directory);
     return failed;
 }

@@ -1,14 +1,12 @@
 /* key_files.c - see key_files.h. */
 #include "daemon/membership/key_files.h"
 
+#include "base/path.h"
 #include "base/state_file.h"
 
-#define FILE_PATH_SIZE (PATH_SIZE + 16)
-
-static const char *key_files_path(const struct settings *settings, const char *name, char ret_path[FILE_PATH_SIZE])
+static struct path key_files_path(const struct settings *settings, const char *name)
 {
-    (void)snprintf(ret_path, FILE_PATH_SIZE, "%.*s/%.8s", PATH_SIZE - 1, settings->state_directory, name);
-    return ret_path;
+    return path_of("%s/%s", settings->state_directory, name);
 }
 
 /* What follows this beginning of a line; NULL: no line begins so. */
@@ -57,11 +55,11 @@ void key_files_take_ring(const char *text, struct keyring *ret_ring)
 
 int key_files_read_own(const struct settings *settings, struct own_key *ret_own, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
+    const struct path path = key_files_path(settings, "key");
     AUTO(buf) text = { 0 };
     uint64_t node_id = 0;
 
-    int failed = state_file_read(key_files_path(settings, "key", path), &text, err);
+    int failed = state_file_read(path.text, &text, err);
     if (failed)
         return failed;
     bool whole = key_unhex(key_files_find(&text, "private "), ret_own->seed.bytes, KEY_BYTES) == KEY_BYTES &&
@@ -71,13 +69,12 @@ int key_files_read_own(const struct settings *settings, struct own_key *ret_own,
     explicit_bzero(text.bytes, text.length);
     if (!whole)
         return err_set(err, ERR_CORRUPT,
-                       "this node's key in '%s' is damaged: run \"rmctl node forget\", and join again", path);
+                       "this node's key in '%s' is damaged: run \"rmctl node forget\", and join again", path.text);
     return 0;
 }
 
 int key_files_write_own(const struct settings *settings, const struct own_key *own, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char seed[KEY_TEXT_SIZE];
     char chain[CHAIN_TEXT_SIZE];
     char text[sizeof seed + sizeof chain + 64];
@@ -85,7 +82,7 @@ int key_files_write_own(const struct settings *settings, const struct own_key *o
     (void)snprintf(text, sizeof text, "private %s\nnode %" PRIx32 "\nchain %s\n",
                    key_hex(own->seed.bytes, KEY_BYTES, seed), (uint32_t)own->node_id,
                    key_files_chain_text(&own->chain, chain));
-    int failed = state_file_write(key_files_path(settings, "key", path), text, NULL, err);
+    int failed = state_file_write(key_files_path(settings, "key").text, text, NULL, err);
     explicit_bzero(seed, sizeof seed);
     explicit_bzero(text, sizeof text);
     return failed ? err_wrap(err, "could not write this node's key") : 0;
@@ -93,19 +90,17 @@ int key_files_write_own(const struct settings *settings, const struct own_key *o
 
 void key_files_read_ring(const struct settings *settings, struct keyring *ret_ring)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) text = { 0 };
-    bool found = state_file_read(key_files_path(settings, "keyring", path), &text, NULL) == 0;
+    bool found = state_file_read(key_files_path(settings, "keyring").text, &text, NULL) == 0;
 
     key_files_take_ring(found ? key_files_find(&text, "keys ") : NULL, ret_ring);
 }
 
 int key_files_write_ring(const struct settings *settings, const struct keyring *ring, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char keys[KEYRING_TEXT_SIZE];
     char text[sizeof keys + 16];
 
     (void)snprintf(text, sizeof text, "keys %s\n", key_files_ring_text(ring, keys));
-    return state_file_write(key_files_path(settings, "keyring", path), text, NULL, err);
+    return state_file_write(key_files_path(settings, "keyring").text, text, NULL, err);
 }

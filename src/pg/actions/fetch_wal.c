@@ -6,22 +6,18 @@
  */
 #include "pg/actions/fetch_wal.h"
 
-#include <errno.h>
-
 #include "base/file.h"
+#include "base/tree.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
-#include "pg/files/file_tree.h"
 #include "pg/files/wal_folder.h"
 
 #define FETCH_BYTES (UINT64_C(64) << 20)
-#define FETCHED_PATH_SIZE (PATH_SIZE + 128)
 
-static const char *fetch_wal_path(const struct action *action, const char *name, char *path)
+static struct path fetch_wal_path(const struct action *action, const char *name)
 {
-    (void)snprintf(path, FETCHED_PATH_SIZE, "%s/pg_wal/raftmgr-fetched/%s", action->config->data_directory, name);
-    return path;
+    return path_of("%s/pg_wal/raftmgr-fetched/%s", action->config->data_directory, name);
 }
 
 static bool fetch_wal_is_missing(const struct action *action, struct lsn at, char *ret_name)
@@ -54,44 +50,40 @@ bool fetch_wal_is_wanted(const struct action *action)
 static int fetch_wal_ended(struct action *action, const struct child_end *end, struct err *err)
 {
     const char *directory = action->config->data_directory;
-    char from[FETCHED_PATH_SIZE];
-    char to[FETCHED_PATH_SIZE];
     char name[WAL_NAME_SIZE];
     int failed = 0;
 
     for (struct lsn at = fetch_wal_find_first(action); at.at != 0 && !failed && fetch_wal_is_missing(action, at, name);
          at.at += action->probe->status.wal.room.segment_bytes) {
-        (void)snprintf(to, sizeof to, "%s/pg_wal/%s", directory, name);
-        if (!file_exists(fetch_wal_path(action, name, from)))
+        const struct path from = fetch_wal_path(action, name);
+        if (!file_exists(from.text))
             break;
-        if (rename(from, to) < 0)
-            failed = err_set_errno(err, errno, "could not move file '%s' to pg_wal", from);
+        failed = file_rename(from.text, path_of("%s/pg_wal/%s", directory, name).text, 0, err);
     }
     action->probe->wal_watch.looked_at_us = 0;
-    (void)file_tree_remove(fetch_wal_path(action, "", from), NULL);
+    (void)tree_remove(fetch_wal_path(action, "").text, 0, NULL);
     return failed || !end->problem[0] ? failed : err_set(err, ERR_COMMAND, "%s", end->problem);
 }
 
 /* pg_receivewal begins with the segment that it finds unfinished. */
 static int fetch_wal_prepare(const struct action *action, struct lsn first, struct err *err)
 {
-    char path[FETCHED_PATH_SIZE];
+    const struct path folder = fetch_wal_path(action, "");
     char name[NAME_SIZE];
 
-    (void)file_tree_remove(fetch_wal_path(action, "", path), NULL);
-    int failed = data_directory_make(action->config->data_directory, path, err);
+    (void)tree_remove(folder.text, 0, NULL);
+    int failed = data_directory_make(action->config->data_directory, folder.text, err);
     wal_file_name_segment(&action->probe->status, first, name);
     (void)text_append(name, sizeof name, ".partial");
-    return failed
-               ? failed
-               : data_directory_write(action->config->data_directory, fetch_wal_path(action, name, path), "", 0, err);
+    return failed ? failed
+                  : data_directory_write(action->config->data_directory, fetch_wal_path(action, name).text, "", 0, err);
 }
 
 static int fetch_wal_run(struct action *action, struct lsn last, struct err *err)
 {
     const struct pg_config *config = action->config;
     char program[PROGRAM_PATH_SIZE];
-    char path[FETCHED_PATH_SIZE];
+    const struct path path = fetch_wal_path(action, "");
     char password[CONNINFO_ENV_SIZE] = "";
     char end[32];
     AUTO(buf) upstream;
@@ -111,7 +103,7 @@ static int fetch_wal_run(struct action *action, struct lsn last, struct err *err
     const char *argv[] = {
         action_program(action, "pg_receivewal", program),
         "--directory",
-        fetch_wal_path(action, "", path),
+        path.text,
         "--dbname",
         (const char *)target.bytes,
         "--endpos",

@@ -81,11 +81,9 @@ static int read_end_begin(struct action *action, const struct child_end *end, st
 int step_read_end(struct action *action, struct err *err)
 {
     char program[PROGRAM_PATH_SIZE];
-    char label[FILE_PATH_SIZE];
     const char *argv[] = { action_program(action, "pg_controldata", program), action->config->data_directory, NULL };
 
-    (void)snprintf(label, sizeof label, "%s/backup_label", action->config->data_directory);
-    if (file_exists(label))
+    if (file_exists(path_of("%s/backup_label", action->config->data_directory).text))
         return err_set(err, ERR_REFUSED, "the data directory is a copy whose server has not started yet");
     int failed = data_directory_check_wal(action->config->data_directory, err);
     if (!failed)

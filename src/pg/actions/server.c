@@ -7,7 +7,6 @@
 #include "pg/actions/server.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -76,20 +75,6 @@ pid_t server_pid(const struct action *action)
 int server_status(const struct action *action)
 {
     return action->server->status;
-}
-
-static void server_reset_oom_score(pid_t pid)
-{
-    char path[64];
-
-    (void)snprintf(path, sizeof path, "/proc/%d/oom_score_adj", (int)pid);
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    if (write(fd, "0", 1) != 1) {
-        /* The server keeps the score of raftmgrd. It can run with that. */
-    }
-    (void)close(fd);
 }
 
 static struct server *server_spawn(struct action *action, char **args, int log, int *ret_failed)
@@ -169,7 +154,7 @@ int server_start(struct action *action, const char *const *extra, struct err *er
         args[used++] = *more.given;
     args[used] = NULL;
     server_log_path(action->probe, log);
-    int fd = data_directory_open(data_directory, log, O_APPEND);
+    int fd = file_open(log, data_directory_file_mode(data_directory) | FILE_APPEND, NULL);
     if (fd < 0)
         return err_set_errno(err, errno, "could not open the server's log file '%s'", log);
     action->probe->log_from = lseek(fd, 0, SEEK_END);
@@ -181,6 +166,7 @@ int server_start(struct action *action, const char *const *extra, struct err *er
     uv_unref((uv_handle_t *)&action->server->process);
     action->probe->child = action->server->process.pid;
     action->probe->launching = true;
-    server_reset_oom_score(action->server->process.pid);
+    /* If this fails, the server keeps the score of raftmgrd. It can run with that. */
+    (void)file_write(path_of("/proc/%d/oom_score_adj", action->server->process.pid).text, "0", 1, 0, NULL);
     return 0;
 }

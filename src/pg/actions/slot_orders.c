@@ -162,7 +162,6 @@ bool slot_orders_have_limit(const struct action *action)
 /* Without the right to see the operator's files, raftmgr sets no value: it might hide the operator's. */
 static int slot_orders_write_limit(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char text[TEXT_SIZE] =
         "# Written by raftmgrd, from the free room for WAL. Set your own value in postgresql.conf.\n";
     AUTO(buf) old = { 0 };
@@ -172,10 +171,10 @@ static int slot_orders_write_limit(struct action *action, const struct conn_answ
     if (answer->rows && PQntuples(answer->rows) == 0)
         (void)snprintf(text + strlen(text), sizeof text - strlen(text), "max_slot_wal_keep_size = '%" PRIu64 "MB'\n",
                        action->what.slot_plan.keep_bytes >> 20);
-    (void)snprintf(path, sizeof path, "%s/" LIMIT_FILE, action->config->data_directory);
-    if (file_read_text(path, sizeof text, &old, NULL) == 0 && strcmp((const char *)old.bytes, text) == 0)
+    const struct path path = path_of("%s/" LIMIT_FILE, action->config->data_directory);
+    if (file_read_text(path.text, sizeof text, &old, NULL) == 0 && strcmp((const char *)old.bytes, text) == 0)
         return 0;
-    if (data_directory_write(action->config->data_directory, path, text, strlen(text),
+    if (data_directory_write(action->config->data_directory, path.text, text, strlen(text),
                              slot_orders_first_failure(action)) == 0)
         (void)probe_signal_postmaster(action->probe, SIGHUP);
     return 0;

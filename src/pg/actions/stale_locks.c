@@ -18,17 +18,14 @@
 int stale_locks_remove_pid_file(struct action *action, struct err *err)
 {
     struct postmaster_file file;
-    char path[FILE_PATH_SIZE];
 
-    (void)snprintf(path, sizeof path, "%s/postmaster.pid", action->config->data_directory);
-    if (!file_exists(path))
+    const struct path path = path_of("%s/postmaster.pid", action->config->data_directory);
+    if (!file_exists(path.text))
         return 0;
     bool in_use = postmaster_read(action->config->data_directory, &file)
                       ? instance_has(&action->probe->instance, file.pid)
                       : instance_count(&action->probe->instance, NULL) != 0;
-    if (!in_use && unlink(path) < 0 && errno != ENOENT)
-        return err_set_errno(err, errno, "could not remove the stale lock file '%s'", path);
-    return 0;
+    return in_use ? 0 : file_drop(path.text, err);
 }
 
 /* The message may be in any language, but the path begins behind a quote or a blank. */
@@ -90,5 +87,6 @@ bool stale_locks_remove_named(const char *data_directory, const char *reason)
     (void)snprintf(lock, sizeof lock, "%s" LOCK_ENDING, address.sun_path);
     /* A rewind or clone has brought the lock file of its source. */
     bool inside = strncmp(lock, data_directory, strlen(data_directory)) == 0 && lock[strlen(data_directory)] == '/';
-    return (inside || stale_locks_is_ours(lock, data_directory)) && stale_locks_is_deaf(&address) && unlink(lock) == 0;
+    return (inside || stale_locks_is_ours(lock, data_directory)) && stale_locks_is_deaf(&address) &&
+           file_exists(lock) && file_drop(lock, NULL) == 0;
 }

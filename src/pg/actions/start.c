@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "pg/actions/await_package.h"
 #include "pg/actions/common_steps.h"
@@ -228,11 +229,9 @@ int start_find_module(struct action *action, struct err *err)
 
 static int64_t start_control_changed_us(const struct action *action)
 {
-    char path[FILE_PATH_SIZE];
     struct stat file;
 
-    (void)snprintf(path, sizeof path, "%s/global/pg_control", action->config->data_directory);
-    if (stat(path, &file) < 0)
+    if (stat(path_of("%s/global/pg_control", action->config->data_directory).text, &file) < 0)
         return 0;
     return file.st_mtim.tv_sec * INT64_C(1000000) + file.st_mtim.tv_nsec / 1000;
 }
@@ -276,13 +275,11 @@ static bool start_read_lock_file(int fd, struct postmaster_file *ret)
 static void start_open_lock_file(struct action *action)
 {
     struct start *start = action->state;
-    char path[FILE_PATH_SIZE];
     struct postmaster_file file;
 
     if (start->has_lock_file)
         return;
-    (void)snprintf(path, sizeof path, "%s/postmaster.pid", action->config->data_directory);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = open(path_of("%s/postmaster.pid", action->config->data_directory).text, O_RDONLY | O_CLOEXEC);
     if (fd >= 0 && start_read_lock_file(fd, &file) && file.pid == server_pid(action)) {
         start->has_lock_file = true;
         start->lock_file = fd;

@@ -1,15 +1,12 @@
 /* postmaster.c - postmaster.pid and the titles of its children. See postmaster.h. */
 #include "pg/connections/postmaster.h"
 
-#include <dirent.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/buf.h"
-#include "base/file.h"
+#include "base/proc.h"
+#include "guard/process.h"
 
 #define LINES 8
 #define TITLE_SIZE 256
@@ -51,31 +48,18 @@ bool postmaster_parse(const char *text, struct postmaster_file *ret)
 
 bool postmaster_read(const char *data_directory, struct postmaster_file *ret)
 {
-    char path[PATH_SIZE + 32];
-    AUTO(buf) text;
+    AUTO(buf) text = { 0 };
 
-    buf_init(&text, LINES * PATH_SIZE);
-    (void)snprintf(path, sizeof path, "%s/postmaster.pid", data_directory);
-    if (file_read(path, &text, NULL) < 0)
-        return false;
-    buf_put_u8(&text, 0);
-    return !text.failed && postmaster_parse((const char *)text.bytes, ret);
+    return file_read_text(path_of("%s/postmaster.pid", data_directory).text, LINES * PATH_SIZE, &text, NULL) == 0 &&
+           postmaster_parse((const char *)text.bytes, ret);
 }
 
-/* The parent of a process from field 4 of /proc/PID/stat; 0 when it is gone. */
-static pid_t postmaster_parent_of(int proc, const char *pid)
+/* 0: it is gone. */
+static pid_t postmaster_parent_of(pid_t pid)
 {
-    char path[64];
-    char text[512];
+    struct process process;
 
-    (void)snprintf(path, sizeof path, "%s/stat", pid);
-    if (file_read_start(proc, path, text, sizeof text) <= 0)
-        return 0;
-    const char *after_name = strrchr(text, ')');
-    int parent = 0;
-    if (!after_name || sscanf(after_name, ") %*c %d", &parent) != 1)
-        return 0;
-    return parent;
+    return process_look(pid, &process) ? process.parent : 0;
 }
 
 typedef bool (*title_fn)(const char *title);
@@ -138,19 +122,16 @@ bool postmaster_title_is_session(const char *title)
     return port || strstr(title, " [local]") != NULL;
 }
 
-static bool postmaster_child_is(int proc, const char *pid, title_fn is)
+static bool postmaster_child_is(pid_t pid, title_fn is)
 {
-    char path[64];
     char title[TITLE_SIZE];
 
-    (void)snprintf(path, sizeof path, "%s/cmdline", pid);
-    if (file_read_start(proc, path, title, sizeof title) <= 0)
+    if (proc_read(pid, "cmdline", title, sizeof title) <= 0)
         return false;
     return is == postmaster_title_is_none ? is(title) : !postmaster_title_is_none(title) && is(title);
 }
 
 struct child_search {
-    int proc;
     title_fn is;
     int signal;
     const pid_t *spared; /* these are passed over */
@@ -159,17 +140,15 @@ struct child_search {
     pid_t last;
 };
 
-static void postmaster_meet_child(struct child_search *search, const char *pid)
+static void postmaster_meet_child(struct child_search *search, pid_t pid)
 {
-    pid_t number = (pid_t)strtol(pid, NULL, 10);
-
     for (size_t i = 0; i < search->spared_count; i++)
-        if (search->spared[i] == number)
+        if (search->spared[i] == pid)
             return;
-    if (search->is && !postmaster_child_is(search->proc, pid, search->is))
+    if (search->is && !postmaster_child_is(pid, search->is))
         return;
     search->count++;
-    search->last = number;
+    search->last = pid;
     if (search->signal)
         (void)kill(search->last, search->signal);
 }
@@ -178,12 +157,12 @@ static void postmaster_meet_child(struct child_search *search, const char *pid)
  * at each process, but it skips a child if another one ends meanwhile. So it has to be the same twice. */
 static bool postmaster_list_children(pid_t parent, struct buf *ret_list)
 {
-    char path[64];
     AUTO(buf) again;
 
     buf_init(&again, CHILDREN_BYTES_MAX);
-    (void)snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)parent, (int)parent);
-    if (file_read(path, ret_list, NULL) < 0 || file_read(path, &again, NULL) < 0 || again.length != ret_list->length ||
+    const struct path path = path_of("/proc/%d/task/%d/children", (int)parent, (int)parent);
+    if (file_read(path.text, ret_list, NULL) < 0 || file_read(path.text, &again, NULL) < 0 ||
+        again.length != ret_list->length ||
         (again.length > 0 && memcmp(again.bytes, ret_list->bytes, again.length) != 0))
         return false;
     buf_put_u8(ret_list, 0);
@@ -193,45 +172,34 @@ static bool postmaster_list_children(pid_t parent, struct buf *ret_list)
 /* False: /proc could not be read. */
 static bool postmaster_search(pid_t parent, struct child_search *search)
 {
-    struct dirent *entry;
     char *rest;
-    DIR *directory = opendir("/proc");
-    AUTO(buf) list;
+    pid_t pid;
+    AUTO(buf) list = { .max = CHILDREN_BYTES_MAX };
 
-    buf_init(&list, CHILDREN_BYTES_MAX);
-    if (!directory)
-        return false;
-    search->proc = dirfd(directory);
     if (postmaster_list_children(parent, &list)) {
-        for (char *pid = strtok_r((char *)list.bytes, " \n", &rest); pid; pid = strtok_r(NULL, " \n", &rest))
-            postmaster_meet_child(search, pid);
-    } else {
-        while ((entry = readdir(directory)) != NULL)
-            if (entry->d_name[0] >= '1' && entry->d_name[0] <= '9' &&
-                postmaster_parent_of(search->proc, entry->d_name) == parent)
-                postmaster_meet_child(search, entry->d_name);
+        for (char *word = strtok_r((char *)list.bytes, " \n", &rest); word; word = strtok_r(NULL, " \n", &rest))
+            postmaster_meet_child(search, (pid_t)strtol(word, NULL, 10));
+        return true;
     }
-    (void)closedir(directory);
-    return true;
+    AUTO(folder) processes = folder_of("/proc");
+    while (proc_next(&processes, &pid))
+        if (postmaster_parent_of(pid) == parent && parent != 0)
+            postmaster_meet_child(search, pid);
+    return processes.handle != NULL;
 }
 
-/* Finds the children of a process by their titles, NULL: all of them. Sends them a signal, if it is not 0. Returns the
- * number of the last one, and counts them. */
-static pid_t postmaster_find_children(pid_t parent, title_fn is, int signal, int *ret_count)
+/* Finds the children of a process by their titles, NULL: all of them. Sends them a signal, if it is not 0. */
+static struct child_search postmaster_find_children(pid_t parent, title_fn is, int signal)
 {
     struct child_search search = { .is = is, .signal = signal };
 
     (void)postmaster_search(parent, &search);
-    *ret_count = search.count;
-    return search.last;
+    return search;
 }
 
 int postmaster_count_children(pid_t postmaster)
 {
-    int count;
-
-    (void)postmaster_find_children(postmaster, NULL, 0, &count);
-    return count;
+    return postmaster_find_children(postmaster, NULL, 0).count;
 }
 
 bool postmaster_has_only(pid_t postmaster, const pid_t *spared, size_t count)
@@ -243,78 +211,57 @@ bool postmaster_has_only(pid_t postmaster, const pid_t *spared, size_t count)
 
 pid_t postmaster_find_idle_archiver(pid_t postmaster)
 {
-    int count;
-    pid_t archiver = postmaster_find_children(postmaster, postmaster_title_is_idle_archiver, 0, &count);
+    pid_t archiver = postmaster_find_children(postmaster, postmaster_title_is_idle_archiver, 0).last;
 
     return archiver > 0 && postmaster_count_children(archiver) == 0 ? archiver : 0;
 }
 
 void postmaster_signal_senders(pid_t postmaster, int signal)
 {
-    int count;
-
-    (void)postmaster_find_children(postmaster, postmaster_title_is_walsender, signal, &count);
+    (void)postmaster_find_children(postmaster, postmaster_title_is_walsender, signal);
 }
 
 int postmaster_signal_receivers(pid_t postmaster, int signal)
 {
-    int count;
-
-    (void)postmaster_find_children(postmaster, postmaster_title_is_receiver, signal, &count);
-    return count;
+    return postmaster_find_children(postmaster, postmaster_title_is_receiver, signal).count;
 }
 
 void postmaster_end_child(pid_t postmaster, pid_t child)
 {
-    char path[32];
-
-    (void)snprintf(path, sizeof path, "/proc/%d", (int)child);
-    if (postmaster > 0 && child > 0 && postmaster_parent_of(AT_FDCWD, path) == postmaster)
+    if (postmaster > 0 && child > 0 && postmaster_parent_of(child) == postmaster)
         (void)kill(child, SIGTERM);
 }
 
 void postmaster_end_silent_logins(pid_t postmaster)
 {
-    int count;
-
-    (void)postmaster_find_children(postmaster, postmaster_title_is_none, SIGTERM, &count);
+    (void)postmaster_find_children(postmaster, postmaster_title_is_none, SIGTERM);
 }
 
 pid_t postmaster_find_startup(pid_t postmaster)
 {
-    int count;
-
-    return postmaster_find_children(postmaster, postmaster_title_is_startup, 0, &count);
+    return postmaster_find_children(postmaster, postmaster_title_is_startup, 0).last;
 }
 
 pid_t postmaster_find_summarizer(pid_t postmaster)
 {
-    int count;
-
-    return postmaster_find_children(postmaster, postmaster_title_is_summarizer, 0, &count);
+    return postmaster_find_children(postmaster, postmaster_title_is_summarizer, 0).last;
 }
 
 void postmaster_wake_archiver(pid_t postmaster)
 {
-    int count;
-
-    (void)postmaster_find_children(postmaster, postmaster_title_is_archiver, SIGUSR1, &count);
+    (void)postmaster_find_children(postmaster, postmaster_title_is_archiver, SIGUSR1);
 }
 
 void postmaster_rest_archiver(pid_t postmaster)
 {
-    int count;
-
-    (void)postmaster_find_children(postmaster, postmaster_title_is_archiver, SIGTERM, &count);
+    (void)postmaster_find_children(postmaster, postmaster_title_is_archiver, SIGTERM);
 }
 
 bool postmaster_read_segment(pid_t startup, char *ret_name, size_t size)
 {
-    char path[64];
     char title[TITLE_SIZE];
 
-    (void)snprintf(path, sizeof path, "/proc/%d/cmdline", (int)startup);
-    if (file_read_start(AT_FDCWD, path, title, sizeof title) <= 0 || !postmaster_title_is_startup(title))
+    if (proc_read(startup, "cmdline", title, sizeof title) <= 0 || !postmaster_title_is_startup(title))
         return false;
     /* PostgreSQL fills the rest of an old, longer title with blanks. */
     size_t length = strlen(title);
@@ -326,44 +273,37 @@ bool postmaster_read_segment(pid_t startup, char *ret_name, size_t size)
 
 pid_t postmaster_find_archive_command(pid_t postmaster)
 {
-    int count;
-    pid_t archiver = postmaster_find_children(postmaster, postmaster_title_is_archiver, 0, &count);
+    pid_t archiver = postmaster_find_children(postmaster, postmaster_title_is_archiver, 0).last;
 
-    return archiver > 0 ? postmaster_find_children(archiver, NULL, 0, &count) : 0;
+    return archiver > 0 ? postmaster_find_children(archiver, NULL, 0).last : 0;
 }
 
 bool postmaster_startup_runs_program(pid_t postmaster)
 {
     pid_t startup = postmaster_find_startup(postmaster);
-    int count;
 
-    return startup > 0 && postmaster_find_children(startup, NULL, 0, &count) > 0;
+    return startup > 0 && postmaster_find_children(startup, NULL, 0).last > 0;
 }
 
 /* With update_process_title = off, the title names no activity. But a startup process that replays does not sleep. */
 static bool postmaster_startup_is_held(pid_t startup)
 {
     static const char name[] = ": startup";
-    char path[64];
     char text[TITLE_SIZE];
+    struct process process;
 
-    (void)snprintf(path, sizeof path, "/proc/%d/cmdline", (int)startup);
-    const char *activity = file_read_start(AT_FDCWD, path, text, sizeof text) > 0 ? strstr(text, name) : NULL;
+    const char *activity = proc_read(startup, "cmdline", text, sizeof text) > 0 ? strstr(text, name) : NULL;
     if (!activity)
         return false;
     activity += strlen(name);
     if (activity[strspn(activity, " ")] != '\0')
         return strstr(activity, " waiting") != NULL;
-    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)startup);
-    const char *state = file_read_start(AT_FDCWD, path, text, sizeof text) > 0 ? strrchr(text, ')') : NULL;
-    return state && strncmp(state, ") S", 3) == 0;
+    return process_look(startup, &process) && process.state == 'S';
 }
 
 void postmaster_end_sessions(pid_t postmaster)
 {
-    int count;
-
-    (void)postmaster_find_children(postmaster, postmaster_title_is_session, SIGTERM, &count);
+    (void)postmaster_find_children(postmaster, postmaster_title_is_session, SIGTERM);
 }
 
 void postmaster_end_blockers(pid_t postmaster)
@@ -375,13 +315,9 @@ void postmaster_end_blockers(pid_t postmaster)
 bool postmaster_is_outdated(pid_t postmaster)
 {
     static const char deleted[] = " (deleted)";
-    char link[64];
-    char program[PATH_MAX];
+    const struct path program = file_read_link(path_of("/proc/%d/exe", (int)postmaster).text);
+    int length = (int)strlen(program.text) - (int)strlen(deleted);
 
-    (void)snprintf(link, sizeof link, "/proc/%d/exe", (int)postmaster);
-    ssize_t length = readlink(link, program, sizeof program) - (ssize_t)strlen(deleted);
-    if (length <= 0 || memcmp(program + length, deleted, strlen(deleted)) != 0)
-        return false;
-    program[length] = '\0';
-    return file_exists(program);
+    return length > 0 && strcmp(program.text + length, deleted) == 0 &&
+           file_exists(path_of("%.*s", length, program.text).text);
 }

@@ -1,25 +1,21 @@
 /* programs.c - finding PostgreSQL's programs. See programs.h. */
 #include "pg/connections/programs.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <spawn.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/buf.h"
 #include "base/file.h"
+#include "base/program.h"
 
 #define DEBIAN "/usr/lib/postgresql"
 
 static bool programs_has_pg_ctl(const char *directory)
 {
-    char path[PATH_SIZE + 16];
-
-    (void)snprintf(path, sizeof path, "%s/pg_ctl", directory);
-    return access(path, X_OK) == 0;
+    return access(path_of("%s/pg_ctl", directory).text, X_OK) == 0;
 }
 
 const char *programs_path(const char *bindir, const char *name, char *path)
@@ -30,33 +26,21 @@ const char *programs_path(const char *bindir, const char *name, char *path)
 
 unsigned programs_major(const char *data_directory)
 {
-    char path[PATH_SIZE + 16];
-    AUTO(buf) text;
+    char text[64];
 
-    buf_init(&text, 64);
-    (void)snprintf(path, sizeof path, "%s/PG_VERSION", data_directory);
-    if (file_read(path, &text, NULL) < 0)
-        return 0;
-    buf_put_u8(&text, 0);
-    return text.failed ? 0 : (unsigned)strtoul((const char *)text.bytes, NULL, 10);
+    (void)file_read_start(AT_FDCWD, path_of("%s/PG_VERSION", data_directory).text, text, sizeof text);
+    return (unsigned)strtoul(text, NULL, 10);
 }
 
 static unsigned programs_newest_of_debian(void)
 {
     unsigned newest = 0;
-    struct dirent *entry;
-    DIR *directory = opendir(DEBIAN);
 
-    if (!directory)
-        return 0;
-    while ((entry = readdir(directory)) != NULL) {
-        unsigned major = (unsigned)strtoul(entry->d_name, NULL, 10);
-        char bin[PATH_SIZE];
-        (void)snprintf(bin, sizeof bin, DEBIAN "/%u/bin", major);
-        if (major > newest && programs_has_pg_ctl(bin))
+    for (AUTO(folder) versions = folder_of(DEBIAN); folder_next(&versions);) {
+        unsigned major = (unsigned)strtoul(versions.name, NULL, 10);
+        if (major > newest && programs_has_pg_ctl(path_of(DEBIAN "/%u/bin", major).text))
             newest = major;
     }
-    (void)closedir(directory);
     return newest;
 }
 
@@ -133,19 +117,10 @@ int programs_version(const char *bindir, unsigned *ret_major, struct err *err)
 {
     char program[PROGRAM_PATH_SIZE];
     const char *const argv[] = { programs_path(bindir, "pg_ctl", program), "--version", NULL };
-    char text[256];
-    int output;
-    pid_t pid;
+    AUTO(buf) output = { .max = TEXT_SIZE };
 
-    int failed = programs_start(argv, false, &output, &pid, err);
-    if (failed)
-        return failed;
-    ssize_t got = read(output, text, sizeof text - 1);
-    text[got > 0 ? got : 0] = '\0';
-    (void)close(output);
-    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
-        ;
-    *ret_major = programs_parse_version(text);
+    int failed = program_run(&(struct program){ .argv = argv, .output = &output }, NULL);
+    *ret_major = failed ? 0 : programs_parse_version((const char *)output.bytes);
     return *ret_major ? 0 : err_set(err, ERR_COMMAND, "'%s' does not say what version it is", program);
 }
 

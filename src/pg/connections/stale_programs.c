@@ -1,9 +1,7 @@
 /* stale_programs.c - finds them by their environment, and ends them. See stale_programs.h. */
 #include "pg/connections/stale_programs.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -11,6 +9,7 @@
 
 #include "base/file.h"
 #include "base/linux.h"
+#include "base/proc.h"
 #include "guard/process.h"
 
 #define ENVIRONMENT_BYTES_MAX (1u << 20)
@@ -32,13 +31,11 @@ int stale_programs_mark(const char *state_directory, char *ret_mark, struct err 
 /* A process whose environment is not readable belongs to another user, so raftmgr did not start it. */
 static bool stale_programs_is_marked(pid_t pid, const char *mark)
 {
-    char path[64];
     size_t size = strlen(mark) + 1;
     AUTO(buf) text;
 
     buf_init(&text, ENVIRONMENT_BYTES_MAX);
-    (void)snprintf(path, sizeof path, "/proc/%d/environ", (int)pid);
-    if (file_read(path, &text, NULL) < 0 || text.length == 0)
+    if (file_read(path_of("/proc/%d/environ", (int)pid).text, &text, NULL) < 0 || text.length == 0)
         return false;
     for (const uint8_t *at = text.bytes, *end = at + text.length; at < end;) {
         size_t length = strnlen((const char *)at, (size_t)(end - at)) + 1;
@@ -71,29 +68,23 @@ int stale_programs_end_all(const char *mark, struct err *err)
     bool any = true;
 
     for (unsigned pass = 0; any && pass < PASSES; pass++) {
-        struct dirent *entry;
-        DIR *proc = opendir("/proc");
-        if (!proc)
-            return err_set_errno(err, errno, "could not open directory '/proc'");
-        any = false;
-        while ((entry = readdir(proc)) != NULL) {
-            long pid = strtol(entry->d_name, NULL, 10);
-            if (pid > 0)
-                any = stale_programs_end_one((pid_t)pid, mark) || any;
-        }
-        (void)closedir(proc);
+        AUTO(folder) processes = folder_of("/proc");
+        pid_t pid;
+        if (processes.error)
+            return folder_end(&processes, 0, err);
+        for (any = false; proc_next(&processes, &pid);)
+            any = stale_programs_end_one(pid, mark) || any;
     }
     return 0;
 }
 
 void stale_programs_end_guard(const char *runtime_directory)
 {
-    char path[PATH_MAX];
     char *next = NULL;
     AUTO(buf) text = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/guard.lock", runtime_directory); /* "PID STARTED": guard/guard.c */
-    if (file_read_text(path, GUARD_LOCK_BYTES_MAX, &text, NULL) < 0)
+    const struct path path = path_of("%s/guard.lock", runtime_directory); /* "PID STARTED": guard/guard.c */
+    if (file_read_text(path.text, GUARD_LOCK_BYTES_MAX, &text, NULL) < 0)
         return;
     long pid = strtol((const char *)text.bytes, &next, 10);
     int fd = pid > 1 && *next == ' ' ? process_open((pid_t)pid, strtoull(next + 1, NULL, 10)) : -1;

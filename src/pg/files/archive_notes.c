@@ -2,7 +2,6 @@
 #include "pg/files/archive_notes.h"
 
 #include <errno.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/path.h"
@@ -33,20 +32,15 @@ void archive_notes_look(const char *data_directory, struct wal_file *file)
 int archive_notes_change(const char *data_directory, const char *name, enum archive_note from, enum archive_note to,
                          struct err *err)
 {
-    int result;
+    const struct path path = archive_notes_path(data_directory, name, from == NOTE_NONE ? to : from);
 
     assert(from != to);
-    if (from == NOTE_NONE) {
-        result = data_directory_open(data_directory, archive_notes_path(data_directory, name, to).text, 0);
-        if (result >= 0)
-            (void)close(result);
-    } else if (to == NOTE_NONE) {
-        result = unlink(archive_notes_path(data_directory, name, from).text);
-    } else {
-        result = rename(archive_notes_path(data_directory, name, from).text,
-                        archive_notes_path(data_directory, name, to).text);
-    }
-    return result < 0 ? err_set_errno(err, errno, "could not change the note of %s in " FOLDER, name) : 0;
+    if (from == NOTE_NONE)
+        return data_directory_touch(data_directory, path.text, err);
+    if (to != NOTE_NONE)
+        return file_rename(path.text, archive_notes_path(data_directory, name, to).text, 0, err);
+    return file_exists(path.text) ? file_drop(path.text, err)
+                                  : err_set_errno(err, errno, "could not find '%s'", path.text);
 }
 
 int archive_notes_sync(const char *data_directory, struct err *err)

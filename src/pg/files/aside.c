@@ -3,8 +3,8 @@
 
 #include <limits.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
+#include "base/file.h"
 #include "base/path.h"
 #include "base/text.h"
 
@@ -20,7 +20,6 @@ static void aside_replace(char *text, char from, char to)
 
 void aside_move(const char *data_directory, const struct own_files *files, bool rewind)
 {
-    char path[PATH_MAX];
     char aside[PATH_MAX];
     struct stat found;
 
@@ -28,11 +27,10 @@ void aside_move(const char *data_directory, const struct own_files *files, bool 
         const struct own_file *file = &files->list[i];
         if (!file->unreadable && !(file->special && rewind))
             continue;
-        (void)text_print(path, sizeof path, "%s/%s", data_directory, file->name);
         size_t length = text_print(aside, sizeof aside, "%s/" FOLDER "/" PREFIX "%s", data_directory, file->name);
         aside_replace(aside + length - strlen(file->name), '/', SLASH);
         if (lstat(aside, &found) < 0 || S_ISSOCK(found.st_mode))
-            (void)rename(path, aside);
+            (void)file_rename(path_of("%s/%s", data_directory, file->name).text, aside, 0, NULL);
     }
 }
 
@@ -47,9 +45,9 @@ static void aside_put_back_one(const char *data_directory, const char *entry)
     aside_replace(path + strlen(data_directory), SLASH, '/');
     bool taken = lstat(path, &found) == 0;
     if (taken && lstat(aside.text, &found) == 0 && S_ISSOCK(found.st_mode))
-        (void)unlink(aside.text);
+        (void)file_drop(aside.text, NULL);
     else if (!taken || (text_append(path, sizeof path, ".earlier") && lstat(path, &found) < 0))
-        (void)rename(aside.text, path);
+        (void)file_rename(aside.text, path, 0, NULL);
 }
 
 void aside_put_back(const char *data_directory)

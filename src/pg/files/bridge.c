@@ -1,11 +1,8 @@
 /* bridge.c - see bridge.h. */
 #include "pg/files/bridge.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/inotify.h>
-#include <sys/sendfile.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -28,9 +25,7 @@ static int bridge_write_newest(struct bridge *bridge, const char *data_directory
     bridge->watched = bridge->watch >= 0;
     if (bridge->watched && inotify_add_watch(bridge->watch, draft.text, IN_OPEN) < 0)
         bridge_release(bridge);
-    if (rename(draft.text, path) < 0)
-        return err_set_errno(err, errno, "could not rename file '%s'", draft.text);
-    return file_sync_parent(path, err);
+    return file_rename(draft.text, path, FILE_SYNC, err);
 }
 
 int bridge_write(struct bridge *bridge, const char *data_directory, struct timeline own, struct timeline reserved,
@@ -76,41 +71,23 @@ void bridge_release(struct bridge *bridge)
 /* --- segments --- */
 
 /* The first `length` bytes, and zeroes up to `size`. */
-static bool bridge_fill(int to, int from, off_t length, off_t size)
-{
-    for (off_t at = 0; at < length;)
-        if (sendfile(to, from, &at, (size_t)(length - at)) <= 0)
-            return false;
-    errno = posix_fallocate(to, 0, size);
-    return errno == 0 && fsync(to) == 0;
-}
-
-static int bridge_copy(const char *data_directory, int source, const char *name, off_t length, off_t size,
+static int bridge_copy(const char *data_directory, const char *source, const char *name, uint64_t length, uint64_t size,
                        struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
     const struct path draft = path_of(DRAFT, data_directory);
-    int copy = data_directory_open(data_directory, draft.text, O_TRUNC);
-    if (copy < 0)
-        return err_set_errno(err, errno, "could not make file '%s'", draft.text);
-    int failed =
-        bridge_fill(copy, source, length, size) ? 0 : err_set_errno(err, errno, "could not write '%s'", draft.text);
-    (void)close(copy);
-    (void)snprintf(path, sizeof path, "%s/pg_wal/archive_status/%s.done", data_directory, name);
+    const struct path note = path_of("%s/pg_wal/archive_status/%s.done", data_directory, name);
+
+    int failed = file_copy_part(source, draft.text, length, data_directory_file_mode(data_directory), NULL, err);
     if (!failed)
-        failed = data_directory_write(data_directory, path, "", 0, err);
-    (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data_directory, name);
-    if (!failed && rename(draft.text, path) < 0)
-        failed = err_set_errno(err, errno, "could not rename file '%s'", draft.text);
-    if (failed)
-        (void)unlink(draft.text);
-    return failed ? failed : file_sync_parent(path, err);
+        failed = file_fill(draft.text, length, size, FILE_SYNC, err);
+    if (!failed)
+        failed = data_directory_write(data_directory, note.text, "", 0, err);
+    return file_commit(draft.text, path_of("%s/pg_wal/%s", data_directory, name).text, failed, err);
 }
 
-/* Opens the segment in which this row ends, by the newest timeline that begins in it. -1: it is gone. */
-static int bridge_open_segment(const char *data_directory, const struct history *history, struct timeline timeline,
-                               uint32_t row, uint64_t segment_bytes)
+/* The segment in which this row ends, by the newest timeline that begins in it. */
+static struct path bridge_find_segment(const char *data_directory, const struct history *history,
+                                       struct timeline timeline, uint32_t row, uint64_t segment_bytes)
 {
     struct lsn end = history->rows[row].end;
     char name[WAL_NAME_SIZE];
@@ -118,7 +95,7 @@ static int bridge_open_segment(const char *data_directory, const struct history 
     while (row < history->count && history->rows[row].end.at / segment_bytes == end.at / segment_bytes)
         row++;
     wal_name(row < history->count ? history->rows[row].timeline : timeline, end, segment_bytes, name);
-    return open(path_of("%s/pg_wal/%s", data_directory, name).text, O_RDONLY | O_CLOEXEC);
+    return path_of("%s/pg_wal/%s", data_directory, name);
 }
 
 /* The timelines after this row end where it ends. history_parse() leaves some out if they are many. */
@@ -128,19 +105,17 @@ static int bridge_copy_after(const char *data_directory, const struct history *h
     struct lsn end = history->rows[row].end;
     struct timeline last = history->rows[row + 1].timeline;
     char name[WAL_NAME_SIZE];
-    int source = bridge_open_segment(data_directory, history, timeline, row, segment_bytes);
+    const struct path source = bridge_find_segment(data_directory, history, timeline, row, segment_bytes);
     int failed = 0;
 
-    if (source < 0)
+    if (!file_exists(source.text))
         return 0;
     struct timeline at = { history->rows[row].timeline.no + 1 };
     for (at = history_may_bridge(history->rows[row].timeline, last) ? at : last; at.no <= last.no && !failed; at.no++) {
         wal_name(at, end, segment_bytes, name);
         if (!wal_exists(data_directory, at, end, segment_bytes))
-            failed =
-                bridge_copy(data_directory, source, name, (off_t)(end.at % segment_bytes), (off_t)segment_bytes, err);
+            failed = bridge_copy(data_directory, source.text, name, end.at % segment_bytes, segment_bytes, err);
     }
-    (void)close(source);
     return failed;
 }
 

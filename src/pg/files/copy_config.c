@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -42,10 +41,9 @@ static const struct {
     { "synchronous_standby_names", NULL },
 };
 
-static const char *copy_config_path(const char *data_directory, const char *name, char path[FILE_PATH_SIZE])
+static struct path copy_config_path(const char *data_directory, const char *name)
 {
-    (void)text_print(path, FILE_PATH_SIZE, "%s/%s", data_directory, name);
-    return path;
+    return path_of("%s/%s", data_directory, name);
 }
 
 static void copy_config_put_line(struct buf *text, const char *line)
@@ -63,9 +61,7 @@ static bool copy_config_is_ours(const char *path)
 
 bool copy_config_exists(const char *data_directory)
 {
-    char path[FILE_PATH_SIZE];
-
-    return copy_config_is_ours(copy_config_path(data_directory, "postgresql.conf", path));
+    return copy_config_is_ours(copy_config_path(data_directory, "postgresql.conf").text);
 }
 
 /* The text is empty if the program cannot be run. */
@@ -137,14 +133,14 @@ static const char *copy_config_find_reaching(const char *line, size_t length)
 /* ALTER SYSTEM wins over postgresql.conf. ret_names NULL: the lines come back. Otherwise size TEXT_SIZE. */
 static int copy_config_suspend(const char *data_directory, char *ret_names, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
+    const struct path path = copy_config_path(data_directory, "postgresql.auto.conf");
     AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    if (!file_exists(copy_config_path(data_directory, "postgresql.auto.conf", path)))
+    if (!file_exists(path.text))
         return 0;
-    int failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
+    int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err);
     if (failed)
         return failed;
     for (const char *at = (const char *)old.bytes; *at;) {
@@ -161,40 +157,36 @@ static int copy_config_suspend(const char *data_directory, char *ret_names, stru
         buf_put(&text, at, length);
         at += length;
     }
-    return text.length == strlen((const char *)old.bytes) ? 0 : settings_file_replace(path, &text, err);
+    return text.length == strlen((const char *)old.bytes) ? 0 : settings_file_replace(path.text, &text, err);
 }
 
 static int copy_config_add(const char *data_directory, const char *name, const char *text, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
+    const struct path path = copy_config_path(data_directory, name);
 
-    if (file_exists(copy_config_path(data_directory, name, path)))
+    if (file_exists(path.text))
         return 0;
-    return data_directory_write(data_directory, path, text, strlen(text), err);
+    return data_directory_write(data_directory, path.text, text, strlen(text), err);
 }
 
 static void copy_config_find_other_data(const char *data_directory, const char *text, struct copy_config *ret)
 {
-    struct stat own;
-    struct stat named;
-
     settings_text_find(text, "data_directory", ret->other_data, sizeof ret->other_data);
-    if (stat(data_directory, &own) == 0 && stat(ret->other_data, &named) == 0 && own.st_dev == named.st_dev &&
-        own.st_ino == named.st_ino)
+    if (file_is_same(data_directory, ret->other_data))
         ret->other_data[0] = '\0';
 }
 
 /* postgresql.conf comes last: no server starts before all is in place. */
 int copy_config_write(const char *data_directory, const char *bindir, struct copy_config *ret, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
+    const struct path path = copy_config_path(data_directory, "postgresql.conf");
     AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
     *ret = (struct copy_config){ 0 };
     buf_init(&text, SETTINGS_BYTES_MAX);
-    if (file_exists(copy_config_path(data_directory, "postgresql.conf", path))) {
-        if (file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) < 0)
+    if (file_exists(path.text)) {
+        if (file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL) < 0)
             return 0;
         copy_config_find_other_data(data_directory, (const char *)old.bytes, ret);
         if (!settings_file_is_stand_in((const char *)old.bytes))
@@ -213,7 +205,7 @@ int copy_config_write(const char *data_directory, const char *bindir, struct cop
     if (!failed)
         failed = copy_config_add(data_directory, "pg_ident.conf", HEAD, err);
     if (!failed)
-        failed = data_directory_write(data_directory, path, text.bytes, text.length, err);
+        failed = data_directory_write(data_directory, path.text, text.bytes, text.length, err);
     ret->written = !failed;
     return failed;
 }
@@ -221,12 +213,12 @@ int copy_config_write(const char *data_directory, const char *bindir, struct cop
 int copy_config_remove(const char *data_directory, struct err *err)
 {
     static const char *const names[] = { "postgresql.conf", "pg_hba.conf", "pg_ident.conf" };
-    char path[FILE_PATH_SIZE];
     int failed = 0;
 
-    for (size_t i = 0; i < ARRAY_LEN(names) && !failed; i++)
-        if (copy_config_is_ours(copy_config_path(data_directory, names[i], path)))
-            failed = file_remove(path, err);
+    for (size_t i = 0; i < ARRAY_LEN(names) && !failed; i++) {
+        const struct path path = copy_config_path(data_directory, names[i]);
+        failed = copy_config_is_ours(path.text) ? file_remove(path.text, err) : 0;
+    }
     return failed ? failed : copy_config_suspend(data_directory, NULL, err);
 }
 

@@ -2,9 +2,6 @@
  * data_directory.h. */
 #include "pg/files/data_directory.h"
 
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -81,44 +78,32 @@ int data_directory_write(const char *data_directory, const char *path, const voi
     return file_replace(path, bytes, length, data_directory_file_mode(data_directory), err);
 }
 
-int data_directory_open(const char *data_directory, const char *path, int flags)
+int data_directory_touch(const char *data_directory, const char *path, struct err *err)
 {
-    bool made = !file_exists(path);
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | flags, 0600);
-
-    if (fd >= 0 && made)
-        (void)fchmod(fd, data_directory_file_mode(data_directory)); /* whatever the umask is */
-    return fd;
+    return file_write(path, "", 0, data_directory_file_mode(data_directory) | FILE_APPEND, err);
 }
 
 int data_directory_make(const char *data_directory, const char *path, struct err *err)
 {
-    bool made = !file_exists(path);
-    int failed = file_make_directory(path, 0700, err);
-
-    if (!failed && made && (data_directory_file_mode(data_directory) & S_IRGRP))
-        (void)chmod(path, 0750);
-    return failed;
+    return file_make_directory(path, data_directory_file_mode(data_directory) & S_IRGRP ? 0750 | FILE_EXACT : 0700,
+                               err);
 }
 
 void data_directory_adapt_modes(const char *data_directory)
 {
-    struct dirent *entry;
     struct stat found;
-    DIR *directory = data_directory_file_mode(data_directory) & S_IRGRP ? opendir(data_directory) : NULL;
 
-    while (directory && (entry = readdir(directory)) != NULL) {
-        const char *name = entry->d_name;
+    if (!(data_directory_file_mode(data_directory) & S_IRGRP))
+        return;
+    for (AUTO(folder) top = folder_of(data_directory); folder_next(&top);) {
+        const char *name = top.name;
         bool ours = (strncmp(name, "raftmgr.", strlen("raftmgr.")) == 0 && strstr(name, ".conf") &&
                      strcmp(name, "raftmgr.conf") != 0) ||
                     strcmp(name, "raftmgr.id") == 0 || strcmp(name, "raftmgr-server.log") == 0 ||
                     strcmp(name, "standby.signal") == 0;
-        if (ours && fstatat(dirfd(directory), name, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
-            found.st_mode == (S_IFREG | 0600))
-            (void)!fchmodat(dirfd(directory), name, 0640, 0);
+        if (ours && lstat(top.path.text, &found) == 0 && found.st_mode == (S_IFREG | 0600))
+            (void)file_set_mode(top.path.text, 0640, NULL);
     }
-    if (directory)
-        (void)closedir(directory);
 }
 
 /* --- WAL --- */
@@ -126,18 +111,16 @@ void data_directory_adapt_modes(const char *data_directory)
 int data_directory_check_wal(const char *data_directory, struct err *err)
 {
     char folder[PATH_SIZE];
-    struct dirent *entry;
     bool empty = true;
 
     const struct path link = path_of("%s/pg_wal", data_directory);
     (void)text_copy(folder, sizeof folder, link.text);
     data_directory_follow_links(folder);
-    DIR *directory = opendir(link.text);
-    if (!directory)
-        return err_set_errno(err, errno, "could not open the WAL folder '%s' (is its disk mounted?)", folder);
-    while (empty && (entry = readdir(directory)) != NULL)
-        empty = entry->d_name[0] == '.' || strcmp(entry->d_name, "lost+found") == 0;
-    (void)closedir(directory);
+    AUTO(folder) wal = folder_of(link.text);
+    if (wal.error)
+        return err_set_errno(err, wal.error, "could not open the WAL folder '%s' (is its disk mounted?)", folder);
+    while (empty && folder_next(&wal))
+        empty = wal.name[0] == '.' || strcmp(wal.name, "lost+found") == 0;
     bool linked = strcmp(link.text, folder) != 0;
     /* a restore has no WAL yet */
     return empty && linked && !file_exists(path_of("%s/backup_label", data_directory).text)

@@ -20,8 +20,8 @@ unsigned data_directory_file_mode(const char *data_directory);
 /* file_replace() with that mode. */
 int data_directory_write(const char *data_directory, const char *path, const void *bytes, size_t length,
                          struct err *err);
-/* Opens a file for writing, with more flags, and makes it with that mode. As open(2). */
-int data_directory_open(const char *data_directory, const char *path, int flags);
+/* Makes an empty file with that mode, without a sync, unless it exists already. */
+int data_directory_touch(const char *data_directory, const char *path, struct err *err);
 /* Makes a directory with PostgreSQL's mode, unless it exists already. */
 int data_directory_make(const char *data_directory, const char *path, struct err *err);
 /* With group access, lets the group read raftmgr's files at the top level, whenever they were made. */

@@ -17,13 +17,10 @@
 int fence_module_find(unsigned major, char *ret_path, struct err *err)
 {
     static const char *const places[] = { "", "/../lib/raftmgr" };
-    char directory[PATH_SIZE] = "";
+    const struct path directory = path_parent(file_read_link("/proc/self/exe").text);
 
-    char *slash = readlink("/proc/self/exe", directory, sizeof directory - 1) > 0 ? strrchr(directory, '/') : NULL;
-    if (slash)
-        *slash = '\0';
-    for (size_t i = 0; slash && i < ARRAY_LEN(places); i++) {
-        (void)text_print(ret_path, PATH_SIZE, "%s%s/" FENCE_LIBRARY "%u.so", directory, places[i], major);
+    for (size_t i = 0; directory.text[0] == '/' && i < ARRAY_LEN(places); i++) {
+        (void)text_print(ret_path, PATH_SIZE, "%s%s/" FENCE_LIBRARY "%u.so", directory.text, places[i], major);
         if (access(ret_path, R_OK) == 0)
             return 0;
     }
@@ -48,20 +45,18 @@ bool fence_module_is_named(const char *error)
     return strstr(error, "/" FENCE_LIBRARY) != NULL;
 }
 
-static void fence_module_error_path(const struct pg_config *config, char *path)
+static struct path fence_module_error_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/fence-error-%" PRId32, config->runtime_directory, config->node_id);
+    return path_of("%s/fence-error-%" PRId32, config->runtime_directory, config->node_id);
 }
 
 void fence_module_note_error(const struct pg_config *config, const char *error)
 {
-    char path[FILE_PATH_SIZE];
-
-    fence_module_error_path(config, path);
-    if (error[0])
-        (void)file_replace(path, error, strlen(error), 0600, NULL); /* without it, status asks for a restart only */
+    const struct path path = fence_module_error_path(config);
+    if (error[0]) /* if this fails, status asks for a restart only */
+        (void)file_replace(path.text, error, strlen(error), 0600, NULL);
     else
-        (void)unlink(path);
+        (void)file_drop(path.text, NULL);
 }
 
 enum module_state fence_module_judge(const struct pg_config *config, bool in_force, char ret_problem[TEXT_SIZE])
@@ -80,8 +75,7 @@ enum module_state fence_module_judge(const struct pg_config *config, bool in_for
                          err.text);
         return MODULE_FAILED;
     }
-    fence_module_error_path(config, path);
-    if (file_read_start(AT_FDCWD, path, error, sizeof error) <= 0)
+    if (file_read_start(AT_FDCWD, fence_module_error_path(config).text, error, sizeof error) <= 0)
         return MODULE_PENDING;
     (void)text_print(ret_problem, TEXT_SIZE,
                      "runs without the fence module: %s; install raftmgr again, and run \"rmctl restart\"", error);
@@ -97,7 +91,7 @@ void fence_module_name_role(const struct pg_config *config, const char *role)
     if (!role || (file_read_start(AT_FDCWD, path.text, named, sizeof named) > 0 && strcmp(named, role) == 0))
         return;
     if (file_replace(path.text, role, strlen(role), 0600, NULL) < 0)
-        (void)unlink(path.text);
+        (void)file_drop(path.text, NULL);
 }
 
 enum module_output fence_module_parse_output(const char *text)

@@ -3,8 +3,8 @@
 
 #include <glob.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
+#include "base/file.h"
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
@@ -14,10 +14,9 @@
 
 #define SEGMENT_REST "????????????????"
 
-static const char *foreign_timeline_path(const struct pg_config *config, char path[FILE_PATH_SIZE])
+static struct path foreign_timeline_path(const struct pg_config *config)
 {
-    (void)text_print(path, FILE_PATH_SIZE, "%s/foreign-timeline-%" PRId32, config->runtime_directory, config->node_id);
-    return path;
+    return path_of("%s/foreign-timeline-%" PRId32, config->runtime_directory, config->node_id);
 }
 
 static bool foreign_timeline_has_wal(const struct pg_config *config, struct timeline timeline)
@@ -69,7 +68,6 @@ bool foreign_timeline_leave(const struct pg_config *config, struct timeline prim
 {
     struct timeline first = foreign_timeline_find(config, primary);
     struct control control;
-    char path[FILE_PATH_SIZE];
     char text[NAME_SIZE];
 
     if (primary.no == 0 || first.no == 0 || control_read(config->data_directory, &control, NULL) < 0 ||
@@ -80,22 +78,20 @@ bool foreign_timeline_leave(const struct pg_config *config, struct timeline prim
             return false;
     for (struct timeline at = first; at.no != 0; at = foreign_timeline_find(config, at)) {
         (void)text_print(text, sizeof text, "%08" PRIX32 ".history", at.no);
-        (void)text_print(path, sizeof path, "%s/pg_wal/%s", config->data_directory, text);
-        (void)unlink(path);
+        (void)file_drop(path_of("%s/pg_wal/%s", config->data_directory, text).text, NULL);
         (void)archive_notes_change(config->data_directory, text, NOTE_DONE, NOTE_NONE, NULL);
     }
     (void)text_print(text, sizeof text, "token %" PRIx64 "\ntimeline %" PRIx32 "\n", token.no, first.no);
-    return state_file_write(foreign_timeline_path(config, path), text, NULL, NULL) == 0;
+    return state_file_write(foreign_timeline_path(config).text, text, NULL, NULL) == 0;
 }
 
 struct timeline foreign_timeline_noted(const struct pg_config *config, struct token token)
 {
-    char path[FILE_PATH_SIZE];
     uint64_t noted = 0;
     uint64_t timeline = 0;
     AUTO(buf) text = { 0 };
 
-    if (state_file_read(foreign_timeline_path(config, path), &text, NULL) < 0 ||
+    if (state_file_read(foreign_timeline_path(config).text, &text, NULL) < 0 ||
         !state_file_number(&text, "token", &noted) || noted != token.no ||
         !state_file_number(&text, "timeline", &timeline))
         return (struct timeline){ 0 };
@@ -104,7 +100,5 @@ struct timeline foreign_timeline_noted(const struct pg_config *config, struct to
 
 void foreign_timeline_forget(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
-
-    (void)unlink(foreign_timeline_path(config, path));
+    (void)file_drop(foreign_timeline_path(config).text, NULL);
 }

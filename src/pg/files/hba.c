@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/proc.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
@@ -324,21 +325,10 @@ int hba_prepare_accepted(struct hba *hba, bool agent_only, struct hba_args *ret,
 /* True when the running server was started with raftmgr's file: its command line names the file. */
 static bool hba_is_in_use(pid_t postmaster)
 {
-    char path[64];
     char text[8192];
+    ssize_t length = proc_read(postmaster, "cmdline", text, sizeof text);
 
-    (void)snprintf(path, sizeof path, "/proc/%d/cmdline", (int)postmaster);
-    FILE *file = postmaster ? fopen(path, "re") : NULL;
-    if (!file)
-        return false;
-    size_t got = fread(text, 1, sizeof text - 1, file);
-    (void)fclose(file);
-    for (size_t i = 0; i < got; i++) {
-        if (text[i] == '\0')
-            text[i] = ' ';
-    }
-    text[got] = '\0';
-    return strstr(text, HBA_FILE) != NULL;
+    return length > 0 && memmem(text, (size_t)length, HBA_FILE, strlen(HBA_FILE));
 }
 
 int hba_rewrite(struct hba *hba, pid_t postmaster, bool agent_only, struct err *err)

@@ -10,7 +10,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "base/file.h"
 #include "pg/files/hba.h"
@@ -93,17 +92,15 @@ static int hba_include_compare(const struct dirent **left, const struct dirent *
 static int hba_include_directory(const char *path, unsigned depth, struct buf *ret, struct err *err)
 {
     struct dirent **entries;
-    struct stat found;
-    char file[PATH_MAX_OURS + 256];
     int failed = 0;
     int count = scandir(path, &entries, hba_include_is_rules, hba_include_compare);
 
     if (count < 0)
         return err_set_errno(err, errno, "could not open directory '%s'", path);
     for (int i = 0; i < count; i++) {
-        (void)snprintf(file, sizeof file, "%s/%s", path, entries[i]->d_name);
-        if (!failed && !(stat(file, &found) == 0 && S_ISDIR(found.st_mode)))
-            failed = hba_include_file(file, depth, ret, err);
+        const struct path file = path_of("%s/%s", path, entries[i]->d_name);
+        if (!failed && !file_is_directory(file.text))
+            failed = hba_include_file(file.text, depth, ret, err);
         free(entries[i]);
     }
     free(entries);

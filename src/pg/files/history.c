@@ -1,10 +1,8 @@
 /* history.c - timeline histories: finds the timeline of a position, and makes placeholders for numbers. See wal.h. */
-#include <errno.h>
-#include <unistd.h>
 
+#include "core/history.h"
 #include "base/buf.h"
 #include "base/file.h"
-#include "core/history.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
 
@@ -18,10 +16,9 @@ void history_path(const char *data_directory, struct timeline timeline, char *pa
 }
 
 /* PostgreSQL's own note about archiving the file: "ready" or "done". */
-static void history_status_path(const char *data_directory, struct timeline timeline, const char *status, char *path)
+static struct path history_status_path(const char *data_directory, struct timeline timeline, const char *status)
 {
-    (void)snprintf(path, HISTORY_PATH_SIZE, "%s/pg_wal/archive_status/%08" PRIX32 ".history.%s", data_directory,
-                   timeline.no, status);
+    return path_of("%s/pg_wal/archive_status/%08" PRIX32 ".history.%s", data_directory, timeline.no, status);
 }
 
 int history_read(const char *data_directory, struct timeline timeline, struct history *ret, struct err *err)
@@ -111,10 +108,10 @@ int history_reserve(const char *data_directory, struct timeline own, struct time
     for (uint32_t no = own.no + 1; no < reserved.no; no++) {
         if (history_exists(data_directory, (struct timeline){ no }))
             continue;
-        history_status_path(data_directory, (struct timeline){ no }, "done", path);
-        (void)unlink(path); /* of an earlier file with this name */
+        /* An earlier file with this name may have left it. */
+        (void)file_drop(history_status_path(data_directory, (struct timeline){ no }, "done").text, NULL);
         history_path(data_directory, (struct timeline){ no }, path);
-        if (first[0] && link(first, path) == 0)
+        if (first[0] && file_link(first, path, 0, NULL) == 0)
             continue;
         int failed = data_directory_write(data_directory, path, RESERVED_TEXT, strlen(RESERVED_TEXT), err);
         if (failed)
@@ -210,8 +207,9 @@ int history_clean(const char *data_directory, struct timeline own, struct err *e
         history_path(data_directory, newest, path);
         if (!history_is_placeholder(path))
             return 0;
-        if (unlink(path) < 0)
-            return err_set_errno(err, errno, "could not remove file '%s'", path);
+        int failed = file_drop(path, err);
+        if (failed)
+            return failed;
     }
     return 0;
 }

@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "pg/files/named_paths.h"
@@ -11,10 +10,9 @@
 #include "pg/files/start_file.h"
 
 /* The name has the node id, because a clone brings along the copies of other nodes. */
-static void last_start_path(const struct pg_config *config, char *path)
+static struct path last_start_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/raftmgr.started-%" PRId32 ".conf", config->data_directory,
-                   config->node_id);
+    return path_of("%s/raftmgr.started-%" PRId32 ".conf", config->data_directory, config->node_id);
 }
 
 static void last_start_note_change(void *context, const char *setting, const char *path)
@@ -61,22 +59,19 @@ static bool last_start_copy(const struct pg_config *config, const char *from, co
 void last_start_save(const struct pg_config *config, int64_t started_us)
 {
     char accepted[FILE_PATH_SIZE];
-    char started[FILE_PATH_SIZE];
 
     start_file_accepted_path(config, accepted);
-    last_start_path(config, started);
-    if (!file_exists(started) || last_start_changed_us(config) <= started_us)
-        (void)last_start_copy(config, accepted, started); /* if that fails, an older copy stays */
+    const struct path started = last_start_path(config);
+    if (!file_exists(started.text) || last_start_changed_us(config) <= started_us)
+        (void)last_start_copy(config, accepted, started.text); /* if that fails, an older copy stays */
 }
 
 bool last_start_restore(const struct pg_config *config)
 {
     char accepted[FILE_PATH_SIZE];
-    char started[FILE_PATH_SIZE];
 
     start_file_accepted_path(config, accepted);
-    last_start_path(config, started);
-    return last_start_copy(config, started, accepted);
+    return last_start_copy(config, last_start_path(config).text, accepted);
 }
 
 /* The lines of a copy are sorted, so equal settings give equal texts. */
@@ -101,32 +96,26 @@ bool last_start_has_other_tls(const struct pg_config *config)
 
     start_file_accepted_path(config, path);
     last_start_read_tls(path, &accepted);
-    last_start_path(config, path);
-    last_start_read_tls(path, &started);
+    last_start_read_tls(last_start_path(config).text, &started);
     return accepted.length != started.length ||
            (accepted.length > 0 && memcmp(accepted.bytes, started.bytes, accepted.length) != 0);
 }
 
-static void last_start_error_path(const struct pg_config *config, char *path)
+static struct path last_start_error_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/start-error-%" PRId32, config->runtime_directory, config->node_id);
+    return path_of("%s/start-error-%" PRId32, config->runtime_directory, config->node_id);
 }
 
 void last_start_note_error(const struct pg_config *config, const char *error)
 {
-    char path[FILE_PATH_SIZE];
-
-    last_start_error_path(config, path);
-    if (error[0])
-        (void)file_replace(path, error, strlen(error), 0600, NULL); /* without it, status asks for a restart only */
+    const struct path path = last_start_error_path(config);
+    if (error[0]) /* if this fails, status asks for a restart only */
+        (void)file_replace(path.text, error, strlen(error), 0600, NULL);
     else
-        (void)unlink(path);
+        (void)file_drop(path.text, NULL);
 }
 
 bool last_start_read_error(const struct pg_config *config, char *ret_error)
 {
-    char path[FILE_PATH_SIZE];
-
-    last_start_error_path(config, path);
-    return file_read_start(AT_FDCWD, path, ret_error, TEXT_SIZE) > 0;
+    return file_read_start(AT_FDCWD, last_start_error_path(config).text, ret_error, TEXT_SIZE) > 0;
 }

@@ -9,10 +9,10 @@
 
 #include "base/path.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
-#include "pg/files/file_tree.h"
 #include "pg/files/named_paths.h"
 
 #define UNREADABLE "may not be read by PostgreSQL's user: allow that, or move it out"
@@ -102,7 +102,7 @@ bool own_files_can_copy(const char *path)
 
     return lstat(path, &found) == 0 &&
            (S_ISLNK(found.st_mode) || ((S_ISREG(found.st_mode) || S_ISDIR(found.st_mode)) &&
-                                       found.st_size < FILE_TREE_BYTES_MAX && access(path, R_OK) == 0));
+                                       found.st_size < TREE_SMALL_BYTES_MAX && access(path, R_OK) == 0));
 }
 
 static void own_files_note(char *text, const char *path, const char *what)

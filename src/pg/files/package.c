@@ -1,13 +1,13 @@
 /* package.c - see package.h. */
 #include "pg/files/package.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/path.h"
+#include "base/proc.h"
 #include "base/text.h"
 #include "pg/connections/postmaster.h"
 
@@ -32,18 +32,14 @@ bool package_parse_unit(const char *cgroups, char *ret_unit)
 bool package_find_unit(const char *data_directory, char *ret_unit)
 {
     struct postmaster_file postmaster;
-    struct stat link;
     char cgroups[CGROUPS_SIZE];
-    char path[PATH_SIZE];
 
     if (!postmaster_read(data_directory, &postmaster))
         return false;
-    (void)text_print(path, sizeof path, "/proc/%d/cgroup", (int)postmaster.pid);
-    if (file_read_start(AT_FDCWD, path, cgroups, sizeof cgroups) <= 0 || !package_parse_unit(cgroups, ret_unit))
+    if (proc_read(postmaster.pid, "cgroup", cgroups, sizeof cgroups) <= 0 || !package_parse_unit(cgroups, ret_unit))
         return false;
     /* systemd has this link while the unit is active. */
-    (void)text_print(path, sizeof path, "/run/systemd/units/invocation:%s", ret_unit);
-    return lstat(path, &link) == 0;
+    return file_exists(path_of("/run/systemd/units/invocation:%s", ret_unit).text);
 }
 
 bool package_may_be_changing(const char *bindir, char *ret_name)

@@ -62,10 +62,8 @@ void restored_note_own_label(const struct pg_config *config)
 void restored_remove_own_label(const struct pg_config *config)
 {
     struct own_label label;
-    char old[FILE_PATH_SIZE + 8];
 
     restored_look_at_label(config, &label);
-    (void)snprintf(old, sizeof old, "%s.old", label.path);
-    if (label.noted && rename(label.path, old) == 0)
-        (void)file_sync_parent(old, NULL);
+    if (label.noted)
+        (void)file_rename(label.path, path_of("%s.old", label.path).text, FILE_SYNC, NULL);
 }

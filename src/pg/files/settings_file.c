@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/blocking.h"
 #include "base/file.h"
 #include "base/path.h"
 #include "base/rand.h"
@@ -25,9 +24,9 @@
 #define COMMIT "synchronous_commit"
 #define LATCH_TEXT "# Written by raftmgrd. While this file is missing, PostgreSQL does not start.\n"
 
-static void settings_file_latch_path(const struct pg_config *config, char *path)
+static struct path settings_file_latch_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/latch-%" PRId32 ".conf", config->runtime_directory, config->node_id);
+    return path_of("%s/latch-%" PRId32 ".conf", config->runtime_directory, config->node_id);
 }
 
 /* PostgreSQL includes the latch. So a file that another user has put there, or could change, must not stay. */
@@ -43,14 +42,12 @@ static bool settings_file_is_own_latch(const char *path)
 
 int settings_file_write_latch(const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
     if (!config->start_latch)
         return 0;
-    settings_file_latch_path(config, path);
-    if (settings_file_is_own_latch(path))
+    const struct path path = settings_file_latch_path(config);
+    if (settings_file_is_own_latch(path.text))
         return 0;
-    return file_replace(path, LATCH_TEXT, strlen(LATCH_TEXT), 0600, err);
+    return file_replace(path.text, LATCH_TEXT, strlen(LATCH_TEXT), 0600, err);
 }
 
 bool settings_file_config_is_apart(const struct pg_config *config)
@@ -104,11 +101,7 @@ int settings_file_swap(const char *path, const char *old, const struct buf *text
         failed = file_read_text(path, SETTINGS_BYTES_MAX, &present, err);
     if (!failed && strcmp((const char *)present.bytes, old) != 0)
         failed = err_set(err, ERR_REFUSED, "another program keeps writing '%s'", path);
-    if (!failed && rename(next.text, real) < 0)
-        failed = err_set_errno(err, errno, "could not replace file '%s'", path);
-    if (failed)
-        (void)unlink(next.text);
-    return failed ? failed : file_sync_parent(real, err);
+    return file_commit(next.text, real, failed, err);
 }
 
 int settings_file_write_include(const struct pg_config *config, bool last, struct err *err)
@@ -184,20 +177,19 @@ bool settings_file_keep_commit(const struct pg_config *config, bool *ret_overrul
     return *ret_changed;
 }
 
-static void settings_file_stand_in_path(const struct pg_config *config, char *path)
+static struct path settings_file_stand_in_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/postgresql.conf", config->data_directory);
+    return path_of("%s/postgresql.conf", config->data_directory);
 }
 
 int settings_file_add_stand_in(const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char main_conf[FILE_PATH_SIZE];
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    settings_file_stand_in_path(config, path);
-    if (!settings_file_config_is_apart(config) || file_exists(path))
+    const struct path path = settings_file_stand_in_path(config);
+    if (!settings_file_config_is_apart(config) || file_exists(path.text))
         return 0;
     settings_file_main_path(config, main_conf);
     buf_put(&text, STAND_IN_NOTE "include ", strlen(STAND_IN_NOTE "include "));
@@ -205,7 +197,7 @@ int settings_file_add_stand_in(const struct pg_config *config, struct err *err)
     buf_put(&text, "\n", 1);
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", main_conf);
-    return data_directory_write(config->data_directory, path, text.bytes, text.length, err);
+    return data_directory_write(config->data_directory, path.text, text.bytes, text.length, err);
 }
 
 bool settings_file_is_stand_in(const char *text)
@@ -215,23 +207,21 @@ bool settings_file_is_stand_in(const char *text)
 
 int settings_file_remove_stand_in(const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) text = { 0 };
 
-    settings_file_stand_in_path(config, path);
-    if (!settings_file_config_is_apart(config) || !file_exists(path))
+    const struct path path = settings_file_stand_in_path(config);
+    if (!settings_file_config_is_apart(config) || !file_exists(path.text))
         return 0;
-    int failed = file_read_text(path, SETTINGS_BYTES_MAX, &text, err);
+    int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &text, err);
     if (failed || !settings_file_is_stand_in((const char *)text.bytes))
         return failed;
-    return file_remove(path, err);
+    return file_remove(path.text, err);
 }
 
 static int settings_file_write_as(const struct pg_config *config, const struct pg_conf *conf, bool keep_restore,
                                   uint64_t *ret_written, struct err *err)
 {
     char path[FILE_PATH_SIZE];
-    char latch[FILE_PATH_SIZE];
     struct settings_extra extra = { .fence_module = config->fence_module,
                                     .written = rand_identity(),
                                     .keep_restore = keep_restore,
@@ -254,8 +244,8 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
     }
     buf_put_u8(&conninfo, 0);
     extra.primary_conninfo = (const char *)conninfo.bytes;
-    settings_file_latch_path(config, latch);
-    extra.latch = config->start_latch ? latch : NULL;
+    const struct path latch = settings_file_latch_path(config);
+    extra.latch = config->start_latch ? latch.text : NULL;
     extra.synchronous_commit = conf->sync_count > 0 ? settings_file_choose_commit(config, &overruled) : NULL;
     settings_text_write(conf, &extra, &text);
     if (conninfo.failed || text.failed)
@@ -292,14 +282,7 @@ int settings_file_cut_off(const struct pg_config *config, struct err *err)
     char path[FILE_PATH_SIZE];
 
     settings_file_path(config, path);
-    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC | O_SYNC);
-    blocking_begin();
-    bool written = fd >= 0 && write(fd, lines, strlen(lines)) == (ssize_t)strlen(lines);
-    blocking_end();
-    int failed = written ? 0 : err_set_errno(err, errno, "could not write file '%s'", path);
-    if (fd >= 0)
-        (void)close(fd);
-    return failed;
+    return file_write(path, lines, strlen(lines), FILE_APPEND | FILE_SYNC, err);
 }
 
 int settings_file_read(const struct pg_config *config, struct pg_conf *ret_conf, uint64_t *ret_written, struct err *err)

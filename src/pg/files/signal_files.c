@@ -1,8 +1,6 @@
 /* signal_files.c - standby.signal, recovery.signal and promote. See signal_files.h. */
 #include "pg/files/signal_files.h"
 
-#include <sys/stat.h>
-
 #include "base/file.h"
 #include "base/path.h"
 #include "base/state_file.h"
@@ -63,10 +61,8 @@ int signal_files_remove_promote(const char *data_directory, struct err *err)
 
 static bool signal_files_is_empty(const struct pg_config *config, char *ret_path)
 {
-    struct stat found;
-
     (void)snprintf(ret_path, FILE_PATH_SIZE, "%s/standby.signal", config->data_directory);
-    return stat(ret_path, &found) == 0 && found.st_size == 0;
+    return file_size(ret_path) == 0;
 }
 
 int signal_files_sign(const struct pg_config *config, uint64_t written, struct err *err)

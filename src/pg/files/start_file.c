@@ -10,6 +10,8 @@
 
 #define NAMES_MAIN "Your settings are in "     /* and the path, one more character, and the end of the line */
 #define COMMAND_LINE_SIZE (4 * FILE_PATH_SIZE) /* raftmgrd names the start file behind two other paths */
+#define ALTER_SYSTEM "%s/postgresql.auto.conf"
+#define ALTER_SYSTEM_ASIDE "%s/raftmgr.auto.conf"
 #define INCLUDES_ACCEPTED "include 'raftmgr.accepted-"
 
 static void start_file_put(struct buf *text, const char *string)
@@ -29,29 +31,19 @@ void start_file_accepted_path(const struct pg_config *config, char *path)
                    config->node_id);
 }
 
-static void start_file_paths_of_alter_system(const struct pg_config *config, char *path, char *aside)
-{
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/postgresql.auto.conf", config->data_directory);
-    (void)snprintf(aside, FILE_PATH_SIZE, "%s/raftmgr.auto.conf", config->data_directory);
-}
-
 void start_file_leave_out_alter_system(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
-    char aside[FILE_PATH_SIZE];
+    const char *data = config->data_directory;
 
-    start_file_paths_of_alter_system(config, path, aside);
-    (void)rename(path, aside);
+    (void)file_rename(path_of(ALTER_SYSTEM, data).text, path_of(ALTER_SYSTEM_ASIDE, data).text, 0, NULL);
 }
 
 void start_file_bring_back_alter_system(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
-    char aside[FILE_PATH_SIZE];
+    const struct path path = path_of(ALTER_SYSTEM, config->data_directory);
 
-    start_file_paths_of_alter_system(config, path, aside);
-    if (!file_exists(path)) /* else ALTER SYSTEM has written a newer one */
-        (void)rename(aside, path);
+    if (!file_exists(path.text)) /* else ALTER SYSTEM has written a newer one */
+        (void)file_rename(path_of(ALTER_SYSTEM_ASIDE, config->data_directory).text, path.text, 0, NULL);
 }
 
 /* A server whose -D names the directory of its configuration finds these files there by default. Then postgresql.conf

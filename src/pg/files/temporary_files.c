@@ -10,12 +10,10 @@
 
 static uint64_t temporary_files_add_up(const char *path)
 {
-    AUTO(folder) files = { 0 };
+    AUTO(folder) files = folder_of(path);
     struct stat file;
     uint64_t bytes = 0;
 
-    if (folder_open(&files, path, NULL) < 0)
-        return 0;
     for (unsigned i = 0; i < FILES_MAX && folder_next(&files); i++)
         if (lstat(files.path.text, &file) == 0)
             bytes += (uint64_t)file.st_blocks * BLOCK_BYTES;

@@ -18,9 +18,9 @@
 #define LINE_SIZE (PATH_MAX + 64)
 #define MOUNT "mount "
 
-static void volumes_path(const struct pg_config *config, char *path)
+static struct path volumes_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/volumes", config->state_directory);
+    return path_of("%s/volumes", config->state_directory);
 }
 
 /* A kernel before 5.8 shows a mount point by its device alone. */
@@ -74,30 +74,27 @@ static void volumes_put_outer(struct buf *note, const char *link)
 
 int volumes_note(const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     glob_t spaces = { 0 };
     AUTO(buf) old = { 0 };
     AUTO(buf) note;
 
     buf_init(&note, NOTE_BYTES_MAX);
     volumes_put_mount(&note, config->data_directory);
-    (void)snprintf(path, sizeof path, "%s/pg_wal", config->data_directory);
-    volumes_put_outer(&note, path);
-    (void)snprintf(path, sizeof path, "%s/pg_tblspc/*", config->data_directory);
-    if (glob(path, GLOB_NOESCAPE, NULL, &spaces) == 0)
+    volumes_put_outer(&note, path_of("%s/pg_wal", config->data_directory).text);
+    if (glob(path_of("%s/pg_tblspc/*", config->data_directory).text, GLOB_NOESCAPE, NULL, &spaces) == 0)
         for (size_t i = 0; i < spaces.gl_pathc; i++)
             volumes_put_outer(&note, spaces.gl_pathv[i]);
     globfree(&spaces);
     buf_put_u8(&note, 0);
-    volumes_path(config, path);
+    const struct path path = volumes_path(config);
     if (note.failed)
-        return err_set(err, ERR_TOO_BIG, "file '%s' would be too large", path);
+        return err_set(err, ERR_TOO_BIG, "file '%s' would be too large", path.text);
     size_t length = note.length - 1;
-    if (state_file_read(path, &old, NULL) == 0 &&
+    if (state_file_read(path.text, &old, NULL) == 0 &&
         strncmp((const char *)old.bytes, (const char *)note.bytes, length) == 0 &&
         strcmp((const char *)old.bytes + length, STATE_FILE_VERSION_LINE) == 0)
         return 0;
-    return state_file_write(path, (const char *)note.bytes, "mount outer", err);
+    return state_file_write(path.text, (const char *)note.bytes, "mount outer", err);
 }
 
 static void volumes_put_link(const struct pg_config *config, const char *link, const char *oid, char *text)
@@ -158,12 +155,10 @@ bool volumes_find_link(const char *links, unsigned long oid, char *ret_path)
 
 bool volumes_had(const struct pg_config *config, const char *directory)
 {
-    char path[FILE_PATH_SIZE];
     char line[LINE_SIZE];
     AUTO(buf) note = { 0 };
 
-    volumes_path(config, path);
-    return volumes_outer_line(directory, line) && state_file_read(path, &note, NULL) == 0 &&
+    return volumes_outer_line(directory, line) && state_file_read(volumes_path(config).text, &note, NULL) == 0 &&
            strstr((const char *)note.bytes, line) != NULL;
 }
 
@@ -197,7 +192,6 @@ static int volumes_check_fstab(const char *real, struct err *err)
 
 int volumes_check_mounted(const struct pg_config *config, const char *directory, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char real[PATH_MAX];
     char *rest = NULL;
     AUTO(buf) note = { 0 };
@@ -206,8 +200,8 @@ int volumes_check_mounted(const struct pg_config *config, const char *directory,
         return 0;
     if (!config)
         return volumes_check_fstab(real, err);
-    volumes_path(config, path);
-    char *line = state_file_read(path, &note, NULL) == 0 ? strtok_r((char *)note.bytes, "\n", &rest) : NULL;
+    const struct path path = volumes_path(config);
+    char *line = state_file_read(path.text, &note, NULL) == 0 ? strtok_r((char *)note.bytes, "\n", &rest) : NULL;
     for (; line; line = strtok_r(NULL, "\n", &rest))
         if (strncmp(line, MOUNT, strlen(MOUNT)) == 0 && volumes_is_missing_above(line + strlen(MOUNT), real))
             return volumes_refuse(line + strlen(MOUNT), "run \"rmctl node reinit NODE --forget-mounts\"", err);

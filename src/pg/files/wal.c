@@ -1,10 +1,8 @@
 /* wal.c - segment files and the control file. See wal.h. */
 #include "pg/files/wal.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/buf.h"
@@ -183,39 +181,19 @@ bool wal_name_parse(const char *name, struct timeline *ret_timeline, uint64_t *r
     return true;
 }
 
-static DIR *wal_open_directory(const char *data_directory, struct err *err)
-{
-    DIR *directory;
-
-    const struct path path = path_of("%s/pg_wal", data_directory);
-    directory = opendir(path.text);
-    if (!directory)
-        (void)err_set_errno(err, errno, "could not open directory '%s'", path.text);
-    return directory;
-}
-
 int wal_segment_bytes(const char *data_directory, uint64_t *ret, struct err *err)
 {
-    struct timeline timeline;
-    uint64_t high;
-    uint64_t low;
-    struct dirent *entry;
-    struct stat file;
-    DIR *directory = wal_open_directory(data_directory, err);
+    AUTO(folder) files = folder_of(path_of("%s/pg_wal", data_directory).text);
 
-    if (!directory)
-        return -(int)ERR_SYSTEM;
-    while ((entry = readdir(directory)) != NULL) {
-        if (wal_name_parse(entry->d_name, &timeline, &high, &low) &&
-            fstatat(dirfd(directory), entry->d_name, &file, 0) == 0 && file.st_size >= 1024 * 1024 &&
-            (file.st_size & (file.st_size - 1)) == 0) {
-            *ret = (uint64_t)file.st_size;
-            (void)closedir(directory);
+    while (folder_next(&files)) {
+        int64_t size = wal_file_is_segment(files.name) ? file_size(files.path.text) : 0;
+        if (size >= 1024 * 1024 && (size & (size - 1)) == 0) {
+            *ret = (uint64_t)size;
             return 0;
         }
     }
-    (void)closedir(directory);
-    return err_set(err, ERR_NOT_FOUND, "there is no WAL segment in '%s/pg_wal'", data_directory);
+    return files.error ? folder_end(&files, 0, err)
+                       : err_set(err, ERR_NOT_FOUND, "there is no WAL segment in '%s/pg_wal'", data_directory);
 }
 
 bool wal_exists(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes)

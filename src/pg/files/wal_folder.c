@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -20,9 +19,7 @@
 
 int64_t wal_folder_size(const char *data_directory, const char *name)
 {
-    struct stat file;
-
-    return stat(path_of("%s/pg_wal/%s", data_directory, name).text, &file) == 0 ? file.st_size : -1;
+    return file_size(path_of("%s/pg_wal/%s", data_directory, name).text);
 }
 
 /* The oldest position that a slot of another program holds. The files show it without a server. */
@@ -120,38 +117,16 @@ bool wal_folder_look(const char *data_directory, const struct pg_status *pg, str
     return true;
 }
 
-/* Returns 0 or an errno. */
-static int wal_folder_send(int in, const char *to)
-{
-    struct stat source;
-    off_t done = 0;
-    int out =
-        fstat(in, &source) < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, source.st_mode & ACCESSPERMS);
-
-    if (out < 0)
-        return errno;
-    errno = EIO;
-    while (done < source.st_size && sendfile(out, in, &done, (size_t)(source.st_size - done)) > 0)
-        continue;
-    int error = done == source.st_size && fsync(out) == 0 ? 0 : errno;
-    (void)close(out);
-    return error;
-}
-
 /* No link: PostgreSQL reuses old segments for new WAL. */
 int wal_folder_copy(const char *from, const char *folder, const char *name, struct err *err)
 {
     const struct path copy = path_of("%s/raftmgr-segment.tmp", folder);
 
-    int in = open(from, O_RDONLY | O_CLOEXEC);
-    if (in < 0)
-        return err_set_errno(err, errno, "could not open file '%s'", from);
-    int error = wal_folder_send(in, copy.text);
-    (void)close(in);
+    int failed = file_copy(from, copy.text, 0, err);
+    if (!failed)
+        failed = file_sync(copy.text, 0, err);
     /* A segment that has lost its name meanwhile may have been reused. */
-    if (error == 0 && access(from, F_OK) == 0 && rename(copy.text, path_of("%s/%s", folder, name).text) == 0)
-        return file_sync_dir(folder, err);
-    error = error ? error : errno;
-    (void)unlink(copy.text);
-    return err_set_errno(err, error, "could not copy file '%s' to '%s'", from, folder);
+    if (!failed && !file_exists(from))
+        failed = err_set_errno(err, errno, "could not copy file '%s' to '%s'", from, folder);
+    return file_commit(copy.text, path_of("%s/%s", folder, name).text, failed, err);
 }

@@ -1,30 +1,28 @@
 /* wal_records.c - see wal_records.h. */
 #include "pg/files/wal_records.h"
 
+#include "base/path.h"
 #include "base/state_file.h"
 
-#define RECORD_PATH_SIZE (PATH_SIZE + 16)
 #define ARCHIVE_TEXT_SIZE 384
 #define DOUBTED_FIELD "\ndoubted "
 #define SHARED_FIELD "shared"
 
-static const char *wal_records_path(const char *state_directory, const char *name, char *path)
+static struct path wal_records_path(const char *state_directory, const char *name)
 {
-    (void)snprintf(path, RECORD_PATH_SIZE, "%s/%s", state_directory, name);
-    return path;
+    return path_of("%s/%s", state_directory, name);
 }
 
 struct archive_record wal_records_read_archive(const char *state_directory)
 {
     struct archive_record record = { 0 };
     struct archive_mark *mark = &record.mark;
-    char path[RECORD_PATH_SIZE];
     uint64_t timeline;
     uint64_t histories;
     uint64_t own;
     AUTO(buf) text = { 0 };
 
-    if (state_file_read(wal_records_path(state_directory, "archive", path), &text, NULL) < 0 ||
+    if (state_file_read(wal_records_path(state_directory, "archive").text, &text, NULL) < 0 ||
         !state_file_number(&text, "timeline", &timeline) || !state_file_number(&text, "histories", &histories) ||
         !state_file_number(&text, "wal", &mark->wal.at) || !state_file_number(&text, "gap_from", &mark->gap_from.at) ||
         !state_file_number(&text, "gap_to", &mark->gap_to.at) || !state_file_number(&text, "own", &own))
@@ -56,23 +54,21 @@ static void wal_records_print_archive(const struct archive_record *record, char 
 int wal_records_write_archive(const char *state_directory, const struct archive_record *record, struct err *err)
 {
     struct archive_record present = wal_records_read_archive(state_directory);
-    char path[RECORD_PATH_SIZE];
     char old[ARCHIVE_TEXT_SIZE];
     char new[ARCHIVE_TEXT_SIZE];
 
     wal_records_print_archive(&present, old);
     wal_records_print_archive(record, new);
     return strcmp(old, new) == 0 ? 0
-                                 : state_file_write(wal_records_path(state_directory, "archive", path), new, NULL, err);
+                                 : state_file_write(wal_records_path(state_directory, "archive").text, new, NULL, err);
 }
 
 void wal_records_read_slots(const char *state_directory, struct shared_slots *ret)
 {
-    char path[RECORD_PATH_SIZE];
     AUTO(buf) text = { 0 };
 
     ret->count = 0;
-    if (state_file_read(wal_records_path(state_directory, "slots", path), &text, NULL) < 0 ||
+    if (state_file_read(wal_records_path(state_directory, "slots").text, &text, NULL) < 0 ||
         strncmp((const char *)text.bytes, SHARED_FIELD, strlen(SHARED_FIELD)) != 0)
         return;
     for (const char *at = (const char *)text.bytes + strlen(SHARED_FIELD);
@@ -86,7 +82,6 @@ void wal_records_read_slots(const char *state_directory, struct shared_slots *re
 
 int wal_records_write_slots(const char *state_directory, const struct shared_slots *slots, struct err *err)
 {
-    char path[RECORD_PATH_SIZE];
     char line[SLOT_ORDERS_MAX * NAME_SIZE + 16] = SHARED_FIELD;
 
     for (uint32_t i = 0; i < slots->count; i++) {
@@ -94,7 +89,7 @@ int wal_records_write_slots(const char *state_directory, const struct shared_slo
         (void)text_append(line, sizeof line, slots->names[i]);
     }
     (void)text_append(line, sizeof line, "\n");
-    return state_file_write(wal_records_path(state_directory, "slots", path), line, NULL, err);
+    return state_file_write(wal_records_path(state_directory, "slots").text, line, NULL, err);
 }
 
 bool wal_records_has_slot(const struct shared_slots *slots, const char *name)

@@ -7,7 +7,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -37,7 +36,7 @@ static void *spares_unlink_held(const char *path)
     (void)close(fd);
     if (held == MAP_FAILED)
         return NULL;
-    if (unlink(path) == 0)
+    if (file_drop(path, NULL) == 0)
         return held;
     (void)munmap(held, 1);
     return NULL;
@@ -45,18 +44,13 @@ static void *spares_unlink_held(const char *path)
 
 static bool spares_have_room(const char *data_directory, uint64_t segment_bytes)
 {
-    char path[2 * PATH_SIZE];
-    struct statvfs disk;
-
-    (void)snprintf(path, sizeof path, "%s/pg_wal", data_directory);
-    return statvfs(path, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize >= ROOM_SEGMENTS * segment_bytes;
+    return file_room(path_of("%s/pg_wal", data_directory).text, 0) >= ROOM_SEGMENTS * segment_bytes;
 }
 
 /* PostgreSQL recycles segments to numbers without a gap. */
 static void spares_take(struct spares *spares)
 {
     char name[WAL_NAME_SIZE];
-    char path[2 * PATH_SIZE];
     uint64_t bytes;
 
     if (wal_segment_bytes(spares->data_directory, &bytes, NULL) < 0 || !spares_have_room(spares->data_directory, bytes))
@@ -67,8 +61,7 @@ static void spares_take(struct spares *spares)
         return;
     for (at.at += WAL_SPARES_KEPT * bytes; spares->count < HELD_MAX; at.at += bytes) {
         wal_name(spares->timeline, at, bytes, name);
-        (void)snprintf(path, sizeof path, "%s/pg_wal/%s", spares->data_directory, name);
-        spares->held[spares->count] = spares_unlink_held(path);
+        spares->held[spares->count] = spares_unlink_held(path_of("%s/pg_wal/%s", spares->data_directory, name).text);
         if (!spares->held[spares->count])
             return;
         spares->count++;

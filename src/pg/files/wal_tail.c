@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/path.h"
@@ -62,14 +61,9 @@ static struct path note_path(const struct pg_config *config)
 /* It need not outlast a boot, since the server does not. */
 static int note_write(const struct pg_config *config, pid_t postmaster, struct err *err)
 {
-    const struct path path = note_path(config);
-    int fd = open(path.text, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    bool written = fd >= 0 && dprintf(fd, "%10d\n", (int)postmaster) > 0;
-    int failed = written ? 0 : err_set_errno(err, errno, "could not write file '%s'", path.text);
+    const struct path line = text_of("%10d\n", (int)postmaster);
 
-    if (fd >= 0)
-        (void)close(fd);
-    return failed;
+    return file_write(note_path(config).text, line.text, strlen(line.text), 0600, err);
 }
 
 bool wal_tail_is_hidden(const struct pg_config *config, pid_t postmaster)
@@ -85,16 +79,13 @@ static int segment_make(const struct segments *segments, const char *path, struc
 {
     const struct path fresh = path_of("%s/pg_wal/xlogtemp.raftmgr", segments->data_directory);
 
-    (void)unlink(fresh.text);
-    int fd = data_directory_open(segments->data_directory, fresh.text, O_EXCL);
-    int number = fd < 0 ? errno : posix_fallocate(fd, 0, (off_t)segments->bytes);
-    if (number == 0 && (fsync(fd) < 0 || (renameat2(AT_FDCWD, fresh.text, AT_FDCWD, path, RENAME_NOREPLACE) < 0 &&
-                                          errno != EEXIST && rename(fresh.text, path) < 0)))
-        number = errno;
-    if (fd >= 0)
-        (void)close(fd);
-    (void)unlink(fresh.text);
-    return number != 0 ? err_set_errno(err, number, "could not make file '%s'", path) : file_sync_parent(path, err);
+    (void)file_drop(fresh.text, NULL);
+    int failed = file_fill(fresh.text, 0, segments->bytes,
+                           data_directory_file_mode(segments->data_directory) | FILE_NEW | FILE_SYNC, err);
+    if (!failed && (failed = file_rename(fresh.text, path, FILE_NEW, err)) < 0 && errno == EEXIST)
+        failed = 0;
+    (void)file_drop(fresh.text, NULL);
+    return failed ? failed : file_sync_parent(path, err);
 }
 
 static int segment_write(const struct segments *segments, uint64_t at, const uint8_t *bytes, size_t length,
@@ -103,16 +94,7 @@ static int segment_write(const struct segments *segments, uint64_t at, const uin
     const struct path path = segment_path(segments, at);
     int failed = file_exists(path.text) ? 0 : segment_make(segments, path.text, err);
 
-    if (failed)
-        return failed;
-    int fd = open(path.text, O_WRONLY | O_CLOEXEC);
-    if (fd < 0)
-        return err_set_errno(err, errno, "could not open file '%s'", path.text);
-    errno = ENOSPC; /* for a short write */
-    if (pwrite(fd, bytes, length, (off_t)(at % segments->bytes)) != (ssize_t)length || fdatasync(fd) < 0)
-        failed = err_set_errno(err, errno, "could not write file '%s'", path.text);
-    (void)close(fd);
-    return failed;
+    return failed ? failed : file_write_at(path.text, at % segments->bytes, bytes, length, err);
 }
 
 /* The first page begins with what this node has of it, and each page is at its place in this timeline, or empty. */

@@ -3,6 +3,7 @@
 
 #include <sys/stat.h>
 
+#include "base/path.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
 #include "pg/status/status.h"
@@ -34,15 +35,13 @@ static void control_data_answered(void *ctx, const struct child_end *end)
 void control_data_read(struct probe *probe)
 {
     char program[PROGRAM_PATH_SIZE];
-    char path[FILE_PATH_SIZE];
     struct stat file;
     struct timespec *last = &probe->control_mtime;
     const char *argv[] = { programs_path(probe->bindir, "pg_controldata", program), probe->config->data_directory,
                            NULL };
     struct child_spec spec = { .argv = argv, .env = { "LC_ALL=C" }, .timeout_ms = 5000 };
 
-    (void)snprintf(path, sizeof path, "%s/global/pg_control", probe->config->data_directory);
-    if (probe->controldata || stat(path, &file) < 0 ||
+    if (probe->controldata || stat(path_of("%s/global/pg_control", probe->config->data_directory).text, &file) < 0 ||
         (file.st_mtim.tv_sec == last->tv_sec && file.st_mtim.tv_nsec == last->tv_nsec))
         return;
     *last = file.st_mtim;

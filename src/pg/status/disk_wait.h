@@ -24,8 +24,8 @@ struct process_state {
     uint64_t sleeps;
 };
 
-/* proc: the open directory /proc. False: the process is gone. */
-bool disk_wait_read_state(int proc, const char *pid, struct process_state *ret);
+/* False: the process is gone. */
+bool disk_wait_read_state(pid_t pid, struct process_state *ret);
 /* Looks at the children of the postmaster again. */
 void disk_wait_look(struct disk_wait *wait, pid_t postmaster, int64_t now_us);
 

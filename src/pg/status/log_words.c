@@ -4,10 +4,10 @@
 
 #include <fcntl.h>
 #include <glob.h>
-#include <limits.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <unistd.h>
+
+#include "base/file.h"
 
 #define LIST_BYTES_MAX (256U << 10)
 #define PHRASE_BYTES_MIN 6 /* a shorter part of a translation would be found everywhere */
@@ -117,13 +117,12 @@ static void log_words_translate(struct log_words *words, const struct catalog *c
 static void log_words_read_catalog(struct log_words *words, const char *path)
 {
     struct stat found;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    AUTO_FD fd = open(path, O_RDONLY | O_CLOEXEC);
 
     if (fd < 0)
         return;
     size_t length = fstat(fd, &found) == 0 ? (size_t)found.st_size : 0;
     void *bytes = mmap(NULL, length, PROT_READ, MAP_PRIVATE, fd, 0);
-    (void)close(fd);
     if (bytes == MAP_FAILED)
         return;
     const struct catalog catalog = { bytes, length };
@@ -134,11 +133,9 @@ static void log_words_read_catalog(struct log_words *words, const char *path)
 
 static void log_words_read_catalogs(struct log_words *words, const char *prefix, const char *domain)
 {
-    char pattern[PATH_MAX];
     glob_t found = { 0 };
 
-    (void)snprintf(pattern, sizeof pattern, "%s/share/locale/*/LC_MESSAGES/%s.mo", prefix, domain);
-    if (glob(pattern, GLOB_NOESCAPE, NULL, &found) == 0)
+    if (glob(path_of("%s/share/locale/*/LC_MESSAGES/%s.mo", prefix, domain).text, GLOB_NOESCAPE, NULL, &found) == 0)
         for (size_t i = 0; i < found.gl_pathc; i++)
             log_words_read_catalog(words, found.gl_pathv[i]);
     globfree(&found);
@@ -147,7 +144,6 @@ static void log_words_read_catalogs(struct log_words *words, const char *prefix,
 void log_words_load(struct log_words *ret, const char *bindir, unsigned major)
 {
     char domain[32] = "postgres-*";
-    char prefix[PATH_MAX / 2];
 
     buf_init(&ret->list, LIST_BYTES_MAX);
     for (size_t i = 0; i < ARRAY_LEN(phrases); i++)
@@ -158,8 +154,7 @@ void log_words_load(struct log_words *ret, const char *bindir, unsigned major)
     log_words_read_catalogs(ret, "/usr", domain);
     if (!bindir || !bindir[0])
         return;
-    (void)snprintf(prefix, sizeof prefix, "%s/..", bindir);
-    log_words_read_catalogs(ret, prefix, domain);
+    log_words_read_catalogs(ret, path_of("%s/..", bindir).text, domain);
 }
 
 void log_words_release(struct log_words *words)

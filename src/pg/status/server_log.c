@@ -11,8 +11,6 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/text.h"
@@ -33,22 +31,6 @@ void server_log_path(const struct probe *probe, char *path)
         (void)text_copy(path, FILE_PATH_SIZE, probe->config->log_file);
     else
         (void)snprintf(path, FILE_PATH_SIZE, "%s/raftmgr-server.log", probe->config->data_directory);
-}
-
-/* The last bytes of a log, but no byte before `from`, unless the file was replaced since. */
-static void server_log_read_tail(const char *path, off_t from, char *tail)
-{
-    tail[0] = '\0';
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    off_t length = lseek(fd, 0, SEEK_END);
-    if (from > length)
-        from = 0;
-    off_t at = length - from > TAIL_BYTES ? length - TAIL_BYTES : from;
-    ssize_t got = pread(fd, tail, TAIL_BYTES, at);
-    (void)close(fd);
-    tail[got > 0 ? got : 0] = '\0';
 }
 
 /* The end of the server's logs. */
@@ -115,12 +97,12 @@ static void server_log_read(const struct probe *probe, off_t from, struct server
     buf_init(&lines, 2 * TAIL_BYTES);
     log_words_load(&log->words, probe->bindir, probe->status.programs_major);
     server_log_path(probe, path);
-    server_log_read_tail(path, probe->log_from, log->tail);
+    (void)file_read_end(path, probe->log_from, log->tail, sizeof log->tail);
     server_log_find_reason(log);
     const struct log_format *format = log->reason ? NULL : server_log_collector_path(probe, path);
     if (!format)
         return;
-    server_log_read_tail(path, from, log->tail);
+    (void)file_read_end(path, from, log->tail, sizeof log->tail);
     if (format->convert) {
         format->convert(log->tail, &lines);
         buf_put_u8(&lines, 0);
@@ -152,7 +134,7 @@ void server_log_explain(const struct probe *probe, char *text, size_t size)
         return;
     if (!server_log_collector_path(probe, path)) {
         server_log_path(probe, path);
-        server_log_read_tail(path, probe->log_from, tail);
+        (void)file_read_end(path, probe->log_from, tail, sizeof tail);
         if (strstr(tail, "syslog")) /* the server says where its further lines go */
             (void)text_copy(path, sizeof path, "syslog");
     }
@@ -225,18 +207,15 @@ const char *server_log_find_low_setting(const struct probe *probe)
 
 static bool server_log_has_room(const char *directory)
 {
-    struct statvfs room;
-
-    return statvfs(directory, &room) < 0 || (uint64_t)room.f_bavail * room.f_frsize >= ROOM_BYTES;
+    return file_room(directory, ROOM_BYTES) >= ROOM_BYTES;
 }
 
 bool server_log_has_outer_cause(const struct probe *probe)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(server_log) log = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/pg_wal", probe->config->data_directory);
-    if (!server_log_has_room(probe->config->data_directory) || !server_log_has_room(path))
+    const struct path path = path_of("%s/pg_wal", probe->config->data_directory);
+    if (!server_log_has_room(probe->config->data_directory) || !server_log_has_room(path.text))
         return true;
     server_log_read(probe, 0, &log);
     /* The lines after the reason count too: the system's error is often there. */

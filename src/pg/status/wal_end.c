@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 
 #include "base/clock.h"
+#include "base/path.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/wal_pages.h"
@@ -147,7 +148,6 @@ static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, s
     const struct probe *probe = run->probe;
     uint64_t segment_bytes = wal_end_segment_bytes(probe);
     char program[PROGRAM_PATH_SIZE];
-    char wal[FILE_PATH_SIZE];
     char start[32];
     char first[WAL_NAME_SIZE];
     char last[WAL_NAME_SIZE];
@@ -163,10 +163,10 @@ static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, s
     }
     wal_name(timeline, from, segment_bytes, first);
     wal_name(timeline, (struct lsn){ run->till.at - 1 }, segment_bytes, last);
-    (void)snprintf(wal, sizeof wal, "%s/pg_wal", probe->config->data_directory);
+    const struct path wal = path_of("%s/pg_wal", probe->config->data_directory);
     wal_end_print(from, start, sizeof start);
     const char *argv[] = {
-        programs_path(probe->bindir, "pg_waldump", program), "-q", "-p", wal, "-s", start, first, last, NULL
+        programs_path(probe->bindir, "pg_waldump", program), "-q", "-p", wal.text, "-s", start, first, last, NULL
     };
     struct child_spec spec = { .argv = argv, .env = { "LC_ALL=C" }, .timeout_ms = 60000 };
     run->waldump = child_run(probe->pool, &spec, wal_end_waldump_ended, run);
@@ -174,11 +174,10 @@ static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, s
 
 static void wal_end_stamp(const struct probe *probe, struct timespec *ret_stamp)
 {
-    char path[FILE_PATH_SIZE];
     struct stat file;
 
-    (void)snprintf(path, sizeof path, "%s/global/pg_control", probe->config->data_directory);
-    *ret_stamp = stat(path, &file) == 0 ? file.st_mtim : (struct timespec){ 0 };
+    const struct path path = path_of("%s/global/pg_control", probe->config->data_directory);
+    *ret_stamp = stat(path.text, &file) == 0 ? file.st_mtim : (struct timespec){ 0 };
 }
 
 /* The search is for a stopped server whose control file has not changed since it began. */

@@ -140,15 +140,14 @@ static void config_check_note(struct probe *probe, const char *error, bool kept)
 /* Names the first of these settings (blank separated) that `rmctl config set --postgresql` has set. */
 static void config_check_note_with_remedy(struct probe *probe, const char *error, const char *settings)
 {
-    char path[FILE_PATH_SIZE];
     char quote[QUOTE_SIZE];
     char name[NAME_SIZE] = "";
     char value[PATH_SIZE] = "";
     char text[TEXT_SIZE];
     AUTO(buf) shared = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/" SHARED_FILE, probe->config->data_directory);
-    const char *at = file_read_text(path, SETTINGS_BYTES_MAX, &shared, NULL) == 0 ? settings : "";
+    const struct path path = path_of("%s/" SHARED_FILE, probe->config->data_directory);
+    const char *at = file_read_text(path.text, SETTINGS_BYTES_MAX, &shared, NULL) == 0 ? settings : "";
     for (; *(at += strspn(at, " ")) && !value[0]; at += strcspn(at, " ")) {
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at, " "), at);
         settings_text_find((const char *)shared.bytes, name, value, sizeof value);

@@ -2,9 +2,9 @@
 #include "pg/upkeep/upkeep.h"
 
 #include <signal.h>
-#include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/path.h"
 #include "pg/files/fence_module.h"
 #include "pg/files/passing_line.h"
@@ -85,9 +85,9 @@ static void upkeep_sweep_segment(void *ctx, const char *name, enum archive_note 
     (void)note;
     if (!wal_file_is_past_fork(&probe->status, name))
         return;
-    (void)unlink(path_of("%s/pg_wal/archive_status/%s.ready", data_directory, name).text);
-    (void)unlink(path_of("%s/pg_wal/archive_status/%s.done", data_directory, name).text);
-    (void)unlink(path_of("%s/pg_wal/%s", data_directory, name).text);
+    (void)file_drop(path_of("%s/pg_wal/archive_status/%s.ready", data_directory, name).text, NULL);
+    (void)file_drop(path_of("%s/pg_wal/archive_status/%s.done", data_directory, name).text, NULL);
+    (void)file_drop(path_of("%s/pg_wal/%s", data_directory, name).text, NULL);
 }
 
 /*

@@ -4,11 +4,8 @@
  * PostgreSQL takes each failure of a restore_command for the end of the archive. Only the first of the two is.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <sys/mman.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -28,23 +25,6 @@ struct first_page {
     uint64_t magic_and_timeline, address, rest, system_identifier;
     uint32_t segment_bytes, page_bytes;
 };
-
-bool answer_copy(const char *from, const char *to)
-{
-    int in = open(from, O_RDONLY | O_CLOEXEC);
-    int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    ssize_t length = out < 0 ? -1 : 1;
-
-    while (length > 0)
-        length = sendfile(out, in, NULL, 1 << 30);
-    int error = errno;
-    if (in >= 0)
-        (void)close(in);
-    if (out >= 0 && close(out) != 0)
-        return false;
-    errno = error;
-    return length == 0;
-}
 
 static struct answer answer_of(enum answer_kind kind, const char *said)
 {
@@ -116,26 +96,23 @@ static struct answer answer_run(const struct restore *restore, const char *comma
     AUTO(environment) environment;
     char file[FILE_PATH_SIZE];
     char output[OUTPUT_BYTES_MAX] = "";
-    struct stat found;
     int status = 0;
 
     settings_file_environment_path(&restore->work->config, file, sizeof file);
     environment_of_program(&environment, file);
     environment_put(&environment, "LC_ALL=C");
     environment_put(&environment, path_of("RAFTMGR_DATA=%s", directory[0] ? directory : "/").text);
-    int said = memfd_create("said", MFD_CLOEXEC);
-    pid_t pid = fork();
-    if (pid == 0) {
-        if (dup2(said, STDOUT_FILENO) >= 0 && dup2(said, STDERR_FILENO) >= 0 &&
-            (chdir(directory) == 0 || chdir("/") == 0))
-            (void)execve("/bin/sh", (char *const *)argv, environment.pairs);
-        _exit(STATUS_OF_SHELL);
-    }
-    status = pid > 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : STATUS_OF_SHELL;
+    AUTO_FD said = memfd_create("said", MFD_CLOEXEC); /* no pipe: what the command has started may write on */
+    const struct path log = path_of("/proc/self/fd/%d", said);
+    const struct program shell = { .argv = argv,
+                                   .env = (const char *const *)environment.pairs,
+                                   .directory = access(directory, X_OK) == 0 ? directory : "/",
+                                   .log = log.text,
+                                   .ret_status = &status };
+    (void)program_run(&shell, NULL);
     (void)!pread(said, output, sizeof output - 1, 0);
-    (void)close(said);
     /* The end of a pipe succeeds, also if it got nothing. */
-    if (status == 0 && stat(to, &found) == 0 && found.st_size > 0)
+    if (status == 0 && file_size(to) > 0)
         return answer_check_file(restore, name, to);
     return answer_of_output(command, status, output);
 }
@@ -160,8 +137,8 @@ static struct answer answer_from_path(const struct restore *restore, const char 
             answer.kind = answer.kind == ANSWER_ABSENT ? ANSWER_FAILED : answer.kind;
             return answer;
         }
-    return answer_copy(path.text, to) ? answer_check_file(restore, name, to)
-                                      : answer_of(ANSWER_FAILED, strerror(errno));
+    return file_copy(path.text, to, 0600, NULL) == 0 ? answer_check_file(restore, name, to)
+                                                     : answer_of(ANSWER_FAILED, strerror(errno));
 }
 
 struct answer answer_fetch(const struct restore *restore, const char *name, const char *as, const char *to)
@@ -170,11 +147,11 @@ struct answer answer_fetch(const struct restore *restore, const char *name, cons
     struct archive_file file;
 
     archive_reader_find(&restore->copy.archive, as, to, &file);
-    (void)unlink(to);
+    (void)file_drop(to, NULL);
     if (file.restore[0])
         answer = answer_run(restore, file.restore, name, to);
     for (size_t i = 0; i < file.path_count && answer.kind != ANSWER_WHOLE; i++) {
-        (void)unlink(to); /* a command may have made it a link into the archive */
+        (void)file_drop(to, NULL); /* a command may have made it a link into the archive */
         const struct answer other = answer_from_path(restore, name, file.paths[i], to);
         /* What lies at a path may be packed in a way that only the command knows. */
         if (other.kind == ANSWER_WHOLE ||
@@ -182,6 +159,6 @@ struct answer answer_fetch(const struct restore *restore, const char *name, cons
             answer = other;
     }
     if (answer.kind != ANSWER_WHOLE)
-        (void)unlink(to);
+        (void)file_drop(to, NULL);
     return answer;
 }

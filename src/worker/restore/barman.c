@@ -2,6 +2,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 
+#include "base/file.h"
 #include "base/text.h"
 #include "pg/clone/clone.h"
 #include "worker/restore/parts.h"
@@ -118,7 +119,8 @@ static int barman_unpack(struct restore *restore, struct err *err)
     if (!failed)
         failed = source_run(restore, words.items, NULL, err);
     for (size_t i = 0; i < ARRAY_LEN(changed) && !failed; i++)
-        (void)rename(path_of("%s/%s.origin", data, changed[i]).text, path_of("%s/%s", data, changed[i]).text);
+        failed = file_rename(path_of("%s/%s.origin", data, changed[i]).text, path_of("%s/%s", data, changed[i]).text,
+                             FILE_IF_THERE, err);
     return failed;
 }
 

@@ -92,7 +92,7 @@ static int delayed_map_tablespaces(struct restore *restore, struct words *words,
 
     int failed = folder_open(&links, path_of("%s/pg_tblspc", restore->work->config.data_directory).text, err);
     while (!failed && folder_next(&links)) {
-        const struct path theirs = source_read_link(links.path.text);
+        const struct path theirs = file_read_link(links.path.text);
         struct path mapping = { "--tablespace-mapping=" };
         struct path own;
         if (!theirs.text[0])

@@ -6,7 +6,6 @@
  */
 #include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/text.h"
@@ -44,13 +43,9 @@ static struct prepared inspect_read_prepared(const struct restore *restore, stru
 void inspect_note_prepared(const struct restore *restore, struct lsn at, uint32_t xid, const uint8_t *state)
 {
     struct prepared prepared = inspect_read_prepared(restore, at, state);
-    int file = open(copy_scratch(restore, "prepared").text, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 
     prepared.xid = xid; /* the state may lie in the next segment */
-    if (file < 0)
-        return;
-    (void)!write(file, &prepared, sizeof prepared);
-    (void)close(file);
+    (void)file_write(copy_scratch(restore, "prepared").text, &prepared, sizeof prepared, 0600 | FILE_APPEND, NULL);
 }
 
 static void inspect_add_name(char list[TEXT_SIZE], const char *name)

@@ -4,13 +4,11 @@
  *
  * With the WAL behind the base, any start without the target would replay all that is to be undone.
  */
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/rand.h"
+#include "base/tree.h"
 #include "worker/parcel.h"
 #include "worker/restore/recovery.h"
 
@@ -19,7 +17,7 @@
 static int make_end_segment(const struct restore *restore, const char *wal, uint64_t segment_bytes, struct err *err)
 {
     const struct copy *copy = &restore->copy;
-    off_t length = (off_t)(copy->base.lsn.at % segment_bytes);
+    uint64_t length = copy->base.lsn.at % segment_bytes;
     char read[WAL_NAME_SIZE];
     char name[WAL_NAME_SIZE];
 
@@ -28,15 +26,8 @@ static int make_end_segment(const struct restore *restore, const char *wal, uint
     wal_name(copy->base_file, copy->base.lsn, segment_bytes, read);
     wal_name(copy->base.timeline, copy->base.lsn, segment_bytes, name);
     const struct path path = path_of("%s/%s", wal, name);
-    if (rename(path_of("%s/%s", wal, read).text, path.text) < 0 && errno != ENOENT)
-        return err_set_errno(err, errno, "could not rename file '%s/%s'", wal, read);
-    int file = open(path.text, O_WRONLY | O_CLOEXEC);
-    bool done = file >= 0 && ftruncate(file, length) == 0 &&
-                (errno = posix_fallocate(file, 0, (off_t)segment_bytes)) == 0 && fsync(file) == 0;
-    int failed = done ? 0 : err_set_errno(err, errno, "could not cut file '%s'", path.text);
-    if (file >= 0)
-        (void)close(file);
-    return failed;
+    int failed = file_rename(path_of("%s/%s", wal, read).text, path.text, FILE_IF_THERE, err);
+    return failed ? failed : file_fill(path.text, length, segment_bytes, FILE_SYNC, err);
 }
 
 static bool make_keeps(const struct wal_point *base, const char *name, uint64_t segment_bytes)
@@ -57,28 +48,22 @@ static int make_cut(const struct restore *restore, uint64_t segment_bytes, struc
 {
     const char *data = restore->places.data.text;
     const struct path wal = path_of("%s/pg_wal", data);
-    AUTO(folder) notes = { 0 };
     AUTO(folder) files = { 0 };
 
     int failed = make_end_segment(restore, wal.text, segment_bytes, err);
     if (!failed)
-        failed = folder_open(&notes, path_of("%s/archive_status", wal.text).text, err);
-    while (!failed && folder_next(&notes))
-        (void)unlink(notes.path.text);
+        failed = tree_remove(path_of("%s/archive_status", wal.text).text, TREE_INSIDE, err);
     if (!failed)
         failed = folder_open(&files, wal.text, err);
     while (!failed && folder_next(&files)) {
         if (files.type == DT_DIR)
             continue;
         const struct path note = path_of("%s/archive_status/%s.done", wal.text, files.name);
-        bool keeps = make_keeps(&restore->copy.base, files.name, segment_bytes);
-        int done = keeps ? data_directory_open(data, note.text, 0) : unlink(files.path.text);
-        if (done < 0)
-            failed = err_set_errno(err, errno, "could not change file '%s'", keeps ? note.text : files.path.text);
-        else if (keeps)
-            (void)close(done);
+        failed = make_keeps(&restore->copy.base, files.name, segment_bytes) ? data_directory_touch(data, note.text, err)
+                                                                            : file_drop(files.path.text, err);
     }
     (void)screen_settle(restore, true);
+    failed = folder_end(&files, failed, err);
     return failed ? failed : file_sync_dir(wal.text, err);
 }
 

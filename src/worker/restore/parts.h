@@ -117,8 +117,8 @@ int source_check_room(const struct work *work, const struct places *places, uint
 int source_check_full(const struct places *places, struct err *err);
 /* Gives the candidate the link to its place for this tablespace. */
 int source_link_tablespace(struct restore *restore, uint32_t oid, const char *hint, struct path *ret, struct err *err);
-/* Where a link leads; "": it is none. */
-struct path source_read_link(const char *path);
+/* Copies what is in a directory, and watches the room and tells the progress as source_run() does. */
+int source_copy(const struct restore *restore, const char *from, const char *to, struct err *err);
 struct lsn source_read_lsn(const char *text);
 
 /* plain.c: adds what the control file of an unpacked backup says. */
@@ -149,7 +149,6 @@ struct answer {
     uint32_t record_bytes; /* supply_ask(): of the record at the position; 0: there is none */
 };
 
-bool answer_copy(const char *from, const char *to);
 /* A server keeps old segments under the names of later ones. A file that is being written may be short. */
 struct answer answer_check_file(const struct restore *restore, const char *name, const char *path);
 /* `to` is there afterwards if it is whole. `as`: the name under which the archive may have it. */

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "pg/connections/programs.h"
 #include "worker/restore/parts.h"
 
@@ -191,12 +192,9 @@ static int plain_list(struct restore *restore, struct err *err)
 /* Only a manifest says how large compressed files will be. */
 static int plain_measure(struct restore *restore, struct backup *backup, struct err *err)
 {
-    const char *const argv[] = { "du", "-sLb", "--", backup->name, NULL };
-    AUTO(buf) output = { .max = SMALL_FILE_MAX };
-
+    (void)restore;
     (void)err;
-    if (source_run(restore, argv, &output, NULL) == 0)
-        backup->bytes = strtoull((const char *)output.bytes, NULL, 10);
+    backup->bytes = tree_size(backup->name);
     uint64_t listed = verify_measure(path_of("%s/backup_manifest", backup->name).text);
     backup->bytes = listed > backup->bytes ? listed : backup->bytes;
     return 0;
@@ -210,12 +208,11 @@ static int plain_decompress(struct restore *restore, const char *tool, const cha
     const struct path more = copy_scratch(restore, "more");
     const char *const argv[] = { "sh",      "-c", extract_script, "tar",     tool, tar,
                                  room.text, to,   broken.text,    more.text, NULL };
-    struct stat found;
 
-    (void)unlink(broken.text);
-    (void)unlink(more.text);
+    (void)file_drop(broken.text, NULL);
+    (void)file_drop(more.text, NULL);
     int failed = source_run(restore, argv, NULL, err);
-    if (stat(more.text, &found) == 0 && found.st_size > 0)
+    if (file_size(more.text) > 0)
         return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%.120s': make room there", to);
     return failed;
 }
@@ -240,8 +237,8 @@ static int plain_extract_all(struct restore *restore, const char *backup, struct
     AUTO(buf) map = { 0 };
 
     int failed = plain_extract(restore, backup, "base", data, err);
-    if (!failed && file_exists(manifest.text) && !answer_copy(manifest.text, path_of("%s/backup_manifest", data).text))
-        failed = err_set_errno(err, errno, "could not copy '%s'", manifest.text);
+    if (!failed)
+        failed = file_copy(manifest.text, path_of("%s/backup_manifest", data).text, 0600 | FILE_IF_THERE, err);
     if (!failed && plain_find_tar(backup, "pg_wal", &option).text[0])
         failed = plain_extract(restore, backup, "pg_wal", path_of("%s/pg_wal", data).text, err);
     if (failed || file_read_text(path_of("%s/tablespace_map", data).text, SETTINGS_BYTES_MAX, &map, NULL) < 0)
@@ -260,11 +257,9 @@ static int plain_unpack(struct restore *restore, struct err *err)
 {
     const char *path = restore->copy.backup.name;
     const char *option;
-    const struct path from = path_of("%s/.", path);
-    const char *const argv[] = { "cp", "-RP", "--", from.text, restore->places.data.text, NULL };
 
     return plain_find_tar(path, "base", &option).text[0] ? plain_extract_all(restore, path, err)
-                                                         : source_run(restore, argv, NULL, err);
+                                                         : source_copy(restore, path, restore->places.data.text, err);
 }
 
 const struct source source_plain = { "the folder", plain_list, plain_measure, plain_unpack, NULL };
@@ -326,9 +321,10 @@ static int command_unpack(struct restore *restore, struct err *err)
         return err_set(err, ERR_BACKUP, "restore_backup_command has put no base backup into the directory %%d");
     if (failed || !plain_find_tar(data, "base", &option).text[0])
         return failed;
-    if (rename(data, tars_aside.text) < 0 || mkdir(data, 0700) < 0)
-        return err_set_errno(err, errno, "could not move '%s'", data);
-    return plain_extract_all(restore, tars_aside.text, err);
+    failed = file_rename(data, tars_aside.text, 0, err);
+    if (!failed)
+        failed = file_make_directory(data, 0700, err);
+    return failed ? failed : plain_extract_all(restore, tars_aside.text, err);
 }
 
 const struct source source_command = { "restore_backup_command", command_list, NULL, command_unpack, NULL };

@@ -78,7 +78,7 @@ static void replay_put_target(const struct restore *restore, struct lsn goal, st
 static int replay_start(struct restore *restore, struct lsn goal, struct err *err)
 {
     const struct work *work = restore->work;
-    const struct path self = source_read_link("/proc/self/exe");
+    const struct path self = file_read_link("/proc/self/exe");
     const struct path change = path_of("change=%" PRIu64, work->order.change);
     struct words words = { .count = 0 };
     char command[CONNINFO_SIZE];
@@ -94,8 +94,8 @@ static int replay_start(struct restore *restore, struct lsn goal, struct err *er
     replay_put(&lines, "wal_retrieve_retry_interval", "300ms");
     replay_put_target(restore, goal, &lines);
     buf_put_u8(&lines, 0);
-    (void)unlink(copy_scratch(restore, "refusal").text);
-    (void)unlink(copy_scratch(restore, "furthest").text);
+    (void)file_drop(copy_scratch(restore, "refusal").text, NULL);
+    (void)file_drop(copy_scratch(restore, "furthest").text, NULL);
     return candidate_start(restore->work, &restore->places, (const char *)lines.bytes, err);
 }
 

@@ -14,7 +14,6 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "worker/restore/recovery.h"
@@ -292,15 +291,12 @@ static int screen_open(struct segment *segment, const char *name, const char *pa
 {
     struct stat found = { 0 };
     void *bytes = MAP_FAILED;
-    int file = open(path, (shares ? O_RDWR : O_RDONLY) | O_CLOEXEC);
+    AUTO_FD file = open(path, (shares ? O_RDWR : O_RDONLY) | O_CLOEXEC);
 
     if (file >= 0 && fstat(file, &found) == 0)
         bytes = mmap(NULL, (size_t)found.st_size, PROT_READ | PROT_WRITE, shares ? MAP_SHARED : MAP_PRIVATE, file, 0);
-    int error = errno;
-    if (file >= 0)
-        (void)close(file);
     if (bytes == MAP_FAILED)
-        return err_set_errno(err, error, "could not read file '%s'", path);
+        return err_set_errno(err, errno, "could not read file '%s'", path);
     *segment = (struct segment){ .bytes = bytes, .size = (size_t)found.st_size };
     (void)wal_file_position(name, segment->size, &segment->begin);
     return 0;
@@ -323,8 +319,8 @@ struct lsn screen_read_end(const struct restore *restore)
 
 void screen_begin(const struct restore *restore)
 {
-    (void)unlink(copy_scratch(restore, "end").text);
-    (void)unlink(copy_scratch(restore, "passed").text);
+    (void)file_drop(copy_scratch(restore, "end").text, NULL);
+    (void)file_drop(copy_scratch(restore, "passed").text, NULL);
 }
 
 /* The next commit is in a later segment, and after the target. A segment that the server has got whole stays so. */
@@ -347,7 +343,7 @@ static bool screen_looks_ahead(struct restore *restore, const struct segment *fr
             break;
         is_later = next.has_later;
     }
-    (void)unlink(path.text);
+    (void)file_drop(path.text, NULL);
     if (!is_later)
         (void)file_replace(copy_scratch(restore, "passed").text, &from->begin, sizeof from->begin, 0600, NULL);
     return is_later;
@@ -384,7 +380,7 @@ bool screen_settle(const struct restore *restore, bool remove)
     for (size_t at = 0; at + sizeof made <= list.length; at += sizeof made) {
         memcpy(&made, list.bytes + at, sizeof made);
         if (made.at.at >= base.at && remove)
-            (void)unlink(path_of("%s/pg_tblspc/%" PRIu64, restore->places.data.text, made.oid).text);
+            (void)file_drop(path_of("%s/pg_tblspc/%" PRIu64, restore->places.data.text, made.oid).text, NULL);
         in_last_segment |= made.at.at < base.at && made.at.at / segment_bytes == base.at / segment_bytes;
     }
     return in_last_segment;

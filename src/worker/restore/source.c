@@ -1,19 +1,17 @@
 /* source.c - finds where the backups are, and makes any tool's copy of one a directory in the candidate's places. */
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
-#include "pg/files/file_tree.h"
 #include "pg/files/settings_file.h"
 #include "worker/restore/parts.h"
 
@@ -70,16 +68,9 @@ struct copying {
     struct err full;
 };
 
-static uint64_t source_free_bytes(const char *path)
-{
-    struct statvfs room;
-
-    return statvfs(path, &room) == 0 ? (uint64_t)room.f_bavail * room.f_frsize : 0;
-}
-
 uint64_t source_room(const char *directory)
 {
-    uint64_t left = source_free_bytes(directory);
+    uint64_t left = file_room(directory, 0);
 
     return left > SPARE_BYTES ? left - SPARE_BYTES : 0;
 }
@@ -87,12 +78,12 @@ uint64_t source_room(const char *directory)
 int source_check_full(const struct places *places, struct err *err)
 {
     AUTO(folder) spaces = { 0 };
-    const char *path = places->wal.text[0] && source_free_bytes(places->wal.text) < SPARE_BYTES / 2 ? places->wal.text
-                                                                                                    : places->data.text;
+    const char *path =
+        places->wal.text[0] && file_room(places->wal.text, 0) < SPARE_BYTES / 2 ? places->wal.text : places->data.text;
 
     (void)folder_open(&spaces, path_of("%s/pg_tblspc", places->data.text).text, NULL);
     for (; path; path = folder_next(&spaces) ? spaces.path.text : NULL)
-        if (file_exists(path) && source_free_bytes(path) < SPARE_BYTES / 2)
+        if (file_exists(path) && file_room(path, 0) < SPARE_BYTES / 2)
             return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%.120s': make room there", path);
     return 0;
 }
@@ -115,30 +106,47 @@ static void source_end_programs(void)
     }
 }
 
-static void source_tell_progress(void *ctx)
+static int source_watch_copy(void *ctx, struct err *err)
 {
     struct copying *copying = ctx;
     const struct backup *backup = &copying->restore->copy.backup;
-    uint64_t left = source_free_bytes(copying->restore->places.data.text);
+    uint64_t left = file_room(copying->restore->places.data.text, 0);
     uint64_t copied = left < copying->free_before ? copying->free_before - left : 0; /* others may write there too */
     char whole[NAME_SIZE] = "";
 
-    if (source_check_full(&copying->restore->places, &copying->full) < 0)
-        source_end_programs();
-    if (clock_boot_us() < copying->tell_at_us)
-        return;
+    int failed = source_check_full(&copying->restore->places, err);
+    if (failed || clock_boot_us() < copying->tell_at_us)
+        return failed;
     copying->tell_at_us = clock_boot_us() + SECOND_US;
     if (backup->bytes)
         (void)text_print(whole, sizeof whole, " of %" PRIu64 " MB", backup->bytes >> 20);
     work_progress("copies %s: about %" PRIu64 " MB%s", backup->name,
                   (backup->bytes && copied > backup->bytes ? backup->bytes : copied) >> 20, whole);
+    return 0;
+}
+
+static void source_watch_program(void *ctx)
+{
+    if (source_watch_copy(ctx, &((struct copying *)ctx)->full) < 0)
+        source_end_programs();
+}
+
+static struct copying source_begin_copying(const struct restore *restore)
+{
+    return (struct copying){ restore, file_room(restore->places.data.text, 0),
+                             .tell_at_us = clock_boot_us() + SECOND_US };
+}
+
+int source_copy(const struct restore *restore, const char *from, const char *to, struct err *err)
+{
+    struct copying copying = source_begin_copying(restore);
+
+    return tree_copy(from, to, TREE_INSIDE, &(struct file_watch){ source_watch_copy, &copying }, err);
 }
 
 int source_run(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err)
 {
-    struct copying copying = { .restore = restore,
-                               .free_before = source_free_bytes(restore->places.data.text),
-                               .tell_at_us = clock_boot_us() + SECOND_US };
+    struct copying copying = source_begin_copying(restore);
     AUTO(environment) environment;
     char file[FILE_PATH_SIZE];
 
@@ -148,7 +156,7 @@ int source_run(const struct restore *restore, const char *const *argv, struct bu
     const struct program run = { .argv = argv,
                                  .env = (const char *const *)environment.pairs,
                                  .output = output,
-                                 .tick = output ? NULL : source_tell_progress,
+                                 .tick = output ? NULL : source_watch_program,
                                  .ctx = &copying,
                                  .tick_ms = output ? 0 : WATCH_MS,
                                  .name = strcmp(argv[0], "sh") == 0 && argv[1] && strcmp(argv[1], "-c") == 0 && argv[2]
@@ -191,13 +199,6 @@ void source_join_words(const struct words *words, const char *rest, char *ret, s
         ret[0] = '\0';
 }
 
-struct path source_read_link(const char *path)
-{
-    struct path target = { "" };
-
-    return readlink(path, target.text, sizeof target.text - 1) > 0 ? target : (struct path){ "" };
-}
-
 struct lsn source_read_lsn(const char *text)
 {
     char *low;
@@ -225,7 +226,7 @@ int source_check_room(const struct work *work, const struct places *places, uint
             counts = seen[i] != found.st_dev;
         if (counts) {
             seen[count++] = found.st_dev;
-            room += source_free_bytes(path);
+            room += file_room(path, 0);
         }
     }
     if (room >= bytes + SPARE_BYTES)
@@ -236,59 +237,40 @@ int source_check_room(const struct work *work, const struct places *places, uint
                    (bytes + SPARE_BYTES) >> 20, room >> 20, path_parent(places->data.text).text);
 }
 
-static int source_link(const char *target, const char *link, struct err *err)
-{
-    (void)unlink(link);
-    return symlink(target, link) == 0 ? 0 : err_set_errno(err, errno, "could not make the link '%s'", link);
-}
-
 int source_link_tablespace(struct restore *restore, uint32_t oid, const char *hint, struct path *ret, struct err *err)
 {
     const struct path link = path_of("%s/pg_tblspc/%" PRIu32, restore->places.data.text, oid);
     int failed = places_tablespace(restore->work, &restore->places, oid, hint, ret, err);
 
-    if (failed || strcmp(source_read_link(link.text).text, ret->text) == 0)
-        return failed;
-    failed = source_link(ret->text, link.text, err);
-    return failed ? failed : file_sync_parent(link.text, err);
+    return failed ? failed : file_symlink(ret->text, link.text, FILE_SYNC, err);
 }
 
 /* A backup may have been made read-only, or open to others. */
-static int source_give_modes(const struct restore *restore, const char *path, mode_t mode, struct err *err)
+static int source_give_mode(void *ctx, const struct tree_entry *entry, struct err *err)
 {
-    const char *const argv[] = { "chmod", "-R", mode & S_IRGRP ? "u+rwX,g=rX,o=" : "u+rwX,go=", "--", path, NULL };
+    mode_t was = entry->status.st_mode;
+    mode_t rights = (S_ISDIR(was) || was & 0111 ? 0750 : 0640) & (*(const mode_t *)ctx & S_IRGRP ? 0770 : 0700);
+    mode_t mode = rights | (S_ISDIR(was) ? was & S_ISGID : 0);
 
-    return source_run(restore, argv, NULL, err);
-}
-
-static bool source_is_same_file(const char *left, const char *right)
-{
-    struct stat first;
-    struct stat second;
-
-    return stat(left, &first) == 0 && stat(right, &second) == 0 && first.st_dev == second.st_dev &&
-           first.st_ino == second.st_ino;
+    return S_ISLNK(was) || (was & FILE_MODE) == mode ? 0 : file_set_mode(entry->path, mode, err);
 }
 
 /* A link that does not lead to the candidate's place leads to a part of the backup. */
 static int source_adopt_tablespace(struct restore *restore, const struct folder *link, mode_t mode, struct err *err)
 {
-    const struct path theirs = source_read_link(link->path.text);
+    const struct path theirs = file_read_link(link->path.text);
     struct path own;
 
-    if (source_is_same_file(link->path.text,
-                            path_of("%s/pg_tblspc/%s", restore->work->config.data_directory, link->name).text))
+    if (file_is_same(link->path.text,
+                     path_of("%s/pg_tblspc/%s", restore->work->config.data_directory, link->name).text))
         return err_set(err, ERR_REFUSED,
                        "the backup's link pg_tblspc/%s leads to the tablespace in use, '%.80s': let it lead to the "
                        "backup's own copy",
                        link->name, theirs.text);
     int failed = source_link_tablespace(restore, (uint32_t)strtoul(link->name, NULL, 10), theirs.text, &own, err);
-    if (!failed && !source_is_same_file(own.text, theirs.text)) {
-        const struct path from = path_of("%s/.", theirs.text);
-        const char *const argv[] = { "cp", "-RP", "--", from.text, own.text, NULL };
-        failed = source_run(restore, argv, NULL, err);
-    }
-    return failed ? failed : source_give_modes(restore, own.text, mode, err);
+    if (!failed && !file_is_same(own.text, theirs.text))
+        failed = source_copy(restore, theirs.text, own.text, err);
+    return failed ? failed : tree_walk(own.text, 0, source_give_mode, &mode, err);
 }
 
 static int source_adopt_wal(const struct restore *restore, struct err *err)
@@ -296,9 +278,9 @@ static int source_adopt_wal(const struct restore *restore, struct err *err)
     const struct places *places = &restore->places;
     const struct path wal = path_of("%s/pg_wal", places->data.text);
 
-    if (rename(wal.text, copy_scratch(restore, "wal").text) < 0 && errno != ENOENT)
-        return err_set_errno(err, errno, "could not move '%s'", wal.text);
-    int failed = places->wal.text[0] ? source_link(places->wal.text, wal.text, err)
+    int failed = file_rename(wal.text, copy_scratch(restore, "wal").text, FILE_IF_THERE, err);
+    if (!failed)
+        failed = places->wal.text[0] ? file_symlink(places->wal.text, wal.text, 0, err)
                                      : data_directory_make(places->data.text, wal.text, err);
     return failed ? failed : data_directory_make(places->data.text, path_of("%s/archive_status", wal.text).text, err);
 }
@@ -331,7 +313,7 @@ static int source_adopt(struct restore *restore, mode_t mode, struct err *err)
     const char *data = restore->places.data.text;
     AUTO(folder) links = { 0 };
 
-    int failed = source_give_modes(restore, data, mode, err);
+    int failed = tree_walk(data, 0, source_give_mode, &mode, err);
     if (!failed)
         failed = source_remove_recovery(restore, err);
     if (!failed)
@@ -382,7 +364,7 @@ int source_unpack(struct restore *restore, struct err *err)
     if (!failed)
         failed = places_clear(restore->work, &restore->places, err);
     for (size_t i = 0; i < ARRAY_LEN(notes) && !failed; i++)
-        failed = file_tree_remove(copy_scratch(restore, notes[i]).text, err);
+        failed = tree_remove(copy_scratch(restore, notes[i]).text, 0, err);
     if (!failed)
         failed = source_check_room(restore->work, &restore->places, restore->copy.backup.bytes, err);
     bool had_mode = stat(restore->work->config.data_directory, &data) == 0;

@@ -5,7 +5,6 @@
  * but not in a drill.
  * restore_wal() is the candidate's restore_command.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -85,7 +84,7 @@ bool supply_file(const struct restore *restore, const char *name, const char *to
         return true;
     for (size_t i = own[0] && !restore->copy.wish.drill ? 0 : ARRAY_LEN(paths) - 1; i < ARRAY_LEN(paths) - !unpacked;
          i++)
-        if (answer_copy(paths[i].text, to) && answer_check_file(restore, name, to).kind == ANSWER_WHOLE)
+        if (file_copy(paths[i].text, to, 0600, NULL) == 0 && answer_check_file(restore, name, to).kind == ANSWER_WHOLE)
             return true;
     /* The newest segment of a streamed archive has this name. */
     return wal_file_is_segment(name) &&
@@ -101,7 +100,7 @@ struct answer supply_ask(const struct restore *restore, const char *name, struct
     if (answer.kind == ANSWER_WHOLE && at.at != 0)
         (void)wal_read_at(path.text, (wal_record_end(at.at, 1, bytes) - 1) % bytes, &answer.record_bytes,
                           sizeof answer.record_bytes, NULL);
-    (void)unlink(path.text);
+    (void)file_drop(path.text, NULL);
     return answer;
 }
 
@@ -178,16 +177,14 @@ static void supply_note_ask(const struct restore *restore, const char *name)
     bool again = strcmp(name, furthest) == 0;
     if (!again && strcmp(name + 8, furthest + 8) <= 0)
         return;
-    int file = open(again ? copy_scratch(restore, "again").text : path.text, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    if (file < 0)
-        return;
-    (void)!write(file, name, strlen(name));
-    (void)close(file);
+    (void)file_write(again ? copy_scratch(restore, "again").text : path.text, name, strlen(name), 0600, NULL);
 }
 
 bool supply_was_asked_again(const struct restore *restore)
 {
-    return unlink(copy_scratch(restore, "again").text) == 0;
+    const struct path path = copy_scratch(restore, "again");
+
+    return file_exists(path.text) && file_drop(path.text, NULL) == 0;
 }
 
 /* Without the first segment of a timeline, PostgreSQL reads on in its parent: into all that the fork has given up. */
@@ -199,13 +196,11 @@ static int supply_end_at_fork(const struct restore *restore, const char *name, c
 
     if (fork.at == 0 || !wal_file_position(name, bytes, &begin) || fork.at >= begin.at + bytes)
         return 0;
-    if (fork.at <= begin.at) {
-        (void)unlink(path_of("%s/pg_wal/%s", restore->places.data.text, name).text); /* for an earlier target */
+    if (fork.at <= begin.at) { /* the file may be there for an earlier target */
+        (void)file_drop(path_of("%s/pg_wal/%s", restore->places.data.text, name).text, NULL);
         return -ERR_NOT_FOUND;
     }
-    if (truncate(to, (off_t)(fork.at - begin.at)) < 0 || truncate(to, (off_t)bytes) < 0)
-        return err_set_errno(err, errno, "could not cut file '%s'", to);
-    return 0;
+    return file_fill(to, fork.at - begin.at, bytes, 0, err);
 }
 
 static int supply_serve(struct restore *restore, const char *name, const char *to, struct err *err)
@@ -223,11 +218,11 @@ static int supply_serve(struct restore *restore, const char *name, const char *t
     if (!supply_file(restore, name, to, NULL))
         return -ERR_NOT_FOUND;
     /* This file will be changed and used again, so it must not be the archive's own. */
-    const struct path own = path_of("%s.own", to);
-    if (lstat(to, &link) == 0 && (S_ISLNK(link.st_mode) || link.st_nlink > 1) &&
-        (!answer_copy(to, own.text) || rename(own.text, to) < 0))
-        return err_set_errno(err, errno, "could not copy '%s'", to);
-    (void)chmod(to, data_directory_file_mode(restore->places.data.text));
+    if (lstat(to, &link) == 0 && (S_ISLNK(link.st_mode) || link.st_nlink > 1))
+        failed = file_copy(to, to, 0600 | FILE_SYNC, err);
+    if (failed)
+        return failed;
+    (void)file_set_mode(to, data_directory_file_mode(restore->places.data.text), NULL);
     failed = supply_end_at_fork(restore, name, to, err);
     return failed ? failed : screen_segment(restore, name, to, err);
 }
@@ -245,7 +240,7 @@ int restore_wal(struct work *work, const char *name, const char *path)
     const struct path to = path[0] == '/' ? path_of("%s", path) : path_of("%s/%s", restore.places.data.text, path);
     if (supply_serve(&restore, name, to.text, &err) == 0)
         return 0;
-    (void)unlink(to.text);
+    (void)file_drop(to.text, NULL);
     if (!err.text[0])
         return 1;
     (void)file_replace(copy_scratch(&restore, "refusal").text, err.text, strlen(err.text), 0600, NULL);

@@ -10,11 +10,10 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/file.h"
+#include "base/tree.h"
 #include "pg/files/data_directory.h"
-#include "pg/files/file_tree.h"
 #include "pg/files/wal.h"
 #include "worker/parcel.h"
 
@@ -34,7 +33,7 @@ static int build_fetch(struct upgrade *upgrade, struct err *err)
 
     int failed = parcel_withdraw(upgrade->work, upgrade->work->order.made.id, err);
     if (!failed)
-        failed = file_tree_remove(parcel, err);
+        failed = tree_remove(parcel, 0, err);
     if (!failed)
         failed = file_make_directory(parcel, 0700, err);
     return failed ? failed : parcel_fetch(upgrade->work, &(struct parcel_target){ .directory = parcel }, err);
@@ -48,27 +47,12 @@ static int build_make_folder(struct build *build, const char *path, struct err *
     struct path target = strcmp(path, "pg_wal") == 0 ? places->wal : (struct path){ "" };
     bool is_space = strcmp(path_parent(path).text, "pg_tblspc") == 0;
 
-    if (is_space) {
-        uint32_t oid = (uint32_t)strtoul(path_name(path), NULL, 10);
-        int failed = places_tablespace(build->upgrade.work, places, oid, NULL, &target, err);
-        if (failed)
-            return failed;
-    }
-    int made = target.text[0] ? symlink(target.text, folder.text) : path[0] ? mkdir(folder.text, 0700) : 0;
-    if (made < 0 || (!is_space && chmod(folder.text, build->folder_mode) < 0))
-        return err_set_errno(err, errno, "could not make '%s'", folder.text);
-    return 0;
-}
-
-/* The parcel has only the used part of the last segment. A full disk must show now, and not at a write of WAL. */
-static int build_fill_segment(const struct build *build, const char *path, struct err *err)
-{
-    int file = open(path, O_WRONLY | O_CLOEXEC);
-    int number = file < 0 ? errno : posix_fallocate(file, 0, (off_t)build->segment_bytes);
-
-    if (file >= 0)
-        (void)close(file);
-    return number ? err_set_errno(err, number, "could not extend '%s'", path) : 0;
+    uint32_t oid = (uint32_t)strtoul(path_name(path), NULL, 10);
+    int failed = is_space ? places_tablespace(build->upgrade.work, places, oid, NULL, &target, err) : 0;
+    if (!failed)
+        failed = target.text[0] ? file_symlink(target.text, folder.text, FILE_NEW, err)
+                                : file_make_directory(folder.text, 0700, err);
+    return failed || is_space ? failed : file_set_mode(folder.text, build->folder_mode, err);
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): a data directory has few levels */
@@ -86,11 +70,12 @@ static int build_unpack(struct build *build, const char *within, struct err *err
         if (folder.type == DT_DIR)
             failed = build_unpack(build, path.text, err);
         else if (strcmp(path.text, UPGRADE_RELATIONS) != 0)
-            failed = freeze_copy(folder.path.text, to.text, UINT64_MAX, build->file_mode, err);
+            failed = file_copy(folder.path.text, to.text, build->file_mode, err);
+        /* The parcel has only the used part of the last segment. A full disk must show now, not at a write of WAL. */
         if (!failed && folder.type != DT_DIR && strcmp(within, "pg_wal") == 0 && wal_file_is_segment(folder.name))
-            failed = build_fill_segment(build, to.text, err);
+            failed = file_fill(to.text, FILE_WHOLE, build->segment_bytes, 0, err);
     }
-    return failed || !folder.error ? failed : err_set_errno(err, folder.error, "could not read the parcel");
+    return folder_end(&folder, failed, err);
 }
 
 /* The list comes from another host, and must name nothing but files of relations. */
@@ -110,7 +95,7 @@ static int build_link_relation(const struct upgrade *upgrade, const char *old, c
             const struct path suffix = segment ? path_of("%s.%u", forks[fork], segment) : path_of("%s", forks[fork]);
             const struct path from = path_of("%s/%s%s", upgrade->old_data, old, suffix.text);
             const struct path to = path_of("%s/%s%s", upgrade->places.data.text, new, suffix.text);
-            if (link(from.text, to.text) == 0)
+            if (file_link(from.text, to.text, 0, NULL) == 0)
                 continue;
             if (errno == ENOENT && suffix.text[0])
                 break;

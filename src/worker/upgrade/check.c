@@ -9,10 +9,10 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/text.h"
 #include "pg/files/fence_module.h"
 #include "worker/candidate.h"
@@ -75,11 +75,8 @@ static int check_add_catalog(void *ctx, PGconn *database, struct err *err)
 
 static int check_room_in(const char *directory, uint64_t bytes, struct err *err)
 {
-    struct statvfs volume;
+    uint64_t free_bytes = file_room(directory, 0);
 
-    if (statvfs(directory, &volume) < 0)
-        return err_set_errno(err, errno, "could not look at '%s'", directory);
-    uint64_t free_bytes = (uint64_t)volume.f_bavail * volume.f_frsize;
     if (free_bytes >= bytes)
         return 0;
     return err_set(err, ERR_NO_SPACE,
@@ -109,11 +106,11 @@ static int check_links(struct upgrade *upgrade, struct err *err)
     AUTO(folder) spaces = { 0 };
     struct path location;
 
-    (void)unlink(trial.text);
-    if (link(path_of("%s/base/1/PG_VERSION", upgrade->old_data).text, trial.text) < 0 && errno != ENOENT)
+    (void)file_drop(trial.text, NULL);
+    if (file_link(path_of("%s/base/1/PG_VERSION", upgrade->old_data).text, trial.text, FILE_IF_THERE, NULL) < 0)
         return err_set_errno(err, errno, "the upgrade needs hard links from '%s/base' to '%s'", upgrade->old_data,
                              upgrade->places.data.text);
-    (void)unlink(trial.text);
+    (void)file_drop(trial.text, NULL);
     int failed = folder_open(&spaces, path_of("%s/pg_tblspc", upgrade->old_data).text, err);
     while (!failed && folder_next(&spaces)) {
         if (spaces.type != DT_LNK)

@@ -7,8 +7,8 @@
 #include "worker/upgrade/parts.h"
 
 #include <stdlib.h>
-#include <sys/statvfs.h>
 
+#include "base/file.h"
 #include "base/state_file.h"
 #include "base/text.h"
 #include "pg/files/generation_file.h"
@@ -160,10 +160,9 @@ static void chores_drop_remains(struct chores *chores, PGconn *database, const c
 static int chores_rebuild(struct chores *chores, PGconn *database, const PGresult *rows, int row, struct err *err)
 {
     const char *name = PQgetvalue(rows, row, 0);
-    struct statvfs volume;
 
-    if (statvfs(chores->work->config.data_directory, &volume) == 0 &&
-        (uint64_t)volume.f_bavail * volume.f_frsize / INDEX_COPIES < strtoull(PQgetvalue(rows, row, 3), NULL, 10)) {
+    if (file_room(chores->work->config.data_directory, UINT64_MAX) / INDEX_COPIES <
+        strtoull(PQgetvalue(rows, row, 3), NULL, 10)) {
         (void)err_set(&chores->first, ERR_NO_SPACE,
                       "the index %s in database %s may miss rows, and there is no room to rebuild it", name,
                       PQdb(database));

@@ -14,14 +14,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/text.h"
-#include "pg/files/file_tree.h"
+#include "base/tree.h"
 #include "worker/upgrade/parts.h"
 
 #define OPTION "pg_attver="
@@ -81,25 +79,21 @@ int column_versions_check(struct upgrade *upgrade, const struct local_login *old
 int column_versions_bindir(const struct upgrade *upgrade, struct path *ret, struct err *err)
 {
     AUTO(folder) programs = { 0 };
-    struct path self = { "" };
 
     *ret = upgrade->plan.drop_versions ? path_of("%s/upgrade-bin", upgrade->work->home.text) : upgrade->places.bindir;
     if (!upgrade->plan.drop_versions)
         return 0;
-    int failed = file_tree_remove(ret->text, err);
+    int failed = tree_remove(ret->text, 0, err);
     if (!failed)
         failed = file_make_directory(ret->text, 0700, err);
     if (!failed)
         failed = folder_open(&programs, upgrade->places.bindir.text, err);
     while (!failed && folder_next(&programs)) {
         const char *name = strcmp(programs.name, "pg_dump") == 0 ? REAL_DUMP : programs.name;
-        if (symlink(programs.path.text, path_of("%s/%s", ret->text, name).text) < 0)
-            failed = err_set_errno(err, errno, "could not make a link in '%s'", ret->text);
+        failed = file_symlink(programs.path.text, path_of("%s/%s", ret->text, name).text, 0, err);
     }
-    if (!failed && (readlink("/proc/self/exe", self.text, sizeof self.text - 1) < 0 ||
-                    symlink(self.text, path_of("%s/pg_dump", ret->text).text) < 0))
-        failed = err_set_errno(err, errno, "could not make a link in '%s'", ret->text);
-    return failed;
+    return failed ? failed
+                  : file_symlink(file_read_link("/proc/self/exe").text, path_of("%s/pg_dump", ret->text).text, 0, err);
 }
 
 /* `list` is what stands in the brackets of `"column" SET (...);`. */
@@ -139,18 +133,15 @@ void column_versions_blank(char *dump, size_t length)
 /* The definitions in a dump of the custom format are not compressed, and it has no checksum. */
 static int column_versions_edit(const char *path, struct err *err)
 {
-    int file = open(path, O_RDWR | O_CLOEXEC);
+    AUTO_FD file = open(path, O_RDWR | O_CLOEXEC);
     off_t length = file < 0 ? -1 : lseek(file, 0, SEEK_END);
     char *dump = length <= 0 ? MAP_FAILED : mmap(NULL, (size_t)length, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
-    int failed = dump == MAP_FAILED ? err_set_errno(err, errno, "could not edit '%s'", path) : 0;
 
-    if (!failed) {
-        column_versions_blank(dump, (size_t)length);
-        (void)munmap(dump, (size_t)length);
-    }
-    if (file >= 0)
-        (void)close(file);
-    return failed;
+    if (dump == MAP_FAILED)
+        return err_set_errno(err, errno, "could not edit '%s'", path);
+    column_versions_blank(dump, (size_t)length);
+    (void)munmap(dump, (size_t)length);
+    return 0;
 }
 
 /* A column may have been added since CHECK. The options are those of pg_upgrade, and the last word is a conninfo. */
@@ -172,21 +163,15 @@ static int column_versions_check_again(int argc, char **argv, struct err *err)
 
 int upgrade_dump_main(int argc, char **argv)
 {
-    struct path real = path_of("%s/" REAL_DUMP, path_parent(argv[0]).text);
+    static struct path real; /* it names itself by this, and pg_upgrade reads that */
     const char *file = NULL;
     struct err err = { 0 };
-    int status = 0;
 
     for (int i = 1; i < argc; i++)
         file = strncmp(argv[i], "--file=", strlen("--file=")) == 0 ? argv[i] + strlen("--file=") : file;
-    pid_t pid = fork();
-    if (pid == 0) {
-        struct path named = { "" }; /* it names itself by this, and pg_upgrade reads that */
-        argv[0] = readlink(real.text, named.text, sizeof named.text - 1) > 0 ? named.text : real.text;
-        (void)execv(real.text, argv);
-        _exit(127);
-    }
-    if (pid < 0 || waitpid(pid, &status, 0) < 0 || status != 0)
+    real = file_read_link(path_of("%s/" REAL_DUMP, path_parent(argv[0]).text).text);
+    argv[0] = real.text;
+    if (program_run(&(struct program){ .argv = (const char *const *)argv, .in_place = true }, NULL) < 0)
         return 1;
     if (!file || (column_versions_check_again(argc, argv, &err) == 0 && column_versions_edit(file, &err) == 0))
         return 0;

@@ -7,21 +7,17 @@
 #include "worker/upgrade/parts.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/text.h"
-#include "pg/files/file_tree.h"
+#include "base/tree.h"
 #include "pg/files/wal.h"
 #include "worker/kept.h"
 
 #define RELATIONS_BYTES_MAX ((size_t)1 << 31)
 #define RELATION_PATH_SIZE 80 /* "pg_tblspc/OID/PG_15_202209061/OID/NUMBER" */
-#define COPY_STEP_BYTES (1U << 30)
 
 struct old_relation {
     dev_t device;
@@ -36,22 +32,6 @@ struct freeze {
     char last_segment[WAL_NAME_SIZE];
     uint64_t last_segment_bytes; /* that are used */
 };
-
-int freeze_copy(const char *from, const char *to, uint64_t bytes_max, unsigned mode, struct err *err)
-{
-    int source = open(from, O_RDONLY | O_CLOEXEC);
-    int target = source < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    ssize_t copied = target < 0 || fchmod(target, mode) < 0 ? -1 : 1;
-
-    for (uint64_t left = bytes_max; left > 0 && copied > 0; left -= (uint64_t)copied)
-        copied = sendfile(target, source, NULL, left < COPY_STEP_BYTES ? left : COPY_STEP_BYTES);
-    int failed = copied < 0 ? err_set_errno(err, errno, "could not copy '%s' to '%s'", from, to) : 0;
-    if (source >= 0)
-        (void)close(source);
-    if (target >= 0 && close(target) < 0 && !failed)
-        failed = err_set_errno(err, errno, "could not write '%s'", to);
-    return failed;
-}
 
 static int freeze_compare(const void *left, const void *right)
 {
@@ -110,7 +90,7 @@ static int freeze_find_old(struct freeze *freeze, const char *within, struct err
             buf_put(&freeze->old, &relation, sizeof relation);
         }
     }
-    return failed || !folder.error ? failed : err_set_errno(err, folder.error, "could not read '%s'", within);
+    return folder_end(&folder, failed, err);
 }
 
 /* A standby has no data of an unlogged relation, which has an init fork. */
@@ -144,8 +124,8 @@ static int freeze_file(struct freeze *freeze, const struct folder *folder, const
         return freeze_list_relation(freeze, folder, &file, path, err);
     if (is_wal && order > 0)
         return 0; /* prepared for later WAL */
-    return freeze_copy(folder->path.text, path_of("%s/%s", freeze->upgrade->places.parcel.text, path).text,
-                       is_wal && order == 0 ? freeze->last_segment_bytes : UINT64_MAX, 0600, err);
+    return file_copy_part(folder->path.text, path_of("%s/%s", freeze->upgrade->places.parcel.text, path).text,
+                          is_wal && order == 0 ? freeze->last_segment_bytes : FILE_WHOLE, 0600, NULL, err);
 }
 
 /* At the top only PostgreSQL's own folders count: the rest is this node's configuration, or pg_upgrade's logs. */
@@ -166,9 +146,9 @@ static int freeze_folder(struct freeze *freeze, const char *within, struct err *
     const struct places *places = &freeze->upgrade->places;
     AUTO(folder) folder = { 0 };
 
-    int failed = mkdir(path_of("%s/%s", places->parcel.text, within).text, 0700) < 0 && (errno != EEXIST || within[0])
-                     ? err_set_errno(err, errno, "could not make a folder in '%s'", places->parcel.text)
-                     : folder_open(&folder, path_of("%s/%s", places->data.text, within).text, err);
+    int failed = file_make_directory(path_of("%s/%s", places->parcel.text, within).text, 0700, err);
+    if (!failed)
+        failed = folder_open(&folder, path_of("%s/%s", places->data.text, within).text, err);
     while (!failed && folder_next(&folder)) {
         const struct path path = path_of("%s%s%s", within, within[0] ? "/" : "", folder.name);
         if (!freeze_is_wanted(freeze, &folder, within))
@@ -176,7 +156,7 @@ static int freeze_folder(struct freeze *freeze, const char *within, struct err *
         failed = freeze_is_folder(&folder, within) ? freeze_folder(freeze, path.text, err)
                                                    : freeze_file(freeze, &folder, path.text, err);
     }
-    return failed || !folder.error ? failed : err_set_errno(err, folder.error, "could not read '%s'", within);
+    return folder_end(&folder, failed, err);
 }
 
 static int freeze_with(struct freeze *freeze, const struct made *made, struct err *err)
@@ -189,7 +169,7 @@ static int freeze_with(struct freeze *freeze, const struct made *made, struct er
         return failed;
     wal_name(made->base.timeline, (struct lsn){ made->base.lsn.at - 1 }, segment_bytes, freeze->last_segment);
     freeze->last_segment_bytes = (made->base.lsn.at - 1) % segment_bytes + 1;
-    failed = file_tree_remove(places->parcel.text, err);
+    failed = tree_remove(places->parcel.text, 0, err);
     if (!failed)
         failed = freeze_find_old(freeze, "base", err);
     if (!failed)

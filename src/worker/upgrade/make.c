@@ -1,8 +1,6 @@
 /* make.c - the task MAKE: upgrades the stopped primary's directory, and makes the parcel for the standbys. */
 #include "worker/upgrade/parts.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -16,19 +14,6 @@
 #include "worker/candidate.h"
 #include "worker/parcel.h"
 
-/* One call for a thousand small files. The tables are on disk already, so it does not wait for them. */
-static int upgrade_sync_parcel(const struct places *places, struct err *err)
-{
-    int directory = open(places->parcel.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int failed = directory < 0 || syncfs(directory) < 0
-                     ? err_set_errno(err, errno, "could not sync '%s'", places->parcel.text)
-                     : 0;
-
-    if (directory >= 0)
-        (void)close(directory);
-    return failed;
-}
-
 int upgrade_complete(struct upgrade *upgrade, const struct made *made, struct err *err)
 {
     struct work *work = upgrade->work;
@@ -41,7 +26,8 @@ int upgrade_complete(struct upgrade *upgrade, const struct made *made, struct er
         return failed;
     if (end.lsn.at != made->base.lsn.at || end.timeline.no != made->base.timeline.no)
         return err_set(err, ERR_CORRUPT, "the upgraded data does not end where pg_upgrade has left it");
-    failed = upgrade_sync_parcel(places, err);
+    /* One call for a thousand small files. The tables are on disk already, so it does not wait for them. */
+    failed = file_sync(places->parcel.text, FILE_SYSTEM, err);
     if (!failed)
         failed = places_complete(work, places, made, err);
     return failed ? failed : parcel_offer(work, made->id, places->parcel.text, NULL, err);

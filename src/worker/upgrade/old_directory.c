@@ -11,15 +11,14 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/state_file.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/data_directory.h"
-#include "pg/files/file_tree.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/wal.h"
@@ -82,7 +81,7 @@ static int old_directory_lend(const struct upgrade *upgrade, struct err *err)
 
     int failed = control_read(upgrade->old_data, &control, err);
     if (!failed)
-        failed = file_tree_remove(slots.text, err);
+        failed = tree_remove(slots.text, 0, err);
     if (!failed)
         failed = file_make_directory(slots.text, 0700, err);
     if (!failed)
@@ -135,12 +134,9 @@ int old_directory_upgrade(struct upgrade *upgrade, struct err *err)
 static void old_directory_signal_server(const struct work *work, const char *data, int number)
 {
     struct postmaster_file server;
-    struct stat directory;
-    struct stat works_in;
 
     if (postmaster_read(data, &server) && strcmp(server.socket_directory, candidate_socket_directory(work).text) == 0 &&
-        stat(data, &directory) == 0 && stat(path_of("/proc/%d/cwd", (int)server.pid).text, &works_in) == 0 &&
-        directory.st_dev == works_in.st_dev && directory.st_ino == works_in.st_ino)
+        file_is_same(data, path_of("/proc/%d/cwd", (int)server.pid).text))
         (void)kill(server.pid, number);
 }
 
@@ -198,8 +194,8 @@ int upgrade_undo(struct work *work, struct err *err)
         failed = signal_files_make_standby(data, err);
         if (!failed)
             failed = old_directory_show_slots(work, err);
-        if (!failed && is_renamed && rename(renamed.text, control.text) < 0)
-            failed = err_set_errno(err, errno, "could not rename '%s'", renamed.text);
+        if (!failed && is_renamed)
+            failed = file_rename(renamed.text, control.text, 0, err);
         if (!failed)
             failed = file_sync_parent(control.text, err);
     }

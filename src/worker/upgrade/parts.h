@@ -145,8 +145,6 @@ int old_directory_upgrade(struct upgrade *upgrade, struct err *err);
 
 /* Fills the parcel from what pg_upgrade has made. Nothing is synced. */
 int freeze_candidate(const struct upgrade *upgrade, const struct made *made, struct err *err);
-/* Copies a file, or at most so many bytes of it, to a new one with this mode. */
-int freeze_copy(const char *from, const char *to, uint64_t bytes_max, unsigned mode, struct err *err);
 
 /* make.c */
 

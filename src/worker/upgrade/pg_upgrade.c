@@ -13,7 +13,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
-#include "pg/files/file_tree.h"
+#include "base/tree.h"
 #include "worker/candidate.h"
 
 #define NO_SYNC_MAJOR 15
@@ -154,8 +154,8 @@ static int pg_upgrade_keep(const struct upgrade *upgrade, struct buf *output, st
     static const char *const endings[] = { "sql", "txt", "sh" };
     glob_t found = { 0 };
 
-    (void)unlink(path_of("%s/delete_old_cluster.sh", work->home.text).text);
-    int failed = file_tree_remove(report.text, err);
+    (void)file_drop(path_of("%s/delete_old_cluster.sh", work->home.text).text, NULL);
+    int failed = tree_remove(report.text, 0, err);
     if (!failed)
         failed = file_make_directory(report.text, 0700, err);
     if (!failed)
@@ -165,12 +165,12 @@ static int pg_upgrade_keep(const struct upgrade *upgrade, struct buf *output, st
     for (size_t i = 0; i < ARRAY_LEN(endings); i++)
         (void)glob(path_of("%s/*.%s", work->home.text, endings[i]).text, GLOB_APPEND, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc && !failed; i++) {
-        failed = freeze_copy(found.gl_pathv[i], path_of("%s/%s", report.text, path_name(found.gl_pathv[i])).text,
-                             UINT64_MAX, 0600, err);
-        (void)unlink(found.gl_pathv[i]);
+        failed =
+            file_copy(found.gl_pathv[i], path_of("%s/%s", report.text, path_name(found.gl_pathv[i])).text, 0600, err);
+        (void)file_drop(found.gl_pathv[i], NULL);
     }
     globfree(&found);
-    return failed ? failed : file_tree_remove(folder.text, err);
+    return failed ? failed : tree_remove(folder.text, 0, err);
 }
 
 int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live, struct err *err)

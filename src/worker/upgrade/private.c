@@ -8,7 +8,6 @@
 #include "worker/upgrade/parts.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/text.h"
@@ -89,7 +88,7 @@ int private_start(const struct upgrade *upgrade, enum private_server which, stru
         program.text, "start",  "--wait", "--pgdata",   old ? upgrade->old_data : upgrade->places.data.text,
         "--log",      log.text, "-o",     options.text, NULL
     };
-    (void)unlink(log.text);
+    (void)file_drop(log.text, NULL);
     if (private_run(upgrade->work, argv, NULL, err) == 0)
         return 0;
     return private_explain_start(old ? upgrade->old_major : upgrade->places.major, log.text, err);

@@ -7,8 +7,7 @@
  */
 #include "worker/upgrade/parts.h"
 
-#include <unistd.h>
-
+#include "base/file.h"
 #include "pg/connections/conninfo.h"
 
 #define TRANSACTION_SIZE_MAJOR 17
@@ -113,6 +112,6 @@ int rehearsal_run(const struct upgrade *upgrade, const struct local_login *old, 
             failed = 0;
         }
     }
-    (void)unlink(rehearsal.dump.text);
+    (void)file_drop(rehearsal.dump.text, NULL);
     return failed;
 }

@@ -12,9 +12,9 @@
 #include "base/crc.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/drained.h"
-#include "pg/files/file_tree.h"
 
 #define STANDBY_SLOTS_MAJOR 16
 #define SLOTS_MOVE_MAJOR 17
@@ -227,7 +227,7 @@ int slots_adopt(const struct upgrade *upgrade, bool late, struct err *err)
         AUTO(buf) before = { 0 };
         AUTO(buf) state = { 0 };
         if (late || !decodes) {
-            failed = file_tree_remove(slots.path.text, err);
+            failed = tree_remove(slots.path.text, 0, err);
         } else if (slots_read(upgrade->old_data, slots.name, &before) &&
                    slots_has_flag(&before, upgrade->old_major, SLOT_SYNCED_AT) &&
                    slots_read(data, slots.name, &state) &&
