@@ -211,7 +211,7 @@ $(COMMANDS): FORCE
 layers: ## hold every include against tests/lint/layers.txt
 	@awk -f tests/lint/layers.awk tests/lint/layers.txt $(sort $(foreach kind,c h def,$(wildcard src/*/*.$(kind) src/*/*/*.$(kind))))
 
-circles: $(call objects,*) ## no files call each other in a circle across folders, or in src/daemon and src/control
+circles: $(call objects,*) ## no files call each other in a circle across folders, or in src/daemon, src/control and src/worker
 	@nm -A $(filter-out %/main.o,$^) | awk -v top=$(BUILD)/obj/ -f tests/lint/circles.awk
 
 observers: $(call objects,base) $(call objects,guard) $(call objects,pg) ## nothing that src/pg/status calls changes a file
@@ -278,7 +278,7 @@ limits: ## files stay readable: lengths of files and lines
 unit: unit-bin ## run the unit tests, or one suite of them (T=buf)
 	@$(UNIT_BIN)
 
-unit-bin: $(UNIT_BIN) $(BUILD)/bin/raftmgr-guard
+unit-bin: $(UNIT_BIN) $(BUILD)/bin/raftmgr-guard $(if $(filter worker,$(UNIT_DIRS)),$(BUILD)/bin/raftmgr-worker)
 
 # Lists are rewritten only where they have changed, so that nothing is built again for nothing.
 $(UNIT_DIR)/suites.inc: FORCE

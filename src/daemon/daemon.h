@@ -56,7 +56,7 @@ struct daemon {
     struct certificate_keeper certificate_keeper;
     struct consensus *consensus; /* NULL until founded or admitted */
     struct pg *pg;               /* NULL on a witness */
-    const char *step;            /* of its running action; NULL: none */
+    char step[TEXT_SIZE];        /* of its running action; "": none */
     int64_t step_begun_us;
     struct guard_keeper guard_keeper;
     struct departure departure;

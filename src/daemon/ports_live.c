@@ -422,10 +422,10 @@ static void pg_end_step(struct daemon *daemon, enum act_kind kind)
     int64_t took_ms = (clock_boot_us() - daemon->step_begun_us) / 1000;
     bool rejoins = kind == ACT_START_STANDBY || kind == ACT_STOP || kind == ACT_REWIND || kind == ACT_CLONE;
 
-    if (daemon->step && rejoins && took_ms >= LONG_STEP_MS)
+    if (daemon->step[0] && rejoins && took_ms >= LONG_STEP_MS)
         event_log(EVENT_PG_STEP_DONE, "node=%" PRId32 " action=\"%s\" step=\"%s\" ms=%" PRId64,
                   daemon->settings.node_id, act_name(kind), daemon->step, took_ms);
-    daemon->step = NULL;
+    daemon->step[0] = '\0';
 }
 
 static void pg_began_step(void *ctx, enum act_kind kind, const char *name)
@@ -433,7 +433,7 @@ static void pg_began_step(void *ctx, enum act_kind kind, const char *name)
     struct daemon *daemon = ctx;
 
     pg_end_step(daemon, kind);
-    daemon->step = name;
+    (void)text_copy(daemon->step, sizeof daemon->step, name);
     daemon->step_begun_us = clock_boot_us();
     event_log(EVENT_PG_STEP, "action=\"%s\" step=\"%s\"", act_name(kind), name);
 }

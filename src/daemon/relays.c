@@ -4,6 +4,7 @@
 #include "base/path.h"
 #include "base/relay_socket.h"
 #include "daemon/common/event_log.h"
+#include "pg/connections/child.h"
 
 #include <signal.h>
 #include <unistd.h>
@@ -111,14 +112,11 @@ bool relays_admit(const struct relays *relays, uint64_t raft_id, char *ret_reaso
 
 void relays_serve(struct relays *relays, int fd)
 {
-    char daemon[PATH_SIZE] = "";
-    size_t size = sizeof daemon;
     struct err err;
 
     assert(relays_find_free(relays) < MEMBERS_MAX);
     uv_process_t *sender = &relays->senders[relays_find_free(relays)];
-    (void)uv_exepath(daemon, &size); /* if it fails, so does the start */
-    struct path program = path_of("%s/raftmgr-worker", path_parent(daemon).text);
+    struct path program = child_worker_path();
     char *arguments[] = { program.text, "-f", (char *)relays->config_path, "send", NULL };
     uv_stdio_container_t streams[] = { { .flags = UV_INHERIT_FD, .data.fd = fd },
                                        { .flags = UV_IGNORE },

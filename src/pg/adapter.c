@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "pg/actions/in_worker.h"
 #include "pg/actions/own_slots.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/server.h"
@@ -100,7 +101,7 @@ static void pg_have_status(void *ctx, const struct pg_status *status)
     upkeep_follow_status(&pg->probe);
     pg_watch_signal(pg);
     assert(status == &pg->probe.status);
-    action_progress(&pg->action, &pg->probe.status.copy.progress);
+    in_worker_progress(&pg->action, &pg->probe.status.copy.progress);
     pg->probe.status.copy.source = status->copy.progress.step[0] ? pg->action.what.source_id : 0;
     if (pg->callbacks.status)
         pg->callbacks.status(pg->callbacks.ctx, status);

@@ -29,11 +29,6 @@ struct path candidate_log(const struct places *places)
     return path_of("%s/log", places->config.text);
 }
 
-bool candidate_runs(const struct places *places)
-{
-    return server_signal(places->data.text, 0, NULL) > 0;
-}
-
 /* True when no process is left. */
 static bool candidate_signal(const char *directory, int signal, int64_t limit_us)
 {

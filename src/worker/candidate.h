@@ -40,9 +40,6 @@ int candidate_prove(struct work *work, const struct places *places, struct wal_p
 /* ERR_CONFIG names a rule of this node's pg_hba.conf that the running candidate refuses. A part of the above. */
 int candidate_check_rules(const struct work *work, const struct places *places, PGconn *connection, struct err *err);
 
-/* For places_configure(): ERR_CONFIG names the settings that the candidate's version refuses. */
-int candidate_check_settings(struct work *work, const struct places *places, struct err *err);
-
 /* Between the files of the candidate. */
 struct path candidate_socket_directory(const struct work *work);
 /* Writes a file in places->config. Each start writes them again, so none is synced but the lines. */

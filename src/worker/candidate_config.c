@@ -8,10 +8,12 @@
 #include "base/file.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "pg/connections/server_signal.h"
 #include "pg/files/named_paths.h"
 #include "pg/files/parameters.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
+#include "pg/files/signal_files.h"
 #include "worker/candidate.h"
 #include "worker/layout.h"
 
@@ -167,7 +169,13 @@ static int refusal_ask(const struct work *work, const struct places *places, con
     return work_run(work, &(struct program){ .argv = argv, .output = output }, err);
 }
 
-int candidate_check_settings(struct work *work, const struct places *places, struct err *err)
+bool candidate_runs(const struct places *places)
+{
+    return server_signal(places->data.text, 0, NULL) > 0;
+}
+
+/* ERR_CONFIG names the settings that the candidate's version refuses. */
+static int candidate_check_settings(struct work *work, const struct places *places, struct err *err)
 {
     const char *name = candidate_runs(places) ? "check.conf" : "postgresql.conf";
     char main_conf[FILE_PATH_SIZE];
@@ -194,6 +202,18 @@ int candidate_check_settings(struct work *work, const struct places *places, str
             return err_set(err, ERR_CONFIG, "correct PostgreSQL's configuration first: %s", reason);
     }
     return 0;
+}
+
+int places_configure(struct work *work, const struct places *places, struct err *err)
+{
+    int has_config = places_take_config(work, places, err);
+
+    if (has_config <= 0)
+        return has_config;
+    int failed = candidate_check_settings(work, places, err);
+    if (!failed && file_exists(path_of("%s/PG_VERSION", places->data.text).text))
+        failed = data_directory_make(places->data.text, path_of("%s/pg_replslot", places->data.text).text, err);
+    return failed ? failed : signal_files_make_standby(places->data.text, err);
 }
 
 /* --- a start --- */

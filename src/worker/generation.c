@@ -1,129 +1,79 @@
 /*
- * generation.c - the task SWITCH: the candidate takes the place of the present data.
+ * generation.c - a switch: the candidate takes the place of the present data.
  *
  * Three writes divide it. Until the layout names the generation, only the candidate has changed. Then the old data is
  * set aside, until the file "generation" has the new paths. Then the candidate moves in, until that file says so. Each
  * step in between may be repeated, and needs nothing but the layout. So any later task completes the switch.
  */
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "base/file.h"
 #include "base/state_file.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "pg/clone/old_data.h"
-#include "pg/connections/programs.h"
-#include "pg/connections/server_signal.h"
-#include "pg/files/clone_paths.h"
-#include "pg/files/file_tree.h"
+#include "pg/files/data_place.h"
 #include "pg/files/generation_file.h"
 #include "pg/files/preserve_files.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
-#include "pg/files/unfinished.h"
 #include "pg/node_config.h"
-#include "worker/candidate.h"
 #include "worker/kept.h"
 
 /* --- moves --- */
 
-static int switch_rename(const char *from, const char *to, struct err *err)
-{
-    if (rename(from, to) < 0)
-        return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not rename '%s' to '%s'", from, to);
-    return file_sync_parent(to, err);
-}
+struct switch_place {
+    const struct layout *layout;
+    const struct place *place;
+};
 
 /* Other clusters may have folders in a tablespace, too. */
-static bool switch_takes(const struct layout *layout, const struct place *place, const char *name)
+static bool switch_takes(const void *ctx, const char *name)
 {
+    const struct layout *layout = ((const struct switch_place *)ctx)->layout;
+    const struct place *place = ((const struct switch_place *)ctx)->place;
+
     if (place < layout->places + PLACE_TABLESPACES)
-        return !clone_paths_is_foreign(name) &&
-               (strcmp(name, "pg_wal") != 0 || !place_is_nested(layout, &layout->places[PLACE_WAL]));
+        return strcmp(name, "pg_wal") != 0 || !place_is_nested(layout, &layout->places[PLACE_WAL]);
     if (place_travels(layout, place))
         return layout_is_folder_of(name, layout->major);
     return layout_is_folder_of(name, layout->major_was) ||
            (layout_is_folder_of(name, layout->major) && !place_is_shared(place));
 }
 
-static int switch_move_entries(const struct layout *layout, const struct place *place, const char *from, const char *to,
-                               struct err *err)
-{
-    struct stat found = { .st_mode = 0700 };
-    AUTO(folder) folder = { 0 };
-
-    int failed = folder_open(&folder, from, err);
-    if (failed)
-        return failed == -ERR_NOT_FOUND ? 0 : failed;
-    (void)stat(from, &found);
-    while (!failed && folder_next(&folder)) {
-        if (!switch_takes(layout, place, folder.name))
-            continue;
-        if (!file_exists(to) && file_make_parents(to, 0700, err) == 0 && mkdir(to, 0700) == 0) {
-            (void)chmod(to, found.st_mode & 0750);
-            failed = file_sync_parent(to, err);
-        }
-        if (!failed && rename(folder.path.text, path_of("%s/%s", to, folder.name).text) < 0)
-            failed = err_set_errno(err, errno, "could not move '%s' to '%s'", folder.path.text, to);
-    }
-    if (!failed && folder.error)
-        failed = err_set_errno(err, folder.error, "could not read directory '%s'", from);
-    if (failed || !file_exists(to))
-        return failed;
-    failed = file_sync_dir(to, err);
-    return failed ? failed : file_sync_dir(from, err);
-}
-
 static int switch_move(const struct layout *layout, const struct place *place, const char *from, const char *to,
                        struct err *err)
 {
-    bool whole = place < layout->places + PLACE_TABLESPACES && !place_is_fixed(place);
+    const struct data_move how = { .by_entries = place >= layout->places + PLACE_TABLESPACES || place_is_fixed(place),
+                                   .takes = switch_takes,
+                                   .ctx = &(struct switch_place){ layout, place } };
 
-    return whole ? switch_rename(from, to, err) : switch_move_entries(layout, place, from, to, err);
+    assert(layout->generation != 0);
+    return data_place_move(from, to, how, err);
 }
 
-static bool switch_leads_to(const struct layout *layout, const struct place *place, const char *link,
-                            const char *target, bool old)
+/* The links of the old data follow what is set aside: pg_dropcluster would remove what they lead to. */
+static const char *switch_find_aside(const void *ctx, const char *link)
 {
-    if (place_travels(layout, place))
-        return strtoul(path_name(link), NULL, 10) == place->oid && !(old && place_moves(place));
-    if (old)
-        return strcmp(layout_follow(link).text, place->final.text) == 0;
-    return !place_is_shared(place) && strcmp(target, place->candidate.text) == 0;
+    const struct layout *layout = ctx;
+
+    for (const struct place *place = layout->places + PLACE_WAL; place < layout->places + layout->count; place++)
+        if (place_travels(layout, place) ? strtoul(path_name(link), NULL, 10) == place->oid && !place_moves(place)
+                                         : strcmp(layout_follow(link).text, place->final.text) == 0)
+            return place->aside.text;
+    return NULL;
 }
 
-static int switch_relink_one(const struct layout *layout, const char *link, bool old, struct err *err)
+/* Those of the new data follow what has moved in. */
+static const char *switch_find_final(const void *ctx, const char *link)
 {
-    const struct path temporary = path_of("%s/raftmgr-link.tmp", path_parent(link).text);
-    char target[PATH_MAX] = "";
+    const struct layout *layout = ctx;
 
-    if (readlink(link, target, sizeof target - 1) <= 0)
-        return 0;
-    for (const struct place *place = layout->places + PLACE_WAL; place < layout->places + layout->count; place++) {
-        if (!switch_leads_to(layout, place, link, target, old))
-            continue;
-        (void)unlink(temporary.text);
-        if (symlink(old ? place->aside.text : place->named.text, temporary.text) < 0)
-            return err_set_errno(err, errno, "could not make link '%s'", temporary.text);
-        return switch_rename(temporary.text, link, err);
-    }
-    return 0;
-}
-
-/* The links of a data directory follow its WAL and tablespaces. pg_dropcluster would remove what an old one leads to.
- */
-static int switch_relink(const struct layout *layout, const char *directory, bool old, struct err *err)
-{
-    AUTO(folder) folder = { 0 };
-
-    (void)unlink(path_of("%s/pg_tblspc/raftmgr-link.tmp", directory).text);
-    int failed = switch_relink_one(layout, path_of("%s/pg_wal", directory).text, old, err);
-    for ((void)folder_open(&folder, path_of("%s/pg_tblspc", directory).text, NULL); !failed && folder_next(&folder);)
-        failed = switch_relink_one(layout, folder.path.text, old, err);
-    return failed;
+    for (const struct place *place = layout->places + PLACE_WAL; place < layout->places + layout->count; place++)
+        if (place_travels(layout, place)
+                ? strtoul(path_name(link), NULL, 10) == place->oid
+                : !place_is_shared(place) && strcmp(file_read_link(link).text, place->candidate.text) == 0)
+            return place->named.text;
+    return NULL;
 }
 
 /* --- the old data --- */
@@ -156,7 +106,8 @@ static void switch_move_old_clones(const struct work *work, const struct place *
     old_data_find(&config, false, &old);
     for (unsigned i = 0; i < old.large; i++)
         if (strncmp(old.paths[i], stem.text, strlen(stem.text)) == 0)
-            (void)rename(old.paths[i], path_of("%s.old-%s", data->final.text, old.paths[i] + strlen(stem.text)).text);
+            (void)file_rename(old.paths[i],
+                              path_of("%s.old-%s", data->final.text, old.paths[i] + strlen(stem.text)).text, 0, NULL);
 }
 
 static int switch_set_aside(const struct work *work, const struct layout *layout, struct err *err)
@@ -168,14 +119,14 @@ static int switch_set_aside(const struct work *work, const struct layout *layout
 
     /* G9.6: the new server will change the files that the two share. */
     if (layout->has_data && layout->kind == CHANGE_UPGRADE)
-        failed = switch_rename(control.text, path_of("%s.old", control.text).text, err);
+        failed = file_rename(control.text, path_of("%s.old", control.text).text, FILE_IF_THERE | FILE_SYNC, err);
     if (!failed)
         failed = kept_add(work, layout, err);
     if (!failed && layout->has_data)
         failed = places_move_belongings(work, layout, err);
     for (const struct place *place = layout->places; place < layout->places + layout->count && !failed; place++)
         if (place_travels(layout, place) && layout->has_data)
-            failed = switch_move_entries(
+            failed = switch_move(
                 layout, place, place->candidate.text,
                 path_of("%s%s", data->candidate.text, place->present.text + strlen(data->present.text)).text, err);
     /* A repetition may find its own copy of the configuration. That is written again, over whatever is left there. */
@@ -184,11 +135,12 @@ static int switch_set_aside(const struct work *work, const struct layout *layout
             (place != config || !file_exists(place->aside.text)))
             failed = switch_move(layout, place, place->final.text, place->aside.text, err);
     if (!failed && place_is_nested(layout, &layout->places[PLACE_WAL]))
-        (void)!symlink(layout->places[PLACE_WAL].aside.text, path_of("%s/pg_wal", data->aside.text).text);
+        (void)file_symlink(layout->places[PLACE_WAL].aside.text, path_of("%s/pg_wal", data->aside.text).text, FILE_NEW,
+                           NULL);
     if (!failed)
-        failed = switch_relink(layout, data->aside.text, true, err);
+        failed = data_place_relink(data->aside.text, switch_find_aside, layout, err);
     if (!failed && place_moves(data))
-        failed = switch_relink(layout, data->present.text, true, err);
+        failed = data_place_relink(data->present.text, switch_find_aside, layout, err);
     if (!failed && place_moves(data))
         switch_move_old_clones(work, data);
     return failed ? failed : places_move_config(work, layout, err);
@@ -220,12 +172,13 @@ static int switch_forget(const struct work *work, const struct layout *layout, s
     const struct pg_config *config = &work->config;
     const struct path member = path_of("%s/member", config->state_directory);
 
-    int failed =
-        switch_rename(path_of("%s/doubted", config->state_directory).text, kept_doubted(work, layout).text, err);
+    int failed = file_rename(path_of("%s/doubted", config->state_directory).text, kept_doubted(work, layout).text,
+                             FILE_IF_THERE | FILE_SYNC, err);
     for (size_t i = 0; i < ARRAY_LEN(of_state) && !failed; i++)
-        failed = file_tree_remove(path_of("%s/%s", config->state_directory, of_state[i]).text, err);
+        failed = tree_remove(path_of("%s/%s", config->state_directory, of_state[i]).text, 0, err);
     for (size_t i = 0; i < ARRAY_LEN(of_runtime); i++)
-        (void)unlink(path_of("%s/%s-%" PRId32, config->runtime_directory, of_runtime[i], config->node_id).text);
+        (void)file_drop(path_of("%s/%s-%" PRId32, config->runtime_directory, of_runtime[i], config->node_id).text,
+                        NULL);
     if (!failed && file_exists(member.text))
         failed = state_file_write(member.text, path_of("system %" PRIx64 "\n", layout->system).text, NULL, err);
     return failed ? failed : switch_write_links(work, layout, err);
@@ -287,17 +240,17 @@ static int switch_move_in(const struct work *work, const struct layout *layout, 
     int failed = 0;
 
     if (place_is_fixed(data) && stat(data->candidate.text, &found) == 0)
-        (void)chmod(data->final.text, found.st_mode & 0750);
+        (void)file_set_mode(data->final.text, found.st_mode & 0750, NULL);
     for (const struct place *place = layout->places; place < layout->places + layout->count && !failed; place++) {
         if (!place->candidate.text[0] || place_is_shared(place))
             continue;
         if (!place_travels(layout, place))
             failed = switch_move(layout, place, place->candidate.text, place->final.text, err);
         if (!failed && file_exists(place->candidate.text))
-            failed = kept_remove_tree(place->candidate.text, err);
+            failed = data_place_remove_own(place->candidate.text, err);
     }
     if (!failed)
-        failed = switch_relink(layout, data->final.text, false, err);
+        failed = data_place_relink(data->final.text, switch_find_final, layout, err);
     return failed ? failed : settings_file_write(&config, &(struct pg_conf){ 0 }, &written, err);
 }
 
@@ -316,8 +269,8 @@ static int switch_await_clone(const struct work *work, const struct layout *layo
             failed = preserve_files_begin(&config, "clone", token, true, &token, err);
     }
     if (!failed)
-        failed = file_tree_remove(layout->places[PLACE_WAL].candidate.text, err);
-    return failed ? failed : file_tree_remove(data->candidate.text, err);
+        failed = tree_remove(layout->places[PLACE_WAL].candidate.text, 0, err);
+    return failed ? failed : tree_remove(data->candidate.text, 0, err);
 }
 
 static int switch_complete(struct work *work, const struct layout *layout, struct err *err)
@@ -358,92 +311,5 @@ int generation_go_on(struct work *work, struct err *err)
     int failed = layout_read(work, &layout, err);
     if (failed || layout->generation == 0)
         return failed == -ERR_NOT_FOUND ? 0 : failed;
-    return switch_complete(work, layout, err);
-}
-
-/* --- the beginning --- */
-
-/* As daemon/membership/identity.c writes it. */
-static int switch_write_identity(const struct work *work, const char *directory, struct err *err)
-{
-    const struct path text = path_of("cluster %" PRIx64 "\nnode %" PRIx32 "\ndirectory %" PRIx64 "\n",
-                                     work->order.cluster_id, (uint32_t)work->config.node_id, work->order.directory.no);
-
-    int failed = state_file_write(path_of("%s/raftmgr.id", directory).text, text.text, NULL, err);
-    data_directory_adapt_modes(directory);
-    return failed;
-}
-
-static bool switch_has_candidate(const struct work *work, struct layout **ret)
-{
-    return layout_read(work, ret, NULL) == 0 && (*ret)->made != 0 && (*ret)->made == work->order.made.id &&
-           work->order.directory.no != 0 &&
-           programs_major((*ret)->places[PLACE_DATA].candidate.text) == work->order.made.major;
-}
-
-/* A control file begins with the system identifier. */
-static bool switch_finds_foreign_data(const struct work *work)
-{
-    char bytes[sizeof(uint64_t) + 1];
-    const struct path control = path_of("%s/global/pg_control", work->config.data_directory);
-    bool foreign = file_read_start(AT_FDCWD, control.text, bytes, sizeof bytes) == sizeof(uint64_t);
-
-    for (uint32_t i = 0; i < work->order.branch_count; i++)
-        foreign = foreign && memcmp(bytes, &work->order.branches[i].system_identifier, sizeof(uint64_t)) != 0;
-    return foreign;
-}
-
-static int switch_prepare(struct work *work, struct layout **ret, struct err *err)
-{
-    struct places places;
-    bool has_data = switch_has_candidate(work, ret);
-
-    int failed = has_data ? layout_add_tablespaces(work, *ret, err) : generation_discard(work, err);
-    if (!failed && !has_data)
-        failed = places_open(work, work->order.made.major, &places, err);
-    if (failed)
-        return failed;
-    struct layout *layout = *ret;
-    places_describe(work, layout, &places);
-    failed = layout_check_free(work, layout, err);
-    if (!failed)
-        failed = candidate_stop(work, &places, err);
-    if (!failed)
-        failed = places_copy_own(work, layout, err);
-    if (!failed && has_data)
-        failed = switch_write_identity(work, places.data.text, err);
-    layout->has_data = has_data;
-    layout->foreign = switch_finds_foreign_data(work);
-    layout->made = work->order.made.id;
-    layout->system = work->order.made.system_identifier;
-    layout->generation = work->order.generation;
-    return failed;
-}
-
-int generation_switch(struct work *work, struct err *err)
-{
-    static struct generation_file file;
-    struct layout *layout;
-
-    if (work->order.generation == 0 || work->order.made.major == 0)
-        return err_set(err, ERR_USAGE, "a switch needs a generation and its version");
-    int failed = generation_go_on(work, err);
-    if (!failed)
-        failed = generation_file_read(work->config.state_directory, &file, err);
-    if (failed)
-        return failed;
-    if (file.no == work->order.generation && file.made == work->order.made.id) {
-        work->result.has_candidate = file.has_data && programs_major(work->config.data_directory) != 0;
-        bool named = work->result.has_candidate && work->order.directory.no != 0;
-        return named ? switch_write_identity(work, work->config.data_directory, err) : 0;
-    }
-    if (server_signal(work->config.data_directory, 0, NULL) > 0)
-        return err_set(err, ERR_REFUSED, "PostgreSQL still runs in '%s': stop it", work->config.data_directory);
-    failed = switch_prepare(work, &layout, err);
-    if (!failed)
-        failed = layout_write(work, layout, err);
-    if (failed)
-        return failed;
-    work->result.has_candidate = layout->has_data;
     return switch_complete(work, layout, err);
 }

@@ -1,16 +1,13 @@
-/* kept.c - the list of old data, and the task FINISH. A line has the generation that has replaced a path, and the path.
+/* kept.c - the list of old data, and its removal. A line has the generation that has replaced a path, and the path.
  */
 #include "worker/kept.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
-#include "base/file.h"
 #include "base/state_file.h"
+#include "base/tree.h"
 #include "pg/connections/server_signal.h"
-#include "pg/files/clone_paths.h"
-#include "pg/files/data_directory.h"
-#include "pg/files/file_tree.h"
+#include "pg/files/data_place.h"
 #include "worker/backlog.h"
 
 #define KEPT_BYTES_MAX (1U << 20)
@@ -104,23 +101,6 @@ int kept_add(const struct work *work, const struct layout *layout, struct err *e
     return failed ? failed : kept_write(work, &text, err);
 }
 
-/* Such as /var/lib/postgresql/15. rmdir() takes only an empty one. */
-static bool kept_is_holder(const char *name)
-{
-    return strcmp(name, CLONE_OLD) == 0 || strspn(name, "0123456789") == strlen(name);
-}
-
-int kept_remove_tree(const char *path, struct err *err)
-{
-    struct path above = path_parent(path);
-    bool there = file_exists(path);
-
-    int failed = file_tree_remove(path, err);
-    if (kept_is_holder(path_name(above.text)) && rmdir(above.text) == 0)
-        above = path_parent(above.text);
-    return failed || !there ? failed : file_sync_dir(above.text, err);
-}
-
 static bool kept_holds(const char *real, const char *path)
 {
     char inner[PATH_MAX];
@@ -132,16 +112,13 @@ static bool kept_holds(const char *real, const char *path)
 static bool kept_is_in_use(const struct work *work, const char *real)
 {
     const struct settings *settings = &work->settings;
-    AUTO(folder) spaces = { 0 };
 
-    (void)folder_open(&spaces, path_of("%s/pg_tblspc", settings->data_directory).text, NULL);
-    while (folder_next(&spaces))
-        if (kept_holds(real, spaces.path.text))
+    for (AUTO(data_links) links = data_links_of(settings->data_directory); data_links_next(&links);)
+        if (kept_holds(real, links.path.text))
             return true;
     return kept_holds(real, settings->data_directory) || kept_holds(real, settings->config_directory) ||
            kept_holds(real, settings->state_directory) || kept_holds(real, work->config_path) ||
-           kept_holds(real, settings->secret_file) || kept_holds(real, settings->tls_key_file) ||
-           kept_holds(real, path_of("%s/pg_wal", settings->data_directory).text);
+           kept_holds(real, settings->secret_file) || kept_holds(real, settings->tls_key_file);
 }
 
 static int kept_remove(const struct work *work, const char *path, struct err *err)
@@ -149,7 +126,7 @@ static int kept_remove(const struct work *work, const char *path, struct err *er
     char real[PATH_MAX];
 
     if (!realpath(path, real))
-        return kept_remove_tree(path, err);
+        return data_place_remove_own(path, err);
     if (kept_holds(real, work->settings.data_directory))
         return 0;
     if (server_signal(path, 0, NULL) > 0)
@@ -157,7 +134,7 @@ static int kept_remove(const struct work *work, const char *path, struct err *er
     work_progress("removes %s", path);
     const char *ending = strrchr(path, '-');
     if (!kept_is_in_use(work, real))
-        return ending && strcmp(ending, "-parcel") == 0 ? kept_remove_tree(path, err)
+        return ending && strcmp(ending, "-parcel") == 0 ? data_place_remove_own(path, err)
                                                         : kept_remove_replaced(work, path, err);
     /* A former directory of Debian's that has raftmgr.conf too. Without this file, it is no cluster. */
     bool former =
@@ -178,15 +155,13 @@ int kept_archive(const struct work *work, struct err *err)
     return failed;
 }
 
-int generation_finish(struct work *work, struct err *err)
+int kept_finish(const struct work *work, struct err *err)
 {
     AUTO(kept) kept = { 0 };
     AUTO(buf) text;
 
     buf_init(&text, KEPT_BYTES_MAX);
-    int failed = generation_go_on(work, err);
-    if (!failed)
-        failed = kept_archive(work, err);
+    int failed = kept_archive(work, err);
     if (!failed)
         failed = kept_open(work, &kept, err);
     while (!failed && kept_next(&kept))

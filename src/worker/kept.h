@@ -10,10 +10,10 @@ bool kept_has(const struct work *work, const char *path);
 /* Where that switch puts the copies of WAL that the archive has refused. They stay. */
 struct path kept_doubted(const struct work *work, const struct layout *layout);
 
-/* Removes a directory of raftmgr's with all that is in it, and then what was made only to hold it. */
-int kept_remove_tree(const char *path, struct err *err);
 /* Archives what the old data directories still owe: see backlog.h. */
 int kept_archive(const struct work *work, struct err *err);
+/* Does so, and then removes the data of all generations before order.generation. */
+int kept_finish(const struct work *work, struct err *err);
 
 /* replaced.c: PostgreSQL or raftmgr makes an entry of exactly this name at the top of a data directory. */
 bool kept_is_of_server(const char *name);

@@ -107,10 +107,14 @@ struct layout *layout_storage(void);
 /* places.c: makes the directories of the candidate that are missing; removes all that the layout names. */
 int places_make(const struct layout *layout, struct err *err);
 int places_remove(struct work *work, const struct layout *layout, struct err *err);
+/* Notes that the candidate is not complete. */
+int places_forget_made(const struct work *work, struct layout *layout, struct err *err);
 void places_describe(const struct work *work, const struct layout *layout, struct places *ret);
 
 /* places_config.c: gives the candidate this node's files again, as they are now. */
 int places_copy_own(const struct work *work, const struct layout *layout, struct err *err);
+/* The first part of places_configure(). 1: the candidate has a configuration now. 0: the backup may bring one. */
+int places_take_config(const struct work *work, const struct places *places, struct err *err);
 /* Writes a configuration that is outside the data directory to its final place. */
 int places_move_config(const struct work *work, const struct layout *layout, struct err *err);
 /* Where the configuration of the candidate can be read until the switch. */

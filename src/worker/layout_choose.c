@@ -1,6 +1,5 @@
 /* layout_choose.c - chooses the programs and the directories of the next generation. See layout.h. */
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -9,6 +8,7 @@
 #include "pg/connections/programs.h"
 #include "pg/connections/server_signal.h"
 #include "pg/files/clone_paths.h"
+#include "pg/files/data_place.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/volumes.h"
 #include "worker/kept.h"
@@ -92,27 +92,13 @@ static struct path choose_find_mount(const char *path)
 {
     struct path at = path_of("%s", path);
     char real[PATH_MAX] = "/";
-    struct stat own;
-    struct stat above;
 
     while (at.text[1] && !realpath(at.text, real))
         at = path_parent(at.text);
     at = path_of("%s", at.text[1] ? real : "/");
-    while (at.text[1] && !clone_paths_is_mount_point(at.text) && stat(at.text, &own) == 0 &&
-           stat(path_parent(at.text).text, &above) == 0 && own.st_dev == above.st_dev)
+    while (at.text[1] && !file_is_mount_point(at.text))
         at = path_parent(at.text);
     return at;
-}
-
-static bool choose_is_empty(const char *directory)
-{
-    AUTO(folder) folder = { 0 };
-
-    int failed = folder_open(&folder, directory, NULL);
-    while (folder_next(&folder))
-        if (!clone_paths_is_foreign(folder.name))
-            return false;
-    return !failed || failed == -ERR_NOT_FOUND;
 }
 
 static int choose_refuse_taken(const struct layout *layout, const struct place *place, struct err *err)
@@ -135,7 +121,7 @@ int layout_check_free(const struct work *work, const struct layout *layout, stru
     for (const struct place *place = layout->places; place < layout->places + PLACE_TABLESPACES; place++) {
         if (!place_moves(place))
             continue;
-        if (!choose_is_empty(place->final.text) && !kept_has(work, place->final.text))
+        if (data_place_has_entries(place->final.text, true, NULL) != 0 && !kept_has(work, place->final.text))
             return choose_refuse_taken(layout, place, err);
         if (server_signal(place->final.text, 0, NULL) > 0)
             return err_set(err, ERR_REFUSED, "a PostgreSQL server runs in the old data '%s': stop it",

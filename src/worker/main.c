@@ -1,10 +1,11 @@
-/* main.c - raftmgr-worker: carries out one task of an upgrade or a restore. See work.h. */
+/* main.c - raftmgr-worker: carries out one task. See work.h and rejoin.h. */
 #include "worker/work.h"
 
 #include "base/file.h"
 #include "base/no_core.h"
 #include "pg/node_config.h"
 #include "worker/kept.h"
+#include "worker/rejoin.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -94,6 +95,37 @@ static int main_run_task(struct work *work, struct err *err)
     return failed ? failed : unarchived;
 }
 
+/* A worker that was killed may still be in a call of the kernel. The lock lasts until this process ends. */
+static int main_await_last_rejoin(const char *state_directory, struct err *err)
+{
+    int lock = open(state_directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (lock < 0)
+        return err_set_errno(err, errno, "could not open directory '%s'", state_directory);
+    (void)flock(lock, LOCK_EX); /* not every file system locks a directory */
+    return 0;
+}
+
+/* If the daemon has died already, the first line ends this process by SIGPIPE. */
+static int main_rejoin(void)
+{
+    static char words[REJOIN_ORDER_BYTES_MAX];
+    static struct rejoin_task task;
+    struct err err = { 0 };
+
+    task.daemon = stdout;
+    if (rejoin_order_read(words, isatty(STDIN_FILENO) ? 0 : fread(words, 1, sizeof words, stdin), &task.order, &err) <
+        0) {
+        (void)fprintf(stderr, "ERROR: %s\n", err.text);
+        return err_exit_status(err.code);
+    }
+    int failed = main_await_last_rejoin(task.order.config.state_directory, &err);
+    if (!failed)
+        failed = rejoin_run(&task, &err);
+    rejoin_say(&task, REJOIN_END "%d %s", -failed, failed ? err.text : "");
+    return failed ? err_exit_status(err.code) : 0;
+}
+
 static void main_put_line(void *ctx, const char *word)
 {
     (void)ctx;
@@ -114,9 +146,11 @@ int main(int argc, char **argv)
         return main_read_order(&work, argc - 3, argv, &err) < 0 || main_read_settings(&work, &err) < 0
                    ? fprintf(stderr, "ERROR: %s\n", err.text) > 0
                    : restore_wal(&work, argv[argc - 2], argv[argc - 1]);
-    (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGTERM, main_end_group);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (argc == 3 && strcmp(argv[1], REJOIN_OPTION) == 0)
+        return main_rejoin();
+    (void)signal(SIGPIPE, SIG_IGN);
     if (main_read_order(&work, argc, argv, &err) < 0) {
         (void)fprintf(stderr, "ERROR: %s\n", err.text);
         return err_exit_status(err.code);

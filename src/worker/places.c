@@ -1,15 +1,10 @@
-/* places.c - makes, empties and removes the directories of the candidate; the task DISCARD. See places.h. */
+/* places.c - makes, empties and removes the directories of the candidate. See places.h. */
 #include "worker/places.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-#include "base/file.h"
-#include "pg/files/file_tree.h"
+#include "base/tree.h"
+#include "pg/files/data_place.h"
 #include "worker/candidate.h"
-#include "worker/kept.h"
+#include "worker/layout.h"
 
 void places_describe(const struct work *work, const struct layout *layout, struct places *ret)
 {
@@ -38,11 +33,9 @@ static int places_make_one(const char *path, const char *like, struct err *err)
         if (failed)
             return failed;
         if (!path_is_within(above.text, like)) /* as pg_createcluster makes it */
-            (void)chmod(above.text, 0755);
+            (void)file_set_mode(above.text, 0755, NULL);
     }
-    if (mkdir(path, 0700) < 0 || chmod(path, group ? 0750 : 0700) < 0)
-        return err_set_errno(err, errno, "could not make directory '%s'", path);
-    return 0;
+    return file_make_directory(path, (group ? 0750 : 0700) | FILE_NEW | FILE_EXACT, err);
 }
 
 int places_make(const struct layout *layout, struct err *err)
@@ -66,12 +59,12 @@ static int places_remove_data(const struct layout *layout, struct err *err)
         if (!place->candidate.text[0])
             continue;
         if (!place_is_shared(place))
-            failed = kept_remove_tree(place->candidate.text, err);
+            failed = data_place_remove_own(place->candidate.text, err);
         else if (layout->major != layout->major_was)
             (void)folder_open(&folder, place->present.text, NULL);
         while (!failed && folder_next(&folder))
             if (layout_is_folder_of(folder.name, layout->major))
-                failed = kept_remove_tree(folder.path.text, err);
+                failed = data_place_remove_own(folder.path.text, err);
     }
     return failed;
 }
@@ -88,70 +81,20 @@ int places_remove(struct work *work, const struct layout *layout, struct err *er
     if (!failed && layout->generation == 0)
         failed = places_remove_data(layout, err);
     if (!failed && layout->generation == 0)
-        failed = kept_remove_tree(places.parcel.text, err);
+        failed = data_place_remove_own(places.parcel.text, err);
     if (!failed)
-        failed = kept_remove_tree(layout_beside_data(layout, LAYOUT_OUTER).text, err);
+        failed = data_place_remove_own(layout_beside_data(layout, LAYOUT_OUTER).text, err);
     if (!failed)
-        failed = kept_remove_tree(places.scratch.text, err);
-    return failed ? failed : file_tree_remove(places.config.text, err);
+        failed = data_place_remove_own(places.scratch.text, err);
+    return failed ? failed : tree_remove(places.config.text, 0, err);
 }
 
-static int places_forget_made(const struct work *work, struct layout *layout, struct err *err)
+int places_forget_made(const struct work *work, struct layout *layout, struct err *err)
 {
     bool complete = layout->made != 0;
 
     layout->made = 0;
     return complete ? layout_write(work, layout, err) : 0;
-}
-
-int generation_discard(struct work *work, struct err *err)
-{
-    struct layout *layout;
-
-    int failed = generation_go_on(work, err);
-    if (!failed && layout_read(work, &layout, NULL) == 0) {
-        failed = places_forget_made(work, layout, err);
-        if (!failed)
-            failed = candidate_end_servers(layout->places[PLACE_DATA].candidate.text, err);
-    }
-    if (!failed)
-        failed = upgrade_undo(work, err);
-    if (!failed)
-        failed = restore_undo(work, err);
-    if (failed)
-        return failed;
-    failed = layout_read(work, &layout, err);
-    if (failed)
-        return failed == -ERR_NOT_FOUND ? 0 : failed;
-    failed = places_remove(work, layout, err);
-    return failed ? failed : layout_remove(work, err);
-}
-
-int places_open(struct work *work, unsigned major, struct places *ret, struct err *err)
-{
-    struct layout *layout;
-
-    int failed = generation_go_on(work, err);
-    if (failed)
-        return failed;
-    failed = layout_read(work, &layout, err);
-    bool known = !failed && layout->change == work->order.change && layout->major == major;
-    if (failed == -ERR_NOT_FOUND)
-        failed = 0;
-    else if (!failed && !known)
-        failed = generation_discard(work, err);
-    if (failed)
-        return failed;
-    uint64_t count = known ? layout->count : 0;
-    failed = known ? layout_add_tablespaces(work, layout, err) : layout_choose(work, major, layout, err);
-    if (!failed && !known) /* a state directory that was set aside has known what lies there */
-        failed = places_remove(work, layout, err);
-    if (!failed && layout->count != count)
-        failed = layout_write(work, layout, err);
-    if (failed)
-        return failed;
-    places_describe(work, layout, ret);
-    return places_make(layout, err);
 }
 
 int places_find(const struct work *work, struct places *ret, struct err *err)
@@ -200,17 +143,6 @@ int places_tablespace(struct work *work, const struct places *places, uint32_t o
 }
 
 /* One call for each file system is much faster than one for each of the catalog's files. */
-static int places_sync(const char *directory, struct err *err)
-{
-    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-    if (fd < 0)
-        return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not open directory '%s'", directory);
-    int failed = syncfs(fd) < 0 ? err_set_errno(err, errno, "could not sync '%s'", directory) : 0;
-    (void)close(fd);
-    return failed;
-}
-
 int places_complete(struct work *work, const struct places *places, const struct made *made, struct err *err)
 {
     struct layout *layout;
@@ -224,7 +156,7 @@ int places_complete(struct work *work, const struct places *places, const struct
         if (stat(layout->places[i].candidate.text, &found) < 0 || (i > 0 && found.st_dev == synced))
             continue;
         synced = found.st_dev;
-        failed = places_sync(layout->places[i].candidate.text, err);
+        failed = file_sync(layout->places[i].candidate.text, FILE_SYSTEM | FILE_IF_THERE, err);
     }
     layout->made = made->id;
     return failed ? failed : layout_write(work, layout, err);

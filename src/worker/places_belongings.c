@@ -6,9 +6,8 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-#include "base/file.h"
+#include "base/tree.h"
 #include "pg/files/clone_paths.h"
-#include "pg/files/file_tree.h"
 #include "pg/files/own_files.h"
 #include "worker/kept.h"
 
@@ -19,15 +18,14 @@ static int belongings_move(const struct place *data, const char *name, struct er
 
     if (!file_exists(from.text))
         return 0;
-    int failed = file_tree_remove(to.text, err);
+    int failed = tree_remove(to.text, 0, err);
     if (!failed)
         failed = file_make_parents(to.text, 0700, err);
+    if (failed)
+        return failed;
     /* What another user owns may not move, but FINISH leaves that too. */
-    if (failed || rename(from.text, to.text) < 0)
-        return failed || errno == EACCES || errno == EPERM
-                   ? failed
-                   : err_set_errno(err, errno, "could not move '%s'", from.text);
-    return file_sync_parent(to.text, err);
+    failed = file_rename(from.text, to.text, FILE_SYNC, err);
+    return failed && (errno == EACCES || errno == EPERM) ? 0 : failed;
 }
 
 static bool belongings_is_data(const struct layout *layout, const struct folder *entry)

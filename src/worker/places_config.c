@@ -4,25 +4,21 @@
  * Each copy is made equal to its original, with the paths of the next generation. One that is equal already is not
  * written. So SWITCH can bring along what was edited meanwhile, and rarely has anything to sync.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "pg/clone/clone_files.h"
 #include "pg/files/cluster_file.h"
-#include "pg/files/file_tree.h"
 #include "pg/files/named_paths.h"
 #include "pg/files/own_files.h"
 #include "pg/files/preserve_files.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
-#include "pg/files/signal_files.h"
 #include "pg/files/unfinished.h"
-#include "worker/candidate.h"
 #include "worker/layout.h"
 
 #define NO_STATS_FILES_MAJOR 15
@@ -114,13 +110,13 @@ static int config_read(const struct copy *copy, const char *from, struct buf *re
     AUTO(buf) lines = { 0 };
 
     *ret_adapted = false;
-    buf_init(ret, FILE_TREE_BYTES_MAX);
+    buf_init(ret, TREE_SMALL_BYTES_MAX);
     if (!config_is_conf(from) && strcmp(path_name(from), "environment") != 0)
         return file_read(from, ret, copy->err);
-    int failed = file_read_text(from, FILE_TREE_BYTES_MAX, &text, copy->err);
+    int failed = file_read_text(from, TREE_SMALL_BYTES_MAX, &text, copy->err);
     if (failed)
         return failed;
-    buf_init(&lines, FILE_TREE_BYTES_MAX);
+    buf_init(&lines, TREE_SMALL_BYTES_MAX);
     buf_put(&lines, text.bytes, strlen((const char *)text.bytes) + 1);
     for (char *rest = (char *)lines.bytes, *line; (line = strsep(&rest, "\n"));) {
         config_adapt_line(copy, from, line, ret);
@@ -132,22 +128,17 @@ static int config_read(const struct copy *copy, const char *from, struct buf *re
 
 static int config_copy_link(const struct copy *copy, const char *from, const char *to)
 {
-    char target[PATH_MAX] = "";
+    const struct path target = file_read_link(from);
     char real[PATH_MAX];
-    char there[PATH_MAX] = "";
     AUTO(buf) text;
 
     buf_init(&text, PATH_MAX);
-    (void)!readlink(from, target, sizeof target - 1);
-    const char *leads = config_begins(target, "../") && realpath(from, real) ? real : target;
+    const char *leads = config_begins(target.text, "../") && realpath(from, real) ? real : target.text;
     layout_translate(copy->layout, leads, strlen(leads) + 1, &text);
-    if (strcmp(from, to) == 0 || text.failed ||
-        (readlink(to, there, sizeof there - 1) > 0 && strcmp(there, (const char *)text.bytes) == 0))
+    if (strcmp(from, to) == 0 || text.failed || strcmp(file_read_link(to).text, (const char *)text.bytes) == 0)
         return 0;
-    int failed = file_tree_remove(to, copy->err);
-    if (!failed && symlink((const char *)text.bytes, to) < 0)
-        failed = err_set_errno(copy->err, errno, "could not copy link '%s'", from);
-    return failed ? failed : file_sync_parent(to, copy->err);
+    int failed = tree_remove(to, 0, copy->err);
+    return failed ? failed : file_symlink((const char *)text.bytes, to, FILE_NEW | FILE_SYNC, copy->err);
 }
 
 /* A link stays a link, unless the file that it leads to would have to change. */
@@ -159,9 +150,9 @@ static int config_copy_file(const struct copy *copy, const char *from, const cha
     AUTO(buf) text = { 0 };
     AUTO(buf) old;
 
-    buf_init(&old, FILE_TREE_BYTES_MAX);
+    buf_init(&old, TREE_SMALL_BYTES_MAX);
     bool plain = stat(from, &found) == 0 && S_ISREG(found.st_mode) && own_files_can_copy(from) &&
-                 found.st_size < FILE_TREE_BYTES_MAX && access(from, R_OK) == 0;
+                 found.st_size < TREE_SMALL_BYTES_MAX && access(from, R_OK) == 0;
     int failed = plain ? config_read(copy, from, &text, &adapted) : 0;
     if (failed || (link && !adapted))
         return failed ? failed : config_copy_link(copy, from, to);
@@ -173,7 +164,7 @@ static int config_copy_file(const struct copy *copy, const char *from, const cha
     if (file && (there.st_mode & 0777) == mode && file_read(to, &old, NULL) == 0 && old.length == text.length &&
         (text.length == 0 || memcmp(old.bytes, text.bytes, text.length) == 0))
         return 0;
-    failed = file || strcmp(from, to) == 0 ? 0 : file_tree_remove(to, copy->err);
+    failed = file || strcmp(from, to) == 0 ? 0 : tree_remove(to, 0, copy->err);
     return failed ? failed : file_replace(to, text.bytes, text.length, mode, copy->err);
 }
 
@@ -185,17 +176,15 @@ static int config_copy(const struct copy *copy, const char *from, const char *to
     AUTO(folder) ours = { 0 };
 
     if (lstat(from, &found) < 0)
-        return file_tree_remove(to, copy->err);
+        return tree_remove(to, 0, copy->err);
     int failed = file_make_parents(to, 0755, copy->err);
     if (failed || !S_ISDIR(found.st_mode))
         return failed ? failed : config_copy_file(copy, from, to, S_ISLNK(found.st_mode));
-    if (mkdir(to, 0700) == 0) {
-        (void)chmod(to, (found.st_mode & 07777) | S_IRWXU);
-        failed = file_sync_parent(to, copy->err);
-    }
+    if (!file_exists(to))
+        failed = file_make_directory(to, (found.st_mode & FILE_MODE) | S_IRWXU | FILE_EXACT | FILE_SYNC, copy->err);
     for ((void)folder_open(&theirs, to, NULL); !failed && folder_next(&theirs);)
         if (!config_is_raftmgrs(theirs.name) && !file_exists(path_of("%s/%s", from, theirs.name).text))
-            failed = file_tree_remove(theirs.path.text, copy->err);
+            failed = tree_remove(theirs.path.text, 0, copy->err);
     for ((void)folder_open(&ours, from, NULL); !failed && folder_next(&ours);)
         if (strcmp(ours.name, "raftmgr.old") != 0)
             failed = config_copy(copy, ours.path.text, path_of("%s/%s", to, ours.name).text);
@@ -346,7 +335,7 @@ int places_copy_own(const struct work *work, const struct layout *layout, struct
 
     int failed = lost ? config_borrow(work, &copy) : config_copy_own(work, &copy);
     for (size_t i = 0; lost && layout->places[PLACE_CONFIG].named.text[0] && i < ARRAY_LEN(apart); i++)
-        (void)unlink(path_of("%s/%s", view.data_directory, apart[i]).text);
+        (void)file_drop(path_of("%s/%s", view.data_directory, apart[i]).text, NULL);
     return failed ? failed : settings_file_strip_auto_conf(&view, err);
 }
 
@@ -368,7 +357,7 @@ int places_move_config(const struct work *work, const struct layout *layout, str
         return copy.failed;
     }
     int failed = config_copy(&copy, config->present.text, config->final.text);
-    (void)chmod(path_parent(config->final.text).text, 0755); /* whatever the umask is */
+    (void)file_set_mode(path_parent(config->final.text).text, 0755, NULL); /* whatever the umask is */
     if (!failed && file_read_start(AT_FDCWD, start.text, text, sizeof text) >= 0 && !strstr(text, "\nmanual") &&
         !strstr(text, "\ndisabled"))
         failed = file_replace(start.text, START_MANUAL, strlen(START_MANUAL), 0644, err);
@@ -411,11 +400,11 @@ static int config_clear(const struct places *places, struct err *err)
     int failed = folder_open(&folder, places->data.text, err);
     while (!failed && folder_next(&folder))
         if (config_is_raftmgrs(folder.name) || strcmp(folder.name, "promote") == 0)
-            failed = file_tree_remove(folder.path.text, err);
+            failed = tree_remove(folder.path.text, 0, err);
     return failed;
 }
 
-int places_configure(struct work *work, const struct places *places, struct err *err)
+int places_take_config(const struct work *work, const struct places *places, struct err *err)
 {
     struct layout *layout;
     char main_conf[FILE_PATH_SIZE];
@@ -438,8 +427,5 @@ int places_configure(struct work *work, const struct places *places, struct err 
                        "there is no postgresql.conf for this node: put one, and pg_hba.conf, into '%s'",
                        layout->places[settings_file_config_is_apart(&source) ? PLACE_CONFIG : PLACE_DATA].present.text);
     named_paths_each_setting(&source, config_check_line, &copy);
-    failed = copy.failed ? copy.failed : candidate_check_settings(work, places, err);
-    if (!failed && has_data)
-        failed = data_directory_make(places->data.text, path_of("%s/pg_replslot", places->data.text).text, err);
-    return failed ? failed : signal_files_make_standby(places->data.text, err);
+    return copy.failed ? copy.failed : 1;
 }

@@ -7,12 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file.h"
-#include "pg/files/file_tree.h"
+#include "base/tree.h"
+#include "pg/files/data_place.h"
 #include "worker/kept.h"
 
 #define DIGITS "0123456789"
-#define DRAFT ".raftmgr-new" /* of file_replace() */
 #define SEGMENT_LETTERS 24
 #define TIMELINE_LETTERS 8
 
@@ -42,7 +41,7 @@ bool kept_is_of_server(const char *name)
     bool of_node = strncmp(name, "raftmgr.accepted-", strlen("raftmgr.accepted-")) == 0 ||
                    strncmp(name, "raftmgr.started-", strlen("raftmgr.started-")) == 0;
 
-    if (strlen(name) > strlen(DRAFT) && strcmp(name + strlen(name) - strlen(DRAFT), DRAFT) == 0)
+    if (strlen(name) > strlen(FILE_DRAFT) && strcmp(name + strlen(name) - strlen(FILE_DRAFT), FILE_DRAFT) == 0)
         return true;
     return of_node ? replaced_is_among(number + 1 + strspn(number + 1, DIGITS), " .conf .pg_hba.conf ")
                    : replaced_is_among(name, names);
@@ -102,13 +101,13 @@ static int replaced_remove_in(const struct work *work, const char *path, const c
                      (is_wal && replaced_is_of_wal(name)) ||
                      (is_folder && (has_twin || !within[0]) && replaced_is_numbered(name, "PG_", DIGITS "_"));
         if (known || (!is_folder && replaced_has_copy(work, &folder, within)))
-            failed = file_tree_remove(folder.path.text, err);
+            failed = tree_remove(folder.path.text, 0, err);
         else if (is_folder && !(is_wal && strcmp(name, "archive_status") == 0))
             failed = replaced_remove_in(work, folder.path.text, path_of("%s%s/", within, name).text, err);
     }
     if (!failed && is_wal)
-        failed = file_tree_remove(notes.text, err);
-    (void)rmdir(path);
+        failed = tree_remove(notes.text, 0, err);
+    (void)file_drop_directory(path, NULL);
     return failed;
 }
 
@@ -119,5 +118,5 @@ int kept_remove_replaced(const struct work *work, const char *path, struct err *
     if (failed || file_exists(path))
         return failed;
     failed = file_sync_parent(path, err);
-    return failed ? failed : kept_remove_tree(path, err); /* for the folder that has held it */
+    return failed ? failed : data_place_remove_own(path, err); /* for the folder that has held it */
 }

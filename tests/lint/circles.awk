@@ -5,7 +5,8 @@
 # is none in the folders named here.
 
 BEGIN {
-    split("base control control/requests daemon daemon/common daemon/hooks daemon/keepers daemon/membership", names, " ")
+    split("base control control/requests daemon daemon/common daemon/hooks daemon/keepers daemon/membership " \
+          "worker worker/rewind", names, " ")
     for (i in names)
         strict[names[i]] = 1
 }
@@ -66,7 +67,7 @@ END {
             right = files[j]
             if (!((left, right) in reaches) || !((right, left) in reaches))
                 continue
-            if (top_folder(left) == top_folder(right) && !(folder(left) in strict))
+            if (top_folder(left) == top_folder(right) && !(folder(left) in strict) && !(folder(right) in strict))
                 continue
             print "src/" left ".c and src/" right ".c call each other in a circle" > "/dev/stderr"
             bad++

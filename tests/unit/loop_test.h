@@ -21,10 +21,11 @@ static inline void loop_tick(uv_timer_t *timer)
 }
 
 /* Runs the loop until condition holds; fails after DEADLINE_MS. */
-#define RUN_UNTIL(condition)                                                                                           \
+#define RUN_UNTIL(condition) RUN_WITHIN(DEADLINE_MS, condition)
+#define RUN_WITHIN(ms, condition)                                                                                      \
     do {                                                                                                               \
         uv_update_time(&loop);                                                                                         \
-        const uint64_t give_up_at_ = uv_now(&loop) + DEADLINE_MS;                                                      \
+        const uint64_t give_up_at_ = uv_now(&loop) + (ms);                                                             \
         bool held_;                                                                                                    \
         (void)uv_timer_start(&ticker, loop_tick, 5, 5);                                                                \
         while (!(held_ = (condition)) && uv_now(&loop) < give_up_at_)                                                  \

@@ -9,10 +9,12 @@
 
 #include <stdlib.h>
 
+#include "fake_source.h"
 #include "host_files.h"
 #include "pg/adapter.h"
 
 #define HOST_STEPS_MAX 4096
+#define HOST_PATIENCE_MS 60000 /* an action syncs many files, and each sync may wait for what other programs write */
 
 static const char host_pg_ctl[] = "#!/bin/sh\necho 'pg_ctl (PostgreSQL) 15.1'\n";
 /* Answers to -C: the last argument is the setting's name. */
@@ -32,8 +34,8 @@ static const char host_rewind[] =
     "esac\n";
 static const char host_basebackup[] = "#!/bin/sh\necho \"${RAFTMGR_PROGRAM_OF-none}\" >\"$0.mark\"\n";
 /* The addresses of the source, or its size. */
-static const char host_psql[] = "#!/bin/sh\ncase $* in *listen_addresses*) echo '5432|*' ;; *) echo 1000000 ;; esac\n";
-static const char host_sync[] = "#!/bin/sh\nexit 0\n"; /* a whole file system would take its time */
+static const char host_source[] =
+    "#!/bin/sh\ncase $* in *listen_addresses*) echo '5432|*' ;; *) echo 1000000 ;; esac\n";
 
 struct host {
     char path[PATH_SIZE]; /* PATH as it was */
@@ -41,6 +43,7 @@ struct host {
     struct pg_result result;
     char steps[HOST_STEPS_MAX]; /* that the last action began, a line each */
     bool closed;
+    pid_t source;
 };
 
 static struct host host;
@@ -89,8 +92,8 @@ static inline void host_begin(const char *name)
     host_put("pg_controldata", host_controldata);
     host_put("pg_rewind", host_rewind);
     host_put("pg_basebackup", host_basebackup);
-    host_put("psql", host_psql);
-    host_put("sync", host_sync);
+    host_put("source", host_source);
+    host.source = fake_source_start(host_top);
     const char *path_now = getenv("PATH");
     CU_ASSERT_PTR_NOT_NULL_FATAL(path_now);
     (void)text_copy(host.path, sizeof host.path, path_now);
@@ -102,6 +105,7 @@ static inline void host_begin(const char *name)
 static inline void host_end(void)
 {
     CU_ASSERT_EQUAL(setenv("PATH", host.path, 1), 0);
+    fake_source_end(host.source);
     loop_end();
 }
 
@@ -135,7 +139,8 @@ static inline struct pg_action host_action(enum act_kind kind)
 {
     struct pg_action action = { .id = 1, .kind = kind, .timeout_us = 60000000, .token = { 7 } };
 
-    (void)text_copy(action.source_conninfo, sizeof action.source_conninfo, "host=/nowhere user=u dbname=d");
+    (void)snprintf(action.source_conninfo, sizeof action.source_conninfo, "host=%s port=5432 user=u dbname=d",
+                   host_top);
     return action;
 }
 
@@ -145,7 +150,7 @@ static inline void host_run(struct pg *pg, const struct pg_action *action)
 
     host.steps[0] = '\0';
     pg_act(pg, action);
-    RUN_UNTIL(host.ended == ended + 1);
+    RUN_WITHIN(HOST_PATIENCE_MS, host.ended == ended + 1);
 }
 
 #endif

@@ -43,7 +43,7 @@ static void link_to(const char *target, const char *name)
 
 static void old_data_stays_whole(void)
 {
-    char aside[PATH_SIZE];
+    struct path aside;
     char expected[PATH_SIZE];
 
     begin("places-old");
@@ -54,9 +54,9 @@ static void old_data_stays_whole(void)
     host_put("wal/000000010000000000000001", "WAL");
     host_put("space/table", "rows");
     CU_ASSERT_EQUAL(clone_places_check(&places, &config, NULL), 0);
-    CU_ASSERT_EQUAL(clone_places_set_aside(&places, "7", aside, NULL), 0);
+    CU_ASSERT_EQUAL(clone_places_set_aside(&places, "7", &aside, NULL), 0);
     host_path("data.old-7", expected);
-    CU_ASSERT_STRING_EQUAL(aside, expected);
+    CU_ASSERT_STRING_EQUAL(aside.text, expected);
     CU_ASSERT_TRUE(host_has("data.old-7/pg_wal/000000010000000000000001"));
     CU_ASSERT_TRUE(host_has("data.old-7/pg_tblspc/16400/table"));
     CU_ASSERT_FALSE(host_has("data"));
@@ -68,14 +68,14 @@ static void old_data_stays_whole(void)
 static void files_of_another_server_are_not_touched(void)
 {
     struct err err = { .text = "" };
-    char aside[PATH_SIZE];
+    struct path aside;
 
     begin("places-other");
     host_put("data/PG_VERSION", "15\n");
     host_put("space/table", "rows");
     CU_ASSERT_EQUAL(clone_places_check(&places, &config, &err), -ERR_REFUSED);
     CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "not this node's"));
-    CU_ASSERT_EQUAL(clone_places_set_aside(&places, "7", aside, NULL), 0);
+    CU_ASSERT_EQUAL(clone_places_set_aside(&places, "7", &aside, NULL), 0);
     CU_ASSERT_TRUE(host_has("space/table"));
 }
 
@@ -92,8 +92,6 @@ static void only_empty_directories_are_noted(void)
 
 static void only_an_unfinished_copy_is_discarded(void)
 {
-    char remains[CLONE_REMAINS_MAX][PATH_SIZE];
-
     begin("places-unfinished");
     CU_ASSERT_EQUAL(clone_places_begin(&places, &config, (struct token){ 7 }, NULL), 0);
     CU_ASSERT_TRUE(unfinished_is_our_clone(&config));
@@ -108,10 +106,9 @@ static void only_an_unfinished_copy_is_discarded(void)
     CU_ASSERT_TRUE(host_has("space/table"));
     CU_ASSERT_FALSE(host_has("wal"));
     CU_ASSERT_FALSE(host_has("data"));
-    CU_ASSERT_EQUAL(clone_places_remains(&places, remains), 2);
-    for (unsigned i = 0; i < 2; i++)
-        CU_ASSERT_EQUAL(clone_remove_tree(remains[i], NULL), 0);
-    CU_ASSERT_EQUAL(clone_places_remains(&places, remains), 0);
+    CU_ASSERT_TRUE(host_has("wal.raftmgr-unfinished") && host_has("data.raftmgr-unfinished"));
+    CU_ASSERT_EQUAL(clone_places_remove_remains(&places, NULL, NULL), 0);
+    CU_ASSERT_FALSE(host_has("wal.raftmgr-unfinished") || host_has("data.raftmgr-unfinished"));
 }
 
 /*
@@ -175,15 +172,11 @@ static void a_copy_needs_room_for_all_its_parts(void)
 
 static void knows_a_mount_point(void)
 {
-    char path[PATH_SIZE];
-
     begin("places-mount");
     CU_ASSERT_FALSE(clone_paths_is_fixed(config.data_directory));
     CU_ASSERT_TRUE(clone_paths_is_fixed("/proc"));
-    CU_ASSERT_TRUE(clone_paths_copy("/proc", path));
-    CU_ASSERT_STRING_EQUAL(path, "/proc/raftmgr.copy");
-    CU_ASSERT_TRUE(clone_paths_aside("/proc", "7", path));
-    CU_ASSERT_STRING_EQUAL(path, "/proc/raftmgr.old/pgsql_tmp.7");
+    CU_ASSERT_STRING_EQUAL(clone_paths_copy("/proc").text, "/proc/raftmgr.copy");
+    CU_ASSERT_STRING_EQUAL(clone_paths_aside("/proc", "7").text, "/proc/raftmgr.old/pgsql_tmp.7");
 }
 
 static const struct unit_test tests[] = {

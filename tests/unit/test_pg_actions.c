@@ -7,7 +7,7 @@
 #include <sys/statvfs.h>
 
 #include "guard/process.h"
-#include "pg/clone/clone.h"
+#include "pg/clone/clone_job.h"
 
 /*
  * The daemon died between writing the file and the signal, and another node was elected. Obeyed later, the file would
@@ -191,8 +191,10 @@ static void history_files_take_no_room(void)
 
     host_begin("act-histories");
     host_make_data();
-    host_put_wal("data/pg_wal/000000050000000000000003", 3 * segment_bytes);
     host_path("data/pg_wal/000000050000000000000003", segment);
+    CU_ASSERT_EQUAL(unlink(segment), 0);
+    host_put_wal("data/pg_wal/000000030000000000000003", 3 * segment_bytes); /* too old to be saved */
+    host_path("data/pg_wal/000000030000000000000003", segment);
     CU_ASSERT_EQUAL(truncate(segment, (off_t)segment_bytes), 0);
     CU_ASSERT_EQUAL_FATAL(statvfs(host_top, &room), 0);
     host_put("data/pg_wal/00000002.history", "1\t0/28\treserved\n");
@@ -209,27 +211,47 @@ static void history_files_take_no_room(void)
     CU_ASSERT_EQUAL(unlink(segment), 0);
 }
 
+static int go_on(void *ctx, enum clone_stage stage, struct err *err)
+{
+    (void)ctx;
+    return stage == CLONE_FINISHES ? err_set(err, ERR_CANCELED, "that is enough") : 0;
+}
+
+static int take_as_it_is(void *ctx, int failed, struct err *err)
+{
+    (void)ctx;
+    (void)err;
+    return failed;
+}
+
 /* If rmctl is killed, the next raftmgrd recognises the copy like one of its own. */
 static void a_copy_by_hand_carries_the_mark_too(void)
 {
     struct clone_options options = { .source_conninfo = "host=/nowhere user=u" };
+    struct pg_config config = { 0 };
+    static struct clone_places places;
+    struct clone_job job = {
+        .config = &config, .options = &options, .places = &places, .suffix = "1", .tell = go_on, .judge = take_as_it_is
+    };
     struct err err;
 
     host_begin("act-copy");
     host_path("data", options.data_directory);
     host_path("", options.bindir);
     CU_ASSERT_EQUAL(stale_programs_mark(host_top, options.mark, &err), 0);
-    CU_ASSERT_EQUAL(clone_run(&options, NULL, NULL, &err), 0);
-    CU_ASSERT_EQUAL(unsetenv("RAFTMGR_PROGRAM_OF"), 0);
+    host_path("data", config.data_directory);
+    host_path("state", config.state_directory);
+    clone_places_init(&places, config.data_directory, "");
+    CU_ASSERT_EQUAL(clone_job_run(&job, &err), -ERR_CANCELED);
     host_file_is("pg_basebackup.mark", strchr(options.mark, '=') + 1);
     host_end();
 }
 
-static void clone_is_refused(const char *psql, int code, const char *text)
+static void clone_is_refused(const char *source, int code, const char *text)
 {
     const struct pg_action action = host_action(ACT_CLONE);
 
-    host_put("psql", psql);
+    host_put("source", source);
     struct pg *pg = host_open();
     host_run(pg, &action);
     CU_ASSERT_EQUAL(host.result.code, code);
@@ -246,7 +268,7 @@ static void a_clone_that_cannot_begin_leaves_the_old_data(void)
 {
     host_begin("act-no-source");
     host_make_data();
-    clone_is_refused("#!/bin/sh\necho 'psql: error: no route to host' >&2\nexit 2\n", -ERR_DB_CONN, "no route to host");
+    clone_is_refused("#!/bin/sh\nexit 2\n", -ERR_DB_CONN, "the source does not answer: ERROR:  not today");
     clone_is_refused("#!/bin/sh\necho 9000000000000000000\n", -ERR_NO_SPACE, "make room there");
     host_end();
 }
@@ -254,9 +276,8 @@ static void a_clone_that_cannot_begin_leaves_the_old_data(void)
 /* The old data directory has another name by then. */
 static void a_copy_that_fails_has_changed_the_data_directory(void)
 {
-    const struct pg_action action = host_action(ACT_CLONE);
-
     host_begin("act-no-copy");
+    const struct pg_action action = host_action(ACT_CLONE);
     host_put("pg_basebackup", "#!/bin/sh\nexit 1\n");
     host_make_data();
     struct pg *pg = host_open();

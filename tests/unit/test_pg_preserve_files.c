@@ -79,9 +79,8 @@ static void own_files_outlive_a_rewind_that_fails(void)
 
 static void own_files_outlive_a_clone(void)
 {
-    const struct pg_action action = host_action(ACT_CLONE);
-
     furnish("preserve-clone");
+    const struct pg_action action = host_action(ACT_CLONE);
     host_put("pg_basebackup", "#!/bin/sh\nset -e; cd \"$4\"; mkdir conf.d; echo 15 >PG_VERSION\n"
                               "touch backup_label conf.d/only-theirs.conf absent.conf postgresql.conf site.inc\n"
                               "chmod 640 backup_label\n");

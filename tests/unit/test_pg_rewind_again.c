@@ -93,11 +93,10 @@ static void a_version_file_that_was_left_empty_goes(void)
 
 static void a_refused_base_backup_leaves_the_data_to_pg_rewind(void)
 {
-    struct pg_action action = host_action(ACT_REWIND);
-
     host_begin("again-refused");
+    struct pg_action action = host_action(ACT_REWIND);
     host_make_data();
-    host_put("psql", "#!/bin/sh\ncase $* in *pg_ls_waldir*) echo t ;; *) exit 2 ;; esac\n");
+    host_put("source", "#!/bin/sh\ncase $* in *pg_ls_waldir*) echo t ;; *) exit 2 ;; esac\n");
     action.fork.at = 0x300028;
     action.may_copy = true;
     struct pg *pg = host_open();
@@ -112,11 +111,10 @@ static void a_refused_base_backup_leaves_the_data_to_pg_rewind(void)
 
 static void a_faster_base_backup_needs_permission(void)
 {
-    struct pg_action action = host_action(ACT_REWIND);
-
     host_begin("again-unasked");
+    struct pg_action action = host_action(ACT_REWIND);
     host_make_data();
-    host_put("psql", "#!/bin/sh\necho t\n");
+    host_put("source", "#!/bin/sh\necho t\n");
     action.fork.at = 0x300028;
     struct pg *pg = host_open();
     host_run(pg, &action);

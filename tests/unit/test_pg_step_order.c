@@ -2,7 +2,7 @@
  * test_pg_step_order.c - the order of the steps of each action.
  *
  * The order makes an interruption harmless, so a change of it must be visible. Each table is written down here a second
- * time. A step that moves needs a reason in docs/internals/proof.md.
+ * time. A step that moves needs a reason in docs/internals/proof.md. test_rejoin.c has the steps of the worker.
  */
 #include "unit.h"
 
@@ -87,53 +87,10 @@ static const struct {
                    "waiting for the end of recovery\n"
                    "checking the new timeline\n" },
     { ACT_REWIND, "checking the data directory\n"
-                  "restoring the WAL that the last rewind has removed\n"
-                  "finding what the last rewind has changed\n"
-                  "undoing the last rewind\n"
-                  "writing the settings file\n"
-                  "asking the source whether a base backup is faster\n"
-                  "saving the diverged WAL before a base backup\n"
-                  "going on with a base backup\n"
                   "noting the end of the crashed server's WAL\n"
                   "recovering the crashed server\n"
                   "shutting the recovered server down\n"
-                  "asking for restore_command\n"
-                  "looking for a checkpoint on the newest timeline\n"
-                  "writing the missing checkpoint\n"
-                  "leaving the timeline whose number the primary has too\n"
-                  "telling the two histories apart\n"
-                  "finding the fork\n"
-                  "writing the checkpoint that pg_rewind misses\n"
-                  "finding the fork again\n"
-                  "removing what an earlier rewind has saved\n"
-                  "saving the diverged WAL\n"
-                  "cutting off WAL that was not applied\n"
-                  "saving WAL for another rewind\n"
-                  "saving the diverged WAL for another rewind\n"
-                  "noting when the data files were changed\n"
-                  "saving the WAL that the server starts from\n"
-                  "checking the room on the disk\n"
-                  "saving this node's own files\n"
-                  "writing what is saved to disk\n"
-                  "marking the data directory as unfinished\n"
-                  "running pg_rewind\n"
-                  "restoring this node's own files\n"
-                  "restoring the WAL that the server starts from\n"
-                  "cutting off diverged WAL that pg_rewind has kept\n"
-                  "making the server a standby\n"
-                  "clearing the mark\n" },
-    { ACT_CLONE, "preparing the copy\n"
-                 "removing an unfinished copy\n"
-                 "asking the source for its size\n"
-                 "asking the source for its addresses\n"
-                 "asking the source for its history\n"
-                 "making room for the copy\n"
-                 "removing the data that is not kept\n"
-                 "marking the copy as unfinished\n"
-                 "copying\n"
-                 "removing a backup that does not fit the cluster, or cannot be had\n"
-                 "going on with a copy of the source\n"
-                 "making a standby of the copy\n" },
+                  "asking for restore_command\n" },
     { ACT_SLOTS, "noting shared slots and archived WAL\n"
                  "connecting\n"
                  "releasing WAL\n"
@@ -159,9 +116,6 @@ static const struct {
     { ACT_RECEIVE, "finding the end of the WAL on disk\n"
                    "choosing where to begin\n"
                    "receiving WAL\n" },
-    { ACT_CHECK_CLONE, "preparing the copy\n"
-                       "asking the source for its size\n" },
-    { ACT_REMOVE_OLD, "removing old data\n" },
 };
 
 static void the_steps_come_in_this_order(void)

@@ -2,7 +2,7 @@
 #include "pg_host.h"
 
 #include "pg/actions/procedures.h"
-#include "pg/actions/rewind.h"
+#include "pg/files/rewound.h"
 
 /* --- the engine --- */
 
@@ -163,14 +163,6 @@ static void a_canceled_action_ends_where_it_is(void)
 
 /* --- steps alone --- */
 
-static struct rewind rewind_after; /* the state of the last rewind's step */
-
-static void keep_rewind(void *state)
-{
-    rewind_after = *(struct rewind *)state;
-    rewind_procedure.release(state);
-}
-
 /* Begins an action that has this one step of its kind's; its state may be filled before the loop runs. */
 static void begin_step(struct pg *pg, enum act_kind kind, const char *name)
 {
@@ -187,8 +179,6 @@ static void begin_step(struct pg *pg, enum act_kind kind, const char *name)
     step.applies = ALWAYS;
     procedure.steps = &step;
     procedure.step_count = 1;
-    if (kind == ACT_REWIND)
-        procedure.release = keep_rewind;
     action_begin(&pg->action, &action, &procedure);
 }
 
@@ -299,31 +289,25 @@ static void a_missing_checkpoint_is_written_once(void)
     host_close(pg);
 }
 
-static void find_fork(struct pg *pg)
-{
-    begin_step(pg, ACT_REWIND, "finding the fork");
-    struct rewind *rewind = pg->action.state;
-    buf_init(&rewind->conninfo, 64);
-    buf_put(&rewind->conninfo, "host=a", sizeof "host=a");
-    end_step();
-}
-
 static void the_fork_is_read_from_pg_rewind(void)
 {
+    const struct pg_action action = host_action(ACT_REWIND);
+
     host_begin("steps-fork");
     host_make_data();
+    host_make_directory("data/base");
+    host_make_directory("data/pg_tblspc");
     struct pg *pg = host_open();
-    find_fork(pg);
-    CU_ASSERT_EQUAL(host.result.code, 0);
-    CU_ASSERT_EQUAL(rewind_after.fork, REWIND_FORK_FOUND);
-    CU_ASSERT_EQUAL(rewind_after.fork_at.at, 0x300028);
     host_put("pg_rewind", "#!/bin/sh\necho 'pg_rewind: no rewind required' >&2\n");
-    find_fork(pg);
-    CU_ASSERT_EQUAL(host.result.code, 0);
-    CU_ASSERT_EQUAL(rewind_after.fork, REWIND_FORK_NONE);
+    host_run(pg, &action);
+    CU_ASSERT_TRUE(host.result.code == 0 && host.result.unchanged);
     host_put("pg_rewind", "#!/bin/sh\necho 'pg_rewind: all is well' >&2\n");
-    find_fork(pg);
-    CU_ASSERT_EQUAL(host.result.code, -ERR_REJOIN);
+    host_run(pg, &action);
+    CU_ASSERT_STRING_EQUAL(host.result.text, "pg_rewind did not say where the histories part");
+    host_put("pg_rewind", host_rewind);
+    host_run(pg, &action);
+    struct rewound_note note;
+    CU_ASSERT_TRUE(rewound_read(&pg->config, &note) && note.fork.at == 0x300028);
     host_close(pg);
 }
 
@@ -344,6 +328,7 @@ static void a_large_server_can_be_rewound(void)
     host_make_data();
     struct pg *pg = host_open();
     action.timeout_us = 1500000;
+    CU_ASSERT_EQUAL(file_sync(host_top, FILE_SYSTEM, NULL), 0); /* or the rewind waits for what others have written */
     host_run(pg, &action);
     CU_ASSERT_STRING_EQUAL(host.result.text, "");
     CU_ASSERT_FALSE(host.result.unchanged);

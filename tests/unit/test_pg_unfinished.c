@@ -126,32 +126,9 @@ static void reports_the_first_error(void)
     loop_end();
 }
 
-/* A clone needs this: its time limit counts from the last output. */
-static void runs_on_while_it_prints(void)
-{
-    const char *const talks[] = { "/bin/sh", "-c", "for i in 1 2 3 4 5 6; do sleep 0.3; echo $i >&2; done", NULL };
-    const char *const stops[] = { "/bin/sh", "-c", "for i in 1 2 3; do sleep 0.3; echo $i >&2; done; sleep 60", NULL };
-    struct child_spec spec = { .argv = talks, .timeout_ms = 1500, .while_silent = true, .group = true };
-    struct ending ending = { 0 };
-    struct pool pool = { .loop = &loop };
-
-    loop_start();
-    (void)child_run(&pool, &spec, on_ended, &ending);
-    RUN_UNTIL(ending.ends == 1);
-    CU_ASSERT_FALSE(ending.timed_out);
-    spec.argv = stops;
-    int64_t begun_us = clock_boot_us();
-    (void)child_run(&pool, &spec, on_ended, &ending);
-    RUN_UNTIL(ending.ends == 2);
-    CU_ASSERT_TRUE(ending.timed_out);
-    CU_ASSERT(ending.ended_us - begun_us >= 2300000);
-    loop_end();
-}
-
 static const struct unit_test tests[] = {
     { "an unfinished copy of our own is known", knows_its_own },
     { "nothing else is taken for it", takes_nothing_else_for_its_own },
-    { "a program runs on while it prints", runs_on_while_it_prints },
     { "the first error is reported, not its consequences", reports_the_first_error },
 };
 

@@ -7,6 +7,7 @@
 #ifndef RAFTMGR_CLI_CLONE_CALL_H
 #define RAFTMGR_CLI_CLONE_CALL_H
 
+#include "cli/clone/clone_progress.h"
 #include "cli/clone/clone_settings.h"
 #include "cli/command.h"
 #include "pg/clone/clone.h"
@@ -30,6 +31,8 @@ struct clone_call {
     bool goes_on;    /* the user's own command has left a copy there, and goes on with it */
     bool offline;    /* --no-upstream-connection */
     bool slot_made;
+    struct clone_progress progress;
+    bool drawn;                  /* a bar is on the terminal's last line */
     struct clone_settings later; /* for `rmctl standby register` */
 };
 

@@ -1,13 +1,11 @@
 /* clone_copy.c - makes the copy of `rmctl standby clone`, and a standby of it. See clone_call.h. */
 #include <errno.h>
 #include <signal.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "cli/clone/clone_call.h"
-#include "cli/clone/clone_progress.h"
 #include "cli/say.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
@@ -51,14 +49,13 @@ static int clone_copy_show_restore(const struct clone_call *call, const char *be
 }
 
 /*
- * Shows the pg_basebackup command exactly as repmgr does, since people and scripts know that line. clone_run() runs an
+ * Shows the pg_basebackup command exactly as repmgr does, since people and scripts know that line. The job runs an
  * equivalent command, with more options for timeouts and against password prompts.
  */
 int clone_call_show_command(const struct clone_call *call, const char *before, struct err *err)
 {
     char text[8 * PATH_SIZE] = "";
     char bindir[PATH_SIZE];
-    char copy[PATH_SIZE];
     struct conninfo_facts source;
     const struct clone_options *options = &call->options;
 
@@ -69,8 +66,7 @@ int clone_call_show_command(const struct clone_call *call, const char *before, s
         failed = programs_find(options->bindir, options->data_directory, bindir, err);
     if (failed)
         return failed;
-    (void)clone_paths_copy(options->data_directory, copy);
-    clone_copy_put_word(text, sizeof text, "-D", copy);
+    clone_copy_put_word(text, sizeof text, "-D", clone_paths_copy(options->data_directory).text);
     clone_copy_put_word(text, sizeof text, "-h", source.host[0] ? source.host : source.hostaddr);
     clone_copy_put_word(text, sizeof text, "-p", source.port);
     clone_copy_put_word(text, sizeof text, "-U",
@@ -87,58 +83,30 @@ int clone_call_show_command(const struct clone_call *call, const char *before, s
 
 /* --- progress --- */
 
-struct clone_output {
-    const struct clone_call *call;
-    struct clone_progress progress;
-    bool drawn; /* a bar is on the terminal's last line */
-};
-
-static void clone_copy_show_line(void *context, const char *line)
+static bool clone_copy_show_line(void *context, const char *line)
 {
-    struct clone_output *output = context;
+    struct clone_call *call = context;
     char text[CLONE_PROGRESS_SIZE];
 
-    if (strcmp(line, CLONE_WAITS_LINE) == 0 && !output->call->options.fast_checkpoint)
+    if (strcmp(line, CLONE_WAITS_LINE) == 0 && !call->options.fast_checkpoint)
         say(SAY_NOTICE, "waits for a checkpoint of the source, which may take minutes; with -c the copy begins sooner");
-    if (output->call->cli->options.verbose) {
+    if (call->cli->options.verbose) {
         fprintf(stderr, "%s\n", line);
-        return;
+        return true;
     }
-    if (output->call->cli->options.quiet || !clone_progress_take(&output->progress, line, clock_boot_us(), text))
-        return;
-    if (!output->progress.terminal) {
+    if (call->cli->options.quiet || !clone_progress_take(&call->progress, line, clock_boot_us(), text))
+        return true;
+    call->drawn = call->progress.terminal;
+    if (call->drawn)
+        fprintf(stderr, "\r%s\033[K", text); /* clears the rest of a longer line */
+    else
         say(SAY_INFO, "copied: %s", text);
-        return;
-    }
-    fprintf(stderr, "\r%s\033[K", text); /* clears the rest of a longer line */
-    output->drawn = true;
+    return true;
 }
 
-static int clone_copy_run(const struct clone_call *call, struct err *err)
+static void clone_copy_show_removal(const char *path)
 {
-    struct clone_output output = { .call = call };
-
-    output.progress.terminal = isatty(STDERR_FILENO) != 0;
-    output.progress.begun_us = clock_boot_us();
-    int failed = clone_run(&call->options, clone_copy_show_line, &output, err);
-    if (output.drawn)
-        fputc('\n', stderr);
-    return failed;
-}
-
-/* --- the places --- */
-
-static int clone_copy_remove_remains(const struct clone_call *call, struct err *err)
-{
-    char remains[CLONE_REMAINS_MAX][PATH_SIZE];
-    unsigned count = clone_places_remains(&call->places, remains);
-    int failed = 0;
-
-    for (unsigned i = 0; i < count && !failed; i++) {
-        say(SAY_NOTICE, "removing an unfinished copy, \"%s\"", remains[i]);
-        failed = clone_remove_tree(remains[i], err);
-    }
-    return failed;
+    say(SAY_NOTICE, "removing an unfinished copy, \"%s\"", path);
 }
 
 /* The files of another system or major version are not this node's own. */
@@ -150,33 +118,6 @@ static bool clone_copy_has_own_files(const struct clone_call *call)
     settings_file_path(&call->config, path);
     return file_exists(path) && control_read(call->config.data_directory, &control, NULL) == 0 &&
            control.system_identifier == call->facts.system_identifier;
-}
-
-static int clone_copy_prepare_places(struct clone_call *call, struct err *err)
-{
-    const char *state = call->config.state_directory;
-    struct clone_job *job = &call->job;
-
-    job->unmarked = mkdir(state, 0700) < 0 && errno != EEXIST;
-    if (job->unmarked) {
-        say(SAY_WARNING, "state_directory '%s' cannot be made: %s", state, strerror(errno));
-        say(SAY_DETAIL, "should this clone be cut short, raftmgrd will not know that the copy is not whole");
-    }
-    job->saves_own = clone_copy_has_own_files(call);
-    int failed = clone_copy_remove_remains(call, err);
-    if (!failed)
-        failed = clone_job_make_room(job, call->suffix, err);
-    if (!failed)
-        failed = clone_copy_remove_remains(call, err);
-    if (!failed && job->aside[0])
-        say(SAY_NOTICE, "the data directory that was there is now \"%s\"", job->aside);
-    if (!failed)
-        failed = clone_job_begin(job, err);
-    if (failed)
-        (void)snprintf(
-            call->cli->hint, sizeof call->cli->hint,
-            "this user must be able to write to data_directory and state_directory, or to what is above them");
-    return failed;
 }
 
 /* --- the copy --- */
@@ -204,27 +145,13 @@ static int clone_copy_configure(void *ctx, struct err *err)
     return clone_call_write_config(ctx, err);
 }
 
-/* raftmgrd sets the start latch. Until then, standby.signal prevents a start as a primary. */
-static int clone_copy_finish(struct clone_call *call, struct err *err)
-{
-    const struct pg_conf conf = clone_copy_upstream(call);
-    int failed = clone_job_end(&call->job, &conf, err);
-
-    if (!failed && call->job.has_own_config)
-        say(SAY_INFO, "this node keeps its own configuration (--copy-external-config-files takes the source's)");
-    if (failed)
-        (void)snprintf(call->cli->hint, sizeof call->cli->hint,
-                       "the copy is complete but not usable yet: when the reason is gone, clone again");
-    return failed;
-}
-
 /* Removes the mark if pg_basebackup has removed its files. Otherwise the mark stays with the unfinished copy. */
 static void clone_copy_clean_up(const struct clone_call *call)
 {
     enum clone_directory left = CLONE_DIRECTORY_OTHER;
-    char copy[PATH_SIZE];
+    const struct path path = clone_paths_copy(call->config.data_directory);
+    const char *copy = path.text;
 
-    (void)clone_paths_copy(call->config.data_directory, copy);
     bool made = call->directory != CLONE_DIRECTORY_EMPTY || strcmp(copy, call->config.data_directory) != 0;
     (void)clone_directory(copy, &left, NULL);
     if (clone_places_has_outside(&call->places)) { /* the mark says that the next clone may remove these files */
@@ -233,7 +160,7 @@ static void clone_copy_clean_up(const struct clone_call *call)
         return;
     }
     if (left == CLONE_DIRECTORY_EMPTY && made)
-        (void)rmdir(copy);
+        (void)file_drop_directory(copy, NULL);
     if (left == CLONE_DIRECTORY_EMPTY || left == CLONE_DIRECTORY_ABSENT)
         (void)clone_places_end(&call->config, NULL);
     else
@@ -252,16 +179,21 @@ static int clone_copy_fit(const struct clone_call *call, const char *copy, struc
     return failed ? failed : clone_fit(copy, &lineage, err);
 }
 
-/* Checks what the program has made. ERR_STALE: it is a backup that does not fit the cluster. */
-static int clone_copy_check(const struct clone_call *call, struct err *err)
+/* Checks what the program has made. */
+static int clone_copy_judge(void *ctx, int failed, struct err *err)
 {
-    char copy[PATH_SIZE];
-
-    (void)clone_paths_copy(call->config.data_directory, copy);
+    struct clone_call *call = ctx;
+    const struct path copy = clone_paths_copy(call->config.data_directory);
     bool restores = clone_is_restore(&call->options.how);
-    int failed = clone_check_copy(copy, restores ? 0 : call->facts.system_identifier, err);
+
+    if (call->drawn)
+        fputc('\n', stderr);
+    call->drawn = false;
+    if (!failed)
+        failed = clone_check_copy(copy.text, restores ? 0 : call->facts.system_identifier, err);
     if (!failed && restores && !call->offline)
-        failed = clone_copy_fit(call, copy, err);
+        failed = clone_copy_fit(call, copy.text, err);
+    call->job.unfit = failed == -ERR_STALE;
     if (failed || !call->cli->options.verify_backup)
         return failed;
     say(SAY_INFO, "verifying the copy (pg_verifybackup)...");
@@ -295,6 +227,63 @@ static int clone_copy_check_signal(struct err *err)
     return clone_copy_signal ? err_set(err, ERR_CANCELED, "interrupted before the copy began") : 0;
 }
 
+static int clone_copy_tell(void *ctx, enum clone_stage stage, struct err *err)
+{
+    struct clone_call *call = ctx;
+
+    if (stage == CLONE_MARKS && call->job.aside.text[0])
+        say(SAY_NOTICE, "the data directory that was there is now \"%s\"", call->job.aside.text);
+    if (stage == CLONE_DROPS) {
+        say(SAY_WARNING, "%s", err->text);
+        say(SAY_NOTICE, "the source is copied instead. Take a new backup for the next clone");
+    }
+    if (stage != CLONE_COPIES)
+        return 0;
+    call->progress = (struct clone_progress){ .terminal = isatty(STDERR_FILENO) != 0, .begun_us = clock_boot_us() };
+    return clone_copy_check_signal(err); /* removing the remains of another copy may have taken long */
+}
+
+/* raftmgrd sets the start latch. Until then, standby.signal prevents a start as a primary. */
+static int clone_copy_run_job(struct clone_call *call, struct err *err)
+{
+    const char *state = call->config.state_directory;
+    struct clone_job *job = &call->job;
+    bool in_place = call->cli->options.conf_only;
+
+    *job = (struct clone_job){ .config = &call->config,
+                               .options = &call->options,
+                               .places = &call->places,
+                               .conf = clone_copy_upstream(call),
+                               .suffix = call->suffix,
+                               .saves_own = clone_copy_has_own_files(call),
+                               .wants_own = !call->cli->options.copy_config,
+                               .in_place = in_place,
+                               .program = { .line = clone_copy_show_line, .ctx = call },
+                               .tell = clone_copy_tell,
+                               .judge = clone_copy_judge,
+                               .configure = clone_copy_configure,
+                               .removes = clone_copy_show_removal };
+    job->unmarked = !in_place && file_make_directory(state, 0700, NULL) < 0;
+    if (job->unmarked) {
+        say(SAY_WARNING, "state_directory '%s' cannot be made: %s", state, strerror(errno));
+        say(SAY_DETAIL, "should this clone be cut short, raftmgrd will not know that the copy is not whole");
+    }
+    int failed = in_place ? 0 : clone_places_remove_remains(&call->places, job->removes, err);
+    if (!failed)
+        failed = clone_job_run(job, err);
+    if (!failed && job->has_own_config)
+        say(SAY_INFO, "this node keeps its own configuration (--copy-external-config-files takes the source's)");
+    if (failed && job->stage == CLONE_COPIES)
+        clone_copy_clean_up(call);
+    else if (failed && job->stage != CLONE_DROPS)
+        (void)text_copy(call->cli->hint, sizeof call->cli->hint,
+                        job->stage == CLONE_FINISHES
+                            ? "the copy is complete but not usable yet: when the reason is gone, clone again"
+                            : "this user must be able to write to data_directory and state_directory, or to what is "
+                              "above them");
+    return failed;
+}
+
 static int clone_copy_data(struct clone_call *call, struct err *err)
 {
     bool slow = !call->options.fast_checkpoint && !clone_is_restore(&call->options.how);
@@ -309,18 +298,7 @@ static int clone_copy_data(struct clone_call *call, struct err *err)
     int failed = clone_call_show_command(call, "executing:", err);
     if (!failed)
         failed = clone_copy_check_signal(err);
-    if (!failed)
-        failed = clone_copy_prepare_places(call, err);
-    if (failed)
-        return failed;
-    failed = clone_copy_check_signal(err); /* removing the remains of another copy may have taken long */
-    if (!failed)
-        failed = clone_copy_run(call, err);
-    if (!failed)
-        failed = clone_copy_check(call, err);
-    if (failed && failed != -ERR_STALE)
-        clone_copy_clean_up(call);
-    return failed ? failed : clone_copy_finish(call, err);
+    return failed ? failed : clone_copy_run_job(call, err);
 }
 
 /* A standby that lags is copied only when the primary keeps all WAL that the copy will need. */
@@ -346,17 +324,12 @@ static int clone_copy_await_source(struct clone_call *call, struct err *err)
 }
 
 /* The old data is set aside by now, and the mark still says that this node has none. */
-static int clone_copy_drop_backup(struct clone_call *call, struct err *err)
+static int clone_copy_forget_backup(struct clone_call *call, struct err *err)
 {
-    say(SAY_WARNING, "%s", err->text);
-    say(SAY_NOTICE, "the source is copied instead. Take a new backup for the next clone");
     clone_forget_restore(&call->options.how);
     clone_forget_restore(&call->config.clone);
     call->directory = CLONE_DIRECTORY_ABSENT;
-    int failed = clone_places_discard(&call->places, &call->config, err);
-    if (!failed)
-        failed = clone_copy_remove_remains(call, err);
-    return failed ? failed : clone_places_check(&call->places, &call->config, err);
+    return clone_places_check(&call->places, &call->config, err);
 }
 
 static int clone_copy_make(struct clone_call *call, struct err *err)
@@ -367,15 +340,15 @@ static int clone_copy_make(struct clone_call *call, struct err *err)
     if (call->cli->options.conf_only) {
         if (!call->offline) /* raftmgrd rewinds data that does not fit */
             (void)clone_copy_fit(call, call->config.data_directory, &lacking);
-        return clone_copy_finish(call, err);
+        return clone_copy_run_job(call, err);
     }
     int failed = restores ? clone_copy_data(call, err) : 0;
     if (restores && !failed && call->offline && clone_fetch_history(&call->config, &lacking) < 0)
         say(SAY_WARNING, "the copy lacks the history file of its timeline: put that into its pg_wal (%s)",
             lacking.text);
-    if (restores && (failed != -ERR_STALE || call->offline))
+    if (restores && (failed || !call->job.unfit))
         return failed;
-    failed = restores ? clone_copy_drop_backup(call, err) : 0;
+    failed = restores ? clone_copy_forget_backup(call, err) : 0;
     if (!failed && call->options.primary_conninfo[0])
         failed = clone_copy_await_source(call, err);
     return failed ? failed : clone_copy_data(call, err);
@@ -385,12 +358,6 @@ int clone_call_copy(struct clone_call *call, struct err *err)
 {
     struct err dropping;
 
-    call->job = (struct clone_job){ .config = &call->config,
-                                    .places = &call->places,
-                                    .wants_own = !call->cli->options.copy_config,
-                                    .in_place = call->cli->options.conf_only,
-                                    .configure = clone_copy_configure,
-                                    .ctx = call };
     clone_copy_outlive_signals();
     int failed = call->offline ? 0 : clone_slot_create(&call->options, &call->slot_made, err);
     if (failed)

@@ -125,23 +125,25 @@ int run_node_reinit(struct cli *cli, struct err *err)
     return 0;
 }
 
+static void cleanup_tell(const char *path)
+{
+    say(SAY_INFO, "removing '%s'", path);
+}
+
 /* Needs no daemon: that may be out of the cluster because its disk is full. */
 static int cleanup_here(struct cli *cli, struct err *err)
 {
     struct pg_config config = { 0 };
     struct old_data old;
-    int failed = 0;
 
     pg_config_take(&config, &cli->settings);
     data_directory_follow_links(config.data_directory);
-    do {
-        old_data_find(&config, cli->options.all, &old);
-        failed = old_data_check_unused(&old, err);
-        for (unsigned i = 0; i < old.count && !failed; i++) {
-            say(SAY_INFO, "%s '%s'", cli->options.dry_run ? "would remove" : "removing", old.paths[i]);
-            failed = cli->options.dry_run ? 0 : clone_remove_tree(old.paths[i], err);
-        }
-    } while (!failed && !cli->options.dry_run && old.count == OLD_DATA_MAX);
+    if (!cli->options.dry_run)
+        return old_data_remove(&config, cli->options.all, cleanup_tell, err);
+    old_data_find(&config, cli->options.all, &old);
+    int failed = old_data_check_unused(&old, err);
+    for (unsigned i = 0; i < old.count && !failed; i++)
+        say(SAY_INFO, "would remove '%s'", old.paths[i]);
     return failed;
 }
 

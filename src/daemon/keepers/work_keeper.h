@@ -11,10 +11,9 @@
 
 #include "daemon/common/crank.h"
 #include "member/manager.h"
+#include "pg/connections/child.h"
 #include "pg/files/generation_file.h"
 #include "pg/pg.h"
-
-struct work_run;
 
 struct work_keeper {
     /* Set by the caller before work_keeper_open(). */
@@ -25,7 +24,10 @@ struct work_keeper {
     struct pg *pg;
     struct crank *crank;
 
-    struct work_run *run;           /* NULL: no task runs */
+    struct pool pool;
+    struct child *run; /* NULL: no task runs */
+    enum work_task task;
+    struct work_result result;
     struct generation_file started; /* with which this daemon has started */
     bool switched;                  /* the daemon has to execute itself again */
 };

@@ -68,6 +68,15 @@ static void action_finish(struct action *action, int code, const struct err *err
 
 /* --- running the steps --- */
 
+void action_name_step(struct action *action, const char *name)
+{
+    (void)text_copy(action->step_name, sizeof action->step_name, name);
+    action->progress = (struct copy_progress){ 0 };
+    action->step_begun_us = clock_boot_us();
+    if (action->began_step)
+        action->began_step(action->ctx, action->what.kind, name);
+}
+
 /* Begins the next step that applies. NULL: no step is left. */
 static const struct step *action_next_step(struct action *action)
 {
@@ -78,11 +87,8 @@ static const struct step *action_next_step(struct action *action)
         action->on_timer = NULL; /* a step may end while its timer runs */
         action->tries = 0;
         action->loads = 0;
-        action->copy_wait = COPY_GOES_ON;
         action->waits[0] = '\0';
-        action->step_begun_us = clock_boot_us();
-        if (action->began_step)
-            action->began_step(action->ctx, action->what.kind, step->name);
+        action_name_step(action, step->name);
         return step;
     }
     return NULL;
@@ -117,11 +123,10 @@ int action_later(struct action *action, unsigned ms, step_fn fn)
     return STEP_WAITS;
 }
 
-/* The action has made progress, so its time limit counts from then on. */
-static void action_note_progress(struct action *action, int64_t at_us)
+void action_note_progress(struct action *action)
 {
-    action->counts_from_us = at_us;
-    action->ends_us = at_us + action->what.timeout_us;
+    action->counts_from_us = clock_boot_us();
+    action->ends_us = action->counts_from_us + action->what.timeout_us;
 }
 
 void action_watch_replay(struct action *action)
@@ -131,18 +136,16 @@ void action_watch_replay(struct action *action)
     if (lsn_cmp(replayed, action->replayed) <= 0)
         return;
     action->replayed = replayed;
-    action_note_progress(action, clock_boot_us());
+    action_note_progress(action);
 }
 
 static void action_out_of_time(uv_timer_t *timer)
 {
     struct action *action = timer->data;
-    const char *name = action->procedure->steps[action->step > 0 ? action->step - 1 : 0].name;
+    const char *name = action->step > 0 ? action->step_name : action->procedure->steps[0].name;
     struct err err = { 0 };
     int64_t now_us = clock_boot_us();
 
-    if (action->while_silent && action->child)
-        action_note_progress(action, now_us - child_silent_us(action->child));
     if (now_us < action->ends_us) {
         (void)uv_timer_start(timer, action_out_of_time, (uint64_t)((action->ends_us - now_us) / 1000 + 1), 0);
         return;
@@ -191,14 +194,13 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     action->procedure = procedure;
     action->step = 0;
     action->begun_us = clock_boot_us();
-    action_note_progress(action, clock_boot_us());
+    action_note_progress(action);
     action->replayed = action->probe->status.replayed;
     action->waits[0] = '\0';
-    action->while_silent = false;
-    action->until = NULL;
     action->run_limit_us = 0;
     action->standby_signal_owed = false;
     action->changed = false;
+    action->crashed = false;
     action->settings_written = 0;
     if (procedure->state_size > 0) {
         action->state = calloc(1, procedure->state_size);
@@ -314,9 +316,14 @@ static void action_program_ended(void *ctx, const struct child_end *end)
     struct err err = { 0 };
 
     action->child = NULL;
-    if (action->while_silent)
-        action_note_progress(action, clock_boot_us());
     action_go_on(action, action->on_end(action, end, &err), &err);
+}
+
+int action_run_child(struct action *action, const struct child_spec *spec, program_fn fn)
+{
+    action->on_end = fn;
+    action->child = child_run(action->probe->pool, spec, action_program_ended, action);
+    return STEP_WAITS;
 }
 
 int action_run(struct action *action, const char *const *argv, const char *env, program_fn fn)
@@ -329,17 +336,12 @@ int action_run(struct action *action, const char *const *argv, const char *env, 
         /* Without a limit, the action's deadline comes first. */
         .timeout_ms =
             action->run_limit_us > 0 ? action->run_limit_us / 1000 + 1 : action->what.timeout_us / 1000 + 1000,
-        .while_silent = action->while_silent,
-        .until = action->until,
         .group = true,
     };
 
     settings_file_environment_path(action->config, file, sizeof file);
-    action->until = NULL;
     action->run_limit_us = 0;
-    action->on_end = fn;
-    action->child = child_run(action->probe->pool, &spec, action_program_ended, action);
-    return STEP_WAITS;
+    return action_run_child(action, &spec, fn);
 }
 
 /* PostgreSQL reads the setting itself, so included files and ALTER SYSTEM count too. */
@@ -377,17 +379,6 @@ void action_setting(const struct child_end *end, char *value, size_t size)
 }
 
 /* --- helpers --- */
-
-void action_go_over(struct action *action, const struct procedure *procedure)
-{
-    if (action->state && action->procedure->release)
-        action->procedure->release(action->state);
-    free(action->state);
-    action->state = calloc(1, procedure->state_size);
-    assert(action->state);
-    action->procedure = procedure;
-    action->step = 0;
-}
 
 void action_waits_for(struct action *action, const char *format, ...)
 {

@@ -36,6 +36,13 @@ struct procedure {
     void (*release)(void *state); /* frees what the state holds; may be NULL */
 };
 
+/* What raftmgr-worker has said in its present run (in_worker.c). */
+struct worker_news {
+    bool has_spoken;
+    bool has_ended;
+    struct err end;
+};
+
 struct action {
     /* Set by the caller before action_open(). */
     struct probe *probe;
@@ -51,14 +58,16 @@ struct action {
     struct pg_action what; /* kind ACT_NONE: a side task */
     struct pg_result result;
     const struct procedure *procedure;
-    size_t step; /* the next step; the running step is the one before it */
+    size_t step;               /* the next step; the running step is the one before it */
+    char step_name[TEXT_SIZE]; /* of the running step, or of the worker's */
     void *state;
     int64_t counts_from_us; /* the time limit counts from here: the beginning, or the last sign of progress */
     int64_t ends_us;        /* when the time is up */
     int64_t calm_us;        /* what.timeout_us before a crowd has lengthened it */
     int64_t step_begun_us;
     int64_t begun_us;
-    enum copy_wait copy_wait; /* what this step of a rewind or clone waits for */
+    struct copy_progress progress; /* of this step of a rewind or clone: only its numbers, and what it waits for */
+    struct worker_news worker;
     uv_timer_t deadline;
     uv_timer_t timer;
     step_fn on_timer;
@@ -69,12 +78,11 @@ struct action {
     char waits[TEXT_SIZE];     /* what the step waits for; the error at the deadline names it */
     unsigned tries;            /* attempts of the running step; 0 when a step begins */
     unsigned loads;            /* attempts that found the settings not loaded yet; 0 when a step begins */
-    bool while_silent;         /* the last output of the action's program is a sign of progress */
     struct lsn replayed;       /* how far recovery had come at the last look */
-    const char *until;         /* the next program is ended once it has written this; NULL: it ends by itself */
     int64_t run_limit_us;      /* the next program is ended after so long; 0: by the action's deadline */
     bool standby_signal_owed;  /* standby.signal must be there when the action ends */
     bool changed;              /* a rewind or clone has begun to change the data directory */
+    bool crashed;              /* a rewind has found that the server was not shut down */
     uint64_t settings_written; /* the number of the settings file that this action wrote */
 };
 
@@ -95,9 +103,6 @@ void *action_begin_aside(struct action *action, const struct procedure *procedur
 /* Ends a side task at once, without calling ended(). Does nothing if none runs. */
 void action_drop(struct action *action);
 
-/* action_progress.c: how far the running rewind or clone has come. All zero without one. */
-void action_progress(const struct action *action, struct copy_progress *ret);
-
 /* --- for steps: each of these returns STEP_WAITS --- */
 
 /* Calls fn after so many milliseconds. */
@@ -114,6 +119,8 @@ int action_query_within(struct action *action, const char *sql, int64_t limit_us
 int action_query_patiently(struct action *action, const char *sql, answer_fn fn);
 /* Runs a program with LC_ALL=C until the action's deadline. env: one more "NAME=value", or NULL. */
 int action_run(struct action *action, const char *const *argv, const char *env, program_fn fn);
+/* Runs any child. Its line() gets the action. */
+int action_run_child(struct action *action, const struct child_spec *spec, program_fn fn);
 /* Reads a setting of the data directory with PostgreSQL's own program, whether a server runs or not. fn gets the value
  * by action_setting(). */
 int action_read_setting(struct action *action, const char *name, program_fn fn);
@@ -125,8 +132,10 @@ void action_setting(const struct child_end *end, char *value, size_t size);
 
 /* --- for steps: other helpers --- */
 
-/* The action goes on with the first step of another procedure, when this step has returned 0. Its state is new. */
-void action_go_over(struct action *action, const struct procedure *procedure);
+/* A step of this name begins. */
+void action_name_step(struct action *action, const char *name);
+/* The action has made progress, so its time limit counts from now on. */
+void action_note_progress(struct action *action);
 /* Notes what the step waits for. The error at the deadline names it. */
 void action_waits_for(struct action *action, const char *format, ...) PRINTF_LIKE(2, 3);
 int64_t action_step_us(const struct action *action);

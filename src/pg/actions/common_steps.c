@@ -6,7 +6,6 @@
 
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
-#include "pg/files/unfinished.h"
 #include "pg/status/server_log.h"
 #include "pg/upkeep/force_keeper.h"
 
@@ -21,23 +20,6 @@
 #define FAILED_PATIENT_MS 250
 #define RELOAD_EVERY 100 /* attempts */
 #define LAST_LINES_MS 50 /* the logging collector writes the server's last lines when the server has ended */
-
-int step_read_stopped(const struct action *action, bool unfinished_too, struct control *ret, struct err *err)
-{
-    const struct pg_config *config = action->config;
-    char what[UNFINISHED_WHAT_SIZE];
-    struct token token;
-
-    int left = instance_count(&action->probe->instance, err);
-    if (left < 0)
-        return left;
-    if (left > 0)
-        return err_set(err, ERR_REFUSED, "%d PostgreSQL processes are left in '%s'", left, config->data_directory);
-    if (!unfinished_too && unfinished_read(config, what, &token))
-        return err_set(err, ERR_REFUSED, "an earlier %s was not finished: " RUN_REINIT, what);
-    int failed = control_read(config->data_directory, ret, err);
-    return failed ? failed : data_directory_check_wal(config->data_directory, err);
-}
 
 static int connect_answered(struct action *action, const struct conn_answer *answer, struct err *err)
 {

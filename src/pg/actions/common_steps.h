@@ -4,12 +4,6 @@
 
 #include "pg/actions/action.h"
 
-/*
- * For an action that needs a whole data directory without a server: reads its control file. ERR_REFUSED when processes
- * of the server are left, or when a clone or rewind was not finished, unless that is allowed.
- */
-int step_read_stopped(const struct action *action, bool unfinished_too, struct control *ret, struct err *err);
-
 /* Opens the action's connection. ERR_DB_CONN. */
 int step_connect(struct action *action, struct err *err);
 

@@ -15,7 +15,7 @@ static const struct procedure *const procedures[] = {
     [ACT_SLOTS] = &slots_procedure,
     [ACT_CHECKPOINT] = &checkpoint_procedure,
     [ACT_RECEIVE] = &receive_procedure,
-    [ACT_CHECK_CLONE] = &check_clone_procedure,
+    [ACT_CHECK_CLONE] = &clone_procedure,
     [ACT_REMOVE_OLD] = &remove_old_procedure,
 };
 

@@ -1,4 +1,4 @@
-/* procedures.h - the steps of every action, each written in the file of its name. */
+/* procedures.h - the steps of every action, each written in the file of its name, or in in_worker.c. */
 #ifndef RAFTMGR_PG_ACTIONS_PROCEDURES_H
 #define RAFTMGR_PG_ACTIONS_PROCEDURES_H
 
@@ -17,7 +17,6 @@ extern const struct procedure clone_procedure;
 extern const struct procedure slots_procedure;
 extern const struct procedure checkpoint_procedure;
 extern const struct procedure receive_procedure;
-extern const struct procedure check_clone_procedure;
 extern const struct procedure remove_old_procedure;
 
 const struct procedure *procedure_of(enum act_kind kind);

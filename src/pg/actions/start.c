@@ -15,13 +15,14 @@
 #include "base/text.h"
 #include "pg/actions/await_package.h"
 #include "pg/actions/common_steps.h"
+#include "pg/actions/in_worker.h"
 #include "pg/actions/procedures.h"
-#include "pg/actions/rewind.h"
 #include "pg/actions/server.h"
 #include "pg/actions/stale_locks.h"
 #include "pg/actions/start.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/data_place.h"
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/last_start.h"
 #include "pg/files/received.h"
@@ -54,7 +55,7 @@ int start_check_directory(struct action *action, struct err *err)
 {
     struct control control;
 
-    int failed = step_read_stopped(action, false, &control, err);
+    int failed = data_place_read_stopped(action->config, false, &control, err);
     if (failed)
         return failed;
     if (action->what.kind == ACT_START_PRIMARY &&
@@ -477,7 +478,7 @@ static const struct step start_standby_steps[] = {
     { "starting the server", start_launch, ALWAYS },
     { "waiting for the server to sync its files", start_await_sync, ALWAYS },
     { "waiting for the server to accept connections", start_await_server, ALWAYS },
-    { "removing what a rewind has saved", rewind_again_clear, rewind_again_exists },
+    { "removing what a rewind has saved", in_worker_remove_saved, in_worker_has_saved },
     { "confirming the settings", step_confirm_settings, ALWAYS },
 };
 

@@ -1,10 +1,7 @@
 /*
- * clone.h - makes a standby's data directory by pg_basebackup: the steps of `rmctl standby clone`, one call each.
+ * clone.h - the parts of a clone: what is asked of the source, the program that copies, and the checks of a copy.
  *
- * These calls block; they are for the command line. The daemon's own clones (ACT_CLONE) use the same parts without
- * blocking its loop. Order: clone_directory, clone_read_source, clone_places_check, clone_try_replication,
- * clone_slot_create, clone_places_set_aside, clone_run, clone_places_install, clone_finish. When clone_run fails:
- * clone_slot_drop.
+ * These calls block. They are for rmctl and for the worker, which both make the copy by clone_job_run().
  */
 #ifndef RAFTMGR_PG_ACTIONS_CLONE_H
 #define RAFTMGR_PG_ACTIONS_CLONE_H
@@ -114,11 +111,6 @@ void clone_forget_restore(struct clone_config *how);
 /* ERR_CONFIG: the program would not put the WAL or the tablespaces where the settings say. */
 int clone_check_method(const struct clone_config *how, struct err *err);
 
-/* Runs the program that makes the copy. line() gets each line of its output (also those that report progress), without
- * the line's end; may be NULL. ERR_BACKUP with the error that it printed, or with the signal that killed it. */
-int clone_run(const struct clone_options *options, void (*line)(void *ctx, const char *text), void *ctx,
-              struct err *err);
-
 /* Compares a complete copy with its manifest (pg_verifybackup). ERR_BACKUP. */
 int clone_verify(const struct clone_options *options, struct err *err);
 
@@ -138,10 +130,6 @@ int clone_read_lineage(const struct clone_options *options, struct clone_lineage
 int clone_fit(const char *copy, const struct clone_lineage *source, struct err *err);
 /* Without a source, the data directory gets that file by restore_command. ERR_BACKUP. */
 int clone_fetch_history(const struct pg_config *config, struct err *err);
-
-/* Makes the copy a standby that is not started yet: writes standby.signal, the settings file for conf, and the include
- * line. Removes raftmgr's own files and settings that came with the copy from the source. */
-int clone_finish(const struct pg_config *config, const struct pg_conf *conf, struct err *err);
 
 /* The program that makes the copy, with its arguments. */
 struct clone_command {

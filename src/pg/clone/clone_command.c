@@ -233,12 +233,19 @@ static int clone_command_make_barman(struct clone_command *ret, const struct clo
 
 int clone_command_make(struct clone_command *ret, const struct clone_options *options, struct err *err)
 {
-    char copy[PATH_SIZE];
+    const struct path copy = clone_paths_copy(options->data_directory);
 
     *ret = (struct clone_command){ 0 };
-    if (!clone_paths_copy(options->data_directory, copy))
-        return err_set(err, ERR_CONFIG, "path '%s' is too long", options->data_directory);
-    return options->how.command[0]       ? clone_command_make_own(ret, options, copy, err)
-           : options->how.barman_host[0] ? clone_command_make_barman(ret, options, copy, err)
-                                         : clone_command_make_basebackup(ret, options, copy, err);
+    return options->how.command[0]       ? clone_command_make_own(ret, options, copy.text, err)
+           : options->how.barman_host[0] ? clone_command_make_barman(ret, options, copy.text, err)
+                                         : clone_command_make_basebackup(ret, options, copy.text, err);
+}
+
+bool clone_read_progress(const char *line, uint64_t *ret_done_kb, uint64_t *ret_total_kb)
+{
+    if (sscanf(line, " %" SCNu64 "/%" SCNu64 " kB", ret_done_kb, ret_total_kb) != 2 || *ret_total_kb == 0)
+        return false;
+    if (*ret_done_kb > *ret_total_kb) /* the total is an estimate */
+        *ret_done_kb = *ret_total_kb;
+    return true;
 }

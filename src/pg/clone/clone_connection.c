@@ -9,9 +9,13 @@ PGconn *clone_connect(const struct clone_options *options, enum clone_login logi
                        : login == CLONE_LOGIN_SUPERUSER ? options->superuser
                                                         : "";
     bool primary = login == CLONE_LOGIN_PRIMARY && options->primary_conninfo[0];
-    const char *keys[8] = { "dbname", "fallback_application_name", "connect_timeout" };
-    const char *values[8] = { primary ? options->primary_conninfo : options->source_conninfo, "raftmgr", "10" };
-    size_t used = 3;
+    /* A source that has been silent for 30 s is given up, as by the program that copies. */
+    const char *keys[12] = { "dbname",          "fallback_application_name", "connect_timeout",
+                             "keepalives_idle", "keepalives_interval",       "tcp_user_timeout" };
+    const char *values[12] = {
+        primary ? options->primary_conninfo : options->source_conninfo, "raftmgr", "10", "10", "5", "30000"
+    };
+    size_t used = 6;
 
     if (user[0]) {
         keys[used] = "user";

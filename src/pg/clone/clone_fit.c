@@ -1,5 +1,5 @@
 /*
- * clone_fit.c - compares a copy from a backup with the cluster. See clone.h.
+ * clone_fit.c - checks a copy, and compares one from a backup with the cluster. See clone.h.
  *
  * The newest backup may be from before an upgrade, or from the part of a timeline that a restore has given up. And it
  * lacks the history file of its timeline, without which its WAL would count as foreign.
@@ -7,11 +7,69 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "base/path.h"
+#include "base/program.h"
 #include "core/history.h"
 #include "pg/clone/clone_connection.h"
+#include "pg/connections/programs.h"
+#include "pg/files/archive_reader.h"
+#include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
+
+static int clone_fit_run(const char *const *argv, struct err *err)
+{
+    if (program_run(&(struct program){ .argv = argv, .merged = true }, err) == 0)
+        return 0;
+    err->code = ERR_BACKUP;
+    return -ERR_BACKUP;
+}
+
+int clone_verify(const struct clone_options *options, struct err *err)
+{
+    const struct path copy = clone_paths_copy(options->data_directory);
+    char bindir[PATH_SIZE];
+    char program[PROGRAM_PATH_SIZE];
+    const char *const argv[] = { program, copy.text, NULL };
+
+    int failed = programs_find(options->bindir, options->data_directory, bindir, err);
+    if (failed)
+        return failed;
+    (void)programs_path(bindir, "pg_verifybackup", program);
+    return clone_fit_run(argv, err);
+}
+
+int clone_check_copy(const char *data_directory, uint64_t system_identifier, struct err *err)
+{
+    struct control control;
+    struct err why;
+
+    if (programs_major(data_directory) == 0 || control_read(data_directory, &control, &why) < 0)
+        return err_set(err, ERR_BACKUP, "'%s' holds no complete data directory of PostgreSQL", data_directory);
+    if (system_identifier == 0 || control.system_identifier == system_identifier)
+        return 0;
+    return err_set(err, ERR_BACKUP, "'%s' holds the data of another PostgreSQL system (%" PRIu64 ", not %" PRIu64 ")",
+                   data_directory, control.system_identifier, system_identifier);
+}
+
+int clone_fetch_history(const struct pg_config *config, struct err *err)
+{
+    static struct archive_file file;
+    struct archive_reader reader;
+    struct control control;
+    char path[HISTORY_PATH_SIZE];
+
+    int failed = control_read(config->data_directory, &control, err);
+    if (failed || control.timeline.no == 1 || history_exists(config->data_directory, control.timeline))
+        return failed;
+    history_path(config->data_directory, control.timeline, path);
+    archive_reader_open(&reader, config, "", "");
+    archive_reader_find(&reader, path_name(path), path, &file);
+    if (!file.restore[0])
+        return err_set(err, ERR_BACKUP, "raftmgr.conf has no restore_command");
+    const char *const argv[] = { "sh",         "-c", "cd \"$1\" && eval \"$2\"", "sh", config->data_directory,
+                                 file.restore, NULL };
+    return clone_fit_run(argv, err);
+}
 
 /* PostgreSQL makes a history file from that of the parent, an empty line, and the parent's row. */
 static int clone_fit_write_history(const char *copy, struct timeline own, const struct clone_lineage *source,

@@ -1,26 +1,22 @@
 /* clone_places.c - empties the directories for a copy, without losing what is in them. See clone_places.h. */
 #include "pg/clone/clone_places.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/path.h"
 #include "base/state_file.h"
-#include "guard/instance.h"
 #include "pg/clone/clone.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
-#include "pg/files/data_directory.h"
+#include "pg/files/data_place.h"
 #include "pg/files/unfinished.h"
 #include "pg/files/volumes.h"
 
 #define ASIDE_TRIES 100
 #define NOTE_BYTES_MAX (CLONE_OUTSIDE_MAX * PATH_SIZE + 1)
-#define LINK_SIZE (FILE_PATH_SIZE + 256)
 #define MOVING CLONE_OLD "/" CLONE_OLD_PREFIX "moving"
 
 void clone_places_init(struct clone_places *places, const char *data_directory, const char *waldir)
@@ -116,101 +112,51 @@ void clone_places_recall(struct clone_places *places, const struct pg_config *co
 
 /* --- checks --- */
 
-/* 1: has entries, 0: empty or missing, negative: could not be read. */
-static int clone_places_has_entries(const char *path, struct err *err)
-{
-    struct dirent *entry;
-    int found = 0;
-    DIR *directory = opendir(path);
-
-    if (!directory)
-        return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not open directory '%s'", path);
-    while (!found && (entry = readdir(directory)) != NULL)
-        found = strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
-    (void)closedir(directory);
-    return found;
-}
-
-static bool clone_places_has_data(const char *data_directory)
-{
-    struct dirent *entry;
-    bool found = false;
-    DIR *directory = opendir(data_directory);
-
-    while (directory && !found && (entry = readdir(directory)) != NULL)
-        found = strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
-                !clone_paths_is_foreign(entry->d_name);
-    if (directory)
-        (void)closedir(directory);
-    return found;
-}
-
 int clone_directory(const char *data_directory, enum clone_directory *ret, struct err *err)
 {
-    AUTO(instance) instance = { 0 };
+    int left = data_place_count_processes(data_directory, err);
+    int has_data = left < 0 ? left : data_place_has_entries(data_directory, true, err);
 
-    int failed = instance_open(&instance, data_directory, err);
-    int left = failed ? failed : instance_count(&instance, err);
-    if (left < 0)
-        return left;
-    int entries = clone_places_has_entries(data_directory, err);
-    if (entries < 0)
-        return entries;
-    *ret = !file_exists(data_directory)             ? CLONE_DIRECTORY_ABSENT
-           : left > 0                               ? CLONE_DIRECTORY_RUNNING
-           : !clone_places_has_data(data_directory) ? CLONE_DIRECTORY_EMPTY
-           : programs_major(data_directory) > 0     ? CLONE_DIRECTORY_POSTGRES
-                                                    : CLONE_DIRECTORY_OTHER;
+    if (has_data < 0)
+        return has_data;
+    *ret = !file_exists(data_directory)         ? CLONE_DIRECTORY_ABSENT
+           : left > 0                           ? CLONE_DIRECTORY_RUNNING
+           : !has_data                          ? CLONE_DIRECTORY_EMPTY
+           : programs_major(data_directory) > 0 ? CLONE_DIRECTORY_POSTGRES
+                                                : CLONE_DIRECTORY_OTHER;
     return 0;
 }
 
-static bool clone_places_leads_to(const char *link, const char *path)
+/* The link of this data directory that leads to the directory: pg_wal, or that of a tablespace. "": there is none. */
+static struct path clone_places_find_link(const struct clone_places *places, const char *path)
 {
-    struct stat own;
-    struct stat target;
-    struct stat wanted;
-
-    return lstat(link, &own) == 0 && S_ISLNK(own.st_mode) && stat(link, &target) == 0 && stat(path, &wanted) == 0 &&
-           target.st_dev == wanted.st_dev && target.st_ino == wanted.st_ino;
+    for (AUTO(data_links) links = data_links_of(places->data_directory); data_links_next(&links);)
+        if (file_read_link(links.path.text).text[0] && file_exists(path) && file_is_same(links.path.text, path))
+            return links.path;
+    return (struct path){ "" };
 }
 
-/* Finds the link of this data directory that leads to the directory: pg_wal, or that of a tablespace. */
-static bool clone_places_find_link(const char *data_directory, const char *path, char ret_link[LINK_SIZE])
+static bool clone_places_is_own(const struct clone_places *places, const struct clone_outside *outside)
 {
-    char tablespaces[FILE_PATH_SIZE];
-    struct dirent *entry;
-    bool found;
-
-    (void)snprintf(ret_link, LINK_SIZE, "%s/pg_wal", data_directory);
-    (void)snprintf(tablespaces, sizeof tablespaces, "%s/pg_tblspc", data_directory);
-    found = clone_places_leads_to(ret_link, path);
-    DIR *directory = found ? NULL : opendir(tablespaces);
-    while (directory && !found && (entry = readdir(directory)) != NULL) {
-        (void)snprintf(ret_link, LINK_SIZE, "%s/%s", tablespaces, entry->d_name);
-        found = clone_places_leads_to(ret_link, path);
-    }
-    if (directory)
-        (void)closedir(directory);
-    return found;
+    return outside->own || clone_places_find_link(places, outside->path).text[0];
 }
 
 /* Base backups of this node would fail at a directory that PostgreSQL may not read. */
 static int clone_places_check_lost_found(const char *data_directory, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
+    const struct path path = path_of("%s/lost+found", data_directory);
 
-    (void)snprintf(path, sizeof path, "%s/lost+found", data_directory);
-    if (!file_exists(path) || access(path, R_OK | X_OK) == 0)
+    if (!file_exists(path.text) || access(path.text, R_OK | X_OK) == 0)
         return 0;
     return err_set(err, ERR_REFUSED,
                    "'%s' cannot be read, so no other node could be cloned from this one: set data_directory to a "
                    "directory below '%s'",
-                   path, data_directory);
+                   path.text, data_directory);
 }
 
-static void clone_places_note_path(const struct pg_config *config, char *path)
+static struct path clone_places_note_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/clone-places", config->state_directory);
+    return path_of("%s/clone-places", config->state_directory);
 }
 
 static bool clone_places_is_noted(const char *note, const char *path)
@@ -227,22 +173,15 @@ static bool clone_places_is_noted(const char *note, const char *path)
 /* The entries of a data directory that cannot be renamed are moved one by one. None of them may be a mount point. */
 static int clone_places_check_entries(const char *data_directory, struct err *err)
 {
-    char path[LINK_SIZE];
-    struct dirent *entry;
-    int failed = 0;
-    DIR *directory = clone_paths_is_fixed(data_directory) ? opendir(data_directory) : NULL;
-
-    while (directory && !failed && (entry = readdir(directory)) != NULL) {
-        (void)snprintf(path, sizeof path, "%s/%s", data_directory, entry->d_name);
-        if (entry->d_name[0] != '.' && !clone_paths_is_foreign(entry->d_name) && clone_paths_is_fixed(path))
-            failed = err_set(err, ERR_REFUSED,
-                             "'%s' cannot be moved, and '%s' cannot be renamed: mount it outside (the settings waldir "
-                             "and tablespace_mapping say where)",
-                             path, data_directory);
-    }
-    if (directory)
-        (void)closedir(directory);
-    return failed;
+    if (!clone_paths_is_fixed(data_directory))
+        return 0;
+    for (AUTO(folder) folder = folder_of(data_directory); folder_next(&folder);)
+        if (folder.name[0] != '.' && !clone_paths_is_foreign(folder.name) && clone_paths_is_fixed(folder.path.text))
+            return err_set(err, ERR_REFUSED,
+                           "'%s' cannot be moved, and '%s' cannot be renamed: mount it outside (the settings waldir "
+                           "and tablespace_mapping say where)",
+                           folder.path.text, data_directory);
+    return 0;
 }
 
 /* A directory with files that are not this node's may be in use by another server. */
@@ -250,42 +189,39 @@ static int clone_places_check_outside(const struct clone_places *places, const s
                                       const char *note, struct err *err)
 {
     const char *path = outside->path;
-    char link[LINK_SIZE];
-    int entries = clone_places_has_entries(path, err);
+    int entries = data_place_has_entries(path, false, err);
 
-    if (clone_paths_is_fixed(path) && clone_places_has_entries(path_of("%s/" CLONE_OLD, path).text, NULL) > 0)
+    if (clone_paths_is_fixed(path) && data_place_has_entries(path_of("%s/" CLONE_OLD, path).text, false, NULL) > 0)
         return err_set(err, ERR_REFUSED,
                        "directory '%.80s' must be empty before a clone, and has data of an upgrade or a restore: end "
                        "that with --finish or --cancel",
                        path);
     if (entries <= 0 || clone_places_is_noted(note, path))
         return entries < 0 ? entries : 0;
-    bool own = outside->own || clone_places_find_link(places->data_directory, path, link);
+    bool own = clone_places_is_own(places, outside);
     bool fixed = clone_paths_is_fixed(path);
     if (!own && !places->moves_foreign && !fixed)
         return err_set(err, ERR_REFUSED,
                        "directory '%.80s' is not empty, and its files are not this node's: set tablespace_mapping or "
                        "waldir, or let the clone rename it, by --set-aside-foreign",
                        path);
-    (void)snprintf(link, sizeof link, "%s/lost+found", path);
-    if (!fixed || (own && places->discard && !file_exists(link)))
+    bool is_top = file_exists(path_of("%s/lost+found", path).text);
+    if (!fixed || (own && places->discard && !is_top))
         return 0;
     return err_set(err, ERR_REFUSED, "directory '%.80s' must be empty before a clone, and cannot be renamed: %s", path,
-                   own && !file_exists(link) ? "run " DISCARD_COMMAND
-                                             : "set tablespace_mapping or waldir to another one");
+                   own && !is_top ? "run " DISCARD_COMMAND : "set tablespace_mapping or waldir to another one");
 }
 
 int clone_places_check(const struct clone_places *places, const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
+    const struct path path = clone_places_note_path(config);
     /* The place of an unfinished copy becomes free first. A restore goes on there, and needs room for the rest only. */
     bool unfinished =
         unfinished_is_our_clone(config) || (clone_is_restore(&config->clone) && unfinished_has_place(config));
     AUTO(buf) note = { 0 };
 
-    clone_places_note_path(config, path);
-    bool noted = unfinished && state_file_read(path, &note, NULL) == 0;
-    int failed = state_file_check(path, err);
+    bool noted = unfinished && state_file_read(path.text, &note, NULL) == 0;
+    int failed = state_file_check(path.text, err);
     if (!failed)
         failed = unfinished_check(config, err);
     if (!failed)
@@ -315,7 +251,7 @@ int clone_places_check(const struct clone_places *places, const struct pg_config
 bool clone_places_has_outside(const struct clone_places *places)
 {
     for (unsigned i = 0; i < places->outside_count; i++) {
-        if (clone_places_has_entries(places->outside[i].path, NULL) > 0)
+        if (data_place_has_entries(places->outside[i].path, false, NULL) > 0)
             return true;
     }
     return false;
@@ -324,112 +260,59 @@ bool clone_places_has_outside(const struct clone_places *places)
 /* --- setting aside --- */
 
 /* Finds a free name for old data, with a number behind the suffix where needed. */
-static int clone_places_name_aside(const char *directory, const char *suffix, char *ret_aside, struct err *err)
+static int clone_places_name_aside(const char *directory, const char *suffix, struct path *ret_aside, struct err *err)
 {
-    char numbered[64];
-
     for (int i = 1; i < ASIDE_TRIES; i++) {
-        (void)snprintf(numbered, sizeof numbered, i == 1 ? "%s" : "%s.%d", suffix, i);
-        if (!clone_paths_aside(directory, numbered, ret_aside))
-            return err_set(err, ERR_CONFIG, "path '%s' is too long", directory);
-        if (!file_exists(ret_aside))
+        *ret_aside = clone_paths_aside(directory, i == 1 ? suffix : text_of("%s.%d", suffix, i).text);
+        if (!file_exists(ret_aside->text))
             return 0;
     }
     return err_set(err, ERR_REFUSED, "there is no free name beside '%s'", directory);
 }
 
-static int clone_places_rename(const char *from, const char *to, struct err *err)
+static int clone_places_move(const char *from, const char *to, bool by_entries, struct err *err)
 {
-    return rename(from, to) < 0 ? err_set_errno(err, errno, "could not rename '%s' to '%s'", from, to) : 0;
-}
+    int failed = by_entries ? file_make_directory(to, 0700 | FILE_PARENTS | FILE_SYNC, err) : 0;
 
-/* Moves the entries of one directory into another. Entries that do not belong to the data stay. */
-static int clone_places_move_entries(const char *from, const char *to, struct err *err)
-{
-    char old[FILE_PATH_SIZE + 256];
-    char new[FILE_PATH_SIZE + 256];
-    struct dirent *entry;
-    int failed = 0;
-    DIR *directory = opendir(from);
-
-    if (!directory)
-        return err_set_errno(err, errno, "could not open directory '%s'", from);
-    while (!failed && (entry = readdir(directory)) != NULL) {
-        const char *name = entry->d_name;
-        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || clone_paths_is_foreign(name))
-            continue;
-        (void)snprintf(old, sizeof old, "%s/%s", from, name);
-        (void)snprintf(new, sizeof new, "%s/%s", to, name);
-        failed = clone_places_rename(old, new, err);
-    }
-    (void)closedir(directory);
-    if (!failed)
-        failed = file_sync_dir(to, err);
-    return failed ? failed : file_sync_dir(from, err);
-}
-
-/* The directory "moving" has a name of its own, so that an interrupted move goes on where it was. */
-static int clone_places_set_aside_inside(const char *data_directory, const char *aside, struct err *err)
-{
-    char path[FILE_PATH_SIZE];
-
-    (void)snprintf(path, sizeof path, "%s/" CLONE_OLD, data_directory);
-    int failed = file_make_directory(path, 0700, err);
-    (void)snprintf(path, sizeof path, "%s/" MOVING, data_directory);
-    if (!failed)
-        failed = file_make_directory(path, 0700, err);
-    if (!failed)
-        failed = clone_places_move_entries(data_directory, path, err);
-    return failed ? failed : clone_places_rename(path, aside, err);
+    return failed ? failed : data_place_move(from, to, (struct data_move){ .by_entries = by_entries }, err);
 }
 
 static int clone_places_set_outside_aside(const struct clone_places *places, const struct clone_outside *outside,
                                           const char *suffix, struct err *err)
 {
-    const char *path = outside->path;
-    char aside[PATH_SIZE];
-    char link[LINK_SIZE];
-    char new[LINK_SIZE + 8];
-    int entries = clone_places_has_entries(path, err);
+    const struct path link = clone_places_find_link(places, outside->path);
+    bool foreign = !link.text[0] && !outside->own;
+    struct path aside;
 
-    bool linked = entries > 0 && clone_places_find_link(places->data_directory, path, link);
-    bool foreign = !linked && !outside->own;
+    int entries = data_place_has_entries(outside->path, false, err);
     if (entries <= 0 || (foreign && !places->moves_foreign))
         return entries < 0 ? entries : 0; /* what is not this node's stays, and pg_basebackup refuses it */
-    (void)snprintf(new, sizeof new, "%s%s", foreign ? "foreign-" : "", suffix); /* no cleanup removes these */
-    int failed = clone_places_name_aside(path, new, aside, err);
+    const struct path name = text_of("%s%s", foreign ? "foreign-" : "", suffix); /* no cleanup removes these */
+    int failed = clone_places_name_aside(outside->path, name.text, &aside, err);
     if (!failed)
-        failed = clone_places_rename(path, aside, err);
-    if (failed || !linked)
-        return failed;
-    (void)snprintf(new, sizeof new, "%s.new", link);
-    (void)unlink(new);
-    if (symlink(aside, new) < 0)
-        return err_set_errno(err, errno, "could not make link '%s'", new);
-    return clone_places_rename(new, link, err);
+        failed = clone_places_move(outside->path, aside.text, false, err);
+    return failed || !link.text[0] ? failed : file_symlink(aside.text, link.text, FILE_SYNC, err);
 }
 
-int clone_places_set_aside(const struct clone_places *places, const char *suffix, char *ret_aside, struct err *err)
+int clone_places_set_aside(const struct clone_places *places, const char *suffix, struct path *ret_aside,
+                           struct err *err)
 {
     const char *data_directory = places->data_directory;
-    AUTO(instance) instance = { 0 };
-    int failed = instance_open(&instance, data_directory, err);
-    int left = failed ? failed : instance_count(&instance, err);
+    /* This has a name of its own, so that an interrupted move goes on where it was. */
+    const struct path moving = path_of("%s/" MOVING, data_directory);
+    bool fixed = clone_paths_is_fixed(data_directory);
 
-    ret_aside[0] = '\0';
-    if (left > 0)
-        return err_set(err, ERR_REFUSED, "%d PostgreSQL processes are left in '%s'", left, data_directory);
+    ret_aside->text[0] = '\0';
+    int failed = data_place_check_stopped(data_directory, err);
     /* The directories outside come first, because the links to them are still in their place. */
-    failed = left;
     for (unsigned i = 0; i < places->outside_count && !failed; i++)
         failed = clone_places_set_outside_aside(places, &places->outside[i], suffix, err);
-    if (failed || !clone_places_has_data(data_directory))
+    if (failed || data_place_has_entries(data_directory, true, NULL) <= 0)
         return failed;
     failed = clone_places_name_aside(data_directory, suffix, ret_aside, err);
-    if (failed)
-        return failed;
-    return clone_paths_is_fixed(data_directory) ? clone_places_set_aside_inside(data_directory, ret_aside, err)
-                                                : clone_places_rename(data_directory, ret_aside, err);
+    if (!failed && fixed)
+        failed = clone_places_move(data_directory, moving.text, true, err);
+    return failed ? failed : clone_places_move(fixed ? moving.text : data_directory, ret_aside->text, false, err);
 }
 
 /* --- unfinished copies --- */
@@ -437,136 +320,121 @@ int clone_places_set_aside(const struct clone_places *places, const char *suffix
 int clone_places_begin(const struct clone_places *places, const struct pg_config *config, struct token token,
                        struct err *err)
 {
-    char path[FILE_PATH_SIZE];
+    const struct path path = clone_places_note_path(config);
     AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
     buf_init(&text, NOTE_BYTES_MAX);
-    clone_places_note_path(config, path);
     /* A restore that goes on finds its own files in the directories that it has noted. */
-    bool goes_on = unfinished_has_place(config) && state_file_read(path, &old, NULL) == 0;
+    bool goes_on = unfinished_has_place(config) && state_file_read(path.text, &old, NULL) == 0;
     for (unsigned i = 0; i < places->outside_count; i++) {
         bool noted = goes_on && clone_places_is_noted((const char *)old.bytes, places->outside[i].path);
-        if (!noted && clone_places_has_entries(places->outside[i].path, NULL) != 0)
+        if (!noted && data_place_has_entries(places->outside[i].path, false, NULL) != 0)
             continue; /* these files are not the copy's, and must never be removed */
         buf_put(&text, places->outside[i].path, strlen(places->outside[i].path));
         buf_put(&text, "\n", 1);
     }
     buf_put_u8(&text, 0);
     int failed = text.failed ? err_set(err, ERR_MEMORY, "out of memory")
-                             : state_file_write(path, (const char *)text.bytes, NULL, err);
+                             : state_file_write(path.text, (const char *)text.bytes, NULL, err);
     return failed ? failed : unfinished_begin_clone(config, token, err);
 }
 
 int clone_places_end(const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
     /* The note has a meaning only with the mark. A mark without its note would leave the files outside for ever. */
     int failed = unfinished_clear(config, err);
-    clone_places_note_path(config, path);
-    return failed ? failed : file_remove(path, err);
+    return failed ? failed : file_remove(clone_places_note_path(config).text, err);
 }
 
 static int clone_places_discard_one(const char *path, struct err *err)
 {
-    char remains[PATH_SIZE];
-    int entries = clone_places_has_entries(path, err);
+    bool fixed = clone_paths_is_fixed(path);
 
-    if (entries <= 0 || !clone_paths_remains(path, remains))
-        return entries < 0 ? entries : 0;
-    if (!clone_paths_is_fixed(path))
-        return clone_places_rename(path, remains, err);
-    (void)rmdir(path_of("%s/" CLONE_OLD, path).text); /* pg_rewind brings an empty one from its source */
-    int failed = file_make_directory(remains, 0700, err);
-    return failed ? failed : clone_places_move_entries(path, remains, err);
+    int entries = data_place_has_entries(path, false, err);
+    if (entries <= 0)
+        return entries;
+    if (fixed) /* pg_rewind brings an empty one from its source */
+        (void)file_drop_directory(path_of("%s/" CLONE_OLD, path).text, NULL);
+    return clone_places_move(path, clone_paths_remains(path).text, fixed, err);
 }
 
 int clone_places_give_up(const struct clone_places *places, struct err *err)
 {
-    char link[LINK_SIZE];
     int failed = 0;
 
+    assert(places->discard);
     for (unsigned i = 0; i < places->outside_count && !failed; i++)
-        if (places->outside[i].own || clone_places_find_link(places->data_directory, places->outside[i].path, link))
+        if (clone_places_is_own(places, &places->outside[i]))
             failed = clone_places_discard_one(places->outside[i].path, err);
     return failed ? failed : clone_places_discard_one(places->data_directory, err);
 }
 
 int clone_places_discard(const struct clone_places *places, const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-    char copy[PATH_SIZE];
-    char remains[PATH_SIZE];
+    const struct path copy = clone_paths_copy(places->data_directory);
+    const struct path remains = clone_paths_remains(places->data_directory);
     AUTO(buf) note = { 0 };
 
-    clone_places_note_path(config, path);
-    int failed = state_file_read(path, &note, err);
+    int failed = state_file_read(clone_places_note_path(config).text, &note, err);
     if (failed == -ERR_NOT_FOUND)
         failed = 0;
     for (unsigned i = 0; i < places->outside_count && !failed && note.length > 0; i++)
         if (clone_places_is_noted((const char *)note.bytes, places->outside[i].path))
             failed = clone_places_discard_one(places->outside[i].path, err);
-    if (failed)
-        return failed;
-    if (!clone_paths_copy(places->data_directory, copy) || !clone_paths_remains(places->data_directory, remains))
-        return err_set(err, ERR_CONFIG, "path '%s' is too long", places->data_directory);
-    if (strcmp(copy, places->data_directory) == 0)
-        return clone_places_rename(copy, remains, err);
+    if (failed || strcmp(copy.text, places->data_directory) == 0)
+        return failed ? failed : clone_places_move(copy.text, remains.text, false, err);
     /* Inside: the copy may be moved up already, or in part. */
-    failed = file_make_directory(remains, 0700, err);
+    failed = file_make_directory(remains.text, 0700, err);
     if (!failed && unfinished_names(config, places->data_directory))
-        failed = clone_places_move_entries(places->data_directory, remains, err);
-    (void)snprintf(path, sizeof path, "%s/copy", remains);
-    return failed || !file_exists(copy) ? failed : clone_places_rename(copy, path, err);
+        failed = clone_places_move(places->data_directory, remains.text, true, err);
+    return failed ? failed : clone_places_move(copy.text, path_of("%s/copy", remains.text).text, false, err);
 }
 
-unsigned clone_places_remains(const struct clone_places *places, char (*ret_paths)[PATH_SIZE])
+int clone_places_remove_remains(const struct clone_places *places, void (*removes)(const char *path), struct err *err)
 {
-    unsigned count = 0;
+    int failed = 0;
 
-    for (unsigned i = 0; i < places->outside_count; i++)
-        count += clone_paths_remains(places->outside[i].path, ret_paths[count]) && file_exists(ret_paths[count]);
-    count += clone_paths_remains(places->data_directory, ret_paths[count]) && file_exists(ret_paths[count]);
-    return count;
+    for (unsigned i = 0; i <= places->outside_count && !failed; i++) {
+        const struct path remains =
+            clone_paths_remains(i < places->outside_count ? places->outside[i].path : places->data_directory);
+        if (removes && file_exists(remains.text))
+            removes(remains.text);
+        failed = data_place_remove(remains.text, err);
+    }
+    return failed;
 }
 
 /* pg_basebackup leaves the mode of a directory that was there. The source has given the label the mode of its files. */
 static int clone_places_take_mode(const struct clone_places *places, const char *copy, struct err *err)
 {
-    char label[FILE_PATH_SIZE];
     struct stat found;
 
-    (void)snprintf(label, sizeof label, "%s/backup_label", copy);
-    if (stat(label, &found) < 0 || ((found.st_mode & 0777) != 0640 && (found.st_mode & 0777) != 0600))
+    if (stat(path_of("%s/backup_label", copy).text, &found) < 0 ||
+        ((found.st_mode & 0777) != 0640 && (found.st_mode & 0777) != 0600))
         return 0;
     mode_t mode = found.st_mode & S_IRGRP ? 0750 : 0700;
     for (unsigned i = 0; i < places->outside_count; i++)
-        (void)chmod(places->outside[i].path, mode); /* PostgreSQL runs with any mode there */
-    return chmod(copy, mode) < 0 ? err_set_errno(err, errno, "could not change the mode of '%s'", copy) : 0;
+        (void)file_set_mode(places->outside[i].path, mode, NULL); /* PostgreSQL runs with any mode there */
+    return file_set_mode(copy, mode, err);
 }
 
 int clone_places_install(const struct clone_places *places, const struct pg_config *config, struct err *err)
 {
-    char copy[PATH_SIZE];
-    char old[FILE_PATH_SIZE];
+    const struct path copy = clone_paths_copy(places->data_directory);
     struct stat made;
 
-    if (!clone_paths_copy(places->data_directory, copy) || !file_exists(copy))
-        return 0;
-    int failed = clone_places_take_mode(places, copy, err);
-    if (failed || strcmp(copy, places->data_directory) == 0)
+    int failed = file_exists(copy.text) ? clone_places_take_mode(places, copy.text, err) : 0;
+    if (failed || !file_exists(copy.text) || strcmp(copy.text, places->data_directory) == 0)
         return failed;
-    /* PostgreSQL demands this mode. */
-    if (stat(copy, &made) < 0 || chmod(places->data_directory, made.st_mode & 0777) < 0)
-        return err_set_errno(err, errno, "could not change the mode of '%s'", places->data_directory);
-    (void)snprintf(old, sizeof old, "%s/" CLONE_OLD, copy);
-    (void)rmdir(old); /* the source's: it is always empty in a copy */
+    if (stat(copy.text, &made) < 0)
+        return err_set_errno(err, errno, "could not look at directory '%s'", copy.text);
+    failed = file_set_mode(places->data_directory, made.st_mode & 0777, err);  /* PostgreSQL demands this mode */
+    (void)file_drop_directory(path_of("%s/" CLONE_OLD, copy.text).text, NULL); /* the source's: empty in a copy */
     /* From now on the mark names the data directory, where nothing but the copy will be. */
-    failed = unfinished_move_mark(config, err);
     if (!failed)
-        failed = clone_places_move_entries(copy, places->data_directory, err);
-    if (!failed && rmdir(copy) < 0)
-        failed = err_set_errno(err, errno, "could not remove directory '%s'", copy);
-    return failed;
+        failed = unfinished_move_mark(config, err);
+    if (!failed)
+        failed = clone_places_move(copy.text, places->data_directory, true, err);
+    return failed ? failed : file_drop_directory(copy.text, err);
 }

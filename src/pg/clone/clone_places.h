@@ -8,17 +8,18 @@
 #ifndef RAFTMGR_PG_ACTIONS_CLONE_PLACES_H
 #define RAFTMGR_PG_ACTIONS_CLONE_PLACES_H
 
+#include "base/path.h"
 #include "pg/files/config.h"
 
 #define DISCARD_COMMAND "\"rmctl node reinit NODE --discard-old-data\""
 #define CLONE_OUTSIDE_MAX 32
-#define CLONE_REMAINS_MAX (CLONE_OUTSIDE_MAX + 1)
 
-/* Asks the source for its tablespaces: a row with size and directory for each. The data directory's own have none. A
- * role that may not read a size gets 0. */
+/* Asks the source for its tablespaces: "SIZE DIRECTORY", OID and directory for each. The data directory's own have no
+ * directory. A role that may not read a size gets 0. */
 #define CLONE_SIZES_SQL                                                                                                \
     "SELECT CASE WHEN pg_has_role('pg_read_all_stats', 'USAGE') OR has_tablespace_privilege(oid, 'CREATE')"            \
-    " THEN pg_tablespace_size(oid) ELSE 0 END || ' ' || pg_tablespace_location(oid) FROM pg_tablespace"
+    " THEN pg_tablespace_size(oid) ELSE 0 END || ' ' || pg_tablespace_location(oid), oid,"                             \
+    " pg_tablespace_location(oid) FROM pg_tablespace"
 
 enum clone_directory {
     CLONE_DIRECTORY_ABSENT,
@@ -49,8 +50,8 @@ struct clone_places {
 /* Begins with the data directory, and the WAL's own directory if there is one. */
 void clone_places_init(struct clone_places *places, const char *data_directory, const char *waldir);
 
-/* Adds one row of CLONE_SIZES_SQL. The mapping (OLD=NEW, one a line) says where its directory is here. ERR_REFUSED:
- * there are too many tablespaces. */
+/* Adds a row of CLONE_SIZES_SQL by its first value. The mapping (OLD=NEW, one a line) says where its directory is here.
+ * ERR_REFUSED: there are too many tablespaces. */
 int clone_places_add(struct clone_places *places, const char *row, const char *mapping, struct err *err);
 
 /* Adds OLD=NEW to the mapping (size SETTING_TEXT_SIZE), unless it has a line for OLD. ERR_TOO_BIG. */
@@ -67,11 +68,12 @@ int clone_places_check(const struct clone_places *places, const struct pg_config
 /* clone_room.c: the part of that check for the file system of this directory. */
 int clone_places_check_room(const struct clone_places *places, const char *directory, struct err *err);
 
-/* Keeps all that is there under other names, which end in the suffix. *ret_aside (size PATH_SIZE) is that of the data
+/* Keeps all that is there under other names, which end in the suffix. *ret_aside is that of the data
  * directory; empty: it had no data. ERR_REFUSED when PostgreSQL processes run in it; ERR_SYSTEM. */
-int clone_places_set_aside(const struct clone_places *places, const char *suffix, char *ret_aside, struct err *err);
+int clone_places_set_aside(const struct clone_places *places, const char *suffix, struct path *ret_aside,
+                           struct err *err);
 
-/* Gives this node's present data the names of clone_places_remains(). */
+/* Gives this node's present data the names of clone_paths_remains(). */
 int clone_places_give_up(const struct clone_places *places, struct err *err);
 
 /* Begins a copy: makes the mark of an unfinished clone, and notes the directories outside that are empty. If a restore
@@ -81,14 +83,11 @@ int clone_places_begin(const struct clone_places *places, const struct pg_config
 /* Ends it: removes the mark, then the note. */
 int clone_places_end(const struct pg_config *config, struct err *err);
 
-/* Gives an unfinished copy that raftmgr made the names of clone_places_remains(). Directories outside count only if
+/* Gives an unfinished copy that raftmgr made the names of clone_paths_remains(). Directories outside count only if
  * they were noted, and so were empty when that copy began. */
 int clone_places_discard(const struct clone_places *places, const struct pg_config *config, struct err *err);
-/* Finds what waits for its removal: *ret_paths gets up to CLONE_REMAINS_MAX paths. Returns their number. */
-unsigned clone_places_remains(const struct clone_places *places, char (*ret_paths)[PATH_SIZE]);
-
-/* Removes a directory with all that is in it. Blocking; for the command line. */
-int clone_remove_tree(const char *path, struct err *err);
+/* Removes what has these names. removes() is told each path, and may be NULL. */
+int clone_places_remove_remains(const struct clone_places *places, void (*removes)(const char *path), struct err *err);
 
 /* True when a directory outside has files. pg_basebackup leaves those of tablespaces when it fails. */
 bool clone_places_has_outside(const struct clone_places *places);

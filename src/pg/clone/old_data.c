@@ -1,36 +1,24 @@
 /* old_data.c - see old_data.h. Such a directory is known by its name (clone_paths.h), which ends in a number. */
 #include "pg/clone/old_data.h"
 
-#include <dirent.h>
-#include <sys/stat.h>
-
-#include "pg/clone/clone_places.h"
 #include "pg/files/clone_paths.h"
+#include "pg/files/data_place.h"
 #include "pg/files/unfinished.h"
 #include "pg/files/volumes.h"
 
 /* Adds the directories whose path is `stem` and a number, unless the node's own data lies in them. */
 static void old_data_add(struct old_data *old, const char *place, const char *stem, const char *in_use)
 {
-    char parent[FILE_PATH_SIZE];
-    struct stat found;
+    const struct path whole = path_of("%s%s", place, stem);
+    const char *prefix = path_name(whole.text);
 
-    (void)snprintf(parent, sizeof parent, "%s%s", place, stem);
-    char *prefix = strrchr(parent, '/');
-    if (!prefix)
-        return;
-    *prefix++ = '\0';
-    DIR *directory = opendir(parent[0] ? parent : "/");
-    if (!directory)
-        return;
-    for (const struct dirent *entry; old->count < OLD_DATA_MAX && (entry = readdir(directory)) != NULL;) {
-        char *path = old->paths[old->count];
-        const char *number = strncmp(entry->d_name, prefix, strlen(prefix)) == 0 ? entry->d_name + strlen(prefix) : "";
+    for (AUTO(folder) folder = folder_of(path_parent(whole.text).text);
+         old->count < OLD_DATA_MAX && folder_next(&folder);) {
+        const char *number = strncmp(folder.name, prefix, strlen(prefix)) == 0 ? folder.name + strlen(prefix) : "";
         old->count += number[0] && number[0] != '.' && !number[strspn(number, "0123456789.")] &&
-                      snprintf(path, PATH_SIZE, "%s/%s", parent, entry->d_name) < PATH_SIZE &&
-                      lstat(path, &found) == 0 && S_ISDIR(found.st_mode) && !strstr(in_use, path);
+                      folder.type == DT_DIR && !strstr(in_use, folder.path.text) &&
+                      text_copy(old->paths[old->count], PATH_SIZE, folder.path.text);
     }
-    (void)closedir(directory);
 }
 
 void old_data_find(const struct pg_config *config, bool with_diverged, struct old_data *ret)
@@ -58,10 +46,26 @@ void old_data_find(const struct pg_config *config, bool with_diverged, struct ol
 
 int old_data_check_unused(const struct old_data *old, struct err *err)
 {
-    enum clone_directory found = CLONE_DIRECTORY_ABSENT;
-
     for (unsigned i = 0; i < old->large; i++)
-        if (clone_directory(old->paths[i], &found, NULL) == 0 && found == CLONE_DIRECTORY_RUNNING)
+        if (data_place_count_processes(old->paths[i], NULL) > 0)
             return err_set(err, ERR_REFUSED, "a PostgreSQL server runs in '%s': stop it first", old->paths[i]);
     return 0;
+}
+
+int old_data_remove(const struct pg_config *config, bool with_diverged, void (*removes)(const char *path),
+                    struct err *err)
+{
+    struct old_data old = { .count = OLD_DATA_MAX };
+    int failed = 0;
+
+    while (!failed && old.count == OLD_DATA_MAX) {
+        old_data_find(config, with_diverged, &old);
+        failed = old_data_check_unused(&old, err);
+        for (unsigned i = 0; i < old.count && !failed; i++) {
+            if (removes)
+                removes(old.paths[i]);
+            failed = data_place_remove(old.paths[i], err);
+        }
+    }
+    return failed;
 }

@@ -3,16 +3,15 @@
 
 #include "base/text.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/statvfs.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/program.h"
 #include "pg/connections/environment.h"
 
-#define GROWTH_BYTES (1u << 20)
 #define DRAIN_MS 100 /* how long to wait for the end of the output of a program that has exited */
 
 struct output {
@@ -32,19 +31,14 @@ struct child {
     struct output errors;
     char name[64];
     child_done_fn done;
+    void (*line)(void *ctx, const char *text);
     void *ctx;
     bool spawned;
     bool group;
     bool exited;
     bool timed_out;
     bool closing;
-    const char *until; /* NULL: nothing, or it has been written */
-    bool told;         /* it has */
     int spawn_error;
-    int64_t silence_ms; /* killed after so long without output; 0: only the total time counts */
-    int64_t received_us;
-    const char *fills;   /* child_watch_growth() */
-    uint64_t free_bytes; /* there, at the last look */
     int status;
     int signal;
     int handles;
@@ -66,7 +60,8 @@ static void child_close_handles(struct child *child)
     if (child->closing)
         return;
     child->closing = true;
-    uv_close((uv_handle_t *)&child->process, child_handle_closed);
+    if (child->process.loop)
+        uv_close((uv_handle_t *)&child->process, child_handle_closed);
     uv_close((uv_handle_t *)&child->timer, child_handle_closed);
     uv_close((uv_handle_t *)&child->output.pipe, child_handle_closed);
     uv_close((uv_handle_t *)&child->errors.pipe, child_handle_closed);
@@ -114,6 +109,7 @@ static void child_finish(struct child *child)
 {
     struct child_end end = {
         .status = child->spawn_error || child->signal ? -1 : child->status,
+        .signal = child->signal,
         .timed_out = child->timed_out,
         .output = child->output.text,
         .errors = child->errors.text,
@@ -129,7 +125,7 @@ static void child_finish(struct child *child)
         done(child->ctx, &end);
 }
 
-static void child_kill_process(struct child *child)
+void child_stop(struct child *child)
 {
     if (!child->spawned || child->exited)
         return;
@@ -142,17 +138,16 @@ static void child_timer_fired(uv_timer_t *timer)
 {
     struct child *child = timer->data;
 
+    if (child->exited && child->line && !child->output.ended) {
+        (void)uv_timer_start(timer, child_timer_fired, DRAIN_MS, 0);
+        return;
+    }
     if (child->spawn_error || child->exited) {
         child_finish(child);
         return;
     }
-    int64_t left_ms = child->silence_ms - child_silent_us(child) / 1000;
-    if (child->silence_ms > 0 && left_ms > 0) {
-        (void)uv_timer_start(&child->timer, child_timer_fired, (uint64_t)left_ms + 1, 0);
-        return;
-    }
     child->timed_out = true;
-    child_kill_process(child);
+    child_stop(child);
 }
 
 static void child_exited(uv_process_t *process, int64_t status, int signal)
@@ -160,8 +155,10 @@ static void child_exited(uv_process_t *process, int64_t status, int signal)
     struct child *child = process->data;
 
     child->exited = true;
-    child->status = child->told ? 0 : (int)status;
-    child->signal = child->told ? 0 : signal;
+    child->status = (int)status;
+    child->signal = signal;
+    if (signal != 0 && child->group)
+        (void)kill(-process->pid, SIGKILL); /* the programs that it has left */
     if (child->output.ended && child->errors.ended)
         child_finish(child);
     else if (!child->closing)
@@ -184,6 +181,20 @@ static void child_keep_output(struct output *output, const char *bytes, size_t l
     output->text[output->used] = '\0';
 }
 
+static void child_tell_lines(struct child *child)
+{
+    struct output *output = &child->output;
+
+    for (char *end; (end = memchr(output->text, '\n', output->used)) != NULL;) {
+        *end = '\0';
+        child->line(child->ctx, output->text);
+        output->used -= (size_t)(end + 1 - output->text);
+        memmove(output->text, end + 1, output->used + 1);
+    }
+    if (output->used + sizeof output->chunk > CHILD_OUTPUT_MAX)
+        output->used = 0;
+}
+
 static struct output *child_find_output(struct child *child, const void *handle)
 {
     return handle == &child->output.pipe ? &child->output : &child->errors;
@@ -203,14 +214,9 @@ static void child_have_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *
     struct output *output = child_find_output(child, stream);
 
     if (count > 0)
-        child->received_us = clock_boot_us();
-    if (count > 0)
         child_keep_output(output, bytes->base, (size_t)count);
-    if (child->until && strstr(output->text, child->until)) {
-        child->until = NULL;
-        child->told = true;
-        child_kill_process(child);
-    }
+    if (child->line)
+        child_tell_lines(child);
     if (count >= 0)
         return;
     output->ended = true;
@@ -219,27 +225,31 @@ static void child_have_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *
         child_finish(child);
 }
 
-static void child_set_name(struct child *child, const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    (void)text_copy(child->name, sizeof child->name, slash ? slash + 1 : path);
-}
-
 static void child_init(struct child *child, struct pool *pool, const struct child_spec *spec)
 {
     child->pool = pool;
     child->group = spec->group;
-    child->until = spec->until;
-    child->silence_ms = spec->while_silent ? spec->timeout_ms : 0;
-    child->received_us = clock_boot_us();
+    child->line = spec->line;
     child->errors.keep_last = true;
-    child_set_name(child, spec->argv[0]);
+    (void)text_copy(child->name, sizeof child->name, path_name(spec->argv[0]));
     (void)uv_timer_init(pool->loop, &child->timer);
     (void)uv_pipe_init(pool->loop, &child->output.pipe, 0);
     (void)uv_pipe_init(pool->loop, &child->errors.pipe, 0);
     child->timer.data = child->output.pipe.data = child->errors.pipe.data = child->process.data = child;
     child->handles = 4;
     pool_add(pool);
+}
+
+/* A file in memory: a pipe might not take all of it at once. Returns libuv's error code. */
+static int child_give_input(const struct buf *input, uv_stdio_container_t *ret)
+{
+    int fd = memfd_create("input", MFD_CLOEXEC);
+
+    if (fd < 0)
+        return -errno;
+    *ret = (uv_stdio_container_t){ .flags = UV_INHERIT_FD, .data.fd = fd };
+    return write(fd, input->bytes, input->length) == (ssize_t)input->length && lseek(fd, 0, SEEK_SET) == 0 ? 0
+                                                                                                           : UV_ENOMEM;
 }
 
 struct child *child_run(struct pool *pool, const struct child_spec *spec, child_done_fn done, void *ctx)
@@ -272,13 +282,20 @@ struct child *child_run(struct pool *pool, const struct child_spec *spec, child_
         .stdio_count = 3,
         .stdio = stdio,
     };
-    child->spawn_error = uv_spawn(pool->loop, &child->process, &options);
+    child->spawn_error = spec->input ? child_give_input(spec->input, &stdio[0]) : 0;
+    if (child->spawn_error)
+        child->handles--; /* only uv_spawn() makes a handle of the process */
+    else
+        child->spawn_error = uv_spawn(pool->loop, &child->process, &options);
+    if (stdio[0].flags == UV_INHERIT_FD)
+        (void)close(stdio[0].data.fd);
     child->spawned = child->spawn_error == 0;
     if (child->spawned) {
         (void)uv_read_start((uv_stream_t *)&child->output.pipe, child_give_room, child_have_read);
         (void)uv_read_start((uv_stream_t *)&child->errors.pipe, child_give_room, child_have_read);
     }
-    (void)uv_timer_start(&child->timer, child_timer_fired, child->spawned ? (uint64_t)spec->timeout_ms : 0, 0);
+    if (!child->spawned || spec->timeout_ms > 0)
+        (void)uv_timer_start(&child->timer, child_timer_fired, child->spawned ? (uint64_t)spec->timeout_ms : 0, 0);
     return child;
 }
 
@@ -287,45 +304,45 @@ pid_t child_pid(const struct child *child)
     return child->spawned ? child->process.pid : 0;
 }
 
-const char *child_last_error_line(const struct child *child)
+struct path child_worker_path(void)
 {
-    const char *text = child->errors.text;
-    const char *end = child->errors.used > 0 ? memrchr(text, '\n', child->errors.used - 1) : NULL;
+    char own[PATH_TEXT_SIZE] = "";
+    size_t size = sizeof own;
 
-    return end ? end + 1 : text;
+    (void)uv_exepath(own, &size); /* if it fails, so does the start */
+    return path_of("%s/raftmgr-worker", path_parent(own).text);
 }
 
-static uint64_t child_free_bytes(const struct child *child)
+/* A program that has got SIGKILL does nothing after its present call of the kernel. So it acts on no later line. */
+static void child_tell_rest(struct child *child)
 {
-    struct statvfs room;
+    struct output *output = &child->output;
+    uv_os_fd_t fd;
 
-    return statvfs(child->fills, &room) == 0 ? (uint64_t)room.f_bfree * room.f_frsize : child->free_bytes;
-}
-
-void child_watch_growth(struct child *child, const char *directory)
-{
-    child->fills = directory;
-    child->free_bytes = child_free_bytes(child);
-}
-
-int64_t child_silent_us(struct child *child)
-{
-    uint64_t free_bytes = child->fills && !child->exited && child->done ? child_free_bytes(child) : child->free_bytes;
-
-    if (free_bytes + GROWTH_BYTES <= child->free_bytes)
-        child->received_us = clock_boot_us();
-    child->free_bytes = free_bytes;
-    return clock_boot_us() - child->received_us;
+    if (uv_fileno((uv_handle_t *)&output->pipe, &fd) < 0)
+        return;
+    for (ssize_t count; (count = read(fd, output->chunk, sizeof output->chunk)) > 0;) {
+        child_keep_output(output, output->chunk, (size_t)count);
+        child_tell_lines(child);
+    }
 }
 
 void child_kill(struct child *child)
 {
     if (!child || child->closing)
         return;
+    child_stop(child); /* exited() follows, and with it finish() */
+    if (child->line && child->spawned)
+        child_tell_rest(child);
     child->done = NULL;
-    if (child->spawned && !child->exited) {
-        child_kill_process(child); /* exited() follows, and with it finish() */
-        return;
-    }
+    child->line = NULL;
+    if (!child->spawned || child->exited)
+        child_close_handles(child);
+}
+
+void child_abandon(struct child *child)
+{
+    child->line = NULL;
+    child_kill(child);
     child_close_handles(child);
 }

@@ -1,7 +1,10 @@
 /* client.c - see client.h. */
 #include "pg/connections/client.h"
 
+#include <poll.h>
+
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/text.h"
 
 #define STATEMENT_BYTES_MAX 65536
@@ -96,5 +99,28 @@ PGresult *client_query(PGconn *connection, const char *sql, int count, const cha
         return rows;
     (void)client_set_error(err, ERR_DB_QUERY, what, PQerrorMessage(connection));
     PQclear(rows);
+    return NULL;
+}
+
+PGresult *client_ask_within(PGconn *connection, const char *sql, int limit_ms, const char *what, struct err *err)
+{
+    int64_t end_us = clock_boot_us() + limit_ms * INT64_C(1000);
+    struct pollfd watched = { .fd = PQsocket(connection), .events = POLLIN };
+    PGresult *rows = NULL;
+    bool more = PQsendQuery(connection, sql);
+
+    for (int64_t left_us; more && (left_us = end_us - clock_boot_us()) > 0;) {
+        PGresult *next = NULL;
+        if (PQisBusy(connection))
+            more = poll(&watched, 1, (int)(left_us / 1000) + 1) <= 0 || PQconsumeInput(connection);
+        else
+            more = (next = PQgetResult(connection)) != NULL;
+        PQclear(next ? rows : NULL);
+        rows = next ? next : rows;
+    }
+    if (!more && PQntuples(rows) > 0)
+        return rows;
+    PQclear(rows);
+    (void)client_set_error(err, ERR_DB_QUERY, what, more ? "it did not end in time" : PQerrorMessage(connection));
     return NULL;
 }

@@ -1,4 +1,4 @@
-/* client.h - what rmctl's own connections to a server share. They block: never for the daemon. */
+/* client.h - what the connections of rmctl and of the worker share. They block: never for the daemon. */
 #ifndef RAFTMGR_PG_CONNECTIONS_CLIENT_H
 #define RAFTMGR_PG_CONNECTIONS_CLIENT_H
 
@@ -25,5 +25,8 @@ PGresult *client_execute(PGconn *connection, const char *sql, int count, const c
 /* The same. NULL: the server has refused it, and the error begins with what. */
 PGresult *client_query(PGconn *connection, const char *sql, int count, const char *const *values, const char *what,
                        struct err *err);
+
+/* Runs statements without parameters, and gives the rows of the last one. NULL: an error, no row, or the time is up. */
+PGresult *client_ask_within(PGconn *connection, const char *sql, int limit_ms, const char *what, struct err *err);
 
 #endif

@@ -1,13 +1,41 @@
 /* changed_files.c - compares two lists of files line by line. See changed_files.h. */
 #include "pg/files/changed_files.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-#include "base/file.h"
+#include "base/tree.h"
 
 #define LIST_BYTES_MAX (1u << 30)
+
+/* pg_rewind never replaces a PG_VERSION either, not even one that it has left empty. A line is what find(1) prints for
+ * "%C@,%s %p", by which earlier releases have made their lists. */
+static int changed_files_add(void *ctx, const struct tree_entry *entry, struct err *err)
+{
+    const struct stat *file = &entry->status;
+    const char *name = path_name(entry->path);
+
+    (void)err;
+    if (!S_ISREG(file->st_mode) || (strspn(name, "0123456789") == 0 && strcmp(name, "PG_VERSION") != 0))
+        return 0;
+    const struct path line = text_of("%lld.%09ld0,%lld %s\n", (long long)file->st_ctim.tv_sec, file->st_ctim.tv_nsec,
+                                     (long long)file->st_size, entry->path);
+    buf_put(ctx, line.text, strlen(line.text));
+    return 0;
+}
+
+int changed_files_list(const char *data_directory, const char *list, struct err *err)
+{
+    static const char *const folders[] = { "base", "global", "pg_tblspc" };
+    AUTO(buf) text = { .max = LIST_BYTES_MAX };
+    int failed = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(folders) && !failed; i++)
+        failed =
+            tree_walk(path_of("%s/%s", data_directory, folders[i]).text, TREE_FOLLOW, changed_files_add, &text, err);
+    if (!failed && text.failed)
+        return err_set(err, ERR_TOO_BIG, "'%s' has too many files for a list", data_directory);
+    return failed ? failed : file_write(list, text.bytes, text.length, 0600, err);
+}
 
 struct lines {
     struct buf text;
@@ -63,10 +91,9 @@ int changed_files_remove(const char *before, const char *now, struct err *err)
         return failed;
     if (old.count > 0)
         qsort(old.at, old.count, sizeof *old.at, lines_compare);
-    for (size_t i = 0; i < new.count; i++) {
+    for (size_t i = 0; i < new.count && !failed; i++) {
         const char *path = strchr(new.at[i], ' ');
-        if (path && !lines_have(&old, new.at[i]) && unlink(path + 1) < 0 && errno != ENOENT)
-            return err_set_errno(err, errno, "could not remove file '%s'", path + 1);
+        failed = path && !lines_have(&old, new.at[i]) ? file_drop(path + 1, err) : 0;
     }
-    return 0;
+    return failed;
 }

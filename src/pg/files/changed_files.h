@@ -4,8 +4,8 @@
 
 #include "base/err.h"
 
-/* How find(1) prints a line of a list: when the file was last changed in any way, its size, and its path. */
-#define CHANGED_FILES_FORMAT "%C@,%s %p\n"
+/* Writes a list of the relation files. A line has when the file was last changed in any way, its size, and its path. */
+int changed_files_list(const char *data_directory, const char *list, struct err *err);
 
 /* Removes each file of the list `now` that is not in the list `before` with the same time and size. The arguments are
  * the paths of the lists. ERR_NOT_FOUND, ERR_SYSTEM. */

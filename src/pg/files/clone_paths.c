@@ -5,8 +5,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/path.h"
-
 #define COPY "raftmgr.copy"
 #define UNFINISHED "raftmgr.unfinished"
 
@@ -21,39 +19,24 @@ bool clone_paths_is_mount_point(const char *directory)
 
 bool clone_paths_is_fixed(const char *directory)
 {
-    char parent[PATH_SIZE];
-
-    if (access(directory, F_OK) < 0)
-        return false;
-    (void)text_copy(parent, sizeof parent, directory);
-    char *slash = strrchr(parent, '/');
-    if (slash)
-        slash[slash == parent] = '\0';
-    return clone_paths_is_mount_point(directory) || access(parent, W_OK | X_OK) < 0;
+    return access(directory, F_OK) == 0 &&
+           (clone_paths_is_mount_point(directory) || access(path_parent(directory).text, W_OK | X_OK) < 0);
 }
 
-static bool clone_paths_join(char *ret, const char *directory, const char *middle, const char *end)
+struct path clone_paths_copy(const char *data_directory)
 {
-    return snprintf(ret, PATH_SIZE, "%s%s%s", directory, middle, end) < PATH_SIZE;
+    return path_of("%s%s", data_directory, clone_paths_is_fixed(data_directory) ? "/" COPY : "");
 }
 
-bool clone_paths_copy(const char *data_directory, char *ret)
+struct path clone_paths_remains(const char *directory)
 {
-    return clone_paths_join(ret, data_directory, clone_paths_is_fixed(data_directory) ? "/" COPY : "", "");
+    return path_of("%s%s", directory, clone_paths_is_fixed(directory) ? "/" UNFINISHED : ".raftmgr-unfinished");
 }
 
-bool clone_paths_remains(const char *data_directory, char *ret)
+struct path clone_paths_aside(const char *directory, const char *suffix)
 {
-    bool fixed = clone_paths_is_fixed(data_directory);
-
-    return clone_paths_join(ret, data_directory, fixed ? "/" UNFINISHED : ".raftmgr-unfinished", "");
-}
-
-bool clone_paths_aside(const char *directory, const char *suffix, char *ret)
-{
-    bool fixed = clone_paths_is_fixed(directory);
-
-    return clone_paths_join(ret, directory, fixed ? "/" CLONE_OLD "/" CLONE_OLD_PREFIX : ".old-", suffix);
+    return path_of("%s%s%s", directory, clone_paths_is_fixed(directory) ? "/" CLONE_OLD "/" CLONE_OLD_PREFIX : ".old-",
+                   suffix);
 }
 
 bool clone_paths_is_foreign(const char *name)
@@ -69,9 +52,7 @@ bool clone_paths_is_foreign(const char *name)
 
 bool clone_paths_has_old(const char *data_directory)
 {
-    AUTO(folder) old = { 0 };
-
-    for ((void)folder_open(&old, path_of("%s/" CLONE_OLD, data_directory).text, NULL); folder_next(&old);)
+    for (AUTO(folder) old = folder_of(path_of("%s/" CLONE_OLD, data_directory).text); folder_next(&old);)
         if (strncmp(old.name, CLONE_OLD_PREFIX, strlen(CLONE_OLD_PREFIX)) == 0 &&
             !strstr(old.name, CLONE_OLD_PREFIX CLONE_OLD_UPGRADED))
             return true;
@@ -80,10 +61,7 @@ bool clone_paths_has_old(const char *data_directory)
 
 bool clone_paths_has_old_outside(const char *data_directory)
 {
-    AUTO(folder) spaces = { 0 };
-
-    (void)folder_open(&spaces, path_of("%s/pg_tblspc", data_directory).text, NULL);
-    while (folder_next(&spaces))
+    for (AUTO(folder) spaces = folder_of(path_of("%s/pg_tblspc", data_directory).text); folder_next(&spaces);)
         if (clone_paths_has_old(spaces.path.text))
             return true;
     return clone_paths_has_old(path_of("%s/pg_wal", data_directory).text);

@@ -9,25 +9,24 @@
 #ifndef RAFTMGR_PG_FILES_CLONE_PATHS_H
 #define RAFTMGR_PG_FILES_CLONE_PATHS_H
 
-#include "base/err.h"
+#include "base/path.h"
 #include "core/types.h"
 
 #define CLONE_OLD "raftmgr.old"
 #define CLONE_OLD_PREFIX "pgsql_tmp."
 #define CLONE_OLD_UPGRADED "upgraded-" /* after that prefix: what an upgrade has left. No server can run on it */
 
+/* Other than file_is_mount_point(), it is false for a subvolume, which can be renamed. */
 bool clone_paths_is_mount_point(const char *directory);
 /* True for an existing directory that cannot be renamed. */
 bool clone_paths_is_fixed(const char *directory);
 
-/* Where the copy is made. Size PATH_SIZE. False: the path does not fit. */
-bool clone_paths_copy(const char *data_directory, char *ret);
-
-/* Where an unfinished copy is moved while it is being removed. Size PATH_SIZE. False: the path does not fit. */
-bool clone_paths_remains(const char *data_directory, char *ret);
-
-/* Where old data is kept; suffix tells the clones of a node apart. Size PATH_SIZE. False: the path does not fit. */
-bool clone_paths_aside(const char *directory, const char *suffix, char *ret);
+/* Where the copy is made. */
+struct path clone_paths_copy(const char *data_directory);
+/* Where an unfinished copy is moved while it is being removed. */
+struct path clone_paths_remains(const char *directory);
+/* Where old data is kept; suffix tells the clones of a node apart. */
+struct path clone_paths_aside(const char *directory, const char *suffix);
 
 /* True for an entry of a fixed data directory that is not part of its data: raftmgr's directories, and lost+found. */
 bool clone_paths_is_foreign(const char *name);

@@ -6,25 +6,17 @@
  */
 #include "pg/files/preserve_files.h"
 
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/buf.h"
-#include "base/file.h"
-#include "base/path.h"
+#include "base/tree.h"
 #include "pg/connections/programs.h"
-#include "pg/files/file_tree.h"
 #include "pg/files/own_files.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/unfinished.h"
 
-#define COPY_PATH_SIZE (FILE_PATH_SIZE + OWN_NAME_SIZE + 32)
 #define LIST_BYTES_MAX (2 * OWN_FILES_MAX * (OWN_NAME_SIZE + 8))
 #define KEEP "keep "
 #define MOVE "move "
@@ -32,49 +24,34 @@
 /* The places of one file. */
 struct preserved {
     const struct pg_config *config;
-    char path[COPY_PATH_SIZE];
-    char copy[COPY_PATH_SIZE];
-    char aside[COPY_PATH_SIZE];
+    struct path path;
+    struct path copy;
+    struct path aside;
 };
 
-/* The directory for the copies under this token. */
-static void preserve_files_directory(const struct pg_config *config, struct token token, char *path)
+/* The directory for the copies under this token, and this behind it. */
+static struct path preserve_files_kept(const struct pg_config *config, struct token token, const char *name)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/kept-%" PRIu64, config->state_directory, token.no);
+    return path_of("%s/kept-%" PRIu64 "%s%s", config->state_directory, token.no, name[0] ? "/" : "", name);
 }
 
 /* --- configuration files --- */
 
-static int preserve_files_copy_conf(const char *from, const char *to, const char *name, mode_t mode, struct err *err)
-{
-    AUTO(buf) text;
-
-    buf_init(&text, SETTINGS_BYTES_MAX);
-    const struct path source = path_of("%s/%s", from, name);
-    const struct path target = path_of("%s/%s", to, name);
-    int failed = file_read(source.text, &text, err);
-    return failed ? failed : file_replace(target.text, text.bytes, text.length, mode & 0777, err);
-}
-
 /* more: bits that the modes of the copies have too. */
 static int preserve_files_copy_confs_with(const char *from, const char *to, mode_t more, struct err *err)
 {
-    struct dirent *entry;
+    AUTO(folder) folder = folder_of(from);
     struct stat file;
-    DIR *directory = opendir(from);
 
-    if (!directory)
-        return err_set_errno(err, errno, "could not open directory '%s'", from);
-    int failed = file_make_directory(to, 0700, err);
-    while (!failed && (entry = readdir(directory)) != NULL) {
-        size_t length = strlen(entry->d_name);
-        if (length > 5 && strcmp(entry->d_name + length - 5, ".conf") == 0 &&
-            fstatat(dirfd(directory), entry->d_name, &file, 0) == 0 && S_ISREG(file.st_mode) &&
-            faccessat(dirfd(directory), entry->d_name, R_OK, 0) == 0)
-            failed = preserve_files_copy_conf(from, to, entry->d_name, file.st_mode | more, err);
+    int failed = folder.error ? folder_end(&folder, 0, err) : file_make_directory(to, 0700, err);
+    while (!failed && folder_next(&folder)) {
+        size_t length = strlen(folder.name);
+        if (length > 5 && strcmp(folder.name + length - 5, ".conf") == 0 && stat(folder.path.text, &file) == 0 &&
+            S_ISREG(file.st_mode) && access(folder.path.text, R_OK) == 0)
+            failed = file_copy(folder.path.text, path_of("%s/%s", to, folder.name).text,
+                               ((file.st_mode | more) & 0777) | FILE_SYNC, err);
     }
-    (void)closedir(directory);
-    return failed;
+    return folder_end(&folder, failed, err);
 }
 
 int preserve_files_copy_confs(const char *from, const char *to, struct err *err)
@@ -84,21 +61,16 @@ int preserve_files_copy_confs(const char *from, const char *to, struct err *err)
 
 /* --- saving --- */
 
-static void preserve_files_kept_path(const struct pg_config *config, struct token token, const char *name, char *path)
-{
-    (void)snprintf(path, COPY_PATH_SIZE, "%s/kept-%" PRIu64 "/%s", config->state_directory, token.no, name);
-}
-
 static void preserve_files_locate(const struct pg_config *config, struct token token, const char *name,
                                   struct preserved *ret)
 {
     ret->config = config;
-    (void)snprintf(ret->path, sizeof ret->path, "%s/%s", config->data_directory, name);
-    preserve_files_kept_path(config, token, "own/", ret->copy);
-    (void)text_append(ret->copy, sizeof ret->copy, name);
-    (void)snprintf(ret->aside, sizeof ret->aside, "%s.own-%" PRIu64 "/%s", config->data_directory, token.no, name);
-    for (char *at = ret->aside + strlen(ret->aside) - strlen(name); (at = strchr(at, '/')) != NULL;)
+    ret->path = path_of("%s/%s", config->data_directory, name);
+    ret->copy = preserve_files_kept(config, token, path_of("own/%s", name).text);
+    struct path flat = path_of("%s", name);
+    for (char *at = flat.text; (at = strchr(at, '/')) != NULL;)
         *at = '%';
+    ret->aside = path_of("%s.own-%" PRIu64 "/%s", config->data_directory, token.no, flat.text);
 }
 
 static void preserve_files_put_line(struct buf *list, const char *how, const char *name)
@@ -117,32 +89,27 @@ static int preserve_files_save_one(const struct pg_config *config, struct token 
                                    struct buf *list, struct err *err)
 {
     struct preserved file;
-    char by_setting[COPY_PATH_SIZE];
 
     preserve_files_locate(config, token, own->name, &file);
     if (own->kind != OWN_NAMED)
         preserve_files_put_line(list, MOVE, own->name);
-    if (own->kind == OWN_LOG || (own->kind == OWN_HINDRANCE && !own_files_can_copy(file.path)))
+    if (own->kind == OWN_LOG || (own->kind == OWN_HINDRANCE && !own_files_can_copy(file.path.text)))
         return 0;
     preserve_files_put_line(list, KEEP, own->name);
-    if (!file_exists(file.path))
+    if (!file_exists(file.path.text))
         return 0;
-    int failed = file_make_parents(file.copy, 0700, err);
+    int failed = file_make_parents(file.copy.text, 0700, err);
     if (!failed)
-        failed = file_tree_copy(file.path, file.copy, err);
+        failed = tree_copy(file.path.text, file.copy.text, TREE_OWN_FILES, NULL, err);
     /* Release 0.1 looks for a TLS file under the name of its setting, should it have to finish this rewind. */
-    preserve_files_kept_path(config, token, own->setting, by_setting);
     if (!failed && preserve_files_is_tls(own))
-        (void)!link(file.copy, by_setting);
+        (void)file_link(file.copy.text, preserve_files_kept(config, token, own->setting).text, 0, NULL);
     return failed;
 }
 
 int preserve_files_forget(const struct pg_config *config, struct token token, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
-    preserve_files_directory(config, token, path);
-    return file_tree_remove(path, err);
+    return tree_remove(preserve_files_kept(config, token, "").text, 0, err);
 }
 
 int preserve_files_save(const struct pg_config *config, struct token token, struct err *err)
@@ -150,7 +117,8 @@ int preserve_files_save(const struct pg_config *config, struct token token, stru
     struct own_files files;
     struct token marked;
     char what[UNFINISHED_WHAT_SIZE];
-    char path[COPY_PATH_SIZE];
+    char path[FILE_PATH_SIZE];
+    const struct path kept = preserve_files_kept(config, token, "");
     AUTO(buf) list;
 
     buf_init(&list, LIST_BYTES_MAX);
@@ -158,19 +126,17 @@ int preserve_files_save(const struct pg_config *config, struct token token, stru
     if (unfinished_read(config, what, &marked) || (programs_major(config->data_directory) == 0 && !file_exists(path)))
         return 0;
     own_files_find(config, &files);
-    preserve_files_directory(config, token, path);
     int failed = preserve_files_forget(config, token, err);
     if (!failed)
-        failed = preserve_files_copy_confs(config->data_directory, path, err);
+        failed = preserve_files_copy_confs(config->data_directory, kept.text, err);
     if (!failed)
-        failed = file_sync_parent(path, err);
+        failed = file_sync_parent(kept.text, err);
     for (unsigned i = 0; i < files.count && !failed; i++)
         failed = preserve_files_save_one(config, token, &files.list[i], &list, err);
     if (!failed && list.failed)
         failed = err_set(err, ERR_MEMORY, "out of memory");
-    preserve_files_kept_path(config, token, "list", path);
     if (!failed)
-        failed = file_replace(path, list.bytes, list.length, 0600, err);
+        failed = file_replace(preserve_files_kept(config, token, "list").text, list.bytes, list.length, 0600, err);
     return failed ? err_wrap(err, "could not save this node's own files") : 0;
 }
 
@@ -188,10 +154,7 @@ int preserve_files_begin(const struct pg_config *config, const char *what, struc
 
 bool preserve_files_has_main_conf(const struct pg_config *config, struct token token)
 {
-    char path[COPY_PATH_SIZE];
-
-    preserve_files_kept_path(config, token, "postgresql.conf", path);
-    return file_exists(path);
+    return file_exists(preserve_files_kept(config, token, "postgresql.conf").text);
 }
 
 /* Calls the function for each line of the list that begins with `how`. */
@@ -199,14 +162,13 @@ static int preserve_files_each(const struct pg_config *config, struct token toke
                                int (*act)(const struct preserved *file, struct err *err), struct err *err)
 {
     struct preserved file;
-    char path[COPY_PATH_SIZE];
+    const struct path path = preserve_files_kept(config, token, "list");
     char *rest = NULL;
     AUTO(buf) list = { 0 };
 
-    preserve_files_kept_path(config, token, "list", path);
-    if (!file_exists(path))
+    if (!file_exists(path.text))
         return 0;
-    int failed = file_read_text(path, LIST_BYTES_MAX, &list, err);
+    int failed = file_read_text(path.text, LIST_BYTES_MAX, &list, err);
     char *line = failed ? NULL : strtok_r((char *)list.bytes, "\n", &rest);
     for (; line && !failed; line = strtok_r(NULL, "\n", &rest)) {
         if (strncmp(line, how, strlen(how)) != 0 || !line[strlen(how)])
@@ -228,8 +190,8 @@ static int preserve_files_stand_in(const char *content, const char *path, struct
         return 0;
     if (S_ISDIR(found.st_mode))
         return preserve_files_copy_confs_with(content, path, S_IWUSR, err);
-    int failed = file_tree_copy(content, path, err);
-    (void)chmod(path, S_IRWXU); /* it may be a key, or restore_command's script */
+    int failed = tree_copy(content, path, TREE_OWN_FILES, NULL, err);
+    (void)file_set_mode(path, S_IRWXU, NULL); /* it may be a key, or restore_command's script */
     return failed;
 }
 
@@ -237,18 +199,18 @@ static int preserve_files_move_aside(const struct preserved *file, struct err *e
 {
     char content[PATH_MAX] = "";
     struct stat found;
-    bool copied = file_exists(file->copy);
+    bool copied = file_exists(file->copy.text);
 
-    if (lstat(file->path, &found) < 0)
+    if (lstat(file->path.text, &found) < 0)
         return 0;
-    if (copied && !realpath(S_ISLNK(found.st_mode) ? file->path : file->copy, content))
+    if (copied && !realpath(S_ISLNK(found.st_mode) ? file->path.text : file->copy.text, content))
         content[0] = '\0';
-    bool moved = file_make_parents(file->aside, 0700, NULL) == 0 && !file_exists(file->aside) &&
-                 rename(file->path, file->aside) == 0;
+    bool moved = file_make_parents(file->aside.text, 0700, NULL) == 0 && !file_exists(file->aside.text) &&
+                 file_rename(file->path.text, file->aside.text, 0, NULL) == 0;
     if (!copied || S_ISDIR(found.st_mode))
         return 0;
-    int failed = moved ? 0 : file_remove(file->path, err);
-    return failed ? failed : preserve_files_stand_in(content, file->path, err);
+    int failed = moved ? 0 : file_remove(file->path.text, err);
+    return failed ? failed : preserve_files_stand_in(content, file->path.text, err);
 }
 
 int preserve_files_clear_way(const struct pg_config *config, struct token token, struct err *err)
@@ -262,13 +224,12 @@ int preserve_files_clear_way(const struct pg_config *config, struct token token,
 static int preserve_files_make_parents(const struct preserved *file, struct err *err)
 {
     const char *data_directory = file->config->data_directory;
-    char parent[COPY_PATH_SIZE];
+    struct path parent = file->path;
     int failed = 0;
 
-    (void)text_copy(parent, sizeof parent, file->path);
-    for (char *at = strchr(parent + strlen(data_directory) + 1, '/'); at && !failed; at = strchr(at + 1, '/')) {
+    for (char *at = strchr(parent.text + strlen(data_directory) + 1, '/'); at && !failed; at = strchr(at + 1, '/')) {
         *at = '\0';
-        failed = data_directory_make(data_directory, parent, err);
+        failed = data_directory_make(data_directory, parent.text, err);
         *at = '/';
     }
     return failed;
@@ -276,42 +237,39 @@ static int preserve_files_make_parents(const struct preserved *file, struct err 
 
 static int preserve_files_remove(const struct preserved *file, struct err *err)
 {
-    return file_tree_remove(file->path, err);
+    return tree_remove(file->path.text, 0, err);
 }
 
 static int preserve_files_copy_back(const struct preserved *file, struct err *err)
 {
-    if (!file_exists(file->copy))
+    if (!file_exists(file->copy.text))
         return 0;
     int failed = preserve_files_make_parents(file, err);
-    return failed ? failed : file_tree_copy(file->copy, file->path, err);
+    return failed ? failed : tree_copy(file->copy.text, file->path.text, TREE_OWN_FILES, NULL, err);
 }
 
 static int preserve_files_move_back(const struct preserved *file, struct err *err)
 {
-    if (!file_exists(file->aside))
+    if (!file_exists(file->aside.text))
         return 0;
     int failed = preserve_files_make_parents(file, err);
     if (!failed)
-        failed = file_tree_remove(file->path, err);
-    if (!failed && rename(file->aside, file->path) < 0)
-        failed = err_set_errno(err, errno, "could not rename '%s' to '%s'", file->aside, file->path);
-    return failed ? failed : file_sync_parent(file->path, err);
+        failed = tree_remove(file->path.text, 0, err);
+    return failed ? failed : file_rename(file->aside.text, file->path.text, FILE_SYNC, err);
 }
 
 /* pg_rewind gives all files one mode, with which the group may read the source's private key. */
 static void preserve_files_hide_key(const struct pg_config *config)
 {
     struct own_files files;
-    char path[COPY_PATH_SIZE];
     struct stat found;
 
     own_files_find(config, &files);
     for (unsigned i = 0; i < files.count; i++) {
-        (void)snprintf(path, sizeof path, "%s/%s", config->data_directory, files.list[i].name);
-        if (strcmp(files.list[i].setting, "ssl_key_file") == 0 && lstat(path, &found) == 0 && S_ISREG(found.st_mode) &&
-            found.st_uid == geteuid())
-            (void)chmod(path, found.st_mode & S_IRWXU);
+        const struct path path = path_of("%s/%s", config->data_directory, files.list[i].name);
+        if (strcmp(files.list[i].setting, "ssl_key_file") == 0 && lstat(path.text, &found) == 0 &&
+            S_ISREG(found.st_mode) && found.st_uid == geteuid())
+            (void)file_set_mode(path.text, found.st_mode & S_IRWXU, NULL);
     }
 }
 
@@ -325,8 +283,8 @@ static int preserve_files_restore_by_setting(const struct pg_config *config, str
     own_files_find(config, &files);
     for (unsigned i = 0; i < files.count && !failed; i++) {
         preserve_files_locate(config, token, files.list[i].name, &file);
-        preserve_files_kept_path(config, token, files.list[i].setting, file.copy);
-        if (!preserve_files_is_tls(&files.list[i]) || !file_exists(file.copy))
+        file.copy = preserve_files_kept(config, token, files.list[i].setting);
+        if (!preserve_files_is_tls(&files.list[i]) || !file_exists(file.copy.text))
             continue;
         failed = preserve_files_remove(&file, err);
         if (!failed)
@@ -337,13 +295,11 @@ static int preserve_files_restore_by_setting(const struct pg_config *config, str
 
 int preserve_files_restore(const struct pg_config *config, struct token token, struct err *err)
 {
-    char path[COPY_PATH_SIZE];
+    const struct path kept = preserve_files_kept(config, token, "");
 
     preserve_files_hide_key(config);
-    preserve_files_directory(config, token, path);
-    int failed = file_exists(path) ? preserve_files_copy_confs(path, config->data_directory, err) : 0;
-    preserve_files_kept_path(config, token, "list", path);
-    if (!failed && !file_exists(path))
+    int failed = file_exists(kept.text) ? preserve_files_copy_confs(kept.text, config->data_directory, err) : 0;
+    if (!failed && !file_exists(preserve_files_kept(config, token, "list").text))
         failed = preserve_files_restore_by_setting(config, token, err);
     if (!failed)
         failed = preserve_files_each(config, token, KEEP, preserve_files_remove, err);
@@ -353,7 +309,7 @@ int preserve_files_restore(const struct pg_config *config, struct token token, s
         failed = preserve_files_each(config, token, MOVE, preserve_files_move_back, err);
     if (failed)
         return err_wrap(err, "could not restore this node's own files");
-    (void)snprintf(path, sizeof path, "%s.own-%" PRIu64, config->data_directory, token.no);
-    (void)rmdir(path);                                 /* fails, and keeps the directory, if a file is left in it */
+    /* This fails, and keeps the directory, if a file is left in it. */
+    (void)file_drop_directory(path_of("%s.own-%" PRIu64, config->data_directory, token.no).text, NULL);
     return settings_file_remove_stand_in(config, err); /* the copies have a rewind's stand-in too */
 }

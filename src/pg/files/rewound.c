@@ -1,10 +1,8 @@
 /* rewound.c - reads the label that pg_rewind leaves, and cuts the WAL off. See rewound.h. */
 #include "pg/files/rewound.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/path.h"
@@ -87,7 +85,7 @@ void rewound_note_end(const struct pg_config *config)
 
 void rewound_forget_end(const struct pg_config *config)
 {
-    (void)unlink(rewound_end_path(config).text); /* usually it does not exist */
+    (void)file_drop(rewound_end_path(config).text, NULL); /* usually it does not exist */
     if (file_exists(rewound_note_path(config).text))
         (void)file_remove(rewound_note_path(config).text, NULL);
 }
@@ -109,14 +107,7 @@ bool rewound_lacks_wal(const struct pg_config *config, const struct control *con
 /* Everything from the position to the end of its segment becomes zeroes: for PostgreSQL, WAL ends there. */
 static int rewound_cut_segment(const char *path, off_t at, off_t size, struct err *err)
 {
-    int fd = open(path, O_RDWR | O_CLOEXEC);
-
-    if (fd < 0)
-        return err_set_errno(err, errno, "could not open file '%s'", path);
-    bool cut = ftruncate(fd, at) == 0 && ftruncate(fd, size) == 0 && fsync(fd) == 0;
-    int number = errno;
-    (void)close(fd);
-    return cut ? 0 : err_set_errno(err, number, "could not cut file '%s'", path);
+    return file_fill(path, (uint64_t)at, (uint64_t)size, FILE_SYNC, err);
 }
 
 /* What happens to the segment file with the position, at its offset `at`, or to a later one (`at` is negative). */
@@ -135,7 +126,7 @@ static int rewound_each_from(const char *data_directory, struct lsn from, segmen
     int failed = wal_segment_bytes(data_directory, &segment_bytes, err);
     if (failed)
         return failed;
-    wal_name((struct timeline){ 0 }, from, segment_bytes, first);
+    wal_file_name((struct timeline){ 0 }, from, segment_bytes, first);
     failed = folder_open(&wal, path_of("%s/pg_wal", data_directory).text, err);
     while (!failed && folder_next(&wal)) {
         int order = wal_name_parse(wal.name, &timeline, &high, &low) ? strcmp(wal.name + 8, first + 8) : -1;
@@ -158,12 +149,8 @@ int rewound_cut_wal_at(const char *data_directory, struct lsn from, struct err *
 
 static int rewound_mark_file(const char *path, off_t at, off_t size, struct err *err)
 {
-    const struct timespec times[2] = { { .tv_nsec = UTIME_OMIT }, { .tv_sec = MARKED_AT_S } };
-
     (void)size;
-    if (at >= 0 && utimensat(AT_FDCWD, path, times, 0) < 0)
-        return err_set_errno(err, errno, "could not set the time of file '%s'", path);
-    return 0;
+    return at >= 0 ? file_set_time(path, MARKED_AT_S, err) : 0;
 }
 
 int rewound_mark_fork(const char *data_directory, struct lsn fork, struct err *err)
@@ -189,32 +176,28 @@ int rewound_cut_wal(const char *data_directory, const struct control *control, s
     return rewound_needs_wal(data_directory, control) ? rewound_cut_wal_at(data_directory, control->minimum, err) : 0;
 }
 
-static void rewound_mark_path(const struct pg_config *config, char *path)
+struct path rewound_saved_path(const struct pg_config *config, const char *name)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/rewind-again-%" PRId32, config->runtime_directory, config->node_id);
+    return path_of("%s/rewind-again%s", config->state_directory, name);
+}
+
+static struct path rewound_mark_path(const struct pg_config *config)
+{
+    return path_of("%s/rewind-again-%" PRId32, config->runtime_directory, config->node_id);
 }
 
 bool rewound_times_hold(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
-
-    rewound_mark_path(config, path);
-    return file_exists(path);
+    return file_exists(rewound_mark_path(config).text);
 }
 
 void rewound_remember(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
-
-    rewound_mark_path(config, path);
-    (void)state_file_write(path, "", NULL, NULL); /* without it the rewind cannot be undone */
+    (void)state_file_write(rewound_mark_path(config).text, "", NULL, NULL); /* without it the rewind cannot be undone */
 }
 
 void rewound_forget(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
-
-    rewound_mark_path(config, path);
-    (void)unlink(path); /* usually it does not exist */
+    (void)file_drop(rewound_mark_path(config).text, NULL); /* usually it does not exist */
     rewound_forget_end(config);
 }

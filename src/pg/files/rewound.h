@@ -7,6 +7,7 @@
 #ifndef RAFTMGR_PG_FILES_REWOUND_H
 #define RAFTMGR_PG_FILES_REWOUND_H
 
+#include "base/path.h"
 #include "pg/files/config.h"
 #include "pg/files/wal.h"
 
@@ -44,9 +45,11 @@ int rewound_write(const struct pg_config *config, const struct rewound_note *not
 /* The data directory is unfinished because a rewind was interrupted, so another one may go on with it. */
 bool rewound_is_interrupted(const struct pg_config *config);
 
+/* The folder with what is saved for an undo, and this behind it. */
+struct path rewound_saved_path(const struct pg_config *config, const char *name);
 /*
- * All was saved for an undo (actions/rewind_again.c), and the host has not booted since. So the time of a file shows
- * each change of it.
+ * All was saved for an undo (worker/rewind/rewind_again.c), and the host has not booted since. So the time of a file
+ * shows each change of it.
  */
 bool rewound_times_hold(const struct pg_config *config);
 void rewound_remember(const struct pg_config *config);

@@ -1,7 +1,6 @@
 /* unfinished.c - writes, reads and clears the mark, and recognises raftmgr's unfinished copies. See unfinished.h. */
 #include "pg/files/unfinished.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <sys/stat.h>
 
@@ -22,14 +21,13 @@ struct unfinished {
     uint64_t inode;
 };
 
-static void unfinished_path(const struct pg_config *config, char *path)
+static struct path unfinished_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/unfinished", config->state_directory);
+    return path_of("%s/unfinished", config->state_directory);
 }
 
 static int unfinished_write(const struct pg_config *config, const struct unfinished *mark, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char text[128];
     int length = snprintf(text, sizeof text, "%s %" PRIu64, mark->what, mark->token.no);
 
@@ -37,21 +35,19 @@ static int unfinished_write(const struct pg_config *config, const struct unfinis
         length +=
             snprintf(text + length, sizeof text - (size_t)length, " %" PRIu64 " %" PRIu64, mark->device, mark->inode);
     (void)text_copy(text + length, sizeof text - (size_t)length, "\n");
-    unfinished_path(config, path);
-    return state_file_write(path, text, "rewind clone", err);
+    return state_file_write(unfinished_path(config).text, text, "rewind clone", err);
 }
 
 /* False when there is no mark. */
 static bool unfinished_parse(const struct pg_config *config, struct unfinished *ret)
 {
-    char path[FILE_PATH_SIZE];
+    const struct path path = unfinished_path(config);
     AUTO(buf) text = { 0 };
 
     *ret = (struct unfinished){ 0 };
-    unfinished_path(config, path);
-    if (!file_exists(path))
+    if (!file_exists(path.text))
         return false;
-    if (state_file_read(path, &text, NULL) == 0)
+    if (state_file_read(path.text, &text, NULL) == 0)
         ret->names_directory = sscanf((const char *)text.bytes, "%15s %" SCNu64 " %" SCNu64 " %" SCNu64, ret->what,
                                       &ret->token.no, &ret->device, &ret->inode) == 4;
     return true;
@@ -67,18 +63,12 @@ int unfinished_mark(const struct pg_config *config, const char *what, struct tok
 
 int unfinished_clear(const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
-    unfinished_path(config, path);
-    return file_remove(path, err);
+    return file_remove(unfinished_path(config).text, err);
 }
 
 int unfinished_check(const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
-    unfinished_path(config, path);
-    return state_file_check(path, err);
+    return state_file_check(unfinished_path(config).text, err);
 }
 
 bool unfinished_read(const struct pg_config *config, char *ret_what, struct token *ret_token)
@@ -107,15 +97,11 @@ static int unfinished_write_names(const struct pg_config *config, struct token t
 
 int unfinished_begin_clone(const struct pg_config *config, struct token token, struct err *err)
 {
-    char copy[PATH_SIZE];
+    const struct path copy = clone_paths_copy(config->data_directory);
 
-    if (!clone_paths_copy(config->data_directory, copy))
-        return err_set(err, ERR_CONFIG, "path '%s' is too long", config->data_directory);
-    int failed = file_make_directory(copy, 0700, err);
     /* The directory must be durable before the mark that names it: after a crash the mark would name the old data. */
-    if (!failed)
-        failed = file_sync_parent(copy, err);
-    return failed ? failed : unfinished_write_names(config, token, copy, err);
+    int failed = file_make_directory(copy.text, 0700 | FILE_SYNC, err);
+    return failed ? failed : unfinished_write_names(config, token, copy.text, err);
 }
 
 int unfinished_move_mark(const struct pg_config *config, struct err *err)
@@ -138,25 +124,18 @@ bool unfinished_names(const struct pg_config *config, const char *directory)
 
 bool unfinished_has_place(const struct pg_config *config)
 {
-    char copy[PATH_SIZE];
-
-    return clone_paths_copy(config->data_directory, copy) && unfinished_names(config, copy);
+    return unfinished_names(config, clone_paths_copy(config->data_directory).text);
 }
 
 /* True when there is WAL at most. pg_basebackup writes the label before all other files. */
 static bool unfinished_has_wal_at_most(const char *path)
 {
-    struct dirent *entry;
-    bool only = true;
-    DIR *directory = opendir(path);
+    AUTO(folder) folder = folder_of(path);
 
-    if (!directory)
-        return false;
-    while (only && (entry = readdir(directory)) != NULL)
-        only =
-            strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 || strcmp(entry->d_name, "pg_wal") == 0;
-    (void)closedir(directory);
-    return only;
+    while (folder_next(&folder))
+        if (strcmp(folder.name, "pg_wal") != 0)
+            return false;
+    return folder.error == 0;
 }
 
 /* The copy carries raftmgr's label, or has no more than WAL yet. */
@@ -171,13 +150,11 @@ static bool unfinished_is_ours(const char *copy)
 
 bool unfinished_is_our_clone(const struct pg_config *config)
 {
-    char copy[PATH_SIZE];
+    const struct path copy = clone_paths_copy(config->data_directory);
 
-    if (!clone_paths_copy(config->data_directory, copy))
-        return false;
-    if (unfinished_names(config, copy))
-        return unfinished_is_ours(copy);
+    if (unfinished_names(config, copy.text))
+        return unfinished_is_ours(copy.text);
     /* The copy was being moved up, so the label is in one of the two. */
     return unfinished_names(config, config->data_directory) &&
-           (unfinished_is_ours(config->data_directory) || (file_exists(copy) && unfinished_is_ours(copy)));
+           (unfinished_is_ours(config->data_directory) || (file_exists(copy.text) && unfinished_is_ours(copy.text)));
 }

@@ -8,42 +8,31 @@
  *
  * The server's WAL is foreign before and after each of these steps, and the rewind replaces all that they write.
  */
-#include "pg/actions/rewind.h"
-#include "pg/files/signal_files.h"
+#include "worker/rewind/rewind.h"
 
-bool rewind_twin_applies(const struct action *action)
-{
-    const struct rewind *rewind = action->state;
-
-    return action->what.twin != TWIN_NO && !rewind->again;
-}
-
-int rewind_twin_leave(struct action *action, struct err *err)
+int rewind_twin_leave(struct rewind *rewind, struct err *err)
 {
     /* Nothing of this timeline reaches the archive, or a program of the operator. */
     static const char *const options[] = { "--restore_command=false", "--recovery_target_timeline=current",
                                            "--archive_mode=off",      "--archive_cleanup_command=",
                                            "--recovery_end_command=", "--recovery_min_apply_delay=0",
                                            "--hot_standby=off",       NULL };
-    const char *data_directory = action->config->data_directory;
+    const char *data_directory = rewind->config->data_directory;
     struct control control;
 
     int failed = control_read(data_directory, &control, err);
-    if (failed || control.timeline.no != action->what.timeline.no)
+    if (failed || control.timeline.no != rewind->what->timeline.no)
         return failed;
-    failed = rewind_unlock(action, err);
-    if (!failed)
-        failed = signal_files_make_recovery(data_directory, err);
-    return failed ? failed : rewind_run_alone(action, options);
+    return rewind_run_alone(rewind, true, options, err);
 }
 
-int rewind_twin_mark(struct action *action, struct err *err)
+int rewind_twin_mark(struct rewind *rewind, struct err *err)
 {
-    const char *data_directory = action->config->data_directory;
+    const char *data_directory = rewind->config->data_directory;
     struct control control;
 
-    if (action->what.twin != TWIN_POSITION)
+    if (rewind->what->twin != TWIN_POSITION)
         return 0;
     int failed = control_read(data_directory, &control, err);
-    return failed ? failed : history_move_ends(data_directory, control.timeline, action->what.fork, err);
+    return failed ? failed : history_move_ends(data_directory, control.timeline, rewind->what->fork, err);
 }

@@ -1,0 +1,24 @@
+/* rejoin_task.c - chooses the task for an order of the daemon. See rejoin.h. */
+#include "pg/clone/old_data.h"
+#include "worker/rewind/rewind.h"
+
+int rejoin_run(struct rejoin_task *task, struct err *err)
+{
+    const struct rejoin_order *order = &task->order;
+
+    assert(order->config.data_directory[0] == '/' && order->config.state_directory[0] == '/');
+    switch (order->what.kind) {
+    case ACT_REWIND:
+        return rewind_run(task, err);
+    case ACT_CLONE:
+    case ACT_CHECK_CLONE:
+        return rejoin_clone(task, err);
+    case ACT_REMOVE_OLD:
+        return old_data_remove(&order->config, order->what.with_diverged, NULL, err);
+    case ACT_START_STANDBY:
+        rewind_again_remove(&order->config);
+        return 0;
+    default:
+        return err_set(err, ERR_USAGE, "raftmgr-worker has no task for the action %d", (int)order->what.kind);
+    }
+}

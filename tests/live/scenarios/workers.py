@@ -1,0 +1,101 @@
+"""A daemon and a worker of different releases, as between the installation of a package and the restart."""
+
+import glob
+import os
+import shutil
+from unittest import mock
+
+import majors
+from cluster import bindir_of_major
+from releases import FORMAT_3, PATIENCE_S, TODAY, MixedCluster, programs_of
+from scenarios.major_upgrade import needs
+from scenarios.rewinds import Rewinds
+from shell import Failure, wait_for
+from trial import scenario
+
+WIDE = {"failure_timeout": "4s", "lease_ttl": "8s"}
+WORKER = "raftmgr-worker"
+OLD, NEW = 15, 17
+BARE = "it is founded by an earlier release"
+ADVICE = "is missing, or of another version than raftmgrd"
+
+
+def put_worker(node, release):
+    """None: the host has no worker."""
+    path = node.host.path("bin", WORKER)
+    if release:
+        shutil.copy(os.path.join(programs_of(release), WORKER), path + ".new")
+        os.replace(path + ".new", path)
+    else:
+        os.unlink(path)
+
+
+def lose_primary(cluster):
+    """Its host is lost with WAL of its own, and stays off."""
+    node = cluster.wait_settled(PATIENCE_S)
+    node.host.cut([other.host for other in cluster.others(node)])
+    node.sql("SET synchronous_commit = local; CREATE TABLE own AS SELECT 1", database="app")
+    node.host.kill()
+    cluster.wait_primary(not_node=node, deadline_s=PATIENCE_S)
+    node.host.heal()
+    return node
+
+
+def check_rewound(cluster, node):
+    """It streams again with the data that it had."""
+    cluster.wait_settled(PATIENCE_S)
+    if glob.glob(node.data + ".*") or not glob.glob(node.host.path("state", "diverged", "*", "0*")):
+        raise Failure(f"{node.name} was cloned, or has not kept its diverged WAL")
+
+
+@scenario(durability=(), root=True, long=True, bare=BARE)
+def worker_of_another_release(stage, note):
+    """the worker repeats a rewind that 0.3.0 has begun; without its worker, or with an earlier one, a daemon says so and waits"""
+    cluster = stage.cluster = MixedCluster(stage.new_place(), FORMAT_3, **WIDE)
+    programs = Rewinds(cluster)
+    for node in cluster.data_nodes:
+        node.settings.update(pg_bindir=programs.directory)
+    cluster.found()
+    cluster.start_load()
+
+    node = lose_primary(cluster)
+    put_worker(node, TODAY)
+    programs.hold()
+    node.boot()
+    programs.wait_held()
+    programs.hurry()
+    cluster.replace(node, TODAY)
+    check_rewound(cluster, node)
+
+    node = lose_primary(cluster)
+    cluster.install(node, TODAY)
+    put_worker(node, None)
+    node.boot()
+    for release, cause in ((FORMAT_3, "no such file"), (TODAY, "exited with status")):
+        wait_for(f"status to name the worker: {cause}", lambda cause=cause: any(
+            ADVICE in text and cause in text for text in map(str, cluster.status()["problems"])), PATIENCE_S, 0.3)
+        if os.path.exists(node.host.path("state", "unfinished")):
+            raise Failure(f"the data of {node.name} was changed")
+        put_worker(node, release)
+    check_rewound(cluster, node)
+    note(cluster.check_rows())
+
+
+@scenario(durability=(), root=True, long=True, bare=BARE)
+@needs(OLD, NEW)
+def worker_of_later_release(stage, note):
+    """the daemons of 0.3.0 have today's worker: they clone a node, and take the cluster to a new major version"""
+    with mock.patch.dict(os.environ, PG_BINDIR=bindir_of_major(OLD)):
+        cluster = stage.cluster = MixedCluster(stage.new_place(), FORMAT_3, **WIDE)
+    cluster.found()
+    for node in cluster.nodes:
+        put_worker(node, TODAY)
+    cluster.start_load()
+    primary = cluster.primary()
+    standby = next(node for node in cluster.data_nodes if node is not primary)
+    primary.rmctl("node", "reinit", standby.name, "--discard-old-data", timeout_s=PATIENCE_S)
+    cluster.wait_settled(PATIENCE_S)
+    majors.upgrade(cluster, NEW, "--force")
+    cluster.primary().rmctl("upgrade", "--finish", timeout_s=PATIENCE_S)
+    wait_for("the old data to go", lambda: not any(glob.glob(node.data + ".*") for node in cluster.data_nodes), PATIENCE_S)
+    note(cluster.check_rows())
