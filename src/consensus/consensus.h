@@ -21,7 +21,7 @@
 #define CONSENSUS_MEMBERS_MAX 16
 #define CONSENSUS_ADDRESS_MAX 128
 #define CONSENSUS_PROBLEM_MAX 512
-#define CONSENSUS_PROPOSAL_BYTES_MAX (64u << 10)
+#define CONSENSUS_PROPOSAL_BYTES_MAX (288u << 10)
 #define CONSENSUS_IN_FLIGHT_MAX 64            /* proposals without an outcome; more are refused */
 #define CONSENSUS_STATE_BYTES_MAX (16u << 20) /* the largest state that snapshot() may write */
 #define CONSENSUS_SNAPSHOT_BYTES_MAX (CONSENSUS_STATE_BYTES_MAX + CONSENSUS_STATE_BYTES_MAX / 64 + 4096)

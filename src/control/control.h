@@ -29,6 +29,8 @@ struct control {
     /* Why PostgreSQL refuses a parameter with this value; "": it accepts it. NULL: it is being asked; try again after
      * the next turn. */
     const char *(*try_parameter)(void *ctx, const struct shared_parameter *row);
+    /* The same for many parameters, or for all rules, in one check (sharer_try_rows()). NULL on a witness. */
+    const char *(*try_rows)(void *ctx, const struct shared_parameters *rows, bool rules, char ret_suspect[NAME_SIZE]);
     /* The digest of a rule of pg_hba.conf, as in the reports. */
     uint32_t (*rule_digest)(const char *rule);
     /* What other clusters have left in the files of this data node. */

@@ -214,6 +214,11 @@ static void reader_turn(struct client *client, int64_t now_us)
     }
 }
 
+static size_t client_line_max(const struct client *client)
+{
+    return client->in.max - READ_BYTES;
+}
+
 static void client_turn(struct client *client, int64_t now_us)
 {
     if (client->socket->everyone) {
@@ -224,9 +229,9 @@ static void client_turn(struct client *client, int64_t now_us)
         while (!client->closing && !client->request.open && client_begin_next(client, now_us))
             ;
     }
-    if (client->closing || client->request.open || client->in.length <= CONTROL_LINE_BYTES_MAX)
+    if (client->closing || client->request.open || client->in.length <= client_line_max(client))
         return;
-    request_refuse(&client->request, ERR_TOO_BIG, NULL, "a request is at most %u bytes long", CONTROL_LINE_BYTES_MAX);
+    request_refuse(&client->request, ERR_TOO_BIG, NULL, "a request is at most %zu bytes long", client_line_max(client));
     client_close(client);
 }
 
@@ -251,14 +256,14 @@ static void client_got_bytes(uv_stream_t *stream, ssize_t count, const uv_buf_t 
         return;
     }
     /* Reading continues after the next turn has processed some of the input. */
-    if (client->in.length > CONTROL_LINE_BYTES_MAX)
+    if (client->in.length > client_line_max(client))
         (void)uv_read_stop(stream);
     client->socket->control->wake(client->socket->control->ctx);
 }
 
 static void client_read(struct client *client)
 {
-    if (client->closing || client->in.length > CONTROL_LINE_BYTES_MAX)
+    if (client->closing || client->in.length > client_line_max(client))
         return;
     int status = uv_read_start((uv_stream_t *)&client->pipe, client_give_room, client_got_bytes);
     if (status < 0 && status != UV_EALREADY)
@@ -300,7 +305,7 @@ static void socket_accept(struct control_socket *socket)
     client->request = (struct request){
         .control = socket->control, .everyone = socket->everyone, .send = client_send, .client = client
     };
-    buf_init(&client->in, CONTROL_LINE_BYTES_MAX + READ_BYTES);
+    buf_init(&client->in, (socket->everyone ? CONTROL_READER_BYTES_MAX : CONTROL_LINE_BYTES_MAX) + READ_BYTES);
     (void)uv_pipe_init(socket->pipe.loop, &client->pipe, 0); /* cannot fail */
     client->pipe.data = client;
     while (*end) /* the last in the list, so that clients are served in their order */

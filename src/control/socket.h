@@ -14,7 +14,8 @@
 #include "control/control.h"
 
 #define CONTROL_CLIENTS_MAX 32                 /* of each socket; one user has at most half of the status socket's */
-#define CONTROL_LINE_BYTES_MAX (64u << 10)     /* limit for one request */
+#define CONTROL_LINE_BYTES_MAX (1024u << 10)   /* limit for one request, */
+#define CONTROL_READER_BYTES_MAX (64u << 10)   /* and on the socket that every user may open */
 #define CONTROL_UNSENT_BYTES_MAX (4096u << 10) /* a client with more unread output is disconnected */
 
 struct control_socket;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "core/shared_rules.h"
 
 #define EXPONENT_MAX 308
 #define REAL_PRECISION 1e-5 /* PostgreSQL shows six digits */
@@ -96,14 +97,30 @@ enum difference in_force_judge(const char *wanted, const struct shown_value *sho
     return shown->pending_restart ? DIFFERENCE_RESTART : DIFFERENCE_FILES;
 }
 
-uint32_t in_force_bit(const struct shared_parameters *shared, const char *name)
+/* Rules take no place. */
+static uint32_t in_force_place(const struct shared_parameters *shared, const char *name)
 {
     struct shared_parameter row;
-    unsigned place = 0;
+    uint32_t place = 0;
 
-    for (const char *at = shared->text; place < 31 && (at = shared_next(at, &row)) && strcmp(row.name, name) != 0;)
-        place++;
-    return UINT32_C(1) << place;
+    for (const char *at = shared->text; (at = shared_next(at, &row)) && strcmp(row.name, name) != 0;)
+        place += !shared_is_rule(row.name);
+    return place % (32 * IN_FORCE_WORDS);
+}
+
+void in_force_note(struct differing *differing, const struct shared_parameters *shared, const char *name)
+{
+    uint32_t place = in_force_place(shared, name);
+
+    differing->words[place / 32] |= UINT32_C(1) << place % 32;
+    differing->count = differing->count > place / 32 ? differing->count : place / 32 + 1;
+}
+
+bool in_force_differs(const struct differing *differing, const struct shared_parameters *shared, const char *name)
+{
+    uint32_t place = in_force_place(shared, name);
+
+    return differing->words[place / 32] >> place % 32 & 1;
 }
 
 void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes,

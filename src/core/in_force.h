@@ -6,8 +6,8 @@
 #define RAFTMGR_CORE_IN_FORCE_H
 
 #include "core/instance.h"
-#include "core/shared_parameters.h"
 #include "core/traits.h"
+#include "core/value_check.h"
 
 /* A row of pg_settings. */
 struct shown_value {
@@ -30,8 +30,8 @@ enum difference {
 
 /* What a node knows of its own server. */
 struct in_force {
-    uint64_t version;                        /* of the shared parameters that were compared; 0: none were */
-    uint32_t differing;                      /* in_force_bit() of each that differs */
+    uint64_t version; /* of the shared parameters that were compared; 0: none were */
+    struct differing differing;
     char on_command_line[TRAITS_NAMES_SIZE]; /* their names, by cause */
     char in_files[TRAITS_NAMES_SIZE];
     char overridden[NAME_SIZE]; /* one that another program has changed, until it is in force again */
@@ -41,8 +41,9 @@ struct in_force {
 
 /* wanted: as in a configuration file. Units, and the spellings of numbers and truth values, do not matter. */
 enum difference in_force_judge(const char *wanted, const struct shown_value *shown);
-/* The bit of a parameter, by its place in the list. Those beyond 31 have the same one. */
-uint32_t in_force_bit(const struct shared_parameters *shared, const char *name);
+/* Sets the bit of a parameter, and reads it. */
+void in_force_note(struct differing *differing, const struct shared_parameters *shared, const char *name);
+bool in_force_differs(const struct differing *differing, const struct shared_parameters *shared, const char *name);
 
 /* notes: the cluster's format has them. */
 void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes,

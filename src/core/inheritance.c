@@ -32,7 +32,7 @@ static void inheritance_add_setting(struct inheritance *inheritance, const struc
 
 void inheritance_of_settings(const struct cluster *cluster, struct inheritance *ret)
 {
-    memset(ret, 0, sizeof *ret);
+    ret->shared.text[0] = ret->overridden.text[0] = ret->settings.text[0] = ret->members[0] = '\0';
     ret->common = cluster->common;
     for (size_t i = 0; settings_row(i); i++)
         inheritance_add_setting(ret, cluster, settings_row(i)->name);

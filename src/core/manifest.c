@@ -12,7 +12,6 @@
 #define END_VALUE "of settings"
 #define END_LINE END_NAME " = '" END_VALUE "'"
 #define TWICE "%s is set twice"
-#define NO_ROOM "the parameters and rules of all nodes may have %d bytes together"
 
 /* -- writing ------------------------------------------------------------------------------------------------------ */
 
@@ -145,8 +144,9 @@ static int manifest_put_shared(struct manifest *manifest, const struct shared_pa
 
     if (shared_find(&manifest->shared, row->name, &earlier))
         return err_set(err, ERR_CONFIG, TWICE, shown);
-    return shared_set(&manifest->shared, row->name, row->value) ? 0
-                                                                : err_set(err, ERR_CONFIG, NO_ROOM, SHARED_BYTES_MAX);
+    if (!shared_set(&manifest->shared, row->name, row->value))
+        return err_set(err, ERR_CONFIG, "%s", shared_describe_room(FORMAT_NEWEST));
+    return 0;
 }
 
 bool manifest_read_parameter(const struct ini_entry *entry, struct shared_parameter *ret)
@@ -307,25 +307,25 @@ void manifest_keep_all(const struct cluster *cluster, struct command_settings *r
     *ret = (struct command_settings){ .based_on = cluster->version,
                                       .policy = cluster->policy,
                                       .common = cluster->common,
+                                      .shared = shared_lend(&cluster->shared),
                                       .member_count = cluster->member_count };
-    (void)text_copy(ret->shared, sizeof ret->shared, cluster->shared.text);
     for (uint32_t i = 0; i < cluster->member_count; i++)
         ret->members[i] = member_values_of(&cluster->members[i]);
 }
 
-int manifest_to_command(const struct manifest *manifest, const struct cluster *cluster, struct command_settings *ret,
+int manifest_to_command(struct manifest *manifest, const struct cluster *cluster, struct command_settings *ret,
                         struct err *err)
 {
-    struct shared_parameters shared = manifest->shared;
     struct shared_parameter repaired;
 
-    if (shared_find(&cluster->shared, SKIPPED_REPAIRED_PARAMETER, &repaired) &&
-        !shared_set(&shared, repaired.name, repaired.value))
-        return err_set(err, ERR_CONFIG, NO_ROOM, SHARED_BYTES_MAX);
+    if (!shared_set(&manifest->shared, SKIPPED_REPAIRED_PARAMETER,
+                    shared_find(&cluster->shared, SKIPPED_REPAIRED_PARAMETER, &repaired)) ||
+        !shared_has_room(&manifest->shared, cluster->format))
+        return err_set(err, ERR_CONFIG, "%s", shared_describe_room(cluster->format));
     manifest_keep_all(cluster, ret);
     ret->policy = manifest->policy;
     ret->common = manifest->common;
-    memcpy(ret->shared, shared.text, sizeof ret->shared);
+    ret->shared = shared_lend(&manifest->shared);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct manifest_member *named = manifest_find_member(manifest, cluster->members[i].name);
         ret->members[i] = named ? named->values : (struct member_values){ 0 };
@@ -341,10 +341,11 @@ static size_t manifest_line_length(const char *line)
 
 static bool manifest_has_line(const char *text, const char *line)
 {
-    for (; *text; text += manifest_line_length(text))
-        if (strncmp(text, line, manifest_line_length(line)) == 0)
-            return true;
-    return false;
+    char whole[INI_NAME_SIZE + 4 * SETTING_TEXT_SIZE];
+    size_t length = manifest_line_length(line);
+
+    (void)text_print(whole, sizeof whole, "\n%.*s", (int)length, line);
+    return strncmp(text, line, length) == 0 || strstr(text, whole);
 }
 
 uint32_t manifest_compare(const char *before, const char *after, manifest_tell_fn *tell, void *context)

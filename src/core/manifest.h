@@ -11,7 +11,7 @@
 #include "core/log/command_operators.h"
 #include "core/settings.h"
 
-#define MANIFEST_BYTES_MAX (48u << 10) /* without comments. The largest export is smaller */
+#define MANIFEST_BYTES_MAX (768u << 10) /* without comments. The largest export is smaller */
 #define MANIFEST_MEMBERS_MAX (2 * MEMBERS_MAX)
 #define MANIFEST_MEMBER "member"
 #define MANIFEST_RULE "hba"
@@ -49,10 +49,11 @@ bool manifest_read_parameter(const struct ini_entry *entry, struct shared_parame
 
 /* NULL: it says nothing of this node. */
 const struct manifest_member *manifest_find_member(const struct manifest *manifest, const char *name);
-/* The command that leaves the cluster as it is. */
+/* The command that leaves the cluster as it is. It borrows from the cluster. */
 void manifest_keep_all(const struct cluster *cluster, struct command_settings *ret);
-/* The command that makes the cluster equal to the manifest. Nodes that it lacks are left out. ERR_CONFIG. */
-int manifest_to_command(const struct manifest *manifest, const struct cluster *cluster, struct command_settings *ret,
+/* The command that makes the cluster equal to the manifest. Nodes that it lacks are left out. The command
+ * borrows from the manifest, which gets the rows that no file has. ERR_CONFIG. */
+int manifest_to_command(struct manifest *manifest, const struct cluster *cluster, struct command_settings *ret,
                         struct err *err);
 
 /* Calls tell() with '-' for each line of `before` that `after` lacks or has elsewhere, and with '+' for the others of

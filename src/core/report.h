@@ -101,7 +101,7 @@ struct report {
     struct underway underway;        /* format 3 */
     char work[TEXT_SIZE];            /* format 3: what its worker does, for people; "": nothing */
     uint64_t compared; /* format 4: the version of the shared parameters that it has held against its server; 0: none */
-    uint32_t differing;            /* format 4: in_force_bit() of each of them that is not in force */
+    struct differing differing;    /* format 4: those of them that are not in force */
     struct silence_report silence; /* format 4 */
     struct timeline archived_on;   /* format 4: the furthest archive mark of this timeline that it has heard of */
     struct lsn archived;
@@ -154,10 +154,7 @@ struct message {
         struct report report;
         struct lease_ask ask;
         struct lease_reply reply;
-        struct {
-            uint32_t length; /* an encoded command, to be proposed by the leader as it is */
-            uint8_t bytes[12288];
-        } forward;
+        struct borrowed forward; /* an encoded command, to be proposed by the leader as it is */
         struct {
             uint64_t start_no;
             struct release release;

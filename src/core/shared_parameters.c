@@ -41,28 +41,48 @@ const char *shared_next(const char *at, struct shared_parameter *ret)
 
     if (!equals || !end || equals > end || equals - at >= NAME_SIZE || end - equals > SHARED_VALUE_SIZE)
         return NULL;
-    (void)snprintf(ret->name, sizeof ret->name, "%.*s", (int)(equals - at), at);
-    (void)snprintf(ret->value, sizeof ret->value, "%.*s", (int)(end - equals - 1), equals + 1);
+    memcpy(ret->name, at, (size_t)(equals - at));
+    ret->name[equals - at] = '\0';
+    memcpy(ret->value, equals + 1, (size_t)(end - equals - 1));
+    ret->value[end - equals - 1] = '\0';
     return end + 1;
+}
+
+const char *shared_seek(const struct shared_parameters *shared, const char *name)
+{
+    const char *low = shared->text;
+    const char *high = low + strlen(low);
+    struct shared_parameter row;
+
+    while (low < high) {
+        const char *line = low + (high - low) / 2;
+        while (line > low && line[-1] != '\n')
+            line--;
+        const char *next = shared_next(line, &row);
+        if (next && strcmp(row.name, name) < 0)
+            low = next;
+        else
+            high = line;
+    }
+    return low;
 }
 
 const char *shared_find(const struct shared_parameters *shared, const char *name, struct shared_parameter *ret)
 {
-    for (const char *at = shared->text; (at = shared_next(at, ret)) != NULL;)
-        if (strcmp(ret->name, name) == 0)
-            return ret->value;
-    return NULL;
+    return shared_next(shared_seek(shared, name), ret) && strcmp(ret->name, name) == 0 ? ret->value : NULL;
+}
+
+/* Equal states have equal bytes. */
+static void shared_end_text(struct shared_parameters *shared, size_t length, size_t former_length)
+{
+    memset(shared->text + length, 0, former_length > length ? former_length - length : 1);
 }
 
 bool shared_set(struct shared_parameters *shared, const char *name, const char *value)
 {
     struct shared_parameter row;
-    const char *from = shared->text;
-    const char *next;
-
-    /* `from` becomes the place of the line in the order, and `rest` what follows it. */
-    while ((next = shared_next(from, &row)) != NULL && strcmp(row.name, name) < 0)
-        from = next;
+    const char *from = shared_seek(shared, name);
+    const char *next = shared_next(from, &row);
     const char *rest = next && strcmp(row.name, name) == 0 ? next : from;
     size_t before = (size_t)(from - shared->text);
     size_t line = value ? strlen(name) + 1 + strlen(value) + 1 : 0;
@@ -77,9 +97,29 @@ bool shared_set(struct shared_parameters *shared, const char *name, const char *
         memcpy(to + strlen(name) + 1, value, strlen(value));
         to[line - 1] = '\n';
     }
-    /* Equal states have equal bytes. */
-    memset(shared->text + before + line + after, 0, sizeof shared->text - before - line - after);
+    shared_end_text(shared, before + line + after, (size_t)(rest - shared->text) + after);
     return true;
+}
+
+struct borrowed shared_lend(const struct shared_parameters *shared)
+{
+    return (struct borrowed){ shared->text, strlen(shared->text) };
+}
+
+void shared_take(struct shared_parameters *shared, struct borrowed text)
+{
+    size_t former_length = strlen(shared->text);
+
+    assert(text.length < sizeof shared->text);
+    if (text.length > 0)
+        memmove(shared->text, text.bytes, text.length);
+    shared_end_text(shared, text.length, former_length);
+}
+
+void shared_copy(struct shared_parameters *to, const struct shared_parameters *from)
+{
+    to->version = from->version;
+    shared_take(to, shared_lend(from));
 }
 
 bool shared_is_sound(const struct shared_parameters *shared)

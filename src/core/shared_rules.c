@@ -1,10 +1,13 @@
 /* shared_rules.c - see shared_rules.h. */
 #include "core/shared_rules.h"
 
+#include <stdlib.h>
+
 #include "base/text.h"
 
 #define PREFIX "raftmgr.hba_"
-#define DIGITS 10 /* of its number, which is hexadecimal */
+#define BEHIND_RULES "raftmgr.hba`" /* sorts right behind their names */
+#define DIGITS 10                   /* of its number, which is hexadecimal */
 
 bool shared_is_rule(const char *name)
 {
@@ -28,20 +31,36 @@ static uint64_t shared_rule_number(const char *name)
     return number;
 }
 
+/* The line that has the byte before `at`. */
+static const char *shared_line_before(const struct shared_parameters *shared, const char *at)
+{
+    for (at -= at > shared->text; at > shared->text && at[-1] != '\n';)
+        at--;
+    return at;
+}
+
+static bool shared_last_rule(const struct shared_parameters *shared, struct shared_parameter *ret)
+{
+    return shared_next(shared_line_before(shared, shared_seek(shared, BEHIND_RULES)), ret) && shared_is_rule(ret->name);
+}
+
 bool shared_find_rule(const struct shared_parameters *shared, struct shared_parameter *row)
 {
     struct shared_parameter kept;
+    char end[SHARED_VALUE_SIZE + 2];
     uint64_t number = shared->version;
 
-    for (const char *at = shared_next_rule(shared->text, &kept); at; at = shared_next_rule(at, &kept)) {
-        if (strcmp(kept.value, row->value) == 0) {
+    (void)text_print(end, sizeof end, "=%s\n", row->value);
+    for (const char *at = strstr(shared->text, end); at; at = strstr(at + 1, end)) {
+        if (shared_next(shared_line_before(shared, at), &kept) && shared_is_rule(kept.name) &&
+            strcmp(kept.value, row->value) == 0) {
             *row = kept;
             return true;
         }
-        /* An import may bring more rules than the cluster has had versions. */
-        uint64_t behind = shared_rule_number(kept.name) + 1;
-        number = behind > number ? behind : number;
     }
+    /* An import may bring more rules than the cluster has had versions. */
+    if (shared_last_rule(shared, &kept) && shared_rule_number(kept.name) >= number)
+        number = shared_rule_number(kept.name) + 1;
     (void)text_print(row->name, sizeof row->name, PREFIX "%010" PRIx64, number);
     return false;
 }
@@ -49,13 +68,40 @@ bool shared_find_rule(const struct shared_parameters *shared, struct shared_para
 bool shared_inherit_rule(struct shared_parameters *shared, const char *rule)
 {
     struct shared_parameter row;
-    unsigned count = 0;
 
-    for (const char *at = shared_next_rule(shared->text, &row); at; at = shared_next_rule(at, &row), count++)
-        if (strcmp(row.value, rule) == 0)
-            return true;
-    (void)text_print(row.name, sizeof row.name, PREFIX "%010x%02x", 0u, count);
-    return shared_set(shared, row.name, rule);
+    (void)text_copy(row.value, sizeof row.value, rule);
+    if (shared_find_rule(shared, &row))
+        return true;
+    unsigned long count = shared_last_rule(shared, &row) ? strtoul(row.name + strlen(PREFIX), NULL, 16) + 1 : 0;
+    (void)text_print(row.name, sizeof row.name, PREFIX "%010x%03lx", 0u, count);
+    return count <= 0xfff && shared_set(shared, row.name, rule);
+}
+
+/* The rows that raftmgr itself sets, such as the mark of a repaired archive, always find room. */
+bool shared_has_room(const struct shared_parameters *shared, uint32_t format)
+{
+    struct shared_parameter row;
+    size_t bytes = 0;
+    size_t rules = 0;
+
+    if (format < SHARED_ROOM_FORMAT)
+        return strlen(shared->text) < SHARED_TEXT_SIZE_OLD;
+    for (const char *at = shared->text; (at = shared_next(at, &row)) != NULL;) {
+        rules += shared_is_rule(row.name);
+        if (shared_is_rule(row.name))
+            bytes += strlen(row.value) + 1;
+        else if (strncmp(row.name, SHARED_OWN_PREFIX, strlen(SHARED_OWN_PREFIX)) != 0)
+            bytes += strlen(row.name) + 1 + strlen(row.value) + 1;
+    }
+    return bytes <= (size_t)SHARED_BYTES_MAX && rules <= SHARED_RULES_MAX;
+}
+
+const char *shared_describe_room(uint32_t format)
+{
+    return format < SHARED_ROOM_FORMAT ? "the parameters and rules of all nodes may have 4096 bytes together, until "
+                                         "each node has a release with format 4"
+                                       : "the parameters and rules of all nodes may have 64 KiB together, with up to "
+                                         "2400 rules";
 }
 
 const char *shared_tidy_rule(const char *text, char *ret_rule)

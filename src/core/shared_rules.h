@@ -10,7 +10,8 @@
 #include "core/shared_parameters.h"
 
 #define SHARED_RULES_FORMAT 2u
-/* For a trial alone. Its value has a digit for each rule of the cluster: 1 if it stays, and 0 if it is removed. */
+/* For a trial that a witness asks for. Its value has a digit for each rule of the cluster: 1 if it stays, and 0 if it
+ * is removed. */
 #define SHARED_RULES_STAYING "raftmgr.hba_staying"
 
 bool shared_is_rule(const char *name);
@@ -20,6 +21,14 @@ const char *shared_next_rule(const char *at, struct shared_parameter *ret);
 bool shared_find_rule(const struct shared_parameters *shared, struct shared_parameter *row);
 /* Appends a rule for a founding. Its name comes before those of all rules that are added later. False: no room. */
 bool shared_inherit_rule(struct shared_parameters *shared, const char *rule);
+/* The parameters and rules are within the limits of this format; and these limits, for a refusal. */
+bool shared_has_room(const struct shared_parameters *shared, uint32_t format);
+const char *shared_describe_room(uint32_t format);
+/* Reports have room for the digest of each rule (logins.h). Otherwise they have only a host's own lines. */
+static inline bool shared_rules_are_reported(const struct shared_parameters *shared)
+{
+    return strlen(shared->text) < SHARED_TEXT_SIZE_OLD;
+}
 /* Writes a rule with one blank between its fields; size SHARED_VALUE_SIZE. Returns why it is no rule, or NULL. */
 const char *shared_tidy_rule(const char *text, char *ret_rule);
 

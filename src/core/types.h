@@ -72,6 +72,12 @@ static inline bool directory_is_unpermitted(struct directory_id directory)
     return directory.no == DIRECTORY_UNPERMITTED;
 }
 
+/* Bytes that a command or a message does not own: they are its maker's, or a part of the encoding that was read. */
+struct borrowed {
+    const void *bytes;
+    size_t length;
+};
+
 /* One row of a timeline history: up to this position the server's WAL is of this timeline. */
 struct history_row {
     struct timeline timeline;

@@ -1,8 +1,16 @@
-/* value_check.h - the part of a report by which a member has another one check a value. */
+/* value_check.h - the parts of a report about the shared parameters: values to check, and those not in force. */
 #ifndef RAFTMGR_CORE_VALUE_CHECK_H
 #define RAFTMGR_CORE_VALUE_CHECK_H
 
 #include "core/shared_parameters.h"
+
+#define IN_FORCE_WORDS 16 /* PostgreSQL has fewer parameters than these have bits */
+
+/* A bit for each parameter that is not in force, by its place in the list (in_force.h). */
+struct differing {
+    uint32_t count; /* the words behind these are 0 */
+    uint32_t words[IN_FORCE_WORDS];
+};
 
 /* A witness has no PostgreSQL that could check a parameter or a rule, so it asks another node. */
 struct value_check {

@@ -34,6 +34,14 @@ static const char *control_try_parameter(void *ctx, const struct shared_paramete
     return sharer_try(&daemon->sharer, row);
 }
 
+static const char *control_try_rows(void *ctx, const struct shared_parameters *rows, bool rules,
+                                    char ret_suspect[NAME_SIZE])
+{
+    struct daemon *daemon = ctx;
+
+    return sharer_try_rows(&daemon->sharer, rows, rules, ret_suspect);
+}
+
 static int control_inheritance(void *ctx, struct inheritance *ret, struct err *err)
 {
     const struct daemon *daemon = ctx;
@@ -174,6 +182,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .facts = control_facts,
         .server_details = control_server_details,
         .try_parameter = control_try_parameter,
+        .try_rows = daemon->settings.node_kind == NODE_DATA ? control_try_rows : NULL,
         .rule_digest = hba_rules_digest_of,
         .inheritance = control_inheritance,
         .replaced = control_replaced,

@@ -104,8 +104,7 @@ int manager_submit(struct manager *manager, struct command *command, int64_t now
     uint64_t leader = manager->lead.raft.leader_id;
     if (leader == 0 || leader == manager->node.raft_id)
         return err_set(err, ERR_NOT_LEADER, "no Raft leader is known");
-    message.forward.length = (uint32_t)bytes.length;
-    memcpy(message.forward.bytes, bytes.bytes, bytes.length);
+    message.forward = (struct borrowed){ bytes.bytes, bytes.length };
     manager_send(manager, leader, &message);
     return 0;
 }

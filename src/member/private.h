@@ -50,9 +50,9 @@ struct manager {
     struct received_report peers[MEMBERS_MAX];
     struct node_plan node_plan; /* the newest plans: for status */
     struct leader_plan leader_plan;
-    struct report report;                /* the newest own report */
-    struct report essence;               /* the same without moving figures, */
-    uint8_t reported[MESSAGE_BYTES_MAX]; /* and its encoding: they show changes */
+    struct report report;               /* the newest own report */
+    struct report essence;              /* the same without moving figures, */
+    uint8_t reported[REPORT_BYTES_MAX]; /* and its encoding: they show changes */
     size_t reported_length;
     int64_t reported_at_us;
     bool lease_spoken;                      /* a renewal or an answer was sent since the last turn, */

@@ -111,9 +111,10 @@ bool manager_may_propose(struct manager *manager, const struct command *command,
 int manager_try(const struct manager *manager, const struct command *command, struct err *err)
 {
     struct command signed_command = *command;
-    struct cluster copy = manager->cluster;
+    struct cluster copy;
     char reason[TEXT_SIZE];
 
+    cluster_copy(&copy, &manager->cluster);
     signed_command.raft_id = manager->node.raft_id;
     signed_command.start_no = manager->node.start_no;
     int failed = proposal_check(&copy, &signed_command, signed_command.raft_id, err);

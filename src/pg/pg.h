@@ -120,7 +120,12 @@ const struct in_force *pg_in_force(const struct pg *pg);
 /* Has PostgreSQL read this value without using it. One at a time: must not be called before the last one's
  * tried_parameter(). ERR_REFUSED: the nodes cannot share this parameter. The row may be a rule of pg_hba.conf
  * (core/shared_rules.h), which an empty value removes. */
-int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct err *err);
+int pg_try_parameter(struct pg *pg, const struct shared_parameters *agreed, const struct shared_parameter *row,
+                     struct err *err);
+/* The same in one check: for several parameters, or for a pg_hba.conf with exactly the rules among these rows. */
+int pg_try_rows(struct pg *pg, const struct shared_parameters *rows, bool rules, struct err *err);
+/* The name of the row that the last trial was refused for; "": not known. */
+const char *pg_suspect_row(const struct pg *pg);
 
 /* Has pg_hba.conf keep the rules among these parameters from now on. inherited: see cluster.inherited_rules. */
 void pg_share_rules(struct pg *pg, uint64_t cluster_id, const struct shared_parameters *shared, bool inherited);

@@ -7,6 +7,7 @@
  */
 #include "base/file.h"
 #include "base/text.h"
+#include "core/log/format.h"
 #include "pg/adapter.h"
 #include "pg/files/cluster_file.h"
 #include "pg/files/inherited.h"
@@ -16,7 +17,7 @@
 #include "pg/files/tls_files.h"
 #include "pg/upkeep/config_check.h"
 
-#define TRIAL_US INT64_C(5000000)
+#define TRIAL_US INT64_C(60000000) /* a busy host may need long */
 
 int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, bool *ret_changed, struct err *err)
 {
@@ -67,9 +68,8 @@ static struct path parameter_trial_path(const struct pg *pg)
     return path_of("%s/parameter-%" PRId32 ".conf", pg->config.runtime_directory, pg->config.node_id);
 }
 
-/* The present configuration, and the new value behind it. */
-static int parameter_trial_write(const struct pg *pg, const struct shared_parameter *row, const char *path,
-                                 struct err *err)
+/* The present configuration, and the new values behind it. */
+static int parameter_trial_write(const struct pg *pg, const char *path, struct err *err)
 {
     char start_file[FILE_PATH_SIZE];
     AUTO(buf) text;
@@ -79,22 +79,24 @@ static int parameter_trial_write(const struct pg *pg, const struct shared_parame
     buf_put(&text, "include ", strlen("include "));
     settings_text_put_quoted(&text, start_file);
     buf_put(&text, "\n", 1);
-    buf_put(&text, row->name, strlen(row->name));
-    buf_put(&text, " = ", 3);
-    settings_text_put_quoted(&text, row->value);
-    buf_put(&text, "\n", 1);
+    shared_file_render(&pg->upkeep.trial, &text);
     int failed = start_file_ensure(&pg->config, err);
     return failed ? failed : file_replace(path, text.bytes, text.length, 0600, err);
 }
 
 static int parameter_judge(struct action *action, const struct child_end *end, struct err *err)
 {
+    struct upkeep *upkeep = &((struct pg *)action->ctx)->upkeep;
+    struct shared_parameter row;
     char reason[TEXT_SIZE];
+    char quoted[NAME_SIZE + 2];
 
-    (void)action;
     if (!end->problem[0])
         return 0;
     config_check_reason(end->errors[0] ? end->errors : end->problem, reason, sizeof reason);
+    for (const char *at = upkeep->trial.text; !upkeep->suspect[0] && (at = shared_next(at, &row)) != NULL;)
+        if (text_print(quoted, sizeof quoted, "\"%s\"", row.name) && strcasestr(reason, quoted))
+            (void)text_copy(upkeep->suspect, sizeof upkeep->suspect, row.name);
     const char *place = strstr(reason, " in file \""); /* that is gone when somebody reads this */
     return err_set(err, ERR_CONFIG, "%.*s", place ? (int)(place - reason) : TEXT_SIZE, reason);
 }
@@ -102,7 +104,7 @@ static int parameter_judge(struct action *action, const struct child_end *end, s
 static int parameter_read(struct action *action, struct err *err)
 {
     (void)err;
-    return action_read_setting_of(action, parameter_trial_path(action->ctx).text, action->state, parameter_judge);
+    return action_read_setting_of(action, parameter_trial_path(action->ctx).text, "data_directory", parameter_judge);
 }
 
 static void parameter_tried(void *ctx, const struct pg_result *result)
@@ -123,24 +125,56 @@ static int parameter_check_tls(const struct pg *pg, const struct shared_paramete
     return err_wrap(err, "no server would start without its certificate and key");
 }
 
-int pg_try_parameter(struct pg *pg, const struct shared_parameter *row, struct err *err)
+static int parameter_try_all(struct pg *pg, struct err *err)
 {
     static const struct step steps[] = { { "reading the value", parameter_read, ALWAYS } };
-    static const struct procedure procedure = { steps, ARRAY_LEN(steps), sizeof row->name, NULL };
-    const char *refusal = shared_file_refusal(row->name, row->value);
+    static const struct procedure procedure = { steps, ARRAY_LEN(steps), 0, NULL };
+    struct shared_parameter row;
 
-    if (shared_is_rule(row->name)) {
-        pg->upkeep.hba_share.tried = pg->callbacks.tried_parameter;
-        pg->upkeep.hba_share.tried_ctx = pg->callbacks.ctx;
-        return hba_share_try(&pg->probe, row, err);
+    for (const char *at = pg->upkeep.trial.text; (at = shared_next(at, &row)) != NULL;) {
+        const char *refusal = shared_file_refusal(row.name, row.value);
+        int failed = refusal ? err_set(err, ERR_REFUSED, "%s cannot be set for all nodes: %s", row.name, refusal)
+                             : parameter_check_tls(pg, &row, err);
+        if (failed) {
+            (void)text_copy(pg->upkeep.suspect, sizeof pg->upkeep.suspect, row.name);
+            return failed;
+        }
     }
-    if (refusal)
-        return err_set(err, ERR_REFUSED, "%s cannot be set for all nodes: %s", row->name, refusal);
-    const struct path path = parameter_trial_path(pg);
-    int failed = parameter_check_tls(pg, row, err);
+    int failed = parameter_trial_write(pg, parameter_trial_path(pg).text, err);
     if (!failed)
-        failed = parameter_trial_write(pg, row, path.text, err);
-    if (!failed)
-        memcpy(pg_begin_aside(pg, ASIDE_PARAMETER, &procedure, TRIAL_US, parameter_tried), row->name, sizeof row->name);
+        (void)pg_begin_aside(pg, ASIDE_PARAMETER, &procedure, TRIAL_US, parameter_tried);
     return failed;
+}
+
+int pg_try_rows(struct pg *pg, const struct shared_parameters *rows, bool rules, struct err *err)
+{
+    shared_copy(&pg->upkeep.trial, rows);
+    pg->upkeep.suspect[0] = '\0';
+    pg->upkeep.hba_share.tried = pg->callbacks.tried_parameter;
+    pg->upkeep.hba_share.tried_ctx = pg->callbacks.ctx;
+    return rules ? hba_share_try(&pg->probe, err) : parameter_try_all(pg, err);
+}
+
+const char *pg_suspect_row(const struct pg *pg)
+{
+    return pg->upkeep.suspect;
+}
+
+int pg_try_parameter(struct pg *pg, const struct shared_parameters *agreed, const struct shared_parameter *row,
+                     struct err *err)
+{
+    struct shared_parameters *rows = &pg->upkeep.trial;
+    bool rules = shared_is_rule(row->name);
+    const char *value = row->value;
+    struct shared_parameter rule;
+
+    shared_take(rows, rules ? shared_lend(agreed) : (struct borrowed){ 0 });
+    if (strcmp(row->name, SHARED_RULES_STAYING) == 0) {
+        for (const char *at = shared_next_rule(agreed->text, &rule); at && *value; at = shared_next_rule(at, &rule))
+            if (*value++ == '0')
+                (void)shared_set(rows, rule.name, NULL);
+    } else if (!shared_set(rows, row->name, value[0] || !rules ? value : NULL)) {
+        return err_set(err, ERR_REFUSED, "%s", shared_describe_room(FORMAT_NEWEST));
+    }
+    return pg_try_rows(pg, rows, rules, err);
 }

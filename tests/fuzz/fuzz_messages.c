@@ -36,8 +36,8 @@ static void make_seeds(void)
     seed_message(&(struct message){ .kind = MESSAGE_RELEASE, .named = { 1, release_this } });
     struct command fence = agreed_fence(cluster);
     command_encode(&fence, &command);
-    message = (struct message){ .kind = MESSAGE_FORWARD, .forward.length = (uint32_t)command.length };
-    memcpy(message.forward.bytes, command.bytes, command.length);
+    message = (struct message){ .kind = MESSAGE_FORWARD };
+    message.forward = (struct borrowed){ command.bytes, command.length };
     seed_message(&message);
 }
 

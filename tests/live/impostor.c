@@ -87,8 +87,9 @@ static struct command named_command(const char *name)
 static void forward(struct message *message)
 {
     struct command command = { .kind = COMMAND_FENCE, .raft_id = call.raft_id, .start_no = call.start_no };
-    AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
+    static struct buf bytes = { .max = COMMAND_BYTES_MAX }; /* the message borrows them */
 
+    bytes.length = 0;
     command.fence.token.no = call.number;
     if (is("pause"))
         command =
@@ -97,8 +98,7 @@ static void forward(struct message *message)
         command = named_command(call.action + 1);
     command_encode(&command, &bytes);
     message->kind = MESSAGE_FORWARD;
-    message->forward.length = (uint32_t)bytes.length;
-    memcpy(message->forward.bytes, bytes.bytes, bytes.length);
+    message->forward = (struct borrowed){ bytes.bytes, bytes.length };
 }
 
 static void speak(void *ctx, uint64_t raft_id, bool connected, const char *reason)

@@ -194,7 +194,8 @@ void check_before_apply(struct host *host, uint64_t index, uint32_t entry)
     if (index % 8 == 0)
         check->hashes[index] = state_hash(&check->reference);
     if (index % 8 == 0 && profile_has(world, FAMILY_UNTRUSTED, false)) {
-        struct cluster blanked = check->reference;
+        struct cluster blanked;
+        cluster_copy(&blanked, &check->reference);
         blank_cluster(&blanked);
         check->blanked_hashes[index] = state_hash(&blanked);
     }

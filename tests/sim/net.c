@@ -34,7 +34,7 @@ static void slot_release(struct world *world, uint16_t number)
         world->free_slots[world->free_count++] = number;
 }
 
-size_t net_message_size(const struct message *message)
+static size_t net_message_size(const struct message *message)
 {
     switch (message->kind) {
     case MESSAGE_REPORT:
@@ -46,10 +46,20 @@ size_t net_message_size(const struct message *message)
     case MESSAGE_LEASE_REPLY:
         return offsetof(struct message, reply) + sizeof message->reply;
     case MESSAGE_FORWARD:
-        return offsetof(struct message, forward) + offsetof(__typeof__(message->forward), bytes) +
-               message->forward.length;
+        return offsetof(struct message, forward) + sizeof message->forward;
     }
     return sizeof *message;
+}
+
+void net_copy_message(struct message *to, const struct message *from)
+{
+    size_t size = net_message_size(from);
+
+    memcpy(to, from, size);
+    if (from->kind != MESSAGE_FORWARD || from->forward.length == 0)
+        return;
+    assert(size + from->forward.length <= sizeof *to);
+    to->forward.bytes = memcpy((char *)to + size, from->forward.bytes, from->forward.length);
 }
 
 /* Decides what happens to one message: it is lost, arrives once, or arrives twice. extra_us: the receiver's disk. */
@@ -82,7 +92,7 @@ void net_send(struct host *host, uint64_t raft_id, const struct message *message
     if (!to || !(slot = slot_take(host->world, &number)))
         return;
     slot->from = host->raft.raft_id;
-    memcpy(&slot->message, message, net_message_size(message));
+    net_copy_message(&slot->message, message);
     if (message->kind == MESSAGE_LEASE_ASK)
         check_asked(host, &message->ask);
     send_slot(host, to, number, TRAFFIC_PEER, 0);

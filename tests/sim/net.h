@@ -25,7 +25,7 @@ int64_t net_delay(struct world *world, uint32_t from, uint32_t to);
 void net_send(struct host *host, uint64_t raft_id, const struct message *message);
 void net_send_raft(struct host *host, const struct raft_message *message);
 void net_arrived(struct host *host, const struct moment *moment);
-/* How many bytes of the struct are in use. */
-size_t net_message_size(const struct message *message);
+/* Copies only the part in use. The bytes of a forwarded command go into the spare room of `to`. */
+void net_copy_message(struct message *to, const struct message *from);
 
 #endif

@@ -114,8 +114,9 @@ static void untrusted_share_secret(struct world *world, struct host *through)
 {
     const struct cluster *cluster = &through->manager.cluster;
     struct shared_parameter row = { .name = "archive_command" };
-    struct shared_parameters shared = cluster->shared;
+    static struct shared_parameters shared; /* large */
 
+    shared_copy(&shared, &cluster->shared);
     (void)snprintf(row.value, sizeof row.value, "copy " SECRET "%d", (int)world_chance(world, 1, 2));
     struct command command = { .kind = COMMAND_PARAMETER, .parameter = { .row = row, .version = shared.version } };
     if (world_permille(world, 500) && shared_set(&shared, row.name, row.value)) {
@@ -123,7 +124,7 @@ static void untrusted_share_secret(struct world *world, struct host *through)
                                     .settings = { .based_on = cluster->version,
                                                   .policy = cluster->policy,
                                                   .member_count = cluster->member_count } };
-        memcpy(command.settings.shared, shared.text, sizeof shared.text);
+        command.settings.shared = shared_lend(&shared);
         for (uint32_t i = 0; i < cluster->member_count; i++)
             command.settings.members[i] = member_values_of(&cluster->members[i]);
     }

@@ -129,7 +129,7 @@ bool versions_carry(const struct host *to, struct message *message)
     struct message decoded;
     if (message_decode(bytes.bytes, bytes.length, &decoded, NULL) < 0)
         return false;
-    memcpy(message, &decoded, net_message_size(&decoded));
+    net_copy_message(message, &decoded);
     return true;
 }
 

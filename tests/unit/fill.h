@@ -85,7 +85,7 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     cluster->pause = (enum pause_state)number_to(PAUSE_ENDING);
     cluster->pause_version = rand_next(&chance);
     cluster->shared.version = rand_next(&chance);
-    fill_text(cluster->shared.text, sizeof cluster->shared.text);
+    fill_text(cluster->shared.text, SHARED_TEXT_SIZE_OLD);
     cluster->inherited_rules = cluster->format >= 3 && number_to(1);
     for (uint32_t i = 0; i < cluster->member_count && cluster->format >= 4; i++)
         FILL(cluster, members[i].kept);

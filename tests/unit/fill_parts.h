@@ -27,7 +27,7 @@ static inline void fill_settings(struct command_settings *settings)
     FILL(settings, based_on);
     fill_policy(&settings->policy);
     fill_common(&settings->common);
-    fill_text(settings->shared, sizeof settings->shared);
+    settings->shared = fill_borrowed(SHARED_TEXT_SIZE_OLD);
     settings->member_count = number_to(MEMBERS_MAX);
     for (uint32_t i = 0; i < settings->member_count; i++)
         fill_values(&settings->members[i]);
@@ -51,7 +51,7 @@ static inline void fill_found(struct command_found *found, uint32_t format)
     fill_policy(&found->policy);
     fill_text(found->name, sizeof found->name);
     fill_profile(&found->profile);
-    fill_text(found->shared, format >= 3 ? sizeof found->shared : 1);
+    found->shared = fill_borrowed(format >= 3 ? SHARED_TEXT_SIZE_OLD : 1);
     if (format >= 3)
         fill_common(&found->common);
 }

@@ -25,6 +25,15 @@ static inline void fill_text(char *text, size_t size)
     fill_bytes(text, length);
 }
 
+/* Lives until the next call. */
+static inline struct borrowed fill_borrowed(size_t size)
+{
+    static char text[SHARED_TEXT_SIZE_OLD];
+
+    fill_text(text, size);
+    return (struct borrowed){ text[0] ? text : NULL, strlen(text) };
+}
+
 /* Any of 0..last, sometimes the greatest. */
 static inline uint32_t number_to(uint32_t last)
 {

@@ -2,9 +2,12 @@
  * test_cluster_parameters.c - PARAMETER: the parameters of PostgreSQL that all nodes share. They stay in order and
  * within their room, and nothing in a name or value can forge a second one.
  */
+#include <stdlib.h>
+
 #include "agreed_members.h"
 #include "agreed_settings.h"
 #include "core/log/check.h"
+#include "core/shared_rules.h"
 
 static const char *parameters_of(const struct cluster *cluster)
 {
@@ -81,22 +84,50 @@ static void bad_names_and_values_are_refused(void)
 }
 
 /* The last parameter that finds no room changes nothing, and one that is removed makes room again. */
-static void the_room_is_limited(void)
+static void expect_room(uint32_t format, unsigned bytes)
 {
-    struct cluster cluster;
+    static struct cluster cluster;
     char value[SHARED_VALUE_SIZE];
-    char name[] = "a";
+    char name[NAME_SIZE];
     struct command command;
+    unsigned count = 0;
 
     agreed_four(&cluster, 0);
+    cluster.format = format;
     memset(value, 'x', sizeof value);
     value[sizeof value - 1] = '\0';
-    for (; command = agreed_parameter(&cluster, name, value), cluster_apply(&cluster, &command, NULL) == APPLY_OK;)
-        name[0]++;
-    CU_ASSERT_EQUAL(name[0], 'a' + SHARED_BYTES_MAX / (SHARED_VALUE_SIZE + 2));
+    do {
+        (void)snprintf(name, sizeof name, "p%03u", count++);
+        command = agreed_parameter(&cluster, name, value);
+    } while (cluster_apply(&cluster, &command, NULL) == APPLY_OK);
+    CU_ASSERT_EQUAL(count - 1, bytes / (SHARED_VALUE_SIZE + strlen("p000=")));
     CU_ASSERT_PTR_NULL(cluster_check(&cluster));
-    ACCEPTED(&cluster, agreed_parameter(&cluster, "b", NULL));
+    ACCEPTED(&cluster, agreed_parameter(&cluster, "p001", NULL));
     ACCEPTED(&cluster, agreed_parameter(&cluster, name, value));
+}
+
+static void the_room_is_limited(void)
+{
+    expect_room(3, 4096);
+    expect_room(4, 65536);
+}
+
+/* The names of rules take none of the room, also those of a founding, and the order is kept. */
+static void the_room_holds_the_most_rules(void)
+{
+    static struct shared_parameters shared;
+    struct shared_parameter row;
+    char rule[NAME_SIZE];
+    int count = 0;
+
+    for (int i = 0; i < SHARED_RULES_MAX; i++) {
+        (void)snprintf(rule, sizeof rule, "host db user%04d all trust", i);
+        CU_ASSERT_FATAL(shared_inherit_rule(&shared, rule) && shared_inherit_rule(&shared, rule));
+    }
+    CU_ASSERT(shared_is_sound(&shared) && shared_has_room(&shared, 4) && !shared_has_room(&shared, 3));
+    for (const char *at = shared.text; (at = shared_next_rule(at, &row)) != NULL; count++)
+        CU_ASSERT_EQUAL(strtol(row.value + strlen("host db user"), NULL, 10), count);
+    CU_ASSERT(count == SHARED_RULES_MAX && shared_inherit_rule(&shared, "host more") && !shared_has_room(&shared, 4));
 }
 
 /* A snapshot comes from another member. */
@@ -113,6 +144,7 @@ static void damaged_texts_are_found(void)
 }
 
 static const struct unit_test tests[] = {
+    { "the room holds the most rules", the_room_holds_the_most_rules },
     { "parameters are set, changed and removed", parameters_are_set_changed_and_removed },
     { "events do not show what may be secret", events_do_not_show_what_may_be_secret },
     { "a change of an old state is refused", an_old_change_is_refused },

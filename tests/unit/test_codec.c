@@ -174,7 +174,9 @@ static void fill_report(struct report *report, uint32_t format)
     fill_service(&report->service, format);
     report->notifies = number_to(1);
     if (format >= 4) {
-        FILL4(report, compared, differing, archived_on, archived);
+        FILL2(report, archived_on, archived);
+        FILL2(report, compared, differing.words[0]);
+        report->differing.count = 1 + number_to(IN_FORCE_WORDS - 1);
         report->silence = (struct silence_report){ number_to(1), 1, 2, { 3, 4, { { 5 }, 6, 7, number_to(1), true } } };
     }
     report->underway.adding = number_to(1);
@@ -202,8 +204,7 @@ static void fill_message(struct message *message, enum message_kind kind)
         FILL4(&message->reply, node_id, start_no, round, token);
         message->reply.granted = number_to(1);
     } else {
-        message->forward.length = number_to(sizeof message->forward.bytes);
-        fill_bytes(message->forward.bytes, message->forward.length);
+        message->forward = fill_borrowed(SHARED_TEXT_SIZE_OLD);
     }
 }
 
@@ -324,6 +325,14 @@ static void survive_chance(redo_fn redo)
 
 /* --- the tests ---------------------------------------------------------------------------------------------------- */
 
+/* A borrowed text has come back if its bytes have, wherever they lie. */
+static void expect_borrowed(struct borrowed *decoded, struct borrowed original)
+{
+    CU_ASSERT_FATAL(decoded->length == original.length);
+    CU_ASSERT(original.length == 0 || memcmp(decoded->bytes, original.bytes, original.length) == 0);
+    *decoded = original;
+}
+
 static void commands_come_back(void)
 {
     rand_seed(&chance, 1);
@@ -337,6 +346,10 @@ static void commands_come_back(void)
         CU_ASSERT_FATAL(!bytes.failed);
         memset(&decoded, 0x55, sizeof decoded);
         CU_ASSERT_FATAL(command_decode(bytes.bytes, bytes.length, &decoded, &err) == 0);
+        if (command.kind == COMMAND_FOUND)
+            expect_borrowed(&decoded.found.shared, command.found.shared);
+        if (command.kind == COMMAND_SETTINGS)
+            expect_borrowed(&decoded.settings.shared, command.settings.shared);
         CU_ASSERT(memcmp(&decoded, &command, sizeof decoded) == 0);
         CU_ASSERT(accepted(redo_command, bytes.bytes, bytes.length));
     }
@@ -374,6 +387,8 @@ static void messages_come_back(void)
         CU_ASSERT_FATAL(!bytes.failed);
         memset(&decoded, 0x55, sizeof decoded);
         CU_ASSERT_FATAL(message_decode(bytes.bytes, bytes.length, &decoded, &err) == 0);
+        if (message.kind == MESSAGE_FORWARD)
+            expect_borrowed(&decoded.forward, message.forward);
         CU_ASSERT(memcmp(&decoded, &message, sizeof decoded) == 0);
         CU_ASSERT(accepted(redo_message, bytes.bytes, bytes.length));
     }
@@ -511,6 +526,7 @@ static void logs_without_replication_settings_are_read(void)
 static void fullest_values_fit(void)
 {
     static struct cluster cluster;
+    static char longest[COMMAND_BYTES_MAX];
     struct command command;
     struct message message;
     AUTO(buf) bytes = { .max = SNAPSHOT_BYTES_MAX };
@@ -519,16 +535,15 @@ static void fullest_values_fit(void)
     fill_command(&command, COMMAND_FOUND);
     memset(command.found.profile.conninfo, 'c', CONNINFO_SIZE - 1);
     memset(command.found.profile.config_file, 'p', PATH_SIZE - 1);
-    memset(command.found.shared, 's', SHARED_BYTES_MAX - 1);
+    command.found.shared = (struct borrowed){ memset(longest, 's', sizeof longest), SHARED_TEXT_SIZE - 1 };
     command.format = FORMAT_NEWEST;
     command_encode(&command, &bytes);
-    CU_ASSERT(bytes.length <= COMMAND_BYTES_MAX);
+    CU_ASSERT(bytes.length <= COMMAND_BYTES_MAX && accepted(redo_command, bytes.bytes, bytes.length));
     bytes.length = 0;
     fill_message(&message, MESSAGE_FORWARD);
-    message.forward.length = sizeof message.forward.bytes;
+    message.forward = (struct borrowed){ longest, sizeof longest };
     message_encode(&message, &bytes);
-    CU_ASSERT(bytes.length <= MESSAGE_BYTES_MAX);
-    CU_ASSERT(sizeof(struct report) <= MESSAGE_BYTES_MAX && sizeof message.forward.bytes >= COMMAND_BYTES_MAX);
+    CU_ASSERT(bytes.length <= MESSAGE_BYTES_MAX && accepted(redo_message, bytes.bytes, bytes.length));
     bytes.length = 0;
     fill_cluster(&cluster, MEMBERS_MAX);
     cluster_encode(&cluster, &bytes);
@@ -546,9 +561,9 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 83224);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 210200);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
-    CU_ASSERT_EQUAL(sizeof(struct command_found), 8160);
+    CU_ASSERT_EQUAL(sizeof(struct command_found), 4080);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_key), 129);
     CU_ASSERT_EQUAL(sizeof(struct command_permit), 208);

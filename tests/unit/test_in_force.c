@@ -57,10 +57,19 @@ static void differences_are_named(void)
 
 static void each_has_its_bit(void)
 {
-    static const struct shared_parameters shared = { .version = 7, .text = "jit=off\nwork_mem=1MB\n" };
+    static struct shared_parameters shared;
+    struct differing differing = { 0 };
+    char name[NAME_SIZE];
 
-    CU_ASSERT_EQUAL(in_force_bit(&shared, "jit"), 1);
-    CU_ASSERT_EQUAL(in_force_bit(&shared, "work_mem"), 2);
+    for (int i = 100; i < 400; i++) {
+        (void)snprintf(name, sizeof name, "p%d", i);
+        CU_ASSERT(shared_set(&shared, name, "1"));
+    }
+    in_force_note(&differing, &shared, "p300");
+    for (int i = 100; i < 400; i++) {
+        (void)snprintf(name, sizeof name, "p%d", i);
+        CU_ASSERT_EQUAL(in_force_differs(&differing, &shared, name), i == 300);
+    }
 }
 
 static const struct unit_test tests[] = {

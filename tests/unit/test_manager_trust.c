@@ -140,8 +140,7 @@ static void forward_command(struct world *world, uint64_t from_raft_id, const st
     AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
 
     command_encode(command, &bytes);
-    memcpy(message.forward.bytes, bytes.bytes, bytes.length);
-    message.forward.length = (uint32_t)bytes.length;
+    message.forward = (struct borrowed){ bytes.bytes, bytes.length };
     receive_message(world, from_raft_id, &message);
 }
 
@@ -157,7 +156,8 @@ static void the_leader_checks_each_proposal(void)
     forward_command(&world, raft_id_of(&world, B), &hello);
     struct command policy = agreed_by(&world.manager.cluster, B, COMMAND_POLICY);
     forward_command(&world, raft_id_of(&world, B), &policy); /* every setting is 0 */
-    receive_message(&world, raft_id_of(&world, B), &(struct message){ .kind = MESSAGE_FORWARD, .forward.length = 100 });
+    receive_message(&world, raft_id_of(&world, B),
+                    &(struct message){ .kind = MESSAGE_FORWARD, .forward = { (char[100]){ 0 }, 100 } });
     CU_ASSERT_EQUAL(here.proposals, 0);
     CU_ASSERT_EQUAL(here.refusals, 1); /* one line a second, however many are sent */
     forward_command(&world, raft_id_of(&world, A), &hello);
@@ -294,8 +294,7 @@ static void an_untrusted_witness_sets_neither_time_nor_pace(void)
     struct command hello = agreed_hello(cluster, W, 2);
     hello.wall_us = INT64_MAX;
     command_encode(&hello, &bytes);
-    message.forward.length = (uint32_t)bytes.length;
-    memcpy(message.forward.bytes, bytes.bytes, bytes.length);
+    message.forward = (struct borrowed){ bytes.bytes, bytes.length };
     for (int i = 0; i < 100; i++)
         receive_message(&world, raft_id_of(&world, W), &message);
     CU_ASSERT(here.proposals == 20 && here.wall_us == 0);

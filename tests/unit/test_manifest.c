@@ -78,7 +78,7 @@ static void a_value_that_is_given_back_waits_for_the_file(void)
 static void a_new_rule_goes_behind_many_imported_ones(void)
 {
     struct shared_parameter row = { .value = "host last" };
-    char text[SHARED_BYTES_MAX] = "";
+    char text[4096] = "";
 
     for (int i = 0; i < 100; i++)
         (void)snprintf(text + strlen(text), sizeof text - strlen(text), "hba = 'host %d'\n", i);

@@ -153,8 +153,7 @@ static void a_host_that_goes_back_stops_the_upgrade(void)
     hello.start_no++;
     hello.format = 1;
     command_encode(&hello, &bytes);
-    memcpy(forward.forward.bytes, bytes.bytes, bytes.length);
-    forward.forward.length = (uint32_t)bytes.length;
+    forward.forward = (struct borrowed){ bytes.bytes, bytes.length };
     CU_ASSERT_EQUAL(next_format(), FORMAT_NEWEST);
     manager_message(&world.manager, hello.raft_id, &forward, WORLD_NOW_US);
     CU_ASSERT_EQUAL(next_format(), 0);

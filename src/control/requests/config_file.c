@@ -1,8 +1,8 @@
 /*
  * config_file.c - all that operators have set, as a file (core/manifest.h): exports it, and imports it.
  *
- * An import checks each line that would change something. Then it proposes one command with everything, which the log
- * refuses if anything was changed since the file was compared.
+ * PostgreSQL checks the new parameters of an import at once, and then all rules. A witness has another node check them
+ * one by one. Then one command with everything is proposed, which the log refuses if anything was changed since.
  */
 #include "control/request.h"
 
@@ -20,12 +20,15 @@ struct config_import {
     char text[MANIFEST_BYTES_MAX];
     char file[TEXT_SIZE]; /* its name, for errors */
     bool dry_run;
-    enum { IMPORT_READ, IMPORT_CHECK, IMPORT_PROPOSE, IMPORT_LOAD } step;
+    enum { IMPORT_READ, IMPORT_PARAMETERS, IMPORT_RULES, IMPORT_CHECK, IMPORT_PROPOSE, IMPORT_LOAD } step;
     struct manifest manifest;
     struct command command;
     struct cluster wanted;           /* the state after the command */
     char before[MANIFEST_BYTES_MAX]; /* the export when the request began */
     char after[MANIFEST_BYTES_MAX];  /* and that of `wanted` */
+    struct shared_parameters asked;  /* what PostgreSQL checks at once */
+    char refusal[TEXT_SIZE];         /* its answer, */
+    char suspect[NAME_SIZE];         /* and the row that this is about */
     uint32_t checked_line;
     int64_t load_until_us;
 };
@@ -42,26 +45,33 @@ static const struct cluster *config_cluster(const struct request *request)
     return manager_snapshot(request->control->manager).cluster;
 }
 
-static void config_write(const struct cluster *cluster, char ret_text[MANIFEST_BYTES_MAX])
+static void config_write(const struct cluster *cluster, struct buf *ret)
 {
-    AUTO(buf) text = { .max = MANIFEST_BYTES_MAX - 1 };
     struct manifest manifest;
 
+    buf_init(ret, MANIFEST_BYTES_MAX);
     manifest_of_cluster(cluster, &manifest);
-    manifest_write(&manifest, &text);
-    assert(!text.failed);
+    manifest_write(&manifest, ret);
+    buf_put_u8(ret, 0);
+    assert(!ret->failed);
+}
+
+static void config_keep(const struct cluster *cluster, char ret_text[MANIFEST_BYTES_MAX])
+{
+    AUTO(buf) text;
+
+    config_write(cluster, &text);
     memcpy(ret_text, text.bytes, text.length);
-    ret_text[text.length] = '\0';
 }
 
 static void config_export_step(struct request *request)
 {
-    char text[MANIFEST_BYTES_MAX];
+    AUTO(buf) text = { 0 };
 
     if (!request_is_trusted(request) || !request_knows_cluster(request))
         return;
-    config_write(config_cluster(request), text);
-    request_answer(request, json_pack("{s:s}", "text", text));
+    config_write(config_cluster(request), &text);
+    request_answer(request, json_pack("{s:s}", "text", (const char *)text.bytes));
 }
 
 /* -- reading ------------------------------------------------------------------------------------------------------ */
@@ -121,19 +131,54 @@ static void import_read(struct request *request)
         request_fail(request, &err, NOTHING);
         return;
     }
-    config_write(config_cluster(request), import->before);
-    config_write(&import->wanted, import->after);
+    config_keep(config_cluster(request), import->before);
+    config_keep(&import->wanted, import->after);
     if (settings_policy_warning(&import->manifest.policy, warning, sizeof warning))
         request_tell(request, "WARNING", "%s", warning);
-    import->step = IMPORT_CHECK;
+    import->step = request->control->try_rows ? IMPORT_PARAMETERS : IMPORT_CHECK;
 }
 
 /* -- checking ----------------------------------------------------------------------------------------------------- */
 
+/* The rules are equal, and have the same order. */
+static bool import_keeps_rules(const struct config_import *import)
+{
+    const char *before = strstr(import->before, "\n" MANIFEST_RULE " = ");
+    const char *after = strstr(import->after, "\n" MANIFEST_RULE " = ");
+
+    return before && after ? strcmp(before, after) == 0 : before == after;
+}
+
+/* A refusal is kept for import_try(), which knows the number of its line. */
+static void import_try_at_once(struct request *request)
+{
+    struct config_import *import = request->task;
+    const struct control *control = request->control;
+    struct shared_parameters *rows = import->step == IMPORT_RULES ? &import->manifest.shared : &import->asked;
+    struct shared_parameter row;
+    struct shared_parameter now;
+
+    for (const char *at = import->manifest.shared.text; !import->asked.version && (at = shared_next(at, &row));)
+        if (!shared_is_rule(row.name) && strcmp(row.name, FORMAT_MAX_PARAMETER) != 0 &&
+            (!shared_find(&config_cluster(request)->shared, row.name, &now) || strcmp(now.value, row.value) != 0))
+            (void)shared_set(&import->asked, row.name, row.value);
+    rows->version = (uint64_t)request->begun_us + 1;
+    bool needed = import->step == IMPORT_RULES ? !import_keeps_rules(import) : rows->text[0] != '\0';
+    const char *refusal = needed ? control->try_rows(control->ctx, rows, rows != &import->asked, import->suspect) : "";
+    request_wait(request, "PostgreSQL to check the %s", import->step == IMPORT_RULES ? "rules" : "parameters");
+    if (!refusal)
+        return;
+    (void)text_copy(import->refusal, sizeof import->refusal, refusal);
+    import->step = refusal[0] || import->step == IMPORT_RULES ? IMPORT_CHECK : IMPORT_RULES;
+}
+
 /* ERR_TIMEOUT: PostgreSQL has not answered yet. */
 static int import_try(struct request *request, const struct shared_parameter *row, struct err *err)
 {
-    const char *refusal = request->control->try_parameter(request->control->ctx, row);
+    const struct config_import *import = request->task;
+    const struct control *control = request->control;
+    const char *at_once = strcmp(import->suspect, row->name) == 0 ? import->refusal : "";
+    const char *refusal = control->try_rows ? at_once : control->try_parameter(control->ctx, row);
 
     if (!refusal)
         return -(int)ERR_TIMEOUT;
@@ -175,6 +220,10 @@ static int import_check_value(struct request *request, const struct ini_entry *e
     }
     if (strcmp(entry->name, MANIFEST_RULE) == 0) {
         (void)shared_tidy_rule(entry->value, row.value);
+        if (request->control->try_rows)
+            return import->refusal[0] && shared_find_rule(&import->manifest.shared, &row)
+                       ? import_try(request, &row, err)
+                       : 0;
         return shared_find_rule(&cluster->shared, &row) ? 0 : import_try(request, &row, err);
     }
     if (strcmp(entry->name, MANIFEST_MEMBER) == 0)
@@ -192,8 +241,9 @@ static int import_check_line(void *context, const struct ini_entry *entry, struc
 
     if (entry->line <= import->checked_line)
         return 0;
-    request_wait(request, "PostgreSQL to check line %" PRIu32, entry->line);
     int failed = import_check_value(request, entry, err);
+    if (failed == -(int)ERR_TIMEOUT)
+        request_wait(request, "PostgreSQL to check line %" PRIu32 "; a node with data checks all at once", entry->line);
     if (!failed)
         import->checked_line = entry->line;
     return failed && failed != -(int)ERR_TIMEOUT ? err_wrap(err, "%s:%" PRIu32, entry->file, entry->line) : failed;
@@ -206,10 +256,13 @@ static int import_check_removals(struct request *request, struct err *err)
     struct shared_parameter staying = { .name = SHARED_RULES_STAYING };
     struct shared_parameter row;
 
-    for (const char *at = shared_next_rule(config_cluster(request)->shared.text, &row); at;
-         at = shared_next_rule(at, &row))
-        (void)text_append(staying.value, sizeof staying.value,
-                          shared_find_rule(&import->manifest.shared, &row) ? "1" : "0");
+    if (request->control->try_rows)
+        return import->refusal[0] ? err_set(err, ERR_REFUSED, "%s", import->refusal) : 0;
+    for (const char *at = config_cluster(request)->shared.text; (at = shared_next_rule(at, &row)) != NULL;) {
+        bool stays = shared_find_rule(&import->manifest.shared, &row);
+        if (!text_append(staying.value, sizeof staying.value, stays ? "1" : "0") && !stays)
+            return err_set(err, ERR_REFUSED, "a witness cannot have so many rules checked: import on a node with data");
+    }
     request_wait(request, "PostgreSQL to check the rules");
     return strchr(staying.value, '0') ? import_try(request, &staying, err) : 0;
 }
@@ -257,7 +310,7 @@ static void import_answer(struct request *request)
 static void import_propose(struct request *request)
 {
     struct config_import *import = request->task;
-    char now[MANIFEST_BYTES_MAX];
+    AUTO(buf) now = { 0 };
 
     if (strcmp(import->before, import->after) == 0) {
         import_answer(request);
@@ -265,12 +318,12 @@ static void import_propose(struct request *request)
     }
     if (!common_values_have_format(request))
         return;
-    config_write(config_cluster(request), now);
+    config_write(config_cluster(request), &now);
     (void)text_copy(import->command.settings.change, TEXT_SIZE, "the settings are imported from a file");
     request_wait(request, "the change to be committed");
     if (import->dry_run) {
         import_answer(request);
-    } else if (strcmp(now, import->after) != 0) {
+    } else if (strcmp((const char *)now.bytes, import->after) != 0) {
         (void)request_propose(request, &import->command);
     } else {
         import->step = IMPORT_LOAD;
@@ -307,6 +360,10 @@ static void config_import_step(struct request *request)
         return;
     if (import->step == IMPORT_READ)
         import_read(request);
+    if (request->open && import->step == IMPORT_PARAMETERS)
+        import_try_at_once(request);
+    if (request->open && import->step == IMPORT_RULES)
+        import_try_at_once(request);
     if (request->open && import->step == IMPORT_CHECK)
         import_check(request);
     if (request->open && import->step == IMPORT_PROPOSE)

@@ -39,7 +39,7 @@ static int hba_tell_equal_lines(struct request *request, const char *rule, bool 
             continue;
         for (uint32_t line = 0; line < report->logins.count; line++)
             lines += report->logins.digests[line] == digest;
-        if (lines <= (kept ? 1u : 0u))
+        if (lines <= (kept && shared_rules_are_reported(&cluster->shared) ? 1u : 0u))
             continue;
         nodes++;
         request_tell(request, "WARNING",
@@ -183,7 +183,7 @@ static void hba_list_step(struct request *request)
 
 const struct request_kind requests_hba[] = {
     { .name = "hba_set",
-      .timeout_ms = REQUEST_QUICK_MS,
+      .timeout_ms = REQUEST_LONG_MS,
       .may_have_secrets = true,
       .arguments = hba_set_arguments,
       .task_size = sizeof(struct hba_set),

@@ -84,10 +84,10 @@ static bool parameter_list_lacking(const struct request *request, json_t *lackin
         const struct member *member = &cluster->members[i];
         const struct report *report = request_report(request, member->node_id);
         bool told = report && report->compared == cluster->shared.version;
-        uint32_t differing = told ? report->differing : UINT32_MAX;
         if (!told && report && report->pg_answering && report->traits.surveys && report->release.format_max >= 4)
             all_told = false;
-        if (member->kind == NODE_DATA && (differing & in_force_bit(&cluster->shared, set->row.name)))
+        if (member->kind == NODE_DATA &&
+            (!told || in_force_differs(&report->differing, &cluster->shared, set->row.name)))
             (void)json_array_append_new(lacking, json_string(member->name));
     }
     return all_told;
@@ -133,7 +133,7 @@ static void parameter_set_step(struct request *request)
 
 const struct request_kind requests_parameter_set[] = {
     { .name = "parameter_set",
-      .timeout_ms = REQUEST_QUICK_MS,
+      .timeout_ms = REQUEST_LONG_MS,
       .may_have_secrets = true,
       .arguments = parameter_set_arguments,
       .task_size = sizeof(struct parameter_set),

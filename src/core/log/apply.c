@@ -47,13 +47,16 @@ static enum apply_result apply_run_rule(struct cluster *cluster, const struct co
     return rule(cluster, command, reason);
 }
 
-/* The members are the largest part of the state, so unused entries are not copied. */
-static void apply_copy_state(struct cluster *to, const struct cluster *from)
+void cluster_copy(struct cluster *to, const struct cluster *from)
 {
     size_t members_end = offsetof(struct cluster, members) + sizeof from->members;
+    size_t shared_end = offsetof(struct cluster, shared) + sizeof from->shared;
 
     memcpy(to, from, offsetof(struct cluster, members) + from->member_count * sizeof from->members[0]);
-    memcpy((char *)to + members_end, (const char *)from + members_end, sizeof *to - members_end);
+    memcpy((char *)to + members_end, (const char *)from + members_end, offsetof(struct cluster, shared) - members_end);
+    to->shared.text[0] = '\0';
+    shared_copy(&to->shared, &from->shared);
+    memcpy((char *)to + shared_end, (const char *)from + shared_end, sizeof *to - shared_end);
 }
 
 /* The invariant that the command would break; NULL: none. */
@@ -71,7 +74,7 @@ enum apply_result cluster_apply(struct cluster *cluster, const struct command *c
     if (ret_reason)
         ret_reason[0] = '\0';
     cluster->version++;
-    apply_copy_state(&before, cluster);
+    cluster_copy(&before, cluster);
     enum apply_result result = apply_run_rule(cluster, command, ret_reason);
     const char *broken = result == APPLY_OK ? apply_find_broken(&before, cluster) : NULL;
     if (broken) {
@@ -80,10 +83,12 @@ enum apply_result cluster_apply(struct cluster *cluster, const struct command *c
         (void)rules_refuse(ret_reason, "%s", broken);
         result = APPLY_UNSOUND;
     }
-    if (result != APPLY_OK)
-        apply_copy_state(cluster, &before);
-    else if (cluster->requirement_version != before.requirement_version)
+    if (result != APPLY_OK) {
+        shared_take(&cluster->shared, (struct borrowed){ 0 }); /* nothing of a longer text stays behind */
+        cluster_copy(cluster, &before);
+    } else if (cluster->requirement_version != before.requirement_version) {
         trail_extend(cluster, command);
+    }
     return result;
 }
 

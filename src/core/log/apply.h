@@ -19,6 +19,9 @@
  */
 enum apply_result cluster_apply(struct cluster *cluster, const struct command *command, char *ret_reason);
 
+/* Copies the members and the parameters, the largest parts of the state, only as far as they are in use. */
+void cluster_copy(struct cluster *to, const struct cluster *from);
+
 struct applied_entry {
     struct command command;
     enum apply_result result;

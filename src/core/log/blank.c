@@ -4,8 +4,6 @@
 #include "core/log/codec.h"
 #include "core/shared_rules.h"
 
-#define OWN_PREFIX "raftmgr."
-
 /* `value` is the place of row->value. What stays is what the events show to every user of a host. */
 static bool blank_value(const struct shared_parameter *row, char *value)
 {
@@ -14,14 +12,24 @@ static bool blank_value(const struct shared_parameter *row, char *value)
 
     if (shared_is_rule(row->name))
         shown = strcspn(row->value, "=") + 1;
-    else if (shared_may_be_secret(row->name) && strncmp(row->name, OWN_PREFIX, strlen(OWN_PREFIX)) != 0)
+    else if (shared_may_be_secret(row->name) && strncmp(row->name, SHARED_OWN_PREFIX, strlen(SHARED_OWN_PREFIX)) != 0)
         shown = 0;
     if (shown < length)
         memset(value + shown, '*', length - shown);
     return shown < length;
 }
 
-bool blank_shared(char *text)
+bool blank_finds_secret(const struct shared_parameters *shared)
+{
+    struct shared_parameter row;
+
+    for (const char *at = shared->text; (at = shared_next(at, &row)) != NULL;)
+        if (shared_value_is_valid(row.value) && blank_value(&row, row.value))
+            return true;
+    return false;
+}
+
+static bool blank_shared(char *text)
 {
     struct shared_parameter row;
     bool any = false;
@@ -47,16 +55,24 @@ void blank_cluster(struct cluster *cluster)
         blank_seed(&cluster->admissions.permits[i].pass.answer);
 }
 
-/* False: it has no secret. */
-static bool blank_command(struct command *command)
+static bool blank_borrowed(struct borrowed *text, struct shared_parameters *room)
+{
+    room->text[0] = '\0';
+    shared_take(room, *text);
+    *text = shared_lend(room);
+    return blank_shared(room->text);
+}
+
+/* False: it has no secret. The command may borrow from `room` afterwards. */
+static bool blank_command(struct command *command, struct shared_parameters *room)
 {
     struct shared_parameter *row = &command->parameter.row;
 
     switch (command->kind) {
     case COMMAND_FOUND:
-        return blank_shared(command->found.shared);
+        return blank_borrowed(&command->found.shared, room);
     case COMMAND_SETTINGS:
-        return blank_shared(command->settings.shared);
+        return blank_borrowed(&command->settings.shared, room);
     case COMMAND_PARAMETER:
         return shared_value_is_valid(row->value) && blank_value(row, row->value);
     case COMMAND_KEY:
@@ -86,6 +102,7 @@ static bool blank_encoded_state(const uint8_t *bytes, size_t length, struct buf 
 
 bool blank_encoded(const uint8_t *bytes, size_t length, bool state, struct buf *to)
 {
+    struct shared_parameters room;
     struct command command;
 
     if (state)
@@ -94,7 +111,7 @@ bool blank_encoded(const uint8_t *bytes, size_t length, bool state, struct buf *
     /* Format 0 has a codec of its own, and no secrets. */
     if (!read && format_of(bytes, length) > 1)
         return false;
-    if (read && blank_command(&command))
+    if (read && blank_command(&command, &room))
         command_encode(&command, to);
     else
         buf_put(to, bytes, length);

@@ -9,8 +9,8 @@
 
 #include "core/log/command.h"
 
-/* Overwrites the secrets in a text of shared parameters. True: it has any. */
-bool blank_shared(char *text);
+/* A value would be blanked, or is. */
+bool blank_finds_secret(const struct shared_parameters *shared);
 void blank_cluster(struct cluster *cluster);
 /* Appends an encoded command, or an encoded state, without its secrets. False: the bytes cannot be read. */
 bool blank_encoded(const uint8_t *bytes, size_t length, bool state, struct buf *to);

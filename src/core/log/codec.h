@@ -16,13 +16,14 @@
 #include "core/log/command.h"
 #include "core/report.h"
 
-#define COMMAND_BYTES_MAX 12288
-#define SNAPSHOT_BYTES_MAX (256 * 1024)
-#define MESSAGE_BYTES_MAX 65536
+#define COMMAND_BYTES_MAX (SHARED_TEXT_SIZE + 8192)
+#define SNAPSHOT_BYTES_MAX (512 * 1024)
+#define REPORT_BYTES_MAX 65536
+#define MESSAGE_BYTES_MAX (COMMAND_BYTES_MAX + 64)
 
 /* Appends the command's bytes to *to (initialised by the caller). */
 void command_encode(const struct command *command, struct buf *to);
-/* Returns 0, or -ERR_CORRUPT with *ret_command untouched. */
+/* Returns 0, or -ERR_CORRUPT with *ret_command untouched. A command or a message may borrow from the bytes. */
 int command_decode(const uint8_t *bytes, size_t length, struct command *ret_command, struct err *err);
 /* The whole state as bytes, and back. Use cluster_check() to find out whether a decoded state is sound. */
 void cluster_encode(const struct cluster *cluster, struct buf *to);

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-_Static_assert(2 * sizeof(struct cluster) <= SNAPSHOT_BYTES_MAX, "the whole state must fit into a snapshot");
+_Static_assert(2 * sizeof(struct cluster) <= (size_t)SNAPSHOT_BYTES_MAX, "the whole state must fit into a snapshot");
 
 static void walk_primary(struct walk *walk, struct primary *primary)
 {
@@ -144,7 +144,10 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     WALK_ENUM(walk, &cluster->pause, PAUSE_ENDING);
     walk_u64(walk, &cluster->pause_version);
     walk_u64(walk, &cluster->shared.version);
-    walk_text(walk, cluster->shared.text, sizeof cluster->shared.text);
+    struct borrowed shared = shared_lend(&cluster->shared);
+    walk_shared(walk, &shared);
+    if (!walk->to)
+        shared_take(&cluster->shared, shared);
     walk_records(walk, cluster);
     if (walk->format < 2)
         return;

@@ -4,8 +4,7 @@
 
 #define PROBLEMS_OF_FORMAT_1 6
 
-_Static_assert(sizeof((struct message *)0)->forward.bytes >= COMMAND_BYTES_MAX, "every command must be forwarded");
-_Static_assert(2 * sizeof(struct report) <= MESSAGE_BYTES_MAX && COMMAND_BYTES_MAX + 64 <= MESSAGE_BYTES_MAX,
+_Static_assert(2 * sizeof(struct report) <= REPORT_BYTES_MAX && REPORT_BYTES_MAX <= MESSAGE_BYTES_MAX,
                "every message must fit");
 
 static void walk_history(struct walk *walk, struct history *history)
@@ -315,7 +314,9 @@ static void walk_report(struct walk *walk, struct report *report)
     if (walk->format < 4)
         return;
     walk_u64(walk, &report->compared);
-    walk_u32(walk, &report->differing);
+    walk_small(walk, &report->differing.count, IN_FORCE_WORDS);
+    for (uint32_t i = 0; i < report->differing.count; i++)
+        walk_u32(walk, &report->differing.words[i]);
     walk_silence(walk, &report->silence);
     walk_timeline(walk, &report->archived_on);
     walk_lsn(walk, &report->archived);
@@ -355,7 +356,7 @@ static void walk_message(struct walk *walk, struct message *message)
         walk_lease_reply(walk, &message->reply);
         break;
     case MESSAGE_FORWARD:
-        walk_bytes(walk, &message->forward.length, message->forward.bytes, sizeof message->forward.bytes);
+        walk_borrowed(walk, &message->forward, COMMAND_BYTES_MAX);
         break;
     case MESSAGE_RELEASE:
         walk_u64(walk, &message->named.start_no);

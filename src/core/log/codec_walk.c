@@ -110,19 +110,39 @@ void walk_text(struct walk *walk, char *text, size_t size)
     }
 }
 
-void walk_bytes(struct walk *walk, uint32_t *length, uint8_t *bytes, uint32_t max)
+/* The reader has its length already. */
+static void walk_borrowed_bytes(struct walk *walk, struct borrowed *value, size_t length, size_t max)
 {
-    walk_u32(walk, length);
     if (walk->to) {
-        assert(*length <= max);
-        buf_put(walk->to, bytes, *length);
-        return;
+        assert(length <= max);
+        buf_put(walk->to, value->bytes, length);
+    } else if (walk->from.failed || length > max || length > walk->from.length - walk->from.at) {
+        walk->from.failed = true;
+    } else if (length > 0) {
+        *value = (struct borrowed){ walk->from.bytes + walk->from.at, length };
+        walk->from.at += length;
     }
-    if (*length > max) {
-        walk_fail(walk, "a length is out of range");
-        *length = 0;
+}
+
+void walk_borrowed(struct walk *walk, struct borrowed *value, size_t max)
+{
+    uint32_t length = (uint32_t)value->length;
+
+    walk_u32(walk, &length);
+    walk_borrowed_bytes(walk, value, length, max);
+}
+
+void walk_shared(struct walk *walk, struct borrowed *text)
+{
+    if (walk->format >= SHARED_ROOM_FORMAT) {
+        walk_borrowed(walk, text, SHARED_TEXT_SIZE - 1);
+    } else {
+        if (walk->to)
+            buf_put_u16(walk->to, (uint16_t)text->length);
+        walk_borrowed_bytes(walk, text, walk->to ? text->length : cursor_u16(&walk->from), SHARED_TEXT_SIZE_OLD - 1);
     }
-    cursor_get(&walk->from, bytes, *length);
+    if (!walk->to && text->length > 0 && memchr(text->bytes, '\0', text->length))
+        walk_fail(walk, "a text has a zero");
 }
 
 void walk_token(struct walk *walk, struct token *token)

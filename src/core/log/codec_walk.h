@@ -37,8 +37,10 @@ void walk_i64(struct walk *walk, int64_t *value);
 /* One byte from 0 to max, which is below 256: counts of array elements, enums kept as numbers. */
 void walk_small(struct walk *walk, uint32_t *value, uint32_t max);
 void walk_text(struct walk *walk, char *text, size_t size);
-/* A length up to max, and as many bytes. */
-void walk_bytes(struct walk *walk, uint32_t *length, uint8_t *bytes, uint32_t max);
+/* A length up to max, and as many bytes. A value that was read lives as long as the encoding. */
+void walk_borrowed(struct walk *walk, struct borrowed *value, size_t max);
+/* Likewise the text of the shared parameters. */
+void walk_shared(struct walk *walk, struct borrowed *text);
 
 /* An enum whose greatest value is `last`. */
 #define WALK_ENUM(walk, field, last)                                                                                   \

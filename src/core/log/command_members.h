@@ -15,7 +15,7 @@ struct command_found {
     int32_t node_id;
     char name[NAME_SIZE];
     struct node_profile profile;
-    char shared[SHARED_BYTES_MAX]; /* format 3: the text of the shared parameters that it takes over */
+    struct borrowed shared;        /* format 3: the text of the shared parameters that it takes over */
     struct common_settings common; /* format 3: likewise */
 };
 

@@ -54,7 +54,7 @@ struct command_settings {
     uint64_t based_on; /* the cluster version that the proposer knew: none of them may have changed since */
     struct policy policy;
     struct common_settings common;
-    char shared[SHARED_BYTES_MAX];
+    struct borrowed shared; /* the text of the parameters and rules */
     uint32_t member_count;
     struct member_values members[MEMBERS_MAX]; /* each member, in the order of the state */
     char change[TEXT_SIZE];                    /* for people */

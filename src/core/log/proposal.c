@@ -162,18 +162,20 @@ int proposal_check_sender(const struct member *sender, const struct command *com
     return 0;
 }
 
-/* An older format would drop the value without a word. */
-static bool proposal_sets_stall(const struct command *command)
+/* An older format would drop the value without a word, or has no room for it. */
+static bool proposal_needs_format_4(const struct command *command)
 {
-    return (command->kind == COMMAND_POLICY && command->policy.policy.stall_timeout_ms != STALL_MS_DEFAULT) ||
-           (command->kind == COMMAND_SETTINGS && command->settings.policy.stall_timeout_ms != STALL_MS_DEFAULT);
+    if (command->kind == COMMAND_SETTINGS)
+        return command->settings.policy.stall_timeout_ms != STALL_MS_DEFAULT ||
+               command->settings.shared.length >= SHARED_TEXT_SIZE_OLD;
+    return command->kind == COMMAND_POLICY && command->policy.policy.stall_timeout_ms != STALL_MS_DEFAULT;
 }
 
 int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err)
 {
     uint32_t needed = command_since(command->kind) > command->format ? command_since(command->kind) : command->format;
 
-    if (needed < 4 && proposal_sets_stall(command))
+    if (needed < 4 && proposal_needs_format_4(command))
         needed = 4;
     if (command->kind == COMMAND_FOUND || command->kind == COMMAND_FORMAT ||
         needed <= format_or_newest(cluster->format))

@@ -21,7 +21,7 @@ void fields_found(struct walk *walk, struct command *command)
     walk_profile(walk, &found->profile);
     if (walk->format < 3)
         return;
-    walk_text(walk, found->shared, sizeof found->shared);
+    walk_shared(walk, &found->shared);
     walk_common(walk, &found->common);
 }
 
@@ -74,8 +74,8 @@ enum apply_result rules_found(struct cluster *cluster, const struct command *com
     if (cluster->format >= 3) {
         cluster->inherited_rules = true;
         cluster->common = found->common;
-        cluster->shared.version = found->shared[0] ? version : 0;
-        (void)text_copy(cluster->shared.text, sizeof cluster->shared.text, found->shared);
+        cluster->shared.version = found->shared.length > 0 ? version : 0;
+        shared_take(&cluster->shared, found->shared);
     }
     cluster->requirements[0] = (struct requirement){ .version = 1, .token = cluster->token };
     cluster->primary = (struct primary){

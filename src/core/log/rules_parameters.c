@@ -49,9 +49,8 @@ enum apply_result rules_parameter(struct cluster *cluster, const struct command 
         return APPLY_NOTHING;
     if (!shared_name_is_valid(name) || !shared_value_is_valid(parameter->row.value))
         return rules_refuse(reason, "a parameter has no valid name or value");
-    if (!shared_set(&cluster->shared, name, value))
-        return rules_refuse(reason, "the parameters of all nodes may have %d bytes together: remove one first",
-                            SHARED_BYTES_MAX);
+    if (!shared_set(&cluster->shared, name, value) || (value && !shared_has_room(&cluster->shared, cluster->format)))
+        return rules_refuse(reason, "%s: remove one first", shared_describe_room(cluster->format));
     cluster->shared.version = cluster->version;
     if (cluster->format >= SHARED_RULES_FORMAT && shared_is_rule(name))
         parameter_record_rule(cluster, command, value ? value : before);

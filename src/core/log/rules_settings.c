@@ -8,6 +8,7 @@
 #include "core/log/rules.h"
 
 #include "core/log/blank.h"
+#include "core/shared_rules.h"
 
 static void walk_values(struct walk *walk, struct member_values *values)
 {
@@ -34,7 +35,7 @@ void fields_settings(struct walk *walk, struct command *command)
     walk_u64(walk, &settings->based_on);
     walk_policy(walk, &settings->policy);
     walk_common(walk, &settings->common);
-    walk_text(walk, settings->shared, sizeof settings->shared);
+    walk_shared(walk, &settings->shared);
     walk_small(walk, &settings->member_count, MEMBERS_MAX);
     for (uint32_t i = 0; i < settings->member_count; i++)
         walk_values(walk, &settings->members[i]);
@@ -60,9 +61,11 @@ static bool settings_are_stale(const struct cluster *cluster, const struct comma
 /* An untrusted witness cannot see whether a secret has changed, and must come to the same result. */
 static bool shared_may_differ(const struct cluster *cluster, const struct command_settings *settings)
 {
-    struct shared_parameters copy = cluster->shared;
+    struct borrowed now = shared_lend(&cluster->shared);
 
-    return strcmp(copy.text, settings->shared) != 0 || blank_shared(copy.text);
+    return now.length != settings->shared.length ||
+           (now.length > 0 && memcmp(now.bytes, settings->shared.bytes, now.length) != 0) ||
+           blank_finds_secret(&cluster->shared);
 }
 
 enum apply_result rules_settings(struct cluster *cluster, const struct command *command, char *reason)
@@ -84,8 +87,10 @@ enum apply_result rules_settings(struct cluster *cluster, const struct command *
         member->set_version = cluster->version;
     }
     if (shared_may_differ(cluster, settings)) {
-        cluster->shared = (struct shared_parameters){ .version = cluster->version };
-        (void)text_copy(cluster->shared.text, sizeof cluster->shared.text, settings->shared);
+        cluster->shared.version = cluster->version;
+        shared_take(&cluster->shared, settings->shared);
+        if (!shared_has_room(&cluster->shared, cluster->format))
+            return rules_refuse(reason, "%s", shared_describe_room(cluster->format));
     }
     cluster->common = settings->common;
     rules_record(cluster, command, 0, RECORD_CONFIG, "%s", settings->change);

@@ -3,11 +3,13 @@
 
 #include "base/clock.h"
 #include "base/rand.h"
+#include "base/text.h"
+#include "core/shared_rules.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/frozen.h"
 
 #define CHECK_EVERY_US 1000000
-#define ASK_US 8000000 /* longer than the other node's trial */
+#define ASK_US 8000000 /* without a report of the node that was asked */
 
 /* An action may replace the configuration files, and a directory without raftmgr's settings is not under management. */
 static bool sharer_may_write(const struct sharer *sharer)
@@ -71,6 +73,8 @@ static void sharer_await_answer(struct sharer *sharer, int64_t now_us)
 
     if (report && report->check.answered == sharer->check.asked)
         sharer_end_question(sharer, report->check.refusal);
+    else if (report)
+        sharer->asked_until_us = now_us + ASK_US; /* its trial has a limit of its own */
     else if (now_us > sharer->asked_until_us)
         sharer_end_question(sharer, "the node that was asked to check the value has not answered: try again");
 }
@@ -183,8 +187,11 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     (void)text_copy(sharer->problem, sizeof sharer->problem, err.text);
 }
 
-const char *sharer_try(struct sharer *sharer, const struct shared_parameter *row)
+/* rows: NULL, or what `row` stands for. */
+static const char *sharer_try_any(struct sharer *sharer, const struct shared_parameter *row,
+                                  const struct shared_parameters *rows)
 {
+    const struct shared_parameters *agreed = &manager_snapshot(sharer->manager).cluster->shared;
     struct err err = { 0 };
 
     if (sharer->trying)
@@ -197,9 +204,26 @@ const char *sharer_try(struct sharer *sharer, const struct shared_parameter *row
     sharer->trying = true;
     if (!sharer->pg)
         sharer_ask(sharer, row);
-    else if (pg_try_parameter(sharer->pg, row, &err) < 0)
+    else if ((rows ? pg_try_rows(sharer->pg, rows, shared_is_rule(row->name), &err)
+                   : pg_try_parameter(sharer->pg, agreed, row, &err)) < 0)
         sharer_tried(sharer, err.text);
     return NULL;
+}
+
+const char *sharer_try(struct sharer *sharer, const struct shared_parameter *row)
+{
+    return sharer_try_any(sharer, row, NULL);
+}
+
+const char *sharer_try_rows(struct sharer *sharer, const struct shared_parameters *rows, bool rules,
+                            char ret_suspect[NAME_SIZE])
+{
+    struct shared_parameter all;
+
+    (void)text_copy(all.name, sizeof all.name, rules ? SHARED_RULES_STAYING : SHARED_OWN_PREFIX);
+    (void)text_print(all.value, sizeof all.value, "rows %" PRIu64, rows->version);
+    (void)text_copy(ret_suspect, NAME_SIZE, pg_suspect_row(sharer->pg));
+    return sharer_try_any(sharer, &all, rows);
 }
 
 void sharer_tried(struct sharer *sharer, const char *refusal)

@@ -41,6 +41,9 @@ const struct inheritance *sharer_replaced(struct sharer *sharer);
 
 /* Why PostgreSQL refuses this value; "": it accepts it. NULL: it is being asked; try again after the next turn. */
 const char *sharer_try(struct sharer *sharer, const struct shared_parameter *row);
+/* The same for pg_try_rows(), on a data node. rows->version tells one question from another. */
+const char *sharer_try_rows(struct sharer *sharer, const struct shared_parameters *rows, bool rules,
+                            char ret_suspect[NAME_SIZE]);
 
 /* The result of the last pg_try_parameter(). The callback tried_parameter calls this. */
 void sharer_tried(struct sharer *sharer, const char *refusal);

@@ -116,7 +116,7 @@ void founding_turn(struct founding *founding, int64_t now_us)
         .node_id = self.node_id,
     };
     (void)text_copy(found->name, sizeof found->name, self.name);
-    (void)text_copy(found->shared, sizeof found->shared, inheritance.shared.text);
+    found->shared = shared_lend(&inheritance.shared);
     found->common = inheritance.common;
     for (enum common_setting which = 0; which < COMMON_COUNT; which++)
         if (!inheritance_takes(which) || common_of_file(founding->identity->settings).named >> which & 1)

@@ -2,7 +2,9 @@
 #include "pg/files/hba.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/proc.h"
 #include "base/text.h"
@@ -338,15 +340,31 @@ int hba_rewrite(struct hba *hba, pid_t postmaster, bool agent_only, struct err *
     return hba_write(hba, agent_only, false, err);
 }
 
-bool hba_renew(struct hba *hba, pid_t postmaster, bool agent_only)
+/* True when it has written the file. The edit may be one of an included file, whose time is not known. */
+static bool hba_renew_copy(struct hba *hba, pid_t postmaster, bool agent_only)
 {
     char ours[PATH_MAX_OURS];
+    int64_t since_us = hba->current_at_us;
+    struct stat file;
     AUTO(buf) wanted;
 
     buf_init(&wanted, 2 * SETTINGS_BYTES_MAX);
     hba_path(hba->config, ours);
-    return hba_is_in_use(postmaster) && hba_render(hba, agent_only, false, &wanted, NULL) == 0 &&
-           hba_replace_if_changed(hba, ours, &wanted);
+    hba->current_at_us = clock_wall_us();
+    if (!hba_is_in_use(postmaster) || hba_render(hba, agent_only, false, &wanted, NULL) < 0 ||
+        !hba_replace_if_changed(hba, ours, &wanted))
+        return false;
+    int64_t edited_us =
+        stat(hba->operators_file, &file) == 0 ? file.st_ctime * 1000000 + file.st_ctim.tv_nsec / 1000 : 0;
+    if (hba->stale_since_us == 0)
+        hba->stale_since_us = edited_us > since_us ? edited_us : since_us + 1;
+    hba->renewed_at_us = clock_boot_us();
+    return true;
+}
+
+void hba_renew(struct hba *hba, pid_t postmaster, bool agent_only)
+{
+    (void)hba_renew_copy(hba, postmaster, agent_only);
 }
 
 int hba_offer(struct hba *hba, pid_t postmaster, struct err *err)
@@ -366,8 +384,8 @@ bool hba_judged(struct hba *hba, pid_t postmaster, bool agent_only, char *ret_er
     struct err err;
     AUTO(buf) rules = { 0 };
 
-    if (hba_renew(hba, postmaster, agent_only))
-        return true; /* the verdict was on another text */
+    if (hba_renew_copy(hba, postmaster, agent_only))
+        return false; /* the verdict was on another text */
     if (!hba_is_in_use(postmaster))
         hba->refusal[0] = '\0';
     buf_init(&rules, SETTINGS_BYTES_MAX);
@@ -381,5 +399,5 @@ bool hba_judged(struct hba *hba, pid_t postmaster, bool agent_only, char *ret_er
         (void)hba_replace_if_changed(hba, copy, &rules);
     (void)text_copy(hba->refusal, sizeof hba->refusal, file_exists(copy) ? ret_error : "");
     hba->refused = hba_digest(HBA_DIGEST_BEGIN, (const char *)rules.bytes, rules.length);
-    return hba->refusal[0] && hba_renew(hba, postmaster, agent_only);
+    return hba->refusal[0] && hba_renew_copy(hba, postmaster, agent_only);
 }

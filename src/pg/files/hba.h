@@ -5,8 +5,8 @@
  * The setting hba_file changes only at a start of the server, the file's content at each reload. So a server that is
  * started with agent_only gets a file of raftmgr's in the data directory (hba_file on the command line). At first this
  * file has the rules for the agent and for replication. Later it is a copy of the operator's file, renewed whenever
- * that file changes. While that file has an error, the last one without errors stands in for it. The next ordinary
- * start uses the operator's file itself again.
+ * that file changes, and loaded when the operator reloads. While that file has an error, the last one without errors
+ * stands in for it. The next ordinary start uses the operator's file itself again.
  */
 #ifndef RAFTMGR_PG_FILES_HBA_H
 #define RAFTMGR_PG_FILES_HBA_H
@@ -26,6 +26,11 @@ struct hba {
     char operators_file[2 * PATH_SIZE]; /* of a server that runs with raftmgr's file; empty: not known yet */
     char refusal[TEXT_SIZE];            /* the error that PostgreSQL has found in it; empty: none */
     uint32_t refused;                   /* the digest of its text with that error */
+    /* By the wall clock: when raftmgr's file was last found current, and since when it had lacked an edit that it has
+     * now. 0: no reload can have missed one. */
+    int64_t current_at_us;
+    int64_t stale_since_us;
+    int64_t renewed_at_us; /* when it got that edit, by clock_boot_us() */
 };
 
 /* Additional arguments for the server's command line, NULL-terminated. */
@@ -55,8 +60,8 @@ int hba_prepare_accepted(struct hba *hba, bool agent_only, struct hba_args *ret,
  * server that was started without it. */
 int hba_rewrite(struct hba *hba, pid_t postmaster, bool agent_only, struct err *err);
 
-/* Copies the operator's file again if it has changed and the server uses raftmgr's file. True: a reload is due. */
-bool hba_renew(struct hba *hba, pid_t postmaster, bool agent_only);
+/* Copies the operator's file again if it has changed and the server uses raftmgr's file. That causes no reload. */
+void hba_renew(struct hba *hba, pid_t postmaster, bool agent_only);
 
 /* Makes sure that PostgreSQL's next check is of the operator's file as it is now. It fails if the server uses raftmgr's
  * file, and no copy can be made. */

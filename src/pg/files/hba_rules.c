@@ -255,6 +255,7 @@ uint32_t hba_rules_digest_of(const char *rule)
 
 void hba_rules_list(const struct hba_owner *owner, const char *text, enum hba_listed which, struct login_rules *rules)
 {
+    struct shared_parameter row;
     struct rule rule;
     char mark[MARK_SIZE];
     AUTO(buf) line;
@@ -266,11 +267,16 @@ void hba_rules_list(const struct hba_owner *owner, const char *text, enum hba_li
         if (!hba_rules_parse(words, &rule) ||
             (which != HBA_IDENT && hba_rules_is_internal(owner, &rule) != (which == HBA_INTERNAL)))
             continue;
+        bool shared = strstr(words, mark) != NULL;
+        if (shared && owner->unreported)
+            continue;
+        /* The other nodes have such a line too, though their lists lack it. */
+        if (owner->unreported && !shared_tidy_rule(words, row.value))
+            shared = shared_find_rule(owner->unreported, &row);
         struct login_rule *listed = &rules->list[rules->count++];
-        *listed = (struct login_rule){ .ident = which == HBA_IDENT,
-                                       .internal = which == HBA_INTERNAL,
-                                       .rejects = rule.rejects,
-                                       .shared = strstr(words, mark) != NULL };
+        *listed = (struct login_rule){
+            .ident = which == HBA_IDENT, .internal = which == HBA_INTERNAL, .rejects = rule.rejects, .shared = shared
+        };
         hba_rules_describe(words, listed);
     }
 }

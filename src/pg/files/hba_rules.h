@@ -22,6 +22,8 @@ struct hba_owner {
     char replication_user[NAME_SIZE]; /* "": the same */
     bool continues;                   /* a backslash joins lines */
     bool inherited;                   /* cluster.inherited_rules */
+    /* The rules of the cluster, if they are too many for a list; else NULL. */
+    const struct shared_parameters *unreported;
 };
 
 /* Rules for applications; lines of pg_ident.conf; rules for replication or for raftmgr alone. */

@@ -62,7 +62,7 @@ const char *shared_file_refusal(const char *name, const char *value)
 }
 
 /* The rows come from the log. A row that this version refuses is left out, whichever version has proposed it. */
-static void shared_file_render(const struct shared_parameters *shared, struct buf *text)
+void shared_file_render(const struct shared_parameters *shared, struct buf *text)
 {
     static const char head[] = "# Parameters of all nodes, set by \"rmctl config set --postgresql\". Do not edit.\n";
     struct shared_parameter row;

@@ -8,6 +8,7 @@
 #ifndef RAFTMGR_PG_FILES_SHARED_FILE_H
 #define RAFTMGR_PG_FILES_SHARED_FILE_H
 
+#include "base/buf.h"
 #include "base/err.h"
 #include "core/shared_parameters.h"
 #include "pg/files/config.h"
@@ -27,5 +28,7 @@ int shared_file_write(const struct pg_config *config, const struct shared_parame
 
 /* Writes the file, and changes no other one. */
 int shared_file_put(const struct pg_config *config, const struct shared_parameters *shared, struct err *err);
+/* Appends the text of the file. */
+void shared_file_render(const struct shared_parameters *shared, struct buf *text);
 
 #endif

@@ -81,7 +81,7 @@
     " - coalesce(current_setting('reserved_connections', true)::int, 0)"                                               \
     " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend') END"                                      \
     ", NOT r AND EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep')"
-#define STATUS_LOADED "extract(epoch FROM pg_conf_load_time())::bigint, current_setting('ssl')::boolean"
+#define STATUS_LOADED "(extract(epoch FROM pg_conf_load_time()) * 1e6)::bigint, current_setting('ssl')::boolean"
 #define STATUS_SUMMARIZER                                                                                              \
     "CASE WHEN current_setting('summarize_wal', true) = 'on' THEN (SELECT coalesce(wait_event, '')"                    \
     " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'walsummarizer' LIMIT 1) END"
@@ -295,7 +295,8 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.read_only = status_query_truth(rows, COLUMN_READ_ONLY);
     answer.full = status_query_truth(rows, COLUMN_FULL);
     answer.commit_waits = status_query_truth(rows, COLUMN_COMMIT_WAITS);
-    answer.loaded_s = (int64_t)status_query_number(rows, COLUMN_LOADED);
+    answer.loaded_us = (int64_t)status_query_number(rows, COLUMN_LOADED);
+    answer.loaded_s = (answer.loaded_us + 500000) / 1000000;
     answer.ssl = status_query_truth(rows, COLUMN_SSL);
     answer.summarizer_failed = strcmp(status_query_text(rows, COLUMN_SUMMARIZER), "WalSummarizerError") == 0;
     answer.summarizer_busy = !PQgetisnull(rows, 0, COLUMN_SUMMARIZER) &&

@@ -47,6 +47,7 @@ struct status_answer {
     bool full;         /* primary: only reserved connections are left */
     bool commit_waits; /* primary: for a standby */
     int64_t loaded_s;  /* when the server has loaded its configuration, by the wall clock */
+    int64_t loaded_us; /* the same, not rounded */
     bool ssl;
     bool summarizer_busy;   /* there is a WAL summarizer, and it does not wait for more WAL */
     bool summarizer_failed; /* it sleeps after an error */

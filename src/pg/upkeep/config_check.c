@@ -290,8 +290,8 @@ static void config_check_accept(struct probe *probe, const PGresult *rows)
 static bool config_check_logins(struct probe *probe, const PGresult *rows)
 {
     if (!rows || PQntuples(rows) != 1 || PQnfields(rows) <= COLUMN_GROUPS)
-        return !hba_share_answered(probe, NULL);
-    bool gone = hba_share_answered(probe, PQgetvalue(rows, 0, COLUMN_HBA_ERROR));
+        return !hba_share_answered(probe, NULL, NULL);
+    bool gone = hba_share_answered(probe, PQgetvalue(rows, 0, COLUMN_HBA_FILE), PQgetvalue(rows, 0, COLUMN_HBA_ERROR));
     hba_note(&probe->hba, PQgetvalue(rows, 0, COLUMN_HBA_FILE),
              probe->status.conf.agent_only ? NULL : PQgetvalue(rows, 0, COLUMN_GROUPS));
     (void)text_copy(probe->upkeep->hba_share.ident_file, sizeof probe->upkeep->hba_share.ident_file,

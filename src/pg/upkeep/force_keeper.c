@@ -100,7 +100,7 @@ int force_keeper_write(struct probe *probe, const struct shared_parameters *shar
 
     int failed = shared_file_write(probe->config, shared, !keeper->written, ret_changed, err);
     keeper->written = !failed;
-    keeper->shared = *shared;
+    shared_copy(&keeper->shared, shared);
     int refused = auto_conf_edit(probe->config->data_directory, &edit, failed ? NULL : err);
     if (edit.removed[0] && known) {
         (void)text_copy(keeper->found.overridden, sizeof keeper->found.overridden, edit.removed);
@@ -138,10 +138,11 @@ bool force_keeper_is_due(const struct probe *probe)
 const char *force_keeper_ask(struct probe *probe)
 {
     struct force_keeper *keeper = &probe->upkeep->force_keeper;
-    char names[SHARED_BYTES_MAX] = "";
+    char names[SHARED_TEXT_SIZE];
     struct shared_parameter row;
     struct stat file = { 0 };
 
+    names[0] = '\0';
     for (const char *at = keeper->shared.text; (at = shared_next(at, &row)) != NULL;) {
         if (shared_file_refusal(row.name, row.value) || !force_keeper_guards(probe->upkeep, row.name))
             continue;
@@ -188,7 +189,7 @@ static void force_keeper_compare(struct probe *probe, const PGresult *rows, int 
     };
     enum difference difference = in_force_judge(row.value, &shown);
     if (difference != DIFFERENCE_NONE)
-        found->differing |= in_force_bit(shared, row.name);
+        in_force_note(&found->differing, shared, row.name);
     if (difference == DIFFERENCE_NONE || difference == DIFFERENCE_RESTART)
         return;
     traits_add_name(difference == DIFFERENCE_FILES ? found->in_files : found->on_command_line, row.name);
@@ -212,7 +213,7 @@ void force_keeper_answered(struct probe *probe, const struct conn_answer *answer
         force_keeper_compare(probe, answer->rows, i, &found);
     if (!found.in_files[0]) {
         keeper->differs_since_us = 0;
-        keeper->loaded = keeper->shared;
+        shared_copy(&keeper->loaded, &keeper->shared);
     } else if (keeper->differs_since_us == 0) {
         keeper->differs_since_us = now_us;
         (void)probe_signal_postmaster(probe, SIGHUP); /* the files may be right again */

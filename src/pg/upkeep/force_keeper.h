@@ -24,7 +24,7 @@ struct force_keeper {
     int64_t asked_at_us;
     uint64_t asked_version;
     int64_t differs_since_us; /* by the files; 0: no value does */
-    char sql[SHARED_BYTES_MAX + 512];
+    char sql[SHARED_TEXT_SIZE + 512];
 };
 
 /* What postgresql.auto.conf needs for the server that runs now. */

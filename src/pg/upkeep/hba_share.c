@@ -13,7 +13,7 @@
 #include "pg/files/settings_text.h"
 #include "pg/upkeep/upkeep.h"
 
-#define TRIAL_US 5000000
+#define TRIAL_US 60000000 /* a busy host may need long */
 #define RETRY_US 20000000
 #define NO_PRIVILEGE "the user of raftmgrd may not read pg_hba_file_rules and pg_file_settings"
 
@@ -40,23 +40,29 @@ void hba_share_set(struct probe *probe, uint64_t cluster_id, const struct shared
     (void)hba_find_user(probe->config, share->owner.user, NULL); /* pg_open() has read conninfo before */
     (void)text_copy(share->owner.replication_user, NAME_SIZE, probe->config->replication_user);
     share->owner.cluster_id = cluster_id;
-    share->agreed = *shared;
+    shared_copy(&share->agreed, shared);
+    share->owner.unreported = shared_rules_are_reported(shared) ? NULL : &share->agreed;
     share->retry_at_us = 0;
     if (matters)
         hba_share_check_soon(probe);
 }
 
-int hba_share_try(struct probe *probe, const struct shared_parameter *row, struct err *err)
+int hba_share_try(struct probe *probe, struct err *err)
 {
     struct hba_share *share = &probe->upkeep->hba_share;
+    struct shared_parameter row;
 
     if (probe->upkeep->config_check.refused)
         return err_set(err, ERR_REFUSED, NO_PRIVILEGE);
     if (!probe->status.answering)
         return err_set(err, ERR_REFUSED, "PostgreSQL does not answer here: run the command on another node");
-    if (strcmp(row->name, SHARED_RULES_STAYING) != 0 && hba_rules_locks_out(&share->owner, row->value))
+    for (const char *at = probe->upkeep->trial.text; (at = shared_next_rule(at, &row)) != NULL;) {
+        struct shared_parameter kept = row;
+        if (!hba_rules_locks_out(&share->owner, row.value) || shared_find_rule(&share->agreed, &kept))
+            continue;
+        (void)text_copy(probe->upkeep->suspect, sizeof probe->upkeep->suspect, row.name);
         return err_set(err, ERR_REFUSED, "the rule could lock out raftmgr or a standby: name the users to reject");
-    share->trial = *row;
+    }
     share->trial_until_us = clock_boot_us() + TRIAL_US;
     hba_share_check_soon(probe);
     return 0;
@@ -71,7 +77,8 @@ static int hba_share_write(struct probe *probe, const struct buf *text, struct e
     if (!realpath(probe->hba.operators_file, target) || stat(target, &found) < 0)
         return err_set_errno(err, errno, "could not look at '%s'", probe->hba.operators_file);
     int failed = file_replace(target, text->bytes, text->length - 1, found.st_mode & ACCESSPERMS, err);
-    (void)hba_renew(&probe->hba, probe->postmaster.pid, probe->status.conf.agent_only);
+    hba_renew(&probe->hba, probe->postmaster.pid, probe->status.conf.agent_only);
+    probe->hba.stale_since_us = 0; /* the caller knows whether a reload is due */
     return failed;
 }
 
@@ -148,65 +155,21 @@ static void hba_share_fail(struct probe *probe, const char *reason)
     share->retry_at_us = clock_boot_us() + RETRY_US;
 }
 
-/* Whether there is room is the question of the log: an import removes other rows at the same time. */
-static void hba_share_put_trial(const struct hba_share *share, struct shared_parameters *wanted)
+/* The server may have read raftmgr's copy, whose lines have other numbers than those that were written. */
+static void hba_share_find_suspect(struct probe *probe, const char *file, long number)
 {
-    const char *value = share->trial.value;
     struct shared_parameter row;
+    char line[2 * SHARED_VALUE_SIZE];
+    AUTO(buf) text = { 0 };
 
-    if (strcmp(share->trial.name, SHARED_RULES_STAYING) != 0) {
-        while (!shared_set(wanted, share->trial.name, value[0] ? value : NULL) && shared_next(wanted->text, &row))
-            (void)shared_set(wanted, row.name, NULL);
+    if (file_read_text(file, SETTINGS_BYTES_MAX, &text, NULL) < 0)
         return;
-    }
-    for (const char *at = shared_next_rule(share->agreed.text, &row); at && *value; at = shared_next_rule(at, &row))
-        if (*value++ == '0')
-            (void)shared_set(wanted, row.name, NULL);
-}
-
-void hba_share_begin(struct probe *probe)
-{
-    struct hba_share *share = &probe->upkeep->hba_share;
-    struct shared_parameters wanted = share->agreed;
-    struct err err = { 0 };
-    bool trial = share->trial_until_us != 0;
-
-    hba_share_undo(probe); /* the session of the last check may have been lost */
-    if (!share->owner.cluster_id || !probe->hba.operators_file[0] || probe->status.conf.agent_only ||
-        (!trial && clock_boot_us() < share->retry_at_us))
-        return;
-    share->checks = trial ? SHARE_TRIAL : SHARE_AGREED;
-    share->version = wanted.version;
-    if (trial)
-        hba_share_put_trial(share, &wanted);
-    if (hba_share_change(probe, &wanted, &err) < 0)
-        hba_share_fail(probe, err.text);
-}
-
-bool hba_share_answered(struct probe *probe, const char *error)
-{
-    struct hba_share *share = &probe->upkeep->hba_share;
-    bool changed = share->written.length > 0;
-    char reason[TEXT_SIZE];
-
-    if (!error || share->checks == SHARE_IDLE) {
-        hba_share_undo(probe);
-    } else if (error[0] && (changed || share->checks == SHARE_TRIAL)) {
-        (void)text_print(reason, sizeof reason, "PostgreSQL finds an error in pg_hba.conf: %s",
-                         error + strspn(error, "0123456789 "));
-        hba_share_fail(probe, reason);
-    } else if (share->checks == SHARE_TRIAL) {
-        hba_share_end_trial(probe, "");
-    } else {
-        if (changed || (!share->reloaded && hba_share_has_rules(&share->agreed)))
-            (void)probe_signal_postmaster(probe, SIGHUP);
-        share->reloaded = true;
-        share->rules.loaded = share->version;
-        share->rules.problem[0] = '\0';
-        hba_share_forget(share);
-        return false;
-    }
-    return changed;
+    const char *at = (const char *)text.bytes;
+    while (--number > 0 && strchr(at, '\n'))
+        at = strchr(at, '\n') + 1;
+    (void)text_print(line, sizeof line, "%.*s", (int)strcspn(at, "\n"), at);
+    if (!shared_tidy_rule(line, row.value) && shared_find_rule(&probe->upkeep->trial, &row))
+        (void)text_copy(probe->upkeep->suspect, sizeof probe->upkeep->suspect, row.name);
 }
 
 static bool hba_share_list(struct hba_share *share, const char *path, enum hba_listed which)
@@ -220,6 +183,64 @@ static bool hba_share_list(struct hba_share *share, const char *path, enum hba_l
     if (!text.failed)
         hba_rules_list(&share->owner, (const char *)text.bytes, which, &share->rules);
     return !text.failed;
+}
+
+static void hba_share_list_all(struct probe *probe)
+{
+    struct hba_share *share = &probe->upkeep->hba_share;
+
+    if (!share->ident_file[0] || !probe->status.answering)
+        return;
+    share->rules.count = 0;
+    share->rules.known = hba_share_list(share, probe->hba.operators_file, HBA_CLIENTS);
+    (void)hba_share_list(share, share->ident_file, HBA_IDENT); /* a server runs without it */
+    (void)hba_share_list(share, probe->hba.operators_file, HBA_INTERNAL);
+}
+
+void hba_share_begin(struct probe *probe)
+{
+    struct hba_share *share = &probe->upkeep->hba_share;
+    struct err err = { 0 };
+    bool trial = share->trial_until_us != 0;
+
+    hba_share_undo(probe); /* the session of the last check may have been lost */
+    if (!share->owner.cluster_id || !probe->hba.operators_file[0] || probe->status.conf.agent_only ||
+        (!trial && clock_boot_us() < share->retry_at_us))
+        return;
+    share->checks = trial ? SHARE_TRIAL : SHARE_AGREED;
+    share->version = share->agreed.version;
+    if (hba_share_change(probe, trial ? &probe->upkeep->trial : &share->agreed, &err) < 0)
+        hba_share_fail(probe, err.text);
+}
+
+bool hba_share_answered(struct probe *probe, const char *file, const char *error)
+{
+    struct hba_share *share = &probe->upkeep->hba_share;
+    bool changed = share->written.length > 0;
+    char reason[TEXT_SIZE];
+
+    if (!error || share->checks == SHARE_IDLE) {
+        hba_share_undo(probe);
+    } else if (error[0] && (changed || share->checks == SHARE_TRIAL)) {
+        (void)text_print(reason, sizeof reason, "PostgreSQL finds an error in pg_hba.conf: %s",
+                         error + strspn(error, "0123456789 "));
+        if (share->checks == SHARE_TRIAL)
+            hba_share_find_suspect(probe, file, strtol(error, NULL, 10));
+        hba_share_fail(probe, reason);
+    } else if (share->checks == SHARE_TRIAL) {
+        hba_share_end_trial(probe, "");
+    } else {
+        if (changed || (!share->reloaded && hba_share_has_rules(&share->agreed)))
+            (void)probe_signal_postmaster(probe, SIGHUP);
+        share->reloaded = true;
+        if (changed)
+            hba_share_list_all(probe); /* the others take the list for that of this version */
+        share->rules.loaded = share->version;
+        share->rules.problem[0] = '\0';
+        hba_share_forget(share);
+        return false;
+    }
+    return changed;
 }
 
 /*
@@ -249,18 +270,15 @@ void hba_share_look(struct probe *probe)
 {
     struct hba_share *share = &probe->upkeep->hba_share;
 
-    if (share->trial_until_us != 0 && clock_boot_us() > share->trial_until_us)
+    if (share->trial_until_us != 0 && (clock_boot_us() > share->trial_until_us || !probe->postmaster.pid))
         hba_share_end_trial(probe, "PostgreSQL has not checked the rule in time: try again, or on another node");
+    else if (share->trial_until_us != 0 && !probe->upkeep->config_check.refused)
+        hba_share_check_soon(probe); /* the session of the last check may have been lost */
     if (probe->upkeep->config_check.refused && hba_share_has_rules(&share->agreed))
         hba_share_note(share, NO_PRIVILEGE);
     if (share->written.length > 0 || !share->owner.cluster_id)
         return;
     share->owner.continues = hba_continues(probe->config);
     hba_share_judge(probe);
-    if (!share->ident_file[0] || !probe->status.answering)
-        return;
-    share->rules.count = 0;
-    share->rules.known = hba_share_list(share, probe->hba.operators_file, HBA_CLIENTS);
-    (void)hba_share_list(share, share->ident_file, HBA_IDENT); /* a server runs without it */
-    (void)hba_share_list(share, probe->hba.operators_file, HBA_INTERNAL);
+    hba_share_list_all(probe);
 }

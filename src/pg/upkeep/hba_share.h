@@ -3,7 +3,7 @@
  *
  * PostgreSQL can check no other file than the one that it uses, but it does so without loading it. So a change is
  * written right before a check of the configuration (config_check.h). The answer decides: the server loads the file, or
- * the change is taken back. An operator's new rule is tried in the same way, and is always taken back.
+ * the change is taken back. An operator's new rules are tried in the same way, and are always taken back.
  */
 #ifndef RAFTMGR_PG_STATUS_HBA_SHARE_H
 #define RAFTMGR_PG_STATUS_HBA_SHARE_H
@@ -22,8 +22,7 @@ struct hba_share {
     bool reloaded;       /* since the start of raftmgrd, whose predecessor may have ended before a reload */
     int64_t retry_at_us; /* after a failure */
 
-    struct shared_parameter trial; /* an empty value: the rule is removed */
-    int64_t trial_until_us;        /* 0: there is no trial */
+    int64_t trial_until_us; /* 0: there is no trial */
     void (*tried)(void *ctx, const char *reason);
     void *tried_ctx;
 
@@ -35,16 +34,16 @@ struct hba_share {
 
 /* The rules that the file shall have. */
 void hba_share_set(struct probe *probe, uint64_t cluster_id, const struct shared_parameters *shared);
-/* Begins a trial. tried() comes once, unless this fails. */
-int hba_share_try(struct probe *probe, const struct shared_parameter *row, struct err *err);
+/* Begins a trial of the rules in upkeep.trial. tried() comes once, unless this fails. */
+int hba_share_try(struct probe *probe, struct err *err);
 /* Reads the files for `rules`, and ends a trial that has got no answer in time. */
 void hba_share_look(struct probe *probe);
 
 /* Before the query of a check is sent. */
 void hba_share_begin(struct probe *probe);
-/* error: the first one in the file, after its line number; "": none; NULL: the query has failed. True: the answer is
- * about a text that has been taken back. */
-bool hba_share_answered(struct probe *probe, const char *error);
+/* error: the first one in the server's file, after its line number; "": none; NULL: the query has failed. True: the
+ * answer is about a text that has been taken back. */
+bool hba_share_answered(struct probe *probe, const char *file, const char *error);
 /* Takes back a change that has not been checked. */
 void hba_share_undo(struct probe *probe);
 

@@ -2,6 +2,7 @@
 #include "pg/upkeep/upkeep.h"
 
 #include <signal.h>
+#include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -127,10 +128,59 @@ static void upkeep_forget_rewind(struct probe *probe)
     rewound_forget_end(probe->config);
 }
 
+static void upkeep_hba_edited(uv_fs_event_t *watch, const char *name, int events, int status)
+{
+    struct probe *probe = watch->data;
+
+    (void)events, (void)status;
+    if (!name || strcmp(name, basename(probe->hba.operators_file)) != 0)
+        return;
+    probe->upkeep->hba_edited = true;
+    probe_refresh(probe);
+}
+
+static void upkeep_watch_closed(uv_handle_t *watch)
+{
+    free(watch);
+}
+
+/* New sessions find what the watch misses: included files, and the targets of links. */
+static bool upkeep_hba_may_differ(const struct probe *probe)
+{
+    return probe->upkeep->hba_edited || upkeep_has_new_session(probe);
+}
+
 static void upkeep_renew_hba(struct probe *probe)
 {
-    if (hba_renew(&probe->hba, probe->postmaster.pid, probe->status.conf.agent_only))
+    struct upkeep *upkeep = probe->upkeep;
+    const char *file = probe->hba.operators_file;
+
+    upkeep->hba_edited = false;
+    hba_renew(&probe->hba, probe->postmaster.pid, probe->status.conf.agent_only);
+    if (upkeep->hba_watch || !file[0] || !(upkeep->hba_watch = calloc(1, sizeof *upkeep->hba_watch)))
+        return;
+    (void)uv_fs_event_init(probe->pool->loop, upkeep->hba_watch);
+    upkeep->hba_watch->data = probe;
+    (void)uv_fs_event_start(upkeep->hba_watch, upkeep_hba_edited,
+                            path_of("%.*s", (int)(basename(file) - file), file).text, 0);
+}
+
+static bool upkeep_hba_was_stale(const struct probe *probe)
+{
+    return probe->hba.stale_since_us != 0;
+}
+
+/* The postmaster signals its sessions before it reads the file. So a status from after the renewal shows each reload
+ * that has read the stale copy. Without a session nobody knows, and the edit may be the one that lets raftmgrd in. */
+static void upkeep_repeat_reload(struct probe *probe)
+{
+    if (probe->conn && probe->status_at_us < probe->hba.renewed_at_us) {
+        probe_refresh(probe);
+        return;
+    }
+    if (!probe->conn || probe->answer.loaded_us >= probe->hba.stale_since_us)
         (void)probe_signal_postmaster(probe, SIGHUP);
+    probe->hba.stale_since_us = 0;
 }
 
 static const struct chore {
@@ -143,7 +193,8 @@ static const struct chore {
     { "renaming that label, as a shutdown does", upkeep_rename_label, upkeep_has_stopped },
     { "removing the folder for received WAL", upkeep_forget_received, upkeep_needs_no_receiver },
     { "forgetting the end of a rewind", upkeep_forget_rewind, upkeep_has_new_session },
-    { "renewing the copy of pg_hba.conf", upkeep_renew_hba, upkeep_has_new_session },
+    { "renewing the copy of pg_hba.conf", upkeep_renew_hba, upkeep_hba_may_differ },
+    { "repeating a reload that has missed an edit", upkeep_repeat_reload, upkeep_hba_was_stale },
     { "giving summarize_wal back", upkeep_restore_summaries, upkeep_owes_summaries },
     { "removing segments past a fork", upkeep_sweep_forks, upkeep_summarizer_fails },
 };
@@ -194,5 +245,7 @@ void upkeep_begin(struct upkeep *upkeep, struct probe *probe)
 void upkeep_end(struct probe *probe)
 {
     hba_share_undo(probe);
+    if (probe->upkeep->hba_watch)
+        uv_close((uv_handle_t *)probe->upkeep->hba_watch, upkeep_watch_closed);
     child_kill(probe->upkeep->config_check.program);
 }

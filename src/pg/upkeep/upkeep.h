@@ -16,6 +16,10 @@ struct upkeep {
     struct config_check config_check;
     struct hba_share hba_share;
     struct force_keeper force_keeper;
+    struct shared_parameters trial; /* the rows that PostgreSQL is asked about, */
+    char suspect[NAME_SIZE];        /* and the one that it has refused */
+    uv_fs_event_t *hba_watch;       /* of the folder of the operator's pg_hba.conf; NULL: none */
+    bool hba_edited;
     pid_t postmaster;    /* at the last status, */
     enum pg_state state; /* with its state, */
     uint64_t sessions;   /* and the count of sessions */
