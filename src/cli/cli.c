@@ -2,10 +2,12 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/host_cluster.h"
 #include "cli/choice.h"
 #include "cli/command.h"
+#include "cli/control.h"
 #include "cli/old_path.h"
 #include "cli/repmgr.h"
 #include "cli/say.h"
@@ -169,8 +171,10 @@ int cli_main(int argc, char **argv)
     }
     if (!cli.options.dump_config)
         repmgr_say_unneeded(&cli);
+    int64_t begun_us = clock_boot_us();
     int status = cli.options.dump_config ? dump_config(&cli, &err) : cli.command->run(&cli, &err);
     int number = fflush(stdout) == 0 ? EIO : errno; /* an earlier write may have failed, and left nothing to flush */
+    control_settle(&cli, begun_us, status == 0);
     if (status >= 0 && !ferror(stdout))
         return status;
     if (status >= 0)

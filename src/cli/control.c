@@ -18,6 +18,12 @@
 #define READ_BYTES 16384
 #define STATUS_VERSION 1 /* of the status object: a higher one has changed the meaning of its keys */
 
+#define SETTLE_MS_MIN 1000
+#define SETTLE_MS_MAX 3600000
+
+/* How the cluster was before this command has first changed something, as the daemon has said; NULL: it has not. */
+static json_t *before;
+
 struct line_reader {
     int fd;
     int wait_ms;
@@ -190,6 +196,7 @@ static int read_answer(struct line_reader *reader, json_t **ret_result, char *re
         }
         if (json_is_true(ok)) {
             json_t *result = json_object_get(line, "result");
+            before = before ? before : json_incref(json_object_get(line, "before"));
             *ret_result = json_is_object(result) ? json_incref(result) : json_object();
         } else if (json_is_false(ok)) {
             failed = err_set(err, code_of(result_text(line, "code")), "%s", result_text(line, "error"));
@@ -296,6 +303,43 @@ int control_command(struct cli *cli, const char *name, json_t *arguments, int wa
         free(text);
     }
     return failed;
+}
+
+json_t *control_limit(const struct cli *cli, json_t *arguments)
+{
+    if (cli->options.given & TAKES(TIMEOUT))
+        (void)json_object_set_new(arguments, "timeout_ms", json_integer(cli->options.timeout_s * INT64_C(1000)));
+    return arguments;
+}
+
+void control_expect_effect(void)
+{
+    before = before ? before : json_object();
+}
+
+void control_settle(const struct cli *cli, int64_t begun_us, bool done)
+{
+    const struct options *options = &cli->options;
+    int64_t used_ms = options->given & TAKES(TIMEOUT) ? (clock_boot_us() - begun_us) / 1000 : 0;
+    int64_t left_ms = options->timeout_s * INT64_C(1000) - used_ms;
+    json_t *result = NULL;
+    char hint[HINT_SIZE];
+    struct err err;
+
+    /* Less than the daemon's shortest limit may be left. */
+    if (before && done && !options->dry_run && !options->no_wait && left_ms >= SETTLE_MS_MIN / 2) {
+        left_ms = left_ms < SETTLE_MS_MIN ? SETTLE_MS_MIN : left_ms < SETTLE_MS_MAX ? left_ms : SETTLE_MS_MAX;
+        (void)json_object_set_new(before, "timeout_ms", json_integer(left_ms));
+        /* The command may have ended the daemon. */
+        (void)control_ask(cli->settings.control_socket, "settle", json_incref(before), CONTROL_WAIT_MS, &result, hint,
+                          &err);
+    }
+    if (result_has(result, "waits_for"))
+        say(SAY_WARNING, "this is done, but has waited in vain for %s: see \"rmctl status\"",
+            result_text(result, "waits_for"));
+    json_decref(result);
+    json_decref(before);
+    before = NULL;
 }
 
 int status_take(int failed, json_t *result, struct status *ret_status, char *ret_hint, struct err *err)

@@ -33,6 +33,17 @@ const char *control_socket_path(const struct settings *settings, char *path);
 int control_command(struct cli *cli, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
                     struct err *err);
 
+/* Adds --timeout to these arguments, if it is given. */
+json_t *control_limit(const struct cli *cli, json_t *arguments);
+
+/*
+ * At the end of each command. If it is done and has changed something, this waits for the whole effect, and until the
+ * cluster is as safe as before. What does not come is named, and leaves the exit status alone: the change is made.
+ */
+void control_settle(const struct cli *cli, int64_t begun_us, bool done);
+/* The command waits there although it has sent no request that changes something. */
+void control_expect_effect(void);
+
 /* Ask for the status: as control_command() does, and as control_ask() does. After an error the status is empty. */
 int status_command(struct cli *cli, struct status *ret_status, struct err *err);
 int status_ask(const struct cli *cli, struct status *ret_status, char *ret_hint, struct err *err);

@@ -20,6 +20,7 @@ static struct {
     bool terse;
     bool checks;
     bool rehearses;
+    bool brief;
     bool shown;
 } terminal = { .least = SAY_INFO, .shown = true };
 
@@ -45,6 +46,12 @@ void say_rehearse(bool on)
     terminal.rehearses = on;
 }
 
+void say_be_brief(bool on)
+{
+    terminal.brief = on;
+    terminal.shown = true;
+}
+
 void say(enum say_level level, const char *format, ...)
 {
     va_list args;
@@ -53,7 +60,8 @@ void say(enum say_level level, const char *format, ...)
     if (terminal.rehearses && level == SAY_ERROR)
         level = SAY_WARNING;
     if (level < SAY_DETAIL)
-        terminal.shown = level >= terminal.least && (!terminal.rehearses || terminal.checks || level >= SAY_WARNING);
+        terminal.shown = level >= terminal.least &&
+                         (!(terminal.rehearses || terminal.brief) || terminal.checks || level >= SAY_WARNING);
     if (!terminal.shown || (level >= SAY_DETAIL && terminal.terse))
         return;
     (void)fflush(stdout);

@@ -18,6 +18,9 @@ bool say_shows_checks(void);
  */
 void say_rehearse(bool on);
 
+/* Meanwhile, less than a warning is printed only where passed checks are. */
+void say_be_brief(bool on);
+
 void say(enum say_level level, const char *format, ...) PRINTF_LIKE(2, 3);
 
 /* Finds a level by its name, such as "NOTICE", in upper or lower case. False: there is none. */

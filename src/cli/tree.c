@@ -41,7 +41,7 @@ static const struct command member_commands[] = {
       .args = "NODE NAME VALUE",
       .args_min = 3,
       .args_max = 3,
-      .takes = TAKES_CONFIG,
+      .takes = TAKES_CONFIG | TAKES(TIMEOUT),
       .brief = "change a setting of a node for the whole cluster",
       .more = "The settings are priority, failover, location, nosync, recovery_min_apply_delay,\n"
               "upstream_node_id, vote (automatic, voter, learner) and address (peer_advertise).\n"
@@ -58,7 +58,7 @@ static const struct command failover_commands[] = {
       .brief = "show which nodes a failover waits for, and the data that would be lost without them",
       .run = run_failover_status },
     { .name = "accept-loss",
-      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN),
+      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .brief = "promote the most advanced reachable node, although acknowledged commits may be lost",
       .more = "Without --confirm, it changes nothing, and prints what would be lost. It also prints a code, which "
               "confirms\n"
@@ -68,7 +68,7 @@ static const struct command failover_commands[] = {
       .args = "NODE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN),
+      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .brief = "give up the data of a node, so that no failover waits for it",
       .more = "Without --confirm, it changes nothing, and prints what would be lost and the code. If the node returns, "
               "it is\n"
@@ -78,14 +78,14 @@ static const struct command failover_commands[] = {
       .args = "NODE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN),
+      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .brief = "confirm that the host of the old primary is off, so that the failover does not wait for it",
       .more = "Without --confirm, it changes nothing, and prints the code. It is refused while raftmgrd or PostgreSQL "
               "answers there.\n"
               "If PostgreSQL still runs on that host, there will be two primaries.",
       .run = run_host_off },
     { .name = "start-alone",
-      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN),
+      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .brief = "confirm that the other data node was not promoted, so that this one starts as the primary",
       .more = "It counts for this start only. If the other node was promoted, there will be two primaries.\n"
               "At a terminal it first prints a code for --confirm.",
@@ -136,7 +136,7 @@ static const struct command config_commands[] = {
       .args = "NAME VALUE",
       .args_min = 2,
       .args_max = ARGUMENTS_MAX,
-      .takes = TAKES_CONFIG | TAKES(POSTGRESQL),
+      .takes = TAKES_CONFIG | TAKES(POSTGRESQL) | TAKES(TIMEOUT),
       .brief = "change a setting of the cluster, on all nodes at once",
       .more = "It also sets virtual_address, http_listen (a port), pgbouncer (a VALUE for each), pgbouncer_config and\n"
               "pgbouncer_pause_timeout, for each node whose raftmgr.conf does not name them. For other settings of a\n"
@@ -147,7 +147,7 @@ static const struct command config_commands[] = {
       .args = "NAME",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(POSTGRESQL),
+      .takes = TAKES_CONFIG | TAKES(POSTGRESQL) | TAKES(TIMEOUT),
       .brief = "remove what \"config set\" has set",
       .more = "A setting gets its default. For a parameter, each node uses the value of its own postgresql.conf.",
       .run = run_config_reset },
@@ -165,7 +165,7 @@ static const struct command config_commands[] = {
       .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .brief = "make the cluster's settings equal to a file of \"config export\"",
       .more = "It checks each value, prints the difference, and applies all of it or nothing. What the file does not\n"
-              "have is removed. With - as FILE, it reads standard input.",
+              "have is removed, but for archiving and a higher durability. With - as FILE, it reads standard input.",
       .run = run_config_import },
     END,
 };
@@ -175,7 +175,7 @@ static const struct command hba_commands[] = {
       .args = "RULE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG,
+      .takes = TAKES_CONFIG | TAKES(TIMEOUT),
       .brief = "keep a rule in pg_hba.conf on all nodes",
       .more = "RULE is one line of that file, in quotes. PostgreSQL checks it first. It goes before each host's own "
               "rules,\n"
@@ -185,7 +185,7 @@ static const struct command hba_commands[] = {
       .args = "RULE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG,
+      .takes = TAKES_CONFIG | TAKES(TIMEOUT),
       .brief = "remove a rule that \"hba add\" has added",
       .run = run_hba_remove },
     { .name = "list", .takes = TAKES_CONFIG, .brief = "show the rules that all nodes keep", .run = run_hba_list },
@@ -344,7 +344,7 @@ static const struct command top_commands[] = {
       .run = run_pause },
     { .name = "unpause",
       .topic = TOPIC_PLAN,
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN),
+      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .brief = "end the pause",
       .run = run_unpause },
     { .name = "config", .topic = TOPIC_SET, .brief = "show and change settings", .children = config_commands },

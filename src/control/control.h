@@ -18,6 +18,7 @@ struct control {
     const char *config_path;           /* of this node's raftmgr.conf */
     struct manager *manager;           /* cluster.cluster_id 0 until the log says more */
     const struct pg_status *pg_status; /* newest one, also before this node is a member */
+    bool settles;                      /* answers say how the cluster was before (requests/settle.c) */
     void *ctx;
     /* Calls control_socket_turn() soon. */
     void (*wake)(void *ctx);

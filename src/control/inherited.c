@@ -63,6 +63,13 @@ void inherited_tell_taken(struct request *request, const struct inheritance *fou
                      "not taken over, because this server has its own value: the parameter %s = '%s'. To set it on all "
                      "nodes, run: rmctl config set --postgresql %s %s",
                      row.name, row.value, shell_word(row.name).text, shell_word(row.value).text);
+    if (shared_find(&found->overridden, "archive_command", &row) ||
+        shared_find(&found->overridden, "archive_library", &row))
+        request_tell(request, "WARNING", "set the earlier cluster's archive only if that cluster is gone");
+    else if (shared_find(&found->shared, "archive_command", &row))
+        request_tell(request, "WARNING",
+                     "this server writes to the earlier cluster's archive. If that cluster goes on, run: rmctl config "
+                     "set --postgresql archive_command true");
     inherited_tell_settings(request, found);
     inherited_tell_common(request, &found->common);
 }

@@ -97,8 +97,11 @@ void request_warn_no_rewind(struct request *request)
 
 void request_answer(struct request *request, json_t *result)
 {
+    json_t *before = request->kind && request->kind->harmless && request->proposed_us == 0 ? NULL : request->before;
+
     request->open = false;
-    request_send(request, json_pack("{s:b, s:o}", "ok", 1, "result", result ? result : json_object()));
+    request_send(request,
+                 json_pack("{s:b, s:o, s:O*}", "ok", 1, "result", result ? result : json_object(), "before", before));
 }
 
 void request_fail(struct request *request, const struct err *err, const char *hint)
@@ -304,6 +307,7 @@ static int request_read(struct request *request, const json_t *line, struct err 
     if (request->everyone && !request->kind->everyone)
         return err_set(err, ERR_REFUSED, "this user may ask for the status only");
     request->timeout_ms = request->kind->timeout_ms;
+    request->timed = json_is_integer(json_object_get(line, "timeout_ms"));
     failed = arguments_read_number(line, "timeout_ms", TIMEOUT_MS_MIN, TIMEOUT_MS_MAX, &request->timeout_ms, err);
     if (failed || request->kind->task_size == 0)
         return failed;
@@ -340,8 +344,17 @@ int request_begin(struct request *request, const char *line, size_t length, int6
 void request_release(struct request *request)
 {
     free(request->task);
-    request->task = NULL;
+    json_decref(request->before);
+    request->task = request->before = NULL;
     request->open = false;
+}
+
+void request_allow_time(struct request *request)
+{
+    int64_t limit_ms = (request->now_us - request->begun_us) / 1000 + REQUEST_QUICK_MS;
+
+    if (!request->timed && limit_ms > request->timeout_ms && limit_ms <= REQUEST_LONG_MS)
+        request->timeout_ms = limit_ms;
 }
 
 bool request_is_late(const struct request *request)
@@ -368,6 +381,8 @@ static void request_give_up(struct request *request)
 void request_turn(struct request *request, int64_t now_us)
 {
     request->now_us = now_us;
+    if (!request->before && !request->kind->only_looks && request->control->settles)
+        request->before = settle_describe(request);
     if (request->kind->only_looks || request->kind->harmless || request_is_trusted(request))
         request->kind->step(request);
     if (!request->open)

@@ -25,6 +25,7 @@ struct request_kind {
     bool may_have_secrets;            /* in its arguments, which are not logged */
     bool everyone;                    /* every local user may make it */
     bool harmless;                    /* an untrusted witness takes it, like one that only looks */
+    bool keeps_safety;                /* it should leave no new problem, and no weaker outlook (settle.c) */
     const struct argument *arguments; /* ends with a row without a name; NULL: it takes none */
     size_t task_size;                 /* size of the request's own struct, with the arguments; 0: it has none */
     void (*step)(struct request *request);
@@ -40,6 +41,8 @@ struct request {
     int64_t now_us;
     int64_t begun_us;
     int64_t timeout_ms;
+    bool timed;            /* the client has named that limit */
+    json_t *before;        /* of settle_describe(), for its answer; NULL: it changes nothing */
     int64_t told_us;       /* when the last line was sent to the client */
     int64_t proposed_us;   /* when its command was last proposed; 0: never */
     char waits[TEXT_SIZE]; /* what it waits for */
@@ -85,6 +88,9 @@ void request_fail(struct request *request, const struct err *err, const char *hi
 /* Sets what the request waits for. Progress lines and the error at the deadline name it. */
 void request_wait(struct request *request, const char *format, ...) PRINTF_LIKE(2, 3);
 
+/* PostgreSQL is at work, which may take long on a busy host. Unless the client has named a limit, that time is added.
+ */
+void request_allow_time(struct request *request);
 /* The deadline has passed: the request ends after this step. */
 bool request_is_late(const struct request *request);
 
@@ -111,6 +117,9 @@ bool request_check_upstream(struct request *request, const struct member *member
 const struct report *request_report(const struct request *request, int32_t node_id);
 /* {"node_id": 1, "node_name": "node1"}; the name is "" if no member has this number. */
 json_t *request_node_json(const struct request *request, int32_t node_id);
+
+/* requests/settle.c: the present state of the cluster, as the arguments of the request "settle". */
+json_t *settle_describe(const struct request *request);
 
 /* requests.c: every file in control/requests/; NULL ends the list. */
 extern const struct request_kind *const control_requests[];

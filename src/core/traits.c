@@ -59,8 +59,8 @@ void traits_report(const struct traits *traits, struct trait_report *ret_report)
 {
     ret_report->surveys = true;
     ret_report->round = traits->round;
-    ret_report->known = traits->known;
-    ret_report->count = traits->known ? traits->count : 0;
+    ret_report->known = traits->known && !traits->outdated;
+    ret_report->count = ret_report->known ? traits->count : 0;
     for (uint32_t i = 0; i < ret_report->count; i++)
         ret_report->list[i] = traits->list[i].digest;
 }
@@ -132,7 +132,7 @@ void traits_compare(const struct traits *own, bool primary, const struct trait_r
     uint32_t before = problems->count;
     uint32_t at = 0;
 
-    if (!own->known || !other->known)
+    if (!own->known || own->outdated || !other->known)
         return;
     for (uint32_t i = 0; i < own->count; i++) {
         const struct trait *trait = &own->list[i];

@@ -341,6 +341,7 @@ const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
     }
     if (changed) {
         action_drop(task);
+        survey->traits.outdated = true;
         survey->listed_at_us = 0;
         survey->next_at_us = now_us + FIRST_US;
     }

@@ -10,7 +10,7 @@
 #include "consensus/consensus.h"
 #include "net/net.h"
 
-#define LOG_MAX 400000
+#define LOG_MAX 1400000
 
 struct member {
     uint64_t id;

@@ -66,7 +66,7 @@ static int set_untrusted(struct cli *cli, struct err *err)
     json_t *arguments = json_pack("{s:s, s:b}", "node_name", values[0], "untrusted", untrusted);
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
-    int failed = control_command(cli, "member_distrust", arguments, CONTROL_WAIT_MS, &result, err);
+    int failed = control_command(cli, "member_distrust", control_limit(cli, arguments), CONTROL_WAIT_MS, &result, err);
     if (failed)
         return failed;
     say(SAY_NOTICE, "untrusted of node \"%s\" is %s (was %s)", result_text(result, "node_name"),
@@ -92,7 +92,7 @@ int run_member_set(struct cli *cli, struct err *err)
     json_t *arguments = json_pack("{s:s, s:s, s:s}", "node_name", values[0], "name", values[1], "value", values[2]);
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
-    int failed = control_command(cli, "member_set", arguments, CONTROL_WAIT_MS, &result, err);
+    int failed = control_command(cli, "member_set", control_limit(cli, arguments), CONTROL_WAIT_MS, &result, err);
     if (failed)
         return failed;
     say(SAY_NOTICE, "%s of node \"%s\" is %s (was %s)", result_text(result, "name"), result_text(result, "node_name"),
@@ -111,7 +111,7 @@ static int set_parameter(struct cli *cli, const char *value, struct err *err)
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
-    int failed = control_command(cli, "parameter_set", arguments, CONTROL_WAIT_MS, &result, err);
+    int failed = control_command(cli, "parameter_set", control_limit(cli, arguments), CONTROL_WAIT_MS, &result, err);
     if (failed)
         return failed;
     const json_t *lacking = json_object_get(result, "not_in_force");
@@ -156,7 +156,7 @@ static int set_setting(struct cli *cli, const char *value, struct err *err)
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
-    int failed = control_command(cli, "config_set", arguments, CONTROL_WAIT_MS, &result, err);
+    int failed = control_command(cli, "config_set", control_limit(cli, arguments), CONTROL_WAIT_MS, &result, err);
     if (failed)
         return failed;
     const char *now = result_text(result, "value");

@@ -9,7 +9,7 @@ static int hba_set(struct cli *cli, bool remove, struct err *err)
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
-    int failed = control_command(cli, "hba_set", arguments, CONTROL_WAIT_MS, &result, err);
+    int failed = control_command(cli, "hba_set", control_limit(cli, arguments), CONTROL_WAIT_MS, &result, err);
     if (failed)
         return failed;
     if (result_number(result, "nodes_behind", 0) > 0)

@@ -65,6 +65,7 @@ static int rejoin_wait(struct cli *cli, int32_t wait_s, enum err_code code, stru
         return err_set(err, code == ERR_FOLLOW ? ERR_REFUSED : code, "this node is the primary");
     if (ret_wait->hopeless)
         return err_set(err, code, "this node does not rejoin by itself: %s", ret_wait->shown);
+    control_expect_effect();
     if (over)
         return 0;
     (void)text_copy(cli->hint, sizeof cli->hint, "raftmgrd goes on by itself: \"rmctl status\" shows the progress");

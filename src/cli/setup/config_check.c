@@ -70,7 +70,13 @@ static int config_check_accept(void *context, const struct ini_entry *entry, str
 {
     struct config_check *check = context;
     char *log_file = check->reader.settings->log_file;
+    struct conninfo_facts facts;
 
+    if (strcmp(entry->name, "conninfo") == 0) {
+        check->problem.code = ERR_OK; /* the last line counts */
+        if (conninfo_read(entry->value, &facts, &check->problem) < 0)
+            (void)err_wrap(&check->problem, "%s:%u: conninfo", entry->file, entry->line);
+    }
     if (strcmp(entry->name, "log_file") != 0 || entry->value[0] == '/' || !entry->value[0])
         return settings_accept(&check->reader, entry, err);
     (void)text_copy(log_file, PATH_SIZE, entry->value);
@@ -88,7 +94,6 @@ static void config_check_remark(const char *text)
 static const char *config_check_judge(struct cli *cli, struct config_check *check, bool *ret_well)
 {
     static struct settings literal;
-    struct conninfo_facts facts;
     struct err noted;
     char outdated[ERR_TEXT_MAX];
 
@@ -99,7 +104,7 @@ static const char *config_check_judge(struct cli *cli, struct config_check *chec
     *ret_well = false;
     if (failed && node_config_read_literally(cli->config_given, &literal))
         return "this configuration has an error. A member's raftmgrd starts with it all the same, and may misread it";
-    if (failed || (check->repmgrs && conninfo_read(cli->settings.conninfo, &facts, &check->problem) < 0))
+    if (failed || check->problem.code != ERR_OK)
         return "raftmgrd refuses this configuration";
     node_config_find_outdated(cli->config_given, outdated, sizeof outdated);
     if (outdated[0])

@@ -307,20 +307,38 @@ static bool detach_is_configured(const struct settings *settings, const char *di
            debian_find_server(directory, &server, NULL) == 0;
 }
 
+/* Its promotion already would put a history file into the archive of the live cluster. */
+static void detach_warn_of_archive(const char *directory)
+{
+    AUTO(buf) text = { 0 };
+
+    if (file_read_text(path_of("%s/" SHARED_FILE, directory).text, SETTINGS_BYTES_MAX, &text, NULL) == 0 &&
+        (strstr((const char *)text.bytes, "\narchive_command") ||
+         strstr((const char *)text.bytes, "\narchive_library")))
+        say(SAY_WARNING,
+            "this server will write to the archive of its cluster. If that cluster goes on, first put "
+            "'archive_mode = off' at the end of '%s/postgresql.auto.conf'",
+            directory);
+}
+
 static int detach_configure_copy(const struct settings *settings, const char *directory, struct err *err)
 {
     struct copy_config copy;
 
-    if (detach_is_configured(settings, directory))
+    if (detach_is_configured(settings, directory)) {
+        detach_warn_of_archive(directory);
         return copy_config_remove(directory, err);
+    }
     int failed = copy_config_write(directory, settings->pg_bindir, &copy, err);
     if (failed)
         return failed;
     if (copy.other_data[0])
         say(SAY_WARNING, "its postgresql.conf sets data_directory to '%s': a start would use that directory",
             copy.other_data);
-    if (!copy.written)
+    if (!copy.written) {
+        detach_warn_of_archive(directory);
         return 0;
+    }
     say(SAY_NOTICE, "wrote a postgresql.conf for the copy: no network, no archiving, no subscriptions");
     if (copy.suspended[0])
         say(SAY_NOTICE, "these lines of its postgresql.auto.conf are comments now: %s", copy.suspended);

@@ -482,6 +482,11 @@ static void init_say_next(const struct init *init)
         say(SAY_WARNING, "raftmgrd will not start at a boot: this host has no unit for it");
     else
         say(SAY_NOTICE, "enabled the service %s, which starts at a boot", unit.text);
+    if (!say_shows_checks())
+        say(SAY_NOTICE, "wrote '%s'%s", init->config_file.text,
+            options->witness ? ""
+            : options->join  ? ", and prepared pg_hba.conf"
+                             : ", and prepared raftmgr's role, pg_hba.conf and the settings of PostgreSQL");
     if (options->join && !options->witness && !init->invitation.passfile[0])
         say(SAY_WARNING, "put the password of role \"%s\" into ~%s/.pgpass, as on the other hosts",
             init->invitation.user, init->server.owner.name);
@@ -570,8 +575,10 @@ int run_init(struct cli *cli, struct err *err)
     buf_init(&config, CONFIG_BYTES_MAX);
     init.cli = cli;
     int failed = init_look(&init, &config, err);
+    say_be_brief(true);
     if (!failed)
         failed = init_change(&init, &config, err);
+    say_be_brief(false);
     if (!failed)
         init_say_next(&init);
     explicit_bzero(&init, sizeof init);

@@ -11,9 +11,10 @@
 #include "control/parameter_room.h"
 #include "core/log/apply.h"
 #include "core/manifest.h"
+#include "core/operate/pending.h"
+#include "core/safeguards.h"
 #include "core/shared_rules.h"
 
-#define LOAD_US 4000000 /* how long the answer waits for the nodes to take the change */
 #define NOTHING "nothing has changed"
 
 struct config_import {
@@ -115,6 +116,13 @@ static int import_find_wanted(struct request *request, struct err *err)
     return failed;
 }
 
+static void import_tell_kept(void *request, const char *name)
+{
+    request_tell(request, "WARNING",
+                 "%s stays, although the file lacks it: only a file that says so turns archiving or durability down",
+                 name);
+}
+
 static void import_read(struct request *request)
 {
     struct config_import *import = request->task;
@@ -125,8 +133,10 @@ static void import_read(struct request *request)
     int failed = ini_parse(import->text, strlen(import->text), import->file, manifest_accept, &import->manifest, &err);
     if (!failed)
         failed = manifest_finish(&import->manifest, import->file, &err);
-    if (!failed)
+    if (!failed) {
         import_tell_lacking(request);
+        safeguards_keep(&import->manifest, config_cluster(request), import_tell_kept, request);
+    }
     if (failed || import_find_wanted(request, &err) < 0) {
         request_fail(request, &err, NOTHING);
         return;
@@ -327,7 +337,7 @@ static void import_propose(struct request *request)
         (void)request_propose(request, &import->command);
     } else {
         import->step = IMPORT_LOAD;
-        import->load_until_us = request->now_us + LOAD_US;
+        import->load_until_us = request->now_us + PENDING_PATIENCE_US;
     }
 }
 
@@ -340,7 +350,7 @@ static void import_await_nodes(struct request *request)
 
     for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
         const struct report *report = request_report(request, member->node_id);
-        bool loads = report && report->pg_answering && report->logins.loaded < cluster->shared.version && rules;
+        bool loads = rules && pending_rules(cluster, report);
         if (!report || (!loads && !member->given_back))
             continue;
         request_wait(request, "node \"%s\" to take the change", member->name);

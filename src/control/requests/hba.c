@@ -2,9 +2,8 @@
 #include "control/request.h"
 
 #include "base/shell.h"
+#include "core/operate/pending.h"
 #include "core/shared_rules.h"
-
-#define LOAD_US 4000000 /* how long the answer waits for the nodes to load the change */
 
 struct hba_set {
     char rule[SHARED_VALUE_SIZE];
@@ -79,6 +78,7 @@ static void hba_try(struct request *request)
     struct hba_set *set = request->task;
     struct shared_parameter row = set->row;
 
+    request_allow_time(request);
     if (set->remove)
         row.value[0] = '\0';
     const char *refusal = request->control->try_parameter(request->control->ctx, &row);
@@ -103,7 +103,7 @@ static void hba_propose(struct request *request, const struct shared_parameters 
         return;
     }
     set->version = shared->version;
-    set->load_until_us = request->now_us + LOAD_US;
+    set->load_until_us = request->now_us + PENDING_PATIENCE_US;
     set->step = HBA_LOAD;
 }
 
@@ -119,7 +119,8 @@ static void hba_await_nodes(struct request *request, const struct cluster *clust
         const struct report *report = request_report(request, member->node_id);
         if (member->kind != NODE_DATA || (report && report->logins.loaded >= set->version))
             continue;
-        if (waits && report && report->pg_answering) {
+        if (waits && pending_rules(cluster, report)) {
+            request_allow_time(request);
             request_wait(request, "node \"%s\" to load the change", member->name);
             return;
         }
@@ -183,7 +184,7 @@ static void hba_list_step(struct request *request)
 
 const struct request_kind requests_hba[] = {
     { .name = "hba_set",
-      .timeout_ms = REQUEST_LONG_MS,
+      .timeout_ms = REQUEST_QUICK_MS,
       .may_have_secrets = true,
       .arguments = hba_set_arguments,
       .task_size = sizeof(struct hba_set),

@@ -176,7 +176,11 @@ static void node_cleanup_step(struct request *request)
 #define NODE_ORDER .timeout_ms = REQUEST_QUICK_MS, .task_size = sizeof(struct node_reinit)
 
 const struct request_kind requests_node_reinit[] = {
-    { .name = "node_reinit", NODE_ORDER, .arguments = node_reinit_arguments, .step = node_reinit_step },
+    { .name = "node_reinit",
+      .keeps_safety = true,
+      NODE_ORDER,
+      .arguments = node_reinit_arguments,
+      .step = node_reinit_step },
     { .name = "node_cleanup", NODE_ORDER, .arguments = node_cleanup_arguments, .step = node_cleanup_step },
     { .name = NULL },
 };

@@ -4,9 +4,8 @@
 #include "base/text.h"
 #include "control/parameter_room.h"
 #include "core/in_force.h"
+#include "core/operate/pending.h"
 #include "core/shared_rules.h"
-
-#define IN_FORCE_US 5000000 /* a node tries for three seconds before it names a difference */
 
 struct parameter_set {
     char name[NAME_SIZE];
@@ -64,6 +63,7 @@ static bool parameter_try(struct request *request)
 
     if (set->reset || set->tried)
         return true;
+    request_allow_time(request);
     const char *refusal = control->try_parameter(control->ctx, &set->row);
     if (!refusal)
         request_wait(request, "PostgreSQL to check the value");
@@ -84,8 +84,7 @@ static bool parameter_list_lacking(const struct request *request, json_t *lackin
         const struct member *member = &cluster->members[i];
         const struct report *report = request_report(request, member->node_id);
         bool told = report && report->compared == cluster->shared.version;
-        if (!told && report && report->pg_answering && report->traits.surveys && report->release.format_max >= 4)
-            all_told = false;
+        all_told = all_told && !pending_parameters(cluster, report);
         if (member->kind == NODE_DATA &&
             (!told || in_force_differs(&report->differing, &cluster->shared, set->row.name)))
             (void)json_array_append_new(lacking, json_string(member->name));
@@ -100,9 +99,10 @@ static void parameter_answer(struct request *request)
 
     if (set->committed_us == 0)
         set->committed_us = request->now_us;
-    if (!parameter_list_lacking(request, lacking) && request->now_us - set->committed_us < IN_FORCE_US &&
+    if (!parameter_list_lacking(request, lacking) && request->now_us - set->committed_us < PENDING_PATIENCE_US &&
         !request_is_late(request)) {
         json_decref(lacking);
+        request_allow_time(request);
         request_wait(request, "the nodes to load the value");
         return;
     }
@@ -133,7 +133,7 @@ static void parameter_set_step(struct request *request)
 
 const struct request_kind requests_parameter_set[] = {
     { .name = "parameter_set",
-      .timeout_ms = REQUEST_LONG_MS,
+      .timeout_ms = REQUEST_QUICK_MS,
       .may_have_secrets = true,
       .arguments = parameter_set_arguments,
       .task_size = sizeof(struct parameter_set),

@@ -231,6 +231,7 @@ static void restart_step(struct request *request)
 
 const struct request_kind requests_restart[] = {
     { .name = "restart",
+      .keeps_safety = true,
       .timeout_ms = REQUEST_LONG_MS,
       .arguments = restart_arguments,
       .task_size = sizeof(struct restart),

@@ -240,6 +240,7 @@ static void role_password_step(struct request *request)
 
 const struct request_kind requests_role_password[] = {
     { .name = "role_password",
+      .keeps_safety = true,
       .timeout_ms = REQUEST_LONG_MS,
       .may_have_secrets = true,
       .arguments = role_password_arguments,

@@ -398,6 +398,7 @@ static void switchover_step(struct request *request)
 
 const struct request_kind requests_switchover[] = {
     { .name = "switchover",
+      .keeps_safety = true,
       .timeout_ms = REQUEST_LONG_MS,
       .arguments = switchover_arguments,
       .task_size = sizeof(struct switchover),

@@ -80,6 +80,15 @@ static bool sync_set_wants_member(const struct cluster *cluster, const struct as
     return streaming && caught_up && !row->on_probation && (row->streams || sync_set_still_follows(cluster, row));
 }
 
+bool sync_set_catches_up(const struct cluster *cluster, const struct assessed *row, const struct report *primary,
+                         bool to_confirm)
+{
+    bool caught_up;
+
+    return !sync_set_primary_streams(primary, row->member->node_id, &caught_up) ||
+           (to_confirm && !sync_set_wants_member(cluster, row, primary));
+}
+
 /* Standbys of a later rank are named only while too few others confirm commits. */
 enum sync_rank {
     SYNC_PREFERRED,

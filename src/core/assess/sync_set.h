@@ -32,6 +32,9 @@ bool sync_set_strict_counts(const struct cluster *cluster, const struct member *
  * it receives WAL, because only its disk or its WAL receiver hangs.
  */
 bool sync_set_is_silent(const struct cluster *cluster, const struct assessed *row);
+/* The primary does not send its newest WAL to this standby yet. to_confirm: or S cannot take it in yet. */
+bool sync_set_catches_up(const struct cluster *cluster, const struct assessed *row, const struct report *primary,
+                         bool to_confirm);
 /* A standby of S says that its server is down, and the primary's current report does not show that yet. */
 bool sync_set_awaits_primary(const struct cluster *cluster, const struct assessment *assessment);
 

@@ -14,6 +14,7 @@
 struct search {
     char directory[PATH_SIZE]; /* of the earlier cluster's files that the configuration includes; "": it has none */
     char hba_file[FILE_PATH_SIZE];
+    bool included;  /* the server runs with the shared parameters */
     bool overrides; /* the walk has come to lines that win over the shared parameters */
     struct inheritance *found;
 };
@@ -60,6 +61,7 @@ static void inherited_note_setting(void *context, const char *file, const char *
     struct inheritance *found = search->found;
     struct shared_parameter row;
 
+    search->included = search->included || strcmp(basename(file), SHARED_FILE) == 0;
     if (strcmp(basename(file), SHARED_FILE) == 0 || strcmp(basename(file), "postgresql.auto.conf") == 0)
         search->overrides = true;
     if (!search->overrides || strncmp(basename(file), "raftmgr.", strlen("raftmgr.")) == 0 ||
@@ -68,6 +70,17 @@ static void inherited_note_setting(void *context, const char *file, const char *
     bool same = strcmp(row.value, value) == 0;
     (void)shared_set(&found->shared, name, same ? row.value : NULL);
     (void)shared_set(&found->overridden, name, same ? NULL : row.value);
+}
+
+/* A server that does not write to that archive now may be a copy, beside the cluster that does. */
+static void inherited_leave_archive(struct inheritance *found)
+{
+    static const char *const names[] = { "archive_command", "archive_library", "archive_mode" };
+    struct shared_parameter row;
+
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        if (shared_find(&found->shared, names[i], &row) && shared_set(&found->overridden, row.name, row.value))
+            (void)shared_set(&found->shared, row.name, NULL);
 }
 
 static int inherited_read_parameters(const struct pg_config *config, struct search *search, struct err *err)
@@ -85,6 +98,8 @@ static int inherited_read_parameters(const struct pg_config *config, struct sear
         return err_wrap(err, "could not take over '%s'", path);
     search->overrides = !settings_file_config_is_apart(config) && copy_config_exists(config->data_directory);
     named_paths_each_setting(config, inherited_note_setting, search);
+    if (!search->included)
+        inherited_leave_archive(search->found);
     return 0;
 }
 

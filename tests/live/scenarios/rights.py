@@ -281,7 +281,7 @@ def init(node, *words, check=True):
                        "pg_conftool": f'[ "$5" != hba_file ] || echo {node.data}/pg_hba.conf'}.items():
         write_file(os.path.join(node.host.mkdir("tools"), name), f"#!/bin/sh\n{text}\n", 0o755)
     astray = ["env", f"PGHOST={node.host.path('elsewhere')}", "PGSERVICE=other"]    # init must not follow these
-    command = ["unshare", "--mount", "sh", "-c", OWN_ROOT, "sh", *astray, node.cluster.program("rmctl"), "init", "--force",
+    command = ["unshare", "--mount", "sh", "-c", OWN_ROOT, "sh", *astray, node.cluster.program("rmctl"), "init", "-v", "--force",
                "--node-id=1", "--node-name=n1", "--address", node.host.address, *words]
     said = run(node.host.wrap(command, as_root=True), cwd=node.host.directory, check=check).stderr
     if check:

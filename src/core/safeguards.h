@@ -1,0 +1,16 @@
+/*
+ * safeguards.h - what an import keeps although its file lacks it: archiving, and durability above the default.
+ *
+ * Such settings are often made by hand, beside a file that a tool manages. Their loss shows only when data is needed.
+ * So they are turned down only by a file that names them.
+ */
+#ifndef RAFTMGR_CORE_SAFEGUARDS_H
+#define RAFTMGR_CORE_SAFEGUARDS_H
+
+#include "core/manifest.h"
+
+/* Adds them to the manifest of a file. tell() gets the name that each has in such a file. */
+void safeguards_keep(struct manifest *manifest, const struct cluster *cluster,
+                     void (*tell)(void *ctx, const char *name), void *ctx);
+
+#endif
