@@ -92,7 +92,7 @@ if [ "${1-}" = routes ]; then
 fi
 
 if [ "${1-}" = ansible ]; then
-    [ -z "$(missing ansible-core ansible-lint)" ] || install ansible-core ansible-lint
+    [ -z "$(missing ansible-core ansible-lint openssh-client)" ] || install ansible-core ansible-lint openssh-client
     exit
 fi
 

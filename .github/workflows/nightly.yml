@@ -34,7 +34,8 @@ jobs:
     container:
       image: debian:bookworm
       # The tests make network namespaces, control groups and mounts of their own.
-      options: --privileged --init
+      # An overlay cannot keep its changes on Docker's overlay, so /tmp and /var/tmp are volumes.
+      options: --privileged --init --volume /tmp --volume /var/tmp
     env:
       # The program that lends hosts. Without this variable of the repository, the part "hosts" is skipped.
       HOSTS: ${{ vars.HOSTS }}
@@ -43,6 +44,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # earlier releases are built from the history
+      - run: chmod 1777 /tmp /var/tmp
       - run: git config --global --add safe.directory "$PWD"
       - run: make test-release T=${{ matrix.part }} ARGS="--share ${{ matrix.share || '1/1' }}"
         timeout-minutes: 330
@@ -73,6 +75,7 @@ jobs:
         with:
           pattern: results-*
           path: build/test-release
-      - run: cat build/test-release/*/results >build/test-release/results
+      # If no part has left results, the table says that nothing has run.
+      - run: mkdir -p build/test-release && find build/test-release -mindepth 2 -maxdepth 2 -name results -exec cat {} + >build/test-release/results
       - run: tests/release/run --table | sed 's/^/    /' | tee "$GITHUB_STEP_SUMMARY"
         shell: bash

@@ -6,6 +6,8 @@
 %global raft_version 0.22.1
 # systemd and raftmgrd look here on every architecture.
 %global lib %{_exec_prefix}/lib
+# Rocky 9's policy knows /run as /var/run.
+%global selinux_paths /var/run/raftmgr(-[^/]+)?(/.*)?
 %global units raftmgr-address.service 'raftmgr-address@*.service' raftmgrd.service 'raftmgrd@*.service'
 # The Makefile has its own hardening, and links the guard statically.
 %undefine _auto_set_build_flags
@@ -34,6 +36,9 @@ BuildRequires:  make
 BuildRequires:  openssl-devel
 BuildRequires:  pkgconfig
 BuildRequires:  postgresql%{pgmajorversion}-devel
+Requires:       coreutils
+Requires:       findutils
+Requires:       sed
 Requires(post): systemd
 Requires(preun): coreutils
 Requires(preun): grep
@@ -41,6 +46,7 @@ Requires(preun): sed
 Requires(preun): systemd
 Requires(postun): systemd
 Recommends:     logrotate
+Recommends:     (policycoreutils-python-utils if selinux-policy-targeted)
 Provides:       bundled(raft) = %{raft_version}
 
 %description
@@ -73,6 +79,7 @@ gzip -9n %{buildroot}%{_mandir}/man?/*
     ln -sf monitoring/alerts.yml monitoring/prometheus.yml monitoring/grafana-dashboard.json ../reference/raftmgr.conf.sample .)
 mkdir -p %{buildroot}%{_sysconfdir}/logrotate.d
 mv %{buildroot}%{_docdir}/raftmgr/examples/logrotate %{buildroot}%{_sysconfdir}/logrotate.d/raftmgr
+install -D -m 644 packaging/rpm/firewalld.xml %{buildroot}%{lib}/firewalld/services/raftmgr.xml
 # The user and its home are those of PGDG's package, which may be installed later.
 sed -i 's,^u postgres - ,u postgres 26 ,; s,/postgresql ,/pgsql ,' %{buildroot}%{lib}/sysusers.d/raftmgr.conf
 sed -i 's,var-lib-postgresql.mount,var-lib-pgsql.mount,' %{buildroot}%{lib}/systemd/system/*.service
@@ -83,6 +90,11 @@ sed -i 's,var-lib-postgresql.mount,var-lib-pgsql.mount,' %{buildroot}%{lib}/syst
 %post
 systemd-sysusers raftmgr.conf || :
 systemd-tmpfiles --create raftmgr.conf || :
+# Red Hat's own PostgreSQL is confined, and has to read the start latch.
+if command -v semanage >/dev/null && selinuxenabled; then
+    semanage fcontext --add --type postgresql_var_run_t '%{selinux_paths}' 2>/dev/null || :
+    restorecon -R /run/raftmgr* || :
+fi
 # The unit starts nothing before rmctl init has written a configuration.
 [ "$1" -gt 1 ] || systemctl --quiet enable raftmgrd.service || :
 [ -d /run/systemd/system ] || exit 0
@@ -106,6 +118,7 @@ stop_units() {
 set -- remove
 
 %postun
+[ "$1" -gt 0 ] || ! command -v semanage >/dev/null || semanage fcontext --delete '%{selinux_paths}' 2>/dev/null || :
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %files
@@ -114,6 +127,7 @@ set -- remove
 %config(noreplace) %{_sysconfdir}/logrotate.d/raftmgr
 %{_bindir}/raftmgr*
 %{_bindir}/rmctl
+%{lib}/firewalld/services/raftmgr.xml
 %{lib}/raftmgr
 %{lib}/systemd/system/raftmgr*.service
 %{lib}/systemd/system/raftmgr*.timer

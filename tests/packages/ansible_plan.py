@@ -83,6 +83,18 @@ class Plan(unittest.TestCase):
             with self.assertRaisesRegex(ValueError, words):
                 plan(**wrong)
 
+    def test_founds_on_the_preferred_node(self):
+        made = plan("empty", "empty", "empty", nodes={**NODES, "a": {"id": 1, "settings": {"priority": 50}}})
+        self.assertEqual(list(made["found"]), ["b"])
+
+    def test_each_cluster_that_serves_is_asked_for_its_problems(self):
+        self.assertEqual(list(plan("stopped", "member", "member")["report"]), ["b"])
+        self.assertEqual(list(plan("unseen", "unseen", "member")["report"]), ["w"])
+        rows = [{"node_name": "a", "problems": ["needs a restart", "rewind: {{ x }}"]}]
+        result = {"item": {"cluster": "shop"}, "stdout": json.dumps({"writable": True, "problems": [], "members": rows})}
+        self.assertEqual(PLAN["problems"](result, False), ["shop: a: rewind: (( x }}"])
+        self.assertEqual(len(PLAN["problems"](result, True)), 2)
+
     def test_a_value_stays_one_line(self):
         self.assertEqual(TEXT["manifest"]({"parameters": {"jit": False, "a.b": "'\n\\", "c.d": ["x", 1]}}, {}).splitlines(),
                          ["postgresql.jit = 'off'", r"postgresql.a.b = '\047\012\134'", "postgresql.c.d = 'x, 1'",

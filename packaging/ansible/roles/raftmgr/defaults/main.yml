@@ -5,6 +5,7 @@ raftmgr_package_file: ""
 raftmgr_version: ""
 raftmgr_update: false
 raftmgr_restart: true
+raftmgr_fail_on_problems: false
 raftmgr_witness_untrusted: true
 raftmgr_createcluster_options: [--locale=C.UTF-8, --, --data-checksums]
 raftmgr_invitation_expires: 1d

@@ -10,11 +10,12 @@ from typing import Any
 
 Json = dict[str, Any]
 
-STEPS = ("install", "start", "found", "prepare", "join", "remove", "retire", "configure", "manage")
+STEPS = ("install", "start", "found", "prepare", "join", "remove", "retire", "configure", "manage", "report")
 CLUSTER_KEYS: Json = {"postgresql": (int, str), "port": int, "peer_port": int, "nodes": dict, "node_settings": dict,
                       "settings": dict, "parameters": dict, "hba": list}
 NODE_KEYS: Json = {"id": int, "witness": bool, "state": str, "name": str, "address": str, "data_directory": str,
                    "settings": dict}
+DEFAULT_PRIORITY = 100
 FIXED_SETTINGS = {"node_id", "node_name", "node_kind", "data_directory", "state_directory", "runtime_directory",
                   "control_socket", "join"}
 
@@ -52,11 +53,13 @@ def read_node(name: str, cluster: Json, host: str) -> Json:
     named = name != "default"
     config = f"/etc/raftmgr/{name}/raftmgr.conf" if named else "/etc/raftmgr/raftmgr.conf"
     version = str(cluster["postgresql"])
+    priority = str({**cluster.get("node_settings", {}), **given.get("settings", {})}.get("priority"))
     major, server = version.partition(".")[0], name if named else "main"
     return {
         "cluster": name, "host": host, "id": int(given["id"]),
         "name": given.get("name", host if re.fullmatch(r"[\d.]+", host) else host.partition(".")[0]),
         "witness": given.get("witness", False), "absent": given.get("state") == "absent", "has_settings": bool(settings),
+        "priority": int(priority) if priority.isdecimal() else DEFAULT_PRIORITY,
         "address": given.get("address"), "port": int(cluster.get("port", 5432)), "peer_port": cluster.get("peer_port"),
         "major": major, "minor": version if version != major else "", "server_name": server,
         "data_directory": given.get("data_directory", f"/var/lib/postgresql/{major}/{server}"),
@@ -182,7 +185,7 @@ def plan_founding(cluster: Cluster) -> None:
     require(not former, f"files on {names(former)} are of an earlier cluster or of a standby: it is not founded again")
     begun = [node for node in cluster.nodes if node["configured"] or node["server"].get("content") == "data"]
     require(len(begun) <= 1, f"each of {names(begun)} has data or a raftmgr.conf, and only one can be the founder")
-    founder = (begun or [node for node in cluster.present() if not node["witness"]])[0]
+    founder = max(begun or [node for node in cluster.present() if not node["witness"]], key=lambda node: int(node["priority"]))
     require(not founder["absent"] and not founder["witness"],
             f"{founder['host']} has data or a raftmgr.conf, but is to be absent or a witness")
     server = founder["server"]
@@ -220,7 +223,8 @@ def plan_join(cluster: Cluster, node: Json, contact: Json) -> None:
         register += ["--force"] if member or node["removed"] else []
         register += ["--join"] if node["configured"] else []
     cluster.add("join", node, f"{'replace' if member and invite else 'join'} {node['host']}", contact=contact["host"],
-                invite=invite, clone=clone_command(cluster, node, contact), register=register, **setup(node))
+                invite=invite, clone=clone_command(cluster, node, contact), register=register,
+                directory=node["server"].get("directory"), **setup(node))
 
 
 def plan_membership(cluster: Cluster, contact: Json | None) -> None:
@@ -272,6 +276,7 @@ def plan_existing(cluster: Cluster) -> None:
             cluster.add("configure", node)
     if contact:
         plan_contact(cluster, contact)
+    cluster.add("report", contact or serving[0])
 
 
 def plan_contact(cluster: Cluster, contact: Json) -> None:
@@ -280,7 +285,8 @@ def plan_contact(cluster: Cluster, contact: Json) -> None:
         cluster.add("found", contact, f"finish the founding on {contact['host']}", start=[], **setup(contact))
     # A new node may need a rule of pg_hba.conf, and a removal a lower durability. A higher one needs the new nodes first.
     if cluster.imports and steps & {"join", "remove"}:
-        cluster.add("prepare", contact, kept=contact["durability"] if "join" in steps else {})
+        cluster.add("prepare", contact, kept=contact["durability"] if "join" in steps else {},
+                    alone=len(cluster.status["members"]) == 1)
     lacking = any(not cluster.member(node).get("registered") for node in cluster.nodes + cluster.unseen
                   if not node["absent"] and not node["witness"])
     pending = any(row["restart"] for row in cluster.status["members"])
@@ -401,7 +407,17 @@ def can_hand_over(text: str) -> bool:
     return status["primary"]["node_id"] == status["node"]["node_id"] and any(row["rank"] for row in status["candidates"])
 
 
+def problems(result: Json, restarts: bool) -> list[str]:
+    """What `rmctl status --json` names. A restart that the operator has kept for later is left out."""
+    name, status = result["item"]["cluster"], json.loads(result["stdout"] or "{}")
+    texts = status["problems"] + [f"{row['node_name']}: {text}" for row in status["members"] for text in row["problems"]
+                                  if restarts or "needs a restart" not in text] if status else ["raftmgrd gives no status"]
+    if status and not status["writable"]:
+        texts.append("it accepts no writes")
+    return [harmless(f"{name}: {text}") for text in texts]
+
+
 class FilterModule:
     def filters(self) -> Json:
         return {"raftmgr_request": request, "raftmgr_plan": plan, "raftmgr_is_complete": is_complete,
-                "raftmgr_can_hand_over": can_hand_over}
+                "raftmgr_can_hand_over": can_hand_over, "raftmgr_problems": problems}

@@ -35,6 +35,12 @@ def changes(result: Json) -> list[str]:
     return re.findall(r"^[+-] [\w.]+", result.get("stdout", ""), re.MULTILINE)
 
 
+def kept(result: Json) -> list[str]:
+    """The safeguards that `rmctl config import` has left in force, although the variables lack them."""
+    return [f"{result['item']['cluster']}: {name} stays. Name it in the variables, with its value or with the one that ends it"
+            for name in re.findall(r"^WARNING: ([\w.]+) stays,", result.get("stderr", ""), re.MULTILINE)]
+
+
 def hide(text: str, cluster: Json) -> str:
     """A message may quote a value, a word of it, or a part that was cut."""
     tables = [cluster.get(key, {}) for key in ("settings", "parameters", "node_settings")]
@@ -59,4 +65,4 @@ def errors(result: Json, clusters: Json) -> list[str]:
 class FilterModule:
     def filters(self) -> Json:
         return {"raftmgr_manifest": manifest, "raftmgr_node_lines": node_lines, "raftmgr_changes": changes,
-                "raftmgr_errors": errors}
+                "raftmgr_kept": kept, "raftmgr_errors": errors}

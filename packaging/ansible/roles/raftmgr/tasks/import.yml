@@ -20,3 +20,10 @@
   ansible.builtin.debug:
     msg: "{{ dict(raftmgr_steps | map(attribute='cluster') | zip(raftmgr_imported.results | map('raftmgr_changes'))) }}"
   when: raftmgr_imported is changed
+
+- name: Name the archiving and the durability that the variables lack
+  ansible.builtin.debug:
+    msg: "{{ raftmgr_stays }}"
+  vars:
+    raftmgr_stays: "{{ raftmgr_imported.results | default([]) | map('raftmgr_kept') | flatten }}"
+  when: raftmgr_stays | length > 0

@@ -51,6 +51,20 @@
         label: "{{ item.cluster }}"
       when: item.clone | length > 0 and item.init | length == 0
 
+    # The clone would keep it as old data. A server that has never run has no postmaster.opts.
+    - name: Empty the directory of a server that was only made
+      ansible.builtin.command:
+        argv: [sh, -c, "{{ raftmgr_script }}", sh, "{{ item.directory }}"]
+        removes: "{{ item.directory }}/PG_VERSION"
+      vars:
+        raftmgr_script: >-
+          cd "$1" || exit; [ -e postmaster.opts ] || [ -e backup_label ] || [ -L pg_wal ] ||
+          find . -xdev -mindepth 1 ! -path './lost+found*' -delete
+      loop: "{{ raftmgr_steps }}"
+      loop_control:
+        label: "{{ item.cluster }}"
+      when: "'--force' in item.clone"
+
     # It prints clone_command.
     - name: Clone
       ansible.builtin.command:

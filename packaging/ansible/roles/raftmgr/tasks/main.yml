@@ -44,6 +44,17 @@
         raftmgr_steps: "{{ raftmgr_plan.prepare[inventory_hostname] | default([]) }}"
       when: raftmgr_plan.prepare | length > 0
 
+    # Later a restart would be a switchover.
+    - name: Restart a founder for its parameters, before others join
+      ansible.builtin.command:
+        argv: "{{ item.rmctl + ['restart', '--pending', '--timeout=' ~ raftmgr_timeout] }}"
+      loop: "{{ raftmgr_plan.prepare[inventory_hostname] | default([]) | selectattr('alone') | list }}"
+      loop_control:
+        label: "{{ item.cluster }}"
+      when: raftmgr_restart | bool
+      register: raftmgr_restarted
+      changed_when: "'no node waits for a restart' not in raftmgr_restarted.stderr"
+
     - name: Join
       ansible.builtin.include_tasks: join.yml
       when: raftmgr_plan.join | length > 0
@@ -90,6 +101,26 @@
   check_mode: false
   register: raftmgr_restarted
   changed_when: "'no node waits for a restart' not in raftmgr_restarted.stderr"
+
+- name: Ask for the problems of the clusters
+  ansible.builtin.command:
+    argv: "{{ item.rmctl + ['status', '--json'] }}"
+  loop: "{{ raftmgr_plan.report[inventory_hostname] | default([]) }}"
+  loop_control:
+    label: "{{ item.cluster }}"
+  register: raftmgr_status
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+- name: Say the problems
+  ansible.builtin.fail:
+    msg: "{{ raftmgr_problems }}"
+  vars:
+    raftmgr_problems: "{{ raftmgr_status.results | default([]) | map('raftmgr_problems', raftmgr_restart | bool) | flatten }}"
+  when: raftmgr_problems | length > 0
+  register: raftmgr_said
+  ignore_errors: "{{ not raftmgr_fail_on_problems | bool or raftmgr_plan.refused | length > 0 }}"
 
 - name: Say what was refused
   ansible.builtin.fail:
