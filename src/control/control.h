@@ -9,6 +9,8 @@
 #include "member/manager.h"
 #include "view/status.h"
 
+struct json_t;
+struct request;
 struct request_kind;
 struct server_details;
 
@@ -18,10 +20,11 @@ struct control {
     const char *config_path;           /* of this node's raftmgr.conf */
     struct manager *manager;           /* cluster.cluster_id 0 until the log says more */
     const struct pg_status *pg_status; /* newest one, also before this node is a member */
-    bool settles;                      /* answers say how the cluster was before (requests/settle.c) */
     void *ctx;
     /* Calls control_socket_turn() soon. */
     void (*wake)(void *ctx);
+    /* How the cluster is before a request changes it: settle_describe(). NULL: answers do not say that. */
+    struct json_t *(*describe)(const struct request *request);
     /* The facts about this node for the status. */
     void (*facts)(void *ctx, int64_t now_us, struct status_facts *ret_facts);
     /* The details of the running server, with the size of its data if it is wanted. NULL: not known yet; try again

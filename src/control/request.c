@@ -381,8 +381,8 @@ static void request_give_up(struct request *request)
 void request_turn(struct request *request, int64_t now_us)
 {
     request->now_us = now_us;
-    if (!request->before && !request->kind->only_looks && request->control->settles)
-        request->before = settle_describe(request);
+    if (!request->before && !request->kind->only_looks && request->control->describe)
+        request->before = request->control->describe(request);
     if (request->kind->only_looks || request->kind->harmless || request_is_trusted(request))
         request->kind->step(request);
     if (!request->open)

@@ -178,7 +178,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .manager = daemon->manager,
         .pg_status = &daemon->seen,
         .ctx = daemon,
-        .settles = true,
+        .describe = settle_describe,
         .wake = control_wake,
         .facts = control_facts,
         .server_details = control_server_details,

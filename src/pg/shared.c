@@ -7,7 +7,6 @@
  */
 #include "base/file.h"
 #include "base/text.h"
-#include "core/log/format.h"
 #include "pg/adapter.h"
 #include "pg/files/cluster_file.h"
 #include "pg/files/inherited.h"
@@ -174,7 +173,7 @@ int pg_try_parameter(struct pg *pg, const struct shared_parameters *agreed, cons
             if (*value++ == '0')
                 (void)shared_set(rows, rule.name, NULL);
     } else if (!shared_set(rows, row->name, value[0] || !rules ? value : NULL)) {
-        return err_set(err, ERR_REFUSED, "%s", shared_describe_room(FORMAT_NEWEST));
+        return err_set(err, ERR_REFUSED, "%s", shared_describe_room(SHARED_ROOM_FORMAT));
     }
     return pg_try_rows(pg, rows, rules, err);
 }

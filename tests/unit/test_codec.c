@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "codec_redo.h"
 #include "core/log/codec.h"
 #include "fill_command.h"
 
@@ -212,36 +213,6 @@ static void fill_message(struct message *message, enum message_kind kind)
 
 /* Decodes a copy of exactly `length` bytes and, where that was accepted, encodes the value again. */
 typedef int (*redo_fn)(const uint8_t *bytes, size_t length, struct buf *again, struct err *err);
-
-static int redo_command(const uint8_t *bytes, size_t length, struct buf *again, struct err *err)
-{
-    struct command command;
-    int result = command_decode(bytes, length, &command, err);
-
-    if (result == 0)
-        command_encode(&command, again);
-    return result;
-}
-
-static int redo_cluster(const uint8_t *bytes, size_t length, struct buf *again, struct err *err)
-{
-    static struct cluster cluster;
-    int result = cluster_decode(bytes, length, &cluster, err);
-
-    if (result == 0)
-        cluster_encode(&cluster, again);
-    return result;
-}
-
-static int redo_message(const uint8_t *bytes, size_t length, struct buf *again, struct err *err)
-{
-    struct message message;
-    int result = message_decode(bytes, length, &message, err);
-
-    if (result == 0)
-        message_encode(&message, again);
-    return result;
-}
 
 /* True where the bytes were accepted; they must then be the very bytes that the encoder writes for the value. */
 static bool accepted(redo_fn redo, const uint8_t *bytes, size_t length)

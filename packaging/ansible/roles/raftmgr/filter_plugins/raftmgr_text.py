@@ -35,7 +35,7 @@ def changes(result: Json) -> list[str]:
     return re.findall(r"^[+-] [\w.]+", result.get("stdout", ""), re.MULTILINE)
 
 
-def kept(result: Json) -> list[str]:
+def staying(result: Json) -> list[str]:
     """The safeguards that `rmctl config import` has left in force, although the variables lack them."""
     return [f"{result['item']['cluster']}: {name} stays. Name it in the variables, with its value or with the one that ends it"
             for name in re.findall(r"^WARNING: ([\w.]+) stays,", result.get("stderr", ""), re.MULTILINE)]
@@ -65,4 +65,4 @@ def errors(result: Json, clusters: Json) -> list[str]:
 class FilterModule:
     def filters(self) -> Json:
         return {"raftmgr_manifest": manifest, "raftmgr_node_lines": node_lines, "raftmgr_changes": changes,
-                "raftmgr_kept": kept, "raftmgr_errors": errors}
+                "raftmgr_kept": staying, "raftmgr_errors": errors}
