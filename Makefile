@@ -373,7 +373,7 @@ FENCE_GAPS := stale-read canceled-commit standbys-name
 test-matrix: deps ## the short live tests with each PostgreSQL of MAJORS="13 15 17 18 19"
 	+@$(MAKE) $(PARALLEL) all helpers
 	@tools/tally.sh $(BUILD)/log $(foreach major,$(MAJORS),\
-		"pg$(major)=tools/postgres.sh $(major) && $(MAKE) helpers && tests/live/run --quick --pg $(major)" \
+		"pg$(major)=tools/postgres.sh $(major) && $(MAKE) formats helpers && tests/live/run --quick --pg $(major)" \
 		"pg$(major)-slots=tests/live/run --pg $(major) logical-slot" \
 		"pg$(major)-fence=tests/live/run --pg $(major) $(FENCE_GAPS) $(FENCE_GAPS:%=%-control)")
 
@@ -398,7 +398,7 @@ test test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
 LINT_GOALS = purity circles observers one-way hardening hdr-check format-check limits man-check references texts schemas monitoring \
-	commands advice $(LINTERS)
+	commands advice formats $(LINTERS)
 # $(call idle_steps,SEEDS) have no time limits, and use the processors while the later steps wait (tools/tally.sh).
 idle_steps = $(foreach goal,$(LINT_GOALS) stories jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)") \
 	"sim&=$(MAKE) sim-many N=$(1)"

@@ -32,6 +32,11 @@ $(BUILD)/bin/guest-%.so: tests/module/guest.c
 	$(call says,LD)
 	$(Q)$(CC) $(FENCE_CFLAGS) -Wno-unused-parameter -isystem $(call fence_part,3,$(FENCE_SERVER)) -fPIC -shared -o $@ $<
 
+.PHONY: formats
+formats: ## src/pg/files/formats.h agrees with the headers of each server that is there
+	@$(foreach server,$(FENCE_SERVERS),$(CC) $(CSTD) -Isrc -isystem $(call fence_part,3,$(server)) -fsyntax-only tests/module/formats.c &&) \
+		echo "formats: $(if $(strip $(FENCE_SERVERS)),as in PostgreSQL $(sort $(foreach server,$(FENCE_SERVERS),$(call fence_part,1,$(server)))),skipped$(comma) no server has headers)"
+
 .PHONY: test-module
 MODULE_MAJORS ?= 15 17 18
 test-module: deps ## the fence module under PostgreSQL's own suites and beside real extensions (MODULE_MAJORS="15 17 18" SEED=1)

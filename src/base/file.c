@@ -72,6 +72,20 @@ ssize_t file_read_end(const char *path, int64_t from, char *text, size_t size)
     return got;
 }
 
+int file_read_at(const char *path, uint64_t at, void *bytes, size_t length, struct err *err)
+{
+    AUTO_FD fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    if (fd < 0 && errno == ENOENT)
+        return err_set(err, ERR_NOT_FOUND, "file '%s' does not exist", path);
+    if (fd < 0)
+        return err_set_errno(err, errno, "could not open file '%s'", path);
+    ssize_t got = pread(fd, bytes, length, (off_t)at);
+    if (got < 0)
+        return err_set_errno(err, errno, "could not read file '%s'", path);
+    return (size_t)got == length ? 0 : err_set(err, ERR_CORRUPT, "file '%s' is too short", path);
+}
+
 struct path file_read_link(const char *path)
 {
     char target[PATH_TEXT_SIZE + 1]; /* so that path_of() sees one that is too long */

@@ -53,6 +53,8 @@ int file_read_text(const char *path, size_t max, struct buf *ret_text, struct er
 ssize_t file_read_start(int directory, const char *path, char *text, size_t size);
 /* The same for the last bytes, but none before `from`, unless the file has become shorter than that. */
 ssize_t file_read_end(const char *path, int64_t from, char *text, size_t size);
+/* Reads exactly so many bytes. ERR_NOT_FOUND, ERR_CORRUPT if the file is too short, ERR_SYSTEM. */
+int file_read_at(const char *path, uint64_t at, void *bytes, size_t length, struct err *err);
 /* What a symbolic link has. "": it is none. */
 struct path file_read_link(const char *path);
 

@@ -27,6 +27,14 @@ struct timeline {
     uint32_t no;
 };
 
+struct wal_point {
+    struct timeline timeline;
+    struct lsn lsn;
+};
+
+#define LSN_FORMAT "%" PRIX32 "/%" PRIX32
+#define LSN_PARTS(lsn) (uint32_t)((lsn).at >> 32), (uint32_t)(lsn).at
+
 /* A fencing token: an epoch, and a count in the lowest 28 bits (core/epoch.h). It only grows. 0 means none. */
 struct token {
     uint64_t no;

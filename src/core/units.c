@@ -63,7 +63,7 @@ void token_text(int64_t token, char *text, size_t size)
 
 const char *lsn_to_text(struct lsn at, char text[LSN_TEXT_SIZE])
 {
-    (void)snprintf(text, LSN_TEXT_SIZE, "%" PRIX32 "/%" PRIX32, (uint32_t)(at.at >> 32), (uint32_t)at.at);
+    (void)snprintf(text, LSN_TEXT_SIZE, LSN_FORMAT, LSN_PARTS(at));
     return text;
 }
 

@@ -17,7 +17,6 @@
 #include "pg/files/wal.h"
 #include "worker/layout.h"
 
-#define CONTROL_BYTES 8192
 #define FILES_BYTES_MAX (64U << 20)
 /* timeout makes a process group. So a command ends its file although the task is canceled, and leaves no half one. */
 #define LIMITED "timeout", "--kill-after=5s", "--verbose", "600s", "/bin/sh", "-c"
@@ -128,13 +127,11 @@ static bool backlog_open(struct backlog *backlog)
     const struct work *work = backlog->work;
     const struct path renamed = path_of("%s/global/pg_control.old", backlog->directory);
     struct control control = { 0 };
-    char bytes[CONTROL_BYTES];
     struct path file;
 
-    ssize_t length = file_read_start(AT_FDCWD, renamed.text, bytes, sizeof bytes);
-    if (control_read(backlog->directory, &control, NULL) < 0 && length > 0)
-        (void)control_parse(bytes, (size_t)length, &control, NULL);
-    backlog->upgraded = length > 0 || work->order.task == WORK_MAKE;
+    if (control_read(backlog->directory, &control, NULL) < 0)
+        (void)control_read_file(renamed.text, &control, NULL);
+    backlog->upgraded = file_size(renamed.text) > 0 || work->order.task == WORK_MAKE;
     backlog->was_primary = control_was_primary(&control);
     /* Without its copy of an upgrade or a restore, a node has its settings only in the old directory. */
     bool has_data = file_exists(path_of("%s/PG_VERSION", work->config.data_directory).text);

@@ -11,6 +11,7 @@
 #include "pg/connections/environment.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/server_signal.h"
+#include "pg/files/control.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/wal.h"
@@ -150,19 +151,19 @@ static int candidate_await(const struct places *places, pid_t pid, bool child, s
 int candidate_resume(struct work *work, const struct places *places, struct err *err)
 {
     struct parameters given = { { 0 } };
-    struct parameters required;
+    struct control control;
     pid_t pid = server_postmaster(places->data.text);
 
     if (pid != 0 && candidate_await(places, pid, false, err) == 0)
         return 0;
-    int failed = candidate_read_limits(work, places, &required, err);
+    int failed = control_read_whole(places->data.text, &control, err);
     for (bool again = !failed; again;) {
-        given = required;
+        given = control.required;
         failed = candidate_launch(work, places, &given, &pid, err);
         if (!failed)
             failed = candidate_await(places, pid, true, err);
-        again = failed && candidate_read_limits(work, places, &required, NULL) == 0 &&
-                parameters_find_low(&given, &required);
+        again = failed && control_read_whole(places->data.text, &control, NULL) == 0 &&
+                parameters_find_low(&given, &control.required);
     }
     if (failed)
         (void)candidate_end_servers(places->data.text, NULL);

@@ -45,8 +45,6 @@ struct path candidate_socket_directory(const struct work *work);
 /* Writes a file in places->config. Each start writes them again, so none is synced but the lines. */
 int candidate_put_file(const struct places *places, const char *name, const void *bytes, size_t length,
                        struct err *err);
-int candidate_read_limits(const struct work *work, const struct places *places, struct parameters *ret,
-                          struct err *err);
 /* Writes these files, and adds the settings for the server's command line. */
 int candidate_write_config(const struct work *work, const struct places *places, const struct parameters *required,
                            struct words *ret_arguments, struct err *err);

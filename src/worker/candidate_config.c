@@ -225,18 +225,6 @@ static int arguments_add(struct words *words, const char *setting, struct err *e
     return failed ? failed : words_add(words, setting, err);
 }
 
-int candidate_read_limits(const struct work *work, const struct places *places, struct parameters *ret, struct err *err)
-{
-    const struct path program = path_of("%s/pg_controldata", places->bindir.text);
-    const char *const argv[] = { program.text, "-D", places->data.text, NULL };
-    AUTO(buf) output;
-
-    buf_init(&output, OUTPUT_BYTES_MAX);
-    int failed = work_run(work, &(struct program){ .argv = argv, .output = &output }, err);
-    parameters_from_control(failed ? "" : (const char *)output.bytes, ret);
-    return failed;
-}
-
 static int arguments_add_all(const struct work *work, const struct places *places, struct words *words, struct err *err)
 {
     const char *config = places->config.text;

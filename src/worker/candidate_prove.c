@@ -14,13 +14,13 @@
 #include "pg/files/named_paths.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
+#include "pg/files/slot_file.h"
 #include "pg/files/wal.h"
 #include "worker/candidate.h"
 #include "worker/layout.h"
 
 #define POLL_US 5000
 #define STALL_US (300 * INT64_C(1000000))
-#define SLOT_DATABASE_AT 80 /* in pg_replslot/NAME/state; the persistency follows. Both are 0 for a physical slot */
 #define REFUSED "the candidate has refused a query"
 
 static int prove_conninfo(const struct work *work, const char *user, const char *dbname, char *ret, struct err *err)
@@ -165,9 +165,8 @@ static int prove_make_slot(PGconn *connection, const char *name, struct err *err
 
 static int prove_make_slots(const struct work *work, PGconn *connection, struct err *err)
 {
-    static const char physical[2 * sizeof(uint32_t)] = { 0 };
     char names[sizeof work->order.slots];
-    char state[SLOT_DATABASE_AT + sizeof physical + 1];
+    struct slot_file slot;
     AUTO(folder) folder = { 0 };
     int failed = 0;
 
@@ -176,9 +175,7 @@ static int prove_make_slots(const struct work *work, PGconn *connection, struct 
         failed = name[0] ? prove_make_slot(connection, name, err) : 0;
     (void)folder_open(&folder, path_of("%s/pg_replslot", work->config.data_directory).text, NULL);
     while (!failed && folder_next(&folder))
-        if (file_read_start(AT_FDCWD, path_of("%s/state", folder.path.text).text, state, sizeof state) ==
-                sizeof state - 1 &&
-            memcmp(state + SLOT_DATABASE_AT, physical, sizeof physical) == 0 && !strchr(folder.name, '.'))
+        if (slot_file_read(work->config.data_directory, folder.name, &slot) && !slot.is_logical && slot.lasts)
             failed = prove_make_slot(connection, folder.name, err);
     return failed;
 }
@@ -208,7 +205,7 @@ static int prove_keep_from_archive(const struct places *places, struct wal_point
     int failed = wal_segment_bytes(places->data.text, &segment_bytes, err);
     if (failed)
         return failed;
-    wal_name(end.timeline, (struct lsn){ end.lsn.at - 1 }, segment_bytes, name);
+    wal_file_name(end.timeline, (struct lsn){ end.lsn.at - 1 }, segment_bytes, name);
     const struct path note = path_of("%s/pg_wal/archive_status/%s.done", places->data.text, name);
     return file_exists(note.text) ? 0 : data_directory_write(places->data.text, note.text, "", 0, err);
 }

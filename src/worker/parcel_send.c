@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "base/state_file.h"
+#include "pg/files/control.h"
 #include "worker/parcel_stream.h"
 
 #include <errno.h>
@@ -94,7 +95,7 @@ static int sender_check_still(const struct sender *sender, struct timespec *ret_
 {
     struct stat status = { 0 };
 
-    (void)stat(path_of("%s/global/pg_control", sender->directory.text).text, &status);
+    (void)stat(control_path(sender->directory.text).text, &status);
     *ret_written = status.st_mtim;
     if (file_exists(path_of("%s/postmaster.pid", sender->directory.text).text))
         return err_set(err, ERR_REFUSED, "a server runs in '%s': stop it, and try again", sender->directory.text);

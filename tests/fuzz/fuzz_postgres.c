@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "core/history.h"
-#include "pg/actions/read_end.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/refusal.h"
 #include "pg/files/hba.h"
@@ -161,7 +160,6 @@ static void read_others(enum form form, const char *text, const uint8_t *bytes, 
         log_formats_from_csv(text, &lines);
         log_formats_from_json(text, &lines);
     } else if (form == FORM_OUTPUT) {
-        (void)read_end_parse(text, &timeline, &lsn);
         (void)wal_end_parse(text, &lsn);
         refusal_text(text, "role", "database", reason, sizeof reason);
     }

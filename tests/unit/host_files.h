@@ -8,10 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/crc.h"
 #include "base/file.h"
 #include "pg/files/wal.h"
 
-#define HOST_CONTROL_BYTES 176
+#define HOST_CONTROL_BYTES 512
+#define HOST_CONTROL_CHECKSUM_AT 288
 #define HOST_SEGMENT_BYTES (1 << 20)
 
 static char host_top[512];
@@ -82,12 +84,18 @@ static inline void host_file_is(const char *name, const char *line)
     CU_ASSERT_EQUAL(text.length, strlen(line) + 2);
 }
 
-/* DBState in pg_control; see files/wal.h. */
+/* A control file of PostgreSQL 15 with these numbers, and its checksum. */
+static inline void host_put_control_numbers(uint64_t numbers[HOST_CONTROL_BYTES / 8])
+{
+    numbers[HOST_CONTROL_CHECKSUM_AT / 8] = crc_of((const uint8_t *)numbers, HOST_CONTROL_CHECKSUM_AT);
+    host_put_bytes("data/global/pg_control", numbers, HOST_CONTROL_BYTES, 0600);
+}
+
 static inline void host_put_control(enum control_state state)
 {
     uint64_t numbers[HOST_CONTROL_BYTES / 8] = { 7300000000000000001, 1300, state, 0, 0x2000028, 0x2000028, 5 };
 
-    host_put_bytes("data/global/pg_control", numbers, sizeof numbers, 0600);
+    host_put_control_numbers(numbers);
 }
 
 /* A server that was shut down on timeline 5. */

@@ -22,9 +22,6 @@ static const char host_postgres[] = "#!/bin/sh\n"
                                     "case \"$6\" in\n"
                                     "hba_file) echo $$ >\"$2/pid\"; exec sleep 60 ;;\n"
                                     "esac\n";
-static const char host_controldata[] = "#!/bin/sh\n"
-                                       "echo \"Latest checkpoint's TimeLineID:       5\"\n"
-                                       "echo \"Min recovery ending loc's timeline:   0\"\n";
 /* --target-pgdata is the first argument. When it rewinds, the mark must be there, and the log must be away. */
 static const char host_rewind[] =
     "#!/bin/sh\n"
@@ -89,7 +86,6 @@ static inline void host_begin(const char *name)
     host_make_directory("state");
     host_put("pg_ctl", host_pg_ctl);
     host_put("postgres", host_postgres);
-    host_put("pg_controldata", host_controldata);
     host_put("pg_rewind", host_rewind);
     host_put("pg_basebackup", host_basebackup);
     host_put("source", host_source);

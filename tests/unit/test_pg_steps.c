@@ -365,7 +365,7 @@ static void put_standby(uint64_t minimum)
 
     numbers[17] = minimum;
     numbers[18] = 5;
-    host_put_bytes("data/global/pg_control", numbers, sizeof numbers, 0600);
+    host_put_control_numbers(numbers);
 }
 
 /* pg_rewind would find nothing to do, and a clone would end the delay. */

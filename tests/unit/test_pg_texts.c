@@ -38,17 +38,10 @@ static void reads_postmaster_pid(void)
 
 static void a_standby_gets_the_primarys_parameters(void)
 {
-    static const char control[] = "wal_log_hints setting:                on\n"
-                                  "max_connections setting:              150\n"
-                                  "max_worker_processes setting:         8\n"
-                                  "max_wal_senders setting:              12\n"
-                                  "max_prepared_xacts setting:           0\n"
-                                  "max_locks_per_xact setting:           64\n";
-    struct parameters required;
+    struct parameters required = { { 150, 64, 0, 12, 8 } };
     struct parameters own;
     struct parameters_args args;
 
-    parameters_from_control(control, &required);
     parameters_parse("60 0x80 0 12 8\n", &own);
     CU_ASSERT_EQUAL(own.values[1], 128);
     CU_ASSERT_STRING_EQUAL(parameters_find_low(&own, &required), "max_connections");
@@ -408,30 +401,18 @@ static void understands_pg_waldump(void)
 }
 
 /* Reading begins where a standby has replayed safely, and at the newest checkpoint of a primary. */
-static void understands_pg_controldata(void)
+static void finds_where_reading_begins(void)
 {
-    static const char standby[] = "Latest checkpoint's REDO location:    1/3000028\n"
-                                  "Latest checkpoint's TimeLineID:       2\n"
-                                  "Minimum recovery ending location:     1/4000060\n"
-                                  "Min recovery ending loc's timeline:   3\n"
-                                  "Backup start location:                0/0\n";
-    static const char primary[] = "Latest checkpoint's REDO location:    1/3000028\n"
-                                  "Latest checkpoint's TimeLineID:       2\n"
-                                  "Minimum recovery ending location:     0/0\n"
-                                  "Min recovery ending loc's timeline:   0\n"
-                                  "Backup start location:                0/0\n";
-    static const char copy[] = "Latest checkpoint's REDO location:    1/3000028\n"
-                               "Latest checkpoint's TimeLineID:       2\n"
-                               "Minimum recovery ending location:     1/4000060\n"
-                               "Min recovery ending loc's timeline:   3\n"
-                               "Backup start location:                1/3000028\n";
-    struct timeline timeline;
-    struct lsn from;
+    struct control control = { .redo = { 0x103000028 }, .timeline = { 2 } };
+    struct wal_point from;
 
-    CU_ASSERT(read_end_parse(standby, &timeline, &from) && timeline.no == 3 && from.at == 0x104000060);
-    CU_ASSERT(read_end_parse(primary, &timeline, &from) && timeline.no == 2 && from.at == 0x103000028);
-    CU_ASSERT_FALSE(read_end_parse(copy, &timeline, &from));
-    CU_ASSERT_FALSE(read_end_parse("", &timeline, &from));
+    CU_ASSERT(read_end_find_start(&control, &from) && from.timeline.no == 2 && from.lsn.at == 0x103000028);
+    control.minimum.at = 0x104000060;
+    control.minimum_timeline.no = 3;
+    CU_ASSERT(read_end_find_start(&control, &from) && from.timeline.no == 3 && from.lsn.at == 0x104000060);
+    control.backup_start = control.redo;
+    CU_ASSERT_FALSE(read_end_find_start(&control, &from));
+    CU_ASSERT_FALSE(read_end_find_start(&(struct control){ 0 }, &from));
 }
 
 static void names_what_permits_a_login(void)
@@ -566,7 +547,7 @@ static const struct unit_test tests[] = {
     { "walsenders, no more than there is room for", reads_walsenders },
     { "slots, no more than there is room for", reads_slots },
     { "the end of WAL in pg_waldump's output", understands_pg_waldump },
-    { "from where WAL is read, by pg_controldata", understands_pg_controldata },
+    { "from where WAL is read, by the control file", finds_where_reading_begins },
     { "the command that permits a login", names_what_permits_a_login },
     { "a passfile that libpq ignores", names_the_mode_of_a_passfile },
     { "only a missing privilege ends the check of the configuration", only_a_missing_privilege_ends_the_config_check },

@@ -13,7 +13,6 @@
 #include "pg/files/rewound.h"
 
 #define SEGMENT (UINT64_C(1) << 20) /* the least that PostgreSQL allows */
-#define CONTROL_BYTES 176
 
 static char data[512];
 
@@ -43,81 +42,6 @@ static void fresh_directory(const char *name)
     CU_ASSERT_TRUE_FATAL(mkdir(path, 0700) == 0 || errno == EEXIST);
 }
 
-static void put_bytes(uint8_t *bytes, size_t at, const void *value, size_t size)
-{
-    memcpy(bytes + at, value, size);
-}
-
-static void control_bytes(uint8_t bytes[CONTROL_BYTES], uint32_t version, uint32_t state, uint64_t checkpoint)
-{
-    uint64_t identifier = 7300000000000000001;
-    uint32_t timeline = 5;
-
-    memset(bytes, 0, CONTROL_BYTES);
-    put_bytes(bytes, 0, &identifier, 8);
-    put_bytes(bytes, 8, &version, 4);
-    put_bytes(bytes, 16, &state, 4);
-    put_bytes(bytes, 32, &checkpoint, 8);
-    put_bytes(bytes, 40, &checkpoint, 8);
-    put_bytes(bytes, 48, &timeline, 4);
-}
-
-static void reads_the_control_file(void)
-{
-    uint8_t bytes[CONTROL_BYTES];
-    struct control control;
-    struct err err;
-
-    control_bytes(bytes, 1300, 1, 0x2000028);
-    CU_ASSERT_EQUAL_FATAL(control_parse(bytes, sizeof bytes, &control, &err), 0);
-    CU_ASSERT_EQUAL(control.system_identifier, 7300000000000000001);
-    CU_ASSERT_EQUAL(control.state, CONTROL_SHUT_DOWN);
-    CU_ASSERT_EQUAL(control.checkpoint.at, 0x2000028);
-    CU_ASSERT_EQUAL(control.timeline.no, 5);
-}
-
-/* As pg_controldata of PostgreSQL 15, 17, 18 and 19 shows them for the same file. */
-static void reads_up_to_where_a_rewound_server_must_replay(void)
-{
-    static const struct {
-        uint32_t version;
-        size_t at;
-    } rows[] = { { 1300, 136 }, { 1700, 136 }, { 1800, 136 }, { 1905, 144 } };
-    uint8_t bytes[CONTROL_BYTES];
-    uint64_t minimum = 0x48A8BC8;
-    uint32_t timeline = 2;
-    struct control control;
-
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        control_bytes(bytes, rows[i].version, 5, 0x40047A8);
-        put_bytes(bytes, rows[i].at, &minimum, 8);
-        put_bytes(bytes, rows[i].at + 8, &timeline, 4);
-        put_bytes(bytes, rows[i].at + 24, &minimum, 8);
-        CU_ASSERT_EQUAL_FATAL(control_parse(bytes, sizeof bytes, &control, NULL), 0);
-        CU_ASSERT_EQUAL(control.minimum.at, minimum);
-        CU_ASSERT_EQUAL(control.minimum_timeline.no, timeline);
-        CU_ASSERT_EQUAL(control.backup_start.at, 0);
-        CU_ASSERT_EQUAL(control.backup_end.at, minimum);
-    }
-    control_bytes(bytes, 1999, 5, 0x40047A8);
-    put_bytes(bytes, 136, &minimum, 8);
-    CU_ASSERT_EQUAL_FATAL(control_parse(bytes, sizeof bytes, &control, NULL), 0);
-    CU_ASSERT_EQUAL(control.minimum.at, 0); /* not known for this version */
-}
-
-static void refuses_a_strange_control_file(void)
-{
-    uint8_t bytes[CONTROL_BYTES];
-    struct control control;
-    struct err err;
-
-    control_bytes(bytes, 1201, 1, 0);
-    CU_ASSERT_EQUAL(control_parse(bytes, sizeof bytes, &control, &err), -ERR_CORRUPT);
-    control_bytes(bytes, 1300, 7, 0);
-    CU_ASSERT_EQUAL(control_parse(bytes, sizeof bytes, &control, &err), -ERR_CORRUPT);
-    CU_ASSERT_EQUAL(control_parse(bytes, 20, &control, &err), -ERR_CORRUPT);
-}
-
 /* A segment file of zeroes with this record length at an offset. */
 static void make_segment(const char *name, size_t offset, uint32_t length)
 {
@@ -125,7 +49,7 @@ static void make_segment(const char *name, size_t offset, uint32_t length)
     char path[64];
 
     memset(bytes, 0, sizeof bytes);
-    put_bytes(bytes, offset, &length, sizeof length);
+    memcpy(bytes + offset, &length, sizeof length);
     (void)snprintf(path, sizeof path, "pg_wal/%s", name);
     make_file(path, bytes, sizeof bytes);
 }
@@ -150,7 +74,7 @@ static void a_switch_ends_with_its_segment(void)
     fresh_directory("wal_switch");
     for (size_t i = 0; i < ARRAY_LEN(starts); i++) {
         memset(bytes, 0, sizeof bytes);
-        put_bytes(bytes, starts[i], &length, sizeof length);
+        memcpy(bytes + starts[i], &length, sizeof length);
         bytes[starts[i] + 16 + (starts[i] == 0x2000 - 8 ? 24 : 0)] = 0x40; /* behind the page's header */
         make_file("pg_wal/000000010000000000000001", bytes, sizeof bytes);
         CU_ASSERT_EQUAL(
@@ -283,18 +207,13 @@ static void removes_files_that_have_changed(void)
 static void names_segments(void)
 {
     char name[WAL_NAME_SIZE];
-    struct timeline timeline;
-    uint64_t high;
-    uint64_t low;
+    struct lsn at;
 
-    wal_name((struct timeline){ 18 }, (struct lsn){ 0x1FF000028 }, 16 * SEGMENT, name);
+    wal_file_name((struct timeline){ 18 }, (struct lsn){ 0x1FF000028 }, 16 * SEGMENT, name);
     CU_ASSERT_STRING_EQUAL(name, "0000001200000001000000FF");
-    CU_ASSERT_TRUE(wal_name_parse(name, &timeline, &high, &low));
-    CU_ASSERT_EQUAL(timeline.no, 18);
-    CU_ASSERT_EQUAL(high, 1);
-    CU_ASSERT_EQUAL(low, 0xFF);
-    CU_ASSERT_FALSE(wal_name_parse("0000001200000001000000FF.partial", &timeline, &high, &low));
-    CU_ASSERT_FALSE(wal_name_parse("00000012.history", &timeline, &high, &low));
+    CU_ASSERT(wal_file_is_segment(name) && wal_file_timeline(name).no == 18);
+    CU_ASSERT(wal_file_position(name, 16 * SEGMENT, &at) && at.at == 0x1FF000000);
+    CU_ASSERT_FALSE(wal_file_is_segment("0000001200000001000000FF.partial") || wal_file_is_segment("00000012.history"));
 }
 
 static uint32_t follow_history(uint32_t known, uint64_t end)
@@ -420,10 +339,7 @@ static void refuses_numbers_that_cannot_be(void)
 }
 
 static const struct unit_test tests[] = {
-    { "the control file's fields", reads_the_control_file },
-    { "an unknown version or state and a short file are refused", refuses_a_strange_control_file },
     { "where a checkpoint record ends, across pages and segments", finds_the_end_of_the_checkpoint },
-    { "up to where a rewound server must replay", reads_up_to_where_a_rewound_server_must_replay },
     { "after a rewind, WAL on which no page depends can be removed", cuts_the_wal_on_which_no_page_depends },
     { "a rewound server lacks WAL until it accepts connections",
       a_rewound_server_lacks_wal_until_it_accepts_connections },

@@ -1,9 +1,10 @@
 /* test_tail.c - the old primary's last WAL: when it is asked for (core/node/tail.c), and its pages (wal_tail.h). */
+#include "base/file.h"
 #include "host_files.h"
 #include "node_views.h"
 
 #include "base/path.h"
-#include "pg/files/wal_page.h"
+#include "pg/files/formats.h"
 #include "pg/files/wal_tail.h"
 
 #define SEGMENT ((uint64_t)HOST_SEGMENT_BYTES)
@@ -102,8 +103,8 @@ static void make_wal(uint64_t end, bool switches)
             wal[at + RECORD_MANAGER] = 1;
         }
         if (switches && page + PAGE >= end) {
-            wal[at] = RECORD_BYTES_MIN;
-            wal[at + RECORD_INFO] = RECORD_SWITCH;
+            wal[at] = RECORD_HEADER_BYTES;
+            wal[at + RECORD_INFO] = INFO_SWITCH;
         }
     }
 }
@@ -154,8 +155,8 @@ static uint64_t same_until(void)
 
     memset(own, 0xDD, sizeof own);
     for (uint64_t i = 0; i < 2; i++)
-        (void)wal_read_at(path_of("%s/data/pg_wal/00000005000000000000000%d", host_top, 3 + (int)i).text, 0,
-                          own + i * SEGMENT, SEGMENT, NULL);
+        (void)file_read_at(path_of("%s/data/pg_wal/00000005000000000000000%d", host_top, 3 + (int)i).text, 0,
+                           own + i * SEGMENT, SEGMENT, NULL);
     while (at < sizeof own && own[at] == wal[at])
         at++;
     return at;
@@ -212,7 +213,7 @@ static void a_torn_tail_adds_whole_pages(void)
 
 static void other_wal_is_refused(void)
 {
-    const size_t places[] = { 499, PAGE + PAGE_TIMELINE + 1, 2 * PAGE + PAGE_ADDRESS };
+    const size_t places[] = { 499, PAGE + 1 /* its magic number */, PAGE + PAGE_TIMELINE + 1, 2 * PAGE + PAGE_ADDRESS };
     const uint64_t from = SEGMENT - 2 * PAGE + 500;
 
     CU_ASSERT_EQUAL(begin_nodes("tail_other", from, SEGMENT + PAGE, false), TAIL_WHOLE);

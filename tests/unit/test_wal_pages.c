@@ -24,14 +24,14 @@ static const struct segments segments = { data, { 1 }, SEGMENT };
 static bool add_record(uint32_t length, bool switches)
 {
     uint64_t at = count > 0 ? records[count - 1].end : START;
-    uint8_t header[RECORD_BYTES_MIN] = { 0 };
+    uint8_t header[RECORD_HEADER_BYTES] = { 0 };
     const uint64_t previous = at - 8;
 
     if (count == RECORDS_MAX || at + length + (length / 256) + PAGE >= START + sizeof wal)
         return false;
     memcpy(header, &length, sizeof length);
     memcpy(header + RECORD_PREVIOUS, &previous, sizeof previous);
-    header[RECORD_INFO] = switches ? RECORD_SWITCH : 0;
+    header[RECORD_INFO] = switches ? INFO_SWITCH : 0;
     header[RECORD_MANAGER] = !switches;
     for (uint32_t done = 0; done < length; done++) {
         if (at % PAGE == 0) {
@@ -69,7 +69,7 @@ static void receive(uint64_t till)
     for (uint64_t at = START; at < till; at += SEGMENT) {
         memset(file, 0xEE, sizeof file);
         memcpy(file, wal + (at - START), till - at < SEGMENT ? till - at : SEGMENT);
-        wal_name(segments.timeline, (struct lsn){ at }, SEGMENT, name);
+        wal_file_name(segments.timeline, (struct lsn){ at }, SEGMENT, name);
         (void)snprintf(path, sizeof path, "data/pg_wal/%s", name);
         host_put_bytes(path, file, SEGMENT, 0600);
     }
@@ -94,7 +94,7 @@ static void add_any_records(struct rand *chance)
         uint64_t kind = rand_below(chance, 200);
         uint32_t room = (uint32_t)(PAGE - records[count - 1].end % PAGE);
         if (kind == 0)
-            more = add_record(RECORD_BYTES_MIN, true);
+            more = add_record(RECORD_HEADER_BYTES, true);
         else if (kind == 1)
             more = add_record((uint32_t)rand_below(chance, 2 * SEGMENT) + 32, false);
         else if (kind < 30 && room > 64 && room < PAGE) /* the next one begins with a page, or its header is split */

@@ -25,7 +25,7 @@ static void make_segment(struct timeline timeline, uint64_t number, uint64_t wri
     char path[2 * PATH_SIZE];
     uint64_t address = written_as * SEGMENT;
 
-    wal_name(timeline, (struct lsn){ number * SEGMENT }, SEGMENT, name);
+    wal_file_name(timeline, (struct lsn){ number * SEGMENT }, SEGMENT, name);
     (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data, name);
     CU_ASSERT_EQUAL_FATAL(file_make_parents(path, 0700, NULL), 0);
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);

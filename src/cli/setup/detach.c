@@ -329,7 +329,7 @@ static int detach_configure_copy(const struct settings *settings, const char *di
         detach_warn_of_archive(directory);
         return copy_config_remove(directory, err);
     }
-    int failed = copy_config_write(directory, settings->pg_bindir, &copy, err);
+    int failed = copy_config_write(directory, &copy, err);
     if (failed)
         return failed;
     if (copy.other_data[0])
@@ -343,7 +343,7 @@ static int detach_configure_copy(const struct settings *settings, const char *di
     if (copy.suspended[0])
         say(SAY_NOTICE, "these lines of its postgresql.auto.conf are comments now: %s", copy.suspended);
     if (!copy.has_parameters)
-        say(SAY_WARNING, "pg_controldata could not be run: set max_connections and the like as on the primary");
+        say(SAY_WARNING, "its control file cannot be read: set max_connections and the like as on the primary");
     say(SAY_HINT, "to connect to it, run: psql -h %s -p %s", shell_word(directory).text,
         shell_word(COPY_CONFIG_PORT).text);
     return 0;

@@ -50,11 +50,6 @@ struct change_wish {
     bool amcheck; /* it also runs pg_amcheck */
 };
 
-struct wal_point {
-    struct timeline timeline;
-    struct lsn lsn;
-};
-
 /* The maker's candidate, frozen. Each other candidate is built from its parcel. */
 struct made {
     uint64_t id; /* by chance; it names the parcel. 0: nothing is made */

@@ -99,7 +99,7 @@ static int fetch_wal_run(struct action *action, struct lsn last, struct err *err
                                       password, err);
     if (failed)
         return failed;
-    (void)snprintf(end, sizeof end, "%" PRIX32 "/%" PRIX32, (uint32_t)(last.at >> 32), (uint32_t)last.at);
+    (void)snprintf(end, sizeof end, LSN_FORMAT, LSN_PARTS(last));
     const char *argv[] = {
         action_program(action, "pg_receivewal", program),
         "--directory",

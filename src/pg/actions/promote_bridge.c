@@ -60,7 +60,7 @@ static int promote_ask_next(struct action *action, const struct child_end *end, 
     promote->asked.no = (end ? promote->asked.no : probe_timeline(action->probe).no) + 1;
     if (promote->asked.no == action->what.timeline.no || (end && end->timed_out))
         return promote_write_bridge(action, err);
-    wal_name(promote->asked, promote->replayed, segment_bytes, name);
+    wal_file_name(promote->asked, promote->replayed, segment_bytes, name);
     return promote_ask_archive(action, name, promote_ask_next, err);
 }
 

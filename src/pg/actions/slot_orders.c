@@ -18,8 +18,6 @@
 #define OBJECT_IN_USE "55006"
 #define UNDEFINED_OBJECT "42704"
 #define INSUFFICIENT_PRIVILEGE "42501"
-#define LSN_FORMAT "%" PRIX32 "/%" PRIX32
-#define LSN_PARTS(lsn) (uint32_t)((lsn).at >> 32), (uint32_t)(lsn).at
 
 #define UNUSED_SLOT " FROM pg_replication_slots WHERE slot_name = '%s' AND slot_type = 'physical' AND NOT active"
 /* Before PostgreSQL 16, nobody can have made a logical slot on a standby since the order was given. */

@@ -173,29 +173,18 @@ static int start_write_hba(struct action *action, struct err *err)
     return action_read_setting(action, "hba_file", start_have_hba_file);
 }
 
-static int start_have_parameters(struct action *action, const struct child_end *end, struct err *err)
+int start_read_parameters(struct action *action, struct err *err)
 {
     struct start *start = action->state;
     struct parameters own = { 0 };
-    struct parameters required;
+    struct control control = { 0 };
 
-    (void)err;
     /* The operator may have changed the files since they were copied. So after a failure the copy does not count. */
     if (!start->raised)
         start_file_read_parameters(action->config, &own);
-    parameters_from_control(end->output, &required);
-    parameters_fill_args(&own, &required, &start->parameters);
+    (void)control_read(action->config->data_directory, &control, NULL); /* the server says what is wrong with it */
+    parameters_fill_args(&own, &control.required, &start->parameters);
     return start->launched ? start_again(action, err) : 0;
-}
-
-int start_read_parameters(struct action *action, struct err *err)
-{
-    char program[PROGRAM_PATH_SIZE];
-    const char *argv[] = { action_program(action, "pg_controldata", program), "-D", action->config->data_directory,
-                           NULL };
-
-    (void)err;
-    return action_run(action, argv, NULL, start_have_parameters);
 }
 
 /* A list that cannot be read is left as it is: the server then starts without the module, or names the error. */
@@ -232,7 +221,7 @@ static int64_t start_control_changed_us(const struct action *action)
 {
     struct stat file;
 
-    if (stat(path_of("%s/global/pg_control", action->config->data_directory).text, &file) < 0)
+    if (stat(control_path(action->config->data_directory).text, &file) < 0)
         return 0;
     return file.st_mtim.tv_sec * INT64_C(1000000) + file.st_mtim.tv_nsec / 1000;
 }

@@ -40,8 +40,8 @@ int bridge_write(struct bridge *bridge, const char *data_directory, struct timel
     history_path(data_directory, own, path);
     int failed = own.no == 1 ? 0 : file_read(path, &text, err);
     for (uint32_t no = own.no + 1; no < reserved.no && !failed; no++) {
-        int length = snprintf(row, sizeof row, "%s%" PRIu32 "\t%" PRIX32 "/%" PRIX32 HISTORY_RESERVED,
-                              text.length > 0 ? "\n" : "", no - 1, (uint32_t)(end.at >> 32), (uint32_t)end.at);
+        int length = snprintf(row, sizeof row, "%s%" PRIu32 "\t" LSN_FORMAT HISTORY_RESERVED,
+                              text.length > 0 ? "\n" : "", no - 1, LSN_PARTS(end));
         buf_put(&text, row, (size_t)length);
         history_path(data_directory, (struct timeline){ no }, path);
         if (text.failed)
@@ -94,7 +94,7 @@ static struct path bridge_find_segment(const char *data_directory, const struct 
 
     while (row < history->count && history->rows[row].end.at / segment_bytes == end.at / segment_bytes)
         row++;
-    wal_name(row < history->count ? history->rows[row].timeline : timeline, end, segment_bytes, name);
+    wal_file_name(row < history->count ? history->rows[row].timeline : timeline, end, segment_bytes, name);
     return path_of("%s/pg_wal/%s", data_directory, name);
 }
 
@@ -112,7 +112,7 @@ static int bridge_copy_after(const char *data_directory, const struct history *h
         return 0;
     struct timeline at = { history->rows[row].timeline.no + 1 };
     for (at = history_may_bridge(history->rows[row].timeline, last) ? at : last; at.no <= last.no && !failed; at.no++) {
-        wal_name(at, end, segment_bytes, name);
+        wal_file_name(at, end, segment_bytes, name);
         if (!wal_exists(data_directory, at, end, segment_bytes))
             failed = bridge_copy(data_directory, source.text, name, end.at % segment_bytes, segment_bytes, err);
     }

@@ -9,13 +9,12 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "pg/connections/programs.h"
-#include "pg/files/parameters.h"
+#include "pg/files/control.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
 #define HEAD "# Written by \"rmctl detach\" for a restored copy.\n"
 #define SUSPENDED "# not for a restored copy: "
-#define CONTROL_OUTPUT_SIZE 8192
 
 /* By these settings a server reaches beyond its directory. NULL: PostgreSQL's default does not. */
 static const struct {
@@ -64,57 +63,23 @@ bool copy_config_exists(const char *data_directory)
     return copy_config_is_ours(copy_config_path(data_directory, "postgresql.conf").text);
 }
 
-/* The text is empty if the program cannot be run. */
-static void copy_config_read_control(const char *data_directory, const char *given, char ret[CONTROL_OUTPUT_SIZE])
-{
-    char bindir[PATH_SIZE];
-    char program[PROGRAM_PATH_SIZE];
-    size_t used = 0;
-    int output;
-    pid_t pid;
-
-    ret[0] = '\0';
-    if (programs_find(given, data_directory, bindir, NULL) < 0)
-        return;
-    const char *const argv[] = { "env", "LC_ALL=C",     programs_path(bindir, "pg_controldata", program),
-                                 "-D",  data_directory, NULL };
-    if (programs_start(argv, false, &output, &pid, NULL) < 0)
-        return;
-    for (ssize_t got; (got = read(output, ret + used, CONTROL_OUTPUT_SIZE - 1 - used)) > 0;)
-        used += (size_t)got;
-    ret[used] = '\0';
-    (void)close(output);
-    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
-        ;
-}
-
 /* Recovery refuses lower values than the server had that wrote the WAL. */
-static bool copy_config_put_parameters(const char *data_directory, const char *bindir, struct buf *text)
+static bool copy_config_put_parameters(const char *data_directory, struct buf *text)
 {
-    static const char *const words[] = { "wal_level", "track_commit_timestamp" };
     const struct parameters none = { { 0 } };
-    struct parameters required;
     struct parameters_args args = { 0 };
-    char control[CONTROL_OUTPUT_SIZE];
-    char line[TEXT_SIZE];
+    struct control control;
 
-    copy_config_read_control(data_directory, bindir, control);
-    parameters_from_control(control, &required);
-    parameters_fill_args(&none, &required, &args);
     copy_config_put_line(text,
                          "\n# As on the server that was copied. Add shared_preload_libraries if its data needs them.");
+    if (control_read_whole(data_directory, &control, NULL) < 0)
+        return false;
+    parameters_fill_args(&none, &control.required, &args);
     for (size_t i = 0; args.args[i]; i += 2)
         copy_config_put_line(text, args.args[i + 1]);
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        size_t length = text_print(line, sizeof line, "%s setting:", words[i]);
-        const char *at = strstr(control, line);
-        if (!at)
-            continue;
-        at += length + strspn(at + length, " ");
-        (void)text_print(line, sizeof line, "%s=%.*s", words[i], (int)strcspn(at, "\n"), at);
-        copy_config_put_line(text, line);
-    }
-    return args.args[0] != NULL;
+    copy_config_put_line(text, text_of("wal_level=%s", control.wal_level).text);
+    copy_config_put_line(text, text_of("track_commit_timestamp=%s", control.commit_timestamps ? "on" : "off").text);
+    return true;
 }
 
 static const char *copy_config_find_reaching(const char *line, size_t length)
@@ -177,7 +142,7 @@ static void copy_config_find_other_data(const char *data_directory, const char *
 }
 
 /* postgresql.conf comes last: no server starts before all is in place. */
-int copy_config_write(const char *data_directory, const char *bindir, struct copy_config *ret, struct err *err)
+int copy_config_write(const char *data_directory, struct copy_config *ret, struct err *err)
 {
     const struct path path = copy_config_path(data_directory, "postgresql.conf");
     AUTO(buf) old = { 0 };
@@ -196,7 +161,7 @@ int copy_config_write(const char *data_directory, const char *bindir, struct cop
     for (size_t i = 0; i < ARRAY_LEN(alone); i++)
         if (alone[i].line)
             copy_config_put_line(&text, alone[i].line);
-    ret->has_parameters = copy_config_put_parameters(data_directory, bindir, &text);
+    ret->has_parameters = copy_config_put_parameters(data_directory, &text);
     int failed = text.failed ? err_set(err, ERR_MEMORY, "out of memory") : 0;
     if (!failed)
         failed = copy_config_suspend(data_directory, ret->suspended, err);

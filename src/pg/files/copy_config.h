@@ -14,13 +14,13 @@
 
 struct copy_config {
     bool written;               /* false: the directory has a postgresql.conf */
-    bool has_parameters;        /* pg_controldata has shown the values that recovery needs */
+    bool has_parameters;        /* pg_control has shown the values that recovery needs */
     char suspended[TEXT_SIZE];  /* the names of the lines of postgresql.auto.conf that are comments now */
     char other_data[PATH_SIZE]; /* its own postgresql.conf sets data_directory to this other place; "": no */
 };
 
-/* Writes postgresql.conf, pg_hba.conf and pg_ident.conf, unless there is a postgresql.conf. bindir may be "". */
-int copy_config_write(const char *data_directory, const char *bindir, struct copy_config *ret, struct err *err);
+/* Writes postgresql.conf, pg_hba.conf and pg_ident.conf, unless there is a postgresql.conf. */
+int copy_config_write(const char *data_directory, struct copy_config *ret, struct err *err);
 
 /* The directory's postgresql.conf is from copy_config_write(). */
 bool copy_config_exists(const char *data_directory);

@@ -5,16 +5,9 @@
 
 #include "pg/files/settings_text.h"
 
-static const struct {
-    const char *name;
-    const char *in_control;
-} parameters[PARAMETERS] = {
-    { "max_connections", "max_connections setting:" },
-    { "max_locks_per_transaction", "max_locks_per_xact setting:" },
-    { "max_prepared_transactions", "max_prepared_xacts setting:" },
-    { "max_wal_senders", "max_wal_senders setting:" },
-    { "max_worker_processes", "max_worker_processes setting:" },
-};
+static const char *const parameters[PARAMETERS] = { "max_connections", "max_locks_per_transaction",
+                                                    "max_prepared_transactions", "max_wal_senders",
+                                                    "max_worker_processes" };
 
 void parameters_parse(const char *text, struct parameters *ret)
 {
@@ -26,20 +19,12 @@ void parameters_parse(const char *text, struct parameters *ret)
     }
 }
 
-void parameters_from_control(const char *output, struct parameters *ret)
-{
-    for (size_t i = 0; i < PARAMETERS; i++) {
-        const char *at = strstr(output, parameters[i].in_control);
-        ret->values[i] = at ? (uint32_t)strtoul(at + strlen(parameters[i].in_control), NULL, 10) : 0;
-    }
-}
-
 void parameters_from_settings(const char *text, struct parameters *ret)
 {
     char value[32];
 
     for (size_t i = 0; i < PARAMETERS; i++) {
-        settings_text_find(text, parameters[i].name, value, sizeof value);
+        settings_text_find(text, parameters[i], value, sizeof value);
         ret->values[i] = (uint32_t)strtoul(value, NULL, 10);
     }
 }
@@ -48,7 +33,7 @@ const char *parameters_find_low(const struct parameters *own, const struct param
 {
     for (size_t i = 0; i < PARAMETERS; i++)
         if (own->values[i] < required->values[i])
-            return parameters[i].name;
+            return parameters[i];
     return NULL;
 }
 
@@ -59,8 +44,7 @@ void parameters_fill_args(const struct parameters *own, const struct parameters 
     for (size_t i = 0; i < PARAMETERS; i++) {
         if (own->values[i] >= required->values[i])
             continue;
-        (void)snprintf(ret->settings[i], sizeof ret->settings[i], "%s=%" PRIu32, parameters[i].name,
-                       required->values[i]);
+        (void)snprintf(ret->settings[i], sizeof ret->settings[i], "%s=%" PRIu32, parameters[i], required->values[i]);
         ret->args[used++] = "-c";
         ret->args[used++] = ret->settings[i];
     }

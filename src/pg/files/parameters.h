@@ -24,8 +24,6 @@ struct parameters {
 
 /* Parses the five values, blank separated. */
 void parameters_parse(const char *text, struct parameters *ret);
-/* The values in pg_control, from the output of pg_controldata. */
-void parameters_from_control(const char *output, struct parameters *ret);
 
 /* The values that a settings file of raftmgr sets; 0 for the others. */
 void parameters_from_settings(const char *text, struct parameters *ret);

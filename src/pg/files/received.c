@@ -69,15 +69,14 @@ static bool received_is_in_wal(const char *data_directory, const char *segment)
 bool received_position(const char *data_directory, uint64_t segment_bytes, struct timeline *ret_timeline,
                        struct lsn *ret_start)
 {
+    struct lsn at;
     char segment[WAL_NAME_SIZE];
-    uint64_t high;
-    uint64_t low;
 
     received_find_unfinished(data_directory, segment);
-    if (!segment[0] || !received_is_in_wal(data_directory, segment) ||
-        !wal_name_parse(segment, ret_timeline, &high, &low))
+    if (!wal_file_position(segment, segment_bytes, &at) || !received_is_in_wal(data_directory, segment))
         return false;
-    ret_start->at = high << 32 | low * segment_bytes;
+    *ret_timeline = wal_file_timeline(segment);
+    *ret_start = at;
     return true;
 }
 
@@ -94,7 +93,7 @@ int received_begin(const char *data_directory, struct timeline timeline, struct 
     if (failed)
         return failed;
     (void)tree_remove(path, TREE_INSIDE | TREE_ALL, NULL);
-    wal_name(timeline, end, segment_bytes, segment);
+    wal_file_name(timeline, end, segment_bytes, segment);
     const struct path own = path_of("%s/pg_wal/%s", data_directory, segment);
     const struct path unfinished = path_of("%s/%s" UNFINISHED, path, segment);
     failed = file_link(own.text, unfinished.text, FILE_IF_THERE, err);

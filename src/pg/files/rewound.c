@@ -118,9 +118,6 @@ static int rewound_each_from(const char *data_directory, struct lsn from, segmen
 {
     char first[WAL_NAME_SIZE];
     uint64_t segment_bytes = 1;
-    struct timeline timeline;
-    uint64_t high;
-    uint64_t low;
     AUTO(folder) wal = { 0 };
 
     int failed = wal_segment_bytes(data_directory, &segment_bytes, err);
@@ -129,7 +126,7 @@ static int rewound_each_from(const char *data_directory, struct lsn from, segmen
     wal_file_name((struct timeline){ 0 }, from, segment_bytes, first);
     failed = folder_open(&wal, path_of("%s/pg_wal", data_directory).text, err);
     while (!failed && folder_next(&wal)) {
-        int order = wal_name_parse(wal.name, &timeline, &high, &low) ? strcmp(wal.name + 8, first + 8) : -1;
+        int order = wal_file_is_segment(wal.name) ? strcmp(wal.name + 8, first + 8) : -1;
         if (order >= 0)
             failed =
                 visit(wal.path.text, order == 0 ? (off_t)(from.at % segment_bytes) : -1, (off_t)segment_bytes, err);

@@ -1,52 +1,15 @@
 /*
- * wal.h - the state of the write-ahead log, read from the data directory without a server: control file, timeline
- * histories, segment files. Small reads that do not block for long.
+ * wal.h - the state of the write-ahead log, read from the data directory without a server: timeline histories
+ * and segment files. Small reads that do not block for long.
  */
 #ifndef RAFTMGR_PG_FILES_WAL_H
 #define RAFTMGR_PG_FILES_WAL_H
 
-#include "base/err.h"
 #include "core/wal_files.h"
+#include "pg/files/control.h"
 
 #define HISTORY_PATH_SIZE (PATH_SIZE + 64)
 #define HISTORY_RESERVED "\treserved\n" /* the end of each row that raftmgr writes */
-
-/* DBState of pg_control; the numbers are PostgreSQL's since 9.x. */
-enum control_state {
-    CONTROL_STARTUP,
-    CONTROL_SHUT_DOWN,
-    CONTROL_SHUT_DOWN_IN_RECOVERY,
-    CONTROL_SHUTTING_DOWN,
-    CONTROL_CRASH_RECOVERY,
-    CONTROL_ARCHIVE_RECOVERY,
-    CONTROL_IN_PRODUCTION,
-};
-
-struct control {
-    uint64_t system_identifier;
-    uint32_t state; /* enum control_state */
-    struct lsn checkpoint;
-    struct lsn redo;
-    struct timeline timeline; /* of that checkpoint */
-    struct lsn minimum;       /* recovery must replay up to here at least; 0: nothing is required, or not known */
-    struct timeline minimum_timeline;
-    struct lsn
-        backup_start;      /* until recovery has come to the end of this backup, the data is not consistent; 0: it is */
-    struct lsn backup_end; /* until recovery has come so far, the data of a rewind is not consistent; 0: it is */
-};
-
-/* Reads exactly so many bytes of a file. ERR_NOT_FOUND, ERR_CORRUPT if it is too short, ERR_SYSTEM. */
-int wal_read_at(const char *path, uint64_t offset, void *bytes, size_t length, struct err *err);
-
-/* Parses the first bytes of a control file of PostgreSQL 13 to 18. ERR_CORRUPT for anything else. */
-int control_parse(const void *bytes, size_t length, struct control *ret, struct err *err);
-
-/* Reads global/pg_control. ERR_NOT_FOUND when there is none. */
-int control_read(const char *data_directory, struct control *ret, struct err *err);
-
-/* Makes the control file of a crashed primary what a recovery as a standby up to `end` and a shutdown would leave,
- * durably. ERR_CORRUPT: its version is not known, or its checksum is wrong. */
-int control_note_recovered(const char *data_directory, struct lsn end, struct err *err);
 
 /* The position after `length` bytes of a record that begins at `at`. Skips the page headers in between. */
 uint64_t wal_record_end(uint64_t at, uint64_t length, uint64_t segment_bytes);
@@ -54,12 +17,6 @@ uint64_t wal_record_end(uint64_t at, uint64_t length, uint64_t segment_bytes);
 /* The end of the WAL record that begins at `at`, read from its segment file: where the next record may begin. */
 int wal_read_record_end(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes,
                         struct lsn *ret_end, struct err *err);
-
-static inline bool control_was_primary(const struct control *control)
-{
-    return control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUTTING_DOWN ||
-           control->state == CONTROL_IN_PRODUCTION;
-}
 
 /* The stamp (struct history_row) of the timeline that begins at `at`, from a segment file of `timeline`. The WAL is
  * valid up to `end`. 0: the record is not there. */
@@ -100,11 +57,8 @@ int history_clean(const char *data_directory, struct timeline own, struct err *e
 /* True when pg_wal has a history file for this timeline. */
 bool history_exists(const char *data_directory, struct timeline timeline);
 
-/* The name of the segment that holds the byte at `at`. Size WAL_NAME_SIZE. */
-void wal_name(struct timeline timeline, struct lsn at, uint64_t segment_bytes, char *name);
-
-/* Parses the name of a segment file; false for other names. */
-bool wal_name_parse(const char *name, struct timeline *ret_timeline, uint64_t *ret_high, uint64_t *ret_low);
+/* The segment file that holds the byte at `at`. */
+struct path wal_path(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes);
 
 /* The size of a segment file, from the first one that is found in pg_wal. */
 int wal_segment_bytes(const char *data_directory, uint64_t *ret, struct err *err);

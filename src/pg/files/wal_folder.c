@@ -12,10 +12,10 @@
 #include "base/path.h"
 #include "core/wal_limit.h"
 #include "pg/files/config.h"
+#include "pg/files/slot_file.h"
 #include "pg/files/temporary_files.h"
 
-#define CENSUS_MAX 131072      /* older segments are taken to be there, from the oldest one on */
-#define SLOT_RESTART_OFFSET 96 /* of restart_lsn in pg_replslot/NAME/state, in all versions */
+#define CENSUS_MAX 131072 /* older segments are taken to be there, from the oldest one on */
 
 int64_t wal_folder_size(const char *data_directory, const char *name)
 {
@@ -31,17 +31,13 @@ static struct lsn wal_folder_find_foreign(const char *data_directory)
     if (folder_open(&slots, path_of("%s/pg_replslot", data_directory).text, NULL) < 0)
         return (struct lsn){ 0 };
     while (folder_next(&slots)) {
-        char state[SLOT_RESTART_OFFSET + sizeof(uint64_t) + 1];
-        uint64_t from = 0;
+        struct slot_file slot;
         if (strchr(slots.name, '.') || slot_kind_of(slots.name) != SLOT_PHYSICAL)
             continue;
-        if (file_read_start(AT_FDCWD, path_of("%s/state", slots.path.text).text, state, sizeof state) ==
-            (ssize_t)sizeof state - 1)
-            memcpy(&from, state + SLOT_RESTART_OFFSET, sizeof from);
-        else
+        if (!slot_file_read(data_directory, slots.name, &slot))
             oldest.at = 0;
-        if (from != 0 && from < oldest.at)
-            oldest.at = from;
+        else if (slot.restart.at != 0 && slot.restart.at < oldest.at)
+            oldest = slot.restart;
     }
     return oldest;
 }

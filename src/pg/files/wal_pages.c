@@ -1,29 +1,19 @@
 /* wal_pages.c - see wal_pages.h. */
 #include "pg/files/wal_pages.h"
 
+#include "base/file.h"
 #include "pg/files/wal.h"
 
 #define NO_WAL UINT64_MAX
 
 struct path segment_path(const struct segments *segments, uint64_t at)
 {
-    char name[WAL_NAME_SIZE];
-
-    wal_name(segments->timeline, (struct lsn){ at }, segments->bytes, name);
-    return path_of("%s/pg_wal/%s", segments->data_directory, name);
+    return wal_path(segments->data_directory, segments->timeline, (struct lsn){ at }, segments->bytes);
 }
 
 int page_read(const struct segments *segments, uint64_t at, uint8_t ret_page[PAGE_BYTES], struct err *err)
 {
-    return wal_read_at(segment_path(segments, at).text, at % segments->bytes, ret_page, PAGE_BYTES, err);
-}
-
-uint32_t page_u32(const uint8_t *page, size_t offset)
-{
-    uint32_t value;
-
-    memcpy(&value, page + offset, sizeof value);
-    return value;
+    return file_read_at(segment_path(segments, at).text, at % segments->bytes, ret_page, PAGE_BYTES, err);
 }
 
 bool page_is_at(const uint8_t *page, uint64_t at)
@@ -39,13 +29,13 @@ static uint64_t record_aligned(uint64_t length)
 /* That record is only a header. */
 bool page_may_switch(const uint8_t *page, bool first)
 {
-    uint64_t continued = page_u32(page, PAGE_CONTINUED);
-    bool switches = continued > 0 && continued < RECORD_BYTES_MIN;
+    uint64_t continued = u32_at(page, PAGE_CONTINUED);
+    bool switches = continued > 0 && continued < RECORD_HEADER_BYTES;
     uint64_t at = (first ? PAGE_HEADER_FIRST_BYTES : PAGE_HEADER_BYTES) + record_aligned(continued);
 
-    while (at + RECORD_BYTES_MIN <= PAGE_BYTES && page_u32(page, at) != 0) {
-        switches = page[at + RECORD_MANAGER] == 0 && (page[at + RECORD_INFO] & 0xF0) == RECORD_SWITCH;
-        at += record_aligned(page_u32(page, at));
+    while (at + RECORD_HEADER_BYTES <= PAGE_BYTES && u32_at(page, at) != 0) {
+        switches = page[at + RECORD_MANAGER] == MANAGER_XLOG && (page[at + RECORD_INFO] & INFO_MASK) == INFO_SWITCH;
+        at += record_aligned(u32_at(page, at));
     }
     return switches;
 }
@@ -60,7 +50,7 @@ static uint64_t page_open(const struct segments *segments, uint64_t at, uint8_t 
 {
     if (page_read(segments, at, ret_page, NULL) < 0 || !page_is_at(ret_page, at))
         return NO_WAL;
-    return wal_record_end(at, record_aligned(page_u32(ret_page, PAGE_CONTINUED)), segments->bytes);
+    return wal_record_end(at, record_aligned(u32_at(ret_page, PAGE_CONTINUED)), segments->bytes);
 }
 
 /* The first page of the row that ends with `last`, and for which page_open() says `same`. No page before `first`. */
@@ -110,8 +100,8 @@ struct lsn wal_pages_whole_end(const struct segments *segments, struct lsn from,
         end = page_open(segments, at, page);
     }
     while (end < till.at && page_of(end) == at) {
-        uint32_t length = page_u32(page, record_offset(segments, end));
-        if (length < RECORD_BYTES_MIN)
+        uint32_t length = u32_at(page, record_offset(segments, end));
+        if (length < RECORD_HEADER_BYTES)
             return page_find_switch(segments, at);
         uint64_t next = wal_record_end(end, record_aligned(length), segments->bytes);
         if (next > till.at)
@@ -124,12 +114,12 @@ struct lsn wal_pages_whole_end(const struct segments *segments, struct lsn from,
 /* Behind the end of WAL, a page may still have the bytes of an old segment. They seldom point to the record before. */
 static bool record_may_follow(const uint8_t *page, size_t offset, struct lsn end)
 {
-    uint32_t length = page_u32(page, offset);
+    uint32_t length = u32_at(page, offset);
     uint64_t previous = end.at - 1;
 
     if (offset + RECORD_PREVIOUS + sizeof previous <= PAGE_BYTES)
         memcpy(&previous, page + offset + RECORD_PREVIOUS, sizeof previous);
-    return length >= RECORD_BYTES_MIN && length <= RECORD_BYTES_MAX && previous != 0 && previous < end.at;
+    return length >= RECORD_HEADER_BYTES && length <= RECORD_BYTES_MAX && previous != 0 && previous < end.at;
 }
 
 struct lsn wal_pages_torn_end(const struct segments *segments, struct lsn end, uint64_t unit)
@@ -139,7 +129,7 @@ struct lsn wal_pages_torn_end(const struct segments *segments, struct lsn end, u
     const uint64_t border = end.at - end.at % unit + unit;
 
     bool torn = page_open(segments, page_of(end.at), page) != NO_WAL && record_may_follow(page, offset, end) &&
-                wal_record_end(end.at, page_u32(page, offset), segments->bytes) > border &&
+                wal_record_end(end.at, u32_at(page, offset), segments->bytes) > border &&
                 page_open(segments, border - PAGE_BYTES, page) != NO_WAL;
     return (struct lsn){ torn ? border : 0 };
 }

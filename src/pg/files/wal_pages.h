@@ -9,7 +9,7 @@
 
 #include "base/path.h"
 #include "core/types.h"
-#include "pg/files/wal_page.h"
+#include "pg/files/formats.h"
 
 struct segments {
     const char *data_directory;
@@ -22,7 +22,6 @@ struct path segment_path(const struct segments *segments, uint64_t at);
 /* The page that begins at this position. ERR_NOT_FOUND: there is no such segment. */
 int page_read(const struct segments *segments, uint64_t at, uint8_t ret_page[PAGE_BYTES], struct err *err);
 
-uint32_t page_u32(const uint8_t *page, size_t offset);
 /* Any other page is empty, or has the content of a segment that was used before. */
 bool page_is_at(const uint8_t *page, uint64_t at);
 /* Its last record may be the one that fills the segment up with zeroes. first: it is the first page of its segment. */

@@ -56,11 +56,11 @@ static void spares_take(struct spares *spares)
     if (wal_segment_bytes(spares->data_directory, &bytes, NULL) < 0 || !spares_have_room(spares->data_directory, bytes))
         return;
     struct lsn at = { spares->end.at + bytes };
-    wal_name(spares->timeline, at, bytes, name);
+    wal_file_name(spares->timeline, at, bytes, name);
     if (wal_is_written(spares->data_directory, name, bytes))
         return;
     for (at.at += WAL_SPARES_KEPT * bytes; spares->count < HELD_MAX; at.at += bytes) {
-        wal_name(spares->timeline, at, bytes, name);
+        wal_file_name(spares->timeline, at, bytes, name);
         spares->held[spares->count] = spares_unlink_held(path_of("%s/pg_wal/%s", spares->data_directory, name).text);
         if (!spares->held[spares->count])
             return;

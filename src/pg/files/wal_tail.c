@@ -112,7 +112,9 @@ static int tail_check(const struct segments *segments, struct lsn from, const ui
         return err_set(err, ERR_REFUSED, "its WAL differs from this node's");
     for (size_t at = 0; at < length; at += PAGE_BYTES) {
         bool placed = page_is_at(pages + at, start + at);
-        if (placed ? page_u32(pages + at, PAGE_TIMELINE) > segments->timeline.no : (start + at) % segments->bytes == 0)
+        if (placed && !page_is_known(pages + at))
+            return err_set(err, ERR_REFUSED, "its WAL is of a version of PostgreSQL that this raftmgr does not know");
+        if (placed ? u32_at(pages + at, PAGE_TIMELINE) > segments->timeline.no : (start + at) % segments->bytes == 0)
             return err_set(err, ERR_REFUSED, "its WAL is of another timeline or position");
     }
     return 0;

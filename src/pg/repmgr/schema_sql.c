@@ -137,7 +137,7 @@ static void schema_sql_put_lsn(struct buf *sql, struct lsn lsn)
 {
     char text[64];
 
-    (void)snprintf(text, sizeof text, "'%" PRIX32 "/%" PRIX32 "'::pg_lsn", (uint32_t)(lsn.at >> 32), (uint32_t)lsn.at);
+    (void)snprintf(text, sizeof text, "'" LSN_FORMAT "'::pg_lsn", LSN_PARTS(lsn));
     schema_sql_put(sql, text);
 }
 

@@ -20,7 +20,6 @@
 #include "pg/connections/rights.h"
 #include "pg/connections/server_address.h"
 #include "pg/files/settings_file.h"
-#include "pg/status/control_data.h"
 #include "pg/status/health.h"
 #include "pg/status/login.h"
 #include "pg/status/slow_login.h"
@@ -191,8 +190,6 @@ static void probe_without_server(struct probe *probe)
 {
     probe->status_at_us = clock_boot_us();
     pg_status_without_server(probe);
-    if (probe->status.state == PG_STOPPED)
-        control_data_read(probe);
     probe->query_again = false;
     probe->query_soon = false;
     int64_t orphans_ms = ORPHANS_MS + (clock_boot_us() - probe->status_at_us) * ORPHANS_REST / MS;
@@ -580,7 +577,6 @@ void probe_end(struct probe *probe)
         (void)close(probe->early_tail.fd);
     probe_release_postmaster(probe);
     probe_drop_connections(probe);
-    child_kill(probe->controldata);
     wal_end_forget(&probe->wal_end);
     wal_end_forget(&probe->stored_end);
     uv_close((uv_handle_t *)&probe->timer, probe_timer_closed);

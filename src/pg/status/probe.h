@@ -132,7 +132,6 @@ struct probe {
     bool as_written;                      /* and no other program has changed its settings */
     char conninfo[SETTINGS_CONNINFO_MAX]; /* primary_conninfo in the settings file */
     struct timespec settings_mtime;
-    struct timespec control_mtime;
     int64_t check_log_at_us;    /* when to search the log for the reason why no WAL comes; 0: WAL comes */
     off_t check_log_from;       /* the collector's log, as long as it was when WAL ceased to come */
     struct lsn replayed_before; /* in the last status */
@@ -146,9 +145,7 @@ struct probe {
     struct wal_end wal_end;    /* for pg_status.end */
     struct wal_end stored_end; /* for pg_status.stored */
     struct wal_watch wal_watch;
-    struct child *controldata;
-    struct parameters required; /* by the control file, which has the primary's values; all 0: not read yet */
-    uv_timer_t wake_timer;      /* wakes startup for a while after a change of its upstream */
+    uv_timer_t wake_timer; /* wakes startup for a while after a change of its upstream */
     int64_t wake_since_us;
     int64_t wake_until_us;
 };

@@ -24,7 +24,7 @@ static bool standby_end_reaches(const struct probe *probe, const struct status_a
     struct lsn from = { answer->replayed.at - 1 };
     if (history.count > 0)
         from = lsn_max(from, history.rows[history.count - 1].end);
-    wal_name(timeline, from, answer->segment_bytes, name);
+    wal_file_name(timeline, from, answer->segment_bytes, name);
     return wal_exists(directory, timeline, from, answer->segment_bytes) &&
            wal_is_written(directory, name, answer->segment_bytes);
 }

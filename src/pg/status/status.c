@@ -15,7 +15,6 @@
 #include "pg/files/settings_file.h"
 #include "pg/files/unfinished.h"
 #include "pg/files/wal_tail.h"
-#include "pg/status/control_data.h"
 #include "pg/status/health.h"
 #include "pg/status/server_log.h"
 #include "pg/status/standby_end.h"
@@ -216,19 +215,17 @@ static void pg_status_of_primary_files(struct probe *probe, const struct control
 /* No session shows how far the server has replayed its WAL. Its startup process names the segment. */
 static void pg_status_find_replayed(struct probe *probe)
 {
-    struct timeline timeline;
     char name[WAL_NAME_SIZE];
-    uint64_t high;
-    uint64_t low;
+    struct lsn at;
     uint64_t segment_bytes;
 
     if (probe->answer.startup == 0)
         probe->answer.startup = postmaster_find_startup(probe->postmaster.pid);
     if (probe->answer.startup == 0 || !postmaster_read_segment(probe->answer.startup, name, sizeof name) ||
-        !wal_name_parse(name, &timeline, &high, &low) ||
-        wal_segment_bytes(probe->config->data_directory, &segment_bytes, NULL) < 0)
+        !wal_file_is_segment(name) || wal_segment_bytes(probe->config->data_directory, &segment_bytes, NULL) < 0 ||
+        !wal_file_position(name, segment_bytes, &at))
         return;
-    probe->status.replayed = lsn_max(probe->status.replayed, (struct lsn){ high << 32 | low * segment_bytes });
+    probe->status.replayed = lsn_max(probe->status.replayed, at);
 }
 
 void pg_status_from_files(struct probe *probe)
@@ -341,6 +338,7 @@ void pg_status_without_server(struct probe *probe)
         (void)text_copy(status->problem, sizeof status->problem, err.text);
     } else {
         status->state = PG_STOPPED;
+        status->can_rewind = control.is_whole ? control.wal_log_hints || control.has_checksums : status->can_rewind;
     }
     if (unreadable)
         return;
@@ -362,11 +360,12 @@ static void pg_status_of_standby(struct probe *probe, const struct status_answer
 static void pg_status_set_paused(struct probe *probe, const struct status_answer *answer)
 {
     struct pg_status *status = &probe->status;
+    struct control control = { 0 };
 
     status->replay_paused = answer->replay_paused;
     if (answer->replay_paused)
-        control_data_read(probe);
-    const char *low = answer->replay_paused ? parameters_find_low(&answer->parameters, &probe->required) : NULL;
+        (void)control_read(probe->config->data_directory, &control, NULL);
+    const char *low = parameters_find_low(&answer->parameters, &control.required);
     (void)text_copy(status->low_parameter, sizeof status->low_parameter, low ? low : "");
 }
 

@@ -124,7 +124,7 @@ static struct lsn wal_end_last_segment(const struct probe *probe, struct timelin
 
 static void wal_end_print(struct lsn at, char *text, size_t size)
 {
-    (void)snprintf(text, size, "%" PRIX32 "/%" PRIX32, (uint32_t)(at.at >> 32), (uint32_t)at.at);
+    (void)snprintf(text, size, LSN_FORMAT, LSN_PARTS(at));
 }
 
 /* The present run would find no WAL: its first segment is missing, or PostgreSQL has only prepared it. */
@@ -134,7 +134,7 @@ static bool wal_end_is_at_start(const struct wal_end *run, uint64_t segment_byte
 
     if (segment_bytes == 0 || run->till.at == run->from.at)
         return true;
-    wal_name(run->timeline, run->from, segment_bytes, name);
+    wal_file_name(run->timeline, run->from, segment_bytes, name);
     return run->from.at % segment_bytes == 0 &&
            !wal_is_written(run->probe->config->data_directory, name, segment_bytes);
 }
@@ -161,8 +161,8 @@ static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, s
         wal_end_found(run, from);
         return;
     }
-    wal_name(timeline, from, segment_bytes, first);
-    wal_name(timeline, (struct lsn){ run->till.at - 1 }, segment_bytes, last);
+    wal_file_name(timeline, from, segment_bytes, first);
+    wal_file_name(timeline, (struct lsn){ run->till.at - 1 }, segment_bytes, last);
     const struct path wal = path_of("%s/pg_wal", probe->config->data_directory);
     wal_end_print(from, start, sizeof start);
     const char *argv[] = {
@@ -176,8 +176,8 @@ static void wal_end_stamp(const struct probe *probe, struct timespec *ret_stamp)
 {
     struct stat file;
 
-    const struct path path = path_of("%s/global/pg_control", probe->config->data_directory);
-    *ret_stamp = stat(path.text, &file) == 0 ? file.st_mtim : (struct timespec){ 0 };
+    *ret_stamp =
+        stat(control_path(probe->config->data_directory).text, &file) == 0 ? file.st_mtim : (struct timespec){ 0 };
 }
 
 /* The search is for a stopped server whose control file has not changed since it began. */

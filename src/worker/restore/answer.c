@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "pg/connections/child.h"
 #include "pg/connections/environment.h"
+#include "pg/files/formats.h"
 #include "pg/files/settings_file.h"
 #include "worker/restore/parts.h"
 
@@ -19,12 +20,6 @@
 #define OUTPUT_BYTES_MAX 8192
 #define STATUS_OF_SHELL 126 /* and above: the program did not run, or a signal has ended it */
 #define STATUS_NOT_IN_WAL_G 74
-
-/* How each segment begins. */
-struct first_page {
-    uint64_t magic_and_timeline, address, rest, system_identifier;
-    uint32_t segment_bytes, page_bytes;
-};
 
 static struct answer answer_of(enum answer_kind kind, const char *said)
 {
@@ -37,7 +32,7 @@ static struct answer answer_of(enum answer_kind kind, const char *said)
 struct answer answer_check_file(const struct restore *restore, const char *name, const char *path)
 {
     uint64_t system = restore->copy.backup.system_identifier;
-    struct first_page page;
+    uint8_t page[PAGE_HEADER_FIRST_BYTES];
     struct stat file;
     struct lsn named;
 
@@ -45,13 +40,13 @@ struct answer answer_check_file(const struct restore *restore, const char *name,
         return answer_of(ANSWER_ABSENT, "no such file");
     if (wal_file_is_history(name))
         return file.st_size > 0 ? answer_of(ANSWER_WHOLE, "") : answer_of(ANSWER_FAILED, "the file is empty");
-    if (wal_read_at(path, 0, &page, sizeof page, NULL) < 0 || file.st_size != page.segment_bytes ||
-        page.segment_bytes % SEGMENT_BYTES_MIN != 0 || !wal_file_position(name, page.segment_bytes, &named) ||
-        named.at != page.address)
+    if (file_read_at(path, 0, page, sizeof page, NULL) < 0 || file.st_size != u32_at(page, PAGE_SEGMENT_BYTES) ||
+        file.st_size % SEGMENT_BYTES_MIN != 0 || !wal_file_position(name, (uint64_t)file.st_size, &named) ||
+        named.at != u64_at(page, PAGE_ADDRESS))
         return answer_of(ANSWER_FAILED, path_of("the file has %jd bytes, and is damaged", (intmax_t)file.st_size).text);
-    if (system != 0 && page.system_identifier != system)
+    if (system != 0 && u64_at(page, PAGE_SYSTEM) != system)
         return answer_of(ANSWER_FOREIGN,
-                         path_of("the file is of another PostgreSQL system, %" PRIu64, page.system_identifier).text);
+                         path_of("the file is of another PostgreSQL system, %" PRIu64, u64_at(page, PAGE_SYSTEM)).text);
     return answer_of(ANSWER_WHOLE, "");
 }
 

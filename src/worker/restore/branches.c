@@ -78,7 +78,7 @@ void branches_name_segment(const struct restore *restore, struct lsn at, char *r
     uint64_t bytes = restore->copy.segment_bytes;
     const struct lsn end = { at.at - at.at % bytes + bytes };
 
-    wal_name(branches_timeline_at(&restore->descent, end), at, bytes, ret_name);
+    wal_file_name(branches_timeline_at(&restore->descent, end), at, bytes, ret_name);
 }
 
 struct timeline branches_newest(const struct restore *restore, struct timeline from, struct timeline *ret_real)
@@ -136,10 +136,10 @@ static bool branches_goes_on(const struct restore *restore, struct wal_point fro
 
     if (wish->target_kind == TARGET_LSN && wish->target_lsn.at <= from.lsn.at)
         return false;
-    wal_name(from.timeline, from.lsn, bytes, name);
+    wal_file_name(from.timeline, from.lsn, bytes, name);
     if (supply_ask(restore, name, from.lsn).record_bytes != 0)
         return true;
-    wal_name(from.timeline, (struct lsn){ from.lsn.at + bytes }, bytes, name);
+    wal_file_name(from.timeline, (struct lsn){ from.lsn.at + bytes }, bytes, name);
     return supply_ask(restore, name, (struct lsn){ 0 }).kind == ANSWER_WHOLE;
 }
 

@@ -6,6 +6,7 @@
  */
 #include "base/file.h"
 #include "base/text.h"
+#include "pg/files/control.h"
 #include "worker/restore/recovery.h"
 
 #define OUTPUT_BYTES_MAX (16U << 20)
@@ -30,15 +31,15 @@ static int drill_open(struct restore *restore, struct err *err)
     const char *const argv[] = { program.text, "start",  "-D", places->data.text, "-wt", OPEN_S,
                                  "-l",         log.text, "-o", options,           NULL };
     struct words words = { .count = 0 };
-    struct parameters required;
+    struct control control;
     AUTO(buf) output = { .max = OUTPUT_BYTES_MAX };
 
     work_progress("ends the recovery of the copy");
     int failed = copy_stop(restore, err);
     if (!failed)
-        failed = candidate_read_limits(restore->work, places, &required, err);
+        failed = control_read_whole(places->data.text, &control, err);
     if (!failed)
-        failed = candidate_write_config(restore->work, places, &required, &words, err);
+        failed = candidate_write_config(restore->work, places, &control.required, &words, err);
     if (!failed)
         failed = source_add_words(&words, closed, err);
     if (!failed)

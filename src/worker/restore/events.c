@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "pg/files/control.h"
 #include "pg/files/data_directory.h"
 #include "worker/restore/parts.h"
 
@@ -41,7 +42,7 @@ int events_keep(const struct restore *restore, struct err *err)
 {
     struct work *work = restore->work;
     const struct path path = path_of("%s/" EVENTS_FILE, restore->places.data.text);
-    bool has_data = file_exists(path_of("%s/global/pg_control", work->config.data_directory).text);
+    bool has_data = file_exists(control_path(work->config.data_directory).text);
     int64_t until_us = clock_boot_us() + (has_data ? SERVER_STARTS_US : 0);
     AUTO_ROWS rows = events_read(work, work->order.primary);
 

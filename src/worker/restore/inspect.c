@@ -9,11 +9,9 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "pg/files/formats.h"
 #include "worker/restore/recovery.h"
 
-#define PREPARED_AT_XID 8
-#define PREPARED_AT_NAME 72
-#define PREPARED_AT_NAME_BEFORE_15 64
 #define INVALID_LIMIT "-2" /* datconnlimit, once DROP DATABASE has begun */
 
 #define DATABASES_SQL "SELECT datname, datconnlimit FROM pg_database WHERE datallowconn ORDER BY 1"
@@ -27,16 +25,14 @@
 struct prepared {
     struct lsn at; /* 0: it is from before the backup */
     uint32_t xid;
-    char name[PREPARED_BYTES - PREPARED_AT_NAME];
+    char name[PREPARED_BYTES - PREPARED_NAME(15)];
 };
 
 static struct prepared inspect_read_prepared(const struct restore *restore, struct lsn at, const uint8_t *state)
 {
-    struct prepared prepared = { .at = at };
+    struct prepared prepared = { .at = at, .xid = u32_at(state, PREPARED_XID) };
 
-    memcpy(&prepared.xid, state + PREPARED_AT_XID, sizeof prepared.xid);
-    memcpy(prepared.name, state + (restore->places.major < 15 ? PREPARED_AT_NAME_BEFORE_15 : PREPARED_AT_NAME),
-           sizeof prepared.name - 1);
+    memcpy(prepared.name, state + PREPARED_NAME(restore->places.major), sizeof prepared.name - 1);
     return prepared;
 }
 

@@ -23,8 +23,8 @@ static int make_end_segment(const struct restore *restore, const char *wal, uint
 
     if (length == 0)
         return 0;
-    wal_name(copy->base_file, copy->base.lsn, segment_bytes, read);
-    wal_name(copy->base.timeline, copy->base.lsn, segment_bytes, name);
+    wal_file_name(copy->base_file, copy->base.lsn, segment_bytes, read);
+    wal_file_name(copy->base.timeline, copy->base.lsn, segment_bytes, name);
     const struct path path = path_of("%s/%s", wal, name);
     int failed = file_rename(path_of("%s/%s", wal, read).text, path.text, FILE_IF_THERE, err);
     return failed ? failed : file_fill(path.text, length, segment_bytes, FILE_SYNC, err);

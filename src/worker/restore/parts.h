@@ -19,8 +19,6 @@
 #define TIMELINES_MAX 10000
 #define PREPARED_BYTES 136 /* of the state of a prepared transaction: its header, and the beginning of its name */
 #define SECOND_US INT64_C(1000000)
-#define LSN_PARTS(lsn) (uint32_t)((lsn).at >> 32), (uint32_t)(lsn).at
-#define LSN_FORMAT "%" PRIX32 "/%" PRIX32
 
 /* 0 means that the source does not say. */
 struct backup {

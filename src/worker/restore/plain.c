@@ -13,9 +13,9 @@
 #include "base/text.h"
 #include "base/tree.h"
 #include "pg/connections/programs.h"
+#include "pg/files/control.h"
 #include "worker/restore/parts.h"
 
-#define CONTROL_AT_TIME 24 /* of its last change. It is copied last, so that lies within the backup */
 #define SMALL_FILE_MAX 65536
 
 /* It gets the decompressor, the file, the room, the directory, and two files for what has gone wrong. */
@@ -57,12 +57,10 @@ static int plain_read(const struct restore *restore, const char *backup, const c
 
 static int plain_take_control(const struct buf *bytes, struct backup *backup, struct control *ret, struct err *err)
 {
-    int64_t changed_s;
-
     int failed = control_parse(bytes->bytes, bytes->length, ret, err);
     if (failed)
         return failed;
-    memcpy(&changed_s, bytes->bytes + CONTROL_AT_TIME, sizeof changed_s);
+    const int64_t changed_s = ret->changed_s; /* it is copied last, so that lies within the backup */
     backup->system_identifier = ret->system_identifier;
     if (backup->ended_us == 0)
         backup->ended_us = changed_s * SECOND_US;
@@ -140,7 +138,7 @@ static bool plain_is_backup(const char *path)
 {
     const char *option;
 
-    return file_exists(path_of("%s/global/pg_control", path).text) || plain_find_tar(path, "base", &option).text[0];
+    return file_exists(control_path(path).text) || plain_find_tar(path, "base", &option).text[0];
 }
 
 /* One backup that cannot be read does not spoil the others. But if it is the newest, a drill has to fail. */

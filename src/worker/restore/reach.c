@@ -191,7 +191,7 @@ static void reach_check_timelines(const struct restore *restore, const struct li
     char name[WAL_NAME_SIZE];
 
     wal_file_name_history(next, history);
-    wal_name(next, ending->segment, restore->copy.segment_bytes, name);
+    wal_file_name(next, ending->segment, restore->copy.segment_bytes, name);
     const struct answer answer = supply_ask(restore, history, none);
     if (answer.kind == ANSWER_ABSENT && supply_ask(restore, name, none).kind != ANSWER_WHOLE &&
         (!listed->unknown[0] || supply_ask(restore, listed->unknown, none).kind != ANSWER_WHOLE))

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "pg/files/control.h"
 #include "pg/files/parameters.h"
 #include "worker/restore/recovery.h"
 
@@ -162,10 +163,10 @@ static int replay_await(struct restore *restore, struct standing *now, struct er
 /* The server also pauses when the WAL was written with higher limits than it has. Its next start raises them. */
 static bool replay_is_limited(const struct restore *restore, const struct standing *now)
 {
-    struct parameters required;
+    struct control control;
 
-    return candidate_read_limits(restore->work, &restore->places, &required, NULL) == 0 &&
-           parameters_find_low(&now->parameters, &required);
+    return control_read_whole(restore->places.data.text, &control, NULL) == 0 &&
+           parameters_find_low(&now->parameters, &control.required);
 }
 
 static int replay_explain(const struct restore *restore, int failed, struct err *err)

@@ -15,43 +15,14 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
+#include "base/crc.h"
 #include "base/file.h"
+#include "pg/files/formats.h"
 #include "worker/restore/recovery.h"
 
-/* The format of WAL, which is the same in all supported versions of PostgreSQL. */
-#define PAGE_BYTES 8192
-#define PAGE_HEADER_BYTES 24
-#define FIRST_PAGE_HEADER_BYTES 40
-#define PAGE_AT_ADDRESS 8
-#define PAGE_AT_REST 16 /* so many bytes of a record are still to come */
-#define RECORD_HEADER_BYTES 24
-#define RECORD_AT_XID 4
-#define RECORD_AT_INFO 16
-#define RECORD_AT_MANAGER 17
-#define RECORD_AT_CHECKSUM 20
-#define MANAGER_XLOG 0
-#define MANAGER_TRANSACTION 1
-#define MANAGER_DATABASE 4
-#define MANAGER_TABLESPACE 5
-#define MANAGER_STANDBY 8
-#define MANAGER_HEAP 10
-#define INFO_MASK 0xF0
-#define INFO_CREATE 0x00
-#define INFO_NOTHING 0x20
-#define INFO_BACKUP_END 0x50
-#define INFO_LOCK 0x00
-#define INFO_IN_PLACE 0x70
-#define INFO_TRANSACTION_MASK 0x70
-#define INFO_PREPARE 0x10
-#define INFO_LAST_WITH_TIME 0x40 /* commits and aborts, also of prepared transactions */
 #define YEAR_2000_US (946684800 * SECOND_US)
 #define RECORD_BEGINNING_BYTES 48 /* enough for the time of a commit */
-#define DATA_SHORT 0xFF           /* what follows a header: the data, after one or four bytes of length, */
-#define DATA_LONG 0xFE
-#define DATA_ORIGIN 0xFD /* or two bytes that do not matter here */
-#define DATA_TOP 0xFC    /* or four */
-#define RECORD_BYTES_MAX (2 * PATH_SIZE)
-#define CONTROL_AT_CATALOG 12
+#define CREATION_BYTES_MAX (2 * PATH_SIZE)
 #define AHEAD_SEGMENTS_MAX 64 /* that are searched for the next commit */
 
 struct segment {
@@ -70,28 +41,9 @@ struct screened {
     uint64_t oid;
 };
 
-static uint32_t screen_u32(const uint8_t *bytes)
-{
-    uint32_t value;
-
-    memcpy(&value, bytes, sizeof value);
-    return value;
-}
-
-static uint32_t screen_add_crc(uint32_t crc, const uint8_t *bytes, size_t length)
-{
-    for (size_t i = 0; i < 8 * length; i++) {
-        crc ^= i % 8 == 0 ? bytes[i / 8] : 0;
-        crc = crc >> 1 ^ (crc & 1 ? UINT32_C(0x82F63B78) : 0);
-    }
-    return crc;
-}
-
 static uint32_t screen_checksum(const uint8_t *record, size_t length)
 {
-    uint32_t crc = screen_add_crc(UINT32_MAX, record + RECORD_HEADER_BYTES, length - RECORD_HEADER_BYTES);
-
-    return ~screen_add_crc(crc, record, RECORD_AT_CHECKSUM);
+    return crc_add(crc_of(record + RECORD_HEADER_BYTES, length - RECORD_HEADER_BYTES), record, RECORD_CHECKSUM);
 }
 
 /* Goes `length` bytes on from `at`, over the headers of pages. Copies them out or in, if `bytes` is given. Returns
@@ -101,9 +53,9 @@ static size_t screen_walk(const struct segment *segment, size_t at, size_t lengt
     while (length > 0) {
         if (at % PAGE_BYTES == 0) {
             uint64_t address = segment->begin.at + at;
-            if (at >= segment->size || memcmp(segment->bytes + at + PAGE_AT_ADDRESS, &address, sizeof address) != 0)
+            if (at >= segment->size || memcmp(segment->bytes + at + PAGE_ADDRESS, &address, sizeof address) != 0)
                 return segment->size + 1;
-            at += at == 0 ? FIRST_PAGE_HEADER_BYTES : PAGE_HEADER_BYTES;
+            at += at == 0 ? PAGE_HEADER_FIRST_BYTES : PAGE_HEADER_BYTES;
         }
         size_t part = PAGE_BYTES - at % PAGE_BYTES < length ? PAGE_BYTES - at % PAGE_BYTES : length;
         if (bytes) {
@@ -116,7 +68,7 @@ static size_t screen_walk(const struct segment *segment, size_t at, size_t lengt
     return at;
 }
 
-/* kind: the bytes from RECORD_AT_INFO on. A backup may have WAL that an earlier restore has screened. */
+/* kind: the bytes from RECORD_INFO on. A backup may have WAL that an earlier restore has screened. */
 static bool screen_is_creation(const uint8_t *kind)
 {
     return (kind[1] == MANAGER_TABLESPACE && (kind[0] & INFO_MASK) == INFO_CREATE) ||
@@ -126,23 +78,22 @@ static bool screen_is_creation(const uint8_t *kind)
 static int screen_link(struct restore *restore, struct screened made, const char *location, struct err *err)
 {
     const char *data = restore->places.data.text;
-    char control[CONTROL_AT_CATALOG + sizeof(uint32_t) + 1] = "";
+    struct control control = { 0 };
     struct path place;
     AUTO(buf) list = { .max = SETTINGS_BYTES_MAX };
 
     (void)file_read(copy_scratch(restore, "screened").text, &list, NULL);
     if (list.length == 0 || !memmem(list.bytes, list.length, &made, sizeof made))
         buf_put(&list, &made, sizeof made);
-    (void)file_read_start(AT_FDCWD, path_of("%s/global/pg_control", data).text, control, sizeof control);
-    int failed = file_replace(copy_scratch(restore, "screened").text, list.bytes, list.length, 0600, err);
+    int failed = control_read(data, &control, err);
+    if (!failed)
+        failed = file_replace(copy_scratch(restore, "screened").text, list.bytes, list.length, 0600, err);
     if (!failed)
         failed = source_link_tablespace(restore, (uint32_t)made.oid, location, &place, err);
-    return failed ? failed
-                  : data_directory_make(data,
-                                        path_of("%s/PG_%u_%" PRIu32, place.text, restore->places.major,
-                                                screen_u32((uint8_t *)control + CONTROL_AT_CATALOG))
-                                            .text,
-                                        err);
+    return failed
+               ? failed
+               : data_directory_make(
+                     data, path_of("%s/PG_%u_%" PRIu32, place.text, restore->places.major, control.catalog).text, err);
 }
 
 /* Of a record that names no page. */
@@ -194,7 +145,7 @@ static void screen_note_prepared(const struct restore *restore, const struct seg
     uint8_t record[RECORD_BEGINNING_BYTES + PREPARED_BYTES] = { 0 };
 
     (void)screen_walk(segment, at, sizeof record, record, false);
-    inspect_note_prepared(restore, (struct lsn){ segment->begin.at + at }, screen_u32(record + RECORD_AT_XID),
+    inspect_note_prepared(restore, (struct lsn){ segment->begin.at + at }, u32_at(record, RECORD_XID),
                           screen_find_data(record));
 }
 
@@ -202,21 +153,21 @@ static void screen_note_prepared(const struct restore *restore, const struct seg
 static int screen_record(struct restore *restore, const struct segment *segment, size_t at, size_t length,
                          struct err *err)
 {
-    uint8_t record[RECORD_BYTES_MAX + 16] = { 0 };
+    uint8_t record[CREATION_BYTES_MAX + 16] = { 0 };
 
-    if (length > RECORD_BYTES_MAX || screen_walk(segment, at, length, record, false) > segment->size ||
-        screen_checksum(record, length) != screen_u32(record + RECORD_AT_CHECKSUM))
+    if (length > CREATION_BYTES_MAX || screen_walk(segment, at, length, record, false) > segment->size ||
+        screen_checksum(record, length) != u32_at(record, RECORD_CHECKSUM))
         return 0;
     const uint8_t *data = screen_find_data(record);
     const char *location = (const char *)data + sizeof(uint32_t);
     if (location[0] != '/')
         return 0;
-    record[RECORD_AT_INFO] = (uint8_t)((record[RECORD_AT_INFO] & ~INFO_MASK) | INFO_NOTHING);
-    record[RECORD_AT_MANAGER] = MANAGER_XLOG;
+    record[RECORD_INFO] = (uint8_t)((record[RECORD_INFO] & ~INFO_MASK) | INFO_NOTHING);
+    record[RECORD_MANAGER] = MANAGER_XLOG;
     uint32_t checksum = screen_checksum(record, length);
-    memcpy(record + RECORD_AT_CHECKSUM, &checksum, sizeof checksum);
+    memcpy(record + RECORD_CHECKSUM, &checksum, sizeof checksum);
     (void)screen_walk(segment, at, RECORD_HEADER_BYTES, record, true);
-    return screen_link(restore, (struct screened){ { segment->begin.at + at }, screen_u32(data) }, location, err);
+    return screen_link(restore, (struct screened){ { segment->begin.at + at }, u32_at(data, 0) }, location, err);
 }
 
 static int screen_refuse(const struct segment *segment, size_t at, struct err *err)
@@ -231,10 +182,10 @@ static int screen_refuse(const struct segment *segment, size_t at, struct err *e
 static bool screen_begins_within_creation(const struct segment *segment, size_t rest)
 {
     for (size_t kind = 0; kind <= 8; kind += 8) {
-        const uint8_t *at = segment->bytes + FIRST_PAGE_HEADER_BYTES + kind;
+        const uint8_t *at = segment->bytes + PAGE_HEADER_FIRST_BYTES + kind;
         if (at[1] == MANAGER_TABLESPACE && (at[0] & INFO_MASK) == INFO_CREATE && at[2] == 0 && at[3] == 0 &&
             ((at[8] == DATA_SHORT && rest == kind + 10 + at[9] && at[14] == '/') ||
-             (at[8] == DATA_LONG && rest == kind + 13 + screen_u32(at + 9) && at[17] == '/')))
+             (at[8] == DATA_LONG && rest == kind + 13 + u32_at(at, 9) && at[17] == '/')))
             return true;
     }
     return false;
@@ -246,7 +197,7 @@ static size_t screen_skip(const struct segment *segment, size_t at, size_t lengt
     size_t end = screen_walk(segment, at, length, NULL, false);
 
     for (size_t page = at - at % PAGE_BYTES + PAGE_BYTES; page < end && page < segment->size; page += PAGE_BYTES)
-        if (screen_u32(segment->bytes + page + PAGE_AT_REST) == 0)
+        if (u32_at(segment->bytes + page, PAGE_CONTINUED) == 0)
             return page;
     return (end + 7) / 8 * 8;
 }
@@ -254,14 +205,14 @@ static size_t screen_skip(const struct segment *segment, size_t at, size_t lengt
 /* only_looks: the server does not get this segment yet. */
 static int screen_records(struct restore *restore, struct segment *segment, bool only_looks, struct err *err)
 {
-    size_t rest = screen_u32(segment->bytes + PAGE_AT_REST);
+    size_t rest = u32_at(segment->bytes, PAGE_CONTINUED);
     int failed = !only_looks && screen_begins_within_creation(segment, rest) ? screen_refuse(segment, 0, err) : 0;
 
     for (size_t at = screen_skip(segment, 0, rest); !failed && at < segment->size;) {
         uint8_t header[RECORD_HEADER_BYTES] = { 0 };
-        const uint8_t *kind = header + RECORD_AT_INFO;
+        const uint8_t *kind = header + RECORD_INFO;
         bool has_kind = screen_walk(segment, at, sizeof header, header, false) <= segment->size;
-        size_t length = screen_u32(header);
+        size_t length = u32_at(header, 0);
         if (length < RECORD_HEADER_BYTES)
             break;
         if (has_kind)
@@ -272,7 +223,7 @@ static int screen_records(struct restore *restore, struct segment *segment, bool
             (kind[0] & INFO_TRANSACTION_MASK) == INFO_PREPARE)
             screen_note_prepared(restore, segment, at);
         if (has_kind && !only_looks && screen_is_creation(kind))
-            failed = length <= RECORD_BYTES_MAX && at + length > segment->size
+            failed = length <= CREATION_BYTES_MAX && at + length > segment->size
                          ? screen_refuse(segment, at, err)
                          : screen_record(restore, segment, at, length, err);
         at = screen_skip(segment, at, length);
@@ -358,7 +309,9 @@ int screen_segment(struct restore *restore, const char *name, const char *path, 
     int failed = screen_open(&segment, name, path, true, err);
     if (failed || !segment.bytes)
         return failed;
-    bool knows = control_read(restore->places.data.text, &control, NULL) == 0;
+    if (!page_is_known(segment.bytes))
+        return err_set(err, ERR_REFUSED, "%s is of a version of PostgreSQL that this raftmgr does not know", name);
+    bool knows = control_read_whole(restore->places.data.text, &control, NULL) == 0;
     segment.floor = knows ? lsn_max(control.minimum, control.backup_end) : (struct lsn){ UINT64_MAX };
     failed = screen_records(restore, &segment, false, err);
     if (failed || segment.harm.at == 0 || (!segment.has_later && !screen_looks_ahead(restore, &segment)))

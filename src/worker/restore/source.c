@@ -328,17 +328,11 @@ static int source_adopt(struct restore *restore, mode_t mode, struct err *err)
 /* The candidate has no segment yet that would tell. */
 static int source_read_segment_size(struct restore *restore, struct err *err)
 {
-    static const char label[] = "Bytes per WAL segment:";
-    const struct path program = path_of("%s/pg_controldata", restore->places.bindir.text);
-    const char *const argv[] = { program.text, "-D", restore->places.data.text, NULL };
-    AUTO(buf) output = { .max = SETTINGS_BYTES_MAX };
+    struct control control = { 0 };
 
-    int failed = source_run(restore, argv, &output, err);
-    const char *line = failed ? NULL : strstr((const char *)output.bytes, label);
-    restore->copy.segment_bytes = line ? strtoull(line + strlen(label), NULL, 10) : 0;
-    if (!failed && (restore->copy.segment_bytes == 0 || strstr((const char *)output.bytes, "checksum does not match")))
-        return err_set(err, ERR_BACKUP, "its control file is damaged");
-    return failed;
+    int failed = control_read_whole(restore->places.data.text, &control, err);
+    restore->copy.segment_bytes = control.segment_bytes;
+    return failed == -ERR_CORRUPT ? err_set(err, ERR_BACKUP, "its control file is damaged") : failed;
 }
 
 /* A command may have brought another version than was expected. Then this is all done again. */

@@ -98,8 +98,8 @@ struct answer supply_ask(const struct restore *restore, const char *name, struct
     uint64_t bytes = restore->copy.segment_bytes;
 
     if (answer.kind == ANSWER_WHOLE && at.at != 0)
-        (void)wal_read_at(path.text, (wal_record_end(at.at, 1, bytes) - 1) % bytes, &answer.record_bytes,
-                          sizeof answer.record_bytes, NULL);
+        (void)file_read_at(path.text, (wal_record_end(at.at, 1, bytes) - 1) % bytes, &answer.record_bytes,
+                           sizeof answer.record_bytes, NULL);
     (void)file_drop(path.text, NULL);
     return answer;
 }

@@ -25,11 +25,6 @@
 #include "pg/files/rewound.h"
 #include "worker/rewind/rewind.h"
 
-static struct path rewind_again_control(const struct pg_config *config)
-{
-    return path_of("%s/global/pg_control", config->data_directory);
-}
-
 static int rewind_again_copy_control(const struct pg_config *config, const char *from, const char *to, struct err *err)
 {
     return file_copy(from, to, data_directory_file_mode(config->data_directory) | FILE_SYNC, err);
@@ -87,7 +82,7 @@ int rewind_again_save_files(struct rewind *rewind, struct err *err)
     const struct pg_config *config = rewind->config;
 
     (void)err;
-    if (rewind_again_copy_control(config, rewind_again_control(config).text,
+    if (rewind_again_copy_control(config, control_path(config->data_directory).text,
                                   rewound_saved_path(config, "/pg_control").text, NULL) == 0 &&
         changed_files_list(config->data_directory, rewound_saved_path(config, "/files").text, NULL) == 0)
         rewound_remember(config);
@@ -148,5 +143,5 @@ int rewind_again_undo(struct rewind *rewind, struct err *err)
                            data_directory_file_mode(config->data_directory) | TREE_INSIDE, NULL, err);
     return failed ? failed
                   : rewind_again_copy_control(config, rewound_saved_path(config, "/pg_control").text,
-                                              rewind_again_control(config).text, err);
+                                              control_path(config->data_directory).text, err);
 }

@@ -18,7 +18,6 @@
 #include "worker/parcel.h"
 
 #define RELATIONS_BYTES_MAX ((size_t)1 << 31)
-#define CONTROL_TEXT_BYTES_MAX 16384
 #define PROGRESS_RELATIONS 10000
 
 struct build {
@@ -123,31 +122,17 @@ static int build_link(const struct upgrade *upgrade, struct err *err)
     return failed;
 }
 
-static int build_read_checksums(const struct work *work, const char *bindir, const char *data, bool *ret,
-                                struct err *err)
-{
-    static const char name[] = "Data page checksum version:";
-    const struct path program = path_of("%s/pg_controldata", bindir);
-    const char *const argv[] = { program.text, "-D", data, NULL };
-    AUTO(buf) output = { .max = CONTROL_TEXT_BYTES_MAX };
-
-    int failed = work_run(work, &(struct program){ .argv = argv, .output = &output }, err);
-    const char *line = failed ? NULL : strstr((const char *)output.bytes, name);
-    *ret = line && strtoul(line + strlen(name), NULL, 10) > 0;
-    return failed;
-}
-
 /* pg_checksums works on one node. The new server would find each page of such a standby damaged. */
 static int build_check_checksums(const struct upgrade *upgrade, struct err *err)
 {
-    bool wanted = false;
-    bool has = true;
+    struct control fresh = { 0 };
+    struct control old = { 0 };
 
-    int failed =
-        build_read_checksums(upgrade->work, upgrade->places.bindir.text, upgrade->places.data.text, &wanted, err);
-    if (!failed && wanted)
-        failed = build_read_checksums(upgrade->work, upgrade->old_bindir, upgrade->old_data, &has, err);
-    return failed || has ? failed : err_set(err, ERR_REFUSED, UPGRADE_NO_CHECKSUMS);
+    int failed = control_read_whole(upgrade->places.data.text, &fresh, err);
+    if (!failed && fresh.has_checksums)
+        failed = control_read_whole(upgrade->old_data, &old, err);
+    return failed || old.has_checksums || !fresh.has_checksums ? failed
+                                                               : err_set(err, ERR_REFUSED, UPGRADE_NO_CHECKSUMS);
 }
 
 static int build_compare(struct upgrade *upgrade, struct err *err)

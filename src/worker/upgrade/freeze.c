@@ -167,7 +167,7 @@ static int freeze_with(struct freeze *freeze, const struct made *made, struct er
     int failed = wal_segment_bytes(places->data.text, &segment_bytes, err);
     if (failed)
         return failed;
-    wal_name(made->base.timeline, (struct lsn){ made->base.lsn.at - 1 }, segment_bytes, freeze->last_segment);
+    wal_file_name(made->base.timeline, (struct lsn){ made->base.lsn.at - 1 }, segment_bytes, freeze->last_segment);
     freeze->last_segment_bytes = (made->base.lsn.at - 1) % segment_bytes + 1;
     failed = tree_remove(places->parcel.text, 0, err);
     if (!failed)

@@ -27,7 +27,6 @@
 #define STOP_POLL_US 20000
 #define STOP_FAST_POLLS 3000 /* then a server is told to quit at once */
 #define STOP_POLLS_MAX 6000
-#define CONTROL_BYTES 8192
 #define SLOT_BYTES_MAX 1024
 
 static struct path old_directory_file(const struct work *work, const char *name)
@@ -52,10 +51,9 @@ int old_directory_check_seal(const struct work *work, uint32_t state, struct err
     if (failed || (end.at == seal->lsn.at && control.timeline.no == seal->timeline.no && control.minimum.at <= end.at))
         return failed;
     return err_set(err, ERR_REFUSED,
-                   "the old server's last checkpoint ends at %" PRIX32 "/%" PRIX32 " on timeline %" PRIu32
-                   ", and the primary has stopped at %" PRIX32 "/%" PRIX32 " on timeline %" PRIu32,
-                   (uint32_t)(end.at >> 32), (uint32_t)end.at, control.timeline.no, (uint32_t)(seal->lsn.at >> 32),
-                   (uint32_t)seal->lsn.at, seal->timeline.no);
+                   "the old server's last checkpoint ends at " LSN_FORMAT " on timeline %" PRIu32
+                   ", and the primary has stopped at " LSN_FORMAT " on timeline %" PRIu32,
+                   LSN_PARTS(end), control.timeline.no, LSN_PARTS(seal->lsn), seal->timeline.no);
 }
 
 static int old_directory_show_slots(const struct work *work, struct err *err)
@@ -164,19 +162,16 @@ static int old_directory_end_processes(const struct work *work, struct err *err)
 
 static bool old_directory_is_of(const char *control_file, uint64_t system_identifier)
 {
-    char bytes[CONTROL_BYTES];
     struct control control;
-    ssize_t length = file_read_start(AT_FDCWD, control_file, bytes, sizeof bytes);
 
-    return length > 0 && control_parse(bytes, (size_t)length, &control, NULL) == 0 &&
-           control.system_identifier == system_identifier;
+    return control_read_file(control_file, &control, NULL) == 0 && control.system_identifier == system_identifier;
 }
 
 int upgrade_undo(struct work *work, struct err *err)
 {
     const char *data = work->config.data_directory;
     const struct path note = old_directory_file(work, "lent");
-    const struct path control = path_of("%s/global/pg_control", data);
+    const struct path control = control_path(data);
     const struct path renamed = path_of("%s.old", control.text);
     AUTO(buf) text = { 0 };
     uint64_t system = 0;

@@ -9,26 +9,16 @@
 
 #include <stdlib.h>
 
-#include "base/crc.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "base/tree.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/drained.h"
+#include "pg/files/slot_file.h"
 
 #define STANDBY_SLOTS_MAJOR 16
 #define SLOTS_MOVE_MAJOR 17
 #define ANY_WAL_LEVEL_MAJOR 19
-
-/* PostgreSQL's ReplicationSlotOnDisk. What follows the persistency is at these places from version 16 on. */
-#define SLOT_BYTES_MAX 1024
-#define SLOT_CHECKSUM_AT 4
-#define SLOT_CHECKED_FROM 8
-#define SLOT_DATABASE_AT 80
-#define SLOT_PERSISTENCY_AT 84
-#define SLOT_INVALID_AT 104
-#define SLOT_SYNCED_AT 193
-#define SLOT_FAILOVER_AT 194
 
 enum { SLOT_NAME, SLOT_DATABASE, SLOT_PLUGIN, SLOT_TWO_PHASE, SLOT_USABLE, SLOT_CONSUMED, SLOT_DRAINED };
 
@@ -46,39 +36,10 @@ static const char spare_sql[] =
     " AND slot_type = 'logical' AND NOT active AND confirmed_flush_lsn - '0/0' <= $1::numeric"
     " AND to_jsonb(s)->>'synced' IS DISTINCT FROM 'true'";
 
-static struct path slots_file(const char *data, const char *name)
-{
-    return path_of("%s/pg_replslot/%s/state", data, name);
-}
-
-static uint32_t slots_number(const struct buf *state, size_t at)
-{
-    uint32_t number = 0;
-
-    memcpy(&number, state->bytes + at, sizeof number);
-    return number;
-}
-
 /* False: this is no lasting logical slot. */
-static bool slots_read(const char *data, const char *name, struct buf *ret_state)
+static bool slots_read(const char *data, const char *name, struct slot_file *ret)
 {
-    buf_init(ret_state, SLOT_BYTES_MAX);
-    return !strchr(name, '.') && file_read(slots_file(data, name).text, ret_state, NULL) == 0 &&
-           ret_state->length > SLOT_INVALID_AT + sizeof(uint32_t) && slots_number(ret_state, SLOT_DATABASE_AT) != 0 &&
-           slots_number(ret_state, SLOT_PERSISTENCY_AT) == 0;
-}
-
-static bool slots_has_flag(const struct buf *state, unsigned major, size_t at)
-{
-    return major >= SLOTS_MOVE_MAJOR && state->length > at && state->bytes[at] != 0;
-}
-
-static int slots_write(const char *data, const char *name, struct buf *state, struct err *err)
-{
-    uint32_t sum = crc_of(state->bytes + SLOT_CHECKED_FROM, state->length - SLOT_CHECKED_FROM);
-
-    memcpy(state->bytes + SLOT_CHECKSUM_AT, &sum, sizeof sum);
-    return data_directory_write(data, slots_file(data, name).text, state->bytes, state->length, err);
+    return slot_file_read(data, name, ret) && ret->is_logical && ret->lasts;
 }
 
 /* --- the maker --- */
@@ -139,13 +100,13 @@ int slots_hide(const struct upgrade *upgrade, const char *kept, struct err *err)
 
     for (size_t i = 0; !failed && upgrade->old_major >= SLOTS_MOVE_MAJOR && i < upgrade->left_slots.count; i++) {
         const char *name = upgrade->left_slots.items[i];
-        AUTO(buf) state;
+        struct slot_file state;
         if (!slots_read(upgrade->old_data, name, &state))
             continue;
         failed = file_replace(path_of("%s/%s", kept, name).text, state.bytes, state.length, 0600, err);
-        memset(state.bytes + SLOT_DATABASE_AT, 0, sizeof(uint32_t));
+        state.is_logical = false;
         if (!failed)
-            failed = slots_write(upgrade->old_data, name, &state, err);
+            failed = slot_file_write(upgrade->old_data, name, &state, err);
     }
     return failed;
 }
@@ -187,7 +148,7 @@ int slots_complete(struct upgrade *upgrade, struct err *err)
     for (int i = 0; !failed && i < PQntuples(upgrade->slots); i++) {
         const char *name = PQgetvalue(upgrade->slots, i, SLOT_NAME);
         if (!slots_is_left(upgrade, name))
-            names_add(file_exists(slots_file(upgrade->places.data.text, name).text) ? &there : &missing, name);
+            names_add(file_exists(slot_file_path(upgrade->places.data.text, name).text) ? &there : &missing, name);
     }
     if (anew && there.text[0])
         work_note(upgrade->work, "These logical slots are made anew, and miss no change: %s", there.text);
@@ -207,9 +168,8 @@ void slots_judge_standby(struct upgrade *upgrade)
     if (upgrade->old_major < STANDBY_SLOTS_MAJOR)
         return;
     for ((void)folder_open(&slots, path_of("%s/pg_replslot", upgrade->old_data).text, NULL); folder_next(&slots);) {
-        AUTO(buf) state;
-        if (slots_read(upgrade->old_data, slots.name, &state) && slots_number(&state, SLOT_INVALID_AT) == 0 &&
-            !slots_has_flag(&state, upgrade->old_major, SLOT_FAILOVER_AT))
+        struct slot_file state;
+        if (slots_read(upgrade->old_data, slots.name, &state) && !state.is_invalid && !state.fails_over)
             names_add(&own, slots.name);
     }
     differences_tell(upgrade, LOSS_STANDBY_SLOTS, "logical slots of a standby are lost", &own, "drop them");
@@ -224,16 +184,14 @@ int slots_adopt(const struct upgrade *upgrade, bool late, struct err *err)
     int failed = 0;
 
     for ((void)folder_open(&slots, path_of("%s/pg_replslot", data).text, NULL); !failed && folder_next(&slots);) {
-        AUTO(buf) before = { 0 };
-        AUTO(buf) state = { 0 };
+        struct slot_file before;
+        struct slot_file state;
         if (late || !decodes) {
             failed = tree_remove(slots.path.text, 0, err);
-        } else if (slots_read(upgrade->old_data, slots.name, &before) &&
-                   slots_has_flag(&before, upgrade->old_major, SLOT_SYNCED_AT) &&
-                   slots_read(data, slots.name, &state) &&
-                   slots_has_flag(&state, upgrade->places.major, SLOT_FAILOVER_AT)) {
-            state.bytes[SLOT_SYNCED_AT] = 1;
-            failed = slots_write(data, slots.name, &state, err);
+        } else if (slots_read(upgrade->old_data, slots.name, &before) && before.is_synced &&
+                   slots_read(data, slots.name, &state) && state.fails_over) {
+            state.is_synced = true;
+            failed = slot_file_write(data, slots.name, &state, err);
         }
     }
     return failed;
@@ -249,7 +207,7 @@ int slots_drop_spare(const struct work *work, struct err *err)
 
     for ((void)folder_open(&slots, path_of("%s/pg_replslot", work->config.data_directory).text, NULL);
          folder_next(&slots);) {
-        AUTO(buf) state;
+        struct slot_file state;
         any = slots_read(work->config.data_directory, slots.name, &state) || any;
     }
     int failed = any ? login_find(work, &login, err) : 0;
