@@ -22,6 +22,7 @@ static ExecutorEnd_hook_type next_executor_end;
 static ProcessUtility_hook_type next_utility;
 static int early_callbacks;
 static bool lease_awaited; /* by this transaction */
+static bool has_changed;   /* it has changed rows. Those of a foreign table give it no transaction ID */
 
 /*
  * Nothing is written yet, so this wait may be canceled. It keeps WAL that a failover would lose from being written.
@@ -49,8 +50,8 @@ static void await_lease(void)
 static void early_event(XactEvent event, void *context)
 {
     (void)context;
-    bool writes = event == XACT_EVENT_PRE_PREPARE ||
-                  (event == XACT_EVENT_PRE_COMMIT && TransactionIdIsValid(GetTopTransactionIdIfAny()));
+    bool changes = TransactionIdIsValid(GetTopTransactionIdIfAny()) || (has_changed && !RecoveryInProgress());
+    bool writes = event == XACT_EVENT_PRE_PREPARE || (event == XACT_EVENT_PRE_COMMIT && changes);
     if (writes && !lease_awaited && fence_shared->in_force) {
         await_lease();
         lease_awaited = true;
@@ -73,7 +74,7 @@ static void transaction_event(XactEvent event, void *context)
         fence_confirm_watch();
     } else if (event != XACT_EVENT_PARALLEL_PRE_COMMIT) {
         fence_confirm_unwatch();
-        lease_awaited = false;
+        lease_awaited = has_changed = false;
         for (; early_callbacks > 0; early_callbacks--)
             UnregisterXactCallback(early_event, NULL);
     }
@@ -81,6 +82,7 @@ static void transaction_event(XactEvent event, void *context)
 
 static void end_executor(QueryDesc *query)
 {
+    has_changed = has_changed || query->operation != CMD_SELECT || query->plannedstmt->hasModifyingCTE;
     next_executor_end(query);
     add_early_callback(false);
 }
@@ -107,6 +109,8 @@ static void run_utility(PlannedStmt *plan, const char *text, READ_ONLY_PARAMETER
 {
     if (!statement_is(plan, TRANS_STMT_COMMIT_PREPARED, TRANS_STMT_ROLLBACK_PREPARED) || RecoveryInProgress()) {
         bool is_last = statement_is(plan, TRANS_STMT_COMMIT, TRANS_STMT_PREPARE);
+        has_changed = has_changed || IsA(plan->utilityStmt, TruncateStmt) ||
+                      (IsA(plan->utilityStmt, CopyStmt) && ((const CopyStmt *)plan->utilityStmt)->is_from);
         next_utility(plan, text, READ_ONLY_ARGUMENT context, parameters, environment, receiver, completion);
         add_early_callback(is_last);
         return;

@@ -15,7 +15,9 @@
 #include <miscadmin.h>
 #include <replication/walsender.h>
 #include <storage/ipc.h>
+#include <storage/proc.h>
 #include <utils/acl.h>
+#include <utils/timeout.h>
 
 #include <signal.h>
 #include <sys/socket.h>
@@ -107,9 +109,31 @@ static void await_permission(void)
     } while (!output_may_leave());
 }
 
+/* PostgreSQL starts these clocks before it says that it is ready. A client that waits for that is not idle. */
+static void await_permission_busily(void)
+{
+    TimeoutId clock = IDLE_IN_TRANSACTION_SESSION_TIMEOUT;
+    int limit_ms = IdleInTransactionSessionTimeout;
+
+    if (likely(output_may_leave()))
+        return;
+#if PG_VERSION_NUM >= 140000
+    if (get_timeout_active(IDLE_SESSION_TIMEOUT)) {
+        clock = IDLE_SESSION_TIMEOUT;
+        limit_ms = IdleSessionTimeout;
+    }
+#endif
+    bool runs = get_timeout_active(clock) && limit_ms > 0;
+    if (runs)
+        disable_timeout(clock, false);
+    await_permission();
+    if (runs)
+        enable_timeout_after(clock, limit_ms);
+}
+
 static int output_flush(void)
 {
-    await_permission();
+    await_permission_busily();
     int result = next_methods->flush();
     buffered = result == 0 && !next_methods->is_send_pending() ? 0 : BUFFER_BYTES;
     return result;

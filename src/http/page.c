@@ -97,6 +97,7 @@ static void page_put_verdict(FILE *out, const struct overview *overview)
     } else {
         (void)fprintf(out, "<header class=\"bad\"><h1>The cluster accepts no writes%s.</h1>\n",
                       !operation                                ? hindrance
+                      : overview->operation.needs_operator      ? ": it waits for an operator"
                       : operation->kind == OPERATION_SWITCHOVER ? ": a switchover is in progress"
                                                                 : ": a failover is in progress");
     }
@@ -119,7 +120,7 @@ static void page_put_operation(FILE *out, const struct overview *overview)
     if (!operation->agreed)
         return;
     duration_text(operation->since_ms, age, sizeof age);
-    (void)fprintf(out, "<section><h2>In progress: %s from ",
+    (void)fprintf(out, "<section><h2>%s: %s from ", operation->needs_operator ? "Waiting" : "In progress",
                   operation->agreed->kind == OPERATION_SWITCHOVER ? "switchover" : "failover");
     page_put(out, page_name(overview, operation->agreed->from));
     if (operation->node_id != 0) {

@@ -115,7 +115,7 @@ static void problems_of_sources(const struct manager *manager, struct problems *
 
     for (uint32_t source = 0; source < SOURCE_COUNT; source++)
         if (manager->problems[source][0] && (kinds[source] != PROBLEM_NOTE || manager->cluster.format >= 2) &&
-            !(source == SOURCE_ACTION && problems_are_explained(manager)) &&
+            !((source == SOURCE_ACTION || source == SOURCE_SCHEMA) && problems_are_explained(manager)) &&
             !(source == SOURCE_POOLER && manager->node.service.report.hindered & HINDERED(POOLER)))
             problems_add(problems, kinds[source], "%s", manager->problems[source]);
 }

@@ -351,6 +351,12 @@ static void report_copy(const struct manager *manager, struct copy_status *copy)
     /* Such a rewind waits for an operator. */
     if (manager->problems[SOURCE_OLD_INSIDE][0] || (manager->problems[SOURCE_REWIND][0] && node->acting != ACT_REWIND))
         copy->rewinds = false;
+    /* So does one that was refused, or has no room. The problem of that action names the remedy. */
+    const struct pg_result *failed = &manager->failed_action;
+    if ((failed->kind == ACT_REWIND || failed->kind == ACT_CLONE) && node->acting != ACT_REWIND &&
+        node->acting != ACT_CLONE &&
+        (failed->code == -ERR_REFUSED || failed->code == -ERR_NO_SPACE || failed->code == -ERR_CONFIG))
+        copy->clones = copy->rewinds = false;
 }
 
 void manager_build_report(struct manager *manager, int64_t now_us)

@@ -43,6 +43,13 @@ void manager_tell_command(struct manager *manager, const struct applied_entry *a
     size_t used = 0;
     for (const struct record *record; (record = records_take_oldest(&records));)
         used += text_print(text + used, sizeof text - used, "%s%s", used && record->text[0] ? "; " : "", record->text);
+    const struct member *ordered =
+        command->kind == COMMAND_REINIT ? cluster_member(&manager->cluster, command->reinit.node_id) : NULL;
+    if (!used && ordered && ordered->reinit.task == REINIT_CLEANUP)
+        used = text_print(text, sizeof text, "%s %s old data", ordered->name,
+                          reinit_is_open(&ordered->reinit)      ? "removes"
+                          : ordered->reinit.step == REINIT_DONE ? "has removed"
+                                                                : "could not remove");
     manager_event(manager, EVENT_COMMAND_APPLIED,
                   "command=%s by=%" PRIu64 " about=%d token=%" PRIu64 " version=%" PRIu64 "%s%s",
                   command_name(command->kind), command->raft_id, command_about(command), manager->cluster.token.no,

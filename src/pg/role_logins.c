@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/host_cluster.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/passfile.h"
@@ -95,11 +96,21 @@ static int role_write_file(const struct role_logins *logins, const struct buf *t
                         err);
 }
 
-int role_logins_check_file(const struct role_logins *logins, struct err *err)
+/* A line with "*" has to change, since a node that joins later needs it. The file of `rmctl init` is the cluster's own.
+ */
+int role_logins_check_file(const struct role_logins *logins, enum password_login which, char ret_remark[TEXT_SIZE],
+                           struct err *err)
 {
+    const char *user = logins->pool.passwords->users[which];
     AUTO(buf) text = { 0 };
 
     int failed = role_read_file(logins, &text, err);
+    if (!failed && !path_is_within(logins->path, HOST_CLUSTER_ROOT) &&
+        passfile_has_wildcard((const char *)text.bytes, user))
+        (void)text_print(ret_remark, TEXT_SIZE,
+                         "the line with \"*\" for %s in '%s' gets the new password too. If other servers have such a "
+                         "role, give them lines of their own above it",
+                         user, logins->path);
     return failed ? failed : role_write_file(logins, &text, err);
 }
 

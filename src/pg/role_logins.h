@@ -51,8 +51,9 @@ void role_logins_close(struct role_logins *logins);
 /* The password of the file for this server; "": none. */
 void role_logins_find(const struct role_logins *logins, const char *conninfo, enum password_login which,
                       char ret_password[PASSWORD_SIZE]);
-/* Whether the file could be replaced now. */
-int role_logins_check_file(const struct role_logins *logins, struct err *err);
+/* Whether the file could be replaced now. ret_remark: what a new password of this login means for other programs. */
+int role_logins_check_file(const struct role_logins *logins, enum password_login which, char ret_remark[TEXT_SIZE],
+                           struct err *err);
 
 /* Tries the logins that are due, and writes what they have shown. *ret_behind: a bit for each server that has not been
  * seen to take the new passwords. An error is about the file. */

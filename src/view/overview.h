@@ -20,16 +20,6 @@
 #define NOT_KNOWN INT64_MIN
 #define HISTORY_SHOWN 10
 
-/* What this node is to the cluster. */
-enum standing {
-    STANDING_UNFOUNDED, /* there is no cluster yet */
-    STANDING_JOINING,   /* not admitted yet */
-    STANDING_LEARNER,   /* admitted, not registered */
-    STANDING_MEMBER,
-    STANDING_REMOVED,
-    STANDING_DAMAGED, /* its Raft log has failed */
-};
-
 struct node_list {
     uint32_t count;
     int32_t node_ids[MEMBERS_MAX];
@@ -123,6 +113,7 @@ struct overview_operation {
     int64_t deadline_ms;
     char waiting_for[NOTE_SIZE];
     struct notes why;
+    bool needs_operator; /* it does not go on by itself */
 };
 
 /* A member with data, if the primary were lost now. */

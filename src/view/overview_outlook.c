@@ -9,6 +9,8 @@
 #include "base/text.h"
 #include "view/change.h"
 
+#define REPORT_PATIENCE_MS 60000
+
 /* -- operation ---------------------------------------------------------------------------------------------------- */
 
 /* The reason why the operation waits, as a sentence. */
@@ -126,7 +128,8 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
                         "failover write-off NODE\": both first print what would be lost");
 }
 
-static void outlook_list_reasons(const struct overview *overview, const struct leader_plan *plan, struct notes *list)
+/* Returns whether it has named a way out. */
+static bool outlook_list_reasons(const struct overview *overview, const struct leader_plan *plan, struct notes *list)
 {
     const struct status_facts *facts = overview->facts;
     const struct cluster *cluster = overview->cluster;
@@ -143,7 +146,7 @@ static void outlook_list_reasons(const struct overview *overview, const struct l
                                                                     : "waits");
     }
     if (cluster->change.sealed)
-        return;
+        return false;
     if (cluster->operation.reason[0])
         notes_add(list, "reason: %s", cluster->operation.reason);
     if (cluster_fenced(cluster) && plan->ranked && !plan->ranking.covered && requirement && requirement->k == 0)
@@ -153,8 +156,23 @@ static void outlook_list_reasons(const struct overview *overview, const struct l
                   requirement->version, from ? from->name : "the old primary");
     for (uint32_t i = 0; i < overview->member_count; i++)
         say_member(list, facts, overview->members[i].member, plan);
+    uint32_t reasons = list->count;
     say_barred_standby(list, facts, plan);
     say_ways_out(list, facts, plan);
+    return list->count > reasons;
+}
+
+/* A node that answers, and has not told the end of its WAL yet, may still let the election go on. */
+static bool outlook_awaits_report(const struct overview *overview, const struct leader_plan *plan)
+{
+    for (uint32_t i = 0; plan->ranked && i < overview->cluster->member_count; i++) {
+        const struct member *member = &overview->cluster->members[i];
+        const struct report *report = status_fresh(overview->facts, member);
+        if (member->kind == NODE_DATA && report && report->pg_state != PG_ABSENT &&
+            plan->ranking.verdicts[i] == VERDICT_SILENT)
+            return overview->operation.since_ms < REPORT_PATIENCE_MS;
+    }
+    return false;
 }
 
 void overview_add_operation(struct overview *overview, const struct leader_plan *plan)
@@ -175,7 +193,8 @@ void overview_add_operation(struct overview *overview, const struct leader_plan 
     operation->since_ms = since_ms;
     operation->deadline_ms = switchover && agreed->timeout_ms > since_ms ? agreed->timeout_ms - since_ms : NOT_KNOWN;
     outlook_waiting_text(facts, plan, operation->waiting_for);
-    outlook_list_reasons(overview, plan, &operation->why);
+    bool stuck = outlook_list_reasons(overview, plan, &operation->why) || plan->why == WHY_NO_CANDIDATE;
+    operation->needs_operator = plan->why == WHY_CHANGE_HELD || (stuck && !outlook_awaits_report(overview, plan));
 }
 
 /* -- candidates --------------------------------------------------------------------------------------------------- */

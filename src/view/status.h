@@ -10,6 +10,16 @@
 #include "core/operate/verdict.h"
 #include "member/sight.h"
 
+/* What this node is to the cluster. */
+enum standing {
+    STANDING_UNFOUNDED, /* there is no cluster yet */
+    STANDING_JOINING,   /* not admitted yet */
+    STANDING_LEARNER,   /* admitted, not registered */
+    STANDING_MEMBER,
+    STANDING_REMOVED,
+    STANDING_DAMAGED, /* its Raft log has failed */
+};
+
 struct status_facts {
     const struct settings *settings;
     const struct manager *manager; /* cluster.cluster_id 0 until the log says more */

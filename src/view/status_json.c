@@ -293,6 +293,7 @@ static json_t *json_operation(const struct cluster *cluster, const struct overvi
     json_put_number(part, "deadline_ms", operation->deadline_ms);
     json_put_text(part, "waiting_for", operation->waiting_for);
     put_notes(part, "why", &operation->why);
+    json_put_flag(part, "needs_operator", operation->needs_operator);
     return part;
 }
 

@@ -235,6 +235,7 @@ static void tells_what_a_failover_waits_for(void)
     CU_ASSERT_STRING_EQUAL(text(operation, "kind"), "failover");
     CU_ASSERT_STRING_EQUAL(text(operation, "phase"), "fenced");
     CU_ASSERT_EQUAL(number(operation, "from"), A);
+    CU_ASSERT(!is_true(operation, "needs_operator"));
     CU_ASSERT_EQUAL(number(operation, "node_id"), 0);
     CU_ASSERT_PTR_NOT_NULL(strstr(text(operation, "waiting_for"), "(1.3 s left)"));
     CU_ASSERT_PTR_NOT_NULL(strstr(why, "node2 has reported 0/5000148 on timeline 3"));
@@ -321,6 +322,15 @@ static bool failover_says(const char *words)
     return found;
 }
 
+static bool failover_needs_operator(void)
+{
+    json_t *status = status_json(&world.facts);
+    bool needs = is_true(at(status, "operation"), "needs_operator");
+
+    json_decref(status);
+    return needs;
+}
+
 /* The old primary has lost its data. B has more WAL than C, and priority 0. C can copy it while both servers run. */
 static void names_the_setting_that_a_failover_waits_for(void)
 {
@@ -345,11 +355,11 @@ static void names_the_setting_that_a_failover_waits_for(void)
     }
     world_link(&world);
     CU_ASSERT(failover_says("node3 has reported"));
-    CU_ASSERT(!failover_says("rmctl member set"));
+    CU_ASSERT(!failover_says("rmctl member set") && !failover_needs_operator());
     for (int i = 0; i < 2; i++) {
         reports[i]->pg_state = PG_STOPPED;
         world_link(&world);
-        CU_ASSERT(failover_says(command));
+        CU_ASSERT(failover_says(command) && failover_needs_operator());
         reports[i]->pg_state = PG_STANDBY;
     }
 }

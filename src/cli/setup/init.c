@@ -356,6 +356,11 @@ static int init_change_files(const struct init *init, struct err *err)
     return failed;
 }
 
+static void init_tell_lost(const char *name)
+{
+    say(SAY_WARNING, "the empty %s of the server's command line is not kept: set it in postgresql.conf", name);
+}
+
 /* On the first host, the system starts the server at a boot until "rmctl primary register" has handed it over. */
 static int init_change_server(const struct init *init, struct err *err)
 {
@@ -365,7 +370,7 @@ static int init_change_server(const struct init *init, struct err *err)
 
     int failed = joins ? 0 : init_make_password(init, password, sizeof password, err);
     if (!failed && !joins && !server->is_debian)
-        failed = prepare_keep_options(server->port, init_superuser(init), init_tell_sql, err);
+        failed = prepare_keep_options(server->port, init_superuser(init), init_tell_sql, init_tell_lost, err);
     if (!failed && !joins)
         failed = prepare_server(server->port, init_superuser(init), password, init_tell_sql, err);
     if (!failed && !joins && init->facts.has_role && init->cli->options.superuser)

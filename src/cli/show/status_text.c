@@ -93,6 +93,9 @@ static void print_verdict(const struct status *status, const struct page *page)
     else if (status->writable)
         page_put(page, PAGE_GOOD, "", "The cluster accepts writes on %s.",
                  status_node_name(status, primary->node_id, name));
+    else if (operation->needs_operator)
+        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: the %s waits for an operator.",
+                 operation->part_of[0] ? operation->part_of : operation->kind);
     else if (operation->part_of[0])
         page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: an operator's %s is in progress.",
                  operation->part_of);
@@ -130,6 +133,7 @@ static void print_problems(const struct status *status, const struct page *page)
 static void print_operation(const struct status *status, const struct page *page)
 {
     const struct status_operation *operation = &status->operation;
+    const char *label = operation->needs_operator ? "Waiting: " : "In progress: ";
     int64_t from = operation->from;
     int64_t to = operation->node_id;
     char from_name[NODE_TEXT_SIZE];
@@ -146,10 +150,10 @@ static void print_operation(const struct status *status, const struct page *page
         (void)snprintf(left, sizeof left, "%s left, ", name);
     }
     if (operation->part_of[0])
-        page_put(page, PAGE_WARNING, "In progress: ", "%s (running for %s)", status->change.text, age);
+        page_put(page, PAGE_WARNING, label, "%s (running for %s)", status->change.text, age);
     else
-        page_put(page, PAGE_WARNING, "In progress: ", "%s%s%s%s%s (%s, %srunning for %s)", operation->kind,
-                 from ? " from " : "", from ? status_node_name(status, from, from_name) : "", to ? " to " : "",
+        page_put(page, PAGE_WARNING, label, "%s%s%s%s%s (%s, %srunning for %s)", operation->kind, from ? " from " : "",
+                 from ? status_node_name(status, from, from_name) : "", to ? " to " : "",
                  to ? status_node_name(status, to, to_name) : "", operation->phase, left, age);
     if (operation->has_waiting_for)
         page_put(page, PAGE_PLAIN, "  Now: ", "%s", operation->waiting_for);

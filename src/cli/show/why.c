@@ -16,7 +16,8 @@ static void print_changes(const struct why_reply *answer, const struct status *s
     if (!primary)
         page_put(page, PAGE_WARNING, "", "There is no primary.");
     else if (status->operation.given)
-        page_put(page, PAGE_WARNING, "", "A %s is in progress. How it came about:", status->operation.kind);
+        page_put(page, PAGE_WARNING, "", "A %s %s. How it came about:", status->operation.kind,
+                 status->operation.needs_operator ? "waits for an operator" : "is in progress");
     else
         page_put(page, PAGE_PLAIN, "",
                  "%s is the primary. How it came about:", status_node_name(status, primary, name));

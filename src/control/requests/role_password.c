@@ -132,7 +132,6 @@ static void role_spread(struct request *request)
 {
     struct role_password *task = request->task;
     const struct cluster *cluster = role_cluster(request);
-    const char *remark = "";
     bool ready = !cluster_fenced(cluster) && cluster->primary.phase == PRIMARY_ACTIVE;
 
     request_wait(request, "a primary");
@@ -147,14 +146,15 @@ static void role_spread(struct request *request)
             request_refuse(request, ERR_REFUSED, NOTHING, "node \"%s\" cannot change the password: %s", member->name,
                            report->password.said);
             return;
-        } else if (report && report->password.said[0]) {
-            remark = report->password.said;
         }
     }
     if (!ready)
         return;
-    if (remark[0])
-        request_tell(request, "WARNING", "%s", remark);
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
+        const struct report *report = role_takes_part(member) ? request_report(request, member->node_id) : NULL;
+        if (report && report->password.said[0])
+            request_tell(request, "WARNING", "node \"%s\": %s", member->name, report->password.said);
+    }
     (void)text_copy(request->helps, sizeof request->helps, "the nodes go on by themselves: look at \"rmctl status\"");
     task->step = ROLE_START;
 }

@@ -9,6 +9,8 @@
 
 #include <stdlib.h>
 
+#include "base/path.h"
+#include "core/node/wal_report.h"
 #include "view/notes.h"
 #include "view/overview.h"
 
@@ -93,6 +95,25 @@ static void switchover_warn_of_differences(struct request *request, const struct
             request_tell(request, "WARNING", "applications may be refused after the switchover. Node \"%s\" says: %s",
                          member->name, notes_name_node(problem->text, member->name, named));
     }
+}
+
+static void switchover_warn_of_slots(struct request *request, const struct member *from, const struct member *to)
+{
+    const struct report *primary = request_report(request, from->node_id);
+    const struct report *target = request_report(request, to->node_id);
+    char names[TEXT_SIZE] = "";
+
+    if (!primary || !target || target->pg_from_files)
+        return;
+    for (const struct reported_slot *slot = primary->wal.slots; slot < primary->wal.slots + primary->wal.slot_count;
+         slot++)
+        if (slot->logical && wal_report_lacks_slot(target, slot))
+            (void)text_append(names, sizeof names, text_of("%s%s", names[0] ? ", " : "", slot->name).text);
+    if (names[0] || primary->lost_slot[0])
+        request_tell(request, "WARNING",
+                     "logical slots are left behind, since node \"%s\" has no copy of them: %s. Their consumers have "
+                     "to begin anew",
+                     to->name, names[0] ? names : primary->lost_slot);
 }
 
 /* Tells why the nodes of this location cannot become primary. */
@@ -220,6 +241,7 @@ static void switchover_check(struct request *request)
     switchover_tell_conditions(request, &conditions);
     if (to) {
         switchover_warn_of_others(request, &sight, from, to);
+        switchover_warn_of_slots(request, from, to);
         switchover_warn_of_poolers(request, &sight, from);
         switchover_warn_of_poolers(request, &sight, to);
         switchover_warn_of_differences(request, &sight, from, to->node_id);

@@ -95,14 +95,20 @@ bool wal_report_takes_archive(const struct cluster *cluster, const struct node_v
     return view->pg.wal.archive.own && report && report->wal.archives && report->wal.has_unarchived;
 }
 
+bool wal_report_lacks_slot(const struct report *standby, const struct reported_slot *slot)
+{
+    const struct reported_slot *copy = slots_find_reported(&standby->wal, slot->name);
+
+    return !copy || copy->logical != slot->logical || (slot->logical && !(slot->failover && copy->failover));
+}
+
 static const struct member *wal_report_find_lacking(const struct assessment *members, const struct reported_slot *slot)
 {
     for (uint32_t i = 0; i < members->count; i++) {
         const struct assessed *standby = &members->members[i];
         if (standby->verdict != VERDICT_READY || !standby->report || standby->report->pg_from_files)
             continue;
-        const struct reported_slot *copy = slots_find_reported(&standby->report->wal, slot->name);
-        if (!copy || copy->logical != slot->logical || (slot->logical && !copy->failover))
+        if (wal_report_lacks_slot(standby->report, slot))
             return standby->member;
     }
     return NULL;

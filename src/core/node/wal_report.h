@@ -28,6 +28,8 @@ struct lost_slots {
     } list[REPORTED_SLOTS_MAX];
 };
 
+/* This slot of the primary would be lost if that standby took over. */
+bool wal_report_lacks_slot(const struct report *standby, const struct reported_slot *slot);
 void wal_report_find_lost(const struct cluster *cluster, const struct assessment *members, struct lost_slots *ret);
 
 void wal_report_problems(const struct cluster *cluster, const struct node_view *view, struct problems *problems);

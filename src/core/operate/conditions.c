@@ -64,7 +64,7 @@ static void checks_primary(struct checks *checks, bool ends_pause)
                report->pg_state == PG_PRIMARY && report->pg_answering && report->trouble == TROUBLE_NONE);
     if (cluster->format < 3) /* an older program would not end that command */
         checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_ARCHIVE));
-    if (ends_pause)
+    if (ends_pause || cluster->pause != PAUSE_OFF)
         return; /* the primary gets a lease and an armed guard when the pause ends */
     checks_add(checks, CONDITION_LEASE,
                own ? lease_valid(&sight->node->lease, cluster, sight->now_us) : report->lease_valid);

@@ -2,6 +2,7 @@
 #include "daemon/keepers/data_keeper.h"
 
 #include "base/text.h"
+#include "core/log/generation.h"
 #include "pg/clone/old_data.h"
 #include "pg/connections/environment.h"
 #include "pg/files/aside.h"
@@ -70,12 +71,13 @@ static void data_keeper_tell_old_data(const struct data_keeper *keeper, const st
     manager_problem(keeper->manager, SOURCE_OLD_DATA, text);
 }
 
-/* An open upgrade or restore keeps its candidate there too, and status names that. */
+/* An upgrade or restore that is at work keeps its candidate there too, but not for long. */
 static void data_keeper_tell_old_inside(const struct data_keeper *keeper)
 {
+    const struct cluster *cluster = manager_snapshot(keeper->manager).cluster;
     struct err obstacle = { 0 };
 
-    if (!change_is_open(&manager_snapshot(keeper->manager).cluster->change))
+    if (!change_is_open(&cluster->change) || change_is_held(cluster))
         (void)clone_paths_check_rewind(keeper->settings->data_directory, &obstacle);
     data_keeper_tell(keeper, SOURCE_OLD_INSIDE, "could not be rewound after a failure", obstacle.text);
 }

@@ -234,7 +234,8 @@ static void password_take_outcome(struct password_keeper *keeper, int64_t now_us
     if (keeper->alters == ALTERS_ON_TRIAL && keeper->alters_for == keeper->store.offered) {
         keeper->report.checked = keeper->checked_as_primary = true;
         keeper->report.refused = outcome->failed;
-        (void)text_copy(keeper->report.said, TEXT_SIZE, outcome->said);
+        if (outcome->said[0])
+            (void)text_copy(keeper->report.said, TEXT_SIZE, outcome->said);
     } else if (keeper->alters != ALTERS_ON_TRIAL && keeper->alters_for == keeper->store.current) {
         (void)text_copy(keeper->alter_problem, TEXT_SIZE, outcome->failed ? outcome->said : "");
         keeper->alter_at_us = outcome->failed ? now_us + ALTER_AGAIN_US : 0;
@@ -250,17 +251,21 @@ static void password_take_outcome(struct password_keeper *keeper, int64_t now_us
 static void password_check_offer(struct password_keeper *keeper, const struct err *unsaved)
 {
     bool primary = password_is_primary(keeper);
+    enum password_login which = password_cluster(keeper)->password.offered.replication;
     struct err err = *unsaved;
 
     if (keeper->store.offered == 0 || keeper->alters != ALTERS_NOTHING || (keeper->unsaved && !err.code) ||
         (keeper->report.checked && (keeper->report.refused || keeper->checked_as_primary || !primary)))
         return;
     keeper->checked_as_primary = false;
-    keeper->report.refused = err.code || role_logins_check_file(password_logins(keeper), &err) < 0;
+    keeper->report.said[0] = '\0';
+    keeper->report.refused =
+        err.code || role_logins_check_file(password_logins(keeper), which, keeper->report.said, &err) < 0;
     keeper->report.checked = keeper->report.refused || !primary;
-    (void)text_print(keeper->report.said, TEXT_SIZE, "%s", err.text);
+    if (keeper->report.refused)
+        (void)text_print(keeper->report.said, TEXT_SIZE, "%s", err.text);
     if (!keeper->report.checked)
-        password_alter(keeper, ALTERS_ON_TRIAL, password_cluster(keeper)->password.offered.replication);
+        password_alter(keeper, ALTERS_ON_TRIAL, which);
 }
 
 /* A failover may have lost the statement of this change, and that of the one before it. */

@@ -7,12 +7,14 @@
 #include "daemon/keepers/publisher.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "daemon/common/event_log.h"
 #include "view/repmgr_rows.h"
 
 #define CHECK_EVERY_US 200000
 #define VERIFY_EVERY_US 2000000
 #define RETRY_US 5000000
+#define REFUSALS_MAX 3 /* a lock, or a first publication of the tables, costs fewer */
 
 /* A server that cannot write now gets no rows that nothing depends on. */
 static bool publisher_owes_progress(struct publisher *publisher, int64_t now_us)
@@ -49,6 +51,18 @@ static void publisher_publish(struct publisher *publisher, int64_t now_us)
     pg_schema(publisher->pg, &wanted);
 }
 
+/* A right that the role lacks is a problem of its own. */
+static void publisher_count(struct publisher *publisher, bool refused)
+{
+    char text[TEXT_SIZE] = "";
+
+    publisher->refusals = refused && !strstr(publisher->problem, "permission denied") ? publisher->refusals + 1 : 0;
+    if (publisher->refusals >= REFUSALS_MAX)
+        (void)text_print(text, sizeof text, "cannot keep the tables of the schema repmgr current: %s",
+                         publisher->problem);
+    manager_problem(publisher->manager, SOURCE_SCHEMA, text);
+}
+
 void publisher_turn(struct publisher *publisher, int64_t now_us)
 {
     if (!publisher->pg)
@@ -59,6 +73,8 @@ void publisher_turn(struct publisher *publisher, int64_t now_us)
     if (!manager_serves_writes(publisher->manager, now_us)) {
         publisher_write_again(publisher);
         pg_schema_rest(publisher->pg);
+        if (publisher->refusals > 0)
+            publisher_count(publisher, false);
     } else if (now_us >= publisher->next_at_us) {
         publisher->next_at_us = now_us + CHECK_EVERY_US;
         publisher_publish(publisher, now_us);
@@ -72,6 +88,7 @@ void publisher_done(struct publisher *publisher, int code, const char *text)
 
     publisher->busy = false;
     (void)text_copy(publisher->problem, sizeof publisher->problem, text);
+    publisher_count(publisher, code == -ERR_DB_QUERY);
     if (news)
         event_log(EVENT_SCHEMA_FAILED, "node=%d error=%s", manager_snapshot(publisher->manager).node->node_id,
                   log_quoted(quoted, sizeof quoted, text));

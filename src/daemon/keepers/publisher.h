@@ -14,13 +14,14 @@
 
 struct publisher {
     struct pg *pg; /* NULL on a witness, which publishes nothing */
-    const struct manager *manager;
+    struct manager *manager;
     const struct settings *settings;
     struct crank *crank;
     int64_t next_at_us;
     int64_t verify_at_us;   /* when to publish again without a change */
     int64_t progress_at_us; /* when to add to monitoring_history */
     bool busy;
+    unsigned refusals; /* publications in a row that the server has refused */
     struct pg_schema published;
     char problem[TEXT_SIZE]; /* why the last publication failed; "": it succeeded */
 };

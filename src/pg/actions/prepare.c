@@ -167,25 +167,43 @@ int prepare_server(int port, const char *user, const char *password, prepare_tol
     return failed;
 }
 
-int prepare_keep_options(int port, const char *user, prepare_told_fn *told, struct err *err)
+/*
+ * pg_settings shows a session's own value, or its role's, in place of the command line's. So each `-c` is read from
+ * postmaster.opts, which has each word in double quotes. The options of an earlier raftmgrd are not the operator's.
+ * ALTER SYSTEM wants each item of these lists as a value of its own, and cannot write an empty list.
+ */
+static const char prepare_options_sql[] =
+    "WITH words AS (SELECT n, word, lag(word) OVER (ORDER BY n) AS before FROM unnest(string_to_array(substring("
+    "  pg_read_file('postmaster.opts'), ' \"(.*)\"'), '\" \"')) WITH ORDINALITY AS w (word, n)),"
+    " given AS (SELECT n, lower(replace(pair[1], '-', '_')) AS name, pair[2] AS value FROM words, regexp_match("
+    "  CASE before WHEN '-c' THEN '-c' ELSE '' END || word, '^-[-c]([^=]+)=(.*)') AS pair WHERE pair IS NOT NULL"
+    "  AND pair[1] !~* '^(data.directory|(config|hba|ident).file)$'),"
+    " shown AS (SELECT 0, lower(name), setting FROM pg_settings WHERE source = 'command line'"
+    "  OR name = 'port' AND source = 'environment variable' OR name IN ('hba_file', 'ident_file')"
+    "  AND setting <> regexp_replace(current_setting('config_file'), '[^/]*$', 'pg_' || replace(name, '_file', "
+    "'.conf'))"
+    "  AND name NOT IN (SELECT f.name FROM pg_file_settings f))"
+    " SELECT DISTINCT ON (name) name, 'ALTER SYSTEM SET ' || name || ' = ' || CASE"
+    "  WHEN name !~ '(_libraries|_directories|_tablespaces|^search_path)$' THEN quote_literal(value)"
+    "  ELSE (SELECT string_agg(quote_literal(CASE WHEN item[1] IS NOT NULL THEN replace(item[1], '\"\"', '\"')"
+    "   WHEN name ~ '(_tablespaces|_path)$' THEN lower(trim(item[2])) ELSE trim(item[2]) END), ', ')"
+    "   FROM regexp_matches(value, '\"((?:[^\"]|\"\")*)\"|([^,\" ][^,]*)', 'g') AS item) END"
+    " FROM (TABLE given UNION ALL TABLE shown) AS o WHERE current_setting('config_file') ~ '/postgresql[.]conf$'"
+    " ORDER BY name, n DESC";
+
+int prepare_keep_options(int port, const char *user, prepare_told_fn *told, prepare_told_fn *lost, struct err *err)
 {
-    /* Each item of a list of paths needs its own quotes. The options of an earlier raftmgrd are not the operator's. */
-    static const char sql[] =
-        "SELECT format('ALTER SYSTEM SET %s = %s', name, CASE WHEN name ~ '_(libraries|directories|tablespaces)$'"
-        " THEN regexp_replace(quote_literal(setting), ' *, *', ''', ''', 'g') ELSE quote_literal(setting) END)"
-        " FROM pg_settings, substring(current_setting('config_file'), '(.*/)postgresql[.]conf$') AS folder"
-        " WHERE folder IS NOT NULL AND setting <> '' AND (source = 'command line'"
-        " OR name = 'port' AND source = 'environment variable' OR name IN ('hba_file', 'ident_file')"
-        " AND setting <> folder || 'pg_' || replace(name, '_file', '.conf')"
-        " AND name NOT IN (SELECT f.name FROM pg_file_settings f))";
     AUTO_CONNECTION connection = prepare_connect(port, user, "postgres", err);
 
     if (!connection)
         return -(int)ERR_DB_CONN;
-    AUTO_ROWS rows = client_query(connection, sql, 0, NULL, "PostgreSQL refused a command", err);
+    AUTO_ROWS rows = client_query(connection, prepare_options_sql, 0, NULL, "PostgreSQL refused a command", err);
     int failed = rows ? 0 : -(int)ERR_DB_QUERY;
     for (int i = 0; !failed && i < PQntuples(rows); i++)
-        failed = prepare_change(connection, PQgetvalue(rows, i, 0), told, err);
+        if (PQgetisnull(rows, i, 1))
+            lost(PQgetvalue(rows, i, 0));
+        else
+            failed = prepare_change(connection, PQgetvalue(rows, i, 1), told, err);
     return failed;
 }
 

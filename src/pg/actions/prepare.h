@@ -30,8 +30,9 @@ typedef void prepare_told_fn(const char *change);
  * new role is no superuser, and gets the rights of rights.h. The server gets only a hash of the password. */
 int prepare_server(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err);
 
-/* Puts the settings of the server's command line, and PGPORT, into postgresql.auto.conf: raftmgrd gives it neither. */
-int prepare_keep_options(int port, const char *user, prepare_told_fn *told, struct err *err);
+/* Puts the settings of the server's command line, and PGPORT, into postgresql.auto.conf: raftmgrd gives it neither.
+ * `lost` gets the name of a setting that cannot be kept. */
+int prepare_keep_options(int port, const char *user, prepare_told_fn *told, prepare_told_fn *lost, struct err *err);
 
 /* Gives a role that was there before the rights that it lacks. */
 int prepare_rights(int port, const char *user, prepare_told_fn *told, struct err *err);

@@ -58,6 +58,20 @@ void passfile_find(const char *text, const struct passfile_login *login, char re
     }
 }
 
+bool passfile_has_wildcard(const char *text, const char *user)
+{
+    struct passfile_line line;
+
+    for (; *text; text += line.length) {
+        passfile_read_line(text, &line);
+        if (line.valid && (line.any[FIELD_HOST] || line.any[FIELD_PORT]) &&
+            strcmp(line.fields[FIELD_USER], user) == 0 &&
+            strcmp(line.fields[FIELD_DATABASE], PASSFILE_POOLER_DATABASE) != 0)
+            return true;
+    }
+    return false;
+}
+
 /* Other programs reach the servers by these too. */
 static bool passfile_is_other_name(const char *host, const char *virtual_address)
 {

@@ -28,6 +28,9 @@ struct passfile_change {
 /* The password that libpq would take for this login; "": none. */
 void passfile_find(const char *text, const struct passfile_login *login, char ret_password[PASSWORD_SIZE]);
 
+/* The user has a line for each host or each port, so its password may be that of other servers too. */
+bool passfile_has_wildcard(const char *text, const char *user);
+
 /*
  * Appends the new text and a zero. The lines of these users for the cluster's servers get the new password, and all
  * other lines stay. A login that needs another password gets a marked line at the top, until the next call.

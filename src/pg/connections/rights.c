@@ -112,7 +112,7 @@ static const struct right_row {
 };
 /* clang-format on */
 
-enum { COLUMN_ROLE, COLUMN_DATABASE, COLUMN_FLOODS, COLUMN_INHERITS, COLUMN_RIGHTS };
+enum { COLUMN_ROLE, COLUMN_DATABASE, COLUMN_FLOODS, COLUMN_AUDITED, COLUMN_INHERITS, COLUMN_RIGHTS };
 
 static void rights_put(struct buf *sql, const char *text)
 {
@@ -121,9 +121,11 @@ static void rights_put(struct buf *sql, const char *text)
 
 void rights_query(const char *role, struct buf *ret_sql)
 {
-    rights_put(ret_sql, "SELECT quote_ident(me.rolname), quote_ident(current_database())"
-                        ", current_setting('log_statement') = 'all' OR current_setting('log_duration')::bool"
-                        " OR current_setting('log_min_duration_statement') = '0', NOT " BEFORE("160000"));
+    rights_put(ret_sql,
+               "SELECT quote_ident(me.rolname), quote_ident(current_database())"
+               ", current_setting('log_statement') = 'all' OR current_setting('log_duration')::bool"
+               " OR current_setting('log_min_duration_statement') = '0', coalesce(current_setting('pgaudit.log', true) "
+               "~* '(^|[, ])(all|read)(?!.*-(all|read))', false), NOT " BEFORE("160000"));
     for (size_t i = 0; i < RIGHT_COUNT; i++) {
         rights_put(ret_sql, ", NOT me.rolsuper AND (");
         rights_put(ret_sql, right_rows[i].lacks);
@@ -143,6 +145,7 @@ bool rights_read(const PGresult *rows, struct rights *ret)
     (void)text_copy(ret->role, sizeof ret->role, PQgetvalue(rows, 0, COLUMN_ROLE));
     (void)text_copy(ret->database, sizeof ret->database, PQgetvalue(rows, 0, COLUMN_DATABASE));
     ret->floods_log = PQgetvalue(rows, 0, COLUMN_FLOODS)[0] == 't';
+    ret->floods_audit = PQgetvalue(rows, 0, COLUMN_AUDITED)[0] == 't';
     ret->grant_inherits = PQgetvalue(rows, 0, COLUMN_INHERITS)[0] == 't';
     for (int i = 0; i < RIGHT_COUNT; i++)
         ret->lacks[i] = PQgetvalue(rows, 0, COLUMN_RIGHTS + i)[0] == 't';
@@ -205,6 +208,14 @@ void rights_tell(const struct rights *rights, struct lacking_rights *ret)
             continue;
         ret->list[ret->count].needed = right_rows[right].weight == WEIGHT_NEEDED;
         rights_tell_one(rights, right, ret->list[ret->count++].text);
+    }
+    /* No right that raftmgr gives itself: what is audited is the operator's decision. */
+    if (rights->floods_audit && ret->count < ARRAY_LEN(ret->list)) {
+        ret->list[ret->count].needed = false;
+        (void)text_print(ret->list[ret->count++].text, TEXT_SIZE,
+                         "role %s fills the audit log with its queries. As a superuser, in database %s: ALTER ROLE %s "
+                         "SET pgaudit.log = none",
+                         rights->role, rights->database, rights->role);
     }
 }
 

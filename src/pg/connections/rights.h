@@ -41,6 +41,7 @@ struct rights {
     char database[RIGHTS_NAME_SIZE];
     bool lacks[RIGHT_COUNT]; /* a superuser lacks none */
     bool grant_inherits;     /* each GRANT of a role says whether its rights are inherited: PostgreSQL 16 and later */
+    bool floods_audit;       /* pgaudit logs each query of the session that has asked */
     bool floods_log;         /* the server logs each query of the session that has asked */
 };
 

@@ -27,6 +27,12 @@
            "CREATE OR REPLACE FUNCTION " signature " RETURNS " returns " LANGUAGE " language " AS $body$" body         \
            "$body$")
 
+/* PostgreSQL updates and deletes no row of a published table that has neither a key nor a replica identity. */
+#define IDENTITY(table)                                                                                                \
+    OBJECT("EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('repmgr." table "') AND relreplident = 'd'"           \
+           " AND pg_has_role(relowner, 'usage') AND EXISTS (SELECT FROM pg_publication))",                             \
+           "ALTER TABLE repmgr." table " REPLICA IDENTITY FULL")
+
 /* A connection by the conninfo of a witness leads to another node's server. Its application_name has the process id of
  * the witness' daemon. */
 #define WITNESS_PID "substring(current_setting('application_name') from '^" SCHEMA_WITNESS_NAME "([0-9]+)$')::int"
@@ -80,6 +86,9 @@ static const struct {
            "CREATE UNIQUE INDEX voting_term_restrict ON repmgr.voting_term ((TRUE))"),
     OBJECT("NOT EXISTS (SELECT FROM pg_rules WHERE schemaname = 'repmgr' AND rulename = 'voting_term_delete')",
            "CREATE RULE voting_term_delete AS ON DELETE TO repmgr.voting_term DO INSTEAD NOTHING"),
+    IDENTITY("voting_term"),
+    IDENTITY("monitoring_history"),
+    IDENTITY("events"),
     OBJECT("to_regclass('repmgr.show_nodes') IS NULL",
            "CREATE VIEW repmgr.show_nodes AS SELECT n.node_id, n.node_name, n.active, n.upstream_node_id,"
            " u.node_name AS upstream_node_name, n.type, n.priority, n.conninfo"

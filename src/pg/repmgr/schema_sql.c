@@ -119,11 +119,12 @@ static void schema_sql_put_event(PGconn *connection, struct buf *sql, const stru
 
 void schema_sql(PGconn *connection, const struct pg_schema *schema, struct buf *ret)
 {
-    schema_sql_put(ret, "SET LOCAL lock_timeout = '2s';");
+    schema_sql_put(ret, "BEGIN; SET LOCAL lock_timeout = '2s';");
     schema_sql_put_nodes(connection, ret, schema);
     for (uint32_t i = 0; i < schema->event_count && i < SCHEMA_EVENTS_MAX; i++)
         schema_sql_put_event(connection, ret, &schema->events[i]);
-    schema_sql_put(ret, "INSERT INTO repmgr.voting_term (term) SELECT ");
+    /* This table has no key. If it is another role's, and published, it must not hold up the others. */
+    schema_sql_put(ret, "COMMIT; SET LOCAL lock_timeout = '2s'; INSERT INTO repmgr.voting_term (term) SELECT ");
     schema_sql_put_number(ret, schema->voting_term);
     schema_sql_put(ret, " WHERE NOT EXISTS (SELECT FROM repmgr.voting_term); UPDATE repmgr.voting_term SET term = ");
     schema_sql_put_number(ret, schema->voting_term);
