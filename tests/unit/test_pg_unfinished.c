@@ -2,6 +2,7 @@
 #include "loop_test.h"
 
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -126,9 +127,54 @@ static void reports_the_first_error(void)
     loop_end();
 }
 
+struct stalled {
+    struct pool pool;
+    char output[16];
+    unsigned ends;
+};
+
+static void on_stalled_end(void *ctx, const struct child_end *end)
+{
+    struct stalled *stalled = ctx;
+
+    (void)text_append(stalled->output, sizeof stalled->output, end->output);
+    stalled->ends++;
+}
+
+static void await_exit(const struct child *child)
+{
+    siginfo_t info;
+
+    CU_ASSERT_EQUAL(TEMP_FAILURE_RETRY(waitid(P_PID, (id_t)child_pid(child), &info, WEXITED | WNOWAIT)), 0);
+}
+
+static void start_and_stall(void *ctx, const char *line)
+{
+    const char *const argv[] = { "echo", line, NULL };
+    struct stalled *stalled = ctx;
+
+    await_exit(child_run(&stalled->pool, &(struct child_spec){ .argv = argv }, on_stalled_end, stalled));
+    (void)usleep(200000);
+}
+
+/* The signal of the first program's end also shows that of the second, whose pipe the loop has not watched yet. */
+static void a_loop_that_stalls_loses_no_output(void)
+{
+    const char *const argv[] = { "echo", "answer", NULL };
+    const struct child_spec spec = { .argv = argv, .line = start_and_stall };
+    struct stalled stalled = { .pool.loop = &loop };
+
+    loop_start();
+    await_exit(child_run(&stalled.pool, &spec, on_stalled_end, &stalled));
+    RUN_UNTIL(stalled.ends == 2);
+    CU_ASSERT_STRING_EQUAL(stalled.output, "answer\n");
+    loop_end();
+}
+
 static const struct unit_test tests[] = {
     { "an unfinished copy of our own is known", knows_its_own },
     { "nothing else is taken for it", takes_nothing_else_for_its_own },
+    { "a loop that stalls loses no output of a program", a_loop_that_stalls_loses_no_output },
     { "the first error is reported, not its consequences", reports_the_first_error },
 };
 

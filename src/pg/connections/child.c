@@ -12,6 +12,7 @@
 #include "base/program.h"
 #include "pg/connections/environment.h"
 
+#define REST_READS_MAX 1024
 #define DRAIN_MS 100 /* how long to wait for the end of the output of a program that has exited */
 
 struct output {
@@ -105,6 +106,53 @@ static void child_describe_end(const struct child *child, struct child_end *end)
         (void)text_print(end->problem + used, size - (size_t)used, ": %s", line);
 }
 
+static void child_keep_output(struct output *output, const char *bytes, size_t length)
+{
+    size_t room = CHILD_OUTPUT_MAX - output->used;
+
+    if (length > room && output->keep_last) {
+        size_t drop = length - room < output->used ? length - room : output->used;
+        memmove(output->text, output->text + drop, output->used - drop);
+        output->used -= drop;
+        room += drop;
+    }
+    size_t take = length < room ? length : room;
+    memcpy(output->text + output->used, bytes + (output->keep_last ? length - take : 0), take);
+    output->used += take;
+    output->text[output->used] = '\0';
+}
+
+static void child_tell_lines(struct child *child)
+{
+    struct output *output = &child->output;
+
+    if (!child->line)
+        return;
+    for (char *end; (end = memchr(output->text, '\n', output->used)) != NULL;) {
+        *end = '\0';
+        child->line(child->ctx, output->text);
+        output->used -= (size_t)(end + 1 - output->text);
+        memmove(output->text, end + 1, output->used + 1);
+    }
+    if (output->used + sizeof output->chunk > CHILD_OUTPUT_MAX)
+        output->used = 0;
+}
+
+/* The loop may learn of a program's end before it has looked at the pipe, and then stand still for long. A program that
+ * this one has left may write for ever, so no more is read than a pipe holds. */
+static void child_read_rest(struct child *child, struct output *output)
+{
+    uv_os_fd_t fd;
+    ssize_t count;
+
+    if (!child->spawned || uv_fileno((uv_handle_t *)&output->pipe, &fd) < 0)
+        return;
+    for (int i = 0; i < REST_READS_MAX && (count = read(fd, output->chunk, sizeof output->chunk)) > 0; i++) {
+        child_keep_output(output, output->chunk, (size_t)count);
+        child_tell_lines(child);
+    }
+}
+
 static void child_finish(struct child *child)
 {
     struct child_end end = {
@@ -118,6 +166,8 @@ static void child_finish(struct child *child)
 
     if (child->closing)
         return;
+    child_read_rest(child, &child->output);
+    child_read_rest(child, &child->errors);
     child_describe_end(child, &end);
     child->done = NULL;
     child_close_handles(child);
@@ -138,10 +188,6 @@ static void child_timer_fired(uv_timer_t *timer)
 {
     struct child *child = timer->data;
 
-    if (child->exited && child->line && !child->output.ended) {
-        (void)uv_timer_start(timer, child_timer_fired, DRAIN_MS, 0);
-        return;
-    }
     if (child->spawn_error || child->exited) {
         child_finish(child);
         return;
@@ -165,36 +211,6 @@ static void child_exited(uv_process_t *process, int64_t status, int signal)
         (void)uv_timer_start(&child->timer, child_timer_fired, DRAIN_MS, 0);
 }
 
-static void child_keep_output(struct output *output, const char *bytes, size_t length)
-{
-    size_t room = CHILD_OUTPUT_MAX - output->used;
-
-    if (length > room && output->keep_last) {
-        size_t drop = length - room < output->used ? length - room : output->used;
-        memmove(output->text, output->text + drop, output->used - drop);
-        output->used -= drop;
-        room += drop;
-    }
-    size_t take = length < room ? length : room;
-    memcpy(output->text + output->used, bytes + (output->keep_last ? length - take : 0), take);
-    output->used += take;
-    output->text[output->used] = '\0';
-}
-
-static void child_tell_lines(struct child *child)
-{
-    struct output *output = &child->output;
-
-    for (char *end; (end = memchr(output->text, '\n', output->used)) != NULL;) {
-        *end = '\0';
-        child->line(child->ctx, output->text);
-        output->used -= (size_t)(end + 1 - output->text);
-        memmove(output->text, end + 1, output->used + 1);
-    }
-    if (output->used + sizeof output->chunk > CHILD_OUTPUT_MAX)
-        output->used = 0;
-}
-
 static struct output *child_find_output(struct child *child, const void *handle)
 {
     return handle == &child->output.pipe ? &child->output : &child->errors;
@@ -215,8 +231,7 @@ static void child_have_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *
 
     if (count > 0)
         child_keep_output(output, bytes->base, (size_t)count);
-    if (child->line)
-        child_tell_lines(child);
+    child_tell_lines(child);
     if (count >= 0)
         return;
     output->ended = true;
@@ -314,26 +329,12 @@ struct path child_worker_path(void)
 }
 
 /* A program that has got SIGKILL does nothing after its present call of the kernel. So it acts on no later line. */
-static void child_tell_rest(struct child *child)
-{
-    struct output *output = &child->output;
-    uv_os_fd_t fd;
-
-    if (uv_fileno((uv_handle_t *)&output->pipe, &fd) < 0)
-        return;
-    for (ssize_t count; (count = read(fd, output->chunk, sizeof output->chunk)) > 0;) {
-        child_keep_output(output, output->chunk, (size_t)count);
-        child_tell_lines(child);
-    }
-}
-
 void child_kill(struct child *child)
 {
     if (!child || child->closing)
         return;
     child_stop(child); /* exited() follows, and with it finish() */
-    if (child->line && child->spawned)
-        child_tell_rest(child);
+    child_read_rest(child, &child->output);
     child->done = NULL;
     child->line = NULL;
     if (!child->spawned || child->exited)
