@@ -6,7 +6,7 @@
 
 BEGIN {
     split("base control control/requests daemon daemon/common daemon/hooks daemon/keepers daemon/membership " \
-          "worker worker/rewind", names, " ")
+          "worker worker/restore worker/rewind worker/upgrade", names, " ")
     for (i in names)
         strict[names[i]] = 1
 }

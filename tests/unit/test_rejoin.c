@@ -6,6 +6,8 @@
  */
 #include "pg_host.h"
 
+#include <sys/file.h>
+
 #include "guard/process.h"
 #include "pg/files/changed_files.h"
 #include "pg/files/rejoin_order.h"
@@ -75,6 +77,9 @@ static void steps_of_rewinds(void)
     struct pg *pg = begin("rejoin-rewinds");
     struct pg_action action = host_action(ACT_REWIND);
 
+    host_make_directory("state/change");
+    AUTO_FD of_restore = file_open(path_of("%s/state/change/lock", host_top).text, 0600, NULL);
+    CU_ASSERT_EQUAL(flock(of_restore, LOCK_EX), 0); /* a task of a restore runs meanwhile */
     expect(pg, action, 0, CHECK SETTINGS LOOK FORK SAVE REWIND END);
     host_put("pg_rewind", DRY_RUN "exit 1\n");
     expect(pg, action, -ERR_REJOIN, CHECK SETTINGS LOOK FORK SAVE REWIND);

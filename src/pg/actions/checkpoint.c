@@ -212,7 +212,7 @@ static int checkpoint_repeat(struct action *action, struct err *err)
 
 static const struct step checkpoint_steps[] = {
     { "letting a WAL summarizer that fails end", checkpoint_rest_summarizer, checkpoint_rests_summarizer },
-    { "connecting", step_connect, ALWAYS },
+    { "connecting", action_connect_once, ALWAYS },
     { "running CHECKPOINT", checkpoint_run, ALWAYS },
     { "waiting for the target to replay", checkpoint_await_replay, checkpoint_hands_over },
     { "letting the archiver end its file", checkpoint_rest_archiver, checkpoint_rests_archiver },

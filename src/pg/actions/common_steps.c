@@ -21,18 +21,6 @@
 #define RELOAD_EVERY 100 /* attempts */
 #define LAST_LINES_MS 50 /* the logging collector writes the server's last lines when the server has ended */
 
-static int connect_answered(struct action *action, const struct conn_answer *answer, struct err *err)
-{
-    (void)action;
-    return answer->problem[0] ? err_set(err, ERR_DB_CONN, "%s", answer->problem) : 0;
-}
-
-int step_connect(struct action *action, struct err *err)
-{
-    (void)err;
-    return action_connect(action, connect_answered);
-}
-
 int step_write_settings(struct action *action, struct err *err)
 {
     int failed = settings_file_write(action->config, &action->what.conf, &action->settings_written, err);

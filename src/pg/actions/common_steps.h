@@ -4,9 +4,6 @@
 
 #include "pg/actions/action.h"
 
-/* Opens the action's connection. ERR_DB_CONN. */
-int step_connect(struct action *action, struct err *err);
-
 /* Writes the action's conf into the settings file. */
 int step_write_settings(struct action *action, struct err *err);
 /* Removes what ALTER SYSTEM has made of raftmgr's settings, and pins them if the server needs that (auto_conf.h). */

@@ -258,7 +258,7 @@ static int slots_end_foreign_walsender(struct action *action, struct err *err)
 
 static const struct step slots_steps[] = {
     { "noting shared slots and archived WAL", slot_orders_note, ALWAYS },
-    { "connecting", step_connect, ALWAYS },
+    { "connecting", action_connect_once, ALWAYS },
     { "releasing WAL", slot_orders_run, ALWAYS },
     { "making the slots", slots_make, ALWAYS },
     { "keeping WAL for a rewind of this node", slots_keep_for_rewind, ALWAYS },

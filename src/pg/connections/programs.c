@@ -1,9 +1,7 @@
 /* programs.c - finding PostgreSQL's programs. See programs.h. */
 #include "pg/connections/programs.h"
 
-#include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -83,34 +81,6 @@ unsigned programs_parse_version(const char *text)
     const char *at = strstr(text, product);
 
     return at ? (unsigned)strtoul(at + strlen(product), NULL, 10) : 0;
-}
-
-int programs_start(const char *const *argv, bool messages, int *ret_output, pid_t *ret_pid, struct err *err)
-{
-    posix_spawn_file_actions_t actions;
-    union {
-        const char *const *borrowed;
-        char *const *given;
-    } words = { .borrowed = argv }; /* posix_spawnp() does not write to them */
-    int ends[2];
-
-    if (pipe2(ends, O_CLOEXEC) < 0) /* else the program would not notice the end of this process */
-        return err_set_errno(err, errno, "could not make a pipe");
-    int number = posix_spawn_file_actions_init(&actions);
-    if (!number) {
-        number = posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
-        if (!number && messages)
-            number = posix_spawn_file_actions_adddup2(&actions, ends[1], STDERR_FILENO);
-        if (!number)
-            number = posix_spawnp(ret_pid, argv[0], &actions, NULL, words.given, environ);
-        (void)posix_spawn_file_actions_destroy(&actions);
-    }
-    (void)close(ends[1]);
-    *ret_output = ends[0];
-    if (!number)
-        return 0;
-    (void)close(ends[0]);
-    return err_set_errno(err, number, "could not run '%s'", argv[0]);
 }
 
 int programs_version(const char *bindir, unsigned *ret_major, struct err *err)

@@ -1,8 +1,6 @@
-/* programs.h - finds PostgreSQL's programs, and starts programs with a pipe. */
+/* programs.h - finds PostgreSQL's programs. */
 #ifndef RAFTMGR_PG_CONNECTIONS_PROGRAMS_H
 #define RAFTMGR_PG_CONNECTIONS_PROGRAMS_H
-
-#include <sys/types.h>
 
 #include "base/err.h"
 #include "core/types.h"
@@ -22,10 +20,6 @@ unsigned programs_major(const char *data_directory);
 /* The major version in the answer of a PostgreSQL program to --version ("pg_ctl (PostgreSQL) 17.1 (Debian ...)"); 0 for
  * any other text. */
 unsigned programs_parse_version(const char *text);
-
-/* Starts a program; one without a path is looked up in PATH. *ret_output gets what it prints, with messages also its
- * standard error. The caller reads and closes it, and then waits for the process. ERR_SYSTEM. */
-int programs_start(const char *const *argv, bool messages, int *ret_output, pid_t *ret_pid, struct err *err);
 
 /* The major version of the programs in a directory. Runs pg_ctl and waits for it, some milliseconds. ERR_COMMAND when
  * its answer names no version. */

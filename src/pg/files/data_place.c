@@ -8,6 +8,8 @@
 #include "pg/files/clone_paths.h"
 #include "pg/files/unfinished.h"
 
+#define FILE_SYSTEMS_MAX 64
+
 struct data_links data_links_of(const char *data_directory)
 {
     return (struct data_links){ .path = path_of("%s/pg_wal", data_directory),
@@ -37,6 +39,27 @@ int data_place_has_entries(const char *place, bool of_data, struct err *err)
         if (!of_data || !clone_paths_is_foreign(folder.name))
             return 1;
     return folder.error == ENOENT ? 0 : folder_end(&folder, 0, err);
+}
+
+uint64_t data_place_room(const char *place, const char *data_directory, bool with_wal)
+{
+    dev_t seen[FILE_SYSTEMS_MAX];
+    size_t count = 0;
+    uint64_t room = 0;
+    AUTO(data_links) links = data_links_of(data_directory);
+
+    links.begun = !with_wal;
+    for (; place && count < FILE_SYSTEMS_MAX; place = data_links_next(&links) ? links.path.text : NULL) {
+        struct stat found;
+        bool counts = stat(place, &found) == 0;
+        for (size_t i = 0; i < count && counts; i++)
+            counts = seen[i] != found.st_dev;
+        if (counts) {
+            seen[count++] = found.st_dev;
+            room += file_room(place, 0);
+        }
+    }
+    return room;
 }
 
 int data_place_count_processes(const char *data_directory, struct err *err)

@@ -27,6 +27,8 @@ void data_links_release(struct data_links *links);
 
 /* 1: it has entries, 0: it is empty or missing, negative: it could not be read. of_data: only those count. */
 int data_place_has_entries(const char *place, bool of_data, struct err *err);
+/* The free bytes on the file systems of a place, and of the tablespaces of a data directory. Each counts once. */
+uint64_t data_place_room(const char *place, const char *data_directory, bool with_wal);
 /* The number of PostgreSQL's processes in a data directory, or a negative code. */
 int data_place_count_processes(const char *data_directory, struct err *err);
 /* ERR_REFUSED if there are any. */

@@ -92,7 +92,7 @@ struct source {
 
 extern const struct source source_delayed, source_command, source_plain, source_pgbackrest, source_barman;
 
-/* -- source.c -- */
+/* -- unpack.c, source.c -- */
 
 /* Sets `source` and `backups`, newest first. */
 int source_find(struct restore *restore, struct err *err);
@@ -139,7 +139,7 @@ int copy_withdraw(struct restore *restore, struct err *err);
 /* A restartpoint, and a shutdown. */
 int copy_stop(struct restore *restore, struct err *err);
 
-/* -- answer.c, supply.c -- */
+/* -- answer.c, supply.c, serve.c -- */
 
 struct answer {
     enum answer_kind { ANSWER_WHOLE, ANSWER_ABSENT, ANSWER_FAILED, ANSWER_FOREIGN } kind;

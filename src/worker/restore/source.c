@@ -1,8 +1,7 @@
-/* source.c - finds where the backups are, and makes any tool's copy of one a directory in the candidate's places. */
+/* source.c - what the sources of backups share: their list, their programs, and the room for the copy. */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -11,18 +10,13 @@
 #include "base/text.h"
 #include "base/tree.h"
 #include "pg/connections/environment.h"
-#include "pg/connections/programs.h"
+#include "pg/files/data_place.h"
 #include "pg/files/settings_file.h"
 #include "worker/restore/parts.h"
 
 #define SPARE_BYTES (128 * UINT64_C(1048576)) /* for the running server */
-#define FILE_SYSTEMS_MAX 64
-#define WATCH_MS 10 /* a fast disk takes that spare room in a fraction of a second */
+#define WATCH_MS 10                           /* a fast disk takes that spare room in a fraction of a second */
 #define CHILDREN_SIZE 4096
-
-/* The first that a node has counts. */
-static const struct source *const sources[] = { &source_delayed, &source_plain, &source_command, &source_barman,
-                                                &source_pgbackrest };
 
 void source_add(struct restore *restore, const struct backup *backup)
 {
@@ -35,28 +29,6 @@ void source_add(struct restore *restore, const struct backup *backup)
     restore->backup_count += restore->backup_count < LISTED_MAX;
     memmove(&restore->backups[at + 1], &restore->backups[at], (restore->backup_count - 1 - at) * sizeof *backup);
     restore->backups[at] = *backup;
-}
-
-int source_find(struct restore *restore, struct err *err)
-{
-    const char *wanted = restore->work->order.wish.backup;
-
-    for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
-        restore->source = sources[i];
-        restore->program[0] = '\0';
-        int failed = sources[i]->list(restore, err);
-        if (failed == -ERR_NOT_FOUND)
-            continue;
-        if (!failed && restore->backup_count == 0 && wanted[0])
-            return err_set(err, ERR_REFUSED, "%s has no backup '%s': name a label of its list, or an absolute path",
-                           sources[i]->name, wanted);
-        if (!failed && restore->backup_count == 0)
-            return err_set(err, ERR_REFUSED, "%s has no backup: name another one by --backup PATH", sources[i]->name);
-        return failed;
-    }
-    return err_set(err, ERR_REFUSED,
-                   "no backup is known here: name a base backup by --backup and its absolute path, or set barman_host, "
-                   "restore_backup_command, or pgBackRest's restore_command in raftmgr.conf");
 }
 
 /* -- programs -- */
@@ -212,23 +184,8 @@ struct lsn source_read_lsn(const char *text)
 /* No source says how large each tablespace is. So all file systems of the node's data count together. */
 int source_check_room(const struct work *work, const struct places *places, uint64_t bytes, struct err *err)
 {
-    dev_t seen[FILE_SYSTEMS_MAX];
-    size_t count = 0;
-    uint64_t room = 0;
-    AUTO(folder) spaces = { 0 };
+    uint64_t room = data_place_room(places->data.text, work->config.data_directory, false);
 
-    bool has_spaces = folder_open(&spaces, path_of("%s/pg_tblspc", work->config.data_directory).text, NULL) == 0;
-    for (const char *path = places->data.text; path && count < FILE_SYSTEMS_MAX;
-         path = has_spaces && folder_next(&spaces) ? spaces.path.text : NULL) {
-        struct stat found;
-        bool counts = stat(path, &found) == 0;
-        for (size_t i = 0; i < count && counts; i++)
-            counts = seen[i] != found.st_dev;
-        if (counts) {
-            seen[count++] = found.st_dev;
-            room += file_room(path, 0);
-        }
-    }
     if (room >= bytes + SPARE_BYTES)
         return 0;
     return err_set(err, ERR_NO_SPACE,
@@ -243,135 +200,4 @@ int source_link_tablespace(struct restore *restore, uint32_t oid, const char *hi
     int failed = places_tablespace(restore->work, &restore->places, oid, hint, ret, err);
 
     return failed ? failed : file_symlink(ret->text, link.text, FILE_SYNC, err);
-}
-
-/* A backup may have been made read-only, or open to others. */
-static int source_give_mode(void *ctx, const struct tree_entry *entry, struct err *err)
-{
-    mode_t was = entry->status.st_mode;
-    mode_t rights = (S_ISDIR(was) || was & 0111 ? 0750 : 0640) & (*(const mode_t *)ctx & S_IRGRP ? 0770 : 0700);
-    mode_t mode = rights | (S_ISDIR(was) ? was & S_ISGID : 0);
-
-    return S_ISLNK(was) || (was & FILE_MODE) == mode ? 0 : file_set_mode(entry->path, mode, err);
-}
-
-/* A link that does not lead to the candidate's place leads to a part of the backup. */
-static int source_adopt_tablespace(struct restore *restore, const struct folder *link, mode_t mode, struct err *err)
-{
-    const struct path theirs = file_read_link(link->path.text);
-    struct path own;
-
-    if (file_is_same(link->path.text,
-                     path_of("%s/pg_tblspc/%s", restore->work->config.data_directory, link->name).text))
-        return err_set(err, ERR_REFUSED,
-                       "the backup's link pg_tblspc/%s leads to the tablespace in use, '%.80s': let it lead to the "
-                       "backup's own copy",
-                       link->name, theirs.text);
-    int failed = source_link_tablespace(restore, (uint32_t)strtoul(link->name, NULL, 10), theirs.text, &own, err);
-    if (!failed && !file_is_same(own.text, theirs.text))
-        failed = source_copy(restore, theirs.text, own.text, err);
-    return failed ? failed : tree_walk(own.text, 0, source_give_mode, &mode, err);
-}
-
-static int source_adopt_wal(const struct restore *restore, struct err *err)
-{
-    const struct places *places = &restore->places;
-    const struct path wal = path_of("%s/pg_wal", places->data.text);
-
-    int failed = file_rename(wal.text, copy_scratch(restore, "wal").text, FILE_IF_THERE, err);
-    if (!failed)
-        failed = places->wal.text[0] ? file_symlink(places->wal.text, wal.text, 0, err)
-                                     : data_directory_make(places->data.text, wal.text, err);
-    return failed ? failed : data_directory_make(places->data.text, path_of("%s/archive_status", wal.text).text, err);
-}
-
-static bool source_is_for_recovery(const void *ctx, const char *name)
-{
-    (void)ctx;
-    return settings_text_owns(name) || strncmp(name, "recovery_", strlen("recovery_")) == 0;
-}
-
-/* By tablespace_map, the server would link the tablespaces to where they were: that is where they are in use. */
-static int source_remove_recovery(struct restore *restore, struct err *err)
-{
-    static const char *const names[] = { "tablespace_map", "recovery.signal", "postmaster.pid" };
-    struct pg_config config = restore->work->config;
-    bool changed = false;
-    int failed = 0;
-
-    (void)text_copy(config.data_directory, sizeof config.data_directory, restore->places.data.text);
-    config.config_directory[0] = '\0';
-    for (size_t i = 0; i < ARRAY_LEN(names) && !failed; i++)
-        failed = file_remove(path_of("%s/%s", config.data_directory, names[i]).text, err);
-    /* A node that has lost its configuration with its data finds the archive in that of the backup. */
-    supply_learn(restore, &config);
-    return failed ? failed : settings_file_edit_auto_conf(&config, source_is_for_recovery, NULL, &changed, err);
-}
-
-static int source_adopt(struct restore *restore, mode_t mode, struct err *err)
-{
-    const char *data = restore->places.data.text;
-    AUTO(folder) links = { 0 };
-
-    int failed = tree_walk(data, 0, source_give_mode, &mode, err);
-    if (!failed)
-        failed = source_remove_recovery(restore, err);
-    if (!failed)
-        failed = source_adopt_wal(restore, err);
-    if (!failed)
-        failed = folder_open(&links, path_of("%s/pg_tblspc", data).text, err);
-    while (!failed && folder_next(&links))
-        failed = links.type == DT_LNK ? source_adopt_tablespace(restore, &links, mode, err) : 0;
-    return failed ? failed : plain_read_control(data, &restore->copy.backup, err);
-}
-
-/* The candidate has no segment yet that would tell. */
-static int source_read_segment_size(struct restore *restore, struct err *err)
-{
-    struct control control = { 0 };
-
-    int failed = control_read_whole(restore->places.data.text, &control, err);
-    restore->copy.segment_bytes = control.segment_bytes;
-    return failed == -ERR_CORRUPT ? err_set(err, ERR_BACKUP, "its control file is damaged") : failed;
-}
-
-/* A command may have brought another version than was expected. Then this is all done again. */
-static int source_verify(struct restore *restore, struct err *err)
-{
-    const struct path manifest = path_of("%s/backup_manifest", restore->places.data.text);
-
-    if (programs_major(restore->places.data.text) != restore->places.major)
-        return programs_major(restore->places.data.text) != 0 ? 0 : err_set(err, ERR_BACKUP, "it lacks PG_VERSION");
-    int failed = restore->copy.verified ? 0 : verify_backup(restore, manifest.text, err);
-    if (!failed)
-        failed = file_remove(manifest.text, err);
-    return failed ? failed : source_read_segment_size(restore, err);
-}
-
-int source_unpack(struct restore *restore, struct err *err)
-{
-    static const char *const notes[] = { "wal", "spaces", "backup", "screened", "prepared" };
-    struct stat data = { 0 };
-
-    work_progress("copies %s", restore->copy.backup.name);
-    int failed = copy_save(restore, COPY_NONE, err);
-    if (!failed)
-        failed = places_clear(restore->work, &restore->places, err);
-    for (size_t i = 0; i < ARRAY_LEN(notes) && !failed; i++)
-        failed = tree_remove(copy_scratch(restore, notes[i]).text, 0, err);
-    if (!failed)
-        failed = source_check_room(restore->work, &restore->places, restore->copy.backup.bytes, err);
-    bool had_mode = stat(restore->work->config.data_directory, &data) == 0;
-    if (!failed)
-        failed = restore->source->unpack(restore, err);
-    if (!had_mode)
-        (void)stat(restore->places.data.text, &data);
-    if (!failed)
-        failed = source_adopt(restore, data.st_mode, err);
-    if (!failed)
-        failed = source_verify(restore, err);
-    if (failed)
-        (void)places_clear(restore->work, &restore->places, NULL);
-    /* These two codes would say that another backup may serve. */
-    return failed == -ERR_NOT_FOUND || failed == -ERR_STALE ? -(int)(err->code = ERR_BACKUP) : failed;
 }

@@ -6,9 +6,6 @@
  */
 #include "worker/upgrade/parts.h"
 
-#include "base/crc.h"
-#include "base/text.h"
-
 /* A sequence counts if it has been used. */
 static const char unlogged_sql[] =
     "SELECT format('%I.%s', current_database(), oid::regclass) FROM pg_class"
@@ -47,40 +44,6 @@ static const struct {
     { LOSS_COMMIT_TIMESTAMPS, "SELECT 'track_commit_timestamp' WHERE current_setting('track_commit_timestamp')::bool",
       "commit timestamps of all present rows are lost", "turn that off" },
 };
-
-void names_add(struct names *names, const char *name)
-{
-    if (!strstr(names->text, "..."))
-        (void)text_print(names->text, sizeof names->text, "%s",
-                         path_of("%s%s%s", names->text, names->text[0] ? ", " : "", name).text);
-}
-
-int names_ask(struct names *names, PGconn *server, const char *sql, struct err *err)
-{
-    AUTO_ROWS rows = client_query(server, sql, 0, NULL, "could not ask the old server", err);
-
-    for (int i = 0; i < PQntuples(rows); i++)
-        names_add(names, PQgetvalue(rows, i, 0));
-    return rows ? 0 : -ERR_DB_QUERY;
-}
-
-/* What was accepted is told again at the seal only if it has changed. */
-void differences_tell(struct upgrade *upgrade, enum loss kind, const char *loss, const struct names *names,
-                      const char *remedy)
-{
-    struct work *work = upgrade->work;
-    uint32_t sum = crc_of((const uint8_t *)names->text, strlen(names->text));
-    bool by_force = !work->order.all_compare; /* before format 4, no loss can be accepted by its name */
-
-    if (!names->text[0])
-        return;
-    if (!loss_is_accepted(&work->order.wish, kind) && !(by_force && work->order.wish.force))
-        work_refuse(work, "these %s: %s; %s, or accept that (--%s%s)", loss, names->text, remedy,
-                    by_force ? "force" : "accept ", by_force ? "" : loss_name(kind));
-    else if (upgrade->plan.told[kind] != sum)
-        work_note(work, "These %s: %s", loss, names->text);
-    upgrade->plan.told[kind] = sum;
-}
 
 static int differences_visit(void *ctx, PGconn *database, struct err *err)
 {
