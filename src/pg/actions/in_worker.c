@@ -78,10 +78,10 @@ static int in_worker_ended(struct action *action, const struct child_end *end, s
         return news->end.code ? err_set(err, news->end.code, "%s", news->end.text) : 0;
     if (news->has_spoken || end->signal)
         return err_set(err, ERR_COMMAND, "%s", end->problem[0] ? end->problem : "raftmgr-worker has named no result");
-    return err_set(err, ERR_COMMAND,
-                   "'%s' is missing, or of another version than raftmgrd: install all programs of one version, and "
-                   "restart raftmgrd (%s)",
-                   child_worker_path().text, end->problem[0] ? end->problem : "it has said nothing");
+    return err_set(
+        err, ERR_COMMAND,
+        "raftmgr-worker is missing beside raftmgrd, or is an earlier version: install that of " RAFTMGR_VERSION " (%s)",
+        end->problem[0] ? end->problem : "it has said nothing");
 }
 
 static int in_worker_begin(struct action *action, program_fn fn)

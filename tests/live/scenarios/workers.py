@@ -17,7 +17,7 @@ WIDE = {"failure_timeout": "4s", "lease_ttl": "8s"}
 WORKER = "raftmgr-worker"
 OLD, NEW = 15, 17
 BARE = "it is founded by an earlier release"
-ADVICE = "is missing, or of another version than raftmgrd"
+ADVICE = "raftmgr-worker is missing beside raftmgrd, or is an earlier version: install that of"
 
 
 def put_worker(node, release):
@@ -48,6 +48,14 @@ def check_rewound(cluster, node):
         raise Failure(f"{node.name} was cloned, or has not kept its diverged WAL")
 
 
+def check_said(cluster, cause):
+    """Another host's status has the advice and the cause."""
+    text = cluster.primary().status_text()
+    if ADVICE not in text or cause not in text:
+        raise Failure(text)
+    return True
+
+
 @scenario(durability=(), root=True, long=True, bare=BARE)
 def worker_of_another_release(stage, note):
     """the worker repeats a rewind that 0.3.0 has begun; without its worker, or with an earlier one, a daemon says so and waits"""
@@ -72,8 +80,7 @@ def worker_of_another_release(stage, note):
     put_worker(node, None)
     node.boot()
     for release, cause in ((FORMAT_3, "no such file"), (TODAY, "exited with status")):
-        wait_for(f"status to name the worker: {cause}", lambda cause=cause: any(
-            ADVICE in text and cause in text for text in map(str, cluster.status()["problems"])), PATIENCE_S, 0.3)
+        wait_for(f"status to name the worker: {cause}", lambda cause=cause: check_said(cluster, cause), PATIENCE_S, 0.5)
         if os.path.exists(node.host.path("state", "unfinished")):
             raise Failure(f"the data of {node.name} was changed")
         put_worker(node, release)
