@@ -72,6 +72,7 @@ static int standby_clone_make(struct clone_call *call, struct err *err)
 {
     int failed = clone_call_copy(call, err);
 
+    say_be_brief(false);
     if (failed)
         return failed;
     clone_settings_save(&call->later, call->cli->settings.state_directory);
@@ -107,6 +108,7 @@ int run_standby_clone(struct cli *cli, struct err *err)
     call->cli = cli;
     call->files = files;
     call->register_starts = register_starts;
+    say_be_brief(!cli->as_repmgr && !cli->options.dry_run && isatty(STDERR_FILENO));
     failed = clone_call_read_options(call, err);
     if (!failed)
         failed = clone_call_check_directory(call, err);
@@ -125,6 +127,7 @@ int run_standby_clone(struct cli *cli, struct err *err)
         failed = standby_clone_keep_daemon_away(call, err);
     if (!failed)
         failed = cli->options.dry_run ? standby_clone_dry_run(call, err) : standby_clone_make(call, err);
+    say_be_brief(false);
     clone_files_release(files);
     free(files);
     free(call);
