@@ -28,6 +28,20 @@ static bool pace_is_eager(const struct consensus *consensus)
                                          : raft->state == RAFT_CANDIDATE && raft->candidate_state.in_pre_vote);
 }
 
+/*
+ * A candidate that has lost asks for pre-votes again. libraft would raise its term at each timeout. A member that is
+ * cut off at that moment would depose the leader when it is back, or be refused for its term (guard.c).
+ */
+static void pace_repeat_pre_vote(struct consensus *consensus)
+{
+    struct raft *raft = &consensus->raft;
+
+    if (raft->state != RAFT_CANDIDATE || uv_now(consensus->loop) < raft_timeout(raft))
+        return;
+    raft->candidate_state.in_pre_vote = true;
+    raft->candidate_state.disrupt_leader = false;
+}
+
 static void pace_tick(uv_timer_t *timer)
 {
     struct consensus *consensus = timer->data;
@@ -36,8 +50,10 @@ static void pace_tick(uv_timer_t *timer)
     consensus->tick_due_at = 0;
     if (pace_is_eager(consensus))
         consensus->raft.election_timer_start = 0;
-    if (consensus->tick && consensus->raft_phase == RAFT_OPEN)
-        consensus->tick(&consensus->io);
+    if (!consensus->tick || consensus->raft_phase != RAFT_OPEN)
+        return;
+    pace_repeat_pre_vote(consensus);
+    consensus->tick(&consensus->io);
 }
 
 static int pace_start(struct raft_io *io, unsigned period_ms, raft_io_tick_cb tick_libraft, raft_io_recv_cb receive)

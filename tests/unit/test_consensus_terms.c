@@ -104,7 +104,25 @@ static void a_vote_is_asked_for_the_sender(void)
     end_all();
 }
 
+/* Otherwise it would come back with a higher term than the leader's. */
+static void a_candidate_that_has_lost_keeps_its_term(void)
+{
+    struct err err;
+
+    open_group(3);
+    uint64_t term = status_of(&members[2]).term;
+    CU_ASSERT_EQUAL(consensus_transfer(members[0].consensus, 3, &err), 0);
+    RUN_UNTIL(status_of(&members[2]).term > term);
+    close_consensus(&members[0]);
+    close_consensus(&members[1]);
+    uint64_t until = uv_now(&loop) + (uint64_t)5 * ELECTION_MS;
+    RUN_UNTIL(uv_now(&loop) > until);
+    CU_ASSERT_EQUAL(status_of(&members[2]).term, term + 1);
+    end_all();
+}
+
 static const struct unit_test tests[] = {
+    { "a candidate that has lost keeps its term", a_candidate_that_has_lost_keeps_its_term },
     { "a request for a vote in another member's name changes nothing", a_vote_is_asked_for_the_sender },
     { "a forged message does not use up the terms", the_last_term_is_refused },
     { "an empty log takes the high term of an old group", an_empty_log_takes_an_honest_term },
