@@ -37,6 +37,12 @@ static const struct command member_commands[] = {
               "PostgreSQL\n"
               "and keeps its data. To let it join again, run \"rmctl standby register --force --join\" on it.",
       .run = run_member_remove },
+    { .name = "take-back",
+      .topic = TOPIC_REPAIR,
+      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .brief = "take back the hosts that have returned after \"standby promote\"",
+      .more = "Without --confirm, it changes nothing, and prints what each host would give up, and the code.",
+      .run = run_member_take_back },
     { .name = "set",
       .args = "NODE NAME VALUE",
       .args_min = 3,

@@ -58,7 +58,10 @@ struct control {
     /* The state after all entries of this member's Raft log, agreed or not. It is valid until the next call. */
     const struct cluster *(*read_log)(void *ctx);
     /* Begins the cluster anew on this node alone (R18). The daemon executes itself again after the answer. */
-    int (*begin_anew)(void *ctx, struct err *err);
+    int (*begin_anew)(void *ctx, const struct stays *stays, struct err *err);
+    /* This node has returned, and is no member. Returns what the Raft leader has last listed for it (returning_list()),
+     * and the version of that; NULL: nothing. Unless `confirmed` is 0, it asks for TAKE_BACK with that version. */
+    const char *(*take_back)(void *ctx, uint64_t confirmed, uint64_t *ret_version);
     /* Writes the repmgr schema again, soon. */
     void (*write_schema)(void *ctx);
     /* Whether the schema in the database is current. If not, *ret_problem is the error of the last attempt, or "". */

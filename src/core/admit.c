@@ -22,7 +22,9 @@ struct admit_answer admit_peer(const struct cluster *cluster, const struct raft_
         return (struct admit_answer){ .verdict = ADMIT_OTHER_CLUSTER };
     /* BEGIN_ANEW removes the members of other epochs together, once it is applied. */
     if (epoch_prevails(call->self.epoch, call->caller.epoch))
-        return (struct admit_answer){ .verdict = ADMIT_EPOCH_BEHIND, .expelled = cluster->epoch == call->self.epoch };
+        return (struct admit_answer){ .verdict = ADMIT_EPOCH_BEHIND,
+                                      .expelled = cluster->epoch == call->self.epoch,
+                                      .stays = left_stays(&cluster->left, raft_id) };
     if (call->caller.epoch != call->self.epoch)
         return (struct admit_answer){ .verdict = ADMIT_EPOCH_AHEAD };
     if (cluster->cluster_id == 0 || cluster_member_by_raft(cluster, raft_id))

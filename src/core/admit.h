@@ -34,6 +34,7 @@ enum admit_verdict {
 struct admit_answer {
     enum admit_verdict verdict;
     bool expelled; /* the caller is no member for good, and no majority needs it: its daemon gives up (R42) */
+    bool stays;    /* but it has answered at the forced promotion, so its standby goes on */
 };
 
 /* `cluster` is the applied state. hears_leader: a member with a recent report says that it is the Raft leader. */

@@ -105,6 +105,8 @@ struct report {
     struct silence_report silence; /* format 4 */
     struct timeline archived_on;   /* format 4: the furthest archive mark of this timeline that it has heard of */
     struct lsn archived;
+    bool leaderless;          /* format 4: survivor_is_leaderless() */
+    bool host_stops;          /* format 4: its host shuts down */
     struct problems problems; /* the last field: see report_size() */
 };
 

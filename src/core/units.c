@@ -1,9 +1,7 @@
-/* units.c - durations, sizes and tokens for people. See units.h. */
+/* units.c - durations, sizes and positions for people. See units.h. */
 #include "core/units.h"
 
 #include <stdlib.h>
-
-#include "core/epoch.h"
 
 #define HEX_DIGITS "0123456789ABCDEFabcdef"
 
@@ -48,17 +46,6 @@ void size_pretty(uint64_t bytes, char *text, size_t size)
     for (; halves >= 2 * 10240 - 1 && unit + 1 < ARRAY_LEN(units); unit++)
         halves /= 1024;
     (void)snprintf(text, size, "%" PRIu64 " %s", (halves + 1) / 2, units[unit]);
-}
-
-void token_text(int64_t token, char *text, size_t size)
-{
-    uint32_t epoch = epoch_count((uint32_t)((uint64_t)token >> EPOCH_TOKEN_SHIFT));
-    uint64_t count = epoch_token_count((uint64_t)token);
-
-    if (epoch)
-        (void)snprintf(text, size, "%" PRIu32 ":%" PRIu64, epoch, count);
-    else
-        (void)snprintf(text, size, "%" PRIu64, count);
 }
 
 const char *lsn_to_text(struct lsn at, char text[LSN_TEXT_SIZE])

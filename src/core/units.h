@@ -12,8 +12,6 @@ void duration_text(int64_t ms, char *text, size_t size);
 void bytes_text(int64_t bytes, char *text, size_t size);
 /* As PostgreSQL's pg_size_pretty(): "10239 bytes", "10 kB". */
 void size_pretty(uint64_t bytes, char *text, size_t size);
-/* A token: its count. If the epoch is not 0, it comes first ("2:17"). */
-void token_text(int64_t token, char *text, size_t size);
 /* A position in the WAL as PostgreSQL writes it: "1/5A000000". Returns `text`. */
 const char *lsn_to_text(struct lsn at, char text[LSN_TEXT_SIZE]);
 /* False: the text is anything else. */

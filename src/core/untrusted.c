@@ -26,6 +26,7 @@ static void untrusted_take_report(const struct report *from, struct report *to)
     to->token = from->token;
     to->hello = from->hello;
     to->leaving = from->leaving;
+    to->leaderless = from->leaderless;
     to->reported_lsn = from->reported_lsn;
     to->primary_seen_us = from->primary_seen_us < INT64_MAX / 2 ? from->primary_seen_us : -1;
     to->fence.token = from->fence.token;

@@ -71,7 +71,6 @@ static void control_join(void *ctx, const char *inviter, bool force)
 {
     struct daemon *daemon = ctx;
     struct settings *settings = &daemon->settings;
-    struct err err = { 0 };
 
     addresses_append(inviter, settings->join, sizeof settings->join);
     addresses_append_others(&daemon->addresses, daemon->identity.epoch, daemon->identity.raft_id,
@@ -81,11 +80,7 @@ static void control_join(void *ctx, const char *inviter, bool force)
     if (inviter[0])
         (void)text_copy(daemon->join.leader, sizeof daemon->join.leader, inviter);
     /* The place of a removed node is free. If another host has taken it, the operator has to say so once more. */
-    force = force && (!daemon->identity.removed || daemon->join.started);
-    if (daemon->identity.removed && identity_forget_log(&daemon->identity, &err) < 0)
-        join_refuse(&daemon->join, err.text);
-    else
-        join_start(&daemon->join, force);
+    join_start(&daemon->join, force && (!daemon->identity.removed || (daemon->join.started && !daemon->join.returns)));
 }
 
 /* A log that never held the cluster's state has no vote that counts, and an old copy has forgotten its votes. */
@@ -140,11 +135,20 @@ static const struct cluster *control_read_log(void *ctx)
     return &logged;
 }
 
-static int control_begin_anew(void *ctx, struct err *err)
+static int control_begin_anew(void *ctx, const struct stays *stays, struct err *err)
 {
     struct daemon *daemon = ctx;
 
-    return new_epoch_begin(&daemon->identity, err);
+    return new_epoch_begin(&daemon->identity, stays, err);
+}
+
+static const char *control_take_back(void *ctx, uint64_t confirmed, uint64_t *ret_version)
+{
+    struct join *join = &((struct daemon *)ctx)->join;
+
+    join->take_back = confirmed != 0 ? confirmed : join->take_back;
+    *ret_version = join->returned_version;
+    return join->returned[0] ? join->returned : NULL;
 }
 
 static void control_write_schema(void *ctx)
@@ -195,6 +199,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .user_of = role_logins_user_of,
         .read_log = control_read_log,
         .begin_anew = control_begin_anew,
+        .take_back = control_take_back,
         .write_schema = control_write_schema,
         .schema_written = control_schema_written,
         .schema_origin = control_schema_origin,

@@ -127,6 +127,7 @@ static void leave_cluster(struct daemon *daemon, int64_t now_us)
     if (!daemon->consensus || !manager_snapshot(daemon->manager).node->removed || daemon->stopping)
         return;
     next.removed = true;
+    next.spared = manager_snapshot(daemon->manager).node->stays;
     if (identity_try_save(&daemon->identity, &next, now_us))
         execute_again(daemon);
 }
@@ -239,6 +240,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
                                      .daemon_pid = getpid(),
                                      .removed = daemon->identity.removed,
                                      .epoch = daemon->identity.epoch,
+                                     .stays = daemon->identity.stays,
                                      .pause_noted = live_pause_is_noted(daemon),
                                      .logged = &daemon->logged,
                                      .now_us = clock_boot_us() };
@@ -266,6 +268,8 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
         }
     }
     manager_begin(daemon->manager, &config, &ports);
+    if (daemon->identity.removed && daemon->identity.spared)
+        manager_left_behind(daemon->manager, true);
     net_identify(daemon->net, daemon->identity.cluster_id, daemon->identity.epoch, daemon->identity.raft_id,
                  daemon->identity.start_no, daemon->settings.peer_advertise);
     int failed = data && !guard_alive(&daemon->guard_keeper.guard) ? guard_keeper_start(&daemon->guard_keeper, err) : 0;
@@ -289,6 +293,8 @@ static void take_admission(void *ctx, const struct identity *identity)
 
     /* A member that has lost its cluster keeps its log and its vote up to here. */
     int failed = daemon->consensus ? state_aside_ask(daemon->settings.state_directory, false, &err) : 0;
+    if (!failed && daemon->identity.removed)
+        failed = identity_forget_log(&daemon->identity, &err);
     if (!failed)
         failed = identity_save(&daemon->identity, identity, &err);
     if (!failed && other_cluster)
@@ -390,6 +396,7 @@ void daemon_connect(struct daemon *daemon)
         .net = &daemon->net,
         .identity = &daemon->identity,
         .keys = &daemon->keys,
+        .manager = daemon->manager,
         .pg_status = &daemon->seen,
         .crank = &daemon->crank,
         .admitted = take_admission,
@@ -480,7 +487,7 @@ int daemon_open(struct daemon *daemon, struct err *err)
     open_for_readers(daemon);
     if (daemon->identity.raft_id == 0 && settings->join[0])
         join_start(&daemon->join, false);
-    if (daemon->identity.removed)
+    if (daemon->identity.removed && !daemon->identity.spared)
         join_refuse(&daemon->join, settings->node_kind == NODE_WITNESS
                                        ? REMOVED_TEXT("", "witness")
                                        : REMOVED_TEXT(", and its PostgreSQL is stopped", "standby"));

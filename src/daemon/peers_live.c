@@ -7,6 +7,9 @@
 #include "daemon/common/event_log.h"
 #include "daemon/disk_calls.h"
 
+/* In the refusal of a member of the older epoch. By these words it knows that its standby may go on. */
+#define STAYS_TEXT "a node was promoted by force, and this member has answered then: it joins again by itself"
+
 /* An address is new: live_keep_peers() calls it. */
 static void live_call_peers(struct daemon *daemon)
 {
@@ -63,7 +66,8 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
     if (ours && !hello->doubt &&
         !older_peers_admit(&daemon->older_peers, daemon->net, hello, clock_boot_us(), ret_reason, size))
         return false;
-    switch (live_judge_peer(daemon, hello).verdict) {
+    struct admit_answer answer = live_judge_peer(daemon, hello);
+    switch (answer.verdict) {
     case ADMIT_WELCOME:
         if (hello->kind == NET_RELAY)
             return hello->doubt || relays_admit(&daemon->relays, hello->raft_id, ret_reason, size);
@@ -76,6 +80,8 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
     case ADMIT_EPOCH_BEHIND:
         (void)snprintf(ret_reason, size, "the cluster has begun anew without this member (epoch %" PRIu32 ")",
                        epoch_count(daemon->identity.epoch));
+        if (answer.stays)
+            (void)text_copy(ret_reason, size, STAYS_TEXT);
         break;
     case ADMIT_OTHER_CLUSTER:
     case ADMIT_EPOCH_AHEAD:
@@ -101,18 +107,24 @@ static bool live_expels_peer(void *ctx, const struct net_hello *hello)
     struct daemon *daemon = ctx;
     struct admit_answer answer = live_judge_peer(daemon, hello);
 
-    if (answer.verdict == ADMIT_EPOCH_AHEAD && keyring_knows(&daemon->keys.ring, hello->proof, &keys_checks) &&
-        addresses_met(&daemon->addresses, hello))
+    if (hello->cluster_id != daemon->identity.cluster_id || !epoch_prevails(hello->epoch, daemon->identity.epoch) ||
+        !keyring_knows(&daemon->keys.ring, hello->proof, &keys_checks))
+        return answer.expelled;
+    if (daemon->identity.removed)
+        join_return(&daemon->join, hello->address);
+    else if (answer.verdict == ADMIT_EPOCH_AHEAD && addresses_met(&daemon->addresses, hello))
         live_call_peers(daemon);
     return answer.expelled;
 }
 
-static void live_expelled(void *ctx)
+static void live_expelled(void *ctx, const char *reason)
 {
     struct daemon *daemon = ctx;
 
     if (!daemon->consensus || daemon->closing)
         return;
+    if (strcmp(reason, STAYS_TEXT) == 0)
+        manager_left_behind(daemon->manager, true);
     manager_removed(daemon->manager);
     daemon_wake(daemon);
 }

@@ -127,6 +127,7 @@ static void begin_anew(struct manager *manager, const struct member *self, int64
         return;
     if (!switches && (directory.no == 0 || directory_is_unpermitted(directory)))
         manager_change_identity(manager, IDENTITY_NEW);
+    command.begin_anew.stays = manager->config.stays;
     command.begin_anew.directory = switches ? self->directory : manager->node.directory;
     if (manager_submit(manager, &command, now_us, NULL) == 0)
         manager->hello_at_us = now_us;
@@ -170,12 +171,16 @@ static void say_hello(struct manager *manager, int64_t now_us)
 static void note_lease(struct manager *manager, int64_t now_us)
 {
     bool valid = lease_valid(&manager->node.lease, &manager->cluster, now_us);
+    bool planned = !manager->node_plan.lease && manager->cluster.operation.kind == OPERATION_SWITCHOVER;
 
     if (valid == manager->lease_logged)
         return;
     manager->lease_logged = valid;
-    manager_event(manager, valid ? EVENT_LEASE_GAINED : EVENT_LEASE_LOST, "node=%d token=%" PRIu64,
-                  manager->node.node_id, manager->cluster.token.no);
+    manager_event(manager,
+                  valid     ? EVENT_LEASE_GAINED
+                  : planned ? EVENT_LEASE_RELEASED
+                            : EVENT_LEASE_LOST,
+                  "node=%d token=%" PRIu64, manager->node.node_id, manager->cluster.token.no);
 }
 
 static void ask_lease(struct manager *manager, int64_t now_us)
@@ -466,7 +471,7 @@ void manager_proposed(struct manager *manager, uint64_t ticket, bool committed, 
 
 void manager_removed(struct manager *manager)
 {
-    if (!manager->node.removed)
+    if (!manager->node.removed && !manager->node.stays)
         manager_event(manager, EVENT_NODE_REMOVED, "node=%d raft_id=%" PRIu64, manager->node.node_id,
                       manager->node.raft_id);
     manager->node.removed = true;

@@ -24,6 +24,7 @@ struct manager_config {
     struct trail_mark trail;       /* likewise */
     int32_t daemon_pid;            /* for people */
     uint32_t epoch;                /* of the cluster, as this daemon knows it from its own files (R18) */
+    struct stays stays;            /* for its BEGIN_ANEW, if that epoch is newer than the log's */
     bool removed;                  /* the cluster has removed this member: only its server is cared for */
     bool pause_noted;              /* by an earlier daemon: ports.note_pause() */
     const struct cluster *logged;  /* what the Raft log said at the start, agreed or not; NULL: not known */
@@ -145,6 +146,8 @@ int manager_try(const struct manager *manager, const struct command *command, st
 
 /* Another member says that this one is no member any more, and that no majority needs it (admit_peer()). */
 void manager_removed(struct manager *manager);
+/* That was by a forced promotion. stays: its standby goes on (core/returning.h). */
+void manager_left_behind(struct manager *manager, bool stays);
 
 /* The daemon has been told to end, and the next one may take restart_ms to begin. The primary takes a long lease. */
 void manager_leave(struct manager *manager, uint32_t restart_ms, int64_t now_us);

@@ -24,7 +24,7 @@ void manager_plan_as_leader(const struct manager *manager, int64_t now_us, struc
     struct leader_view view = manager->lead;
 
     if (!view.raft.leader) {
-        view.raft.leader = true;
+        view.raft.leader = view.imagines = true;
         view.leader_since_us = manager->started_us;
         view.proposed_at_us = 0;
         view.raft.changing = true; /* the plan needs no membership changes */
@@ -76,6 +76,12 @@ const struct member *manager_find_awaited(const struct manager *manager, int64_t
 void manager_start_alone(struct manager *manager, int64_t now_us)
 {
     alone_make_sure(&manager->lead.alone, &manager->cluster, now_us);
+}
+
+void manager_left_behind(struct manager *manager, bool stays)
+{
+    manager->node.left_behind = true;
+    manager->node.stays = stays;
 }
 
 void manager_host_stops(struct manager *manager)

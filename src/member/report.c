@@ -6,6 +6,7 @@
 
 #include "core/leader/memory.h"
 #include "core/node/wal_report.h"
+#include "core/operate/survivor.h"
 #include "core/untrusted.h"
 
 #define REPORTS_PER_TIMEOUT 4
@@ -390,6 +391,8 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->lease_config = node->lease.held_config;
     report->requirement_settled = node->sync.settled;
     report->leaving = manager->leaving;
+    report->leaderless = survivor_is_leaderless(manager->lead.leaderless_since_us, now_us);
+    report->host_stops = node->host_stops;
     report->reported_lsn = manager->reported_lsn;
     report->primary_seen_us = -1;
     if (manager->lead.primary_seen_us != 0)

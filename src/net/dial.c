@@ -144,7 +144,7 @@ static void dial_take_refusal(struct conn *conn, struct err *why)
     bool member = why->code != ERR_CONFIG && proof_holds(conn, 0, doubt, sizeof doubt);
 
     if (why->code == ERR_STALE && member && net->callbacks.expelled)
-        net->callbacks.expelled(net->callbacks.ctx);
+        net->callbacks.expelled(net->callbacks.ctx, why->text);
     if (why->code == ERR_NOT_FOUND) {
         why->code = ERR_REFUSED;
         if (conn->kind != NET_REQUEST && member)

@@ -67,8 +67,8 @@ struct net_callbacks { /* bytes and hello are borrowed until return */
     bool (*admit)(void *ctx, const struct net_hello *hello, char *ret_reason, size_t size);
     /* Whether the dialler that was just refused is no member any more, for good. NULL: never. */
     bool (*expels)(void *ctx, const struct net_hello *hello);
-    /* A member says so about this node. May be NULL. */
-    void (*expelled)(void *ctx);
+    /* A member says so about this node, with the reason of its admit(). May be NULL. */
+    void (*expelled)(void *ctx, const char *reason);
     /* One message of a peer, in the order sent, possibly with gaps. */
     void (*peer_message)(void *ctx, const struct net_hello *from, const uint8_t *bytes, size_t length);
     /* A peer's raft stream. The callback takes fd, which is one end of a socketpair that carries plain bytes. */

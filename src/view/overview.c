@@ -22,7 +22,7 @@ static enum standing overview_standing(const struct status_facts *facts)
     if (facts->down)
         return STANDING_DAMAGED;
     if (manager_snapshot(facts->manager).node->removed)
-        return STANDING_REMOVED;
+        return manager_snapshot(facts->manager).node->stays ? STANDING_JOINING : STANDING_REMOVED;
     if (!facts->member || cluster->cluster_id == 0)
         return facts->founder || (!facts->member && !facts->settings->join[0]) ? STANDING_UNFOUNDED : STANDING_JOINING;
     /* If the raft id is higher than the last known one, this node has not received the entry with its admission yet. */
@@ -106,13 +106,25 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
                    : "the upgrade from format 0, but failover was not paused: run \"rmctl pause\" on a host with the "
                      "older raftmgr, then install this version on all hosts";
     if (standing == STANDING_JOINING || standing == STANDING_REMOVED)
-        return facts->join_problem[0]          ? facts->join_problem
-               : status_cut_off_us(facts) == 0 ? "its admission by the members"
+        return facts->join_problem[0]                         ? facts->join_problem
+               : manager_snapshot(facts->manager).node->stays ? "its admission by the node that was promoted by force"
+               : status_cut_off_us(facts) == 0                ? "its admission by the members"
                : facts->settings->node_kind == NODE_WITNESS
                    ? "its admission by the members. If this lasts, run \"rmctl witness register --force\""
                    : "its admission by the members. If this lasts, run \"rmctl standby register --force\"";
     if (manager_snapshot(facts->manager).node->hello && status_cut_off_us(facts) == 0)
         return NULL;
+    const struct sight sight = status_sight(facts);
+    const struct member *blocker = survivor_find_blocker(&sight);
+    if (blocker) {
+        (void)text_print(
+            ret_text, NOTE_SIZE,
+            "a Raft leader: the untrusted witness %s has entries of the Raft log that the other nodes here "
+            "lack, and cannot get from it. Start raftmgrd on a node with data that is missing. If these are "
+            "lost for good, go to the best one that is left, and run: rmctl standby promote",
+            blocker->name);
+        return ret_text;
+    }
     const struct member *self =
         cluster_member_by_raft(status_cluster(facts), manager_snapshot(facts->manager).node->raft_id);
     if (status_cut_off_us(facts) == 0 || !self || (self->voter && cluster_voters(status_cluster(facts)) == 1))
@@ -266,6 +278,24 @@ static void overview_add_risks(struct overview *overview)
                   primary->name);
 }
 
+static void overview_add_returned(struct overview *overview)
+{
+    const struct left_nodes *left = &overview->cluster->left;
+    char names[NOTE_SIZE / 2] = "";
+
+    for (const struct left_node *row = left->nodes; row < left->nodes + left->count; row++) {
+        if (row->state != LEFT_RETURNED)
+            continue;
+        (void)text_append(names, sizeof names, names[0] ? ", " : "");
+        (void)text_append(names, sizeof names, row->name);
+    }
+    if (names[0])
+        notes_add(&overview->problems,
+                  "hosts have returned since the forced promotion, and wait (%s). To see what they would give up, and "
+                  "take them back, run: rmctl member take-back",
+                  names);
+}
+
 static void overview_add_problems(struct overview *overview, const struct leader_plan *plan)
 {
     const struct status_facts *facts = overview->facts;
@@ -279,7 +309,9 @@ static void overview_add_problems(struct overview *overview, const struct leader
         notes_add(problems, "Raft on this node: %s", facts->raft_problem);
     if (facts->member && manager_snapshot(facts->manager).raft->leader_id == 0)
         notes_add(problems, "this node knows no Raft leader: until there is one, no failover is possible");
-    if (facts->member && status_cut_off_us(facts) > LOST_CLUSTER_US)
+    const struct sight sight = status_sight(facts);
+    overview->raft.blocked = survivor_find_blocker(&sight) != NULL;
+    if (facts->member && status_cut_off_us(facts) > LOST_CLUSTER_US && !overview->raft.blocked)
         notes_add(&overview->notes,
                   "if the cluster has gone on without this node, run \"rmctl %s register --force --join\" here",
                   facts->settings->node_kind == NODE_WITNESS ? "witness" : "standby");
@@ -296,7 +328,6 @@ static void overview_add_problems(struct overview *overview, const struct leader
                   "could lose data");
     if (cluster->pause == PAUSE_ENDING)
         notes_add(problems, "the pause ends as soon as the primary reports that its guard is armed");
-    const struct sight sight = status_sight(facts);
     if (sight.node->hello && sight_cut_off_us(&sight) == 0 && survivor_is_cut_off(&sight))
         notes_add(problems, "no majority of the voters answers, so no node may accept writes: bring the missing nodes "
                             "back. If they are lost for good, run \"rmctl standby promote\" on the best node that is "
@@ -310,6 +341,7 @@ static void overview_add_problems(struct overview *overview, const struct leader
                   "%s: start raftmgrd on %s. If %s is lost, and you did not promote it, run: rmctl failover "
                   "start-alone",
                   why_text(plan->why), plan->waiting, plan->waiting);
+    overview_add_returned(overview);
     overview_add_risks(overview);
 }
 
@@ -349,8 +381,8 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     ret->standing = overview_standing(facts);
     ret->waiting_for = overview_waiting_for(facts, ret->waiting_text);
     ret->founded = facts->member && cluster->cluster_id != 0;
-    overview_add_problems(ret, &plan);
     overview_add_raft(ret);
+    overview_add_problems(ret, &plan);
     if (!ret->founded)
         return;
     const struct sight sight = status_sight(facts);

@@ -1,9 +1,8 @@
 /*
  * overview.h - all that this node knows about itself and the cluster, as plain values.
  *
- * Whatever shows the cluster reads this struct: the status object (status_json.c), and any other output.
- * overview_make() fills it from the agreed state, the members' reports and the assessment. CONTRIBUTING.md says how to
- * add a fact.
+ * Each output that shows the cluster reads this struct, such as the status object (status_json.c). overview_make()
+ * fills it from the agreed state, the members' reports and the assessment. CONTRIBUTING.md says how to add a fact.
  *
  * Pointers are borrowed from the manager and the facts: an overview is valid until the manager's next turn. A number
  * that is not known is NOT_KNOWN, a text that is not known is NULL.
@@ -29,6 +28,7 @@ struct overview_raft {
     int32_t leader; /* 0: none */
     uint64_t term, commit_index, applied_index;
     struct node_list voters, learners;
+    bool blocked; /* survivor_find_blocker() */
 };
 
 struct overview_primary {

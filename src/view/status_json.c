@@ -90,6 +90,7 @@ static json_t *json_raft(const struct overview_raft *raft)
     json_put_number(part, "term", (int64_t)raft->term);
     json_put_number(part, "commit_index", (int64_t)raft->commit_index);
     json_put_number(part, "applied_index", (int64_t)raft->applied_index);
+    json_put_flag(part, "blocked", raft->blocked);
     put_nodes(part, "voters", &raft->voters);
     put_nodes(part, "learners", &raft->learners);
     return part;

@@ -66,6 +66,20 @@ static int refuse_key(void *ctx, const struct key *recorded, struct key *ret_key
     return refuse(ctx, err);
 }
 
+static int refuse_anew(void *ctx, const struct stays *stays, struct err *err)
+{
+    (void)stays;
+    return refuse(ctx, err);
+}
+
+static const char *list_returned(void *ctx, uint64_t confirmed, uint64_t *ret_version)
+{
+    (void)ctx;
+    changed = changed || confirmed != 0;
+    *ret_version = 1;
+    return "a host\n";
+}
+
 static int refuse_join(void *ctx, const char *inviter, bool old_copy, struct err *err)
 {
     (void)inviter;
@@ -162,7 +176,8 @@ static const struct control control = {
     .renew_key = refuse_key,
     .offer_password = offer_password,
     .user_of = user_of,
-    .begin_anew = refuse,
+    .begin_anew = refuse_anew,
+    .take_back = list_returned,
     .write_schema = do_nothing,
     .schema_written = schema_written,
     .schema_origin = schema_origin,

@@ -27,15 +27,17 @@ static void make_seeds(void)
     static char chain_text[CHAIN_TEXT_SIZE];
     static char ring_text[KEYRING_TEXT_SIZE];
     struct join_answer admission = { .raft_id = 6, .cluster_id = 77, .epoch = 1, .system_identifier = AGREED_SYSTEM };
+    const struct join_return back = { .seen = { { 1, { { { 1 }, { 100 }, 0 } } }, { .timeline = { 2 } } } };
 
     agreed_four(&four, 1);
     for (uint32_t i = 0; i < four.member_count; i++) {
         struct member member = four.members[i];
-        seed_text(FORM_REQUEST, join_message_ask(&member, AGREED_SYSTEM, 1, true));
+        seed_text(FORM_REQUEST, join_message_ask(&member, AGREED_SYSTEM, 1, true, NULL));
+        seed_text(FORM_REQUEST, join_message_ask(&member, AGREED_SYSTEM, 1, false, &back));
         member.node_id += 20;
         member.name[0] = 'm';
         member.address[0] = '2';
-        seed_text(FORM_REQUEST, join_message_ask(&member, AGREED_SYSTEM, 1, false));
+        seed_text(FORM_REQUEST, join_message_ask(&member, AGREED_SYSTEM, 1, false, NULL));
     }
     seed_text(FORM_ANSWER, join_message_answer(&(struct join_answer){ .error = "no" }));
     seed_text(FORM_ANSWER, join_message_answer(&(struct join_answer){ .leader = "db1:7654" }));
@@ -58,10 +60,11 @@ static void read_request(const uint8_t *bytes, size_t length)
     AUTO(buf) entry = { .max = COMMAND_BYTES_MAX };
     uint64_t asker;
     uint32_t format_max;
+    struct join_return back;
 
     if (four.cluster_id == 0)
         agreed_four(&four, 1);
-    if (!join_message_read(bytes, length, &command, &asker, &format_max))
+    if (!join_message_read(bytes, length, &command, &asker, &format_max, &back))
         return;
     cluster = four;
     command.format = cluster.format;

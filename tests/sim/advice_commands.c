@@ -165,6 +165,7 @@ static const struct {
     { "config set", run_config_set },
     { "member set", run_member_set },
     { "member remove", run_member_remove },
+    { "member take-back", NULL }, /* takeover.c */
     { "upgrade", run_change },
     { "restore", run_change },
     { "restart", run_restart },

@@ -78,6 +78,8 @@ static uint32_t anew_draw_survivors(struct world *world)
 
     for (int tries = 0; tries < 50; tries++) {
         uint32_t left = (uint32_t)rand_between(&world->anew.rand, 1, all);
+        if (takeover_is_played(world) && tries < 10) /* a whole site is lost, if one has the majority */
+            left = all & ~sites_find_hosts(world, left % world->profile.hosts);
         uint32_t voters = 0;
         bool data = false;
         for (uint32_t i = 0; i < reference->member_count; i++) {
@@ -249,6 +251,7 @@ bool anew_go_on_alone(struct host *host)
     host->undoes_restore = survivor.undoes_restore;
     if (host->undoes_restore)
         world_trace(host, "operator: confirms that the restore is undone");
+    host->stays = takeover_is_played(host->world) ? survivor.stays : (struct stays){ 0 };
     anew_promote(host, &sight);
     return true;
 }

@@ -8,7 +8,7 @@
  *   ALARM   a node says that it keeps lost commits, and none is lost; a loss is silent, or its last copy goes (alarm.h)
  *   READ    a commit that readers saw on a primary, and that the next primary lacks
  *   G4      with durability=async, a failover that loses more than maximum_lag_on_failover, counted from the position
- *           that the primary reported last
+ *           that the primary reported last; a node that returns gives up WAL of which no operator was told
  *   G5      a switchover that loses a commit, or does not end within its deadline
  *   G7      PostgreSQL started on an unfinished directory
  *   G8      a restore from a backup and its archive lacks an acknowledged commit, though the operator does what status

@@ -342,10 +342,13 @@ void host_daemon_start(struct host *host)
     config.now_us = clock_of(host);
     ports.wal = disk_ports(host, &config.archive);
     config.removed = host->removed;
+    config.stays = host->stays;
     config.trail = host->trail;
     config.release = versions_start(host);
     world_trace(host, "daemon starts, life %" PRIu64, host->start_no);
     manager_init(&host->manager, &config, &ports);
+    if (host->removed && host->spared)
+        manager_left_behind(&host->manager, true);
     host->guard.fast_us = 0; /* as guard_attach() does */
     if (host->data)
         manager_guard(&host->manager, true, host->guard.mode, host->guard.kill_at_us, clock_of(host));

@@ -217,6 +217,8 @@ static void operator_register_member(struct world *world, struct host *host)
     const struct member *member = cluster_member(&world->check.reference, host->node_id);
     struct command command = { .kind = COMMAND_REGISTER, .registration = { host->node_id } };
 
+    if (left_find(&world->check.reference.left, host->node_id) && host->manager.node.rejoin != REJOIN_FOLLOW)
+        return; /* it does that by itself, as soon as it streams */
     if (member && !member->registered && host->daemon_up && host->manager.node.hello)
         (void)operator_submit(host, &command);
 }
@@ -299,6 +301,7 @@ void operator_moment(struct world *world)
         replication_moment(world);
         sites_moment(world);
         anew_moment(world);
+        takeover_moment(world);
         misuse_moment(world);
         twins_moment(world);
         torn_moment(world);

@@ -47,6 +47,7 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_NO_STAMPS] = "twins",
         [PLANT_NO_SIGNAL] = "autostarts",
         [PLANT_SHORT_MEMORY] = "async",
+        [PLANT_RETURNS_UNSEEN] = "takeovers",
         [PLANT_MUTE_SWITCHOVER] = "switchovers",
         [PLANT_NO_FLOOR] = "keepers",
         [PLANT_WIDE_WORD] = "overrides",

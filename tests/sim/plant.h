@@ -41,6 +41,7 @@
     PLANT(FALSE_ALARM, "false-alarm", "ALARM", "a node takes all its WAL beyond a fork for confirmed")                 \
     PLANT(SILENT_LOSS, "silent-loss", "ALARM", "torn-record-counts, and a node forgets which WAL it has confirmed")    \
     PLANT(SHORT_MEMORY, "short-memory", "G4", "voters forget how far the primary had come")                            \
+    PLANT(RETURNS_UNSEEN, "returns-unseen", "G4", "a node that was left behind shows no WAL of its own")               \
     PLANT(MUTE_SWITCHOVER, "mute-switchover", "G5", "nothing ends a switchover")                                       \
     PLANT(START_UNFINISHED, "start-unfinished", "G7", "an unfinished data directory passes for a whole one")           \
     PLANT(NO_SIGNAL, "no-standby-signal", "G1", "nothing makes a standby of a primary that somebody else starts")      \

@@ -18,6 +18,8 @@ static const struct named_profile profiles[] = {
       .may = BASIC },
     { "emergencies", "replication at several sites; a majority is lost, or nodes are promoted apart",
       .always = FAMILY_REPLICATION | FAMILY_SITES, .may = BASIC | FAMILY_MAJORITY | FAMILY_MISUSE },
+    { "takeovers", "emergencies; members that answer stay, and one command takes the others back",
+      .always = FAMILY_TAKEOVER | FAMILY_MAJORITY | FAMILY_SITES, .may = BASIC | FAMILY_REPLICATION | FAMILY_MISUSE },
     { "operators", "emergencies, with upgrades, planned work and the advice of status",
       .always = FAMILY_REPLICATION | FAMILY_SITES,
       .may = EVERY_FAMILY &

@@ -51,6 +51,7 @@ enum family {
     FAMILY_UNTRUSTED = 1 << 26,   /* untrusted.c; likewise */
     FAMILY_REWINDS = 1 << 27,     /* rejoin.c; every profile may have it */
     FAMILY_TORN = 1 << 28,        /* torn.c */
+    FAMILY_TAKEOVER = 1 << 29,    /* takeover.c; no seed adds it */
 };
 
 /* From `faults` on, 0 or NULL leaves the choice to the seed. */

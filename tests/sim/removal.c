@@ -39,7 +39,7 @@ void removal_leave_members(struct host *host, const struct cluster *cluster)
 }
 
 /* A member that has applied the removal answers the host's connections. Then the daemon starts without Raft. */
-static bool removal_is_told(const struct host *host)
+static bool removal_is_told(struct host *host)
 {
     struct world *world = host->world;
 
@@ -48,8 +48,10 @@ static bool removal_is_told(const struct host *host)
         if (other != host && other->daemon_up && !other->removed && !host_frozen(other) &&
             net_open(world, host->index, i, TRAFFIC_PEER) && net_open(world, i, host->index, TRAFFIC_PEER) &&
             (removal_calls(host, other) || removal_calls(other, host)) &&
-            host_admit(other, host, host->raft.raft_id, false).expelled)
+            host_admit(other, host, host->raft.raft_id, false).expelled) {
+            host->spared = host_admit(other, host, host->raft.raft_id, false).stays;
             return true;
+        }
     }
     return false;
 }
@@ -69,7 +71,9 @@ void removal_visit_host(struct host *host)
         host->returns_us = world->now_us + world_chance(world, SEC, 6 * SEC);
         if (host->returns_us > world->heal_us + BACK_AFTER_US)
             host->returns_us = world->heal_us + BACK_AFTER_US;
-    } else if (host->removed && world->now_us >= host->returns_us && !server_runs(&host->server)) {
+    } else if (host->removed && (takeover_awaits(host) ? takeover_ask(host)
+                                                       : world->now_us >= host->returns_us &&
+                                                             (host->spared || !server_runs(&host->server)))) {
         world_trace(host, "joins again");
         host_daemon_crash(host);
         host->removed = false;

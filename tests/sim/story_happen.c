@@ -392,6 +392,12 @@ static bool happen_not_alone(struct story *story, struct host *node)
     return !happen_alone(story, node);
 }
 
+static bool happen_take_back(struct story *story, struct host *node)
+{
+    (void)story;
+    return takeover_take_back(node);
+}
+
 static bool happen_advised(struct story *story, struct host *node)
 {
     (void)story;
@@ -497,6 +503,7 @@ static const struct {
     { "the operator accepts the loss", happen_loss_accepted },
     { "the operator confirms that the host of NODE is off", happen_host_off },
     { "the operator lets NODE go on alone", happen_alone },
+    { "the operator takes the hosts back on NODE", happen_take_back },
     { "NODE refuses to go on alone", happen_not_alone },
     { "the operator runs the command that status on NODE names", happen_advised },
     { "the operator pauses the cluster", happen_paused },

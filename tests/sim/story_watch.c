@@ -104,7 +104,7 @@ static void watch_agreed(struct story *story)
     if (operation->kind == OPERATION_NONE && shown->operation == OPERATION_SWITCHOVER && !last->successful)
         watch_tell(story, "agreed", "%s", last->text);
     if (reference->epoch != shown->epoch)
-        watch_tell(story, "agreed", "%s goes on alone, and the others are no members any more",
+        watch_tell(story, "agreed", "%s goes on alone, and the others have to join it",
                    watch_name(story, reference->primary.node_id));
     else if (fenced && !shown->fenced)
         watch_tell(story, "agreed", "%s is not the primary any more: %s", watch_name(story, operation->from),
@@ -205,7 +205,8 @@ static void watch_host(struct story *story, const struct host *host, struct show
         watch_tell(story, host->name, host->daemon_up ? "raftmgrd runs" : "raftmgrd is down");
     shown->daemon_up = host->daemon_up;
     if (host->removed != shown->removed && host->removed)
-        watch_tell(story, host->name, "learns that it was removed");
+        watch_tell(story, host->name,
+                   host->spared ? "learns that it stays, and keeps its server" : "learns that it was removed");
     shown->removed = host->removed;
     if (shown->frozen && !host_frozen(host) && host->up)
         watch_tell(story, host->name, "thaws");

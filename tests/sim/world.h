@@ -27,6 +27,7 @@
 #include "rejoin.h"
 #include "server.h"
 #include "stream.h"
+#include "takeover.h"
 #include "untrusted.h"
 #include "versions.h"
 
@@ -69,6 +70,8 @@ struct host {
     bool held;            /* an operator keeps it off */
     uint32_t epoch;       /* of the cluster to which its daemon belongs */
     bool alone;           /* that epoch has just begun, and its log is not its own yet */
+    struct stays stays;   /* the members that have answered then */
+    bool spared;          /* it was removed as such a member */
     uint32_t left_behind; /* hosts that were members with it in other epochs */
     struct wal kept;      /* WAL that it had when it went on alone: all that it lacks is given up */
     bool undoes_restore;  /* `rmctl standby promote` has said so then */

@@ -9,7 +9,7 @@ static inline struct command agreed_begin_anew(const struct cluster *cluster, in
 {
     struct command command = agreed_by(cluster, node_id, COMMAND_BEGIN_ANEW);
 
-    command.begin_anew = (struct command_begin_anew){ epoch, agreed_directory(node_id) };
+    command.begin_anew = (struct command_begin_anew){ .epoch = epoch, .directory = agreed_directory(node_id) };
     return command;
 }
 

@@ -60,6 +60,10 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return agreed_call_off(cluster);
     case COMMAND_CONNECTION:
         return agreed_connection(cluster, on, coin);
+    case COMMAND_RETURN:
+        return (struct command){ .kind = kind, .returned = { on + 70, "left", { .end = { cluster->version } } } };
+    case COMMAND_TAKE_BACK:
+        return (struct command){ .kind = kind, .take_back = cluster->left.version };
     case COMMAND_KEEP:
         return agreed_keep(cluster, on);
     case COMMAND_NOMINATE:

@@ -66,6 +66,10 @@ static inline void fill_cluster_change(struct cluster *cluster)
         fill_text(change->findings, sizeof change->findings);
         FILL4(&cluster->drills, ended_us, node_id, proved_us, took_us);
         FILL(&cluster->drills, reached);
+        cluster->left.version = 1;
+        cluster->left.count = 1;
+        cluster->left.nodes[0] =
+            (struct left_node){ 2, "a name", LEFT_TAKEN, 3, { { 4 }, { 5 }, 6, true }, { .raft_id = 7 } };
         fill_text(cluster->drills.failure, sizeof cluster->drills.failure);
     }
     for (uint32_t i = 0; i < cluster->member_count; i++) {

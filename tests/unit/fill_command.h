@@ -172,6 +172,14 @@ static inline void fill_command(struct command *command, enum command_kind kind)
         break;
     case COMMAND_BEGIN_ANEW:
         FILL2(&command->begin_anew, epoch, directory);
+        if (command->format >= 4)
+            command->begin_anew.stays = (struct stays){ 2, { 3, 4 } };
+        break;
+    case COMMAND_RETURN:
+        command->returned = (struct command_return){ 1, "a name", { { 2 }, { 3 }, 4, number_to(1) } };
+        break;
+    case COMMAND_TAKE_BACK:
+        FILL(command, take_back);
         break;
     default:
         fill_change(command);

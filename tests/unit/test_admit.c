@@ -19,13 +19,13 @@ static void of_two_epochs_one_gives_way(void)
         uint32_t applied; /* the epoch of the state */
         struct admit_answer answer;
     } rows[] = {
-        { { 7, first, 1 }, { 7, first, 2 }, first, { ADMIT_WELCOME, false } },
-        { { 0, 0, 0 }, { 7, 0, 2 }, 0, { ADMIT_NO_CLUSTER, false } },
-        { { 7, first, 1 }, { 8, 0, 2 }, first, { ADMIT_OTHER_CLUSTER, false } },
-        { { 7, first, 1 }, { 7, 0, 2 }, first, { ADMIT_EPOCH_BEHIND, true } },
-        { { 7, first, 1 }, { 7, 0, 2 }, 0, { ADMIT_EPOCH_BEHIND, false } }, /* it has not begun yet */
-        { { 7, second, 1 }, { 7, first, 2 }, second, { ADMIT_EPOCH_BEHIND, true } },
-        { { 7, first, 2 }, { 7, second, 1 }, first, { ADMIT_EPOCH_AHEAD, false } },
+        { { 7, first, 1 }, { 7, first, 2 }, first, { ADMIT_WELCOME, false, false } },
+        { { 0, 0, 0 }, { 7, 0, 2 }, 0, { ADMIT_NO_CLUSTER, false, false } },
+        { { 7, first, 1 }, { 8, 0, 2 }, first, { ADMIT_OTHER_CLUSTER, false, false } },
+        { { 7, first, 1 }, { 7, 0, 2 }, first, { ADMIT_EPOCH_BEHIND, true, false } },
+        { { 7, first, 1 }, { 7, 0, 2 }, 0, { ADMIT_EPOCH_BEHIND, false, false } }, /* it has not begun yet */
+        { { 7, second, 1 }, { 7, first, 2 }, second, { ADMIT_EPOCH_BEHIND, true, false } },
+        { { 7, first, 2 }, { 7, second, 1 }, first, { ADMIT_EPOCH_AHEAD, false, false } },
     };
 
     agreed_four(&cluster, 1);

@@ -223,10 +223,6 @@ static void numbers(void)
         size_pretty(pretty[i].bytes, text, sizeof text);
         CU_ASSERT_STRING_EQUAL(text, pretty[i].text);
     }
-    token_text(17, text, sizeof text);
-    CU_ASSERT_STRING_EQUAL(text, "17");
-    token_text(((int64_t)2 << 48) + ((int64_t)5 << 28) + 17, text, sizeof text);
-    CU_ASSERT_STRING_EQUAL(text, "2:17");
 }
 
 /* The list is newest first. A new standby confirms commits soon, and the earlier rule holds until then. */

@@ -178,6 +178,8 @@ static void fill_report(struct report *report, uint32_t format)
         FILL2(report, archived_on, archived);
         FILL2(report, compared, differing.words[0]);
         report->differing.count = 1 + number_to(IN_FORCE_WORDS - 1);
+        report->leaderless = number_to(1);
+        report->host_stops = number_to(1);
         report->silence = (struct silence_report){ number_to(1), 1, 2, { 3, 4, { { 5 }, 6, 7, number_to(1), true } } };
     }
     report->underway.adding = number_to(1);
@@ -532,7 +534,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 210200);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 213672);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 4080);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
@@ -561,7 +563,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 4496);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 27024); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 27032); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

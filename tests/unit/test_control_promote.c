@@ -17,9 +17,9 @@ static const struct cluster *read_log(void *ctx)
     return logged;
 }
 
-static int begin_anew(void *ctx, struct err *err)
+static int begin_anew(void *ctx, const struct stays *stays, struct err *err)
 {
-    (void)ctx, (void)err;
+    (void)ctx, (void)stays, (void)err;
     begun++;
     return 0;
 }

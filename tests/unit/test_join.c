@@ -316,7 +316,7 @@ static void a_program_that_cannot_read_the_log_is_refused(void)
         .node_id = B, .name = "node2", .address = "10.0.0.2:7654", .conninfo = "host=b", .location = "a"
     };
     struct asked asked;
-    char *text = join_message_ask(&self, AGREED_SYSTEM, 11, false);
+    char *text = join_message_ask(&self, AGREED_SYSTEM, 11, false, NULL);
     char *key = strstr(text, "format_max");
 
     begin_leader();

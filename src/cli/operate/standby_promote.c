@@ -1,11 +1,13 @@
 /*
- * standby_promote.c - rmctl standby promote.
+ * standby_promote.c - rmctl standby promote, and rmctl member take-back for the hosts that return after it.
  *
  * After the confirmation the daemon executes itself again, and the server is promoted. This command waits for that.
  */
 #include "base/shell.h"
 #include "cli/await.h"
 #include "cli/say.h"
+
+#define TAKE_BACK_S 3600 /* the hosts are rewound or cloned meanwhile */
 
 static int promote_request(struct cli *cli, json_t **ret_result, struct err *err)
 {
@@ -25,14 +27,24 @@ static bool promote_is_done(const struct status *status, void *ctx)
     return status->writable && status->primary.node_id == status->node.node_id;
 }
 
-static int promote_wait(struct cli *cli, bool alone, struct err *err)
+/* The members that have answered are registered again, and commits wait for them as they should. */
+static bool promote_is_followed(const struct status *status, void *ctx)
+{
+    int64_t missing = *(const int64_t *)ctx + 1;
+
+    EACH (member, status->members)
+        missing -= member->registered;
+    return missing <= 0;
+}
+
+static int promote_wait(struct cli *cli, bool alone, int64_t staying, struct err *err)
 {
     if (await_status(cli, cli->options.timeout_s, promote_is_done, NULL)) {
         say(SAY_NOTICE, "this node is the primary and accepts writes");
+        if (alone && !await_status(cli, cli->options.timeout_s, promote_is_followed, &staying))
+            say(SAY_WARNING, "not all members that have answered follow it yet: status here and there says why");
         if (alone)
-            say(SAY_HINT,
-                "on each host that comes back, run \"rmctl standby register --force\" (a witness: \"rmctl witness "
-                "register --force\")");
+            say(SAY_HINT, "when the missing hosts have returned, run: rmctl member take-back");
         return 0;
     }
     (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" says what it waits for; it goes on by itself");
@@ -67,11 +79,39 @@ int run_standby_promote(struct cli *cli, struct err *err)
         return -(int)err->code;
     bool alone = !result_true(result, "by_election");
     if (result_true(result, "begun"))
-        failed = promote_wait(cli, alone, err);
+        failed = promote_wait(cli, alone, result_number(result, "staying", 0), err);
     else if (alone)
         failed = promote_tell_code(cli, result_text(result, "confirm"), err);
     else
         say(SAY_INFO, "this node would become a candidate in the failover that waits");
+    json_decref(result);
+    return failed;
+}
+
+int run_member_take_back(struct cli *cli, struct err *err)
+{
+    const struct options *options = &cli->options;
+    int limit_s = options->code && !(options->given & TAKES(TIMEOUT)) ? TAKE_BACK_S : options->timeout_s;
+    json_t *result = NULL;
+    json_t *arguments = json_pack("{s:s*, s:b, s:i}", "confirm", options->code, "dry_run", options->dry_run,
+                                  "timeout_ms", limit_s * 1000);
+
+    if (!arguments)
+        return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
+    int failed = control_command(cli, "member_take_back", arguments, CONTROL_WAIT_MS, &result, err);
+    if (failed)
+        return failed;
+    const char *code = result_text(result, "confirm");
+    if (result_true(result, "taken"))
+        say(SAY_NOTICE, "the hosts that have returned are members again");
+    else if (!code[0])
+        say(SAY_NOTICE, "no host waits to be taken back. One that is missing has to run raftmgrd, and reach a member");
+    else if (options->dry_run)
+        say(SAY_NOTICE, "nothing was changed. To confirm, run: rmctl member take-back --confirm=%s",
+            shell_word(code).text);
+    else
+        failed = err_set(err, ERR_REFUSED, "nothing was changed. To confirm, run: rmctl member take-back --confirm=%s",
+                         shell_word(code).text);
     json_decref(result);
     return failed;
 }

@@ -8,13 +8,11 @@
 static void print_done(json_t *result)
 {
     AUTO(switchover_reply) done = { 0 };
-    char token[32];
     char outage[48];
 
     switchover_reply_read(result, &done);
-    token_text(done.token, token, sizeof token);
-    say(SAY_NOTICE, "node \"%s\" (ID: %" PRId64 ") is primary now: token %s, timeline %" PRId64, done.to.node_name,
-        done.to.node_id, token, done.timeline);
+    say(SAY_NOTICE, "node \"%s\" (ID: %" PRId64 ") is primary now: token %" PRId64 ", timeline %" PRId64,
+        done.to.node_name, done.to.node_id, done.token, done.timeline);
     if (done.from.has_node_name)
         say(SAY_DETAIL, "node \"%s\" (ID: %" PRId64 ") is its standby", done.from.node_name, done.from.node_id);
     if (done.has_outage_ms) {

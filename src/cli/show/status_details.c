@@ -11,18 +11,16 @@ static void print_primary(const struct status *status, FILE *out)
 {
     const struct status_primary *primary = &status->primary;
     const char *phase = primary->phase;
-    char token[32];
     char age[48];
 
     if (!status->primary.given) {
         fprintf(out, LABEL "none\n", "Primary:");
         return;
     }
-    token_text(primary->token, token, sizeof token);
     duration_text(primary->since_ms, age, sizeof age);
     fprintf(out, LABEL "%s, %s since %.*s UTC (%s)\n", "Primary:", primary->node_name, *phase ? phase : "-",
             MOMENT_SECONDS, primary->since, age);
-    fprintf(out, LABEL "%s, timeline %" PRId64 "\n", "Token:", token, primary->timeline);
+    fprintf(out, LABEL "%" PRId64 ", timeline %" PRId64 "\n", "Token:", primary->token, primary->timeline);
 }
 
 static void print_lease(const struct status *status, FILE *out)
@@ -129,16 +127,14 @@ static void print_positions(const struct status *status, FILE *out)
 static void print_history(const struct status *status, const struct page *page)
 {
     char first[NODE_TEXT_SIZE];
-    char token[32];
     char name[NODE_TEXT_SIZE];
 
     EACH (one, status->history) {
         if (one == status->history.at)
             fprintf(page->out, "\nLast events:\n");
-        token_text(one->token, token, sizeof token);
         (void)snprintf(first, sizeof first, "  %.*s  ", MOMENT_SECONDS, one->at);
-        page_put(page, PAGE_PLAIN, first, "%s: %s, token %s%s%s", one->event,
-                 status_node_name(status, one->node_id, name), token, one->has_text ? ": " : "", one->text);
+        page_put(page, PAGE_PLAIN, first, "%s: %s, token %" PRId64 "%s%s", one->event,
+                 status_node_name(status, one->node_id, name), one->token, one->has_text ? ": " : "", one->text);
     }
 }
 

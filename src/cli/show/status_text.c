@@ -38,7 +38,10 @@ static void print_unknown(const struct status *status, const struct page *page)
     status_node_name(status, primary, name);
     duration_text(status->cut_off_ms, age, sizeof age);
     duration_text(member->lease_left_ms, left, sizeof left);
-    if (started && cut_off)
+    if (cut_off && status->raft.blocked)
+        page_put(page, PAGE_BAD, "",
+                 "The cluster accepts no writes: a majority of the members answers, but cannot elect a Raft leader.");
+    else if (started && cut_off)
         page_put(page, PAGE_BAD, "",
                  "This node is a member of the cluster. Since it started, it has found no majority of the members for "
                  "%s. Other nodes may know more.",

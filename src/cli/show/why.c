@@ -67,19 +67,26 @@ static void print_candidates(const struct status *status, const struct page *pag
 /* name: of the node or location that would be lost. */
 static void print_loss(const struct why_loss *loss, const char *name, const struct page *page)
 {
+    const char *data = loss->node.given || !loss->has_keeps_commits ? ""
+                       : loss->keeps_commits                        ? ", with every acknowledged commit"
+                                                                    : ", and acknowledged commits may be lost";
     char first[NODE_TEXT_SIZE + 8];
 
     (void)snprintf(first, sizeof first, "  %.100s: ", name);
     if (loss->node.given && !loss->reachable)
         page_put(page, PAGE_WARNING, first, "does not answer now");
+    else if (loss->promote_on.given && !loss->node.given)
+        page_put(page, PAGE_WARNING, first,
+                 "clients cannot write: %s. %s can go on%s. For that, on that node, run: rmctl standby promote",
+                 loss->problem, loss->promote_on.node_name, data);
     else if (loss->has_problem)
         page_put(page, PAGE_WARNING, first, "clients cannot write: %s", loss->problem);
     else if (loss->primary_stays)
         page_put(page, PAGE_PLAIN, first, "writes go on");
     else if (loss->new_primary.given)
-        page_put(page, PAGE_PLAIN, first, "%s takes over", loss->new_primary.node_name);
+        page_put(page, PAGE_PLAIN, first, "%s takes over%s", loss->new_primary.node_name, data);
     else
-        page_put(page, PAGE_PLAIN, first, "a standby takes over after it has copied WAL from another one");
+        page_put(page, PAGE_PLAIN, first, "a standby takes over after it has copied WAL from another one%s", data);
 }
 
 void why_text_print(const struct why_reply *answer, const struct page *page)

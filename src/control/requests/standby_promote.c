@@ -138,10 +138,18 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
     return false;
 }
 
-static void promote_tell_present(struct request *request, const struct member *member, const struct report *report)
+static void promote_tell_present(struct request *request, const struct survivor *survivor, const struct member *member,
+                                 const struct report *report)
 {
-    request_tell(request, "INFO", "node \"%s\" (ID: %d) answers, and has to be registered again afterwards",
-                 member->name, member->node_id);
+    const char *then =
+        survivor->cluster->format < 4
+            ? "but the cluster's format is too old for it to stay: it stops, and needs this release to be taken back"
+            : "but is not registered or has no data: it stops, and has to be taken back";
+
+    for (uint32_t i = 0; i < survivor->stays.count; i++)
+        if (survivor->stays.raft_ids[i] == member->raft_id)
+            then = "and stays a member";
+    request_tell(request, "INFO", "node \"%s\" (ID: %d) answers, %s", member->name, member->node_id, then);
     if (member->kind == NODE_DATA && survivor_shows_too_little(report))
         request_tell(request, "WARNING",
                      "node \"%s\" (ID: %d) may have more data than this node: it cannot tell where its WAL ends. "
@@ -192,7 +200,7 @@ static void promote_tell(struct request *request, const struct status_facts *fac
             continue;
         const struct report *report = status_fresh(facts, member);
         if (report)
-            promote_tell_present(request, member, report);
+            promote_tell_present(request, survivor, member, report);
         else
             promote_tell_missing(request, facts, member);
     }
@@ -203,8 +211,8 @@ static void promote_tell(struct request *request, const struct status_facts *fac
     request_tell(request, "WARNING",
                  "that holds also for hosts that have joined while this node was away: it cannot list them");
     request_tell(request, "INFO",
-                 "keep raftmgrd off on a host that comes back until it can reach this node: \"systemctl disable "
-                 "raftmgrd\"; then run \"rmctl standby register --force\" there");
+                 "keep raftmgrd off on a host that comes back until it can reach this node. Then status "
+                 "names the command that takes it back");
     request_tell(
         request, "INFO",
         "if you have promoted a missing node before, run \"rmctl node forget\" there before its raftmgrd starts. "
@@ -262,11 +270,12 @@ static void promote_alone(struct request *request, const struct status_facts *fa
     } else if (strcmp(task->confirm, code) != 0) {
         request_refuse(request, ERR_STALE, "run it without --confirm, and read what it says now",
                        "the situation has changed: the confirmation code '%s' belongs to another one", task->confirm);
-    } else if (request->control->begin_anew(request->control->ctx, &err) < 0) {
+    } else if (request->control->begin_anew(request->control->ctx, &survivor.stays, &err) < 0) {
         request_fail(request, &err, NULL);
     } else {
         promote_tell_risks(request, &survivor);
-        request_answer(request, json_pack("{s:b, s:s}", "begun", 1, "confirm", code));
+        request_answer(request,
+                       json_pack("{s:b, s:s, s:i}", "begun", 1, "confirm", code, "staying", (int)survivor.stays.count));
     }
 }
 

@@ -36,15 +36,28 @@ static bool why_is_commit(const struct cluster *cluster, const struct record *re
            record->wall_us == generation->branches[generation->branch_count - 1].ended_us;
 }
 
+/* The switchover that has ended the token before, with its reason; NULL: there was none. */
+static const struct record *why_find_switchover(const struct cluster *cluster)
+{
+    struct records records = records_since(cluster, 0);
+
+    for (const struct record *record; (record = records_take_newest(&records));)
+        if (record->token.no + 1 == cluster->token.no &&
+            (record->kind == RECORD_SWITCHOVER || record->kind == RECORD_CALL_OFF))
+            return record->kind == RECORD_SWITCHOVER ? record : NULL;
+    return NULL;
+}
+
 /* The events of the newest token, oldest first. */
 static json_t *why_changes(const struct cluster *cluster)
 {
     struct records records = records_since(cluster, 0);
+    const struct record *switchover = why_find_switchover(cluster);
     json_t *list = json_array();
     char text[NOTE_SIZE];
 
     for (const struct record *record; (record = records_take_newest(&records));) {
-        if (!token_is(record->token, cluster->token) || !why_is_about_primary(record))
+        if (record != switchover && (!token_is(record->token, cluster->token) || !why_is_about_primary(record)))
             continue;
         bool changes = record->kind == RECORD_RESTORE || record->kind == RECORD_UPGRADE;
         if (changes && !why_is_commit(cluster, record))
@@ -63,9 +76,11 @@ static json_t *why_loss(const struct request *request, const struct cluster *clu
 {
     struct outlook_loss loss = outlook_lose(cluster, members, lost);
 
-    return json_pack("{s:b, s:o, s:o}", "primary_stays", loss.primary_stays, "new_primary",
+    return json_pack("{s:b, s:o, s:o, s:o, s:b}", "primary_stays", loss.primary_stays, "new_primary",
                      loss.winner ? request_node_json(request, loss.winner) : json_null(), "problem",
-                     loss.problem ? json_string(loss.problem) : json_null());
+                     loss.problem ? json_string(loss.problem) : json_null(), "promote_on",
+                     loss.survivor ? request_node_json(request, loss.survivor) : json_null(), "keeps_commits",
+                     loss.keeps_commits);
 }
 
 static json_t *why_losses(const struct request *request, const struct cluster *cluster,

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "core/assess/ranking.h"
 #include "core/assess/sync_set.h"
+#include "core/log/coverage.h"
 
 #include <stdarg.h>
 
@@ -296,16 +297,35 @@ static const char *outlook_pause_text(const struct cluster *cluster)
     return cluster->pause == PAUSE_ON ? "failover is paused" : "the pause has not ended yet";
 }
 
+/* What is left of the data, and where an operator would go on with it. */
+static void outlook_find_data(const struct outlook *outlook, uint32_t lost, struct outlook_loss *loss)
+{
+    const struct cluster *cluster = outlook->cluster;
+    struct directory_id left[MEMBERS_MAX];
+    uint32_t count = 0, best = 0;
+
+    for (uint32_t i = 0; i < outlook->members->count; i++) {
+        if (lost >> i & 1 || !outlook->members->members[i].holds_data)
+            continue;
+        best = count == 0 || outlook_prefers(cluster, outlook->members, i, best) ? i : best;
+        left[count++] = cluster->members[i].directory;
+    }
+    loss->keeps_commits = loss->primary_stays || (!cluster_is_async(cluster) && requirements_met(cluster, left, count));
+    if (loss->problem && !majority_without(outlook, lost) && (loss->primary_stays || count > 0))
+        loss->survivor = loss->primary_stays ? cluster->primary.node_id : cluster->members[best].node_id;
+}
+
 struct outlook_loss outlook_lose(const struct cluster *cluster, const struct assessment *members, uint32_t lost)
 {
     const struct outlook outlook = { .cluster = cluster, .members = members };
     struct outlook_loss loss = outlook_without(&outlook, lost);
 
-    if (cluster->pause == PAUSE_OFF)
-        return loss;
     /* In a pause the primary needs no majority. */
-    return (struct outlook_loss){ .primary_stays = loss.primary_stays,
-                                  .problem = loss.primary_stays ? NULL : outlook_pause_text(cluster) };
+    if (cluster->pause != PAUSE_OFF)
+        loss = (struct outlook_loss){ .primary_stays = loss.primary_stays,
+                                      .problem = loss.primary_stays ? NULL : outlook_pause_text(cluster) };
+    outlook_find_data(&outlook, lost, &loss);
+    return loss;
 }
 
 /* A standby needs about as long for what it has not replayed as it is behind in time. */

@@ -75,7 +75,7 @@ static bool standby_is_better(const struct leader_turn *turn, const struct repor
     return false;
 }
 
-static const char *trouble_text(enum trouble trouble)
+static const char *trouble_text(const struct report *report)
 {
     static const char *const texts[] = {
         [TROUBLE_NONE] = "no problem",
@@ -90,8 +90,8 @@ static const char *trouble_text(enum trouble trouble)
         [TROUBLE_UNHEARD] = "a fault of its host keeps clients from committing",
     };
 
-    assert((size_t)trouble < ARRAY_LEN(texts));
-    return texts[trouble];
+    assert((size_t)report->trouble < ARRAY_LEN(texts));
+    return report->host_stops ? "its host shuts down" : texts[report->trouble];
 }
 
 static void restart_in_place(struct leader_turn *turn, const struct report *report)
@@ -105,7 +105,7 @@ static void restart_in_place(struct leader_turn *turn, const struct report *repo
     restart->permitted_at = primary->permitted_at;
     restart->start_no = report->start_no;
     (void)text_copy(restart->reason, sizeof restart->reason,
-                    !report->restarts         ? trouble_text(report->trouble)
+                    !report->restarts         ? trouble_text(report)
                     : report->service.repairs ? "no new client could use its PostgreSQL"
                                               : "an operator restarts it");
     leader_because(turn, WHY_RESTART_IN_PLACE, NULL);
@@ -156,7 +156,7 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
     }
     bool works = report->trouble == TROUBLE_NO_SPACE || report->trouble == TROUBLE_UNHEARD;
     if (leader_can_replace(turn) && (!works || standby_is_better(turn, report))) {
-        leader_fence(turn, WHY_SUSPECT_REPORT, trouble_text(report->trouble));
+        leader_fence(turn, WHY_SUSPECT_REPORT, trouble_text(report));
         return true;
     }
     /* Such a server still answers some queries, and may recover in its place. That is better than no primary. */
@@ -174,7 +174,7 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
         leader_fence(turn, WHY_SUSPECT_REPORT, not_in_place(turn, report));
         return true;
     }
-    leader_because(turn, WHY_NO_STANDBY_READY, trouble_text(report->trouble));
+    leader_because(turn, WHY_NO_STANDBY_READY, trouble_text(report));
     return true;
 }
 
@@ -437,7 +437,7 @@ void leader_decide(const struct cluster *cluster, const struct leader_view *view
         leader_because(&turn, WHY_NOT_FOUNDED, NULL);
         return;
     }
-    if (!view->hello || cluster_distrusts(cluster, view->raft_id)) {
+    if (!view->hello || (cluster_distrusts(cluster, view->raft_id) && !view->imagines)) {
         give_away(&turn);
         return;
     }

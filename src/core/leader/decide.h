@@ -67,6 +67,7 @@ struct leader_view {
     int32_t node_id;
     uint64_t raft_id;
     bool hello;
+    bool imagines; /* it only asks what the Raft leader would decide */
     struct releases releases;
     struct raft_status raft;
     struct peer_report peers[MEMBERS_MAX]; /* by index in cluster->members, its own report included */

@@ -8,7 +8,7 @@
 
 #include "core/common_settings.h"
 #include "core/log/format.h"
-#include "core/log/member.h"
+#include "core/log/left.h"
 #include "core/log/override.h"
 #include "core/log/records.h"
 #include "core/log/requirement.h"
@@ -96,6 +96,7 @@ struct cluster {
     struct generation generation; /* format 3 */
     struct change change;         /* format 3 */
     struct drills drills;         /* format 4 */
+    struct left_nodes left;       /* format 4 */
     struct log_key log_key;       /* format 3 */
     struct trail trail;           /* format 3 */
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */

@@ -182,8 +182,10 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     walk_u64(walk, &cluster->trail.count);
     for (uint64_t i = 0; i < cluster->trail.count && i < TRAIL_STAMPS_MAX; i++)
         walk_u64(walk, &cluster->trail.stamps[i]);
-    if (walk->format >= 4)
-        walk_drills(walk, &cluster->drills);
+    if (walk->format < 4)
+        return;
+    walk_drills(walk, &cluster->drills);
+    walk_left(walk, &cluster->left);
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)

@@ -320,6 +320,8 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_silence(walk, &report->silence);
     walk_timeline(walk, &report->archived_on);
     walk_lsn(walk, &report->archived);
+    walk_bool(walk, &report->leaderless);
+    walk_bool(walk, &report->host_stops);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

@@ -71,6 +71,8 @@ void walk_log_key(struct walk *walk, struct log_key *key);
 void walk_pass(struct walk *walk, struct pass *pass);
 void walk_permit(struct walk *walk, struct permit *permit);
 void walk_policy(struct walk *walk, struct policy *policy);
+void walk_values(struct walk *walk, struct member_values *values);
+void walk_left(struct walk *walk, struct left_nodes *left);
 void walk_common(struct walk *walk, struct common_settings *common);
 void walk_password_change(struct walk *walk, struct password_change *change);
 /* failover=manual, and how the node replicates. */

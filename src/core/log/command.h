@@ -152,6 +152,8 @@ struct command {
         struct command_part part;
         struct command_distrust distrust;
         struct log_key log_key;
+        struct command_return returned;
+        uint64_t take_back; /* the version of the list that the operator has seen */
     };
     uint32_t format; /* in which it is written. FOUND and FORMAT: also the cluster's from now on */
 };

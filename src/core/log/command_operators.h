@@ -26,6 +26,7 @@ struct command_host_off {
 struct command_begin_anew {
     uint32_t epoch;
     struct directory_id directory; /* the proposer's data directory */
+    struct stays stays;            /* format 4 */
 };
 
 /* An operator has deleted rows of repmgr.monitoring_history, as `rmctl cluster cleanup` does. */

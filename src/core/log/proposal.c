@@ -130,6 +130,7 @@ static bool proposal_is_leaders(const struct command *command)
     case COMMAND_ADVANCE:
     case COMMAND_BEGIN_ANEW:
     case COMMAND_LOG_KEY:
+    case COMMAND_RETURN:
         return true;
     case COMMAND_REMOVE:
         return command->remove.finish;

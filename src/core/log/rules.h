@@ -75,6 +75,11 @@ void rules_withdraw_permits(struct cluster *cluster, const struct command *comma
 /* Each open invitation ends. */
 void rules_end_invitations(struct cluster *cluster, const struct command *command);
 
+/* rules_left.c: BEGIN_ANEW leaves this member behind; JOIN has admitted it; the node needs no row any more. */
+void rules_leave_behind(struct cluster *cluster, const struct member *member, const struct stays *stays);
+void rules_left_joins(struct cluster *cluster, struct member *member);
+void rules_forget_left(struct cluster *cluster, int32_t node_id);
+
 /* rules_trust.c: the witness is untrusted from now on. has_read: it knows the secrets of the log. */
 void rules_mark_untrusted(struct cluster *cluster, const struct command *command, struct member *member, bool has_read);
 /* What JOIN refuses an untrusted witness. */

@@ -2,7 +2,7 @@
  * rules_epoch.c - BEGIN_ANEW: one member goes on alone after the majority was lost for good (R18).
  *
  * The rule removes all other members, and opens a failover in which the proposer is the old primary. So its server is
- * stopped, reports its end of WAL, is elected and promoted by the ordinary rules. The other nodes join again.
+ * stopped, reports its end of WAL, is elected and promoted by the ordinary rules. The others join again (left.h).
  *
  * The lost majority may have committed entries that this log lacks: elections, admissions, and the timelines and raft
  * ids that they gave out. So the next timeline and the next raft id are far above all that are known here.
@@ -17,8 +17,15 @@
 
 void fields_begin_anew(struct walk *walk, struct command *command)
 {
+    struct stays *stays = &command->begin_anew.stays;
+
     walk_u32(walk, &command->begin_anew.epoch);
     walk_directory(walk, &command->begin_anew.directory);
+    if (walk->format < 4)
+        return;
+    walk_small(walk, &stays->count, MEMBERS_MAX);
+    for (uint32_t i = 0; i < stays->count; i++)
+        walk_u64(walk, &stays->raft_ids[i]);
 }
 
 static enum apply_result begin_anew_refused(const struct cluster *cluster, const struct command *command, char *reason)
@@ -49,6 +56,7 @@ static void keep_proposer(struct cluster *cluster, const struct command *command
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (cluster->members[i].raft_id == self.raft_id)
             continue;
+        rules_leave_behind(cluster, &cluster->members[i], &command->begin_anew.stays);
         if (cluster->format < 2)
             rules_drop_slot(cluster, &cluster->members[i]);
         else

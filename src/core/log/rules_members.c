@@ -218,6 +218,7 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
         member->keys = (struct member_keys){ .key = join->key, .named = join->named };
     (void)text_copy(member->name, sizeof member->name, join->name);
     member_take_profile(member, &join->profile);
+    rules_left_joins(cluster, member);
     if (member->kind == NODE_WITNESS)
         member->priority = 0;
     if (join->untrusted && cluster->format >= 3)
@@ -243,6 +244,7 @@ enum apply_result rules_register(struct cluster *cluster, const struct command *
     if (member->registered)
         return APPLY_NOTHING;
     member->registered = true;
+    rules_forget_left(cluster, member->node_id);
     bool witness = member->kind == NODE_WITNESS;
     rules_record(cluster, command, member->node_id, witness ? RECORD_WITNESS_REGISTER : RECORD_STANDBY_REGISTER,
                  "%s registration succeeded; upstream node ID is %d", witness ? "witness" : "standby",

@@ -64,6 +64,7 @@ static enum apply_result removal_begin(struct cluster *cluster, const struct com
                             "\"rmctl config set durability quorum\" first",
                             policy->synchronous_count, member->node_id);
     member->being_removed = true;
+    rules_forget_left(cluster, member->node_id);
     if (cluster->format >= 3)
         rules_withdraw_permits(cluster, command, member->node_id);
     return APPLY_OK;

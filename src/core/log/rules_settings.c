@@ -10,7 +10,7 @@
 #include "core/log/blank.h"
 #include "core/shared_rules.h"
 
-static void walk_values(struct walk *walk, struct member_values *values)
+void walk_values(struct walk *walk, struct member_values *values)
 {
     walk_u64(walk, &values->raft_id);
     walk_small(walk, &values->which, MEMBER_SET_LASTING);

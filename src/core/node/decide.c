@@ -402,7 +402,7 @@ static void in_place_of_guard(struct node_turn *turn)
 
 /*
  * The server would never receive new data, and readers would not notice. It is stopped, and the guard does not keep an
- * operator from starting it for another purpose.
+ * operator from starting it for another purpose. A node that stays is a member again in a moment (core/returning.h).
  */
 static void node_removed(struct node_turn *turn)
 {
@@ -414,8 +414,27 @@ static void node_removed(struct node_turn *turn)
         return;
     }
     turn->plan->guard = view->kind == NODE_DATA ? WISH_STANDBY : WISH_LEAVE;
-    if (node_pg_runs(&view->pg))
+    bool mute = view->pg.from_files && view->pg.problem[0]; /* only its files can tell where its WAL ends */
+    if (view->stays && view->pg.state == PG_STANDBY && !mute)
+        node_because(turn, WHY_STAYS, NULL);
+    else if (node_pg_runs(&view->pg))
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = REMOVED_STOP_US;
+    else if (view->left_behind && view->pg.state == PG_STOPPED && !view->pg.needs_wal &&
+             !node_read_stopped(turn, WHY_REMOVED))
+        node_because(turn, WHY_REMOVED, NULL);
+}
+
+/* No operator registers a node that was left behind. As usual, a standby has to stream first. */
+static void node_register_again(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    bool streams = view->acting == ACT_RECEIVE ||
+                   (view->pg.receiver_streaming && view->pg.timeline.no == turn->cluster->primary.timeline.no);
+    bool standby = view->pg.state == PG_STANDBY && node_follows(turn->cluster, &view->pg);
+
+    if (!turn->self->registered && left_find(&turn->cluster->left, view->node_id) && turn->plan->command_count == 0 &&
+        (view->kind == NODE_WITNESS || (standby && streams)))
+        node_propose(turn, COMMAND_REGISTER)->registration.node_id = view->node_id;
 }
 
 static void node_decide_member(struct node_turn *turn)
@@ -432,6 +451,7 @@ static void node_decide_member(struct node_turn *turn)
         node_because(turn, WHY_STARTING, NULL);
     } else if (view->kind == NODE_WITNESS) {
         node_because(turn, WHY_WITNESS, NULL);
+        node_register_again(turn);
     } else if (node_change_holds(turn)) {
         if (view->host_stops && !work_owns_data(&view->work))
             decide_host_stop(turn);
@@ -441,6 +461,7 @@ static void node_decide_member(struct node_turn *turn)
         else
             decide_server(turn);
         node_change_beside(turn);
+        node_register_again(turn);
     }
 }
 

@@ -22,6 +22,12 @@ static void arm_guard(struct node_turn *turn)
     }
 }
 
+/* A guard that runs is armed in this turn, which is a part of taking the lease. */
+static void node_await_guard(struct node_turn *turn)
+{
+    node_because(turn, turn->view->guard_alive ? WHY_ELECTED_LEASE : WHY_PRIMARY_NO_GUARD, NULL);
+}
+
 static bool on_position(const struct node_turn *turn)
 {
     const struct primary *primary = &turn->cluster->primary;
@@ -66,7 +72,7 @@ static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, 
     } else if (!node_lease_valid(turn)) {
         node_because(turn, WHY_ELECTED_LEASE, NULL);
     } else if (!node_guard_armed(turn)) {
-        node_because(turn, WHY_PRIMARY_NO_GUARD, NULL);
+        node_await_guard(turn);
     } else {
         struct pg_action *promote = node_want(turn, ACT_PROMOTE, stopped ? REPLAY_TIMEOUT_US : START_TIMEOUT_US, conf);
         promote->timeline = primary->timeline;
@@ -451,7 +457,7 @@ static void primary_down(struct node_turn *turn)
     else if (!node_lease_valid(turn))
         node_because(turn, WHY_ELECTED_LEASE, NULL);
     else if (!node_guard_armed(turn))
-        node_because(turn, WHY_PRIMARY_NO_GUARD, NULL);
+        node_await_guard(turn);
     else {
         node_want(turn, ACT_START_PRIMARY, REPLAY_TIMEOUT_US, &conf)->confirm_us = RELOAD_TIMEOUT_US;
         node_because(turn, WHY_PRIMARY_RESTART, NULL);

@@ -60,8 +60,10 @@ struct node_view {
     uint64_t raft_id;
     uint64_t start_no;
     enum node_kind kind;
-    bool hello;   /* own HELLO applied */
-    bool removed; /* the cluster has removed this member: its server is stopped and stays so */
+    bool hello;       /* own HELLO applied */
+    bool removed;     /* the cluster has removed this member: its server is stopped and stays so */
+    bool left_behind; /* by a forced promotion: it finds the end of its WAL, to ask for its return */
+    bool stays;       /* it has answered at that promotion, so its standby goes on */
     enum rejoin rejoin;
     struct trail_mark trail;       /* as on its disk */
     struct pg_status pg;           /* newest status query */

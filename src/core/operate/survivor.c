@@ -20,6 +20,32 @@ bool survivor_is_cut_off(const struct sight *sight)
            !survivor_has_majority(sight);
 }
 
+bool survivor_is_leaderless(int64_t leaderless_since_us, int64_t now_us)
+{
+    return leaderless_since_us != 0 && now_us - leaderless_since_us > ELECTION_MAX_US;
+}
+
+/* The voters are those of the witness: the others may have missed the entry that gave them a vote. */
+const struct member *survivor_find_blocker(const struct sight *sight)
+{
+    const struct cluster *cluster = sight->cluster;
+
+    for (const struct member *witness = cluster->members; witness < cluster->members + cluster->member_count;
+         witness++) {
+        const struct report *own = witness->keys.untrusted ? sight_recent(sight, witness) : NULL;
+        uint32_t waiting = 0, trusted = 0;
+        for (uint32_t i = 0; own && own->leaderless && i < own->underway.voter_count; i++) {
+            const struct member *voter = cluster_member_by_raft(cluster, own->underway.voters[i]);
+            const struct report *report = sight_recent(sight, voter);
+            waiting += report && report->leaderless;
+            trusted += report && report->leaderless && !voter->keys.untrusted;
+        }
+        if (trusted > 0 && waiting > own->underway.voter_count / 2)
+            return witness;
+    }
+    return NULL;
+}
+
 /* Only data that could go on itself counts. Otherwise two nodes could name each other. */
 static bool survivor_has_less(const struct survivor *survivor, const struct member *other, const struct report *report)
 {
@@ -61,6 +87,9 @@ static enum survivor_obstacle survivor_compare(const struct sight *sight, bool r
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
         const struct report *report = member == survivor->self ? NULL : sight_recent(sight, member);
+        if (report && cluster->format >= 4 && member->registered && !member->being_removed &&
+            (member->kind != NODE_DATA || report->pg_state != PG_ABSENT))
+            survivor->stays.raft_ids[survivor->stays.count++] = member->raft_id;
         if (!report || member->kind != NODE_DATA)
             continue;
         survivor->other = reading ? NULL : member;

@@ -30,12 +30,20 @@ struct survivor {
     const struct member *other; /* the member that the obstacle is about; NULL: this node */
     struct wal_held wal;        /* of this node; timeline 0: not known, because its server takes no login */
     bool undoes_restore;        /* its data is from before the last restore, or may be if the timeline is not known */
+    struct stays stays;         /* the members that answer, and follow this node without an operator */
 };
 
 /* Enough voters answer for a Raft leader and for a lease. */
 bool survivor_has_majority(const struct sight *sight);
 /* No majority of the voters answers, so the cluster elects no Raft leader, or gives no lease to a primary. */
 bool survivor_is_cut_off(const struct sight *sight);
+/* This member has known no Raft leader for longer than any election takes. */
+bool survivor_is_leaderless(int64_t leaderless_since_us, int64_t now_us);
+/*
+ * An untrusted witness with whom a majority answers, and yet elects nobody; NULL: none. It has entries that the others
+ * lack and cannot get from it, so it gives them no vote, and it cannot lead itself (decision 0025).
+ */
+const struct member *survivor_find_blocker(const struct sight *sight);
 /* The member may have more data than its report shows. */
 bool survivor_shows_too_little(const struct report *report);
 /*

@@ -60,6 +60,7 @@ static const struct {
     { EVENT_BACKUP_BEGIN, "", "{@} begins to send a base backup to {name} at {address}" },
     { EVENT_BACKUP_END, "", "{@} sends no base backup to {name} at {address} any more" },
     { EVENT_LEASE_GAINED, "", "{@} holds the lease, and may accept writes" },
+    { EVENT_LEASE_RELEASED, "", "{@} has given the lease up for a switchover" },
     { EVENT_LEASE_LOST, "", "the lease of {@} has ended, so it accepts no writes" },
     { EVENT_GUARD_MODE, "mode=primary", "the guard on {@} is armed" },
     { EVENT_GUARD_MODE, "mode=paused", "the guard on {@} stands by, because failover is paused" },

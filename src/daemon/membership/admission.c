@@ -135,8 +135,40 @@ static bool admission_is_entitled(const struct admission *admission, const struc
     return false;
 }
 
+/* True: the node that returns has got its answer, and is not admitted now. */
+static bool admission_holds_back(const struct admission *admission, struct net_reply *reply,
+                                 const struct command_join *wanted, const struct join_return *back)
+{
+    const struct manager_snapshot seen = manager_snapshot(admission->manager);
+    const struct report *primary = assessment_report(seen.members, seen.cluster->primary.node_id);
+    struct command command = { .kind = COMMAND_TAKE_BACK, .take_back = back->take_back };
+    enum returning_verdict verdict = returning_judge(seen.cluster, primary, wanted, &back->seen, &command);
+    /* Any other node could join by hand, and give the order as a member. */
+    bool may_order = verdict == RETURNING_WAITS && !wanted->untrusted;
+    char list[RETURNING_TEXT_SIZE] = "";
+    char text[2 * TEXT_SIZE];
+
+    if (verdict == RETURNING_ADMIT)
+        return false;
+    if (verdict == RETURNING_NEWS || (may_order && back->take_back == seen.cluster->left.version))
+        (void)manager_submit(admission->manager, &command, clock_boot_us(), NULL);
+    if (may_order)
+        returning_list(seen.cluster, list);
+    (void)text_print(text, sizeof text,
+                     "the cluster has gone on without this node. To see what the hosts that have returned would give "
+                     "up, and take them back, run \"rmctl member take-back\" on %s. To take only this one back, "
+                     "without a question, %s",
+                     wanted->untrusted ? "a node with data" : "any node",
+                     wanted->kind == NODE_DATA ? "run: rmctl standby register --force"
+                                               : "run: rmctl witness register --force");
+    admission_reply(reply, &(struct join_answer){ .error = text,
+                                                  .returned = verdict == RETURNING_LATER ? NULL : list,
+                                                  .returned_version = seen.cluster->left.version });
+    return true;
+}
+
 static void admission_admit(struct admission *admission, struct net_reply *reply, struct command *command,
-                            struct admit_asker asker)
+                            struct admit_asker asker, const struct join_return *back)
 {
     struct manager *manager = admission->manager;
     char reason[TEXT_SIZE] = "";
@@ -153,8 +185,10 @@ static void admission_admit(struct admission *admission, struct net_reply *reply
                          "since that one was last the primary, run \"rmctl failover start-alone\" there");
     if (!admission_is_entitled(admission, net_reply_proof(reply), &command->join, reason) ||
         entry.verdict != JOINING_GRANTED || !admission_is_acceptable(admission, command, reason)) {
-        admission_refuse(reply, reason);
-    } else {
+        /* The other refusals pass. */
+        bool lasts = back->given && (entry.verdict == JOINING_GRANTED || entry.verdict == JOINING_ADDRESS_TAKEN);
+        admission_reply(reply, &(struct join_answer){ .error = reason, .returned = lasts ? "" : NULL });
+    } else if (!back->given || !admission_holds_back(admission, reply, &command->join, back)) {
         /* Recorded before the proposal, because the command may be applied at once. */
         *applicant = (struct applicant){
             .node_id = command->join.node_id, .asker = asker.id, .reply = reply, .until_us = now_us + ADMIT_TIMEOUT_US
@@ -174,6 +208,7 @@ void admission_request(struct admission *admission, struct net_reply *reply, con
     const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
     const struct member *leader = cluster_member_by_raft(cluster, raft->leader_id);
     struct admit_asker asker = { 0 };
+    struct join_return back = { 0 };
     const struct key_proof *proof = net_reply_proof(reply);
 
     if (invited_answer(admission->identity->settings, admission->manager, admission->refusals, reply,
@@ -183,7 +218,7 @@ void admission_request(struct admission *admission, struct net_reply *reply, con
         return;
     }
     struct command *command = malloc(sizeof *command);
-    if (!command || !join_message_read(bytes, length, command, &asker.id, &asker.format_max))
+    if (!command || !join_message_read(bytes, length, command, &asker.id, &asker.format_max, &back))
         admission_refuse(reply, "the request cannot be read: check that both nodes run the same version of raftmgr");
     else if (admission->ending)
         admission_refuse(reply, ENDING_TEXT);
@@ -194,7 +229,7 @@ void admission_request(struct admission *admission, struct net_reply *reply, con
         /* If this node lost its Raft log now, it would found a second cluster with the same cluster id. */
         admission_refuse(reply, "the leader cannot write its state directory: try again");
     else if (raft->leader)
-        admission_admit(admission, reply, command, asker);
+        admission_admit(admission, reply, command, asker, &back);
     else if (leader)
         admission_reply(reply, &(struct join_answer){ .leader = leader->address });
     else

@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "base/state_file.h"
+#include "base/text.h"
 #include "base/tree.h"
 #include "consensus/consensus.h"
 #include "daemon/common/event_log.h"
@@ -77,6 +78,19 @@ static int count_start(struct identity *identity, struct err *err)
     return failed ? err_wrap(err, "could not write the number of this start") : 0;
 }
 
+static void read_stays(const struct buf *text, struct identity *identity)
+{
+    struct stays *stays = &identity->stays;
+    uint64_t number = 0;
+    char name[NAME_SIZE];
+
+    identity->spared = state_file_number(text, "spared", &number) && number != 0;
+    for (uint32_t i = 0; state_file_number(text, "stays", &number) && i < number && i < MEMBERS_MAX; i++) {
+        (void)snprintf(name, sizeof name, "stays_%" PRIu32, i);
+        stays->count += state_file_number(text, name, &stays->raft_ids[stays->count]);
+    }
+}
+
 static int read_member(struct identity *identity, struct err *err)
 {
     AUTO(buf) text = { 0 };
@@ -111,6 +125,7 @@ static int read_member(struct identity *identity, struct err *err)
         read.raft_election_timeout_ms = (unsigned)timing[0];
         read.raft_heartbeat_ms = (unsigned)timing[1];
     }
+    read_stays(&text, &read);
     *identity = read;
     return 0;
 }
@@ -170,6 +185,12 @@ int identity_save(struct identity *identity, const struct identity *next, struct
                    next->cluster_id, next->raft_id, next->epoch, next->system_identifier, next->founder ? 1u : 0u,
                    next->begun ? 1u : 0u, next->raft_election_timeout_ms, next->raft_heartbeat_ms,
                    next->removed ? 1u : 0u, next->alone ? 1u : 0u);
+    size_t used = strlen(text);
+    used += text_print(text + used, sizeof text - used, "spared %x\nstays %" PRIx32 "\n", next->spared ? 1U : 0U,
+                       next->stays.count);
+    for (uint32_t i = 0; i < next->stays.count; i++)
+        used +=
+            text_print(text + used, sizeof text - used, "stays_%" PRIu32 " %" PRIx64 "\n", i, next->stays.raft_ids[i]);
     int failed = state_file_write(path_of("%s/member", identity->settings->state_directory).text, text, NULL, err);
     if (!failed)
         *identity = *next;

@@ -20,11 +20,13 @@ struct identity {
     uint64_t raft_id;
     uint32_t epoch;
     uint64_t system_identifier;
-    uint64_t start_no; /* number of this start */
-    bool founder;      /* founds the cluster: FOUND is not committed yet */
-    bool begun;        /* the Raft log has held the cluster's state; if it is lost, this raft id is used up (R19) */
-    bool alone;        /* a new epoch has begun, and the Raft log is not this member's own yet (new_epoch.h) */
-    bool removed;      /* the cluster has removed this node, and its daemon takes no part in Raft any more */
+    uint64_t start_no;  /* number of this start */
+    bool founder;       /* founds the cluster: FOUND is not committed yet */
+    bool begun;         /* the Raft log has held the cluster's state; if it is lost, this raft id is used up (R19) */
+    bool alone;         /* a new epoch has begun, and the Raft log is not this member's own yet (new_epoch.h) */
+    bool removed;       /* the cluster has removed this node, and its daemon takes no part in Raft any more */
+    bool spared;        /* it has answered at the forced promotion that has removed it, so its standby goes on */
+    struct stays stays; /* the others that have answered when this node began its epoch */
     unsigned raft_election_timeout_ms; /* as last agreed; 0: not known yet, the file's timings are used */
     unsigned raft_heartbeat_ms;
 

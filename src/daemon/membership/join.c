@@ -29,6 +29,8 @@ void join_refuse(struct join *join, const char *text)
  */
 static void join_note_answer(struct join *join, const char *text, bool refused)
 {
+    if (join->returns)
+        return; /* the next call brings another try */
     if (!join->worst_problem[0] || (refused && !join->refused)) {
         (void)text_copy(join->worst_problem, sizeof join->worst_problem, text);
         join->refused = refused;
@@ -52,7 +54,12 @@ static void join_take_answer(void *ctx, const struct join_answer *answer)
     struct identity identity = *join->identity;
     struct err err = { 0 };
 
-    if (answer->error) {
+    if (answer->error && answer->returned && join->returns) {
+        manager_left_behind(join->manager, false);
+        (void)text_copy(join->returned, sizeof join->returned, answer->returned);
+        join->returned_version = answer->returned_version;
+        join_refuse(join, answer->error);
+    } else if (answer->error) {
         join_note_answer(join, answer->error, true);
     } else if (answer->leader) {
         (void)text_copy(join->leader, sizeof join->leader, answer->leader);
@@ -63,7 +70,7 @@ static void join_take_answer(void *ctx, const struct join_answer *answer)
         identity.raft_id = answer->raft_id;
         identity.epoch = answer->epoch;
         identity.system_identifier = answer->system_identifier;
-        identity.founder = identity.begun = identity.removed = identity.alone = false;
+        identity.founder = identity.begun = identity.removed = identity.alone = identity.spared = false;
         join->problem[0] = '\0';
         join->admitted(join->ctx, &identity);
     }
@@ -107,9 +114,13 @@ static void join_ask_member(uv_timer_t *timer)
 {
     struct join *join = timer->data;
     struct member self;
+    struct join_return back = { .take_back = join->take_back };
     char address[ADDRESS_SIZE];
 
     if (join->asking || (join->until_us != 0 && clock_boot_us() > join->until_us))
+        return;
+    if (join->returns && (!join->leader[0] || (join->pg_status->state != PG_ABSENT &&
+                                               !returning_describe(manager_snapshot(join->manager).node, &back.seen))))
         return;
     const char *reason = join_find_obstacle(join);
     if (reason) {
@@ -127,7 +138,8 @@ static void join_ask_member(uv_timer_t *timer)
     }
     (void)keys_load_secret(join->keys, NULL); /* the one of the start may still do */
     identity_describe(join->identity, &self);
-    char *text = join_message_ask(&self, join->pg_status->system_identifier, join->asker, join->force);
+    char *text = join_message_ask(&self, join->pg_status->system_identifier, join->asker, join->force,
+                                  join->returns ? &back : NULL);
     if (!text) {
         join_refuse(join, "a setting of this node is not valid UTF-8");
         return;
@@ -138,21 +150,38 @@ static void join_ask_member(uv_timer_t *timer)
     free(text);
 }
 
-void join_start(struct join *join, bool force)
+static void join_open(struct join *join)
 {
     struct err err = { 0 };
 
     /* Only before the first request: the log records the key with which the node has asked. */
-    if (!join->started && keys_renew_for_join(join->keys, &err) < 0)
+    if (join->started)
+        return;
+    if (keys_renew_for_join(join->keys, &err) < 0)
         join_refuse(join, err.text);
-    if (!join->started) {
-        join->started = true;
-        join->asker = rand_identity();
-        join->next = join->identity->settings->join;
-        uv_timer_init(join->loop, &join->timer);
-        join->timer.data = join;
-        uv_timer_start(&join->timer, join_ask_member, 0, ASK_EVERY_MS);
-    }
+    join->started = true;
+    join->asker = rand_identity();
+    join->next = join->identity->settings->join;
+    uv_timer_init(join->loop, &join->timer);
+    join->timer.data = join;
+    uv_timer_start(&join->timer, join_ask_member, 0, ASK_EVERY_MS);
+}
+
+void join_return(struct join *join, const char *caller)
+{
+    join->returns = join->returns || !join->started;
+    if (!join->returns)
+        return;
+    join_open(join);
+    manager_left_behind(join->manager, manager_snapshot(join->manager).node->stays);
+    if (!join->leader[0])
+        (void)text_copy(join->leader, sizeof join->leader, caller);
+}
+
+void join_start(struct join *join, bool force)
+{
+    join_open(join);
+    join->returns = false;
     if (join->until_us == 0)
         join->problem[0] = '\0';
     join->force = join->force || force;

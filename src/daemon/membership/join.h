@@ -7,7 +7,7 @@
 
 #include <uv.h>
 
-#include "core/instance.h"
+#include "core/returning.h"
 #include "daemon/common/crank.h"
 #include "daemon/membership/keys.h"
 
@@ -17,6 +17,7 @@ struct join {
     struct net *const *net;
     const struct identity *identity;
     struct keys *keys;
+    struct manager *manager;
     const struct pg_status *pg_status;
     struct crank *crank;
     /* A member has admitted this node, which has this identity from now on. */
@@ -36,10 +37,17 @@ struct join {
     char asked[ADDRESS_SIZE];          /* the address that was asked last */
     char worst_problem[TEXT_SIZE * 2]; /* the most important problem in this pass through `join` */
     bool refused;                      /* `worst_problem` is a member's refusal, not a failed connection */
+
+    bool returns;                       /* it asks by join_return(), and no operator has ordered it */
+    char returned[RETURNING_TEXT_SIZE]; /* the hosts that wait for an operator, as the Raft leader has listed them */
+    uint64_t returned_version;
+    uint64_t take_back; /* the version that an operator has confirmed here; 0: none */
 };
 
 /* force: `standby register --force`. May be called again, with or without force. */
 void join_start(struct join *join, bool force);
+/* This node was removed, and a member of a later epoch has called from this address: asks there (core/returning.h). */
+void join_return(struct join *join, const char *caller);
 /* Logs why this node is not admitted, and notes it for status. Repeating it does nothing. */
 void join_refuse(struct join *join, const char *problem);
 /* Safe to call at any time. An answer may still arrive later, so *join stays valid until the loop ends. */

@@ -1,6 +1,10 @@
 /* join_message.c - writes and reads the request for admission and its answer. See join_message.h. */
 #include "daemon/membership/join_message.h"
 
+#include "base/text.h"
+#include "core/history.h"
+#include "core/units.h"
+
 #include <jansson.h>
 #include <stdlib.h>
 
@@ -28,16 +32,46 @@ static char *message_text(json_t *message)
     return text;
 }
 
-char *join_message_ask(const struct member *self, uint64_t system_identifier, uint64_t asker, bool force)
+static json_t *return_json(const struct join_return *back)
+{
+    const struct returning *seen = &back->seen;
+    char history[HISTORY_MAX * NAME_SIZE] = "";
+    char end[LSN_TEXT_SIZE];
+    size_t used = 0;
+
+    for (const struct history_row *row = seen->history.rows; row < seen->history.rows + seen->history.count; row++)
+        used += text_print(history + used, sizeof history - used, "%" PRIu32 " %s\n", row->timeline.no,
+                           lsn_to_text(row->end, end));
+    return json_pack("{s:s, s:o, s:o, s:b, s:o}", "history", history, "timeline", hex_json(seen->wal.timeline.no),
+                     "end", hex_json(seen->wal.end.at), "unsure", seen->wal.unsure, "take_back",
+                     hex_json(back->take_back));
+}
+
+static bool read_return(const json_t *from, struct join_return *ret)
+{
+    const char *history = json_string_value(json_object_get(from, "history"));
+
+    *ret = (struct join_return){ .given = from != NULL,
+                                 .seen.wal = { .timeline = { (uint32_t)hex_of(from, "timeline") },
+                                               .end = { hex_of(from, "end") },
+                                               .unsure = json_is_true(json_object_get(from, "unsure")) },
+                                 .take_back = hex_of(from, "take_back") };
+    return !from ||
+           (history && history_parse(history, strlen(history), ret->seen.wal.timeline, &ret->seen.history, NULL) == 0);
+}
+
+/* An older program does not know the request "return". It would admit the node without a look at its WAL. */
+char *join_message_ask(const struct member *self, uint64_t system_identifier, uint64_t asker, bool force,
+                       const struct join_return *back)
 {
     return message_text(json_pack(
-        "{s:s, s:o, s:i, s:s, s:i, s:s, s:s, s:s, s:i, s:b, s:b, s:I, s:i, s:s, s:s, s:o, s:b, s:i}", "request", "join",
-        "asker", hex_json(asker), "node_id", self->node_id, "name", self->name, "kind", (int)self->kind, "address",
-        self->address, "conninfo", self->conninfo, "location", self->location, "priority", self->priority, "manual",
-        self->manual, "nosync", self->replication.nosync, "apply_delay_ms",
-        (json_int_t)self->replication.apply_delay_ms, "upstream_node_id", (int)self->replication.upstream,
-        "replication_user", self->replication_user, "config_file", self->config_file, "system",
-        hex_json(system_identifier), "force", force, "format_max", (int)FORMAT_NEWEST));
+        "{s:s, s:o*, s:o, s:i, s:s, s:i, s:s, s:s, s:s, s:i, s:b, s:b, s:I, s:i, s:s, s:s, s:o, s:b, s:i}", "request",
+        back ? "return" : "join", "return", back ? return_json(back) : NULL, "asker", hex_json(asker), "node_id",
+        self->node_id, "name", self->name, "kind", (int)self->kind, "address", self->address, "conninfo",
+        self->conninfo, "location", self->location, "priority", self->priority, "manual", self->manual, "nosync",
+        self->replication.nosync, "apply_delay_ms", (json_int_t)self->replication.apply_delay_ms, "upstream_node_id",
+        (int)self->replication.upstream, "replication_user", self->replication_user, "config_file", self->config_file,
+        "system", hex_json(system_identifier), "force", force, "format_max", (int)FORMAT_NEWEST));
 }
 
 static bool take_text(const json_t *from, const char *key, char *to, size_t size)
@@ -64,7 +98,7 @@ static bool read_join(const json_t *question, struct command *command)
 
     memset(command, 0, sizeof *command);
     command->kind = COMMAND_JOIN;
-    if (!what || strcmp(what, "join") != 0)
+    if (!what || strcmp(what, json_object_get(question, "return") ? "return" : "join") != 0)
         return false;
     join->kind = json_integer_value(json_object_get(question, "kind")) == NODE_WITNESS ? NODE_WITNESS : NODE_DATA;
     join->force = json_is_true(json_object_get(question, "force"));
@@ -85,10 +119,10 @@ static bool read_join(const json_t *question, struct command *command)
 }
 
 bool join_message_read(const uint8_t *bytes, size_t length, struct command *ret_command, uint64_t *ret_asker,
-                       uint32_t *ret_format_max)
+                       uint32_t *ret_format_max, struct join_return *ret_back)
 {
     json_t *question = json_loadb((const char *)bytes, length, 0, NULL);
-    bool read = read_join(question, ret_command);
+    bool read = read_join(question, ret_command) && read_return(json_object_get(question, "return"), ret_back);
     json_int_t format_max = json_integer_value(json_object_get(question, "format_max"));
 
     /* Programs of format 1 do not send it. */
@@ -101,7 +135,9 @@ bool join_message_read(const uint8_t *bytes, size_t length, struct command *ret_
 char *join_message_answer(const struct join_answer *answer)
 {
     if (answer->error)
-        return message_text(json_pack("{s:s}", "error", answer->error));
+        return message_text(json_pack("{s:s, s:s*, s:o*}", "error", answer->error, "returned", answer->returned,
+                                      "returned_version",
+                                      answer->returned ? hex_json(answer->returned_version) : NULL));
     if (answer->leader)
         return message_text(json_pack("{s:s}", "leader", answer->leader));
     return message_text(json_pack("{s:o, s:o, s:o, s:o, s:s*, s:s*}", "cluster_id", hex_json(answer->cluster_id),
@@ -123,6 +159,8 @@ void join_message_take(const uint8_t *bytes, size_t length, void (*take)(void *c
         .system_identifier = hex_of(text, "system"),
         .chain = json_string_value(json_object_get(text, "chain")),
         .keyring = json_string_value(json_object_get(text, "keyring")),
+        .returned = json_string_value(json_object_get(text, "returned")),
+        .returned_version = hex_of(text, "returned_version"),
     };
 
     if (!answer.error && !answer.leader && (answer.cluster_id == 0 || answer.raft_id == 0))

@@ -5,7 +5,7 @@
 #include "consensus/consensus.h"
 #include "core/epoch.h"
 
-int new_epoch_begin(struct identity *identity, struct err *err)
+int new_epoch_begin(struct identity *identity, const struct stays *stays, struct err *err)
 {
     struct identity next = *identity;
 
@@ -13,6 +13,7 @@ int new_epoch_begin(struct identity *identity, struct err *err)
         return err_set(err, ERR_REFUSED, "this cluster has begun anew too often");
     next.epoch = epoch_next(next.epoch, epoch_draw_bits(identity->settings->node_id, rand_identity()));
     next.alone = true;
+    next.stays = *stays;
     int failed = identity_save(identity, &next, err);
     return failed ? err_wrap(err, "could not begin the cluster anew") : 0;
 }

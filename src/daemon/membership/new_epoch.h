@@ -11,7 +11,7 @@
 #include "daemon/membership/identity.h"
 
 /* Makes the new epoch durable. The daemon has to execute itself again. */
-int new_epoch_begin(struct identity *identity, struct err *err);
+int new_epoch_begin(struct identity *identity, const struct stays *stays, struct err *err);
 /* Before the Raft log in this directory is opened: makes this member its only voter, if a new epoch has just begun. */
 int new_epoch_open_log(struct identity *identity, const char *directory, struct err *err);
 

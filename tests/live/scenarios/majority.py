@@ -8,6 +8,7 @@ from trial import scenario
 
 PROMOTE_S = 90
 REGISTER_S = 90
+ELECTION_BITS = 28  # of a token; the epoch is above them
 
 
 def code_of(survivor, trial, other=None):
@@ -25,9 +26,24 @@ def code_of(survivor, trial, other=None):
 
 
 def rejoin(node):
-    """Waits until the status of a removed node names the command, and runs it."""
-    wait_for(f"{node.name} to say how it comes back", lambda: "register --force" in node.status_text(), 30)
-    node.rmctl("standby" if node.is_data else "witness", "register", "--force", timeout_s=REGISTER_S)
+    """Waits until the status of a removed node names the command, and runs it. A member that has stayed needs none."""
+    def is_back():
+        status = node.status() or {}
+        primary = status.get("primary") or {}
+        return primary.get("token", 0) >> ELECTION_BITS and status["writable"] and \
+            primary["node_id"] in [other.number for other in node.cluster.writable_nodes()]
+
+    if wait_for(f"{node.name} to say how it comes back", lambda: "register --force" in node.status_text() and "by hand" or
+                is_back(), 30) == "by hand":
+        node.rmctl("standby" if node.is_data else "witness", "register", "--force", timeout_s=REGISTER_S)
+
+
+def take_back_code(asked, returned):
+    """Waits until `member take-back` lists these nodes. Returns its code."""
+    def shown():
+        said = asked.rmctl("member", "take-back", "--dry-run").stderr
+        return all(f'node "{node.name}"' in said for node in returned) and re.search(r"--confirm=(\w+)", said)
+    return wait_for("the hosts to be listed", shown, REGISTER_S, 0.5).group(1)
 
 
 @scenario(root=True, data=3, witnesses=2)
