@@ -509,6 +509,7 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 test-hosts: current-deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
 	HOSTS="$(HOSTS)" tests/packages/run $(BUILD)/raftmgr_$(VERSION)_*.deb
 	HOSTS="$(HOSTS)" tests/packages/quick-start $(BUILD)/raftmgr_$(VERSION)_*.deb
+	HOSTS="$(HOSTS)" tests/packages/sites $(BUILD)/raftmgr_$(VERSION)_*.deb
 	HOSTS="$(HOSTS)" tests/packages/clusters $(BUILD)/raftmgr_$(VERSION)_*.deb
 
 test-hosts-major: current-deb ## a major upgrade and a restore on such hosts, whose apt has both versions (FROM=13 TO=15)

@@ -46,7 +46,7 @@ LOAD = {
     "load.long_queries": chance(0.25),
 }
 EVENTS = {
-    "crash": 10, "backend-killed": 3, "power-cut": 14, "blackout": 2, "stopped-by-hand": 2,
+    "crash": 10, "backend-killed": 3, "power-cut": 14, "blackout": 2, "stopped-by-hand": 2, "site-lost": 3,
     "cable": 6, "partition": 5, "deaf": 2, "replication-cut": 2,
     "freeze": 4, "disk-hangs": 2, "daemon-stalls": 2, "daemon-killed": 3, "daemon-restarted": 2,
     "switchover": 7, "restart": 3, "restart-all": 1, "reinit": 1, "sessions-ended": 2,
@@ -170,7 +170,7 @@ def fit(values):
     for number in range(1, STEPS + 1):
         plain(*(f"{number}.{name}" for name in unused(step_of(case, number), first)))
         if (what := case[f"{number}.what"]) != "nothing":
-            first = what in DISTURBANCES
+            first = what in DISTURBANCES or what == "site-lost"
     return case
 
 
@@ -235,6 +235,8 @@ def unused(step, first):
         used = ["after_ms", "tool"] + ["lasts_ms"] * (what not in ("bulk-load", "slow-checkpoint"))
         used += ["who", "which"] * (what in ("disk-frozen", "run-full", "host-pauses") and step["who"] == "standby")
         return [name for name in STEP if name not in used + ["which"] * (what == "standby-flaps")]
+    if what == "site-lost":
+        return [name for name in STEP if name not in ("which", "after_ms", "tool")]
     names = ["when"] if first else []
     if what != "alter-system":
         names.append("statement")

@@ -9,6 +9,7 @@ import signal
 
 from disturbances import suspend
 from place import send
+from scenarios.majority import REGISTER_S, go_on_alone, take_back_code
 from session import Session
 from shell import Failure, now_us, run, wait_for
 
@@ -86,6 +87,38 @@ def blackout(play, _node, _step):
     for node in play.cluster.nodes:
         node.host.kill()
     return lambda: [revive(node) for node in play.cluster.nodes]
+
+
+@event(harm="end")
+def site_lost(play, primary, step):
+    """A minority takes over, and takes the others back, by docs/sites.md. Only this event waits for its end.
+
+    The site that is left has each acknowledged commit, as with synchronous_locations = other.
+    """
+    cluster, heir = play.cluster, play.standby(step)
+    beside = [node for node in cluster.data_nodes if node not in (primary, heir)][:len(cluster.nodes) // 5]
+    lost = cluster.others(heir, *beside)
+    with Session(primary, timeout_s=ASK_S, name="chore") as session:
+        go_on = suspend([pid for pid in primary.postgres_pids() if pid not in (session.pid, *primary.processes("walsender"))])
+        try:
+            wait_for("the other site", lambda: session.sql(
+                f"SELECT 1 FROM pg_stat_replication WHERE application_name = '{heir.name}'"
+                " AND flush_lsn >= pg_current_wal_flush_lsn()"), ASK_S, 0.005)
+        except Failure as failure:  # one of the stopped processes may hold a lock
+            go_on()
+            play.tell(f"no site is lost: {failure}")
+            return
+        for node in lost:
+            node.host.freeze()
+        for node in lost:
+            node.host.kill()
+    servers = [node.postmaster() for node in beside]
+    go_on_alone(heir)
+    if servers != [node.postmaster() for node in beside]:
+        raise Failure("the forced promotion has stopped the standby beside it")
+    for node in lost:
+        revive(node)
+    heir.rmctl("member", "take-back", f"--confirm={take_back_code(heir, lost)}", timeout_s=2 * REGISTER_S)
 
 
 @event(harm="daemon")
