@@ -416,7 +416,7 @@ TEST_STEPS = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(FE
 	"build&=$(MAKE) $(PARALLEL) all helpers sim-bin" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
 	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure&=$(RUN_SUITES) $(PURE_SUITES)" \
 	"unit=$(RUN_SUITES) $(filter-out $(PURE_SUITES),$(UNIT_NAMES))" "runners=tests/release/self-test" wait \
-	"draws=tests/soak/self-test" $(call idle_steps,200) "plants&=$(MAKE) sim-self-test"
+	"draws=tests/soak/self-test" $(call idle_steps,200) "stops&=$(MAKE) stops-seeded" "plants&=$(MAKE) sim-self-test"
 # `make test` has 20 minutes on two cores. It runs the first of these short live tests with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden
 
@@ -523,6 +523,6 @@ dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 clean: ## remove what was built, but for the fetched libraft
 	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image sanitized asan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
-include tools/ansible.mk
+include tools/ansible.mk tools/stops.mk
 include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk tools/soak.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)

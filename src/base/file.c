@@ -405,8 +405,12 @@ int file_make_directory(const char *path, unsigned how, struct err *err)
         if (failed)
             return failed;
     }
+    /* No chmod(): a process that died before it would leave another mode for good. Other threads ask for 0600. */
+    mode_t mask = how & FILE_EXACT ? umask(0) : 0;
     bool made = mkdir(path, how & FILE_MODE) == 0;
-    if (made ? how & FILE_EXACT && chmod(path, how & FILE_MODE) < 0 : errno != EEXIST || how & FILE_NEW)
+    if (how & FILE_EXACT)
+        (void)umask(mask);
+    if (!made && (errno != EEXIST || how & FILE_NEW))
         return err_set_errno(err, errno, "could not make directory '%s'", path);
     return file_settle(path, how, made, err);
 }

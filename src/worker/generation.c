@@ -6,6 +6,7 @@
  * step in between may be repeated, and needs nothing but the layout. So any later task completes the switch.
  */
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/state_file.h"
 #include "base/text.h"
@@ -107,7 +108,8 @@ static void switch_move_old_clones(const struct work *work, const struct place *
     for (unsigned i = 0; i < old.large; i++)
         if (strncmp(old.paths[i], stem.text, strlen(stem.text)) == 0)
             (void)file_rename(old.paths[i],
-                              path_of("%s.old-%s", data->final.text, old.paths[i] + strlen(stem.text)).text, 0, NULL);
+                              path_of("%s.old-%s", data->final.text, old.paths[i] + strlen(stem.text)).text, FILE_SYNC,
+                              NULL);
 }
 
 static int switch_set_aside(const struct work *work, const struct layout *layout, struct err *err)
@@ -246,7 +248,7 @@ static int switch_move_in(const struct work *work, const struct layout *layout, 
             continue;
         if (!place_travels(layout, place))
             failed = switch_move(layout, place, place->candidate.text, place->final.text, err);
-        if (!failed && file_exists(place->candidate.text))
+        if (!failed)
             failed = data_place_remove_own(place->candidate.text, err);
     }
     if (!failed)
@@ -269,11 +271,11 @@ static int switch_await_clone(const struct work *work, const struct layout *layo
             failed = preserve_files_begin(&config, "clone", token, true, &token, err);
     }
     if (!failed)
-        failed = tree_remove(layout->places[PLACE_WAL].candidate.text, 0, err);
-    return failed ? failed : tree_remove(data->candidate.text, 0, err);
+        failed = tree_remove(layout->places[PLACE_WAL].candidate.text, FILE_SYNC, err);
+    return failed ? failed : tree_remove(data->candidate.text, FILE_SYNC, err);
 }
 
-static int switch_complete(struct work *work, const struct layout *layout, struct err *err)
+int generation_complete(struct work *work, const struct layout *layout, struct err *err)
 {
     static struct generation_file file;
     static struct settings_reader reader;
@@ -304,12 +306,30 @@ static int switch_complete(struct work *work, const struct layout *layout, struc
     return failed ? failed : layout_remove(work, err);
 }
 
+/* A step that finds its work done skips its sync too, and the last try may have died just before that. */
+static int switch_sync_all(const struct work *work, const struct layout *layout, struct err *err)
+{
+    int failed = 0;
+
+    for (const struct place *place = layout->places; place < layout->places + layout->count; place++) {
+        const char *const paths[] = { place->present.text, place->aside.text, place->candidate.text,
+                                      place->final.text,   work->home.text,   work->config_path };
+        for (size_t i = 0; i < ARRAY_LEN(paths) && !failed; i++)
+            failed = access(paths[i], R_OK) == 0 ? file_sync(paths[i], FILE_SYSTEM, err) : 0;
+    }
+    return failed;
+}
+
 int generation_go_on(struct work *work, struct err *err)
 {
     struct layout *layout;
 
-    int failed = layout_read(work, &layout, err);
+    /* A worker that was killed may have left its last note without a sync. */
+    int failed = file_sync(work->home.text, FILE_IF_THERE, err);
+    if (!failed)
+        failed = layout_read(work, &layout, err);
     if (failed || layout->generation == 0)
         return failed == -ERR_NOT_FOUND ? 0 : failed;
-    return switch_complete(work, layout, err);
+    failed = switch_sync_all(work, layout, err);
+    return failed ? failed : generation_complete(work, layout, err);
 }

@@ -145,7 +145,7 @@ int generation_switch(struct work *work, struct err *err)
     if (failed)
         return failed;
     work->result.has_candidate = layout->has_data;
-    return generation_go_on(work, err);
+    return generation_complete(work, layout, err);
 }
 
 int generation_finish(struct work *work, struct err *err)

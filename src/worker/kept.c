@@ -88,7 +88,7 @@ int kept_add(const struct work *work, const struct layout *layout, struct err *e
         while (place < end && strcmp(place->final.text, kept.path) != 0 && strcmp(place->aside.text, kept.path) != 0 &&
                strcmp(place->present.text, kept.path) != 0)
             place++;
-        if (place == end)
+        if (place == end && strcmp(kept.path, layout_parcel(layout).text) != 0)
             kept_put(&text, kept.generation, kept.path);
     }
     for (const struct place *place = layout->places; place < end; place++) {

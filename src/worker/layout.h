@@ -127,5 +127,7 @@ int places_move_belongings(const struct work *work, const struct layout *layout,
 
 /* generation.c: completes a switch that has begun. Does nothing if none has. */
 int generation_go_on(struct work *work, struct err *err);
+/* Carries out the switch that this layout has just begun. */
+int generation_complete(struct work *work, const struct layout *layout, struct err *err);
 
 #endif

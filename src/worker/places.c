@@ -19,23 +19,18 @@ void places_describe(const struct work *work, const struct layout *layout, struc
     };
 }
 
-/* With the mode of the present one, which may give the group access. */
-static int places_make_one(const char *path, const char *like, struct err *err)
+/* With the mode of the present one, which may give the group access. Those above it are as pg_createcluster makes
+ * them. */
+static int places_make_one(const char *path, const char *like, bool is_above, struct err *err)
 {
     struct stat found;
     bool group = stat(like, &found) == 0 && (found.st_mode & 0777) == 0750;
 
     if (!path[0] || file_exists(path))
         return 0;
-    const struct path above = path_parent(path);
-    if (!file_exists(above.text)) {
-        int failed = places_make_one(above.text, like, err);
-        if (failed)
-            return failed;
-        if (!path_is_within(above.text, like)) /* as pg_createcluster makes it */
-            (void)file_set_mode(above.text, 0755, NULL);
-    }
-    return file_make_directory(path, (group ? 0750 : 0700) | FILE_NEW | FILE_EXACT, err);
+    unsigned mode = is_above && !path_is_within(path, like) ? 0755 : group ? 0750 : 0700;
+    int failed = places_make_one(path_parent(path).text, like, true, err);
+    return failed ? failed : file_make_directory(path, mode | FILE_NEW | FILE_EXACT | FILE_SYNC, err);
 }
 
 int places_make(const struct layout *layout, struct err *err)
@@ -43,10 +38,11 @@ int places_make(const struct layout *layout, struct err *err)
     const struct place *data = &layout->places[PLACE_DATA];
     const struct place *wal = &layout->places[PLACE_WAL];
 
-    int failed = places_make_one(data->candidate.text, data->present.text, err);
+    int failed = places_make_one(data->candidate.text, data->present.text, false, err);
     if (!failed)
-        failed = places_make_one(wal->candidate.text, wal->present.text, err);
-    return failed ? failed : places_make_one(layout_beside_data(layout, "scratch").text, data->present.text, err);
+        failed = places_make_one(wal->candidate.text, wal->present.text, false, err);
+    return failed ? failed
+                  : places_make_one(layout_beside_data(layout, "scratch").text, data->present.text, false, err);
 }
 
 /* Of a shared tablespace only the folder of the next version goes: it was not there when the layout was chosen. */
@@ -65,6 +61,8 @@ static int places_remove_data(const struct layout *layout, struct err *err)
         while (!failed && folder_next(&folder))
             if (layout_is_folder_of(folder.name, layout->major))
                 failed = data_place_remove_own(folder.path.text, err);
+        if (!failed && folder.handle) /* an earlier try may have died before its sync */
+            failed = file_sync_dir(place->present.text, err);
     }
     return failed;
 }
@@ -139,7 +137,7 @@ int places_tablespace(struct work *work, const struct places *places, uint32_t o
     if (failed)
         return failed;
     *ret = place_is_shared(place) && !place_travels(layout, place) ? place->named : place->candidate;
-    return places_make_one(ret->text, places->data.text, err);
+    return places_make_one(ret->text, places->data.text, false, err);
 }
 
 /* One call for each file system is much faster than one for each of the catalog's files. */

@@ -20,7 +20,7 @@ static int belongings_move(const struct place *data, const char *name, struct er
         return 0;
     int failed = tree_remove(to.text, 0, err);
     if (!failed)
-        failed = file_make_parents(to.text, 0700, err);
+        failed = file_make_parents(to.text, 0700 | FILE_SYNC, err);
     if (failed)
         return failed;
     /* What another user owns may not move, but FINISH leaves that too. */

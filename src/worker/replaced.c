@@ -107,16 +107,14 @@ static int replaced_remove_in(const struct work *work, const char *path, const c
     }
     if (!failed && is_wal)
         failed = tree_remove(notes.text, 0, err);
-    (void)file_drop_directory(path, NULL);
-    return failed;
+    if (failed || file_drop_directory(path, NULL) == 0 || access(path, R_OK | W_OK) < 0)
+        return failed;
+    return file_sync_dir(path, err); /* after a power cut, nothing would list what comes back */
 }
 
 int kept_remove_replaced(const struct work *work, const char *path, struct err *err)
 {
     int failed = replaced_remove_in(work, path, "", err);
 
-    if (failed || file_exists(path))
-        return failed;
-    failed = file_sync_parent(path, err);
-    return failed ? failed : data_place_remove_own(path, err); /* for the folder that has held it */
+    return failed || file_exists(path) ? failed : data_place_remove_own(path, err); /* syncs, and tries its holder */
 }

@@ -6,7 +6,7 @@
 #include "fuzz.h"
 
 #include "base/file.h"
-#include "pg/files/file_tree.h"
+#include "base/tree.h"
 #include "worker/parcel.h"
 #include "worker/parcel_stream.h"
 
@@ -99,7 +99,7 @@ static void run(const uint8_t *bytes, size_t length)
     assert(folder_open(&folder, top.text, &err) == 0);
     while (folder_next(&folder))
         assert(strcmp(folder.name, "data") == 0 || strcmp(folder.name, "space") == 0);
-    assert(file_tree_remove(top.text, &err) == 0);
+    assert(tree_remove(top.text, 0, &err) == 0);
 }
 
 const struct fuzz_target target_parcel = { make_seeds, run };

@@ -4,7 +4,7 @@
 #include "base/file.h"
 #include "base/rand.h"
 #include "base/relay_socket.h"
-#include "pg/files/file_tree.h"
+#include "base/tree.h"
 #include "worker/parcel.h"
 #include "worker/parcel_stream.h"
 
@@ -72,7 +72,7 @@ static void begin(void)
     struct rand rand;
 
     (void)signal(SIGPIPE, SIG_IGN);
-    (void)file_tree_remove(unit_path(top, sizeof top, "parcel"), NULL);
+    (void)tree_remove(unit_path(top, sizeof top, "parcel"), 0, NULL);
     rand_seed(&rand, 1);
     for (size_t i = 0; i < sizeof large; i++)
         large[i] = (uint8_t)rand_next(&rand);
@@ -267,7 +267,7 @@ static int make_up(const struct made_up *row)
 
 static int receive(int fd)
 {
-    (void)file_tree_remove(at("to/a").text, NULL);
+    (void)tree_remove(at("to/a").text, 0, NULL);
     return lseek(fd, 0, SEEK_SET) == 0 ? parcel_receive(fd, &target, &err) : 0;
 }
 

@@ -259,11 +259,17 @@ bool clone_places_has_outside(const struct clone_places *places)
 
 /* --- setting aside --- */
 
-/* Finds a free name for old data, with a number behind the suffix where needed. */
+/* The first name for old data has no number behind the suffix. */
+static struct path clone_places_aside(const char *directory, const char *suffix, int number)
+{
+    return clone_paths_aside(directory, number == 1 ? suffix : text_of("%s.%d", suffix, number).text);
+}
+
+/* Finds a free one. */
 static int clone_places_name_aside(const char *directory, const char *suffix, struct path *ret_aside, struct err *err)
 {
     for (int i = 1; i < ASIDE_TRIES; i++) {
-        *ret_aside = clone_paths_aside(directory, i == 1 ? suffix : text_of("%s.%d", suffix, i).text);
+        *ret_aside = clone_places_aside(directory, suffix, i);
         if (!file_exists(ret_aside->text))
             return 0;
     }
@@ -277,6 +283,23 @@ static int clone_places_move(const char *from, const char *to, bool by_entries, 
     return failed ? failed : data_place_move(from, to, (struct data_move){ .by_entries = by_entries }, err);
 }
 
+/* A try that has died after the rename has left the old data's link where the copy will be, or unsynced. */
+static int clone_places_mend_link(const struct clone_places *places, const char *path, const char *suffix,
+                                  struct err *err)
+{
+    struct path aside = { "" };
+    int failed = 0;
+
+    for (int i = 1; i < ASIDE_TRIES && file_exists(clone_places_aside(path, suffix, i).text); i++)
+        aside = clone_places_aside(path, suffix, i);
+    for (AUTO(data_links) links = data_links_of(places->data_directory); aside.text[0] && data_links_next(&links);) {
+        const struct path target = file_read_link(links.path.text);
+        if (!failed && (strcmp(target.text, path) == 0 || strcmp(target.text, aside.text) == 0))
+            failed = file_symlink(aside.text, links.path.text, FILE_SYNC, err);
+    }
+    return failed;
+}
+
 static int clone_places_set_outside_aside(const struct clone_places *places, const struct clone_outside *outside,
                                           const char *suffix, struct err *err)
 {
@@ -284,6 +307,8 @@ static int clone_places_set_outside_aside(const struct clone_places *places, con
     bool foreign = !link.text[0] && !outside->own;
     struct path aside;
 
+    if (!file_exists(outside->path))
+        return clone_places_mend_link(places, outside->path, suffix, err);
     int entries = data_place_has_entries(outside->path, false, err);
     if (entries <= 0 || (foreign && !places->moves_foreign))
         return entries < 0 ? entries : 0; /* what is not this node's stays, and pg_basebackup refuses it */
@@ -307,7 +332,9 @@ int clone_places_set_aside(const struct clone_places *places, const char *suffix
     /* The directories outside come first, because the links to them are still in their place. */
     for (unsigned i = 0; i < places->outside_count && !failed; i++)
         failed = clone_places_set_outside_aside(places, &places->outside[i], suffix, err);
-    if (failed || data_place_has_entries(data_directory, true, NULL) <= 0)
+    if (!failed && fixed) /* the last try may have died before this sync */
+        failed = file_sync(path_parent(moving.text).text, FILE_IF_THERE, err);
+    if (failed || (data_place_has_entries(data_directory, true, NULL) <= 0 && !(fixed && file_exists(moving.text))))
         return failed;
     failed = clone_places_name_aside(data_directory, suffix, ret_aside, err);
     if (!failed && fixed)

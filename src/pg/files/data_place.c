@@ -121,7 +121,7 @@ int data_place_relink(const char *data_directory, const char *(*choose)(const vo
 int data_place_remove(const char *place, struct err *err)
 {
     assert(place[0] == '/');
-    return tree_remove(place, TREE_ALL, err);
+    return tree_remove(place, TREE_ALL | FILE_SYNC, err);
 }
 
 /* Such as /var/lib/postgresql/15. Only an empty one goes. */
@@ -132,11 +132,11 @@ static bool data_place_is_holder(const char *name)
 
 int data_place_remove_own(const char *place, struct err *err)
 {
-    struct path above = path_parent(place);
-    bool there = file_exists(place);
+    const struct path above = path_parent(place);
 
-    int failed = tree_remove(place, 0, err);
-    if (data_place_is_holder(path_name(above.text)) && file_drop_directory(above.text, NULL) == 0)
-        above = path_parent(above.text);
-    return failed || !there ? failed : file_sync_dir(above.text, err);
+    int failed = tree_remove(place, FILE_SYNC, err);
+    if (failed || !data_place_is_holder(path_name(above.text)))
+        return failed;
+    (void)file_drop_directory(above.text, NULL);
+    return file_exists(above.text) ? 0 : tree_remove(above.text, FILE_SYNC, err); /* it only syncs */
 }

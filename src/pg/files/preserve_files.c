@@ -98,7 +98,7 @@ static int preserve_files_save_one(const struct pg_config *config, struct token 
     preserve_files_put_line(list, KEEP, own->name);
     if (!file_exists(file.path.text))
         return 0;
-    int failed = file_make_parents(file.copy.text, 0700, err);
+    int failed = file_make_parents(file.copy.text, 0700 | FILE_SYNC, err);
     if (!failed)
         failed = tree_copy(file.path.text, file.copy.text, TREE_OWN_FILES, NULL, err);
     /* Release 0.1 looks for a TLS file under the name of its setting, should it have to finish this rewind. */
@@ -205,8 +205,8 @@ static int preserve_files_move_aside(const struct preserved *file, struct err *e
         return 0;
     if (copied && !realpath(S_ISLNK(found.st_mode) ? file->path.text : file->copy.text, content))
         content[0] = '\0';
-    bool moved = file_make_parents(file->aside.text, 0700, NULL) == 0 && !file_exists(file->aside.text) &&
-                 file_rename(file->path.text, file->aside.text, 0, NULL) == 0;
+    bool moved = file_make_parents(file->aside.text, 0700 | FILE_SYNC, NULL) == 0 && !file_exists(file->aside.text) &&
+                 file_rename(file->path.text, file->aside.text, FILE_SYNC, NULL) == 0;
     if (!copied || S_ISDIR(found.st_mode))
         return 0;
     int failed = moved ? 0 : file_remove(file->path.text, err);
@@ -230,6 +230,8 @@ static int preserve_files_make_parents(const struct preserved *file, struct err 
     for (char *at = strchr(parent.text + strlen(data_directory) + 1, '/'); at && !failed; at = strchr(at + 1, '/')) {
         *at = '\0';
         failed = data_directory_make(data_directory, parent.text, err);
+        if (!failed)
+            failed = file_sync_parent(parent.text, err);
         *at = '/';
     }
     return failed;

@@ -72,7 +72,7 @@ int preserve_wal_restore(struct rewind *rewind, struct err *err)
 {
     const struct path wal = path_of("%s/pg_wal", rewind->config->data_directory);
     AUTO(folder) saved = folder_of(preserve_wal_directory(rewind->config).text);
-    bool missing = false;
+    bool missing = rewind->again; /* an earlier try may have died before its sync */
     int failed = 0;
 
     while (!failed && folder_next(&saved)) {
