@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define PATH_BYTES 4096
 #define DIRECTORY_FILES_MAX 256
 
 /* A line with the present position. The file and the number are for error messages. */
@@ -214,23 +213,9 @@ static int ini_load_directory(struct loader *loader, const char *path, struct er
     return failed;
 }
 
-/* Finds the path of an included file: absolute, or relative to the file that includes it. */
-static int ini_resolve_path(const struct ini_entry *entry, char *path, struct err *err)
-{
-    const char *slash = strrchr(entry->file, '/');
-    int wrote;
-
-    if (entry->value[0] == '/' || !slash)
-        wrote = snprintf(path, PATH_BYTES, "%s", entry->value);
-    else
-        wrote = snprintf(path, PATH_BYTES, "%.*s/%s", (int)(slash - entry->file), entry->file, entry->value);
-    return wrote < PATH_BYTES ? 0 : err_set(err, ERR_CONFIG, "path '%s' is too long", entry->value);
-}
-
 static int ini_take_entry(void *context, const struct ini_entry *entry, struct err *err)
 {
     struct loader *loader = context;
-    char path[PATH_BYTES];
     bool optional = !strcmp(entry->name, "include_if_exists");
     bool directory = !strcmp(entry->name, "include_dir");
 
@@ -239,11 +224,10 @@ static int ini_take_entry(void *context, const struct ini_entry *entry, struct e
     if (loader->depth == INI_DEPTH_MAX)
         return err_set(err, ERR_CONFIG, "%s:%u: more than %d files include each other", entry->file, entry->line,
                        INI_DEPTH_MAX);
-    int failed = ini_resolve_path(entry, path, err);
-    if (!failed && optional && !file_exists(path))
+    const struct path path = path_beside(entry->file, entry->value);
+    if (optional && !file_exists(path.text))
         return 0;
-    if (!failed)
-        failed = directory ? ini_load_directory(loader, path, err) : ini_load_file(loader, path, err);
+    int failed = directory ? ini_load_directory(loader, path.text, err) : ini_load_file(loader, path.text, err);
     /* Only the outermost include is named, so that a long chain leaves room for the cause. */
     if (failed && (loader->depth == 1 || failed != -(int)ERR_CONFIG))
         return err_wrap(err, "%s:%u: %s", entry->file, entry->line, entry->name);

@@ -27,6 +27,16 @@ struct path path_of(const char *format, ...)
 
 struct path text_of(const char *format, ...) __attribute__((alias("path_of")));
 
+struct path path_in(const char *directory, const char *name)
+{
+    return name[0] == '/' ? path_of("%s", name) : path_of("%s/%s", directory, name);
+}
+
+struct path path_beside(const char *file, const char *name)
+{
+    return path_of("%.*s%s", name[0] == '/' ? 0 : (int)(path_name(file) - file), file, name);
+}
+
 struct path path_parent(const char *path)
 {
     const char *slash = strrchr(path, '/');

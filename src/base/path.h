@@ -21,6 +21,10 @@ struct path {
 struct path path_of(const char *format, ...) PRINTF_LIKE(1, 2);
 /* The same for a text that is no path, such as a line of a file or an option of a program. */
 struct path text_of(const char *format, ...) PRINTF_LIKE(1, 2);
+/* A name from a configuration: absolute, or else in this directory. */
+struct path path_in(const char *directory, const char *name);
+/* The same for the directory of this file. */
+struct path path_beside(const char *file, const char *name);
 /* All before the last slash; "/" and "." where that is nothing. */
 struct path path_parent(const char *path);
 /* All after the last slash. Borrowed from `path`. */

@@ -266,7 +266,7 @@ char *metrics_text(const struct status_facts *facts)
     (void)snprintf(metrics.labels, sizeof metrics.labels, "scope=\"%016" PRIx64 "\",name=\"%s\"",
                    overview.cluster->cluster_id, facts->settings->node_name); /* a plain name (name_is_plain()) */
     if (host_cluster_used()[0])
-        (void)text_append(metrics.labels, sizeof metrics.labels, path_of(",cluster=\"%s\"", host_cluster_used()).text);
+        (void)text_append(metrics.labels, sizeof metrics.labels, text_of(",cluster=\"%s\"", host_cluster_used()).text);
     if (overview.founded) {
         metrics_put_shared(&metrics, &overview);
         metrics_put_cluster(&metrics, &overview);

@@ -58,10 +58,7 @@ static int pg_check_config(const struct pg_config *config, struct err *err)
  * interrupted promotion must be removed. WAL that was received for the server must be in pg_wal. */
 static int pg_repair_files(struct pg *pg, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
-    settings_file_path(&pg->config, path);
-    if (!file_exists(path))
+    if (!file_exists(settings_file_path(&pg->config).text))
         return 0;
     (void)received_give(pg->config.data_directory, NULL); /* tried again before anything depends on it */
     int failed = signal_files_remove_promote(pg->config.data_directory, err);

@@ -70,13 +70,11 @@ static struct path parameter_trial_path(const struct pg *pg)
 /* The present configuration, and the new values behind it. */
 static int parameter_trial_write(const struct pg *pg, const char *path, struct err *err)
 {
-    char start_file[FILE_PATH_SIZE];
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    start_file_path(&pg->config, start_file);
     buf_put(&text, "include ", strlen("include "));
-    settings_text_put_quoted(&text, start_file);
+    settings_text_put_quoted(&text, start_file_path(&pg->config).text);
     buf_put(&text, "\n", 1);
     shared_file_render(&pg->upkeep.trial, &text);
     int failed = start_file_ensure(&pg->config, err);

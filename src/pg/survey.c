@@ -179,8 +179,7 @@ static bool survey_is_promoted_after(const struct pg *pg, int64_t moment_s)
 {
     struct stat file;
 
-    const struct path path =
-        path_of("%s/pg_wal/%08" PRIX32 ".history", pg->config.data_directory, pg->probe.status.timeline.no);
+    const struct path path = history_path(pg->config.data_directory, pg->probe.status.timeline);
     return stat(path.text, &file) == 0 && file.st_mtime > moment_s;
 }
 

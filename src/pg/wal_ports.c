@@ -11,8 +11,6 @@
 #define QUERY_MS 2000
 #define SPARES "doubted"                      /* in the state directory */
 #define SPARE_ROOM_BYTES (UINT64_C(64) << 20) /* stay free there, for the Raft log */
-#define FOLDER_SIZE (PATH_SIZE + 16)
-#define WAL_PATH_SIZE (FOLDER_SIZE + 2 * NAME_SIZE)
 
 #define ARCHIVER_SQL "SELECT archived_count, failed_count, last_archived_wal, last_failed_wal FROM pg_stat_archiver"
 
@@ -56,20 +54,18 @@ static int wal_ports_spare(const struct pg *pg, const char *path, const char *sp
 static int wal_ports_file(void *ctx, const char *name, enum wal_deed deed, struct err *err)
 {
     struct pg *pg = ctx;
-    char path[WAL_PATH_SIZE];
-
     const struct path folder = path_of("%s/pg_wal", pg->config.data_directory);
     const struct path spares = path_of("%s/" SPARES, pg->config.state_directory);
-    (void)snprintf(path, sizeof path, "%s/%s%s", folder.text, name, deed == DEED_UNPARTIAL ? ".partial" : "");
+    const struct path path = path_of("%s/%s%s", folder.text, name, deed == DEED_UNPARTIAL ? ".partial" : "");
     const struct path spare = path_of("%s/%s", spares.text, name);
     if (deed == DEED_SPARE)
-        return wal_ports_spare(pg, path, spares.text, name, err);
+        return wal_ports_spare(pg, path.text, spares.text, name, err);
     if (deed == DEED_DROP_SPARE)
         return file_remove(spare.text, err);
     pg->probe.wal_watch.looked_at_us = 0;
     if (deed == DEED_REMOVE)
-        return file_drop(path, err);
-    return wal_folder_copy(deed == DEED_PUT_BACK ? spare.text : path, folder.text, name, err);
+        return file_drop(path.text, err);
+    return wal_folder_copy(deed == DEED_PUT_BACK ? spare.text : path.text, folder.text, name, err);
 }
 
 static int wal_ports_save(void *ctx, const struct archive_record *record, struct err *err)

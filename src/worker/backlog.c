@@ -127,7 +127,6 @@ static bool backlog_open(struct backlog *backlog)
     const struct work *work = backlog->work;
     const struct path renamed = path_of("%s/global/pg_control.old", backlog->directory);
     struct control control = { 0 };
-    struct path file;
 
     if (control_read(backlog->directory, &control, NULL) < 0)
         (void)control_read_file(renamed.text, &control, NULL);
@@ -142,8 +141,8 @@ static bool backlog_open(struct backlog *backlog)
                          : work_setting(&backlog->config, "archive_command");
     archive_reader_open(&backlog->reader, &backlog->config, command.text,
                         work_setting(&backlog->config, "restore_command").text);
-    settings_file_environment_path(&backlog->config, file.text, sizeof file.text);
-    environment_of_server(&backlog->environment, file.text, backlog->config.data_directory);
+    environment_of_server(&backlog->environment, settings_file_environment_path(&backlog->config).text,
+                          backlog->config.data_directory);
 
     /* Tools do not show WAL of another system, and an upgrade has waited for the primary's backlog. */
     bool readable = (backlog->reader.restore_command[0] || strstr(command.text, "/%f")) &&

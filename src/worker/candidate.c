@@ -84,9 +84,8 @@ static int candidate_launch(struct work *work, const struct places *places, cons
                             pid_t *ret_pid, struct err *err)
 {
     const struct path sockets = candidate_socket_directory(work);
-    const struct path first[] = { path_of("%s/postgres", places->bindir.text), path_of("-D"), places->data };
+    const struct path first[] = { path_of("%s/postgres", places->bindir.text), text_of("-D"), places->data };
     struct words arguments = { 0 };
-    char file[FILE_PATH_SIZE];
     AUTO(environment) environment = { 0 };
 
     int failed = candidate_end_servers(places->data.text, err);
@@ -104,8 +103,7 @@ static int candidate_launch(struct work *work, const struct places *places, cons
     (void)file_drop(path_of("%s/postmaster.pid", places->data.text).text, NULL);
     (void)file_drop(path_of("%s/.s.PGSQL." CANDIDATE_PORT ".lock", sockets.text).text, NULL);
     const struct pg_config source = places_config_source(work, layout_storage());
-    settings_file_environment_path(&source, file, sizeof file);
-    environment_of_server(&environment, file, places->data.text);
+    environment_of_server(&environment, settings_file_environment_path(&source).text, places->data.text);
     const struct path log = candidate_log(places);
     const struct program server = { .argv = arguments.items,
                                     .env = (const char *const *)environment.pairs,

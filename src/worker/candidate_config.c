@@ -147,7 +147,7 @@ static int refusal_ask(const struct work *work, const struct places *places, con
                        struct err *err)
 {
     const struct path program = path_of("%s/postgres", places->bindir.text);
-    const struct path setting = path_of("config_file=%s", file);
+    const struct path setting = text_of("config_file=%s", file);
     const char *const argv[] = { "sh",
                                  "-c",
                                  "exec \"$@\" 2>&1",
@@ -178,7 +178,6 @@ bool candidate_runs(const struct places *places)
 static int candidate_check_settings(struct work *work, const struct places *places, struct err *err)
 {
     const char *name = candidate_runs(places) ? "check.conf" : "postgresql.conf";
-    char main_conf[FILE_PATH_SIZE];
     AUTO(flat) flat = { 0 };
     AUTO(buf) of_lines = { 0 };
     AUTO(buf) of_files = { 0 };
@@ -193,8 +192,8 @@ static int candidate_check_settings(struct work *work, const struct places *plac
     if (failed)
         return of_lines.length ? refusal_explain(&source, places->major, (const char *)of_lines.bytes, err) : failed;
     /* That file has only the lines that can be read. The next generation has no earlier configuration to start with. */
-    settings_file_main_path(&source, main_conf);
-    (void)refusal_ask(work, places, main_conf, &of_files, NULL);
+    const struct path main_conf = settings_file_main_path(&source);
+    (void)refusal_ask(work, places, main_conf.text, &of_files, NULL);
     for (char *rest = (char *)of_files.bytes, *line; (line = strsep(&rest, "\n"));) {
         const char *reason = strstr(line, "syntax error in");
         reason = reason ? reason : strstr(line, "could not open configuration");
@@ -229,12 +228,12 @@ static int arguments_add_all(const struct work *work, const struct places *place
 {
     const char *config = places->config.text;
     const struct path own[] = {
-        path_of("config_file=%s/postgresql.conf", config),
-        path_of("hba_file=%s/pg_hba.conf", config),
-        path_of("ident_file=%s/pg_ident.conf", config),
-        path_of("external_pid_file=%s/pid", config),
-        path_of("port=%s", CANDIDATE_PORT),
-        path_of("unix_socket_directories=\"%s\"", candidate_socket_directory(work).text),
+        text_of("config_file=%s/postgresql.conf", config),
+        text_of("hba_file=%s/pg_hba.conf", config),
+        text_of("ident_file=%s/pg_ident.conf", config),
+        text_of("external_pid_file=%s/pid", config),
+        text_of("port=%s", CANDIDATE_PORT),
+        text_of("unix_socket_directories=\"%s\"", candidate_socket_directory(work).text),
     };
     int failed = 0;
 

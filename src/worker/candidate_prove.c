@@ -87,7 +87,6 @@ static void prove_note_rules(void *ctx, const char *file, const char *name, cons
 int candidate_check_rules(const struct work *work, const struct places *places, PGconn *connection, struct err *err)
 {
     struct layout *layout;
-    char main_conf[FILE_PATH_SIZE];
     AUTO(buf) rules;
 
     buf_init(&rules, SETTINGS_BYTES_MAX);
@@ -95,8 +94,8 @@ int candidate_check_rules(const struct work *work, const struct places *places, 
     if (failed)
         return failed;
     const struct pg_config source = places_config_source(work, layout);
-    settings_file_main_path(&source, main_conf);
-    struct path file = path_of("%s/pg_hba.conf", path_parent(main_conf).text);
+    const struct path main_conf = settings_file_main_path(&source);
+    struct path file = path_of("%s/pg_hba.conf", path_parent(main_conf.text).text);
     if (!file_exists(file.text))
         file = path_of("%s/pg_hba.conf", source.data_directory);
     named_paths_each_setting(&source, prove_note_rules, &file);
@@ -167,14 +166,13 @@ static int prove_make_slots(const struct work *work, PGconn *connection, struct 
 {
     char names[sizeof work->order.slots];
     struct slot_file slot;
-    AUTO(folder) folder = { 0 };
     int failed = 0;
 
     (void)text_copy(names, sizeof names, work->order.slots);
     for (char *rest = names, *name; !failed && (name = strsep(&rest, ","));)
         failed = name[0] ? prove_make_slot(connection, name, err) : 0;
-    (void)folder_open(&folder, path_of("%s/pg_replslot", work->config.data_directory).text, NULL);
-    while (!failed && folder_next(&folder))
+    for (AUTO(folder) folder = folder_of(path_of("%s/pg_replslot", work->config.data_directory).text);
+         !failed && folder_next(&folder);)
         if (slot_file_read(work->config.data_directory, folder.name, &slot) && !slot.is_logical && slot.lasts)
             failed = prove_make_slot(connection, folder.name, err);
     return failed;

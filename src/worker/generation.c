@@ -182,7 +182,7 @@ static int switch_forget(const struct work *work, const struct layout *layout, s
         (void)file_drop(path_of("%s/%s-%" PRId32, config->runtime_directory, of_runtime[i], config->node_id).text,
                         NULL);
     if (!failed && file_exists(member.text))
-        failed = state_file_write(member.text, path_of("system %" PRIx64 "\n", layout->system).text, NULL, err);
+        failed = state_file_write(member.text, text_of("system %" PRIx64 "\n", layout->system).text, NULL, err);
     return failed ? failed : switch_write_links(work, layout, err);
 }
 

@@ -66,7 +66,7 @@ int places_open(struct work *work, unsigned major, struct places *ret, struct er
 /* As daemon/membership/identity.c writes it. */
 static int switch_write_identity(const struct work *work, const char *directory, struct err *err)
 {
-    const struct path text = path_of("cluster %" PRIx64 "\nnode %" PRIx32 "\ndirectory %" PRIx64 "\n",
+    const struct path text = text_of("cluster %" PRIx64 "\nnode %" PRIx32 "\ndirectory %" PRIx64 "\n",
                                      work->order.cluster_id, (uint32_t)work->config.node_id, work->order.directory.no);
 
     int failed = state_file_write(path_of("%s/raftmgr.id", directory).text, text.text, NULL, err);

@@ -46,7 +46,7 @@ static bool kept_next(struct kept *kept)
 
 static void kept_put(struct buf *text, uint64_t generation, const char *path)
 {
-    const struct path line = path_of("%" PRIu64 " %s\n", generation, path);
+    const struct path line = text_of("%" PRIu64 " %s\n", generation, path);
 
     if (path[0])
         buf_put(text, line.text, strlen(line.text));

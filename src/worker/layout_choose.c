@@ -227,7 +227,6 @@ static int choose_add_tablespace(const struct work *work, struct layout *layout,
 {
     const struct path real = layout_follow(named);
     struct place *place = layout->places + PLACE_TABLESPACES;
-    AUTO(folder) folder = { 0 };
 
     while (place < layout->places + layout->count && strcmp(place->present.text, real.text) != 0)
         place++;
@@ -243,8 +242,7 @@ static int choose_add_tablespace(const struct work *work, struct layout *layout,
     if (layout->kind == CHANGE_UPGRADE)
         place->candidate = real;
     bool own = choose_read_link(work, path_of("pg_tblspc/%" PRIu32, oid).text, oid).text[0];
-    (void)folder_open(&folder, real.text, NULL);
-    while (!failed && folder_next(&folder))
+    for (AUTO(folder) folder = folder_of(real.text); !failed && folder_next(&folder);)
         if (layout_is_folder_of(folder.name, layout->major) && (!own || layout->major != layout->major_was))
             failed =
                 err_set(err, ERR_REFUSED, "'%s' is needed for a tablespace, and is not this node's: move it away%s",
@@ -322,10 +320,7 @@ int layout_find_tablespace(const struct work *work, struct layout *layout, uint3
 /* Such an entry would stay with the old data, or cover the new data after a boot. */
 static int choose_refuse_mounts(const char *directory, struct err *err)
 {
-    AUTO(folder) folder = { 0 };
-
-    (void)folder_open(&folder, directory, NULL);
-    while (folder_next(&folder))
+    for (AUTO(folder) folder = folder_of(directory); folder_next(&folder);)
         if (folder.type == DT_DIR && strcmp(folder.name, "pg_wal") != 0 && clone_paths_is_mount_point(folder.path.text))
             return err_set(
                 err, ERR_REFUSED,

@@ -27,7 +27,7 @@ int candidate_look(struct work *work, struct err *err)
     if (database && strpbrk(database, "'\\"))
         return err_set(err, ERR_USAGE, "open this database with \\connect");
     const struct path psql = path_of("%s/psql", places.bindir.text);
-    const struct path target = database ? path_of("%s dbname='%s'", conninfo, database) : path_of("%s", conninfo);
+    const struct path target = database ? text_of("%s dbname='%s'", conninfo, database) : path_of("%s", conninfo);
     (void)setenv("PGOPTIONS", OPTIONS, 1);
     (void)signal(SIGPIPE, SIG_DFL);
     (void)prctl(PR_SET_PDEATHSIG, 0);

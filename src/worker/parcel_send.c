@@ -46,10 +46,7 @@ static int offer_read(const char *path, struct buf *ret_text, struct path *ret_d
 
 static void offer_remove_ended(const struct work *work)
 {
-    AUTO(folder) folder = { 0 };
-
-    (void)folder_open(&folder, work->home.text, NULL);
-    while (folder_next(&folder)) {
+    for (AUTO(folder) folder = folder_of(work->home.text); folder_next(&folder);) {
         AUTO(buf) text = { 0 };
         struct path directory;
         if (strncmp(folder.name, OFFER_PREFIX, strlen(OFFER_PREFIX)) == 0 &&
@@ -134,7 +131,7 @@ static bool sender_leaves_out(const struct sender *sender, const struct folder *
 {
     if (strcmp(folder->name, "lost+found") == 0)
         return true;
-    return !strchr(name, '/') && (strstr((const char *)sender->offer.bytes, path_of("\n/%s\n", name).text) ||
+    return !strchr(name, '/') && (strstr((const char *)sender->offer.bytes, text_of("\n/%s\n", name).text) ||
                                   (folder->type == DT_LNK && !parcel_may_link(name)));
 }
 

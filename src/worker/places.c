@@ -70,11 +70,10 @@ static int places_remove_data(const struct layout *layout, struct err *err)
 int places_remove(struct work *work, const struct layout *layout, struct err *err)
 {
     struct places places;
-    AUTO(folder) folder = { 0 };
 
     places_describe(work, layout, &places);
     int failed = candidate_end_servers(places.scratch.text, err);
-    for ((void)folder_open(&folder, places.scratch.text, NULL); !failed && folder_next(&folder);)
+    for (AUTO(folder) folder = folder_of(places.scratch.text); !failed && folder_next(&folder);)
         failed = folder.type == DT_DIR ? candidate_end_servers(folder.path.text, err) : 0;
     if (!failed && layout->generation == 0)
         failed = places_remove_data(layout, err);

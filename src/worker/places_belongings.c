@@ -43,11 +43,11 @@ static bool belongings_is_data(const struct layout *layout, const struct folder 
 /* A backup has an older copy of an archive in the data directory. */
 static bool belongings_is_archive(const char *command, const struct folder *entry)
 {
-    const struct path relative = path_of(" %s/", entry->name);
+    const struct path relative = text_of(" %s/", entry->name);
 
     return entry->type == DT_DIR &&
            (strstr(command, path_of("%s/", entry->path.text).text) || strstr(command, relative.text) ||
-            strstr(command, path_of(" ./%s/", entry->name).text));
+            strstr(command, text_of(" ./%s/", entry->name).text));
 }
 
 /* The candidate has the files that the configuration names, but not those beside them. A backup's folder is left alone.
@@ -76,7 +76,6 @@ int places_move_belongings(const struct work *work, const struct layout *layout,
     static struct own_files files;
     const struct place *data = &layout->places[PLACE_DATA];
     const struct path command = work_setting(&work->config, "archive_command");
-    AUTO(folder) folder = { 0 };
     int failed = 0;
 
     /* What is in the place of the data without being data, such as the remains of a clone, is nobody's. */
@@ -85,7 +84,7 @@ int places_move_belongings(const struct work *work, const struct layout *layout,
     own_files_find(&work->config, &files);
     for (const struct own_file *file = files.list; file < files.list + files.count && !failed; file++)
         failed = file->kind == OWN_LOG ? belongings_move(data, file->name, err) : 0;
-    for ((void)folder_open(&folder, data->present.text, NULL); !failed && folder_next(&folder);)
+    for (AUTO(folder) folder = folder_of(data->present.text); !failed && folder_next(&folder);)
         if (!belongings_is_data(layout, &folder))
             failed = belongings_is_archive(command.text, &folder) ? belongings_move(data, folder.name, err)
                                                                   : belongings_add(layout, folder.name, err);

@@ -79,7 +79,7 @@ static void config_rename_cluster(const struct copy *copy, char *line)
         path_of("%" PRIu64 "%c%s", copy->layout->major_was, name ? '/' : '-', path_name(config->present.text)).text);
 
     if (at && place_moves(config) && (name || config_begins(line, "external_pid_file")))
-        memcpy(at, path_of("%" PRIu64, copy->layout->major).text, 2);
+        memcpy(at, text_of("%" PRIu64, copy->layout->major).text, 2);
 }
 
 static void config_adapt_line(const struct copy *copy, const char *from, char *line, struct buf *ret)
@@ -172,8 +172,6 @@ static int config_copy_file(const struct copy *copy, const char *from, const cha
 static int config_copy(const struct copy *copy, const char *from, const char *to)
 {
     struct stat found;
-    AUTO(folder) theirs = { 0 };
-    AUTO(folder) ours = { 0 };
 
     if (lstat(from, &found) < 0)
         return tree_remove(to, 0, copy->err);
@@ -182,10 +180,10 @@ static int config_copy(const struct copy *copy, const char *from, const char *to
         return failed ? failed : config_copy_file(copy, from, to, S_ISLNK(found.st_mode));
     if (!file_exists(to))
         failed = file_make_directory(to, (found.st_mode & FILE_MODE) | S_IRWXU | FILE_EXACT | FILE_SYNC, copy->err);
-    for ((void)folder_open(&theirs, to, NULL); !failed && folder_next(&theirs);)
+    for (AUTO(folder) theirs = folder_of(to); !failed && folder_next(&theirs);)
         if (!config_is_raftmgrs(theirs.name) && !file_exists(path_of("%s/%s", from, theirs.name).text))
             failed = tree_remove(theirs.path.text, 0, copy->err);
-    for ((void)folder_open(&ours, from, NULL); !failed && folder_next(&ours);)
+    for (AUTO(folder) ours = folder_of(from); !failed && folder_next(&ours);)
         if (strcmp(ours.name, "raftmgr.old") != 0)
             failed = config_copy(copy, ours.path.text, path_of("%s/%s", to, ours.name).text);
     return failed;
@@ -407,7 +405,6 @@ static int config_clear(const struct places *places, struct err *err)
 int places_take_config(const struct work *work, const struct places *places, struct err *err)
 {
     struct layout *layout;
-    char main_conf[FILE_PATH_SIZE];
 
     int failed = layout_read(work, &layout, err);
     if (!failed)
@@ -419,10 +416,10 @@ int places_take_config(const struct work *work, const struct places *places, str
     const struct pg_config source = places_config_source(work, layout);
     struct copy copy = { .layout = layout, .err = err };
     bool has_data = file_exists(path_of("%s/PG_VERSION", places->data.text).text);
-    settings_file_main_path(&source, main_conf);
-    if (!file_exists(main_conf) && !has_data && !settings_file_config_is_apart(&source))
+    const struct path main_conf = settings_file_main_path(&source);
+    if (!file_exists(main_conf.text) && !has_data && !settings_file_config_is_apart(&source))
         return 0; /* the backup may bring one */
-    if (!file_exists(main_conf))
+    if (!file_exists(main_conf.text))
         return err_set(err, ERR_CONFIG,
                        "there is no postgresql.conf for this node: put one, and pg_hba.conf, into '%s'",
                        layout->places[settings_file_config_is_apart(&source) ? PLACE_CONFIG : PLACE_DATA].present.text);

@@ -17,7 +17,7 @@
 
 static bool replaced_is_among(const char *name, const char *list)
 {
-    return strstr(list, path_of(" %s ", name).text) != NULL && !strchr(name, ' ');
+    return strstr(list, text_of(" %s ", name).text) != NULL && !strchr(name, ' ');
 }
 
 static bool replaced_is_numbered(const char *name, const char *stem, const char *letters)
@@ -91,10 +91,9 @@ static int replaced_remove_in(const struct work *work, const char *path, const c
     bool near = !within[0] || !strchr(within, '/')[1];
     bool is_wal = near && (file_exists(notes.text) || strcmp(within, "pg_wal/") == 0);
     bool has_twin = file_exists(path_of("%s/%s", work->config.data_directory, within).text);
-    AUTO(folder) folder = { 0 };
     int failed = 0;
 
-    for ((void)folder_open(&folder, path, NULL); !failed && folder_next(&folder);) {
+    for (AUTO(folder) folder = folder_of(path); !failed && folder_next(&folder);) {
         const char *name = folder.name;
         bool is_folder = folder.type == DT_DIR;
         bool known = (!within[0] && kept_is_of_server(name) && !(is_folder && strcmp(name, "pg_wal") == 0)) ||

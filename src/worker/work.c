@@ -40,7 +40,7 @@ void work_refuse(struct work *work, const char *format, ...)
     va_start(args, format);
     (void)text_vprint(text, sizeof text, format, args);
     va_end(args);
-    const struct path line = path_of("%.*s\n", (int)strcspn(text, "\n"), text);
+    const struct path line = text_of("%.*s\n", (int)strcspn(text, "\n"), text);
     if (work->result.refusals[0] && !work->order.all_compare) /* such a daemon shows only the first one */
         work_note(work, "Also: %s", text);
     if (!strstr(work->result.refusals, line.text))

@@ -39,6 +39,10 @@ match($0, /\{ "(\/bin\/|\/usr\/bin\/)?(cp|mv|rm|ln|mkdir|chmod|find|du|sync)", "
     use("files", substr(FILENAME, length("src/") + 1), "the program " substr($0, RSTART + 2, RLENGTH - 5))
 }
 
+/path_of\("[^"]*([ =]|\\n)/ {
+    complain(FILENAME ":" FNR ": that is no path: take text_of()")
+}
+
 END {
     for (entry in allowed)
         if (!allowed[entry]) {

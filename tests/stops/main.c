@@ -24,12 +24,12 @@
 #define TOLD_MAX 3 /* failures of one case */
 /* The runtime directory does not outlast a boot. A draft has no meaning, and the next write of its file removes it. */
 #define ALWAYS_LOOSE "/run/* /state/change/log *" FILE_DRAFT
-/* A task may pass over a failure of these calls: the directory need not be its own, nor empty. */
-#define MAY_FAIL "rmdir:* chmod:*"
-/* And over a failure to change these. The start file has the include line too, status asks for the edit of
- * raftmgr.conf, the old clone can stay where it is, a base backup can take the place of a second rewind, a rewind is
- * worth more than the logs, and only release 0.1 looks for a key under the name of its setting. */
-#define MAY_STAY "*/postgresql.conf* /raftmgr.conf */main.old-7 /state/rewind /srv/data/log /state/kept-7/ssl_key_file"
+/* A task may pass over a failure of these calls. A directory need not be its own, nor empty. An old clone can stay
+ * where it is, and so can a file that could not be compared. Only release 0.1 needs a key under its setting's name. */
+#define MAY_FAIL "rmdir:* chmod:* rename:*/main.old-7 open:*/change/log link:*/ssl_key_file"
+/* And over a failure to change these files. The start file has the include line too, status asks for the edit of
+ * raftmgr.conf, a base backup can take the place of a second rewind, and a rewind is worth more than the logs. */
+#define MAY_STAY "*/postgresql.conf* /raftmgr.conf */main.old-7 /state/rewind /srv/data/log"
 
 enum way { WAY_KILL, WAY_FAIL, WAY_CUT, WAYS };
 static const char *const way_names[WAYS] = { "killed before", "an error of", "a power cut before" };
@@ -204,11 +204,14 @@ static int try_once(const struct stop_case *of, struct disk_plan plan, enum way 
     const struct path loose =
         text_of(ALWAYS_LOOSE " %s %s", of->loose ? of->loose : "-", status == 0 && plan.fails ? MAY_STAY : "-");
     plan.stop_at = 0;
-    if (status != 0 && (way == WAY_CUT || is_done(of, false)))
+    if (way == WAY_CUT)
         cut_power();
-    if (status != 0 && !is_done(of, false) && run(of->task, &plan) != 0)
-        return err_set(err, ERR_COMMAND, "the next try fails: %s", said->text);
-    cut_power();
+    /* The power cut may bring back what shows that work is left. */
+    for (int i = 0; i < 2; i++) {
+        if (status != 0 && !is_done(of, i > 0) && run(of->task, &plan) != 0)
+            return err_set(err, ERR_COMMAND, "the next try fails: %s", said->text);
+        cut_power();
+    }
     if (of->after && run(of->after, &plan) != 0)
         return err_set(err, ERR_COMMAND, "the next task fails: %s", said->text);
     list_host(&found);

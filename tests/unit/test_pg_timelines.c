@@ -18,7 +18,7 @@ static uint8_t segment[SEGMENT];
 
 static const char *in_wal(const char *name)
 {
-    static char path[HISTORY_PATH_SIZE];
+    static char path[PATH_TEXT_SIZE];
 
     (void)text_print(path, sizeof path, "%s/pg_wal/%s", data, name);
     return path;

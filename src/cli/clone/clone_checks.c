@@ -94,7 +94,6 @@ int clone_call_check_rights(const struct clone_call *call, struct err *err)
 /* The file of the server's environment may set another PATH, so with such a file any name passes. */
 static bool clone_checks_finds(const struct clone_call *call, const char *program)
 {
-    char path[2 * PATH_SIZE];
     const char *at = getenv("PATH");
 
     if (strchr(program, '/'))
@@ -102,8 +101,7 @@ static bool clone_checks_finds(const struct clone_call *call, const char *progra
     if (!at || file_exists(call->options.environment_file))
         return true;
     for (; *at; at += strcspn(at, ":"), at += *at == ':') {
-        (void)text_print(path, sizeof path, "%.*s/%s", (int)strcspn(at, ":"), at, program);
-        if (access(path, X_OK) == 0)
+        if (access(path_of("%.*s/%s", (int)strcspn(at, ":"), at, program).text, X_OK) == 0)
             return true;
     }
     return false;
@@ -123,16 +121,14 @@ int clone_call_check_program(const struct clone_call *call, struct err *err)
 /* If no directory is set, uses the programs of the source's major version. */
 static void clone_checks_choose_programs(struct clone_call *call)
 {
-    char directory[PATH_SIZE];
     char program[PATH_SIZE];
 
     if (call->options.bindir[0])
         return;
-    (void)snprintf(directory, sizeof directory, "/usr/lib/postgresql/%u/bin",
-                   (unsigned)call->facts.version_number / 10000);
-    (void)snprintf(program, sizeof program, "%.900s/pg_basebackup", directory);
+    const struct path directory = path_of("/usr/lib/postgresql/%u/bin", (unsigned)call->facts.version_number / 10000);
+    (void)text_print(program, sizeof program, "%.900s/pg_basebackup", directory.text);
     if (file_exists(program))
-        (void)text_copy(call->options.bindir, sizeof call->options.bindir, directory);
+        (void)text_copy(call->options.bindir, sizeof call->options.bindir, directory.text);
     (void)text_copy(call->config.bindir, sizeof call->config.bindir, call->options.bindir);
 }
 

@@ -17,11 +17,9 @@
 /* True when raftmgr has used this postgresql.conf: it includes raftmgr's settings. *ret_there: there is one. */
 static bool clone_config_is_used(const struct clone_call *call, bool *ret_there)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) text = { 0 };
 
-    settings_file_main_path(&call->config, path);
-    *ret_there = file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) == 0;
+    *ret_there = file_read_text(settings_file_main_path(&call->config).text, SETTINGS_BYTES_MAX, &text, NULL) == 0;
     return *ret_there && strstr((const char *)text.bytes, "/" SETTINGS_FILE) != NULL;
 }
 

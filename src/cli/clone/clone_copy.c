@@ -113,10 +113,9 @@ static void clone_copy_show_removal(const char *path)
 static bool clone_copy_has_own_files(const struct clone_call *call)
 {
     struct control control;
-    char path[FILE_PATH_SIZE];
 
-    settings_file_path(&call->config, path);
-    return file_exists(path) && control_read(call->config.data_directory, &control, NULL) == 0 &&
+    const struct path path = settings_file_path(&call->config);
+    return file_exists(path.text) && control_read(call->config.data_directory, &control, NULL) == 0 &&
            control.system_identifier == call->facts.system_identifier;
 }
 

@@ -11,22 +11,21 @@
 
 void clone_settings_save(const struct clone_settings *settings, const char *state_directory)
 {
-    char path[PATH_SIZE + sizeof FILE_NAME + 1];
     char text[128] = "";
     size_t length = 0;
     struct err err = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/" FILE_NAME, state_directory);
+    const struct path path = path_of("%s/" FILE_NAME, state_directory);
     if (settings->upstream_id)
         length += (size_t)snprintf(text, sizeof text, "upstream_node_id = %d\n", (int)settings->upstream_id);
     if (settings->apply_delay[0])
         length += (size_t)snprintf(text + length, sizeof text - length, "recovery_min_apply_delay = '%s'\n",
                                    settings->apply_delay);
     if (length == 0) {
-        (void)file_remove(path, &err); /* of an earlier clone */
+        (void)file_remove(path.text, &err); /* of an earlier clone */
         return;
     }
-    if (state_file_write(path, text, "upstream_node_id recovery_min_apply_delay", &err) == 0) {
+    if (state_file_write(path.text, text, "upstream_node_id recovery_min_apply_delay", &err) == 0) {
         say(SAY_HINT, "'rmctl standby register' sets the upstream node and the delay that you have given");
         return;
     }
@@ -67,17 +66,16 @@ static int clone_settings_set(void *context, const struct ini_entry *entry, stru
 bool clone_settings_hand_over(struct cli *cli)
 {
     struct clone_hand_over task = { .cli = cli };
-    char path[PATH_SIZE + sizeof FILE_NAME + 1];
     struct err err = { 0 };
 
-    (void)snprintf(path, sizeof path, "%s/" FILE_NAME, cli->settings.state_directory);
-    if (!file_exists(path))
+    const struct path path = path_of("%s/" FILE_NAME, cli->settings.state_directory);
+    if (!file_exists(path.text))
         return false;
-    int failed = state_file_check(path, &err);
+    int failed = state_file_check(path.text, &err);
     if (!failed)
-        failed = ini_load(path, clone_settings_set, &task, &err);
+        failed = ini_load(path.text, clone_settings_set, &task, &err);
     if (!failed)
-        failed = file_remove(path, &err);
+        failed = file_remove(path.text, &err);
     if (failed)
         say(SAY_WARNING, "the options of 'rmctl standby clone' are not set: %s", err.text);
     return task.cascaded;

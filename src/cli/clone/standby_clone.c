@@ -22,10 +22,8 @@
 static void standby_clone_tell_next(const struct clone_call *call)
 {
     char start[SYSTEM_START_SIZE];
-    char member[PATH_SIZE + 16];
 
-    (void)snprintf(member, sizeof member, "%s/member", call->config.state_directory);
-    if (call->facts.has_node && file_exists(member)) {
+    if (call->facts.has_node && file_exists(path_of("%s/member", call->config.state_directory).text)) {
         say(SAY_HINT, "this node is registered. After the clone, start raftmgrd, which starts PostgreSQL: %s",
             system_start_command(call->cli->config_path, start));
         return;

@@ -109,7 +109,7 @@ static int daemon_choose_command(struct cli *cli, bool up, const char **ret_comm
 
     if (!*configured || daemon_calls_repmgr(configured)) {
         static struct path usual;
-        usual = path_of("systemctl %s %s", up ? "start" : "stop", system_service(cli->config_path).text);
+        usual = text_of("systemctl %s %s", up ? "start" : "stop", system_service(cli->config_path).text);
         *ret_command = usual.text;
         if (system_has_service(cli->config_path))
             return 0;

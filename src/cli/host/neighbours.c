@@ -96,7 +96,7 @@ static struct path neighbours_address_of(const char *conninfo)
 
     if (!conninfo[0] || conninfo_read(path_of("%.*s", (int)strcspn(conninfo, "\n"), conninfo).text, &facts, NULL) < 0)
         return (struct path){ "" };
-    return path_of("%s:%s", facts.hostaddr[0] ? facts.hostaddr : facts.host, facts.port[0] ? facts.port : "5432");
+    return text_of("%s:%s", facts.hostaddr[0] ? facts.hostaddr : facts.host, facts.port[0] ? facts.port : "5432");
 }
 
 static bool neighbours_is_wildcard(const char *address)
@@ -129,7 +129,7 @@ static int neighbours_check_listener(const char *own, const char *address, struc
 
 int neighbours_check_port(const char *own, int port, struct err *err)
 {
-    return neighbours_check_listener(own, path_of("*:%d", port).text, err);
+    return neighbours_check_listener(own, text_of("*:%d", port).text, err);
 }
 
 static bool neighbours_is_bound(const struct sockaddr *address, socklen_t length)

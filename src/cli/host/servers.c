@@ -54,7 +54,7 @@ static void servers_offer(struct search *search, const char *directory, enum ran
         search->several = false;
     }
     search->several = search->several || strcmp(real.text, search->best.text) != 0;
-    const struct path item = path_of(" '%s'", real.text);
+    const struct path item = text_of(" '%s'", real.text);
     if (!strstr(search->list, item.text))
         (void)text_append(search->list, sizeof search->list, item.text);
 }
@@ -313,7 +313,7 @@ static int servers_run_pg_ctl(const struct host_server *server, const char *acti
 {
     const struct path program = path_of("%s/pg_ctl", server->bindir);
     const struct path options = server->config_directory[0]
-                                    ? path_of("--config-file='%s/postgresql.conf'", server->config_directory)
+                                    ? text_of("--config-file='%s/postgresql.conf'", server->config_directory)
                                     : (struct path){ "" };
     struct path log = system_process_link(server->postmaster.pid, "fd/2");
     const char *const argv[] = { program.text,           action, "-s",     "-t", "3600",       "-D",

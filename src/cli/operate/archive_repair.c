@@ -241,7 +241,7 @@ static int fill_histories(struct cli *cli, const char *place, bool asks, json_in
     if (is_root && geteuid() != 0)
         system_act_as_root();
     const char *history = result_true(result, "whole") ? result_text(result, "history") : "";
-    int failed = run_script(script, place, path_of("%" PRId64, timeline).text,
+    int failed = run_script(script, place, text_of("%" PRId64, timeline).text,
                             has_file ? (const char *)file.bytes : history, skipped, !cli->options.dry_run, err);
     json_decref(result);
     return failed;

@@ -119,6 +119,6 @@ int restore_time_read(struct cli *cli, const char *text, int64_t *ret_us, struct
         say(SAY_NOTICE, "the target is %s%s", moment_exact_text(*ret_us, exact),
             zone[0]
                 ? ""
-                : path_of(", by %s time zone %s", server.zone[0] ? "the server's" : "this host's", server.zone).text);
+                : text_of(", by %s time zone %s", server.zone[0] ? "the server's" : "this host's", server.zone).text);
     return failed;
 }

@@ -444,7 +444,7 @@ static void init_make_config(const struct init *init, struct buf *text)
     }
     host_address_for_peers(init->address, init->peer_port, address, sizeof address);
     /* The default is IPv4 alone, which this host may not have. */
-    init_put(text, "peer_listen", init->peer_port == PEER_PORT_DEFAULT ? "*" : path_of("*:%d", init->peer_port).text);
+    init_put(text, "peer_listen", init->peer_port == PEER_PORT_DEFAULT ? "*" : text_of("*:%d", init->peer_port).text);
     init_put(text, "peer_advertise", address);
     init_put(text, "join", invitation->join);
     init_put(text, "secret_file", init->secret_file.text);

@@ -42,22 +42,20 @@ static int migrate_take_config_file(struct migration *migration, struct err *err
     return 0;
 }
 
-static void migrate_main_path(const struct settings *settings, char *path, size_t size)
+static struct path migrate_main_path(const struct settings *settings)
 {
-    (void)snprintf(path, size, "%s" MAIN_FILE,
+    return path_of("%s/postgresql.conf",
                    settings->config_directory[0] ? settings->config_directory : settings->data_directory);
 }
 
 /* The file is replaced by a new one in the same directory, so this must be possible. */
 int migrate_find_config_directory(struct migration *migration, struct err *err)
 {
-    char path[PATH_SIZE + sizeof MAIN_FILE];
-
     int failed = migrate_take_config_file(migration, err);
     if (failed)
         return failed;
-    migrate_main_path(&migration->settings, path, sizeof path);
-    char *real = realpath(path, NULL);
+    const struct path path = migrate_main_path(&migration->settings);
+    char *real = realpath(path.text, NULL);
     bool usable = real && access(real, R_OK) == 0;
     if (usable) {
         *strrchr(real, '/') = '\0';
@@ -65,7 +63,7 @@ int migrate_find_config_directory(struct migration *migration, struct err *err)
     }
     int code = errno;
     free(real);
-    return usable ? 0 : err_set_errno(err, code, "raftmgrd could not change '%s'", path);
+    return usable ? 0 : err_set_errno(err, code, "raftmgrd could not change '%s'", path.text);
 }
 
 struct migrate_configured {
@@ -75,11 +73,9 @@ struct migrate_configured {
 
 static bool migrate_includes_settings(const struct settings *settings)
 {
-    char path[PATH_SIZE + sizeof MAIN_FILE];
     AUTO(buf) text = { 0 };
 
-    migrate_main_path(settings, path, sizeof path);
-    return file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) == 0 &&
+    return file_read_text(migrate_main_path(settings).text, SETTINGS_BYTES_MAX, &text, NULL) == 0 &&
            strstr((const char *)text.bytes, SETTINGS_FILE) != NULL;
 }
 

@@ -106,7 +106,7 @@ static void clusters_print(const json_t *rows, bool verbose)
         const json_t *row = json_array_get(rows, i);
         const json_t *problems = json_object_get(row, "problems");
         for (size_t j = 0; j < json_array_size(problems) && (verbose || j == 0); j++)
-            page_put(&page, PAGE_WARNING, path_of("%s: ", result_text(row, "name")).text, "%s",
+            page_put(&page, PAGE_WARNING, text_of("%s: ", result_text(row, "name")).text, "%s",
                      json_string_value(json_array_get(problems, j)));
     }
 }

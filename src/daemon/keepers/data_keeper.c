@@ -88,7 +88,6 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
     struct own_files files = { 0 };
     struct err wal = { 0 };
     struct err environment = { 0 };
-    char path[FILE_PATH_SIZE];
 
     pg_config_take(&config, keeper->settings);
     data_directory_follow_links(config.data_directory);
@@ -103,8 +102,7 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
         (void)volumes_note_links(&config, NULL);
     data_keeper_tell_old_data(keeper, &config);
     data_keeper_tell_old_inside(keeper);
-    settings_file_environment_path(&config, path, sizeof path);
-    (void)environment_check_file(path, &environment);
+    (void)environment_check_file(settings_file_environment_path(&config).text, &environment);
     data_keeper_tell(keeper, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
     data_keeper_tell(keeper, SOURCE_REWIND, "could not be rewound after a failure", files.obstacle);
     data_keeper_tell(keeper, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);

@@ -4,7 +4,6 @@
 #include <jansson.h>
 
 #include "base/file.h"
-#include "base/text.h"
 
 #define FILE_NAME "%s/password"
 
@@ -88,10 +87,9 @@ void password_store_load(const char *state_directory, struct password_store *sto
 {
     AUTO(buf) text = { .max = PASSWORD_STORE_BYTES_MAX };
     struct password_store found;
-    char path[PATH_SIZE + 16];
 
-    (void)text_print(path, sizeof path, FILE_NAME, state_directory);
-    if (file_read(path, &text, NULL) == 0 && password_store_read(text.bytes, text.length, &found))
+    if (file_read(path_of(FILE_NAME, state_directory).text, &text, NULL) == 0 &&
+        password_store_read(text.bytes, text.length, &found))
         *store = found;
     explicit_bzero(&found, sizeof found);
 }
@@ -99,9 +97,7 @@ void password_store_load(const char *state_directory, struct password_store *sto
 int password_store_save(const char *state_directory, const struct password_store *store, struct err *err)
 {
     AUTO(buf) text = { .max = PASSWORD_STORE_BYTES_MAX };
-    char path[PATH_SIZE + 16];
 
-    (void)text_print(path, sizeof path, FILE_NAME, state_directory);
     password_store_write(store, &text);
-    return file_replace(path, text.bytes, text.length, 0600, err);
+    return file_replace(path_of(FILE_NAME, state_directory).text, text.bytes, text.length, 0600, err);
 }

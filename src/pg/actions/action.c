@@ -328,10 +328,10 @@ int action_run_child(struct action *action, const struct child_spec *spec, progr
 
 int action_run(struct action *action, const char *const *argv, const char *env, program_fn fn)
 {
-    char file[FILE_PATH_SIZE];
+    const struct path file = settings_file_environment_path(action->config);
     struct child_spec spec = {
         .argv = argv,
-        .environment_file = file,
+        .environment_file = file.text,
         .env = { "LC_ALL=C", action->mark, env },
         /* Without a limit, the action's deadline comes first. */
         .timeout_ms =
@@ -339,7 +339,6 @@ int action_run(struct action *action, const char *const *argv, const char *env, 
         .group = true,
     };
 
-    settings_file_environment_path(action->config, file, sizeof file);
     action->run_limit_us = 0;
     return action_run_child(action, &spec, fn);
 }
@@ -347,12 +346,7 @@ int action_run(struct action *action, const char *const *argv, const char *env, 
 /* PostgreSQL reads the setting itself, so included files and ALTER SYSTEM count too. */
 int action_read_setting(struct action *action, const char *name, program_fn fn)
 {
-    char path[FILE_PATH_SIZE];
-
-    start_file_path(action->config, path);
-    if (!file_exists(path))
-        settings_file_main_path(action->config, path);
-    return action_read_setting_of(action, path, name, fn);
+    return action_read_setting_of(action, start_file_or_main(action->config).text, name, fn);
 }
 
 int action_read_setting_of(struct action *action, const char *path, const char *name, program_fn fn)

@@ -11,6 +11,7 @@
  */
 #include <unistd.h>
 
+#include "base/path.h"
 #include "guard/process.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
@@ -97,7 +98,6 @@ static int receive_run(struct action *action, struct err *err)
     const struct pg_conf *conf = &action->what.conf;
     struct receive *receive = action->state;
     char program[PROGRAM_PATH_SIZE];
-    char path[FILE_PATH_SIZE];
     char password[CONNINFO_ENV_SIZE] = "";
     AUTO(buf) upstream;
     AUTO(buf) target;
@@ -112,11 +112,11 @@ static int receive_run(struct action *action, struct err *err)
                                       password, err);
     if (failed)
         return failed;
-    received_path(config->data_directory, path);
+    const struct path path = received_path(config->data_directory, "");
     const char *argv[] = {
         action_program(action, "pg_receivewal", program),
         "--directory",
-        path,
+        path.text,
         "--dbname",
         (const char *)target.bytes,
         "--slot",

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "fence/protocol.h"
 #include "pg/actions/stale_locks.h"
 #include "pg/connections/environment.h"
@@ -79,7 +80,6 @@ int server_status(const struct action *action)
 
 static struct server *server_spawn(struct action *action, char **args, int log, int *ret_failed)
 {
-    char file[FILE_PATH_SIZE];
     char variable[sizeof FENCE_DIRECTORY_VARIABLE + PATH_SIZE];
     AUTO(environment) environment = { 0 };
     struct server *server = calloc(1, sizeof *server);
@@ -99,8 +99,8 @@ static struct server *server_spawn(struct action *action, char **args, int log, 
     };
 
     assert(server);
-    settings_file_environment_path(action->config, file, sizeof file);
-    environment_of_server(&environment, file, action->config->data_directory);
+    const struct path file = settings_file_environment_path(action->config);
+    environment_of_server(&environment, file.text, action->config->data_directory);
     (void)snprintf(variable, sizeof variable, FENCE_DIRECTORY_VARIABLE "=%s", action->config->runtime_directory);
     if (action->config->fence_module)
         environment_put(&environment, variable);
@@ -118,9 +118,7 @@ int server_start(struct action *action, const char *const *extra, struct err *er
 {
     char program[PROGRAM_PATH_SIZE];
     char data_directory[PATH_SIZE];
-    char start_file[FILE_PATH_SIZE];
     char config_file[FILE_PATH_SIZE + 16];
-    char log[FILE_PATH_SIZE];
     char *args[ARGS_MAX];
     union {
         const char *const *borrowed;
@@ -141,8 +139,8 @@ int server_start(struct action *action, const char *const *extra, struct err *er
         return failed;
     (void)action_program(action, "postgres", program);
     (void)text_copy(data_directory, sizeof data_directory, action->config->data_directory);
-    start_file_path(action->config, start_file);
-    (void)snprintf(config_file, sizeof config_file, "config_file=%s", start_file);
+    const struct path start_file = start_file_path(action->config);
+    (void)text_print(config_file, sizeof config_file, "config_file=%s", start_file.text);
     static char dash_d[] = "-D";
     static char dash_c[] = "-c";
     args[used++] = program;
@@ -153,10 +151,10 @@ int server_start(struct action *action, const char *const *extra, struct err *er
     for (; more.given && *more.given && used + 1 < ARGS_MAX; more.given++)
         args[used++] = *more.given;
     args[used] = NULL;
-    server_log_path(action->probe, log);
-    int fd = file_open(log, data_directory_file_mode(data_directory) | FILE_APPEND, NULL);
+    const struct path log = server_log_path(action->probe);
+    int fd = file_open(log.text, data_directory_file_mode(data_directory) | FILE_APPEND, NULL);
     if (fd < 0)
-        return err_set_errno(err, errno, "could not open the server's log file '%s'", log);
+        return err_set_errno(err, errno, "could not open the server's log file '%s'", log.text);
     action->probe->log_from = lseek(fd, 0, SEEK_END);
     server_forget(action);
     action->server = server_spawn(action, args, fd, &failed);

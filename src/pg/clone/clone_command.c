@@ -63,7 +63,8 @@ void clone_options_take(struct clone_options *options, const struct pg_config *c
     (void)text_copy(options->bindir, sizeof options->bindir, config->bindir);
     (void)text_copy(options->passfile, sizeof options->passfile, config->passfile);
     (void)text_copy(options->replication_user, sizeof options->replication_user, config->replication_user);
-    settings_file_environment_path(config, options->environment_file, sizeof options->environment_file);
+    (void)text_copy(options->environment_file, sizeof options->environment_file,
+                    settings_file_environment_path(config).text);
     options->how = config->clone;
 }
 

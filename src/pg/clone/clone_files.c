@@ -139,8 +139,7 @@ int clone_files_find(struct clone_files *files, const struct clone_options *opti
     files->outside = strcmp(files->source, PQgetvalue(rows, 0, 1)) != 0;
     (void)text_copy(files->port, sizeof files->port, PQgetvalue(rows, 0, 2));
     (void)text_copy(files->listen, sizeof files->listen, PQgetvalue(rows, 0, 3));
-    settings_file_main_path(config, main_file);
-    clone_files_cut_directory(main_file, files->target);
+    clone_files_cut_directory(settings_file_main_path(config).text, files->target);
     return 0;
 }
 
@@ -312,7 +311,6 @@ static int clone_files_find_rules(PGconn *connection, const char *setting, char 
 int clone_files_read(struct clone_files *files, const struct clone_options *options, struct err *err)
 {
     struct clone_reader reader = { .files = files };
-    char path[FILE_PATH_SIZE];
     AUTO_CONNECTION connection = clone_connect(options, CLONE_LOGIN_SUPERUSER, err);
 
     reader.connection = connection;
@@ -331,13 +329,13 @@ int clone_files_read(struct clone_files *files, const struct clone_options *opti
     if (!files->files)
         return err_set(err, ERR_MEMORY, "out of memory");
     (void)text_copy(reader.data_directory, sizeof reader.data_directory, PQgetvalue(rows, 0, 0));
-    (void)snprintf(path, sizeof path, "%s/" NAME_MAIN, files->source);
-    int failed = clone_files_read_one(&reader, path, NAME_MAIN, err);
+    struct path path = path_of("%s/" NAME_MAIN, files->source);
+    int failed = clone_files_read_one(&reader, path.text, NAME_MAIN, err);
     reader.rules = true;
     if (!failed)
-        failed = clone_files_find_rules(connection, PQgetvalue(rows, 0, 1), path, err);
+        failed = clone_files_find_rules(connection, PQgetvalue(rows, 0, 1), path.text, err);
     if (!failed)
-        failed = clone_files_read_one(&reader, path, "pg_hba.conf", err);
+        failed = clone_files_read_one(&reader, path.text, "pg_hba.conf", err);
     if (!failed)
         failed = clone_files_read_one(&reader, PQgetvalue(rows, 0, 2), "pg_ident.conf", err);
     return failed;
@@ -348,7 +346,6 @@ int clone_files_read(struct clone_files *files, const struct clone_options *opti
 static int clone_files_write_one(const char *path, const struct buf *text, const char *suffix,
                                  void (*kept)(const char *path), struct err *err)
 {
-    char old[2 * PATH_SIZE + 64];
     struct stat found = { .st_mode = 0640 };
     AUTO(buf) present;
 
@@ -359,11 +356,11 @@ static int clone_files_write_one(const char *path, const struct buf *text, const
             return failed;
         if (present.length == text->length && memcmp(present.bytes, text->bytes, text->length) == 0)
             return 0;
-        (void)snprintf(old, sizeof old, "%s.old-%s", path, suffix);
-        failed = file_replace(old, present.bytes, present.length, found.st_mode & 0777, err);
+        const struct path old = path_of("%s.old-%s", path, suffix);
+        failed = file_replace(old.text, present.bytes, present.length, found.st_mode & 0777, err);
         if (failed)
             return failed;
-        kept(old);
+        kept(old.text);
     }
     return file_replace(path, text->bytes, text->length, found.st_mode & 0777, err);
 }
@@ -371,23 +368,22 @@ static int clone_files_write_one(const char *path, const struct buf *text, const
 int clone_files_write(const struct clone_files *files, const struct host_settings *own, const char *suffix,
                       void (*kept)(const char *path), struct err *err)
 {
-    char path[2 * PATH_SIZE];
     int failed = 0;
 
     for (unsigned i = 0; i < files->count && !failed; i++) {
         const struct clone_file *file = &files->files[i];
         AUTO(buf) text;
         buf_init(&text, SETTINGS_BYTES_MAX);
-        (void)snprintf(path, sizeof path, "%s/%s", files->target, file->name);
-        failed = file_make_parents(path, 0755, err);
-        if (failed || path[strlen(path) - 1] == '/')
+        const struct path path = path_of("%s/%s", files->target, file->name);
+        failed = file_make_parents(path.text, 0755, err);
+        if (failed || path.text[strlen(path.text) - 1] == '/')
             continue;
         if (i == 0)
             host_settings_write(own, (const char *)file->text.bytes, &text);
         else
             buf_put(&text, file->text.bytes, file->text.length - 1);
-        failed = text.failed ? err_set(err, ERR_TOO_BIG, "the new text of '%s' is too large", path)
-                             : clone_files_write_one(path, &text, suffix, kept, err);
+        failed = text.failed ? err_set(err, ERR_TOO_BIG, "the new text of '%s' is too large", path.text)
+                             : clone_files_write_one(path.text, &text, suffix, kept, err);
     }
     return failed;
 }

@@ -56,14 +56,13 @@ int clone_fetch_history(const struct pg_config *config, struct err *err)
     static struct archive_file file;
     struct archive_reader reader;
     struct control control;
-    char path[HISTORY_PATH_SIZE];
 
     int failed = control_read(config->data_directory, &control, err);
     if (failed || control.timeline.no == 1 || history_exists(config->data_directory, control.timeline))
         return failed;
-    history_path(config->data_directory, control.timeline, path);
+    const struct path path = history_path(config->data_directory, control.timeline);
     archive_reader_open(&reader, config, "", "");
-    archive_reader_find(&reader, path_name(path), path, &file);
+    archive_reader_find(&reader, path_name(path.text), path.text, &file);
     if (!file.restore[0])
         return err_set(err, ERR_BACKUP, "raftmgr.conf has no restore_command");
     const char *const argv[] = { "sh",         "-c", "cd \"$1\" && eval \"$2\"", "sh", config->data_directory,
@@ -77,7 +76,6 @@ static int clone_fit_write_history(const char *copy, struct timeline own, const 
 {
     const char *text = source->history.bytes ? (const char *)source->history.bytes : "";
     const char *end = text;
-    char path[HISTORY_PATH_SIZE];
 
     for (const char *row = text; *row; row += strcspn(row, "\n"), row += *row == '\n') {
         unsigned long parent = *row == '\n' ? 0 : strtoul(row, NULL, 10);
@@ -86,8 +84,7 @@ static int clone_fit_write_history(const char *copy, struct timeline own, const 
     }
     if (end == text || history_exists(copy, own))
         return 0;
-    history_path(copy, own, path);
-    return data_directory_write(copy, path, text, (size_t)(end - text), err);
+    return data_directory_write(copy, history_path(copy, own).text, text, (size_t)(end - text), err);
 }
 
 static int clone_fit_point(const char *copy, struct timeline own, struct lsn at, const struct clone_lineage *source,
@@ -143,7 +140,7 @@ int clone_read_lineage(const struct clone_options *options, struct clone_lineage
     ret->timeline.no = (uint32_t)strtoul(PQgetvalue(system, 0, 1), NULL, 10);
     if (ret->timeline.no == 1)
         return 0;
-    AUTO_ROWS file = PQexec(connection, path_of("TIMELINE_HISTORY %" PRIu32, ret->timeline.no).text);
+    AUTO_ROWS file = PQexec(connection, text_of("TIMELINE_HISTORY %" PRIu32, ret->timeline.no).text);
     if (PQntuples(file) != 1)
         return client_set_error(err, ERR_DB_QUERY, "the source does not send its history", PQerrorMessage(connection));
     buf_init(&ret->history, HISTORY_BYTES_MAX);

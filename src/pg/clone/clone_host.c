@@ -118,10 +118,8 @@ static void clone_host_strip(const struct host_settings *own, const char *text, 
 int clone_files_own(const struct clone_files *files, const struct pg_config *config, const struct host_settings *own,
                     struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
-    (void)snprintf(path, sizeof path, "%s/postgresql.conf", files->target);
-    int failed = clone_host_change(path, own, host_settings_write, err);
-    (void)snprintf(path, sizeof path, "%s/postgresql.auto.conf", config->data_directory);
-    return failed ? failed : clone_host_change(path, own, clone_host_strip, err);
+    struct path path = path_of("%s/postgresql.conf", files->target);
+    int failed = clone_host_change(path.text, own, host_settings_write, err);
+    path = path_of("%s/postgresql.auto.conf", config->data_directory);
+    return failed ? failed : clone_host_change(path.text, own, clone_host_strip, err);
 }

@@ -52,9 +52,7 @@ static void aside_put_back_one(const char *data_directory, const char *entry)
 
 void aside_put_back(const char *data_directory)
 {
-    AUTO(folder) folder = { 0 };
-
-    for ((void)folder_open(&folder, path_of("%s/" FOLDER, data_directory).text, NULL); folder_next(&folder);)
+    for (AUTO(folder) folder = folder_of(path_of("%s/" FOLDER, data_directory).text); folder_next(&folder);)
         if (strncmp(folder.name, PREFIX, strlen(PREFIX)) == 0)
             aside_put_back_one(data_directory, folder.name);
 }

@@ -31,25 +31,24 @@ static int bridge_write_newest(struct bridge *bridge, const char *data_directory
 int bridge_write(struct bridge *bridge, const char *data_directory, struct timeline own, struct timeline reserved,
                  struct lsn end, struct err *err)
 {
-    char path[HISTORY_PATH_SIZE];
     char row[64];
     AUTO(buf) text;
 
     assert(own.no + 1 < reserved.no);
     buf_init(&text, HISTORY_BYTES_MAX);
-    history_path(data_directory, own, path);
-    int failed = own.no == 1 ? 0 : file_read(path, &text, err);
+    struct path path = history_path(data_directory, own);
+    int failed = own.no == 1 ? 0 : file_read(path.text, &text, err);
     for (uint32_t no = own.no + 1; no < reserved.no && !failed; no++) {
         int length = snprintf(row, sizeof row, "%s%" PRIu32 "\t" LSN_FORMAT HISTORY_RESERVED,
                               text.length > 0 ? "\n" : "", no - 1, LSN_PARTS(end));
         buf_put(&text, row, (size_t)length);
-        history_path(data_directory, (struct timeline){ no }, path);
+        path = history_path(data_directory, (struct timeline){ no });
         if (text.failed)
             failed = err_set(err, ERR_TOO_BIG, "the history of timeline %" PRIu32 " is too long", own.no);
         else if (no + 1 < reserved.no)
-            failed = data_directory_write(data_directory, path, text.bytes, text.length, err);
+            failed = data_directory_write(data_directory, path.text, text.bytes, text.length, err);
         else
-            failed = bridge_write_newest(bridge, data_directory, path, &text, err);
+            failed = bridge_write_newest(bridge, data_directory, path.text, &text, err);
     }
     return failed;
 }

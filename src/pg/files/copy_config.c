@@ -205,21 +205,20 @@ static int copy_config_note_target(void *ctx, const char *name, const char *valu
 
 int copy_config_forget_target(const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     bool changed = false;
     bool found = false;
     AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    settings_file_main_path(config, path);
+    const struct path path = settings_file_main_path(config);
     int failed = settings_file_edit_auto_conf(config, copy_config_is_of_target, NULL, &changed, err);
     if (!failed)
-        failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
+        failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err);
     if (!failed)
         failed = settings_text_each((const char *)old.bytes, copy_config_note_target, &found, err);
     if (failed || !found)
         return failed;
     (void)settings_text_remove((const char *)old.bytes, copy_config_is_of_target, NULL, &text);
-    return settings_file_replace(path, &text, err);
+    return settings_file_replace(path.text, &text, err);
 }

@@ -8,7 +8,7 @@
 
 void drained_write(const char *state_directory, const struct drained *drained)
 {
-    const struct path text = path_of("end %" PRIx64 "\ntook %" PRIx64 "\nslots ,%s\n", drained->end.at,
+    const struct path text = text_of("end %" PRIx64 "\ntook %" PRIx64 "\nslots ,%s\n", drained->end.at,
                                      (uint64_t)drained->took_us, drained->slots);
 
     (void)state_file_write(path_of(NOTE, state_directory).text, text.text, NULL, NULL);

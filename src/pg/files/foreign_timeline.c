@@ -58,7 +58,7 @@ struct timeline foreign_timeline_unrelated(const struct pg_config *config, struc
     if (control_read(config->data_directory, &control, NULL) < 0)
         return (struct timeline){ 0 };
     for (struct timeline at = least; at.no != 0; at = foreign_timeline_find(config, at))
-        if (stat(path_of("%s/pg_wal/%08" PRIX32 ".history", config->data_directory, at.no).text, &file) == 0 &&
+        if (stat(history_path(config->data_directory, at).text, &file) == 0 &&
             file.st_ctim.tv_sec >= since_us / 1000000 && foreign_timeline_lacks(config, at, control.timeline))
             return at;
     return (struct timeline){ 0 };

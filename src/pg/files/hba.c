@@ -1,6 +1,7 @@
 /* hba.c - raftmgr's own pg_hba.conf, which can admit the agent alone. See hba.h. */
 #include "pg/files/hba.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -140,9 +141,9 @@ bool hba_narrow(const char *rules, const char *user, const char *groups, bool co
     return any;
 }
 
-static void hba_path(const struct pg_config *config, char *path)
+static struct path hba_path(const struct pg_config *config)
 {
-    (void)snprintf(path, PATH_MAX_OURS, "%s/%s", config->data_directory, HBA_FILE);
+    return path_of("%s/%s", config->data_directory, HBA_FILE);
 }
 
 bool hba_find_source(const char *text, char *ret_path, size_t size)
@@ -153,25 +154,14 @@ bool hba_find_source(const char *text, char *ret_path, size_t size)
     return true;
 }
 
-/* The path of the operator's file, as PostgreSQL reported it before the start. After a restart of raftmgrd, the path is
+/* Finds hba->operators_file, as PostgreSQL reported it before the start. After a restart of raftmgrd, the path is
  * read from the first line of raftmgr's file. */
-static bool hba_find_operators_file(struct hba *hba, char *path)
+static bool hba_find_operators_file(struct hba *hba)
 {
-    char ours[PATH_MAX_OURS];
     char line[PATH_MAX_OURS + sizeof FROM];
 
-    if (!hba->operators_file[0]) {
-        hba_path(hba->config, ours);
-        FILE *file = fopen(ours, "re");
-        bool got = file && fgets(line, sizeof line, file) &&
-                   hba_find_source(line, hba->operators_file, sizeof hba->operators_file);
-        if (file)
-            (void)fclose(file);
-        if (!got)
-            return false;
-    }
-    (void)text_copy(path, PATH_MAX_OURS, hba->operators_file);
-    return true;
+    return hba->operators_file[0] || (file_read_start(AT_FDCWD, hba_path(hba->config).text, line, sizeof line) > 0 &&
+                                      hba_find_source(line, hba->operators_file, sizeof hba->operators_file));
 }
 
 int hba_find_user(const struct pg_config *config, char *ret_user, struct err *err)
@@ -203,7 +193,7 @@ void hba_note(struct hba *hba, const char *file, const char *groups)
     if (!name || strcmp(name + 1, HBA_FILE) != 0)
         (void)text_copy(hba->operators_file, sizeof hba->operators_file, file);
     else
-        (void)hba_find_operators_file(hba, path);
+        (void)hba_find_operators_file(hba);
     if (groups && strcmp(hba_read_groups(hba->config, path, &stored), groups) != 0)
         (void)file_replace(path, groups, strlen(groups), 0600, NULL); /* tried again at the next check */
 }
@@ -226,24 +216,21 @@ static int hba_put_agents_rules(struct hba *hba, const char *rules, const char *
 }
 
 /* The name has the node id, because a clone brings along the copies of other nodes. */
-static void hba_accepted_path(const struct pg_config *config, char *path)
+static struct path hba_accepted_path(const struct pg_config *config)
 {
-    (void)snprintf(path, PATH_MAX_OURS, "%s/raftmgr.accepted-%" PRId32 ".pg_hba.conf", config->data_directory,
-                   config->node_id);
+    return path_of("%s/raftmgr.accepted-%" PRId32 ".pg_hba.conf", config->data_directory, config->node_id);
 }
 
 /* Appends the operator's rules, after a line that names their file. ERR_CONFIG: PostgreSQL has refused this text. */
 static int hba_read_operators(struct hba *hba, struct buf *ret, struct err *err)
 {
-    char theirs[PATH_MAX_OURS];
-
-    if (!hba_find_operators_file(hba, theirs))
+    if (!hba_find_operators_file(hba))
         return err_set(err, ERR_NOT_FOUND, "'%s/" HBA_FILE "' does not say which file it was made from",
                        hba->config->data_directory);
     hba_put(ret, FROM);
-    hba_put(ret, theirs);
+    hba_put(ret, hba->operators_file);
     hba_put(ret, "\n");
-    int failed = hba_read(theirs, ret, err);
+    int failed = hba_read(hba->operators_file, ret, err);
     if (!failed && hba->refusal[0] &&
         hba->refused == hba_digest(HBA_DIGEST_BEGIN, (const char *)ret->bytes, ret->length))
         return err_set(err, ERR_CONFIG, "%s", hba->refusal);
@@ -253,15 +240,14 @@ static int hba_read_operators(struct hba *hba, struct buf *ret, struct err *err)
 /* Builds the content that raftmgr's file should have now. accepted: of the copy, whatever the operator's file is. */
 static int hba_render(struct hba *hba, bool agent_only, bool accepted, struct buf *ret, struct err *err)
 {
-    char copy[PATH_MAX_OURS];
     AUTO(buf) rules;
 
     buf_init(&rules, SETTINGS_BYTES_MAX);
-    hba_accepted_path(hba->config, copy);
+    const struct path copy = hba_accepted_path(hba->config);
     int failed = accepted ? 0 : hba_read_operators(hba, &rules, err);
-    if (accepted || (failed && file_exists(copy))) {
+    if (accepted || (failed && file_exists(copy.text))) {
         buf_release(&rules);
-        failed = file_read(copy, &rules, err);
+        failed = file_read(copy.text, &rules, err);
     }
     if (failed)
         return failed;
@@ -275,21 +261,18 @@ static int hba_render(struct hba *hba, bool agent_only, bool accepted, struct bu
 
 static int hba_write(struct hba *hba, bool agent_only, bool accepted, struct err *err)
 {
-    char ours[PATH_MAX_OURS];
     AUTO(buf) text;
 
     buf_init(&text, 2 * SETTINGS_BYTES_MAX); /* a rule may become two */
-    hba_path(hba->config, ours);
+    const struct path ours = hba_path(hba->config);
     int failed = hba_render(hba, agent_only, accepted, &text, err);
-    return failed ? failed : data_directory_write(hba->config->data_directory, ours, text.bytes, text.length, err);
+    return failed ? failed : data_directory_write(hba->config->data_directory, ours.text, text.bytes, text.length, err);
 }
 
 static void hba_fill_args(const struct hba *hba, struct hba_args *ret)
 {
-    char ours[PATH_MAX_OURS];
-
-    hba_path(hba->config, ours);
-    (void)snprintf(ret->setting, sizeof ret->setting, "hba_file=%s", ours);
+    const struct path ours = hba_path(hba->config);
+    (void)text_print(ret->setting, sizeof ret->setting, "hba_file=%s", ours.text);
     ret->args[0] = "-c";
     ret->args[1] = ret->setting;
 }
@@ -343,16 +326,14 @@ int hba_rewrite(struct hba *hba, pid_t postmaster, bool agent_only, struct err *
 /* True when it has written the file. The edit may be one of an included file, whose time is not known. */
 static bool hba_renew_copy(struct hba *hba, pid_t postmaster, bool agent_only)
 {
-    char ours[PATH_MAX_OURS];
     int64_t since_us = hba->current_at_us;
     struct stat file;
     AUTO(buf) wanted;
 
     buf_init(&wanted, 2 * SETTINGS_BYTES_MAX);
-    hba_path(hba->config, ours);
     hba->current_at_us = clock_wall_us();
     if (!hba_is_in_use(postmaster) || hba_render(hba, agent_only, false, &wanted, NULL) < 0 ||
-        !hba_replace_if_changed(hba, ours, &wanted))
+        !hba_replace_if_changed(hba, hba_path(hba->config).text, &wanted))
         return false;
     int64_t edited_us =
         stat(hba->operators_file, &file) == 0 ? file.st_ctime * 1000000 + file.st_ctim.tv_nsec / 1000 : 0;
@@ -380,7 +361,6 @@ int hba_offer(struct hba *hba, pid_t postmaster, struct err *err)
 
 bool hba_judged(struct hba *hba, pid_t postmaster, bool agent_only, char *ret_error)
 {
-    char copy[PATH_MAX_OURS];
     struct err err;
     AUTO(buf) rules = { 0 };
 
@@ -389,15 +369,15 @@ bool hba_judged(struct hba *hba, pid_t postmaster, bool agent_only, char *ret_er
     if (!hba_is_in_use(postmaster))
         hba->refusal[0] = '\0';
     buf_init(&rules, SETTINGS_BYTES_MAX);
-    hba_accepted_path(hba->config, copy);
+    const struct path copy = hba_accepted_path(hba->config);
     if (hba_read_operators(hba, &rules, &err) < 0) {
         if (!ret_error[0] && hba_is_in_use(postmaster))
             (void)text_print(ret_error, TEXT_SIZE, "%s", err.text);
         return false;
     }
     if (!ret_error[0] && !agent_only)
-        (void)hba_replace_if_changed(hba, copy, &rules);
-    (void)text_copy(hba->refusal, sizeof hba->refusal, file_exists(copy) ? ret_error : "");
+        (void)hba_replace_if_changed(hba, copy.text, &rules);
+    (void)text_copy(hba->refusal, sizeof hba->refusal, file_exists(copy.text) ? ret_error : "");
     hba->refused = hba_digest(HBA_DIGEST_BEGIN, (const char *)rules.bytes, rules.length);
     return hba->refusal[0] && hba_renew_copy(hba, postmaster, agent_only);
 }

@@ -15,24 +15,7 @@
 #include "pg/files/hba.h"
 #include "pg/files/settings_text.h"
 
-#define PATH_MAX_OURS (2 * PATH_SIZE + HBA_NAME_SIZE)
-
 static int hba_include_file(const char *path, unsigned depth, struct buf *ret, struct err *err);
-
-/* The length of the directory in a file's path, with the slash. */
-static size_t hba_include_directory_length(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash ? (size_t)(slash + 1 - path) : 0;
-}
-
-/* The path that a directive names, without quotes. A relative path begins at the directory of the including file. */
-static void hba_include_path(const char *from, const char *name, char *path)
-{
-    int directory = name[0] == '/' ? 0 : (int)hba_include_directory_length(from);
-
-    (void)snprintf(path, PATH_MAX_OURS, "%.*s%s", directory, from, name);
-}
 
 /* True for "@" before a relative name: the directory has to be put in between. */
 static bool hba_include_names_file(const char *at, const char *end)
@@ -62,7 +45,7 @@ static void hba_include_put_rule(const char *from, const char *line, const char 
         if (!file)
             continue;
         buf_put(ret, "\"", 1);
-        buf_put(ret, from, hba_include_directory_length(from));
+        buf_put(ret, from, (size_t)(path_name(from) - from));
         if (at[1] == '"') { /* the name's own quotes: two in a row would mean a quote in the name */
             quoted = true;
             at++;
@@ -110,28 +93,25 @@ static int hba_include_directory(const char *path, unsigned depth, struct buf *r
 static int hba_include_follow(const char *from, const char *directive, const char *name, unsigned depth,
                               struct buf *ret, struct err *err)
 {
-    char path[PATH_MAX_OURS];
-
-    hba_include_path(from, name, path);
+    const struct path path = path_beside(from, name);
     if (strcmp(directive, "include_dir") == 0)
-        return hba_include_directory(path, depth + 1, ret, err);
-    if (strcmp(directive, "include_if_exists") == 0 && !file_exists(path))
+        return hba_include_directory(path.text, depth + 1, ret, err);
+    if (strcmp(directive, "include_if_exists") == 0 && !file_exists(path.text))
         return 0;
-    return hba_include_file(path, depth + 1, ret, err);
+    return hba_include_file(path.text, depth + 1, ret, err);
 }
 
 /* A server loads no rule whose file of names is missing. */
 static int hba_include_check_lists(const char *from, struct hba_span line, struct err *err)
 {
     struct hba_name name;
-    char path[PATH_MAX_OURS];
 
     while (hba_next_name(&line, &name)) {
         if (!hba_file_of(&name))
             continue;
-        hba_include_path(from, hba_file_of(&name), path);
-        if (!file_exists(path))
-            return err_set(err, ERR_NOT_FOUND, "file '%s', which '%s' names, does not exist", path, from);
+        const struct path path = path_beside(from, hba_file_of(&name));
+        if (!file_exists(path.text))
+            return err_set(err, ERR_NOT_FOUND, "file '%s', which '%s' names, does not exist", path.text, from);
     }
     return 0;
 }

@@ -10,9 +10,9 @@
 #define STAMP_WITHIN_BYTES 128                   /* of the beginning of its timeline, page headers included */
 #define RESERVED_SPAN_MAX 10000                  /* a greater distance can only be a mistake */
 
-void history_path(const char *data_directory, struct timeline timeline, char *path)
+struct path history_path(const char *data_directory, struct timeline timeline)
 {
-    (void)snprintf(path, HISTORY_PATH_SIZE, "%s/pg_wal/%08" PRIX32 ".history", data_directory, timeline.no);
+    return path_of("%s/pg_wal/%08" PRIX32 ".history", data_directory, timeline.no);
 }
 
 /* PostgreSQL's own note about archiving the file: "ready" or "done". */
@@ -23,7 +23,6 @@ static struct path history_status_path(const char *data_directory, struct timeli
 
 int history_read(const char *data_directory, struct timeline timeline, struct history *ret, struct err *err)
 {
-    char path[HISTORY_PATH_SIZE];
     AUTO(buf) text;
 
     buf_init(&text, HISTORY_BYTES_MAX);
@@ -31,12 +30,12 @@ int history_read(const char *data_directory, struct timeline timeline, struct hi
         *ret = (struct history){ 0 };
         return 0;
     }
-    history_path(data_directory, timeline, path);
-    int failed = file_read(path, &text, err);
+    const struct path path = history_path(data_directory, timeline);
+    int failed = file_read(path.text, &text, err);
     if (failed)
         return failed;
     failed = history_parse((const char *)text.bytes, text.length, timeline, ret, err);
-    return failed ? err_wrap(err, "file '%s' is not a timeline history", path) : 0;
+    return failed ? err_wrap(err, "file '%s' is not a timeline history", path.text) : 0;
 }
 
 /* If a later timeline begins in the same segment, pg_wal may have only that one's file. */
@@ -86,10 +85,7 @@ struct timeline history_timeline_at(const struct history *history, struct timeli
 
 bool history_exists(const char *data_directory, struct timeline timeline)
 {
-    char path[HISTORY_PATH_SIZE];
-
-    history_path(data_directory, timeline, path);
-    return file_exists(path);
+    return file_exists(history_path(data_directory, timeline).text);
 }
 
 /*
@@ -98,8 +94,7 @@ bool history_exists(const char *data_directory, struct timeline timeline)
  */
 int history_reserve(const char *data_directory, struct timeline own, struct timeline reserved, struct err *err)
 {
-    char path[HISTORY_PATH_SIZE];
-    char first[HISTORY_PATH_SIZE] = "";
+    struct path first = { "" };
 
     if (own.no == 0 || reserved.no <= own.no || reserved.no - own.no > RESERVED_SPAN_MAX)
         return err_set(err, ERR_REFUSED, "timeline %" PRIu32 " cannot follow timeline %" PRIu32, reserved.no, own.no);
@@ -110,24 +105,23 @@ int history_reserve(const char *data_directory, struct timeline own, struct time
             continue;
         /* An earlier file with this name may have left it. */
         (void)file_drop(history_status_path(data_directory, (struct timeline){ no }, "done").text, NULL);
-        history_path(data_directory, (struct timeline){ no }, path);
-        if (first[0] && file_link(first, path, 0, NULL) == 0)
+        const struct path path = history_path(data_directory, (struct timeline){ no });
+        if (first.text[0] && file_link(first.text, path.text, 0, NULL) == 0)
             continue;
-        int failed = data_directory_write(data_directory, path, RESERVED_TEXT, strlen(RESERVED_TEXT), err);
+        int failed = data_directory_write(data_directory, path.text, RESERVED_TEXT, strlen(RESERVED_TEXT), err);
         if (failed)
             return failed;
-        (void)text_copy(first, sizeof first, path);
+        first = path;
     }
-    return first[0] ? file_sync_parent(first, err) : 0;
+    return first.text[0] ? file_sync_parent(first.text, err) : 0;
 }
 
 int history_move_ends(const char *data_directory, struct timeline timeline, struct lsn at, struct err *err)
 {
-    char path[HISTORY_PATH_SIZE];
     AUTO(buf) text = { 0 };
 
-    history_path(data_directory, timeline, path);
-    int failed = file_read_text(path, HISTORY_BYTES_MAX, &text, err);
+    const struct path path = history_path(data_directory, timeline);
+    int failed = file_read_text(path.text, HISTORY_BYTES_MAX, &text, err);
     if (failed)
         return failed;
     for (char *line = (char *)text.bytes; line; line = strchr(line + 1, '\n')) {
@@ -139,7 +133,7 @@ int history_move_ends(const char *data_directory, struct timeline timeline, stru
             ((uint64_t)high << 32 | low) == at.at && low % 8 == 0)
             line[length - 1]++;
     }
-    return data_directory_write(data_directory, path, text.bytes, strlen((const char *)text.bytes), err);
+    return data_directory_write(data_directory, path.text, text.bytes, strlen((const char *)text.bytes), err);
 }
 
 static bool history_descends(const struct history *history, struct timeline known, struct lsn end)
@@ -198,16 +192,15 @@ static bool history_is_placeholder(const char *path)
 
 int history_clean(const char *data_directory, struct timeline own, struct err *err)
 {
-    char path[HISTORY_PATH_SIZE];
     struct timeline newest = own;
 
     while (history_exists(data_directory, (struct timeline){ newest.no + 1 }))
         newest.no++;
     for (; newest.no > own.no; newest.no--) {
-        history_path(data_directory, newest, path);
-        if (!history_is_placeholder(path))
+        const struct path path = history_path(data_directory, newest);
+        if (!history_is_placeholder(path.text))
             return 0;
-        int failed = file_drop(path, err);
+        int failed = file_drop(path.text, err);
         if (failed)
             return failed;
     }

@@ -32,14 +32,11 @@ static void last_start_note_change(void *context, const char *setting, const cha
 /* The start file changes when a server that has fallen back goes over to the operator's files. */
 static int64_t last_start_changed_us(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
     int64_t newest_us = 0;
 
     named_paths_visit(config, last_start_note_change, &newest_us);
-    start_file_path(config, path);
-    last_start_note_change(&newest_us, "include", path);
-    (void)snprintf(path, sizeof path, "%s/postgresql.auto.conf", config->data_directory);
-    last_start_note_change(&newest_us, "include", path);
+    last_start_note_change(&newest_us, "include", start_file_path(config).text);
+    last_start_note_change(&newest_us, "include", path_of("%s/postgresql.auto.conf", config->data_directory).text);
     return newest_us;
 }
 
@@ -58,20 +55,15 @@ static bool last_start_copy(const struct pg_config *config, const char *from, co
 
 void last_start_save(const struct pg_config *config, int64_t started_us)
 {
-    char accepted[FILE_PATH_SIZE];
-
-    start_file_accepted_path(config, accepted);
+    const struct path accepted = start_file_accepted_path(config);
     const struct path started = last_start_path(config);
     if (!file_exists(started.text) || last_start_changed_us(config) <= started_us)
-        (void)last_start_copy(config, accepted, started.text); /* if that fails, an older copy stays */
+        (void)last_start_copy(config, accepted.text, started.text); /* if that fails, an older copy stays */
 }
 
 bool last_start_restore(const struct pg_config *config)
 {
-    char accepted[FILE_PATH_SIZE];
-
-    start_file_accepted_path(config, accepted);
-    return last_start_copy(config, last_start_path(config).text, accepted);
+    return last_start_copy(config, last_start_path(config).text, start_file_accepted_path(config).text);
 }
 
 /* The lines of a copy are sorted, so equal settings give equal texts. */
@@ -90,12 +82,10 @@ static void last_start_read_tls(const char *path, struct buf *ret)
 
 bool last_start_has_other_tls(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) accepted;
     AUTO(buf) started;
 
-    start_file_accepted_path(config, path);
-    last_start_read_tls(path, &accepted);
+    last_start_read_tls(start_file_accepted_path(config).text, &accepted);
     last_start_read_tls(last_start_path(config).text, &started);
     return accepted.length != started.length ||
            (accepted.length > 0 && memcmp(accepted.bytes, started.bytes, accepted.length) != 0);

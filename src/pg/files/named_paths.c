@@ -2,7 +2,6 @@
 #include "pg/files/named_paths.h"
 
 #include <glob.h>
-#include <limits.h>
 #include <sys/stat.h>
 
 #include "base/file.h"
@@ -52,33 +51,17 @@ static const struct {
 
 static void named_paths_read(const struct reading *from, const char *path, bool rules);
 
-static void named_paths_in_data(const struct walk *walk, const char *value, char *ret_path)
-{
-    bool absolute = value[0] == '/';
-
-    (void)snprintf(ret_path, PATH_MAX, "%s%s%.2048s", absolute ? "" : walk->config->data_directory, absolute ? "" : "/",
-                   value);
-}
-
-static void named_paths_beside(const char *file, const char *value, char *ret_path)
-{
-    int directory = value[0] == '/' ? 0 : (int)(strrchr(file, '/') + 1 - file);
-
-    (void)snprintf(ret_path, PATH_MAX, "%.*s%.2048s", directory, file, value);
-}
-
 static void named_paths_include(const struct reading *reading, const char *how, const char *value)
 {
-    char path[PATH_MAX];
     glob_t found = { 0 };
 
-    named_paths_beside(reading->path, value, path);
-    reading->walk->visit(reading->walk->context, how, path);
+    const struct path path = path_beside(reading->path, value);
+    reading->walk->visit(reading->walk->context, how, path.text);
     if (!text_is_same(how, "include_dir")) {
-        named_paths_read(reading, path, reading->rules);
+        named_paths_read(reading, path.text, reading->rules);
         return;
     }
-    if (glob(path_of("%s/*.conf", path).text, GLOB_NOESCAPE, NULL, &found) == 0)
+    if (glob(path_of("%s/*.conf", path.text).text, GLOB_NOESCAPE, NULL, &found) == 0)
         for (size_t i = 0; i < found.gl_pathc; i++)
             named_paths_include(reading, "include", found.gl_pathv[i]);
     globfree(&found);
@@ -88,14 +71,13 @@ static void named_paths_include(const struct reading *reading, const char *how, 
 static void named_paths_of_command(const struct walk *walk, const char *setting, const char *command)
 {
     char word[PATH_SIZE];
-    char path[PATH_MAX];
     struct stat found;
 
     for (const char *at = command; *(at += strspn(at, BETWEEN_WORDS)); at += strcspn(at, BETWEEN_WORDS)) {
         (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(at, BETWEEN_WORDS), at);
-        named_paths_in_data(walk, word, path);
-        if (stat(path, &found) == 0 && S_ISREG(found.st_mode))
-            walk->visit(walk->context, setting, path);
+        const struct path path = path_in(walk->config->data_directory, word);
+        if (stat(path.text, &found) == 0 && S_ISREG(found.st_mode))
+            walk->visit(walk->context, setting, path.text);
     }
 }
 
@@ -103,7 +85,6 @@ static int named_paths_of_setting(void *context, const char *name, const char *v
 {
     const struct reading *reading = context;
     const char *end = strrchr(name, '_');
-    char path[PATH_MAX];
 
     (void)err;
     if (reading->walk->visit_setting)
@@ -115,10 +96,10 @@ static int named_paths_of_setting(void *context, const char *name, const char *v
     for (size_t i = 0; i < ARRAY_LEN(file_settings); i++) {
         if (!text_is_same(name, file_settings[i].name))
             continue;
-        named_paths_in_data(reading->walk, value, path);
-        reading->walk->visit(reading->walk->context, file_settings[i].name, path);
+        const struct path path = path_in(reading->walk->config->data_directory, value);
+        reading->walk->visit(reading->walk->context, file_settings[i].name, path.text);
         if (file_settings[i].rules)
-            named_paths_read(reading, path, true);
+            named_paths_read(reading, path.text, true);
     }
     return 0;
 }
@@ -159,30 +140,24 @@ static void named_paths_of_raftmgr(const struct walk *walk)
     }
     named_paths_of_command(walk, "restore_command", config->restore_command);
     named_paths_of_command(walk, "archive_cleanup_command", config->archive_cleanup_command);
-    settings_file_environment_path(config, path, sizeof path);
-    walk->visit(walk->context, "environment", path);
+    walk->visit(walk->context, "environment", settings_file_environment_path(config).text);
 }
 
 void named_paths_visit(const struct pg_config *config, named_path_fn *visit, void *context)
 {
     struct walk walk = { config, visit, context, 0, NULL };
-    char main_conf[FILE_PATH_SIZE];
-    char path[PATH_MAX];
-    const struct reading settings = { &walk, main_conf, false, 0 };
-    const struct reading rules = { &walk, main_conf, true, 0 };
+    const struct path main_conf = settings_file_main_path(config);
+    const struct reading settings = { &walk, main_conf.text, false, 0 };
+    const struct reading rules = { &walk, main_conf.text, true, 0 };
 
-    for (size_t i = 0; i < ARRAY_LEN(file_settings); i++) {
-        named_paths_in_data(&walk, file_settings[i].by_default, path);
+    for (size_t i = 0; i < ARRAY_LEN(file_settings); i++)
         if (file_settings[i].by_default[0])
-            visit(context, file_settings[i].name, path);
-    }
+            visit(context, file_settings[i].name, path_in(config->data_directory, file_settings[i].by_default).text);
     named_paths_of_raftmgr(&walk);
-    settings_file_main_path(config, main_conf);
     named_paths_include(&rules, "include", "pg_hba.conf");
     named_paths_include(&rules, "include", "pg_ident.conf");
-    named_paths_include(&settings, "include", main_conf);
-    named_paths_in_data(&walk, "postgresql.auto.conf", path);
-    named_paths_read(&settings, path, false);
+    named_paths_include(&settings, "include", main_conf.text);
+    named_paths_read(&settings, path_in(config->data_directory, "postgresql.auto.conf").text, false);
 }
 
 static void named_paths_pass_over(void *context, const char *setting, const char *path)
@@ -195,11 +170,8 @@ static void named_paths_pass_over(void *context, const char *setting, const char
 void named_paths_each_setting(const struct pg_config *config, named_setting_fn *visit, void *context)
 {
     struct walk walk = { config, named_paths_pass_over, context, 0, visit };
-    char path[PATH_MAX];
-    const struct reading settings = { &walk, path, false, 0 };
+    const struct reading top = { .walk = &walk };
 
-    settings_file_main_path(config, path);
-    named_paths_read(&settings, path, false);
-    named_paths_in_data(&walk, "postgresql.auto.conf", path);
-    named_paths_read(&settings, path, false);
+    named_paths_read(&top, settings_file_main_path(config).text, false);
+    named_paths_read(&top, path_in(config->data_directory, "postgresql.auto.conf").text, false);
 }

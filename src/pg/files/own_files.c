@@ -170,9 +170,7 @@ static void own_files_look_at(struct search *search, const char *path)
 
 static void own_files_scan(struct search *search, const char *path)
 {
-    AUTO(folder) folder = { 0 };
-
-    for ((void)folder_open(&folder, path, NULL); search->entries++ < ENTRIES_MAX && folder_next(&folder);)
+    for (AUTO(folder) folder = folder_of(path); search->entries++ < ENTRIES_MAX && folder_next(&folder);)
         own_files_look_at(search, folder.path.text);
 }
 
@@ -188,11 +186,9 @@ static void own_files_add_log(struct search *search, const char *path)
 
 static void own_files_look_at_tablespaces(const struct search *search)
 {
-    AUTO(folder) spaces = { 0 };
-
     if (programs_major(search->data) >= IN_PLACE_MAJOR)
         return;
-    for ((void)folder_open(&spaces, path_of("%s/pg_tblspc", search->data).text, NULL); folder_next(&spaces);)
+    for (AUTO(folder) spaces = folder_of(path_of("%s/pg_tblspc", search->data).text); folder_next(&spaces);)
         if (spaces.name[0] != '.' && spaces.type == DT_DIR)
             own_files_note(search->files->obstacle, spaces.path.text,
                            "is a directory, where pg_rewind needs a link: move its tables to a tablespace with a "

@@ -117,13 +117,13 @@ int preserve_files_save(const struct pg_config *config, struct token token, stru
     struct own_files files;
     struct token marked;
     char what[UNFINISHED_WHAT_SIZE];
-    char path[FILE_PATH_SIZE];
     const struct path kept = preserve_files_kept(config, token, "");
     AUTO(buf) list;
 
     buf_init(&list, LIST_BYTES_MAX);
-    settings_file_path(config, path);
-    if (unfinished_read(config, what, &marked) || (programs_major(config->data_directory) == 0 && !file_exists(path)))
+    const struct path path = settings_file_path(config);
+    if (unfinished_read(config, what, &marked) ||
+        (programs_major(config->data_directory) == 0 && !file_exists(path.text)))
         return 0;
     own_files_find(config, &files);
     int failed = preserve_files_forget(config, token, err);

@@ -14,22 +14,14 @@
 #define UNFINISHED ".partial" /* pg_receivewal's suffix */
 #define UNFINISHED_NAME_SIZE (WAL_NAME_SIZE + sizeof UNFINISHED - 1)
 
-void received_path(const char *data_directory, char ret_path[FILE_PATH_SIZE])
-{
-    (void)snprintf(ret_path, FILE_PATH_SIZE, "%s/pg_wal/" RECEIVED_DIRECTORY, data_directory);
-}
-
-static struct path received_file(const char *data_directory, const char *name)
+struct path received_path(const char *data_directory, const char *name)
 {
     return path_of("%s/pg_wal/" RECEIVED_DIRECTORY "/%s", data_directory, name);
 }
 
 bool received_exists(const char *data_directory)
 {
-    char path[FILE_PATH_SIZE];
-
-    received_path(data_directory, path);
-    return file_exists(path);
+    return file_exists(received_path(data_directory, "").text);
 }
 
 /* The segment's name, if this is pg_receivewal's name of an unfinished one. */
@@ -54,7 +46,7 @@ static void received_find_unfinished(const char *data_directory, char ret_segmen
     char segment[WAL_NAME_SIZE];
 
     ret_segment[0] = '\0';
-    for (AUTO(folder) files = folder_of(received_file(data_directory, "").text); folder_next(&files);)
+    for (AUTO(folder) files = folder_of(received_path(data_directory, "").text); folder_next(&files);)
         if (received_is_unfinished(files.name, segment) && (!ret_segment[0] || received_is_newer(segment, ret_segment)))
             (void)text_copy(ret_segment, WAL_NAME_SIZE, segment);
 }
@@ -62,7 +54,7 @@ static void received_find_unfinished(const char *data_directory, char ret_segmen
 /* PostgreSQL may have used the file for another segment since. Then nothing may write to it. */
 static bool received_is_in_wal(const char *data_directory, const char *segment)
 {
-    return file_is_same(path_of("%s" UNFINISHED, received_file(data_directory, segment).text).text,
+    return file_is_same(path_of("%s" UNFINISHED, received_path(data_directory, segment).text).text,
                         path_of("%s/pg_wal/%s", data_directory, segment).text);
 }
 
@@ -85,17 +77,16 @@ bool received_position(const char *data_directory, uint64_t segment_bytes, struc
 int received_begin(const char *data_directory, struct timeline timeline, struct lsn end, uint64_t segment_bytes,
                    struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char segment[WAL_NAME_SIZE];
 
-    received_path(data_directory, path);
-    int failed = data_directory_make(data_directory, path, err);
+    const struct path path = received_path(data_directory, "");
+    int failed = data_directory_make(data_directory, path.text, err);
     if (failed)
         return failed;
-    (void)tree_remove(path, TREE_INSIDE | TREE_ALL, NULL);
+    (void)tree_remove(path.text, TREE_INSIDE | TREE_ALL, NULL);
     wal_file_name(timeline, end, segment_bytes, segment);
     const struct path own = path_of("%s/pg_wal/%s", data_directory, segment);
-    const struct path unfinished = path_of("%s/%s" UNFINISHED, path, segment);
+    const struct path unfinished = path_of("%s/%s" UNFINISHED, path.text, segment);
     failed = file_link(own.text, unfinished.text, FILE_IF_THERE, err);
     return failed || file_exists(unfinished.text) ? failed : data_directory_touch(data_directory, unfinished.text, err);
 }
@@ -113,7 +104,7 @@ static bool received_is_given(const char *path)
 
 static int received_move(const char *data_directory, const char *name, struct err *err)
 {
-    const struct path path = received_file(data_directory, name);
+    const struct path path = received_path(data_directory, name);
 
     if (!received_is_given(path.text))
         return file_rename(path.text, path_of("%s/pg_wal/%s", data_directory, name).text, 0, err);
@@ -125,7 +116,7 @@ static int received_move(const char *data_directory, const char *name, struct er
 static int received_give_unfinished(const char *data_directory, const char *segment, uint64_t segment_bytes,
                                     struct err *err)
 {
-    const struct path second = received_file(data_directory, segment);
+    const struct path second = received_path(data_directory, segment);
     const struct path path = path_of("%s" UNFINISHED, second.text);
 
     if (received_is_given(path.text))
@@ -147,7 +138,7 @@ static int received_give_history(const char *data_directory, const char *name, s
 
     (void)sscanf(name, "%8" SCNx32, &timeline.no);
     if (history_exists(data_directory, timeline)) {
-        (void)file_drop(received_file(data_directory, name).text, NULL);
+        (void)file_drop(received_path(data_directory, name).text, NULL);
         return 0;
     }
     int failed = history_reserve(data_directory, (struct timeline){ 1 }, timeline, err);
@@ -159,7 +150,7 @@ int received_give(const char *data_directory, struct err *err)
     char newest[WAL_NAME_SIZE];
     char segment[WAL_NAME_SIZE];
     uint64_t segment_bytes = 0;
-    AUTO(folder) files = folder_of(received_file(data_directory, "").text);
+    AUTO(folder) files = folder_of(received_path(data_directory, "").text);
 
     if (files.error)
         return files.error == ENOENT ? 0 : folder_end(&files, 0, err);
@@ -181,5 +172,5 @@ int received_give(const char *data_directory, struct err *err)
 
 void received_forget(const char *data_directory)
 {
-    (void)tree_remove(received_file(data_directory, "").text, TREE_ALL, NULL);
+    (void)tree_remove(received_path(data_directory, "").text, TREE_ALL, NULL);
 }

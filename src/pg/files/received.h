@@ -11,10 +11,11 @@
 #ifndef RAFTMGR_PG_FILES_RECEIVED_H
 #define RAFTMGR_PG_FILES_RECEIVED_H
 
+#include "base/path.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
 
-void received_path(const char *data_directory, char ret_path[FILE_PATH_SIZE]);
+struct path received_path(const char *data_directory, const char *name); /* "": the folder itself */
 bool received_exists(const char *data_directory);
 
 /* Where pg_receivewal would continue: the start of the unfinished file. False: there is none that it may write to. */

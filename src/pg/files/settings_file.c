@@ -55,22 +55,20 @@ bool settings_file_config_is_apart(const struct pg_config *config)
     return config->config_directory[0] && strcmp(config->config_directory, config->data_directory) != 0;
 }
 
-void settings_file_path(const struct pg_config *config, char *path)
+struct path settings_file_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/%s", config->data_directory, SETTINGS_FILE);
+    return path_of("%s/%s", config->data_directory, SETTINGS_FILE);
 }
 
-void settings_file_main_path(const struct pg_config *config, char *path)
+struct path settings_file_main_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/postgresql.conf",
+    return path_of("%s/postgresql.conf",
                    settings_file_config_is_apart(config) ? config->config_directory : config->data_directory);
 }
 
-void settings_file_environment_path(const struct pg_config *config, char *path, size_t size)
+struct path settings_file_environment_path(const struct pg_config *config)
 {
-    (void)text_copy(path, size,
-                    settings_file_config_is_apart(config) ? config->config_directory : config->data_directory);
-    (void)text_append(path, size, "/environment");
+    return path_beside(settings_file_main_path(config).text, "environment");
 }
 
 int settings_file_replace(const char *path, const struct buf *text, struct err *err)
@@ -106,23 +104,22 @@ int settings_file_swap(const char *path, const char *old, const struct buf *text
 
 int settings_file_write_include(const struct pg_config *config, bool last, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     char directory[FILE_PATH_SIZE] = ""; /* relative to the including file */
     AUTO(buf) old = { 0 };
     AUTO(buf) new = { 0 };
 
     const struct path shared = path_of("%s/" SHARED_FILE, config->data_directory);
-    settings_file_main_path(config, path);
+    const struct path path = settings_file_main_path(config);
     if (settings_file_config_is_apart(config))
         (void)snprintf(directory, sizeof directory, "%s/", config->data_directory);
-    int failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
+    int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err);
     if (failed)
         return failed;
     buf_init(&new, SETTINGS_BYTES_MAX);
     if (!settings_text_include((const char *)old.bytes, directory, file_exists(shared.text), &new))
         return 0;
     bool only_moved = new.length == strlen((const char *)old.bytes);
-    return only_moved && !last ? 0 : settings_file_swap(path, (const char *)old.bytes, &new, err);
+    return only_moved && !last ? 0 : settings_file_swap(path.text, (const char *)old.bytes, &new, err);
 }
 
 static void settings_file_note_commit(void *ctx, const char *file, const char *name, const char *value)
@@ -161,19 +158,18 @@ bool settings_file_keep_commit(const struct pg_config *config, bool *ret_overrul
 {
     const char *wanted = settings_file_choose_commit(config, ret_overruled);
     const struct path line = path_of(COMMIT " = '%s'\n", wanted);
-    char path[FILE_PATH_SIZE];
     AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    settings_file_path(config, path);
-    if (file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) < 0)
+    const struct path path = settings_file_path(config);
+    if (file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL) < 0)
         return false;
     if (strstr((const char *)old.bytes, line.text))
         return true;
     (void)settings_text_remove((const char *)old.bytes, settings_file_is_commit, NULL, &text);
     buf_put(&text, line.text, strlen(line.text));
-    *ret_changed = settings_file_replace(path, &text, NULL) == 0;
+    *ret_changed = settings_file_replace(path.text, &text, NULL) == 0;
     return *ret_changed;
 }
 
@@ -184,19 +180,18 @@ static struct path settings_file_stand_in_path(const struct pg_config *config)
 
 int settings_file_add_stand_in(const struct pg_config *config, struct err *err)
 {
-    char main_conf[FILE_PATH_SIZE];
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
     const struct path path = settings_file_stand_in_path(config);
     if (!settings_file_config_is_apart(config) || file_exists(path.text))
         return 0;
-    settings_file_main_path(config, main_conf);
+    const struct path main_conf = settings_file_main_path(config);
     buf_put(&text, STAND_IN_NOTE "include ", strlen(STAND_IN_NOTE "include "));
-    settings_text_put_quoted(&text, main_conf);
+    settings_text_put_quoted(&text, main_conf.text);
     buf_put(&text, "\n", 1);
     if (text.failed)
-        return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", main_conf);
+        return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", main_conf.text);
     return data_directory_write(config->data_directory, path.text, text.bytes, text.length, err);
 }
 
@@ -221,7 +216,6 @@ int settings_file_remove_stand_in(const struct pg_config *config, struct err *er
 static int settings_file_write_as(const struct pg_config *config, const struct pg_conf *conf, bool keep_restore,
                                   uint64_t *ret_written, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     struct settings_extra extra = { .fence_module = config->fence_module,
                                     .written = rand_identity(),
                                     .keep_restore = keep_restore,
@@ -250,10 +244,10 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
     settings_text_write(conf, &extra, &text);
     if (conninfo.failed || text.failed)
         return err_set(err, ERR_TOO_BIG, "the settings of node '%s' are too long", config->node_name);
-    settings_file_path(config, path);
+    const struct path path = settings_file_path(config);
     int failed = settings_file_write_latch(config, err);
     if (!failed)
-        failed = data_directory_write(config->data_directory, path, text.bytes, text.length, err);
+        failed = data_directory_write(config->data_directory, path.text, text.bytes, text.length, err);
     if (failed)
         return failed;
     (void)settings_file_write_include(config, true, NULL); /* the start file or the pin includes it anyway */
@@ -279,34 +273,29 @@ int settings_file_write_for_rewind(const struct pg_config *config, const struct 
 int settings_file_cut_off(const struct pg_config *config, struct err *err)
 {
     static const char lines[] = "primary_conninfo = ''\nrestore_command = ''\n";
-    char path[FILE_PATH_SIZE];
 
-    settings_file_path(config, path);
-    return file_write(path, lines, strlen(lines), FILE_APPEND | FILE_SYNC, err);
+    return file_write(settings_file_path(config).text, lines, strlen(lines), FILE_APPEND | FILE_SYNC, err);
 }
 
 int settings_file_read(const struct pg_config *config, struct pg_conf *ret_conf, uint64_t *ret_written, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) text = { 0 };
 
-    settings_file_path(config, path);
-    int failed = file_read_text(path, SETTINGS_BYTES_MAX, &text, err);
+    const struct path path = settings_file_path(config);
+    int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &text, err);
     if (failed)
         return failed;
     if (!settings_text_read((const char *)text.bytes, ret_conf, ret_written))
-        return err_set(err, ERR_CORRUPT, "file '%s' was changed by another program", path);
+        return err_set(err, ERR_CORRUPT, "file '%s' was changed by another program", path.text);
     return 0;
 }
 
 void settings_file_read_conninfo(const struct pg_config *config, char *conninfo)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) text = { 0 };
 
     conninfo[0] = '\0';
-    settings_file_path(config, path);
-    if (file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) == 0)
+    if (file_read_text(settings_file_path(config).text, SETTINGS_BYTES_MAX, &text, NULL) == 0)
         settings_text_find((const char *)text.bytes, "primary_conninfo", conninfo, SETTINGS_CONNINFO_MAX);
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/path.h"
 #include "core/instance.h"
 #include "pg/files/auto_conf.h"
 #include "pg/files/config.h"
@@ -61,12 +62,12 @@ int settings_file_replace(const char *path, const struct buf *text, struct err *
  * `old`. ERR_REFUSED: it has not, and stays. */
 int settings_file_swap(const char *path, const char *old, const struct buf *text, struct err *err);
 
-/* The path of the settings file. Size FILE_PATH_SIZE. */
-void settings_file_path(const struct pg_config *config, char *path);
-/* The path of postgresql.conf. Size FILE_PATH_SIZE. */
-void settings_file_main_path(const struct pg_config *config, char *path);
+/* The path of the settings file. */
+struct path settings_file_path(const struct pg_config *config);
+/* The path of postgresql.conf. */
+struct path settings_file_main_path(const struct pg_config *config);
 /* The path of the file "environment" beside it (environment.h). */
-void settings_file_environment_path(const struct pg_config *config, char *path, size_t size);
+struct path settings_file_environment_path(const struct pg_config *config);
 /* postgresql.conf is outside the data directory, as on Debian. */
 bool settings_file_config_is_apart(const struct pg_config *config);
 

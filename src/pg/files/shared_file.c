@@ -81,7 +81,6 @@ void shared_file_render(const struct shared_parameters *shared, struct buf *text
 int shared_file_write(const struct pg_config *config, const struct shared_parameters *shared, bool again,
                       bool *ret_changed, struct err *err)
 {
-    char start_file[FILE_PATH_SIZE];
     AUTO(buf) old = { 0 };
     AUTO(buf) new;
 
@@ -104,8 +103,7 @@ int shared_file_write(const struct pg_config *config, const struct shared_parame
     if (failed)
         return failed;
     (void)settings_file_write_include(config, true, NULL); /* the start file or the pin includes it anyway */
-    start_file_path(config, start_file);
-    if (file_exists(start_file) && !start_file_uses_accepted(config))
+    if (file_exists(start_file_path(config).text) && !start_file_uses_accepted(config))
         failed = start_file_write(config, false, err);
     *ret_changed = !same || !failed;
     return failed;

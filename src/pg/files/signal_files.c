@@ -59,33 +59,24 @@ int signal_files_remove_promote(const char *data_directory, struct err *err)
     return signal_files_remove(data_directory, "promote", err);
 }
 
-static bool signal_files_is_empty(const struct pg_config *config, char *ret_path)
-{
-    (void)snprintf(ret_path, FILE_PATH_SIZE, "%s/standby.signal", config->data_directory);
-    return file_size(ret_path) == 0;
-}
-
 int signal_files_sign(const struct pg_config *config, uint64_t written, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-    char line[48];
-    int failed = signal_files_is_empty(config, path)
-                     ? data_directory_write(config->data_directory, path, SIGNATURE, strlen(SIGNATURE), err)
-                     : 0;
+    const struct path path = path_of("%s/standby.signal", config->data_directory);
+    const struct path line = text_of("written %" PRIx64 "\n", written);
 
-    (void)snprintf(path, sizeof path, "%s/signed", config->state_directory);
-    (void)snprintf(line, sizeof line, "written %" PRIx64 "\n", written);
-    return failed ? failed : state_file_write(path, line, NULL, err);
+    int failed = file_size(path.text) == 0
+                     ? data_directory_write(config->data_directory, path.text, SIGNATURE, strlen(SIGNATURE), err)
+                     : 0;
+    return failed ? failed : state_file_write(path_of("%s/signed", config->state_directory).text, line.text, NULL, err);
 }
 
 uint64_t signal_files_find_replaced(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
     uint64_t written = 0;
     AUTO(buf) note = { 0 };
 
-    if (!signal_files_is_empty(config, path))
+    if (file_size(path_of("%s/standby.signal", config->data_directory).text) != 0)
         return 0;
-    (void)snprintf(path, sizeof path, "%s/signed", config->state_directory);
-    return state_file_read(path, &note, NULL) == 0 && state_file_number(&note, "written", &written) ? written : 0;
+    const struct path path = path_of("%s/signed", config->state_directory);
+    return state_file_read(path.text, &note, NULL) == 0 && state_file_number(&note, "written", &written) ? written : 0;
 }

@@ -19,16 +19,15 @@ static void start_file_put(struct buf *text, const char *string)
     buf_put(text, string, strlen(string));
 }
 
-void start_file_path(const struct pg_config *config, char *path)
+struct path start_file_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/" START_FILE, config->data_directory);
+    return path_of("%s/" START_FILE, config->data_directory);
 }
 
 /* The name has the node id, because a clone brings along the copies of other nodes. */
-void start_file_accepted_path(const struct pg_config *config, char *path)
+struct path start_file_accepted_path(const struct pg_config *config)
 {
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/raftmgr.accepted-%" PRId32 ".conf", config->data_directory,
-                   config->node_id);
+    return path_of("%s/raftmgr.accepted-%" PRId32 ".conf", config->data_directory, config->node_id);
 }
 
 void start_file_leave_out_alter_system(const struct pg_config *config)
@@ -51,61 +50,54 @@ void start_file_bring_back_alter_system(const struct pg_config *config)
 static void start_file_put_default(const struct pg_config *config, const char *setting, const char *name,
                                    struct buf *text)
 {
-    char path[FILE_PATH_SIZE];
+    const struct path path = path_of("%s/%s", config->config_directory, name);
     char named[PATH_SIZE] = "";
     AUTO(buf) main_conf = { 0 };
 
-    settings_file_main_path(config, path);
-    if (!settings_file_config_is_apart(config) || file_read_text(path, SETTINGS_BYTES_MAX, &main_conf, NULL) < 0)
+    if (!settings_file_config_is_apart(config) ||
+        file_read_text(settings_file_main_path(config).text, SETTINGS_BYTES_MAX, &main_conf, NULL) < 0)
         return;
     settings_text_find((const char *)main_conf.bytes, "data_directory", named, sizeof named);
-    (void)snprintf(path, sizeof path, "%s/%s", config->data_directory, name);
-    if (!named[0] && file_exists(path))
-        return;
-    (void)snprintf(path, sizeof path, "%s/%s", config->config_directory, name);
-    if (!file_exists(path))
+    if ((!named[0] && file_exists(path_of("%s/%s", config->data_directory, name).text)) || !file_exists(path.text))
         return;
     start_file_put(text, setting);
     start_file_put(text, " = ");
-    settings_text_put_quoted(text, path);
+    settings_text_put_quoted(text, path.text);
     start_file_put(text, "\n");
 }
 
 int start_file_write(const struct pg_config *config, bool accepted, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-    char main_conf[FILE_PATH_SIZE];
-    char copy[FILE_PATH_SIZE];
     AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    settings_file_main_path(config, main_conf);
-    start_file_accepted_path(config, copy);
-    start_file_path(config, path);
-    if (accepted && !file_exists(copy))
+    const struct path main_conf = settings_file_main_path(config);
+    const struct path copy = start_file_accepted_path(config);
+    const struct path path = start_file_path(config);
+    if (accepted && !file_exists(copy.text))
         return err_set(err, ERR_NOT_FOUND, "there is no copy of an earlier configuration");
     if (!accepted)
         start_file_bring_back_alter_system(config); /* a daemon may have died during a start with the copy */
     start_file_put(&text, "# Written by raftmgrd, which starts PostgreSQL with this file. " NAMES_MAIN);
-    start_file_put(&text, main_conf);
+    start_file_put(&text, main_conf.text);
     start_file_put(&text, accepted ? ",\n# which has an error. Until you correct it, the last configuration that "
                                      "PostgreSQL accepted is in effect.\n"
                                    : ".\n");
     start_file_put_default(config, "hba_file", "pg_hba.conf", &text);
     start_file_put_default(config, "ident_file", "pg_ident.conf", &text);
     start_file_put(&text, "include ");
-    settings_text_put_quoted(&text, accepted ? strrchr(copy, '/') + 1 : main_conf);
+    settings_text_put_quoted(&text, accepted ? strrchr(copy.text, '/') + 1 : main_conf.text);
     /* The copy has the shared parameters too, with values that have worked. */
     if (!accepted && file_exists(path_of("%s/" SHARED_FILE, config->data_directory).text))
         start_file_put(&text, "\ninclude_if_exists '" SHARED_FILE "'");
     start_file_put(&text, "\ninclude '" SETTINGS_FILE "'\n");
     if (text.failed)
-        return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", main_conf);
-    if (file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) == 0 && old.length == text.length + 1 &&
+        return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", main_conf.text);
+    if (file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL) == 0 && old.length == text.length + 1 &&
         memcmp(old.bytes, text.bytes, text.length) == 0)
         return 0; /* its time says when it has changed (last_start.h) */
-    return data_directory_write(config->data_directory, path, text.bytes, text.length, err);
+    return data_directory_write(config->data_directory, path.text, text.bytes, text.length, err);
 }
 
 int start_file_find_main(const char *start_file, char *ret_path, struct err *err)
@@ -124,12 +116,16 @@ int start_file_find_main(const char *start_file, char *ret_path, struct err *err
     return 0;
 }
 
+struct path start_file_or_main(const struct pg_config *config)
+{
+    const struct path path = start_file_path(config);
+
+    return file_exists(path.text) ? path : settings_file_main_path(config);
+}
+
 int start_file_ensure(const struct pg_config *config, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
-
-    start_file_path(config, path);
-    return file_exists(path) ? 0 : start_file_write(config, false, err);
+    return file_exists(start_file_path(config).text) ? 0 : start_file_write(config, false, err);
 }
 
 bool start_file_is_bypassed(pid_t postmaster)
@@ -142,11 +138,9 @@ bool start_file_is_bypassed(pid_t postmaster)
 
 bool start_file_uses_accepted(const struct pg_config *config)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) text = { 0 };
 
-    start_file_path(config, path);
-    return file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) == 0 &&
+    return file_read_text(start_file_path(config).text, SETTINGS_BYTES_MAX, &text, NULL) == 0 &&
            strstr((const char *)text.bytes, INCLUDES_ACCEPTED) != NULL;
 }
 
@@ -161,16 +155,15 @@ static void start_file_read_shared(const struct pg_config *config, struct parame
 
 void start_file_read_parameters(const struct pg_config *config, struct parameters *ret)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) text = { 0 };
 
     *ret = (struct parameters){ 0 };
-    start_file_accepted_path(config, path);
-    if (!file_exists(path)) {
+    const struct path path = start_file_accepted_path(config);
+    if (!file_exists(path.text)) {
         start_file_read_shared(config, ret);
         return;
     }
-    if (file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) < 0)
+    if (file_read_text(path.text, SETTINGS_BYTES_MAX, &text, NULL) < 0)
         return;
     const char *at = strstr((const char *)text.bytes, START_FILE_PARAMETERS);
     if (at)
@@ -179,19 +172,18 @@ void start_file_read_parameters(const struct pg_config *config, struct parameter
 
 int start_file_save_accepted(const struct pg_config *config, const char *lines, struct err *err)
 {
-    char path[FILE_PATH_SIZE];
     AUTO(buf) old = { 0 };
     AUTO(buf) text;
 
     buf_init(&text, SETTINGS_BYTES_MAX);
-    start_file_accepted_path(config, path);
+    const struct path path = start_file_accepted_path(config);
     start_file_put(&text, "# The last configuration that PostgreSQL accepted, copied by raftmgrd: do not edit.\n");
     start_file_put(&text, lines);
     buf_put(&text, "\n", sizeof "\n");
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "the configuration of PostgreSQL is too large to be copied");
-    if (file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) == 0 &&
+    if (file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL) == 0 &&
         strcmp((const char *)old.bytes, (const char *)text.bytes) == 0)
         return 0;
-    return data_directory_write(config->data_directory, path, text.bytes, text.length - 1, err);
+    return data_directory_write(config->data_directory, path.text, text.bytes, text.length - 1, err);
 }

@@ -13,6 +13,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/path.h"
 #include "pg/files/config.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/parameters.h"
@@ -20,11 +21,13 @@
 #define START_FILE "raftmgr.start.conf"
 #define START_FILE_PARAMETERS "# Parameters of the operator: " /* and five values: a line of the copy */
 
-/* The path of the start file. Size FILE_PATH_SIZE. */
-void start_file_path(const struct pg_config *config, char *path);
+/* The path of the start file. */
+struct path start_file_path(const struct pg_config *config);
+/* That file, or else postgresql.conf: what the next start reads. */
+struct path start_file_or_main(const struct pg_config *config);
 
-/* The path of the copy. Size FILE_PATH_SIZE. */
-void start_file_accepted_path(const struct pg_config *config, char *path);
+/* The path of the copy. */
+struct path start_file_accepted_path(const struct pg_config *config);
 
 /* Writes the start file. accepted: it includes the copy instead of the operator's postgresql.conf. ERR_NOT_FOUND: there
  * is no copy. Otherwise the values of ALTER SYSTEM come back, too. */

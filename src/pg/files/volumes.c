@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/path.h"
+#include "base/file.h"
 #include "base/state_file.h"
 #include "base/text.h"
 #include "pg/files/clone_paths.h"
@@ -21,17 +21,6 @@
 static struct path volumes_path(const struct pg_config *config)
 {
     return path_of("%s/volumes", config->state_directory);
-}
-
-/* A kernel before 5.8 shows a mount point by its device alone. */
-static bool volumes_is_mounted(const char *directory)
-{
-    struct stat own;
-    struct stat above;
-
-    return clone_paths_is_mount_point(directory) ||
-           (stat(directory, &own) == 0 && stat(path_of("%s/..", directory).text, &above) == 0 &&
-            own.st_dev != above.st_dev);
 }
 
 /* The number of the inode tells the directory from a later one with the same path. */
@@ -52,7 +41,7 @@ static void volumes_put_mount(struct buf *note, const char *directory)
 
     if (!realpath(directory, real))
         return;
-    while (real[0] && !volumes_is_mounted(real))
+    while (real[0] && !file_is_mount_point(real))
         *strrchr(real, '/') = '\0';
     if (!real[0])
         return;
@@ -167,7 +156,7 @@ static bool volumes_is_missing_above(const char *mount, const char *real)
     size_t length = strlen(mount);
 
     return length > 1 && strncmp(real, mount, length) == 0 && (real[length] == '/' || real[length] == '\0') &&
-           !volumes_is_mounted(mount);
+           !file_is_mount_point(mount);
 }
 
 static int volumes_refuse(const char *mount, const char *other_way, struct err *err)

@@ -5,10 +5,10 @@
 #ifndef RAFTMGR_PG_FILES_WAL_H
 #define RAFTMGR_PG_FILES_WAL_H
 
+#include "base/path.h"
 #include "core/wal_files.h"
 #include "pg/files/control.h"
 
-#define HISTORY_PATH_SIZE (PATH_SIZE + 64)
 #define HISTORY_RESERVED "\treserved\n" /* the end of each row that raftmgr writes */
 
 /* The position after `length` bytes of a record that begins at `at`. Skips the page headers in between. */
@@ -47,8 +47,8 @@ int history_reserve(const char *data_directory, struct timeline own, struct time
 /* In the history file of this timeline, each row that ends at `at` ends one byte later from now on. */
 int history_move_ends(const char *data_directory, struct timeline timeline, struct lsn at, struct err *err);
 
-/* The path of a history file. Size HISTORY_PATH_SIZE. */
-void history_path(const char *data_directory, struct timeline timeline, char *path);
+/* The path of a history file. */
+struct path history_path(const char *data_directory, struct timeline timeline);
 
 /* Removes placeholders and bridges (bridge.h) that no real history follows. A standby does not start when its newest
  * history is a placeholder: "requested timeline is not a child of this server's history". Only while no server runs. */

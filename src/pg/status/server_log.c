@@ -25,12 +25,12 @@
 #define ORIGINS_MAJOR 18                    /* from this version on replication origins have a limit of their own */
 #define ROOM_BYTES (64 * UINT64_C(1048576)) /* recovery needs at least this */
 
-void server_log_path(const struct probe *probe, char *path)
+struct path server_log_path(const struct probe *probe)
 {
-    if (probe->config->log_file[0])
-        (void)text_copy(path, FILE_PATH_SIZE, probe->config->log_file);
-    else
-        (void)snprintf(path, FILE_PATH_SIZE, "%s/raftmgr-server.log", probe->config->data_directory);
+    const struct pg_config *config = probe->config;
+
+    return config->log_file[0] ? path_of("%s", config->log_file)
+                               : path_of("%s/raftmgr-server.log", config->data_directory);
 }
 
 /* The end of the server's logs. */
@@ -68,21 +68,19 @@ static const struct log_format {
 
 /* Finds a file of the logging collector in current_logfiles. NULL: there is none. The first two formats tell which
  * lines are of clients. */
-static const struct log_format *server_log_collector_path(const struct probe *probe, char *path)
+static const struct log_format *server_log_collector_path(const struct probe *probe, struct path *ret)
 {
     AUTO(buf) text = { 0 };
     const char *directory = probe->config->data_directory;
 
-    (void)snprintf(path, FILE_PATH_SIZE, "%s/current_logfiles", directory);
-    if (file_read_text(path, 4 * FILE_PATH_SIZE, &text, NULL) < 0)
+    if (file_read_text(path_in(directory, "current_logfiles").text, 4 * FILE_PATH_SIZE, &text, NULL) < 0)
         return NULL;
     for (const struct log_format *format = log_formats; format < log_formats + ARRAY_LEN(log_formats); format++) {
         const char *line = strstr((const char *)text.bytes, format->name);
         if (!line)
             continue;
         line += strlen(format->name);
-        (void)snprintf(path, FILE_PATH_SIZE, "%s%s%.*s", line[0] == '/' ? "" : directory, line[0] == '/' ? "" : "/",
-                       (int)strcspn(line, "\n"), line);
+        *ret = path_in(directory, path_of("%.*s", (int)strcspn(line, "\n"), line).text);
         return format;
     }
     return NULL;
@@ -91,18 +89,17 @@ static const struct log_format *server_log_collector_path(const struct probe *pr
 /* Reads up to the first log that names a reason. The logging collector's file is read from `from` on. */
 static void server_log_read(const struct probe *probe, off_t from, struct server_log *log)
 {
-    char path[FILE_PATH_SIZE];
+    struct path path = server_log_path(probe);
     AUTO(buf) lines;
 
     buf_init(&lines, 2 * TAIL_BYTES);
     log_words_load(&log->words, probe->bindir, probe->status.programs_major);
-    server_log_path(probe, path);
-    (void)file_read_end(path, probe->log_from, log->tail, sizeof log->tail);
+    (void)file_read_end(path.text, probe->log_from, log->tail, sizeof log->tail);
     server_log_find_reason(log);
-    const struct log_format *format = log->reason ? NULL : server_log_collector_path(probe, path);
+    const struct log_format *format = log->reason ? NULL : server_log_collector_path(probe, &path);
     if (!format)
         return;
-    (void)file_read_end(path, from, log->tail, sizeof log->tail);
+    (void)file_read_end(path.text, from, log->tail, sizeof log->tail);
     if (format->convert) {
         format->convert(log->tail, &lines);
         buf_put_u8(&lines, 0);
@@ -126,19 +123,18 @@ void server_log_reason(const struct probe *probe, char *text, size_t size)
 
 void server_log_explain(const struct probe *probe, char *text, size_t size)
 {
-    char path[FILE_PATH_SIZE];
+    struct path path = server_log_path(probe);
     char tail[TAIL_BYTES + 1];
 
     server_log_reason(probe, text, size);
     if (text[0])
         return;
-    if (!server_log_collector_path(probe, path)) {
-        server_log_path(probe, path);
-        (void)file_read_end(path, probe->log_from, tail, sizeof tail);
+    if (!server_log_collector_path(probe, &path)) {
+        (void)file_read_end(path.text, probe->log_from, tail, sizeof tail);
         if (strstr(tail, "syslog")) /* the server says where its further lines go */
-            (void)text_copy(path, sizeof path, "syslog");
+            path = text_of("syslog");
     }
-    (void)text_print(text, size, "see its log (%s)", path);
+    (void)text_print(text, size, "see its log (%s)", path.text);
 }
 
 /*
@@ -159,10 +155,10 @@ static bool server_log_names_wal_file(const char *text)
 
 off_t server_log_size(const struct probe *probe)
 {
-    char path[FILE_PATH_SIZE];
+    struct path path;
     struct stat file;
 
-    return server_log_collector_path(probe, path) && stat(path, &file) == 0 ? file.st_size : 0;
+    return server_log_collector_path(probe, &path) && stat(path.text, &file) == 0 ? file.st_size : 0;
 }
 
 bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *text, size_t size)

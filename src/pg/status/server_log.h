@@ -2,10 +2,11 @@
 #ifndef RAFTMGR_PG_STATUS_SERVER_LOG_H
 #define RAFTMGR_PG_STATUS_SERVER_LOG_H
 
+#include "base/path.h"
 #include "pg/status/probe.h"
 
-/* The file that the server writes to before its logging collector runs. Size FILE_PATH_SIZE. */
-void server_log_path(const struct probe *probe, char *path);
+/* The file that the server writes to before its logging collector runs. */
+struct path server_log_path(const struct probe *probe);
 /* The last line of the server's logs that looks like the reason of a failure; empty where there is none. */
 void server_log_reason(const struct probe *probe, char *text, size_t size);
 /* The same, or else where the log is. */

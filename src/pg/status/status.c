@@ -95,11 +95,10 @@ static bool pg_status_file_changed(const char *path, struct timespec *last)
 
 void pg_status_read_settings(struct probe *probe)
 {
-    char path[FILE_PATH_SIZE];
     struct pg_status *status = &probe->status;
 
-    settings_file_path(probe->config, path);
-    if (!pg_status_file_changed(path, &probe->settings_mtime))
+    const struct path path = settings_file_path(probe->config);
+    if (!pg_status_file_changed(path.text, &probe->settings_mtime))
         return;
     status->conf_present = settings_file_read(probe->config, &status->conf, &probe->settings_written, NULL) == 0;
     settings_file_read_conninfo(probe->config, probe->conninfo);

@@ -222,20 +222,17 @@ static void config_check_test_operators_files(struct probe *probe)
 {
     struct config_check *check = &probe->upkeep->config_check;
     char program[PROGRAM_PATH_SIZE];
-    char main_conf[FILE_PATH_SIZE];
-    char config[FILE_PATH_SIZE + 16];
     int64_t now_us = clock_boot_us();
 
     if (check->program || now_us - check->tested_at_us < PROGRAM_EVERY_US)
         return;
     check->tested_at_us = now_us;
-    settings_file_main_path(probe->config, main_conf);
-    (void)snprintf(config, sizeof config, "config_file=%s", main_conf);
+    const struct path config = text_of("config_file=%s", settings_file_main_path(probe->config).text);
     const char *argv[] = { programs_path(probe->bindir, "postgres", program),
                            "-D",
                            probe->config->data_directory,
                            "-c",
-                           config,
+                           config.text,
                            "-C",
                            "data_directory",
                            NULL };
@@ -302,7 +299,6 @@ static bool config_check_logins(struct probe *probe, const PGresult *rows)
 void config_check_answered(struct probe *probe, const struct conn_answer *answer)
 {
     const PGresult *rows = answer->rows;
-    char start_file[FILE_PATH_SIZE];
 
     probe->upkeep->config_check.refused = strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) == 0;
     if (!config_check_logins(probe, rows) || !rows || PQntuples(rows) != 1 ||
@@ -312,8 +308,8 @@ void config_check_answered(struct probe *probe, const struct conn_answer *answer
                     PQgetvalue(rows, 0, COLUMN_PARAMETERS));
     (void)text_copy(probe->status.inherited, sizeof probe->status.inherited, PQgetvalue(rows, 0, COLUMN_INHERITED));
     probe->status.lowered = PQgetvalue(rows, 0, COLUMN_LOWERED)[0] == 't';
-    start_file_path(probe->config, start_file);
-    bool ours = strcmp(PQgetvalue(rows, 0, COLUMN_CONFIG_FILE), start_file) == 0;
+    const struct path start_file = start_file_path(probe->config);
+    bool ours = strcmp(PQgetvalue(rows, 0, COLUMN_CONFIG_FILE), start_file.text) == 0;
     if (ours && start_file_uses_accepted(probe->config)) {
         config_check_test_operators_files(probe);
         return;

@@ -53,11 +53,10 @@ enum pin force_keeper_pin(struct probe *probe)
 static void force_keeper_include(struct probe *probe, enum pin pin)
 {
     struct force_keeper *keeper = &probe->upkeep->force_keeper;
-    char path[FILE_PATH_SIZE];
     struct stat file;
 
-    settings_file_main_path(probe->config, path);
-    if (stat(path, &file) < 0 || force_keeper_ns(file.st_ctim) == keeper->included_ns ||
+    const struct path path = settings_file_main_path(probe->config);
+    if (stat(path.text, &file) < 0 || force_keeper_ns(file.st_ctim) == keeper->included_ns ||
         llabs(clock_wall_us() / 1000000 - file.st_ctime) <= QUIET_S)
         return;
     int failed = settings_file_write_include(probe->config, pin == PIN_PUT, NULL);

@@ -43,10 +43,10 @@ struct answer answer_check_file(const struct restore *restore, const char *name,
     if (file_read_at(path, 0, page, sizeof page, NULL) < 0 || file.st_size != u32_at(page, PAGE_SEGMENT_BYTES) ||
         file.st_size % SEGMENT_BYTES_MIN != 0 || !wal_file_position(name, (uint64_t)file.st_size, &named) ||
         named.at != u64_at(page, PAGE_ADDRESS))
-        return answer_of(ANSWER_FAILED, path_of("the file has %jd bytes, and is damaged", (intmax_t)file.st_size).text);
+        return answer_of(ANSWER_FAILED, text_of("the file has %jd bytes, and is damaged", (intmax_t)file.st_size).text);
     if (system != 0 && u64_at(page, PAGE_SYSTEM) != system)
         return answer_of(ANSWER_FOREIGN,
-                         path_of("the file is of another PostgreSQL system, %" PRIu64, u64_at(page, PAGE_SYSTEM)).text);
+                         text_of("the file is of another PostgreSQL system, %" PRIu64, u64_at(page, PAGE_SYSTEM)).text);
     return answer_of(ANSWER_WHOLE, "");
 }
 
@@ -89,14 +89,12 @@ static struct answer answer_run(const struct restore *restore, const char *comma
     const char *directory = restore->copy.stage == COPY_NONE ? restore->copy.own_data.text : restore->places.data.text;
     const char *const argv[] = { "sh", "-c", command, NULL };
     AUTO(environment) environment;
-    char file[FILE_PATH_SIZE];
     char output[OUTPUT_BYTES_MAX] = "";
     int status = 0;
 
-    settings_file_environment_path(&restore->work->config, file, sizeof file);
-    environment_of_program(&environment, file);
+    environment_of_program(&environment, settings_file_environment_path(&restore->work->config).text);
     environment_put(&environment, "LC_ALL=C");
-    environment_put(&environment, path_of("RAFTMGR_DATA=%s", directory[0] ? directory : "/").text);
+    environment_put(&environment, text_of("RAFTMGR_DATA=%s", directory[0] ? directory : "/").text);
     AUTO_FD said = memfd_create("said", MFD_CLOEXEC); /* no pipe: what the command has started may write on */
     const struct path log = path_of("/proc/self/fd/%d", said);
     const struct program shell = { .argv = argv,
@@ -120,15 +118,14 @@ static struct answer answer_from_path(const struct restore *restore, const char 
         { ".gz", "gzip" }, { ".zst", "zstd" }, { ".lz4", "lz4" }, { ".bz2", "bzip2" }, { ".xz", "xz" }
     };
     const char *ending = strrchr(from, '.');
-    const struct path path =
-        from[0] == '/' ? path_of("%s", from) : path_of("%s/%s", restore->work->config.data_directory, from);
+    const struct path path = path_in(restore->work->config.data_directory, from);
 
     if (access(path.text, R_OK) < 0)
         return answer_of(errno == ENOENT || errno == ENOTDIR ? ANSWER_ABSENT : ANSWER_FAILED, strerror(errno));
     for (size_t i = 0; i < ARRAY_LEN(tools) && ending; i++)
         if (strcmp(ending, tools[i][0]) == 0) {
             struct answer answer =
-                answer_run(restore, path_of("%s -dc <'%s' >'%s'", tools[i][1], path.text, to).text, name, to);
+                answer_run(restore, text_of("%s -dc <'%s' >'%s'", tools[i][1], path.text, to).text, name, to);
             answer.kind = answer.kind == ANSWER_ABSENT ? ANSWER_FAILED : answer.kind;
             return answer;
         }

@@ -91,7 +91,7 @@ static int barman_map_tablespaces(struct restore *restore, struct words *argumen
                                    barman_text(space, "location"), &place, err);
         if (!failed)
             failed =
-                words_add(arguments, path_of("--tablespace=%s:%s", barman_text(space, "name"), place.text).text, err);
+                words_add(arguments, text_of("--tablespace=%s:%s", barman_text(space, "name"), place.text).text, err);
     }
     return failed;
 }

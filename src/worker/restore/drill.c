@@ -61,7 +61,7 @@ static int drill_amcheck(struct restore *restore, struct err *err)
     if (!file_exists(program.text))
         return err_set(err, ERR_REFUSED, "--amcheck needs '%s', which comes with PostgreSQL 14 and later",
                        program.text);
-    const struct path maintenance = path_of("--maintenance-db=%s", PQdb(session));
+    const struct path maintenance = text_of("--maintenance-db=%s", PQdb(session));
     /* A prepared transaction may hold a lock for good. */
     const char *const argv[] = {
         "env",

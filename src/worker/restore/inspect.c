@@ -58,9 +58,9 @@ static void inspect_add_prepared(PGconn *session, uint64_t oldest, const struct 
     char answer[TEXT_SIZE];
 
     if (ahead >= 0 &&
-        strcmp(session_ask(session, path_of("SELECT txid_status(%" PRIu64 ")", oldest + (uint64_t)ahead).text, answer),
+        strcmp(session_ask(session, text_of("SELECT txid_status(%" PRIu64 ")", oldest + (uint64_t)ahead).text, answer),
                "in progress") == 0)
-        inspect_add_name(list, path_of("'%s'", prepared->name).text);
+        inspect_add_name(list, text_of("'%s'", prepared->name).text);
 }
 
 void inspect_prepared(struct restore *restore, PGconn *session)
@@ -69,7 +69,6 @@ void inspect_prepared(struct restore *restore, PGconn *session)
     char list[TEXT_SIZE];
     uint64_t oldest = strtoull(session_ask(session, OLDEST_SQL, list), NULL, 10);
     struct prepared prepared;
-    AUTO(folder) states = { 0 };
 
     list[0] = '\0';
     while (file && fread(&prepared, sizeof prepared, 1, file) == 1)
@@ -77,8 +76,8 @@ void inspect_prepared(struct restore *restore, PGconn *session)
             inspect_add_prepared(session, oldest, &prepared, list);
     if (file)
         (void)fclose(file);
-    (void)folder_open(&states, path_of("%s/pg_twophase", restore->places.data.text).text, NULL);
-    while (folder_next(&states)) {
+    for (AUTO(folder) states = folder_of(path_of("%s/pg_twophase", restore->places.data.text).text);
+         folder_next(&states);) {
         char state[PREPARED_BYTES] = "";
         (void)file_read_start(AT_FDCWD, states.path.text, state, sizeof state);
         prepared = inspect_read_prepared(restore, (struct lsn){ 0 }, (const uint8_t *)state);
@@ -100,7 +99,7 @@ static int inspect_database(const struct restore *restore, const char *name, cha
     if (!rows)
         return err_wrap(err, "database %s cannot be used", name);
     if (!PQgetisnull(rows, 0, 0))
-        inspect_add_name(unlogged, path_of("%.200s in %s", PQgetvalue(rows, 0, 0), name).text);
+        inspect_add_name(unlogged, text_of("%.200s in %s", PQgetvalue(rows, 0, 0), name).text);
     if (!PQgetisnull(rows, 0, 1))
         return err_set(err, ERR_CORRUPT, "database %s lacks the files of %.150s", name, PQgetvalue(rows, 0, 1));
     return 0;

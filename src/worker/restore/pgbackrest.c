@@ -77,7 +77,7 @@ static struct path pgbackrest_unquote(const char *at)
 
 static bool pgbackrest_is_one_of(const char *at, const char *words)
 {
-    return strstr(words, path_of(" %s ", path_name(pgbackrest_word(at).text)).text) != NULL;
+    return strstr(words, text_of(" %s ", path_name(pgbackrest_word(at).text)).text) != NULL;
 }
 
 /* A file of variables may have the program's name too. NULL: the command does not run pgBackRest. */
@@ -138,7 +138,7 @@ static const char *pgbackrest_take_options(char *text, const char *program)
         const struct path word = pgbackrest_unquote(at);
         bool takes = is_value || pgbackrest_is_common(word.text);
         if (takes)
-            (void)text_append(text, CONNINFO_SIZE, path_of(" %s", pgbackrest_word(at).text).text);
+            (void)text_append(text, CONNINFO_SIZE, text_of(" %s", pgbackrest_word(at).text).text);
         is_value = takes && !is_value && !strchr(word.text, '=') && strncmp(word.text, "--no-", 5) != 0;
     }
     return at;
@@ -159,7 +159,7 @@ static bool pgbackrest_take_command(char *ret_program, const char *command)
 
 static int pgbackrest_begin(const struct restore *restore, struct words *ret, const char *const *more, struct err *err)
 {
-    const struct path script = path_of("%s \"$@\"", restore->program);
+    const struct path script = text_of("%s \"$@\"", restore->program);
     int failed = source_add_words(ret, (const char *[]){ "sh", "-c", script.text, "pgbackrest", NULL }, err);
 
     return failed ? failed : source_add_words(ret, more, err);
@@ -263,7 +263,7 @@ static int pgbackrest_list(struct restore *restore, struct err *err)
     if (strstr(program, "--stanza"))
         return 0;
     struct words option = { .count = 0 };
-    int failed = words_add(&option, path_of("--stanza=%s", pgbackrest_text(json_object_get(stanza, "name"))).text, err);
+    int failed = words_add(&option, text_of("--stanza=%s", pgbackrest_text(json_object_get(stanza, "name"))).text, err);
     (void)text_append(program, CONNINFO_SIZE, " ");
     source_join_words(&option, "", program + strlen(program), CONNINFO_SIZE - strlen(program));
     return failed;
@@ -284,17 +284,17 @@ static int pgbackrest_map_tablespaces(struct restore *restore, const char *set, 
         failed = places_tablespace(restore->work, &restore->places, oid,
                                    pgbackrest_text(json_object_get(space, "destination")), &place, err);
         if (!failed)
-            failed = words_add(words, path_of("--tablespace-map=%" PRIu32 "=%s", oid, place.text).text, err);
+            failed = words_add(words, text_of("--tablespace-map=%" PRIu32 "=%s", oid, place.text).text, err);
     }
     return failed;
 }
 
 static int pgbackrest_unpack(struct restore *restore, struct err *err)
 {
-    const struct path set = path_of("--set=%s", restore->copy.backup.name);
-    const struct path data = path_of("--pg1-path=%s", restore->places.data.text);
-    const struct path spaces = path_of("--tablespace-map-all=%s", copy_scratch(restore, "spaces").text);
-    const struct path spool = path_of("--spool-path=%s", copy_scratch(restore, "spool").text);
+    const struct path set = text_of("--set=%s", restore->copy.backup.name);
+    const struct path data = text_of("--pg1-path=%s", restore->places.data.text);
+    const struct path spaces = text_of("--tablespace-map-all=%s", copy_scratch(restore, "spaces").text);
+    const struct path spool = text_of("--spool-path=%s", copy_scratch(restore, "spool").text);
     const char *const options[] = { "restore",
                                     set.text,
                                     data.text,

@@ -201,7 +201,7 @@ static int plain_measure(struct restore *restore, struct backup *backup, struct 
 /* The pipe lets no more through than there is room for. */
 static int plain_decompress(struct restore *restore, const char *tool, const char *tar, const char *to, struct err *err)
 {
-    const struct path room = path_of("%" PRIu64, source_room(to));
+    const struct path room = text_of("%" PRIu64, source_room(to));
     const struct path broken = copy_scratch(restore, "broken");
     const struct path more = copy_scratch(restore, "more");
     const char *const argv[] = { "sh",      "-c", extract_script, "tar",     tool, tar,

@@ -65,14 +65,14 @@ static void replay_put_target(const struct restore *restore, struct lsn goal, st
         replay_put(lines, "recovery_target_name", wish->target_name);
     if (kind == TARGET_TIME) {
         (void)strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", gmtime_r(&seconds, &time));
-        replay_put(lines, "recovery_target_time", path_of("%s.%06d+00", text, (int)(wish->target_us % SECOND_US)).text);
+        replay_put(lines, "recovery_target_time", text_of("%s.%06d+00", text, (int)(wish->target_us % SECOND_US)).text);
     }
     if (kind == TARGET_LSN)
         replay_put(lines, "recovery_target_lsn", path_of(LSN_FORMAT, LSN_PARTS(goal)).text);
     replay_put(lines, "recovery_target_inclusive", kind == TARGET_TIME ? "on" : "off");
     replay_put(lines, "recovery_target_action", "pause");
     replay_put(lines, "recovery_target_timeline",
-               restore->copy.follows.no ? path_of("%" PRIu32, restore->copy.follows.no).text : "current");
+               restore->copy.follows.no ? text_of("%" PRIu32, restore->copy.follows.no).text : "current");
 }
 
 /* goal: a position in place of the wish's target, or 0. */
@@ -80,7 +80,7 @@ static int replay_start(struct restore *restore, struct lsn goal, struct err *er
 {
     const struct work *work = restore->work;
     const struct path self = file_read_link("/proc/self/exe");
-    const struct path change = path_of("change=%" PRIu64, work->order.change);
+    const struct path change = text_of("change=%" PRIu64, work->order.change);
     struct words words = { .count = 0 };
     char command[CONNINFO_SIZE];
     char config[PATH_MAX];

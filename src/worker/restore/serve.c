@@ -112,7 +112,7 @@ int restore_wal(struct work *work, const char *name, const char *path)
         return STATUS_FATAL;
     restore.serves = true;
     branches_load(&restore);
-    const struct path to = path[0] == '/' ? path_of("%s", path) : path_of("%s/%s", restore.places.data.text, path);
+    const struct path to = path_in(restore.places.data.text, path);
     if (supply_serve(&restore, name, to.text, &err) == 0)
         return 0;
     (void)file_drop(to.text, NULL);

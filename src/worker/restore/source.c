@@ -120,10 +120,8 @@ int source_run(const struct restore *restore, const char *const *argv, struct bu
 {
     struct copying copying = source_begin_copying(restore);
     AUTO(environment) environment;
-    char file[FILE_PATH_SIZE];
 
-    settings_file_environment_path(&restore->work->config, file, sizeof file);
-    environment_of_program(&environment, file);
+    environment_of_program(&environment, settings_file_environment_path(&restore->work->config).text);
     environment_put(&environment, "LC_ALL=C");
     const struct program run = { .argv = argv,
                                  .env = (const char *const *)environment.pairs,

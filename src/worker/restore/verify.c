@@ -83,5 +83,5 @@ int verify_backup(struct restore *restore, const char *manifest, struct err *err
     if (!first)
         return 0;
     return err_set(err, ERR_BACKUP, "it is damaged: %s%s", first,
-                   count > 1 ? path_of(", and %u more faults", count - 1).text : "");
+                   count > 1 ? text_of(", and %u more faults", count - 1).text : "");
 }

@@ -37,12 +37,10 @@ static bool rewind_hear_dry_run(void *ctx, const char *line)
 static int rewind_run_program(struct rewind *rewind, const char **argv, struct program how, struct err *err)
 {
     char program[PROGRAM_PATH_SIZE];
-    char file[FILE_PATH_SIZE];
     AUTO(environment) environment = { 0 };
     int status = 0;
 
-    settings_file_environment_path(rewind->config, file, sizeof file);
-    environment_of_program(&environment, file);
+    environment_of_program(&environment, settings_file_environment_path(rewind->config).text);
     environment_put(&environment, "LC_ALL=C");
     if (strcmp(argv[0], "pg_rewind") == 0 && rewind->password[0])
         environment_put(&environment, rewind->password);
@@ -65,14 +63,10 @@ static int rewind_run_program(struct rewind *rewind, const char **argv, struct p
 int rewind_ask_restore_command(struct rewind *rewind, struct err *err)
 {
     const struct pg_config *config = rewind->config;
-    char path[FILE_PATH_SIZE];
     AUTO(buf) value = { .max = SAID_BYTES_MAX };
     struct err unknown;
 
-    start_file_path(config, path);
-    if (!file_exists(path))
-        settings_file_main_path(config, path);
-    const struct path option = text_of("config_file=%s", path);
+    const struct path option = text_of("config_file=%s", start_file_or_main(config).text);
     const char *argv[] = { "postgres", "-D", config->data_directory, "-c", option.text, "-C", "restore_command", NULL };
     rewind->has_archive =
         rewind_run_program(rewind, argv, (struct program){ .output = &value, .log = PROGRAM_SILENT }, &unknown) == 0 &&
@@ -118,10 +112,9 @@ static int rewind_describe_failure(const struct rewind *rewind, struct err *err)
 int rewind_run_alone(struct rewind *rewind, bool promotes, const char *const *options, struct err *err)
 {
     const char *data_directory = rewind->config->data_directory;
-    char path[FILE_PATH_SIZE];
 
-    settings_file_main_path(rewind->config, path);
-    const struct path option = text_of("config_file=%s", path);
+    const struct path path = settings_file_main_path(rewind->config);
+    const struct path option = text_of("config_file=%s", path.text);
     const char *argv[WORDS_MOST] = {
         "postgres", "--single", "-D", data_directory, "-c", option.text, "--logging_collector=off"
     };
@@ -165,7 +158,6 @@ int rewind_write_checkpoint(struct rewind *rewind, struct err *err)
 static int rewind_run_pg_rewind(struct rewind *rewind, bool dry_run, struct err *err)
 {
     const char *data_directory = rewind->config->data_directory;
-    char config_file[FILE_PATH_SIZE];
     const char *argv[WORDS_MOST] = { "pg_rewind",
                                      "--target-pgdata",
                                      data_directory,
@@ -175,14 +167,14 @@ static int rewind_run_pg_rewind(struct rewind *rewind, bool dry_run, struct err 
                                      "--progress" };
     size_t used = 7;
 
-    settings_file_main_path(rewind->config, config_file);
+    const struct path config_file = settings_file_main_path(rewind->config);
     if (dry_run)
         argv[used++] = "--dry-run";
     if (rewind->has_archive)
         argv[used++] = "--restore-target-wal";
     if (rewind->has_archive && programs_major(data_directory) >= CONFIG_FILE_MAJOR) {
         argv[used++] = "--config-file";
-        argv[used] = config_file;
+        argv[used] = config_file.text;
     }
     return rewind_run_program(rewind, argv, (struct program){ .line = dry_run ? rewind_hear_dry_run : rewind_hear },
                               err);

@@ -72,7 +72,7 @@ static struct path chores_note_path(const struct work *work)
 
 static bool chores_has_noted(const struct chores *chores, const char *line)
 {
-    return chores->note.length > 0 && strstr((const char *)chores->note.bytes, path_of("%s\n", line).text);
+    return chores->note.length > 0 && strstr((const char *)chores->note.bytes, text_of("%s\n", line).text);
 }
 
 static int chores_note(struct chores *chores, const char *line, struct err *err)
@@ -87,11 +87,11 @@ static int chores_note(struct chores *chores, const char *line, struct err *err)
 
 static int chores_read_note(struct chores *chores, struct err *err)
 {
-    const struct path change = path_of("change %" PRIx64, chores->work->order.change);
+    const struct path change = text_of("change %" PRIx64, chores->work->order.change);
     AUTO(buf) text = { 0 };
 
     int failed = state_file_read(chores_note_path(chores->work).text, &text, err);
-    if (failed || !strstr((const char *)text.bytes, path_of("%s\n", change.text).text))
+    if (failed || !strstr((const char *)text.bytes, text_of("%s\n", change.text).text))
         return failed && failed != -ERR_NOT_FOUND ? failed : chores_note(chores, change.text, err);
     buf_put(&chores->note, text.bytes, strcspn((const char *)text.bytes, "#"));
     buf_put_u8(&chores->note, 0);
@@ -101,7 +101,7 @@ static int chores_read_note(struct chores *chores, struct err *err)
 /* False: it has failed. What has been dropped meanwhile is done. */
 static bool chores_run(struct chores *chores, PGconn *database, const char *name, const char *statement)
 {
-    const struct path what = path_of("could not %s %s in database %s", chores->doing, name, PQdb(database));
+    const struct path what = text_of("could not %s %s in database %s", chores->doing, name, PQdb(database));
     AUTO_ROWS done = PQexec(database, statement);
     const char *state = PQresultErrorField(done, PG_DIAG_SQLSTATE);
 
@@ -141,8 +141,8 @@ static int chores_pass(struct chores *chores, const struct local_login *login, c
 
 static PGresult *chores_list_stale(const struct chores *chores, PGconn *database, struct err *err)
 {
-    const struct path from = path_of("%u", chores->old_major);
-    const struct path to = path_of("%" PRIu32, chores->work->order.wish.major);
+    const struct path from = text_of("%u", chores->old_major);
+    const struct path to = text_of("%" PRIu32, chores->work->order.wish.major);
     const char *const values[] = { from.text, to.text };
 
     return client_query(database, stale_sql, 2, values, "could not list the indexes", err);
@@ -171,7 +171,7 @@ static int chores_rebuild(struct chores *chores, PGconn *database, const PGresul
     work_progress("rebuilds the index %s in database %s", name, PQdb(database));
     chores_drop_remains(chores, database, name);
     if (!chores_run(chores, database, name,
-                    path_of("REINDEX INDEX %s %s", value_is_true(rows, row, 2) ? "" : "CONCURRENTLY", name).text)) {
+                    text_of("REINDEX INDEX %s %s", value_is_true(rows, row, 2) ? "" : "CONCURRENTLY", name).text)) {
         chores_drop_remains(chores, database, name);
         return 0;
     }
@@ -179,7 +179,7 @@ static int chores_rebuild(struct chores *chores, PGconn *database, const PGresul
         database,
         "SELECT oid || '-' || coalesce(to_regclass($1)::oid, 0) FROM pg_database WHERE datname = current_database()", 1,
         &name, "could not find the new index", err);
-    return now ? chores_note(chores, path_of("0 %s", first_value(now, 0)).text, err) : -ERR_DB_QUERY;
+    return now ? chores_note(chores, text_of("0 %s", first_value(now, 0)).text, err) : -ERR_DB_QUERY;
 }
 
 static int chores_reindex(void *ctx, PGconn *database, struct err *err)
@@ -191,7 +191,7 @@ static int chores_reindex(void *ctx, PGconn *database, struct err *err)
     chores->doing = "rebuild the index";
     PQclear(PQexec(database, "SET lock_timeout = 0")); /* it waits for older transactions */
     for (int i = 0; !failed && i < PQntuples(rows); i++)
-        if (!chores_has_noted(chores, path_of("0 %s", PQgetvalue(rows, i, 1)).text))
+        if (!chores_has_noted(chores, text_of("0 %s", PQgetvalue(rows, i, 1)).text))
             failed = chores_rebuild(chores, database, rows, i, err);
     return failed;
 }

@@ -107,7 +107,7 @@ static int freeze_list_relation(struct freeze *freeze, const struct folder *fold
             : NULL;
     if (!old)
         return err_set(err, ERR_CORRUPT, "'%s' is a link to no file of the old data", folder->path.text);
-    const struct path line = path_of("%s %s\n", old->path, path);
+    const struct path line = text_of("%s %s\n", old->path, path);
     buf_put(&freeze->list, line.text, strlen(line.text));
     return 0;
 }

@@ -98,7 +98,7 @@ void host_check_huge_pages(const struct upgrade *upgrade)
 {
     struct work *work = upgrade->work;
     const struct path program = path_of("%s/postgres", upgrade->places.bindir.text);
-    const struct path config = path_of("--config_file=%s/postgresql.conf", upgrade->places.config.text);
+    const struct path config = text_of("--config_file=%s/postgresql.conf", upgrade->places.config.text);
     const char *const argv[] = {
         program.text,       "-C", "shared_memory_size_in_huge_pages", "-D", upgrade->places.data.text, config.text,
         "--huge_pages=off", NULL

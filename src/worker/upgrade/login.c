@@ -88,9 +88,9 @@ int login_visit_databases(const struct local_login *login, login_visit_fn visit,
 
 void login_fill_words(const struct local_login *login, struct login_words *ret)
 {
-    ret->texts[0] = path_of("--host=%s", login->sockets.text);
-    ret->texts[1] = path_of("--port=%s", login->port);
-    ret->texts[2] = path_of("--username=%s", login->user);
+    ret->texts[0] = text_of("--host=%s", login->sockets.text);
+    ret->texts[1] = text_of("--port=%s", login->port);
+    ret->texts[2] = text_of("--username=%s", login->user);
     ret->host = ret->texts[0].text;
     ret->port = ret->texts[1].text;
     ret->user = ret->texts[2].text;

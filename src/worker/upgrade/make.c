@@ -74,15 +74,14 @@ static int make_take_timeline(const struct upgrade *upgrade, struct err *err)
 static int make_take_history(const struct upgrade *upgrade, struct err *err)
 {
     const char *data = upgrade->places.data.text;
-    char path[HISTORY_PATH_SIZE];
     AUTO(buf) text = { .max = HISTORY_BYTES_MAX };
 
-    history_path(upgrade->old_data, upgrade->work->order.seal.timeline, path);
-    int failed = file_read(path, &text, err);
-    history_path(data, upgrade->work->order.seal.timeline, path);
+    struct path path = history_path(upgrade->old_data, upgrade->work->order.seal.timeline);
+    int failed = file_read(path.text, &text, err);
+    path = history_path(data, upgrade->work->order.seal.timeline);
     if (!failed)
-        failed = data_directory_write(data, path, text.bytes, text.length, err);
-    return failed ? failed : archive_notes_change(data, path_name(path), NOTE_NONE, NOTE_DONE, err);
+        failed = data_directory_write(data, path.text, text.bytes, text.length, err);
+    return failed ? failed : archive_notes_change(data, path_name(path.text), NOTE_NONE, NOTE_DONE, err);
 }
 
 static int make_describe(const struct places *places, struct made *made, struct err *err)

@@ -31,7 +31,7 @@ struct needs {
 static bool needs_loads(PGconn *fresh, const char *name, struct path *ret_cause)
 {
     char *library = PQescapeLiteral(fresh, name, strlen(name));
-    AUTO_ROWS loaded = PQexec(fresh, path_of("LOAD %s", library ? library : "").text);
+    AUTO_ROWS loaded = PQexec(fresh, text_of("LOAD %s", library ? library : "").text);
     const char *cause = PQresultErrorField(loaded, PG_DIAG_MESSAGE_PRIMARY);
 
     PQfreemem(library);
@@ -58,7 +58,7 @@ static int needs_check_extensions(struct needs *needs, PGconn *database, bool *r
             *ret_lacking = true;
             continue;
         }
-        const struct path update = path_of("%s %s to %s", name, PQgetvalue(used, i, 1), first_value(known, 0));
+        const struct path update = text_of("%s %s to %s", name, PQgetvalue(used, i, 1), first_value(known, 0));
         if (strcmp(first_value(known, 0), PQgetvalue(used, i, 1)) != 0 && !strstr(needs->updates.text, update.text))
             names_add(&needs->updates, update.text);
     }

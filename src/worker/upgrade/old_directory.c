@@ -84,7 +84,7 @@ static int old_directory_lend(const struct upgrade *upgrade, struct err *err)
         failed = file_make_directory(slots.text, 0700, err);
     if (!failed)
         failed = state_file_write(old_directory_file(work, "lent").text,
-                                  path_of("system %" PRIx64 "\n", control.system_identifier).text, NULL, err);
+                                  text_of("system %" PRIx64 "\n", control.system_identifier).text, NULL, err);
     if (!failed)
         failed = settings_file_write_latch(&work->config, err);
     /* With it, the old server would delete its unlogged tables, and pg_upgrade would miss their files. */
@@ -187,6 +187,8 @@ int upgrade_undo(struct work *work, struct err *err)
     bool is_renamed = !file_exists(control.text) && old_directory_is_of(renamed.text, system);
     if (is_renamed || old_directory_is_of(control.text, system)) {
         failed = signal_files_make_standby(data, err);
+        if (!failed) /* an earlier try may have made that file, and died before its sync */
+            failed = file_sync_dir(data, err);
         if (!failed)
             failed = old_directory_show_slots(work, err);
         if (!failed && is_renamed)

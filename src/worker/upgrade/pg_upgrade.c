@@ -138,7 +138,7 @@ static void pg_upgrade_tell(struct work *work, char *output, const char *report)
             step = rest && (strcmp(verdict, " warning") == 0 || strcmp(verdict, " notice") == 0) ? line : NULL;
             text.text[0] = '\0';
         } else if (step) {
-            (void)text_append(text.text, sizeof text.text, path_of("%s\n", line).text);
+            (void)text_append(text.text, sizeof text.text, text_of("%s\n", line).text);
         } else if (strncasecmp(line, "warning", strlen("warning")) == 0) {
             work_note(work, "pg_upgrade: %.250s. See %s", line, report);
         }
@@ -179,7 +179,7 @@ int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live
     const struct path program = path_of("%s/pg_upgrade", places->bindir.text);
     const struct path sockets = candidate_socket_directory(upgrade->work);
     long cores = upgrade->plan.one_job ? 1 : sysconf(_SC_NPROCESSORS_ONLN);
-    const struct path jobs = path_of("--jobs=%ld", cores < 1 ? 1 : cores < JOBS_MAX ? cores : JOBS_MAX);
+    const struct path jobs = text_of("--jobs=%ld", cores < 1 ? 1 : cores < JOBS_MAX ? cores : JOBS_MAX);
     AUTO(buf) output = { .max = OUTPUT_BYTES_MAX };
     struct path bindir;
     struct path old_options;

@@ -56,7 +56,7 @@ static struct path plan_path(const struct work *work)
 
 static void plan_put(struct buf *lines, const char *name, const char *value)
 {
-    const struct path line = path_of("%s %s\n", name, value);
+    const struct path line = text_of("%s %s\n", name, value);
 
     buf_put(lines, line.text, strlen(line.text));
 }
@@ -66,16 +66,16 @@ int plan_save(const struct upgrade *upgrade, struct err *err)
     const struct plan *plan = &upgrade->plan;
     AUTO(buf) lines = { .max = PLAN_BYTES_MAX };
 
-    plan_put(&lines, "change", path_of("%" PRIx64, upgrade->work->order.change).text);
+    plan_put(&lines, "change", text_of("%" PRIx64, upgrade->work->order.change).text);
     plan_put(&lines, "fresh", plan->fresh ? "1" : "0");
-    plan_put(&lines, "seal", path_of("%" PRIx64, plan->seal.at).text);
+    plan_put(&lines, "seal", text_of("%" PRIx64, plan->seal.at).text);
     plan_put(&lines, "drop_versions", plan->drop_versions ? "1" : "0");
     plan_put(&lines, "one_job", plan->one_job ? "1" : "0");
     plan_put(&lines, "superuser", plan->superuser);
     for (size_t i = 0; i < plan->initdb.count; i++)
         plan_put(&lines, "initdb", plan->initdb.items[i]);
     for (size_t i = 0; i < LOSS_KINDS; i++)
-        plan_put(&lines, path_of("told_%zu", i).text, path_of("%" PRIx32, plan->told[i]).text);
+        plan_put(&lines, text_of("told_%zu", i).text, text_of("%" PRIx32, plan->told[i]).text);
     buf_put_u8(&lines, 0);
     if (lines.failed)
         return err_set(err, ERR_TOO_BIG, "the plan of the upgrade is too large");
@@ -98,7 +98,7 @@ int plan_load(struct upgrade *upgrade, struct err *err)
     plan->fresh = state_file_number(&text, "fresh", &number) && number;
     plan->drop_versions = state_file_number(&text, "drop_versions", &number) && number;
     for (size_t i = 0; i < LOSS_KINDS; i++)
-        plan->told[i] = state_file_number(&text, path_of("told_%zu", i).text, &number) ? (uint32_t)number : 0;
+        plan->told[i] = state_file_number(&text, text_of("told_%zu", i).text, &number) ? (uint32_t)number : 0;
     for (char *rest = (char *)text.bytes, *value; !failed && (value = strsep(&rest, "\n"));) {
         const char *name = strsep(&value, " ");
         if (value && strcmp(name, "superuser") == 0)

@@ -33,21 +33,18 @@ int private_options(const struct upgrade *upgrade, bool old, struct path *ret, s
     struct words unused = { .count = 0 };
     const char *data = old ? upgrade->old_data : upgrade->places.data.text;
     unsigned major = old ? upgrade->old_major : upgrade->places.major;
-    struct path config = path_of("%s/postgresql.conf", upgrade->places.config.text);
+    const struct path config =
+        old ? start_file_or_main(&work->config) : path_of("%s/postgresql.conf", upgrade->places.config.text);
     /* With archive_mode off, the old server would remove WAL that is not archived yet. */
     const char *archive = !old                             ? "-c archive_mode=off"
                           : major >= ARCHIVE_LIBRARY_MAJOR ? "-c archive_command= -c archive_library="
                                                            : "-c archive_command=";
 
-    if (old)
-        start_file_path(&work->config, config.text);
-    if (old && !file_exists(config.text))
-        settings_file_main_path(&work->config, config.text);
     const char *const paths[] = { config.text, data, hba.text };
     for (size_t i = 0; i < ARRAY_LEN(paths); i++)
         if (strpbrk(paths[i], "'\"$`\\\n"))
             return err_set(err, ERR_CONFIG, "pg_upgrade cannot work with quotes, $ or \\ in the path %s", paths[i]);
-    *ret = path_of("-c config_file='%s' -c data_directory='%s' -c hba_file='%s' %s%s%s" WITHOUT_KEYS, config.text, data,
+    *ret = text_of("-c config_file='%s' -c data_directory='%s' -c hba_file='%s' %s%s%s" WITHOUT_KEYS, config.text, data,
                    hba.text, archive, common_options, major >= LOGIN_TRIGGERS_MAJOR ? " -c event_triggers=off" : "");
     int failed = file_make_directory(candidate_socket_directory(work).text, 0700, err);
     return failed ? failed
@@ -82,7 +79,7 @@ int private_start(const struct upgrade *upgrade, enum private_server which, stru
         return failed;
     if (which == PRIVATE_NEW_WITH_KEYS)
         options.text[strlen(options.text) - strlen(WITHOUT_KEYS)] = '\0';
-    options = path_of("-b -p " UPGRADE_PORT " -k '%s' -c max_slot_wal_keep_size=-1 %s%s", ret->sockets.text,
+    options = text_of("-b -p " UPGRADE_PORT " -k '%s' -c max_slot_wal_keep_size=-1 %s%s", ret->sockets.text,
                       old ? "" : "-c synchronous_commit=off -c fsync=off -c full_page_writes=off ", options.text);
     const char *const argv[] = {
         program.text, "start",  "--wait", "--pgdata",   old ? upgrade->old_data : upgrade->places.data.text,
@@ -105,10 +102,8 @@ int private_stop(const struct upgrade *upgrade, enum private_server which, struc
 int private_run(const struct work *work, const char *const *argv, struct buf *output, struct err *err)
 {
     AUTO(environment) environment = { 0 };
-    struct path file;
 
-    settings_file_environment_path(&work->config, file.text, sizeof file.text);
-    environment_of_program(&environment, file.text);
+    environment_of_program(&environment, settings_file_environment_path(&work->config).text);
     environment_put(&environment, "LC_ALL=C");
     environment_put(&environment, "PGAPPNAME=raftmgr-worker");
     environment_put(&environment, "PGOPTIONS=-c statement_timeout=0 -c default_transaction_read_only=off");

@@ -95,7 +95,7 @@ int rehearsal_run(const struct upgrade *upgrade, const struct local_login *old, 
 
     rehearsal.upgrade = upgrade;
     rehearsal.dump = path_of("%s/schema.dump", upgrade->places.scratch.text);
-    rehearsal.file_option = path_of("--file=%s", rehearsal.dump.text);
+    rehearsal.file_option = text_of("--file=%s", rehearsal.dump.text);
     login_fill_words(old, &rehearsal.old);
     login_fill_words(fresh, &rehearsal.fresh);
     int failed = names ? column_versions_bindir(upgrade, &rehearsal.bindir, err) : -ERR_DB_QUERY;
@@ -106,7 +106,7 @@ int rehearsal_run(const struct upgrade *upgrade, const struct local_login *old, 
         work_progress("rehearses the schema of database %s: %d of %d", name, i + 1, PQntuples(names));
         if (rehearsal_move_database(&rehearsal, name, err) == 0)
             continue;
-        failed = rehearsal_explain(upgrade, path_of("the schema of database %s", name).text, err);
+        failed = rehearsal_explain(upgrade, text_of("the schema of database %s", name).text, err);
         if (i > 0) { /* the others need only template1 */
             work_refuse(upgrade->work, "%s", err->text);
             failed = 0;

@@ -21,7 +21,6 @@ static int settle_run_hook(struct work *work, struct err *err)
     char bindir[PATH_SIZE];
     AUTO(environment) environment = { 0 };
     struct control control;
-    struct path file;
 
     int failed = generation_file_read(work->config.state_directory, &generation, err);
     if (!failed)
@@ -29,18 +28,18 @@ static int settle_run_hook(struct work *work, struct err *err)
     if (failed)
         return failed;
     bool is_primary = control_read(data, &control, NULL) == 0 && control.state == CONTROL_IN_PRODUCTION;
-    (void)setenv("RAFTMGR_NODE_ID", path_of("%" PRId32, work->config.node_id).text, 1);
+    (void)setenv("RAFTMGR_NODE_ID", text_of("%" PRId32, work->config.node_id).text, 1);
     (void)setenv("RAFTMGR_NAME", work->config.node_name, 1);
     (void)setenv("RAFTMGR_ROLE", is_primary ? "primary" : "standby", 1);
-    (void)setenv("RAFTMGR_OLD_MAJOR", generation.major_before ? path_of("%" PRIu64, generation.major_before).text : "",
+    (void)setenv("RAFTMGR_OLD_MAJOR", generation.major_before ? text_of("%" PRIu64, generation.major_before).text : "",
                  1);
     (void)setenv("RAFTMGR_OLD_DATA_DIRECTORY", generation.data_before, 1);
-    (void)setenv("RAFTMGR_NEW_MAJOR", path_of("%" PRIu32, work->order.wish.major).text, 1);
+    (void)setenv("RAFTMGR_NEW_MAJOR", text_of("%" PRIu32, work->order.wish.major).text, 1);
     (void)setenv("RAFTMGR_NEW_DATA_DIRECTORY", data, 1);
     (void)setenv("RAFTMGR_NEW_BINDIR", bindir, 1);
     work_progress("runs post_upgrade");
-    settings_file_environment_path(&work->config, file.text, sizeof file.text);
-    environment_of_program(&environment, file.text); /* it may have the variables of the archive */
+    /* The hook may need the variables of the archive. */
+    environment_of_program(&environment, settings_file_environment_path(&work->config).text);
     if (work_run(work, &(struct program){ .argv = argv, .env = (const char *const *)environment.pairs }, err) == 0)
         return 0;
     const struct err cause = *err;

@@ -65,7 +65,7 @@ int slots_judge(struct upgrade *upgrade, const struct local_login *old, PGconn *
     struct drained drained;
 
     drained_read(work->config.state_directory, work->order.seal.lsn, &drained);
-    const struct path took = path_of("%" PRId64, drained.took_us);
+    const struct path took = text_of("%" PRId64, drained.took_us);
     const char *const values[] = { drained.slots, took.text };
     PGresult *rows = upgrade->slots =
         client_query(server, slots_sql, 2, values, "could not list the logical slots", err);
@@ -162,12 +162,11 @@ int slots_complete(struct upgrade *upgrade, struct err *err)
 /* A slot with `failover` is the primary's, and an invalid one is lost already. */
 void slots_judge_standby(struct upgrade *upgrade)
 {
-    AUTO(folder) slots = { 0 };
     struct names own = { "" };
 
     if (upgrade->old_major < STANDBY_SLOTS_MAJOR)
         return;
-    for ((void)folder_open(&slots, path_of("%s/pg_replslot", upgrade->old_data).text, NULL); folder_next(&slots);) {
+    for (AUTO(folder) slots = folder_of(path_of("%s/pg_replslot", upgrade->old_data).text); folder_next(&slots);) {
         struct slot_file state;
         if (slots_read(upgrade->old_data, slots.name, &state) && !state.is_invalid && !state.fails_over)
             names_add(&own, slots.name);
@@ -180,10 +179,9 @@ int slots_adopt(const struct upgrade *upgrade, bool late, struct err *err)
     const char *data = upgrade->places.data.text;
     bool decodes = upgrade->places.major >= ANY_WAL_LEVEL_MAJOR ||
                    text_is_same(work_setting(&upgrade->work->config, "wal_level").text, "logical");
-    AUTO(folder) slots = { 0 };
     int failed = 0;
 
-    for ((void)folder_open(&slots, path_of("%s/pg_replslot", data).text, NULL); !failed && folder_next(&slots);) {
+    for (AUTO(folder) slots = folder_of(path_of("%s/pg_replslot", data).text); !failed && folder_next(&slots);) {
         struct slot_file before;
         struct slot_file state;
         if (late || !decodes) {
@@ -199,13 +197,12 @@ int slots_adopt(const struct upgrade *upgrade, bool late, struct err *err)
 
 int slots_drop_spare(const struct work *work, struct err *err)
 {
-    const struct path base = path_of("%" PRIu64, work->order.made.base.lsn.at);
+    const struct path base = text_of("%" PRIu64, work->order.made.base.lsn.at);
     const char *const values[] = { base.text };
-    AUTO(folder) slots = { 0 };
     struct local_login login;
     bool any = false;
 
-    for ((void)folder_open(&slots, path_of("%s/pg_replslot", work->config.data_directory).text, NULL);
+    for (AUTO(folder) slots = folder_of(path_of("%s/pg_replslot", work->config.data_directory).text);
          folder_next(&slots);) {
         struct slot_file state;
         any = slots_read(work->config.data_directory, slots.name, &state) || any;
