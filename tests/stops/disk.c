@@ -266,7 +266,7 @@ static int disk_move(const char *from, const char *to, unsigned how)
 {
     const struct change *change = disk_prepare(from, to);
 
-    (void)link(to, disk_attic(change).text);
+    (void)!link(to, disk_attic(change).text);
     return disk_done(renameat2(AT_FDCWD, from, AT_FDCWD, to, how));
 }
 
