@@ -87,7 +87,7 @@ def same_rows(cluster):
 
 def found(stage):
     """Three data nodes with the replaced program."""
-    cluster = stage.new_cluster(data=3, witnesses=0)
+    cluster = stage.new_cluster(data=3, witnesses=0, failure_timeout="3s", lease_ttl="5s")  # a cut primary has time to diverge
     programs = Rewinds(cluster)
     for node in cluster.data_nodes:
         node.settings.update(pg_bindir=programs.directory)
