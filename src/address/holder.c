@@ -132,7 +132,6 @@ static int holder_check_told(const struct ip *ip, struct err *err)
 static void holder_look(struct holder *holder, bool wanted, int64_t now_us)
 {
     struct err problem = { 0 };
-    char quoted[2 * ERR_TEXT_MAX];
 
     if (!holder->held)
         holder->announce_at_us = holder->announce_pause_us = 0; /* the address may be left from before */
@@ -150,7 +149,7 @@ static void holder_look(struct holder *holder, bool wanted, int64_t now_us)
         if (holder_check_link(&holder->addresses.at[i], &problem) == 0)
             (void)server_check_listening(holder->data_directory, &holder->addresses.at[i], &problem);
     if (problem.text[0] && strcmp(problem.text, holder->problem.text) != 0)
-        log_line(LOG_WARN, "address.failed", "error=%s", log_quoted(quoted, sizeof quoted, problem.text));
+        log_line(LOG_WARN, "address.failed", "error=%s", log_quoted(problem.text).text);
     holder->problem = problem;
     holder->look_at_us = now_us + (wanted ? RENEW_US : CHECK_US);
     if (!holder->held)

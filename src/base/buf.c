@@ -1,6 +1,7 @@
 /* buf.c - bounded writing and defensive reading of bytes. See buf.h. */
 #include "base/buf.h"
 
+#include <stdarg.h>
 #include <stdlib.h>
 
 void buf_init(struct buf *buf, size_t max)
@@ -53,6 +54,26 @@ static void put_number(struct buf *buf, uint64_t value, size_t width)
     for (size_t i = 0; i < width; i++)
         buf->bytes[buf->length + i] = (uint8_t)(value >> (8 * i));
     buf->length += width;
+}
+
+void buf_add(struct buf *buf, const char *text)
+{
+    buf_put(buf, text, strlen(text));
+}
+
+void buf_print(struct buf *buf, const char *format, ...)
+{
+    va_list args;
+    char *text = NULL;
+
+    va_start(args, format);
+    bool printed = vasprintf(&text, format, args) >= 0;
+    va_end(args);
+    buf->failed = buf->failed || !printed;
+    if (printed) {
+        buf_add(buf, text);
+        free(text);
+    }
 }
 
 void buf_put_u8(struct buf *buf, uint8_t value)

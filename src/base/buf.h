@@ -22,6 +22,9 @@ void buf_init(struct buf *buf, size_t max);
 /* Frees the bytes and leaves an empty buffer with the same maximum. */
 void buf_release(struct buf *buf);
 void buf_put(struct buf *buf, const void *bytes, size_t length);
+/* These two add no terminator. */
+void buf_add(struct buf *buf, const char *text);
+void buf_print(struct buf *buf, const char *format, ...) PRINTF_LIKE(2, 3);
 void buf_put_u8(struct buf *buf, uint8_t value);
 void buf_put_u16(struct buf *buf, uint16_t value);
 void buf_put_u32(struct buf *buf, uint32_t value);

@@ -23,16 +23,15 @@ int64_t clock_wall_us(void)
     return read_clock(CLOCK_REALTIME);
 }
 
-void clock_wall_text(int64_t wall_us, char *text, size_t size)
+struct label clock_wall_text(int64_t wall_us)
 {
     time_t seconds = (time_t)(wall_us / 1000000);
     struct tm parts;
     char day[24];
 
-    assert(size >= 32);
     gmtime_r(&seconds, &parts);
     (void)strftime(day, sizeof day, "%Y-%m-%d %H:%M:%S", &parts);
-    (void)snprintf(text, size, "%s.%03d+00", day, (int)(wall_us / 1000 % 1000));
+    return label_of("%s.%03d+00", day, (int)(wall_us / 1000 % 1000));
 }
 
 void clock_local_text(int64_t wall_us, char *text, size_t size)

@@ -8,6 +8,7 @@
 #define RAFTMGR_CLOCK_H
 
 #include "base/base.h"
+#include "base/text.h"
 
 /* Microseconds since boot, suspend included. Never goes back within one boot. */
 int64_t clock_boot_us(void);
@@ -15,8 +16,8 @@ int64_t clock_boot_us(void);
 /* Microseconds since 1970 on the wall clock: for log lines, history and events only. */
 int64_t clock_wall_us(void);
 
-/* Writes "2026-01-31 12:34:56.789+00" (UTC) for a wall moment. Size at least 32. */
-void clock_wall_text(int64_t wall_us, char *text, size_t size);
+/* "2026-01-31 12:34:56.789+00" (UTC) for a wall moment. */
+struct label clock_wall_text(int64_t wall_us);
 
 /* The same in the time zone of this process (TZ), without fractions and zone: "2026-01-31 13:34:56". Size at least 32.
  */

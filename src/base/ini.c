@@ -4,12 +4,6 @@
 #include "base/file.h"
 #include "base/ini_tidy.h"
 
-#include <dirent.h>
-#include <errno.h>
-#include <stdlib.h>
-
-#define DIRECTORY_FILES_MAX 256
-
 /* A line with the present position. The file and the number are for error messages. */
 struct line {
     const char *at;
@@ -185,33 +179,7 @@ struct loader {
     unsigned files; /* opened so far */
 };
 
-static int ini_load_file(struct loader *loader, const char *path, struct err *err);
-
-static int ini_is_conf_file(const struct dirent *found)
-{
-    size_t length = strlen(found->d_name);
-
-    return found->d_name[0] != '.' && length > 5 && !strcmp(found->d_name + length - 5, ".conf");
-}
-
-static int ini_load_directory(struct loader *loader, const char *path, struct err *err)
-{
-    struct dirent **found = NULL;
-    int count = scandir(path, &found, ini_is_conf_file, alphasort);
-    int failed = 0;
-
-    if (count < 0)
-        return err_set_errno(err, errno, "could not read directory '%s'", path);
-    if (count > DIRECTORY_FILES_MAX)
-        failed = err_set(err, ERR_CONFIG, "directory '%s' holds more than %d files", path, DIRECTORY_FILES_MAX);
-    for (int i = 0; i < count; i++) {
-        if (!failed)
-            failed = ini_load_file(loader, path_of("%s/%s", path, found[i]->d_name).text, err);
-        free(found[i]);
-    }
-    free(found);
-    return failed;
-}
+static int ini_load_file(void *context, const char *path, struct err *err);
 
 static int ini_take_entry(void *context, const struct ini_entry *entry, struct err *err)
 {
@@ -227,7 +195,8 @@ static int ini_take_entry(void *context, const struct ini_entry *entry, struct e
     const struct path path = path_beside(entry->file, entry->value);
     if (optional && !file_exists(path.text))
         return 0;
-    int failed = directory ? ini_load_directory(loader, path.text, err) : ini_load_file(loader, path.text, err);
+    int failed =
+        directory ? folder_each_conf(path.text, ini_load_file, loader, err) : ini_load_file(loader, path.text, err);
     /* Only the outermost include is named, so that a long chain leaves room for the cause. */
     if (failed && (loader->depth == 1 || failed != -(int)ERR_CONFIG))
         return err_wrap(err, "%s:%u: %s", entry->file, entry->line, entry->name);
@@ -239,13 +208,12 @@ static const char *ini_text_of(const struct buf *text)
     return text->bytes ? (const char *)text->bytes : "";
 }
 
-static int ini_load_file(struct loader *loader, const char *path, struct err *err)
+static int ini_load_file(void *context, const char *path, struct err *err)
 {
-    AUTO(buf) text;
-    AUTO(buf) tidy;
+    struct loader *loader = context;
+    AUTO(buf) text = { .max = INI_BYTES_MAX };
+    AUTO(buf) tidy = { .max = 2 * INI_BYTES_MAX + 2 };
 
-    buf_init(&text, INI_BYTES_MAX);
-    buf_init(&tidy, 2 * INI_BYTES_MAX + 2);
     if (++loader->files > INI_FILES_MAX)
         return err_set(err, ERR_CONFIG, "more than %d files are included: '%s'", INI_FILES_MAX, path);
     int failed = file_read(path, &text, err);

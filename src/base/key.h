@@ -6,6 +6,7 @@
 #define RAFTMGR_BASE_KEY_H
 
 #include "base/buf.h"
+#include "base/text.h"
 
 #define KEY_BYTES 32
 #define KEY_TEXT_SIZE (2 * KEY_BYTES + 1)
@@ -63,11 +64,13 @@ static inline bool key_is_set(const struct key *key)
     return !key_is(key, &(struct key){ { 0 } });
 }
 
-static inline const char *key_id(const struct key *key, char ret_id[KEY_ID_SIZE])
+static inline struct label key_id(const struct key *key)
 {
+    struct label id;
+
     for (size_t i = 0; i < KEY_ID_SIZE / 2; i++)
-        (void)snprintf(ret_id + 2 * i, 3, "%02x", key->bytes[i]);
-    return ret_id;
+        (void)snprintf(id.text + 2 * i, 3, "%02x", key->bytes[i]);
+    return id;
 }
 
 /* Bytes as hexadecimal text, of size 2 * length + 1. */

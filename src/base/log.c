@@ -119,11 +119,9 @@ static size_t log_format_head(char *line, size_t size, enum log_level level, con
 {
     static const char *const priorities[] = { "<3>", "<4>", "<6>",
                                               "<7>" }; /* the journal takes them off: sd-daemon(3) */
-    char when[40];
 
-    clock_wall_text(clock_wall_us(), when, sizeof when);
-    return (size_t)snprintf(line, size, "%s%s %s %s ", log_goes_to_journal() ? priorities[level] : "", when,
-                            level_names[level], name);
+    return (size_t)snprintf(line, size, "%s%s %s %s ", log_goes_to_journal() ? priorities[level] : "",
+                            clock_wall_text(clock_wall_us()).text, level_names[level], name);
 }
 
 /* Reports the number of lost lines, before the next line is written. */
@@ -158,19 +156,19 @@ void log_line(enum log_level level, const char *name, const char *format, ...)
         lost++;
 }
 
-const char *log_quoted(char *text, size_t size, const char *value)
+struct log_value log_quoted(const char *value)
 {
+    struct log_value quoted;
     size_t at = 0;
 
-    assert(size >= 3);
-    text[at++] = '"';
-    for (; *value && at < size - 3; value++) {
+    quoted.text[at++] = '"';
+    for (; *value && at < sizeof quoted.text - 3; value++) {
         unsigned char c = (unsigned char)*value;
         if (c == '"' || c == '\\')
-            text[at++] = '\\';
-        text[at++] = c < 0x20 ? ' ' : (char)c;
+            quoted.text[at++] = '\\';
+        quoted.text[at++] = c < 0x20 ? ' ' : (char)c;
     }
-    text[at++] = '"';
-    text[at] = '\0';
-    return text;
+    quoted.text[at++] = '"';
+    quoted.text[at] = '\0';
+    return quoted;
 }

@@ -27,7 +27,11 @@ void log_flush(void);
 /* Writes "2026-01-31 12:34:56.789+00 info name " and the formatted pairs. */
 void log_line(enum log_level level, const char *name, const char *format, ...) PRINTF_LIKE(3, 4);
 
-/* Writes value as a quoted logfmt value ("a b", quotes and control characters escaped) into text; returns text. */
-const char *log_quoted(char *text, size_t size, const char *value);
+struct log_value {
+    char text[2048];
+};
+
+/* A quoted logfmt value ("a b", quotes and control characters escaped). It lives until the end of the statement. */
+struct log_value log_quoted(const char *value);
 
 #endif

@@ -157,17 +157,17 @@ const char *moment_exact_text(int64_t wall_us, char text[MOMENT_TEXT_SIZE])
 {
     size_t length = strlen("2026-01-31 02:00:00");
 
-    if (strlen(moment_text(wall_us, text)) > length)
+    if (text_print(text, MOMENT_TEXT_SIZE, "%s", moment_text(wall_us).text) > length)
         (void)snprintf(text + length, MOMENT_TEXT_SIZE - length, ".%06d UTC", (int)(wall_us % SECOND_US));
     return text;
 }
 
-const char *moment_text(int64_t wall_us, char text[MOMENT_TEXT_SIZE])
+struct label moment_text(int64_t wall_us)
 {
     time_t at = (time_t)(wall_us / SECOND_US);
     struct tm fields;
+    struct label ret;
 
-    if (!gmtime_r(&at, &fields) || strftime(text, MOMENT_TEXT_SIZE, "%Y-%m-%d %H:%M:%S UTC", &fields) == 0)
-        text[0] = '\0';
-    return text;
+    bool known = gmtime_r(&at, &fields) && strftime(ret.text, sizeof ret.text, "%Y-%m-%d %H:%M:%S UTC", &fields) > 0;
+    return known ? ret : (struct label){ "" };
 }

@@ -3,6 +3,7 @@
 #define RAFTMGR_BASE_MOMENT_H
 
 #include "base/err.h"
+#include "base/text.h"
 
 #define MOMENT_TEXT_SIZE 48
 
@@ -22,7 +23,7 @@ bool moment_is_meant(const char *text);
 
 /* "2026-01-31 02:00:00.250000 UTC". Returns `text`. */
 const char *moment_exact_text(int64_t wall_us, char text[MOMENT_TEXT_SIZE]);
-/* "2026-01-31 02:00:00 UTC", which moment_read() takes. Returns `text`. */
-const char *moment_text(int64_t wall_us, char text[MOMENT_TEXT_SIZE]);
+/* "2026-01-31 02:00:00 UTC", which moment_read() takes. */
+struct label moment_text(int64_t wall_us);
 
 #endif

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 static void path_spoil(struct path *path)
@@ -121,4 +122,27 @@ void folder_release(struct folder *folder)
     if (folder->handle)
         (void)closedir(folder->handle);
     folder->handle = NULL;
+}
+
+static int folder_is_conf(const struct dirent *entry)
+{
+    size_t length = strlen(entry->d_name);
+
+    return entry->d_name[0] != '.' && length > 5 && strcmp(entry->d_name + length - 5, ".conf") == 0;
+}
+
+/* No program sets a locale, so alphasort() compares bytes. */
+int folder_each_conf(const char *path, path_visit_fn *visit, void *context, struct err *err)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(path, &entries, folder_is_conf, alphasort);
+    int failed = count < 0 ? err_set_errno(err, errno, "could not read directory '%s'", path) : 0;
+
+    for (int i = 0; i < count; i++) {
+        if (!failed)
+            failed = visit(context, path_of("%s/%s", path, entries[i]->d_name).text, err);
+        free(entries[i]);
+    }
+    free(entries);
+    return failed;
 }

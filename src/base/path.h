@@ -32,6 +32,10 @@ const char *path_name(const char *path);
 /* `path` is `directory`, or lies below it, by their texts. */
 bool path_is_within(const char *path, const char *directory);
 
+/* Visits what include_dir reads, in PostgreSQL's order: NAME.conf, unless it is hidden. The first failure ends that. */
+typedef int path_visit_fn(void *context, const char *path, struct err *err);
+int folder_each_conf(const char *path, path_visit_fn *visit, void *context, struct err *err);
+
 /* for (AUTO(folder) folder = folder_of(path); folder_next(&folder);) ...; or folder_open(), to learn why it fails. */
 struct folder {
     DIR *handle;

@@ -83,10 +83,10 @@ int state_file_write(const char *path, const char *lines, const char *dropped, s
     int unread = state_file_read(path, &old, &reason);
     if (unread == -ERR_STALE)
         return err_set(err, ERR_STALE, "%s", reason.text);
-    buf_put(&text, lines, strlen(lines));
+    buf_add(&text, lines);
     if (!unread)
         keep_unknown(&text, (const char *)old.bytes, lines, dropped);
-    buf_put(&text, STATE_FILE_VERSION_LINE, strlen(STATE_FILE_VERSION_LINE));
+    buf_add(&text, STATE_FILE_VERSION_LINE);
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "file '%s' would be too large", path);
     return file_replace(path, text.bytes, text.length, 0600, err);

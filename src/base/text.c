@@ -43,3 +43,19 @@ size_t text_print(char *to, size_t size, const char *format, ...)
     va_end(args);
     return length;
 }
+
+void text_add(char *to, size_t size, const char *between, const char *format, ...)
+{
+    if (to[0])
+        (void)text_append(to, size, between);
+    size_t used = strlen(to);
+    TEXT_PRINT_ARGUMENTS(to + used, size - used, format);
+}
+
+struct label label_of(const char *format, ...)
+{
+    struct label label;
+
+    TEXT_PRINT_ARGUMENTS(label.text, sizeof label.text, format);
+    return label;
+}

@@ -9,12 +9,30 @@
 
 #include "base/base.h"
 
-#include "base/text.h"
-
 /* As snprintf(), but return the length of the text in storage. Storage of less than 8 bytes gets a whole text or an
  * empty one. */
 size_t text_print(char *to, size_t size, const char *format, ...) PRINTF_LIKE(3, 4);
 size_t text_vprint(char *to, size_t size, const char *format, va_list args) PRINTF_LIKE(3, 0);
+
+/* In a function with "...": prints its arguments. */
+#define TEXT_PRINT_ARGUMENTS(to, size, format)                                                                         \
+    do {                                                                                                               \
+        va_list args;                                                                                                  \
+        va_start(args, format);                                                                                        \
+        (void)text_vprint(to, size, format, args);                                                                     \
+        va_end(args);                                                                                                  \
+    } while (0)
+
+/* Appends to the text in storage. `between` comes first, unless that text is empty. */
+void text_add(char *to, size_t size, const char *between, const char *format, ...) PRINTF_LIKE(4, 5);
+
+/* A few words as a value, such as a number with its unit. The text of a returned one lives until the end of the
+ * statement. */
+struct label {
+    char text[128];
+};
+
+struct label label_of(const char *format, ...) PRINTF_LIKE(1, 2);
 
 static inline char text_lower_letter(char letter)
 {

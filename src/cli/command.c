@@ -1,5 +1,6 @@
 /* command.c - the command line: options by table, the command by tree, and the help from both. See command.h. */
 #include "cli/command.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "cli/repmgr.h"
 
@@ -240,9 +241,8 @@ static void list_children(const struct command *parent, char *text, size_t size)
 {
     text[0] = '\0';
     for (const struct command *child = parent->children; child->name; child++) {
-        size_t used = strlen(text);
         if (!child->hidden)
-            (void)snprintf(text + used, size - used, "%s%s", used ? ", " : "", child->name);
+            text_add(text, size, ", ", "%s", child->name);
     }
 }
 
@@ -472,12 +472,11 @@ static void help_options(const struct command *command, option_set takes, FILE *
             (void)snprintf(left, sizeof left, "-%c, ", row->letter);
         else
             (void)snprintf(left, sizeof left, "    ");
-        size_t used = strlen(left);
-        (void)snprintf(left + used, sizeof left - used, "--%s%s%s%s", row->name,
-                       maybe      ? "[="
-                       : row->arg ? "="
-                                  : "",
-                       row->arg ? row->arg : "", maybe ? "]" : "");
+        text_add(left, sizeof left, "", "--%s%s%s%s", row->name,
+                 maybe      ? "[="
+                 : row->arg ? "="
+                            : "",
+                 row->arg ? row->arg : "", maybe ? "]" : "");
         fprintf(out, "  %-28s %s\n", left, option_text_for(command, id));
     }
 }

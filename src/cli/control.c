@@ -248,7 +248,7 @@ static int control_check_arguments(const char *socket_path, const char *name, js
                                    struct err *err)
 {
     AUTO(status) status = { 0 };
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     const char *argument = "";
     char what[TEXT_SIZE];
     int64_t needed = revision_needed(name, arguments, &argument);
@@ -257,7 +257,6 @@ static int control_check_arguments(const char *socket_path, const char *name, js
         return 0;
     int failed = control_exchange(socket_path, "status", NULL, CONTROL_WAIT_MS, &result, ret_hint, err);
     status_read(result, &status);
-    json_decref(result);
     if (failed || revision_of_status(&status) >= needed)
         return failed;
     (void)snprintf(what, sizeof what, "'%s' for the request '%s'", argument, name);
@@ -322,7 +321,7 @@ void control_settle(const struct cli *cli, int64_t begun_us, bool done)
     const struct options *options = &cli->options;
     int64_t used_ms = options->given & TAKES(TIMEOUT) ? (clock_boot_us() - begun_us) / 1000 : 0;
     int64_t left_ms = options->timeout_s * INT64_C(1000) - used_ms;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     char hint[HINT_SIZE];
     struct err err;
 
@@ -337,7 +336,6 @@ void control_settle(const struct cli *cli, int64_t begun_us, bool done)
     if (result_has(result, "waits_for"))
         say(SAY_WARNING, "this is done, but has waited in vain for %s: see \"rmctl status\"",
             result_text(result, "waits_for"));
-    json_decref(result);
     json_decref(before);
     before = NULL;
 }

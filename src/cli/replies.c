@@ -1,16 +1,15 @@
 /* replies.c - the functions that read and release each part of replies.def. See replies.h. */
 #include "cli/replies.h"
 
-#include <stdlib.h>
+#include "base/memory.h"
+#include "core/units.h"
 
 /* Room for the items of a list, and for the empty one behind them. rmctl cannot go on without it. */
 static void *reply_make_list(const json_t *list, size_t item_size, size_t *ret_count)
 {
     *ret_count = json_array_size(list);
-    void *items = calloc(*ret_count + 1, item_size);
+    void *items = memory_new((*ret_count + 1) * item_size);
 
-    if (!items)
-        abort();
     return items;
 }
 
@@ -23,10 +22,10 @@ static const char *reply_text(const json_t *value)
 
 static struct lsn reply_lsn(const json_t *value)
 {
-    char *rest;
-    uint64_t high = strtoull(reply_text(value), &rest, 16);
+    struct lsn at = { 0 };
 
-    return (struct lsn){ *rest == '/' ? high << 32 | strtoull(rest + 1, NULL, 16) : 0 };
+    (void)lsn_from_text(reply_text(value), &at);
+    return at;
 }
 
 static void reply_texts_read(const json_t *list, struct reply_texts *ret)

@@ -7,13 +7,12 @@
  */
 #include "consensus/consensus.h"
 
+#include "base/memory.h"
 #include "base/rand.h"
 #include "base/text.h"
 #include "consensus/envelope.h"
 #include "consensus/private.h"
 
-#include <stdarg.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #define DIRECTORY_BYTES_MAX 800
@@ -31,15 +30,6 @@
 #define CATCH_UP_ROUND_MS 5000
 #define GIVE_WAY 4 /* in election timeouts: this leader steps down, and another member is elected */
 
-void *consensus_alloc(size_t size)
-{
-    void *memory = calloc(1, size);
-
-    if (!memory)
-        abort();
-    return memory;
-}
-
 static void consensus_deliver(uv_idle_t *idle);
 
 void consensus_defer(struct consensus *consensus)
@@ -50,14 +40,10 @@ void consensus_defer(struct consensus *consensus)
 
 void consensus_down(struct consensus *consensus, const char *format, ...)
 {
-    va_list args;
-
     if (consensus->down)
         return;
     consensus->down = true;
-    va_start(args, format);
-    (void)text_vprint(consensus->problem, sizeof consensus->problem, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(consensus->problem, sizeof consensus->problem, format);
     consensus->changed = true;
     consensus_defer(consensus);
 }
@@ -136,7 +122,7 @@ static void proposal_submit(struct proposal *proposal, const uint8_t *bytes, siz
 void consensus_propose(struct consensus *consensus, const uint8_t *bytes, size_t length,
                        void (*done)(void *ctx, enum consensus_outcome outcome), void *ctx)
 {
-    struct proposal *proposal = consensus_alloc(sizeof *proposal);
+    struct proposal *proposal = memory_new(sizeof *proposal);
 
     proposal->consensus = consensus;
     proposal->done = done;
@@ -175,7 +161,7 @@ static void barrier_applied(struct raft_barrier *request, int status)
 /* A new leader knows the commit index only after an entry of its own term is committed (Raft's dissertation, 6.4). */
 static void barrier_request(struct consensus *consensus)
 {
-    struct barrier *barrier = consensus_alloc(sizeof *barrier);
+    struct barrier *barrier = memory_new(sizeof *barrier);
 
     consensus->barrier_term = consensus->raft.current_term;
     barrier->term = consensus->raft.current_term;
@@ -519,7 +505,7 @@ int consensus_open(struct consensus **ret_consensus, uv_loop_t *loop, const stru
         (void)close(lock_fd);
         return failed;
     }
-    consensus = consensus_alloc(sizeof *consensus);
+    consensus = memory_new(sizeof *consensus);
     consensus->loop = loop;
     consensus->callbacks = *callbacks;
     consensus->id = config->id;

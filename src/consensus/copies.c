@@ -1,9 +1,8 @@
 /* copies.c - entries on their way to an untrusted member, and back. See trust.h. */
+#include "base/memory.h"
 #include "consensus/envelope.h"
 #include "consensus/private.h"
 #include "consensus/wire.h"
-
-#include <stdlib.h>
 
 #define HAND_EVERY_MS 50
 #define PLACE_BYTES 32
@@ -21,7 +20,7 @@ struct letter {
 
 static struct letter *letter_new(unsigned count, struct raft_io_send *theirs, raft_io_send_cb done)
 {
-    struct letter *letter = consensus_alloc(sizeof *letter + count * sizeof letter->entries[0]);
+    struct letter *letter = memory_new(sizeof *letter + count * sizeof letter->entries[0]);
 
     letter->theirs = theirs;
     letter->done = done;
@@ -100,7 +99,7 @@ static bool copies_put_blanked(const struct consensus_trust *trust, const struct
     if (entry_decode(entry->buf.base, entry->buf.len, &command, &length, NULL) < 0 ||
         (length > 0 && !trust->blank(command, length, false, &blanked)) || blanked.failed)
         return false;
-    uint8_t *wrapped = consensus_alloc(entry_size(blanked.length));
+    uint8_t *wrapped = memory_new(entry_size(blanked.length));
     entry_encode(wrapped, blanked.bytes, blanked.length);
     buf_put(to, wrapped, entry_size(blanked.length));
     free(wrapped);
@@ -171,11 +170,11 @@ void copies_keep(struct consensus *consensus, raft_index first, const struct raf
         if (wire_find_copy(entries[i].type, cursor_of(bytes->base, bytes->len), NULL) == bytes->len)
             continue;
         if (!untrusted->kept)
-            untrusted->kept = consensus_alloc(COPIES_KEPT * sizeof *untrusted->kept);
+            untrusted->kept = memory_new(COPIES_KEPT * sizeof *untrusted->kept);
         struct kept_entry *kept = &untrusted->kept[(first + i) % COPIES_KEPT];
         free(kept->entry.buf.base);
         *kept = (struct kept_entry){ first + i, entries[i] };
-        kept->entry.buf.base = memcpy(consensus_alloc(bytes->len), bytes->base, bytes->len);
+        kept->entry.buf.base = memcpy(memory_new(bytes->len), bytes->base, bytes->len);
     }
 }
 

@@ -1,9 +1,8 @@
 /* fsm.c - passes agreed entries and snapshots between libraft and the daemon. */
+#include "base/memory.h"
 #include "consensus/envelope.h"
 #include "consensus/private.h"
 #include "consensus/wire.h"
-
-#include <stdlib.h>
 
 struct unapplied { /* a copy of a command in the log */
     struct unapplied *next;
@@ -70,11 +69,9 @@ static int fsm_copy_snapshot(const struct buf *snapshot, struct raft_buffer *ret
 static int fsm_take_snapshot(struct raft_fsm *fsm, struct raft_buffer *ret_buffers[], unsigned *ret_count)
 {
     struct consensus *consensus = fsm->data;
-    AUTO(buf) state;
-    AUTO(buf) snapshot;
+    AUTO(buf) state = { .max = CONSENSUS_STATE_BYTES_MAX };
+    AUTO(buf) snapshot = { .max = CONSENSUS_SNAPSHOT_BYTES_MAX };
 
-    buf_init(&state, CONSENSUS_STATE_BYTES_MAX);
-    buf_init(&snapshot, CONSENSUS_SNAPSHOT_BYTES_MAX);
     if (consensus->down || consensus->callbacks.snapshot(consensus->callbacks.ctx, &state) < 0 || state.failed)
         return RAFT_BUSY;
     if (snapshot_encode(&snapshot, state.bytes, state.length, NULL))
@@ -86,9 +83,8 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buffer)
 {
     struct consensus *consensus = fsm->data;
     struct err err;
-    AUTO(buf) state;
+    AUTO(buf) state = { .max = CONSENSUS_STATE_BYTES_MAX };
 
-    buf_init(&state, CONSENSUS_STATE_BYTES_MAX);
     int failed = snapshot_decode(&state, buffer->base, buffer->len, &err);
     if (!failed)
         failed = consensus->callbacks.restore(consensus->callbacks.ctx, state.bytes, state.length, &err);
@@ -126,7 +122,7 @@ void fsm_keep(struct consensus *consensus, raft_index first, const struct raft_e
     for (size_t i = 0; i < count; i++) {
         if (entries[i].type != RAFT_COMMAND || fsm_decode(&entries[i].buf, &bytes, &length, NULL) < 0 || length == 0)
             continue;
-        *end = consensus_alloc(sizeof **end + length);
+        *end = memory_new(sizeof **end + length);
         **end = (struct unapplied){ .index = first + i, .term = entries[i].term, .length = length };
         memcpy((*end)->bytes, bytes, length);
         end = &(*end)->next;
@@ -144,9 +140,8 @@ void consensus_read_unapplied(const struct consensus *consensus,
 
 static void fsm_tell_snapshot(struct consensus *consensus, const struct raft_buffer *buffer)
 {
-    AUTO(buf) state;
+    AUTO(buf) state = { .max = CONSENSUS_STATE_BYTES_MAX };
 
-    buf_init(&state, CONSENSUS_STATE_BYTES_MAX);
     if (snapshot_decode(&state, buffer->base, buffer->len, NULL) == 0)
         consensus->callbacks.logged(consensus->callbacks.ctx, state.bytes, state.length, true);
 }

@@ -11,10 +11,9 @@
  */
 #include "consensus/private.h"
 
-#include <stdlib.h>
-
 #include "base/blocking.h"
 #include "base/file.h"
+#include "base/memory.h"
 
 #define LOOK_MS 500
 #define WRITE_SLOW_MS 3000    /* a longer write is reported as a problem */
@@ -292,7 +291,7 @@ static int put_snapshot(struct raft_io *io, unsigned trailing, struct raft_io_sn
                         const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb done)
 {
     struct consensus *consensus = OF_IO(io);
-    struct snapshot_write *write = consensus_alloc(sizeof *write);
+    struct snapshot_write *write = memory_new(sizeof *write);
 
     write->consensus = consensus;
     write->theirs = request;

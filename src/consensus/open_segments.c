@@ -95,9 +95,8 @@ static enum segment_state segment_judge_rest(const struct buf *file, size_t at)
 /* libraft itself refuses a file that it cannot read. */
 static enum segment_state segment_judge(const char *path, size_t *ret_at)
 {
-    AUTO(buf) file;
+    AUTO(buf) file = { .max = SEGMENT_BYTES_MAX };
 
-    buf_init(&file, SEGMENT_BYTES_MAX);
     if (file_read(path, &file, NULL) < 0 || file.length <= WORD || segment_is_zero(&file, WORD, file.length))
         return SEGMENT_UNUSED;
     for (*ret_at = WORD; !segment_is_zero(&file, *ret_at, file.length);) {

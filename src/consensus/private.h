@@ -179,7 +179,4 @@ int open_segments_check(const char *directory, struct err *err);
 /* Turns an error of libraft during loading into a text that says what to do. */
 int store_failure(const char *directory, int status, const char *detail, struct err *err);
 
-/* Zeroed memory, or the end of the process. */
-void *consensus_alloc(size_t size);
-
 #endif

@@ -6,13 +6,12 @@
  * creation it can never create a group in the directory.
  */
 #include "base/file.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "consensus/private.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
-#include <stdlib.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -46,9 +45,8 @@ static bool is_segment(const char *path, const char *name)
 
 static void inventory_read_metadata(const char *path, struct inventory *inventory)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = 4096 };
 
-    buf_init(&text, 4096);
     if (file_read(path, &text, NULL) || text.length < METADATA_BYTES)
         return; /* written halfway: libraft does not count it either */
     struct cursor cursor = cursor_of(text.bytes, text.length);
@@ -108,11 +106,8 @@ int consensus_set_lost(struct err *err, const char *directory, const char *forma
 {
     char what[ERR_TEXT_MAX / 2];
     const char *name = strrchr(directory, '/');
-    va_list args;
 
-    va_start(args, format);
-    (void)text_vprint(what, sizeof what, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(what, sizeof what, format);
     return err_set(err, ERR_CORRUPT,
                    "%s, " CONSENSUS_LOST
                    ": run \"rmctl standby register --force\" (a witness: \"rmctl witness register "
@@ -195,7 +190,7 @@ static int store_prepare(const char *directory, write_fn write, struct err *err)
 
 static int store_make_alone(const char *directory, uint64_t id, const char *address, write_fn write, struct err *err)
 {
-    struct consensus *consensus = consensus_alloc(sizeof *consensus);
+    struct consensus *consensus = memory_new(sizeof *consensus);
     char directory_copy[PATH_BYTES_MAX];
     char address_copy[CONSENSUS_ADDRESS_MAX];
     uv_loop_t loop;

@@ -8,9 +8,9 @@
  */
 #include "consensus/private.h"
 
-#include <stdlib.h>
 #include <unistd.h>
 
+#include "base/memory.h"
 #include "consensus/wire.h"
 
 struct inlet {
@@ -87,7 +87,7 @@ static int transport_connect(struct raft_uv_transport *transport, struct raft_uv
 
     if (consensus->down)
         return RAFT_NOCONNECTION;
-    struct dial *dial = consensus_alloc(sizeof *dial);
+    struct dial *dial = memory_new(sizeof *dial);
     request->cb = done;
     dial->consensus = consensus;
     dial->request = request;

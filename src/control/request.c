@@ -2,13 +2,12 @@
 #include "control/request.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/text.h"
 #include "core/control_protocol.h"
 #include "core/log/proposal.h"
+#include "view/json_put.h"
 #include "view/overview.h"
 
 #define TIMEOUT_MS_MIN 1000
@@ -26,20 +25,6 @@ static const char *const code_names[ERR_COUNT] = {
 
 /* -- answering ---------------------------------------------------------------------------------------------------- */
 
-json_t *request_text_json(const char *text)
-{
-    json_t *json = json_string(text);
-    char plain[LINE_TEXT_MAX];
-
-    if (json)
-        return json;
-    (void)text_copy(plain, sizeof plain, text);
-    for (char *at = plain; *at; at++)
-        if ((unsigned char)*at >= 0x80)
-            *at = '?';
-    return json_string(plain);
-}
-
 static void request_send(struct request *request, json_t *line)
 {
     request->told_us = request->now_us;
@@ -49,18 +34,14 @@ static void request_send(struct request *request, json_t *line)
 void request_tell(struct request *request, const char *level, const char *format, ...)
 {
     char text[LINE_TEXT_MAX];
-    va_list args;
 
-    va_start(args, format);
-    (void)text_vprint(text, sizeof text, format, args);
-    va_end(args);
-    request_send(request, json_pack("{s:o, s:s}", "progress", request_text_json(text), "level", level));
+    TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
+    request_send(request, json_pack("{s:o, s:s}", "progress", json_make_text(text), "level", level));
 }
 
 void request_tell_passed(struct request *request, const char *text)
 {
-    request_send(request,
-                 json_pack("{s:o, s:s, s:b}", "progress", request_text_json(text), "level", "INFO", "passed", 1));
+    request_send(request, json_pack("{s:o, s:s, s:b}", "progress", json_make_text(text), "level", "INFO", "passed", 1));
 }
 
 bool request_tell_held_stop(struct request *request, int32_t node_id, uint64_t *told_no)
@@ -108,35 +89,27 @@ void request_fail(struct request *request, const struct err *err, const char *hi
 {
     enum err_code code = err->code > ERR_OK && err->code < ERR_COUNT ? err->code : ERR_INTERNAL;
     json_t *line = json_pack("{s:b, s:s, s:o, s:i}", "ok", 0, "code", code_names[code], "error",
-                             request_text_json(err->text), "revision", CONTROL_REVISION);
+                             json_make_text(err->text), "revision", CONTROL_REVISION);
 
     request->open = false;
     if (hint && hint[0])
-        (void)json_object_set_new(line, "hint", request_text_json(hint));
+        (void)json_object_set_new(line, "hint", json_make_text(hint));
     request_send(request, line);
 }
 
 void request_refuse(struct request *request, enum err_code code, const char *hint, const char *format, ...)
 {
     struct err err = { .code = code };
-    va_list args;
 
-    va_start(args, format);
-    (void)text_vprint(err.text, sizeof err.text, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(err.text, sizeof err.text, format);
     request_fail(request, &err, hint);
 }
 
 void request_wait(struct request *request, const char *format, ...)
 {
-    struct status_facts facts;
-    va_list args;
-
-    va_start(args, format);
-    (void)text_vprint(request->waits, sizeof request->waits, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(request->waits, sizeof request->waits, format);
     /* Requests wait for changes that come through the Raft log. If the log cannot be written, this is the reason. */
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     if (facts.raft_problem[0]) {
         (void)text_append(request->waits, sizeof request->waits, "; ");
         (void)text_append(request->waits, sizeof request->waits, facts.raft_problem);
@@ -145,21 +118,25 @@ void request_wait(struct request *request, const char *format, ...)
 
 /* -- proposing and finding ---------------------------------------------------------------------------------------- */
 
-bool request_is_of_member(const struct request *request)
+struct status_facts request_facts(const struct request *request)
 {
     struct status_facts facts;
 
     request->control->facts(request->control->ctx, request->now_us, &facts);
-    return facts.member;
+    return facts;
+}
+
+bool request_is_of_member(const struct request *request)
+{
+    return request_facts(request).member;
 }
 
 /* This node is a member, and has not received the agreed state since it started. */
 static void request_wait_for_state(struct request *request)
 {
-    struct status_facts facts;
     char text[NOTE_SIZE];
 
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     const char *waiting_for = overview_waiting_for(&facts, text);
     request_wait(request, "%s", waiting_for ? waiting_for : "the state of the cluster");
 }
@@ -259,20 +236,24 @@ const struct member *request_find_node(struct request *request, const char *text
     return member ? member : numbered;
 }
 
+void request_refuse_node(struct request *request, const char *text)
+{
+    request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the nodes", "there is no node '%s'", text);
+}
+
 json_t *request_node_json(const struct request *request, int32_t node_id)
 {
     const struct member *member = cluster_member(manager_snapshot(request->control->manager).cluster, node_id);
 
-    return json_pack("{s:i, s:o}", "node_id", (int)node_id, "node_name", request_text_json(member ? member->name : ""));
+    return json_pack("{s:i, s:o}", "node_id", (int)node_id, "node_name", json_make_text(member ? member->name : ""));
 }
 
 const struct report *request_report(const struct request *request, int32_t node_id)
 {
     const struct manager *manager = request->control->manager;
     const struct member *member = cluster_member(manager_snapshot(manager).cluster, node_id);
-    struct status_facts facts;
 
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     return status_fresh(&facts, member);
 }
 

@@ -65,9 +65,6 @@ void request_release(struct request *request);
 /* -- for the steps --------------------------------------------------------------------------------------------------
  */
 
-/* A text of another program as JSON. It may not be UTF-8. */
-json_t *request_text_json(const char *text);
-
 /* Warns if pg_rewind could not repair this node after a failure, as PostgreSQL runs now. */
 void request_warn_no_rewind(struct request *request);
 /* Tells what has held up a stop of this node, unless that is *told_no. True: it is new, and the shutdown was not clean.
@@ -94,6 +91,8 @@ void request_allow_time(struct request *request);
 /* The deadline has passed: the request ends after this step. */
 bool request_is_late(const struct request *request);
 
+/* What status is made from, at this step. */
+struct status_facts request_facts(const struct request *request);
 /* This node is a member of a cluster. It may not know the agreed state yet. */
 bool request_is_of_member(const struct request *request);
 
@@ -110,6 +109,7 @@ bool request_propose(struct request *request, struct command *command);
 
 /* Finds a node by its name or number; NULL: there is none. Warns if the name is the number of another node. */
 const struct member *request_find_node(struct request *request, const char *text);
+void request_refuse_node(struct request *request, const char *text);
 /* Whether this member may stream from the node with this number; the primary's becomes 0, so that the member follows
  * each new primary. False: the request is refused. */
 bool request_check_upstream(struct request *request, const struct member *member, int32_t *upstream);

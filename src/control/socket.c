@@ -145,12 +145,10 @@ static void client_send(void *ctx, json_t *object)
 static void client_log_request(const char *line, size_t length)
 {
     char shown[SHOWN_BYTES + 1];
-    char quoted[2 * sizeof shown + 3];
 
     (void)snprintf(shown, sizeof shown, "%.*s", (int)(length < SHOWN_BYTES ? length : SHOWN_BYTES), line);
     log_line(event_level(EVENT_CONTROL_REQUEST), event_name(EVENT_CONTROL_REQUEST),
-             "request=%s msg=\"an operator or a program has sent a request\"",
-             log_quoted(quoted, sizeof quoted, shown));
+             "request=%s msg=\"an operator or a program has sent a request\"", log_quoted(shown).text);
 }
 
 static void client_begin(struct client *client, const char *line, size_t length, int64_t now_us)

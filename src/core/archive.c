@@ -182,13 +182,12 @@ struct archive_spares archive_find_spares(const struct pg_status *pg)
     const struct archive_mark *mark = &pg->wal.archive.mark;
     uint64_t segment_bytes = pg->wal.room.segment_bytes;
     struct archive_spares spares = { 0 };
-    char name[WAL_NAME_SIZE];
 
     if (!wal_file_position(mark->doubted, segment_bytes, &spares.from))
         return spares;
     spares.to.at = spares.from.at + ARCHIVE_SPARES_MAX * segment_bytes;
-    wal_file_name_segment(pg, spares.from, name);
-    spares.all = mark->doubted_to.at <= spares.to.at && strcmp(name, mark->doubted) == 0;
+    const struct wal_name name = wal_file_name_segment(pg, spares.from);
+    spares.all = mark->doubted_to.at <= spares.to.at && strcmp(name.text, mark->doubted) == 0;
     if (mark->doubted_to.at < spares.to.at)
         spares.to = mark->doubted_to;
     return spares;

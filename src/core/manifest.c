@@ -34,8 +34,8 @@ void manifest_write_line(struct buf *text, const char *name, const char *value)
     const char *end = value + strlen(value);
     char escape[8];
 
-    buf_put(text, name, strlen(name));
-    buf_put(text, " = '", strlen(" = '"));
+    buf_add(text, name);
+    buf_add(text, " = '");
     for (const char *next = value; value < end;) {
         uint32_t code = utf8_next(&next, end);
         bool hidden = code == UTF8_INVALID || code < ' ' || utf8_is_control(code) || utf8_is_hidden_blank(code);
@@ -46,7 +46,7 @@ void manifest_write_line(struct buf *text, const char *name, const char *value)
         buf_put(text, value, (size_t)(next - value));
         value = next;
     }
-    buf_put(text, "'\n", strlen("'\n"));
+    buf_add(text, "'\n");
 }
 
 void manifest_write_common(const struct common_settings *common, struct buf *text)
@@ -111,7 +111,7 @@ void manifest_write(const struct manifest *manifest, struct buf *text)
     struct shared_parameter row;
     char name[INI_NAME_SIZE];
 
-    buf_put(text, HEAD "\n", strlen(HEAD "\n"));
+    buf_add(text, HEAD "\n");
     manifest_write_settings(manifest, text);
     manifest_end_part(text);
     for (uint32_t i = 0; i < manifest->member_count; i++)

@@ -22,7 +22,6 @@ bool problem_decides(enum problem_kind kind)
 void problems_add(struct problems *problems, enum problem_kind kind, const char *format, ...)
 {
     bool reserved = kind == PROBLEM_UPSTREAM || !problems_find(problems, kind);
-    va_list args;
 
     if (problems->count >= (reserved ? PROBLEMS_MAX : PROBLEMS_MAX - PLACES_RESERVED)) {
         problems->unlisted++;
@@ -31,9 +30,7 @@ void problems_add(struct problems *problems, enum problem_kind kind, const char 
     struct problem *problem = &problems->list[problems->count++];
     problem->kind = kind;
     problem->node_id = 0;
-    va_start(args, format);
-    (void)text_vprint(problem->text, sizeof problem->text, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(problem->text, sizeof problem->text, format);
 }
 
 const struct problem *problems_obstacle(const struct problems *problems)

@@ -62,14 +62,13 @@ void returning_list(const struct cluster *cluster, char ret_text[RETURNING_TEXT_
     for (const struct left_node *row = cluster->left.nodes; row < cluster->left.nodes + cluster->left.count; row++) {
         const struct left_wal *wal = &row->wal;
         char what[TEXT_SIZE] = "no WAL that the primary lacks";
-        char size[NAME_SIZE], from[LSN_TEXT_SIZE], to[LSN_TEXT_SIZE];
         if (row->state != LEFT_RETURNED)
             continue;
-        bytes_text((int64_t)wal->own_bytes, size, sizeof size);
         if (wal->own_bytes != 0)
             (void)text_print(what, sizeof what, "%s of WAL that the primary lacks, from %s to %s on timeline %" PRIu32,
-                             size, lsn_to_text((struct lsn){ wal->end.at - wal->own_bytes }, from),
-                             lsn_to_text(wal->end, to), wal->timeline.no);
+                             bytes_text((int64_t)wal->own_bytes).text,
+                             lsn_to_text((struct lsn){ wal->end.at - wal->own_bytes }).text, lsn_to_text(wal->end).text,
+                             wal->timeline.no);
         used += text_print(ret_text + used, RETURNING_TEXT_SIZE - used, "node \"%s\" (ID: %d) has %s%s\n", row->name,
                            row->node_id, what, wal->unsure ? ", or more: the end of its WAL cannot be read" : "");
     }

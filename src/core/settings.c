@@ -8,9 +8,6 @@
 
 #include "base/text.h"
 
-#include <stdarg.h>
-#include <stdlib.h>
-
 enum { IS_RESTART = false, IS_RELOAD = true };
 
 static const struct setting rows[] = {
@@ -215,9 +212,8 @@ static void choice_list(const char *words, char *text, size_t size)
 
     text[0] = '\0';
     for (uint32_t place = 0; place < count; place++) {
-        size_t used = strlen(text);
         choice_text(words, place, word, sizeof word);
-        (void)snprintf(text + used, size - used, "%s%s", place ? ", " : "", word);
+        text_add(text, size, "", "%s%s", place ? ", " : "", word);
     }
 }
 
@@ -464,7 +460,6 @@ static void settings_add_note(struct settings_reader *reader, enum note_level le
 {
     static const int weights[] = { [NOTE_ERROR] = 3, [NOTE_LOST] = 2, [NOTE_WARNING] = 1, [NOTE_NOTICE] = 0 };
     struct settings_note *added = &reader->notes[reader->note_count];
-    va_list args;
 
     reader->error_count += level == NOTE_ERROR;
     if (reader->note_count + 1 < SETTINGS_NOTES_MAX) {
@@ -479,9 +474,7 @@ static void settings_add_note(struct settings_reader *reader, enum note_level le
         memmove(least, least + 1, (size_t)(added - least) * sizeof *least);
     }
     added->level = level;
-    va_start(args, format);
-    (void)text_vprint(added->text, sizeof added->text, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(added->text, sizeof added->text, format);
 }
 
 void settings_begin(struct settings_reader *reader, struct settings *settings)

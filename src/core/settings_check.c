@@ -356,9 +356,7 @@ int settings_policy_get(const struct policy *policy, const char *name, char *ret
 /* Appends to text as far as there is room. */
 static void settings_append_text(char *text, size_t size, const char *separator, const char *more)
 {
-    size_t used = strlen(text);
-
-    (void)snprintf(text + used, size - used, "%s%s", used ? separator : "", more);
+    text_add(text, size, separator, "%s", more);
 }
 
 bool settings_policy_diff(const struct policy *agreed, const struct policy *file, char *ret_text, size_t size)

@@ -5,39 +5,36 @@
 
 #define HEX_DIGITS "0123456789ABCDEFabcdef"
 
-void duration_text(int64_t ms, char *text, size_t size)
+struct label duration_text(int64_t ms)
 {
     int64_t s = ms / 1000;
 
     if (ms < 1000)
-        (void)snprintf(text, size, "%" PRId64 " ms", ms);
-    else if (s < 60)
-        (void)snprintf(text, size, "%" PRId64 ".%" PRId64 " s", s, ms % 1000 / 100);
-    else if (s < 3600)
-        (void)snprintf(text, size, "%" PRId64 " min %" PRId64 " s", s / 60, s % 60);
-    else if (s < 86400)
-        (void)snprintf(text, size, "%" PRId64 " h %" PRId64 " min", s / 3600, s % 3600 / 60);
-    else
-        (void)snprintf(text, size, "%" PRId64 " d %" PRId64 " h", s / 86400, s % 86400 / 3600);
+        return label_of("%" PRId64 " ms", ms);
+    if (s < 60)
+        return label_of("%" PRId64 ".%" PRId64 " s", s, ms % 1000 / 100);
+    if (s < 3600)
+        return label_of("%" PRId64 " min %" PRId64 " s", s / 60, s % 60);
+    if (s < 86400)
+        return label_of("%" PRId64 " h %" PRId64 " min", s / 3600, s % 3600 / 60);
+    return label_of("%" PRId64 " d %" PRId64 " h", s / 86400, s % 86400 / 3600);
 }
 
-void bytes_text(int64_t bytes, char *text, size_t size)
+struct label bytes_text(int64_t bytes)
 {
     static const char *const units[] = { "kB", "MB", "GB", "TB" };
     double value = (double)bytes;
     size_t unit = 0;
 
-    if (bytes < 1024) {
-        (void)snprintf(text, size, "%" PRId64 " B", bytes);
-        return;
-    }
+    if (bytes < 1024)
+        return label_of("%" PRId64 " B", bytes);
     for (value /= 1024; value >= 1024 && unit + 1 < ARRAY_LEN(units); unit++)
         value /= 1024;
-    (void)snprintf(text, size, value < 10 ? "%.1f %s" : "%.0f %s", value, units[unit]);
+    return label_of(value < 10 ? "%.1f %s" : "%.0f %s", value, units[unit]);
 }
 
 /* PostgreSQL counts in halves of a unit, so that it rounds once. It changes the unit at 10239.5 of the smaller one. */
-void size_pretty(uint64_t bytes, char *text, size_t size)
+struct label size_pretty(uint64_t bytes)
 {
     static const char *const units[] = { "bytes", "kB", "MB", "GB", "TB" };
     uint64_t halves = 2 * bytes;
@@ -45,13 +42,12 @@ void size_pretty(uint64_t bytes, char *text, size_t size)
 
     for (; halves >= 2 * 10240 - 1 && unit + 1 < ARRAY_LEN(units); unit++)
         halves /= 1024;
-    (void)snprintf(text, size, "%" PRIu64 " %s", (halves + 1) / 2, units[unit]);
+    return label_of("%" PRIu64 " %s", (halves + 1) / 2, units[unit]);
 }
 
-const char *lsn_to_text(struct lsn at, char text[LSN_TEXT_SIZE])
+struct label lsn_to_text(struct lsn at)
 {
-    (void)snprintf(text, LSN_TEXT_SIZE, LSN_FORMAT, LSN_PARTS(at));
-    return text;
+    return label_of(LSN_FORMAT, LSN_PARTS(at));
 }
 
 bool lsn_from_text(const char *text, struct lsn *ret_at)

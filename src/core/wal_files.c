@@ -11,27 +11,33 @@ bool wal_file_is_pending(const struct wal_file *file)
     return file->notes[NOTE_READY] || file->notes[NOTE_QUEUED] || file->notes[NOTE_ASIDE];
 }
 
-void wal_file_name(struct timeline timeline, struct lsn at, uint64_t segment_bytes, char *ret_name)
+struct wal_name wal_file_name(struct timeline timeline, struct lsn at, uint64_t segment_bytes)
 {
+    struct wal_name name;
+
     assert(segment_bytes != 0);
-    (void)snprintf(ret_name, WAL_NAME_SIZE, "%08" PRIX32 "%08" PRIX32 "%08" PRIX32, timeline.no,
+    (void)snprintf(name.text, sizeof name.text, "%08" PRIX32 "%08" PRIX32 "%08" PRIX32, timeline.no,
                    (uint32_t)(at.at >> 32), (uint32_t)((uint32_t)at.at / segment_bytes));
+    return name;
 }
 
 /* A segment in which a timeline ends goes by the next one, whose first file has all of it. */
-void wal_file_name_segment(const struct pg_status *pg, struct lsn at, char *ret_name)
+struct wal_name wal_file_name_segment(const struct pg_status *pg, struct lsn at)
 {
     uint64_t segment_bytes = pg->wal.room.segment_bytes;
     uint32_t row = 0;
 
     while (row < pg->history.count && pg->history.rows[row].end.at < at.at + segment_bytes)
         row++;
-    wal_file_name(row < pg->history.count ? pg->history.rows[row].timeline : pg->timeline, at, segment_bytes, ret_name);
+    return wal_file_name(row < pg->history.count ? pg->history.rows[row].timeline : pg->timeline, at, segment_bytes);
 }
 
-void wal_file_name_history(struct timeline timeline, char *ret_name)
+struct wal_name wal_file_name_history(struct timeline timeline)
 {
-    (void)snprintf(ret_name, WAL_NAME_SIZE, "%08" PRIX32 ".history", timeline.no);
+    struct wal_name name;
+
+    (void)snprintf(name.text, sizeof name.text, "%08" PRIX32 ".history", timeline.no);
+    return name;
 }
 
 bool wal_file_is_past_fork(const struct pg_status *pg, const char *name)

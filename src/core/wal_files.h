@@ -12,6 +12,10 @@
 
 #define WAL_NAME_SIZE 25
 
+struct wal_name {
+    char text[WAL_NAME_SIZE];
+};
+
 enum archive_note {
     NOTE_NONE,
     NOTE_READY,
@@ -32,11 +36,11 @@ struct wal_file {
 /* The file still has to go to the archiver. */
 bool wal_file_is_pending(const struct wal_file *file);
 
-/* The file of the segment that begins at `at`, on the server's history. Size WAL_NAME_SIZE. */
-void wal_file_name_segment(const struct pg_status *pg, struct lsn at, char *ret_name);
+/* The file of the segment that begins at `at`, on the server's history. */
+struct wal_name wal_file_name_segment(const struct pg_status *pg, struct lsn at);
 /* The same on any timeline. */
-void wal_file_name(struct timeline timeline, struct lsn at, uint64_t segment_bytes, char *ret_name);
-void wal_file_name_history(struct timeline timeline, char *ret_name);
+struct wal_name wal_file_name(struct timeline timeline, struct lsn at, uint64_t segment_bytes);
+struct wal_name wal_file_name_history(struct timeline timeline);
 
 /* A segment of an earlier timeline of the server's history, which begins where that timeline had ended already. */
 bool wal_file_is_past_fork(const struct pg_status *pg, const char *name);

@@ -85,10 +85,10 @@ void work_order_write(const struct work_order *order, work_put_fn put, void *ctx
     fields_write(order_fields, ARRAY_LEN(order_fields), order, put, ctx);
     for (uint32_t i = 0; i < order->branch_count; i++) {
         const struct past_branch *branch = &order->branches[i];
-        (void)text_print(word + strlen(word), sizeof word - strlen(word), "%s%" PRIu64 ":%" PRIu32 ":%" PRIu64,
-                         i ? "," : "", branch->system_identifier, branch->timeline.no, (uint64_t)branch->ended_us);
+        text_add(word, sizeof word, "", "%s%" PRIu64 ":%" PRIu32 ":%" PRIu64, i ? "," : "", branch->system_identifier,
+                 branch->timeline.no, (uint64_t)branch->ended_us);
         if (branch->end.at != 0)
-            (void)text_print(word + strlen(word), sizeof word - strlen(word), ":%" PRIu64, branch->end.at);
+            text_add(word, sizeof word, "", ":%" PRIu64, branch->end.at);
     }
     if (order->branch_count > 0)
         put(ctx, word);

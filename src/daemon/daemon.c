@@ -408,13 +408,12 @@ void daemon_connect(struct daemon *daemon)
 static void open_for_readers(struct daemon *daemon)
 {
     struct err err = { 0 };
-    char quoted[ERR_TEXT_MAX * 2];
 
     if (daemon->settings.status_access != STATUS_EVERYONE ||
         control_socket_open(&daemon->status_socket, &daemon->loop, &daemon->control, true, &err) == 0)
         return;
     (void)err_wrap(&err, "other users of this host cannot read the status");
-    event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(quoted, sizeof quoted, err.text));
+    event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(err.text).text);
 }
 
 int daemon_open(struct daemon *daemon, struct err *err)

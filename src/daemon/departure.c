@@ -42,41 +42,24 @@ static void departure_take_answer(struct departure *departure, bool host_stops)
     departure_next(departure, hands_over ? DEPARTURE_HAND_OVER : DEPARTURE_STOP);
 }
 
-static void departure_question_ended(uv_process_t *process, int64_t status, int signal)
+static void departure_question_ended(void *ctx, const struct child_end *end)
 {
-    struct departure *departure = process->data;
+    struct departure *departure = ctx;
 
-    uv_close((uv_handle_t *)process, NULL);
-    (void)uv_timer_stop(&departure->deadline);
-    departure_take_answer(departure, status == 0 && signal == 0);
-}
-
-static void departure_question_overdue(uv_timer_t *timer)
-{
-    struct departure *departure = timer->data;
-
-    (void)uv_process_kill(&departure->question, SIGKILL);
+    departure->question = NULL;
+    departure_take_answer(departure, end->status == 0);
 }
 
 /* The exit status says whether systemd is stopping the host. Returns false if there is nothing to ask. */
 static bool departure_ask(struct departure *departure)
 {
-    char *arguments[] = { "/bin/sh", "-c", "test \"$(systemctl is-system-running)\" = stopping", NULL };
-    uv_process_options_t options = {
-        .exit_cb = departure_question_ended,
-        .file = arguments[0],
-        .args = arguments,
-    };
+    const char *const argv[] = { "/bin/sh", "-c", "test \"$(systemctl is-system-running)\" = stopping", NULL };
 
     if (access(SYSTEMD_RUNS, F_OK) < 0)
         return false;
-    departure->question.data = departure->deadline.data = departure;
-    if (uv_spawn(departure->loop, &departure->question, &options) < 0) {
-        uv_close((uv_handle_t *)&departure->question, NULL);
-        return false;
-    }
-    (void)uv_timer_init(departure->loop, &departure->deadline);
-    (void)uv_timer_start(&departure->deadline, departure_question_overdue, ASK_MS, 0);
+    departure->pool.loop = departure->loop;
+    departure->question = child_run(&departure->pool, &(struct child_spec){ .argv = argv, .timeout_ms = ASK_MS },
+                                    departure_question_ended, departure);
     return true;
 }
 
@@ -140,10 +123,8 @@ void departure_turn(struct departure *departure, int64_t now_us)
 
 void departure_close(struct departure *departure)
 {
-    uv_handle_t *handles[] = { (uv_handle_t *)&departure->question, (uv_handle_t *)&departure->deadline };
-
     request_release(&departure->request);
-    for (size_t i = 0; i < ARRAY_LEN(handles); i++)
-        if (handles[i]->loop && !uv_is_closing(handles[i]))
-            uv_close(handles[i], NULL);
+    if (departure->question)
+        child_abandon(departure->question);
+    departure->question = NULL;
 }

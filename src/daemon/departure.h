@@ -15,6 +15,7 @@
 #include "core/operate/shutdown.h"
 #include "daemon/common/crank.h"
 #include "daemon/keepers/guard_keeper.h"
+#include "pg/connections/child.h"
 
 struct departure {
     uv_loop_t *loop;
@@ -27,8 +28,8 @@ struct departure {
     enum departure_step step;
     int64_t since_us;       /* when the present step began */
     struct request request; /* the switchover; its `control` is set by the owner */
-    uv_process_t question;
-    uv_timer_t deadline; /* of the question */
+    struct pool pool;
+    struct child *question;
 };
 
 /*

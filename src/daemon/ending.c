@@ -15,11 +15,9 @@
 
 void daemon_fail(struct daemon *daemon, const struct err *err)
 {
-    char text[ERR_TEXT_MAX * 2];
-
     if (daemon->closing)
         return;
-    event_log(EVENT_DAEMON_FAILED, "error=%s", log_quoted(text, sizeof text, err->text));
+    event_log(EVENT_DAEMON_FAILED, "error=%s", log_quoted(err->text).text);
     daemon->exit_status = err_exit_status(err->code);
     daemon_close(daemon);
 }

@@ -82,20 +82,16 @@ static void print_notes(enum note_level least)
 /* A value without effect may have done something important in repmgr, so the warning must be in the log as well. */
 static void log_warnings(void)
 {
-    char text[4 * TEXT_SIZE];
-
     for (uint32_t i = 0; i < file_reader.note_count; i++)
         if (file_reader.notes[i].level == NOTE_WARNING || file_reader.notes[i].level == NOTE_LOST)
-            event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(text, sizeof text, file_reader.notes[i].text));
+            event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(file_reader.notes[i].text).text);
 }
 
 static char first_exposed[TEXT_SIZE];
 
 static void log_exposed(const char *text)
 {
-    char quoted[2 * TEXT_SIZE];
-
-    event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(quoted, sizeof quoted, text));
+    event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(text).text);
     if (!first_exposed[0])
         (void)text_copy(first_exposed, sizeof first_exposed, text);
 }
@@ -129,12 +125,11 @@ static void main_reload_settings(struct daemon *daemon)
     struct settings *fresh = calloc(1, sizeof *fresh);
     struct err err = { 0 };
     char names[TEXT_SIZE];
-    char text[ERR_TEXT_MAX];
 
     if (!fresh)
         return;
     if (read_settings(daemon, false, fresh, &err) < 0 || use_log(fresh, &err) < 0) {
-        event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(text, sizeof text, err.text));
+        event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(err.text).text);
         daemon_wake(daemon);
         free(fresh);
         return;

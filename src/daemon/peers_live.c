@@ -204,10 +204,9 @@ static void peer_state(void *ctx, uint64_t raft_id, bool up, const char *reason)
 {
     struct daemon *daemon = ctx;
     const struct member *member = cluster_member_by_raft(manager_snapshot(daemon->manager).cluster, raft_id);
-    char text[TEXT_SIZE * 2];
 
     event_log(up ? EVENT_PEER_UP : EVENT_PEER_DOWN, "node=%d raft_id=%" PRIu32 " reason=%s",
-              member ? member->node_id : 0, (uint32_t)raft_id, log_quoted(text, sizeof text, reason));
+              member ? member->node_id : 0, (uint32_t)raft_id, log_quoted(reason).text);
     if (up)
         manager_peer_up(daemon->manager);
     daemon_wake(daemon);

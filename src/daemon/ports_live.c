@@ -55,9 +55,8 @@ static void port_send_held(void *ctx)
 static void port_send(void *ctx, uint64_t raft_id, const struct message *message)
 {
     struct daemon *daemon = ctx;
-    AUTO(buf) bytes;
+    AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
 
-    buf_init(&bytes, MESSAGE_BYTES_MAX);
     message_encode(message, &bytes);
     if (bytes.failed || !daemon->net)
         return;
@@ -210,12 +209,11 @@ static int port_save_directory(void *ctx, struct directory_id directory)
 {
     struct daemon *daemon = ctx;
     struct err err = { 0 };
-    char quoted[ERR_TEXT_MAX * 2];
     int failed = identity_save_directory(&daemon->identity, directory, &err);
 
     if (failed)
         event_log(EVENT_PG_FAILED, "node=%d action=\"identity\" ms=0 error=%s", daemon->settings.node_id,
-                  log_quoted(quoted, sizeof quoted, err.text));
+                  log_quoted(err.text).text);
     return failed;
 }
 

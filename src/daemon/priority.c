@@ -6,7 +6,6 @@
  */
 #include "daemon/priority.h"
 
-#include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>

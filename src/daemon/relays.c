@@ -36,9 +36,7 @@ static void relays_take_call(uv_poll_t *poll, int status, int events)
 
 static void relays_log_failure(const struct err *err)
 {
-    char text[ERR_TEXT_MAX * 2];
-
-    event_log(EVENT_RELAY_FAILED, "error=%s", log_quoted(text, sizeof text, err->text));
+    event_log(EVENT_RELAY_FAILED, "error=%s", log_quoted(err->text).text);
 }
 
 void relays_open(struct relays *relays, uv_loop_t *loop)

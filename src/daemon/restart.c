@@ -1,6 +1,7 @@
 /* restart.c - the daemon executes itself. See restart.h. */
 #include "daemon/restart.h"
 
+#include "base/text.h"
 #include "guard/launch.h"
 
 #include <limits.h>
@@ -67,11 +68,9 @@ unsigned restart_pause_ms(unsigned count)
 
 void restart_execute(char *const *argv, unsigned count, unsigned pause_ms)
 {
-    char text[16];
-
     (void)poll(NULL, 0, (int)pause_ms);
-    (void)snprintf(text, sizeof text, "%u", count + 1);
+    const struct label text = label_of("%u", count + 1);
     launch_pass_privileges();
-    if (setenv(VARIABLE, text, 1) == 0)
+    if (setenv(VARIABLE, text.text, 1) == 0)
         (void)execv("/proc/self/exe", argv);
 }

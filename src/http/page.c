@@ -115,11 +115,9 @@ static void page_put_verdict(FILE *out, const struct overview *overview)
 static void page_put_operation(FILE *out, const struct overview *overview)
 {
     const struct overview_operation *operation = &overview->operation;
-    char age[48];
 
     if (!operation->agreed)
         return;
-    duration_text(operation->since_ms, age, sizeof age);
     (void)fprintf(out, "<section><h2>%s: %s from ", operation->needs_operator ? "Waiting" : "In progress",
                   operation->agreed->kind == OPERATION_SWITCHOVER ? "switchover" : "failover");
     page_put(out, page_name(overview, operation->agreed->from));
@@ -127,7 +125,7 @@ static void page_put_operation(FILE *out, const struct overview *overview)
         (void)fputs(" to ", out);
         page_put(out, page_name(overview, operation->node_id));
     }
-    (void)fprintf(out, ", for %s</h2>\n<p>Now: ", age);
+    (void)fprintf(out, ", for %s</h2>\n<p>Now: ", duration_text(operation->since_ms).text);
     page_put(out, operation->waiting_for);
     (void)fputs("</p>\n", out);
     page_put_list(out, &operation->why);
@@ -182,9 +180,9 @@ static void page_put_member(FILE *out, const struct status_facts *facts, const s
     char lease[48] = "";
 
     if (row->lag_bytes != NOT_KNOWN)
-        bytes_text(row->lag_bytes, lag, sizeof lag);
+        (void)text_copy(lag, sizeof lag, bytes_text(row->lag_bytes).text);
     if (row->lease_left_ms != NOT_KNOWN)
-        duration_text(row->lease_left_ms, lease, sizeof lease);
+        (void)text_copy(lease, sizeof lease, duration_text(row->lease_left_ms).text);
     (void)fputs("<tr><th scope=\"row\">", out);
     page_put_link(out, facts, row->member);
     (void)fprintf(out, "</th><td data-name=\"Role\">%s</td><td data-name=\"State\"%s>%s", row->role,
@@ -249,16 +247,14 @@ static int64_t page_lag_top(const struct overview *overview, const struct lag_hi
 static void page_put_plot(FILE *out, const struct overview *overview, const struct lag_history *lag)
 {
     int64_t top = page_lag_top(overview, lag);
-    char text[32];
 
     if (lag->count == 0 || overview->member_count == 0)
         return;
-    bytes_text(top, text, sizeof text);
     (void)fprintf(out,
                   "<section><h2>Behind the primary</h2>\n<figure><div class=\"axis\"><span>%s</span></div>\n"
                   "<svg viewBox=\"0 0 %d %d\" preserveAspectRatio=\"none\" role=\"img\" "
                   "aria-label=\"Lag of each standby in the last minutes\">",
-                  text, LAG_SAMPLES - 1, PLOT_HEIGHT);
+                  bytes_text(top).text, LAG_SAMPLES - 1, PLOT_HEIGHT);
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct lag_series *series = lag_history_find(lag, overview->members[i].member->node_id);
         if (series)
@@ -283,10 +279,7 @@ static void page_put_plot(FILE *out, const struct overview *overview, const stru
 /* "2026-01-31 12:34:56 UTC" */
 static void page_put_moment(FILE *out, int64_t wall_us)
 {
-    char text[48];
-
-    clock_wall_text(wall_us, text, sizeof text);
-    (void)fprintf(out, "<time>%.19s UTC</time>", text);
+    (void)fprintf(out, "<time>%.19s UTC</time>", clock_wall_text(wall_us).text);
 }
 
 static void page_put_events(FILE *out, const struct overview *overview)

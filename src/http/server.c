@@ -107,9 +107,8 @@ static char *http_make_text(const struct http_server *server, size_t which, cons
         return documents[which].text(facts);
     if (!documents[which].json)
         return page_text(facts, &server->lag);
-    json_t *json = documents[which].json(facts);
+    json_auto_t *json = documents[which].json(facts);
     char *text = json ? json_dumps(json, JSON_COMPACT) : NULL;
-    json_decref(json);
     return text;
 }
 

@@ -9,9 +9,8 @@
 
 static void propose_as_leader(struct manager *manager, struct command *command, int64_t now_us)
 {
-    AUTO(buf) bytes;
+    AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
 
-    buf_init(&bytes, COMMAND_BYTES_MAX);
     manager_sign(manager, command);
     command_encode(command, &bytes);
     assert(!bytes.failed);

@@ -8,6 +8,7 @@
  */
 #include "member/parts.h"
 
+#include "base/memory.h"
 #include "core/epoch.h"
 #include "core/leader/memory.h"
 #include "core/log/apply.h"
@@ -17,7 +18,6 @@
 #include "core/node/unguarded.h"
 
 #include <stdarg.h>
-#include <stdlib.h>
 
 #define HELLO_EVERY_US 300000
 #define LAST_REPORTS 3 /* for so many failure_timeouts a daemon that waits for its disk reports without renewals */
@@ -38,9 +38,8 @@ void manager_event(struct manager *manager, enum event event, const char *format
 
 struct manager *manager_new(void)
 {
-    struct manager *manager = calloc(1, sizeof *manager);
+    struct manager *manager = memory_new(sizeof *manager);
 
-    assert(manager);
     return manager;
 }
 
@@ -84,10 +83,9 @@ void manager_sign(struct manager *manager, struct command *command)
 
 int manager_submit(struct manager *manager, struct command *command, int64_t now_us, struct err *err)
 {
-    AUTO(buf) bytes;
+    AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
     struct message message = { .kind = MESSAGE_FORWARD };
 
-    buf_init(&bytes, COMMAND_BYTES_MAX);
     manager_sign(manager, command);
     int failed = proposal_check_format(&manager->cluster, command, err);
     if (failed)

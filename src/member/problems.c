@@ -3,7 +3,6 @@
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "core/assess/sync_set.h"
 #include "core/log/generation.h"
 #include "core/node/wal_report.h"
 #include "core/skipped.h"

@@ -1,4 +1,5 @@
 /* server.c - what the adapter says about this member's PostgreSQL: its status, and how an action has ended. */
+#include "base/path.h"
 #include "member/parts.h"
 
 static void note_state(struct manager *manager, const struct pg_status *seen)
@@ -23,11 +24,9 @@ static void note_foreign_walsender(struct manager *manager)
 
 static void note_config_error(struct manager *manager, const struct pg_status *seen)
 {
-    char text[TEXT_SIZE * 2];
-
     if (strcmp(seen->config_error, manager->node.pg.config_error) != 0)
         manager_event(manager, EVENT_PG_CONFIG_ERROR, "node=%d error=%s", manager->node.node_id,
-                      log_quoted(text, sizeof text, seen->config_error));
+                      log_quoted(seen->config_error).text);
 }
 
 /* The time of an override begins with the last query that did not show it. */
@@ -52,15 +51,13 @@ static void note_override(struct manager *manager, const struct pg_status *seen)
 static void note_backups(struct manager *manager, enum event event, const struct copy_status *with,
                          const struct copy_status *without)
 {
-    char name[NAME_SIZE * 2];
-
     for (uint32_t i = 0; i < with->backup_count; i++) {
         bool both = false;
         for (uint32_t j = 0; j < without->backup_count; j++)
             both = both || without->backups[j].pid == with->backups[i].pid;
         if (!both)
             manager_event(manager, event, "node=%d name=%s address=%s", manager->node.node_id,
-                          log_quoted(name, sizeof name, with->backups[i].name), with->backups[i].address);
+                          log_quoted(with->backups[i].name).text, with->backups[i].address);
     }
 }
 
@@ -85,31 +82,27 @@ static void note_held_stop(struct manager *manager, const struct pg_result *resu
 {
     struct held_stop *held = &manager->held_stop;
     bool crashed = result->kind == ACT_STOP && result->code != -(int)ERR_CANCELED && !result->clean;
-    char text[HOLDERS_TEXT_SIZE * 2];
 
     if (!result->held_by[0] && !(crashed && manager->node.restart != RESTART_NONE))
         return;
     *held = (struct held_stop){ .no = (uint64_t)now_us, .crashed = crashed };
     (void)text_copy(held->by, sizeof held->by, result->held_by[0] ? result->held_by : "its time was up");
     manager_event(manager, EVENT_PG_HELD_UP, "node=%d action=\"%s\" by=%s", manager->node.node_id,
-                  act_name(result->kind), log_quoted(text, sizeof text, held->by));
+                  act_name(result->kind), log_quoted(held->by).text);
 }
 
 static void note_tail(struct manager *manager, const struct tail_result *tail)
 {
-    char text[TEXT_SIZE * 2];
-
     if (tail->node_id != 0)
         manager_event(manager, tail->missed[0] ? EVENT_PG_TAIL_MISSED : EVENT_PG_TAIL_ADDED,
                       "node=%d from=%d bytes=%" PRIu64 " ms=%" PRId64 "%s%s", manager->node.node_id, tail->node_id,
                       tail->bytes, tail->waited_us / 1000, tail->missed[0] ? " reason=" : "",
-                      tail->missed[0] ? log_quoted(text, sizeof text, tail->missed) : "");
+                      tail->missed[0] ? log_quoted(tail->missed).text : "");
 }
 
 void manager_acted(struct manager *manager, const struct pg_result *result, int64_t now_us)
 {
     struct node_view *node = &manager->node;
-    char text[TEXT_SIZE * 2];
 
     if (result->id != manager->action_id || node->acted_at_us != 0)
         return;
@@ -122,12 +115,11 @@ void manager_acted(struct manager *manager, const struct pg_result *result, int6
                           act_name(result->kind), (now_us - node->acting_since_us) / 1000);
     } else if (!node->acting_cancelled) {
         manager_event(manager, EVENT_PG_FAILED, "node=%d action=\"%s\" ms=%" PRId64 " error=%s", node->node_id,
-                      act_name(result->kind), (now_us - node->acting_since_us) / 1000,
-                      log_quoted(text, sizeof text, result->text));
+                      act_name(result->kind), (now_us - node->acting_since_us) / 1000, log_quoted(result->text).text);
     }
     if (!act_is_errand(result->kind) && (result->code == 0 || !node->acting_cancelled)) {
-        (void)snprintf(text, sizeof text, "%s: %s", act_name(result->kind), result->text);
-        manager_problem(manager, SOURCE_ACTION, result->code == 0 ? "" : text);
+        manager_problem(manager, SOURCE_ACTION,
+                        result->code == 0 ? "" : text_of("%s: %s", act_name(result->kind), result->text).text);
         manager->failed_action = *result;
     }
     manager->ports.query_status(manager->ports.ctx);

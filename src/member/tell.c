@@ -24,7 +24,6 @@ void manager_tell_command(struct manager *manager, const struct applied_entry *a
     const struct command *command = &applied->command;
     struct records records = records_since(&manager->cluster, record_count);
     char text[TEXT_SIZE + 128] = "";
-    char quoted[2 * sizeof text] = "";
 
     if (!took_part) {
         manager->replayed++;
@@ -37,7 +36,7 @@ void manager_tell_command(struct manager *manager, const struct applied_entry *a
     if (applied->result != APPLY_OK) {
         manager_event(manager, applied->result == APPLY_UNSOUND ? EVENT_COMMAND_UNSOUND : EVENT_COMMAND_REFUSED,
                       "command=%s by=%" PRIu64 " reason=%s", command_name(command->kind), command->raft_id,
-                      log_quoted(quoted, sizeof quoted, applied->reason));
+                      log_quoted(applied->reason).text);
         return;
     }
     size_t used = 0;
@@ -53,7 +52,7 @@ void manager_tell_command(struct manager *manager, const struct applied_entry *a
     manager_event(manager, EVENT_COMMAND_APPLIED,
                   "command=%s by=%" PRIu64 " about=%d token=%" PRIu64 " version=%" PRIu64 "%s%s",
                   command_name(command->kind), command->raft_id, command_about(command), manager->cluster.token.no,
-                  manager->cluster.version, used ? " msg=" : "", used ? log_quoted(quoted, sizeof quoted, text) : "");
+                  manager->cluster.version, used ? " msg=" : "", used ? log_quoted(text).text : "");
 }
 
 /* Slots move every few seconds on a busy server. */
@@ -64,7 +63,6 @@ void manager_tell_why(struct manager *manager)
     /* While the past is read, the state does not have the cluster or this member yet. */
     bool past = (plan->why == WHY_NOT_FOUNDED || plan->why == WHY_NOT_ADMITTED) && !manager->node.hello &&
                 cluster_member_by_raft(manager_known_cluster(manager), manager->node.raft_id);
-    char quoted[2 * TEXT_SIZE];
 
     if (plan->keeps_commits && !confirmed_are_missed(&manager->node))
         manager_event(manager, EVENT_PG_COMMITS_LOST, "node=%d timeline=%" PRIu32 " end=%" PRIX64,
@@ -73,5 +71,5 @@ void manager_tell_why(struct manager *manager)
         return;
     manager->told_why = plan->why;
     manager_event(manager, EVENT_NODE_WHY, "node=%d why=%s token=%" PRIu64 " text=%s", manager->node.node_id,
-                  why_name(plan->why), manager->cluster.token.no, log_quoted(quoted, sizeof quoted, plan->waiting));
+                  why_name(plan->why), manager->cluster.token.no, log_quoted(plan->waiting).text);
 }

@@ -2,7 +2,6 @@
 #include "member/parts.h"
 
 #include "base/shell.h"
-#include "base/text.h"
 
 #define ATTEMPT_AGAIN_US INT64_C(60000000)
 #define SAVE_AGAIN_US 1000000

@@ -50,10 +50,7 @@ static struct wal_file work_look(const struct work *work, const char *name)
 
 static struct wal_file work_look_at(const struct work *work, struct lsn at)
 {
-    char name[WAL_NAME_SIZE];
-
-    wal_file_name_segment(work->pg, at, name);
-    return work_look(work, name);
+    return work_look(work, wal_file_name_segment(work->pg, at).text);
 }
 
 /* False: there was no note `from`, or it could not be changed. */
@@ -166,28 +163,24 @@ static void step_make_room(struct work *work)
 static void step_restore_passed(struct work *work)
 {
     const struct history_row *rows = work->pg->history.rows;
-    char name[WAL_NAME_SIZE];
     char partial[NAME_SIZE];
 
     for (uint32_t i = 1; i < work->pg->history.count; i++) {
-        wal_file_name(rows[i].timeline, rows[i].end, work->segment_bytes, name);
-        (void)snprintf(partial, sizeof partial, "%s.partial", name);
-        const struct wal_file file = work_look(work, name);
+        const struct wal_name name = wal_file_name(rows[i].timeline, rows[i].end, work->segment_bytes);
+        (void)snprintf(partial, sizeof partial, "%s.partial", name.text);
+        const struct wal_file file = work_look(work, name.text);
         if (rows[i - 1].end.at / work->segment_bytes == rows[i].end.at / work->segment_bytes && file.size < 0 &&
             work_look(work, partial).size >= 0 &&
-            (file.notes[NOTE_DONE] || work_note(work, name, NOTE_NONE, NOTE_DONE)) &&
+            (file.notes[NOTE_DONE] || work_note(work, name.text, NOTE_NONE, NOTE_DONE)) &&
             work->ports->sync(work->ports->ctx, NULL) == 0)
-            (void)work_file(work, name, DEED_UNPARTIAL);
+            (void)work_file(work, name.text, DEED_UNPARTIAL);
     }
 }
 
 static bool step_claim_histories(struct work *work, const struct archive_debt *debt)
 {
-    char name[WAL_NAME_SIZE];
-
     for (struct timeline at = { debt->histories.no + 1 }; at.no < debt->mark.timeline.no; at.no++) {
-        wal_file_name_history(at, name);
-        const struct wal_file file = work_look(work, name);
+        const struct wal_file file = work_look(work, wal_file_name_history(at).text);
         if (archive_owes_history(debt, &file) && !work_owe(work, &file, NOTE_QUEUED))
             return false;
     }
@@ -350,7 +343,7 @@ static void step_release_queued(struct work *work)
     unsigned before = work->changes;
     struct lsn at = tally->segment;
 
-    wal_file_name_history(tally->history, name);
+    (void)text_copy(name, sizeof name, wal_file_name_history(tally->history).text);
     if (tally->history.no != 0 && !tally->history_ready && work_note(work, name, NOTE_QUEUED, NOTE_READY))
         work->care->hurry_until_us = work->now_us + HURRY_US;
     if (tally->history.no != 0 && work->now_us < work->care->hurry_until_us)
@@ -358,7 +351,7 @@ static void step_release_queued(struct work *work)
     if (tally->other[0] && tally->owed_ready < CARE_READY_MAX)
         (void)work_note(work, tally->other, NOTE_QUEUED, NOTE_READY);
     for (uint32_t i = tally->owed_ready; at.at != 0 && i < CARE_READY_MAX; i++, at.at += work->segment_bytes) {
-        wal_file_name_segment(work->pg, at, name);
+        (void)text_copy(name, sizeof name, wal_file_name_segment(work->pg, at).text);
         (void)work_note(work, name, NOTE_QUEUED, NOTE_READY);
     }
     if (work->changes != before)

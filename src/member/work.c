@@ -34,13 +34,12 @@ void manager_worked(struct manager *manager, const struct work_result *result, i
     const struct work_memory *memory = &manager->node.work;
     const char *task = work_name(memory->running.task);
     int64_t ms = (now_us - manager->work_since_us) / 1000;
-    char text[TEXT_SIZE * 2];
 
     if (result->code == 0)
         manager_event(manager, EVENT_WORK_DONE, "node=%d task=%s ms=%" PRId64, manager->node.node_id, task, ms);
     else if (!memory->canceled)
         manager_event(manager, EVENT_WORK_FAILED, "node=%d task=%s ms=%" PRId64 " error=%s", manager->node.node_id,
-                      task, ms, log_quoted(text, sizeof text, result->text));
+                      task, ms, log_quoted(result->text).text);
     node_observe_work(&manager->node, &manager->cluster, result, now_us);
     if (memory->owns)
         manager->ports.query_status(manager->ports.ctx);

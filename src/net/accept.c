@@ -36,9 +36,8 @@ static const char *accept_check_hello(struct conn *conn, uint64_t wanted_id, cha
 
 static void accept_send_answer(struct conn *conn, enum hello_answer answer, const char *reason)
 {
-    AUTO(buf) frame;
+    AUTO(buf) frame = { .max = PROOF_BYTES_MAX + HELLO_BYTES_MAX };
 
-    buf_init(&frame, PROOF_BYTES_MAX + HELLO_BYTES_MAX);
     /* The chain names the cluster, which a stranger need not learn. */
     proof_append(conn, answer == HELLO_WELCOME || conn->hello.cluster_id == conn->net->self.cluster_id, &frame);
     hello_answer_encode(&frame, answer, reason);

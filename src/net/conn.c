@@ -1,12 +1,12 @@
 /* conn.c - sockets, TLS sessions and frames. See conn.h. */
 #include "net/conn.h"
 
+#include "base/memory.h"
 #include "net/private.h"
 
 #include <errno.h>
 #include <openssl/err.h>
 #include <poll.h>
-#include <stdlib.h>
 
 #define FRAME_HEADER_BYTES 4
 #define WAITING_READS_MAX 64
@@ -44,7 +44,7 @@ static void conn_free(uv_handle_t *handle)
 
 struct conn *conn_new(struct net *net, const struct conn_ops *establish, bool inbound)
 {
-    struct conn *conn = net_alloc(sizeof *conn);
+    struct conn *conn = memory_new(sizeof *conn);
 
     conn->net = net;
     conn->establish = establish;

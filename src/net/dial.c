@@ -4,6 +4,7 @@
  * All steps together take at most NET_ESTABLISH_MS. If a name has several addresses, they are tried one after the
  * other. Each address but the last gets at most TRY_MS.
  */
+#include "base/memory.h"
 #include "net/hello.h"
 #include "net/private.h"
 #include "net/proof.h"
@@ -12,7 +13,6 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #define TRY_MS 600
@@ -125,11 +125,10 @@ static void dial_send_hello(struct conn *conn)
 {
     const struct dial *dial = conn->establish_state;
     struct net_hello hello = conn->net->self;
-    AUTO(buf) frame;
+    AUTO(buf) frame = { .max = PROOF_BYTES_MAX + HELLO_BYTES_MAX };
 
     hello.kind = conn->kind;
     hello.apart = hello.apart && conn->kind != NET_REQUEST;
-    buf_init(&frame, PROOF_BYTES_MAX + HELLO_BYTES_MAX);
     proof_append(conn, true, &frame);
     hello_encode(&frame, &hello, dial->wanted_id);
     assert(!frame.failed);
@@ -195,7 +194,7 @@ struct conn *dial(struct net *net, enum net_kind kind, uint64_t wanted_id, const
                   const struct conn_ops *ops, void (*up)(struct conn *conn), void *owner)
 {
     struct conn *conn = conn_new(net, &establish_ops, false);
-    struct dial *dial = net_alloc(sizeof *dial);
+    struct dial *dial = memory_new(sizeof *dial);
     struct err why;
 
     dial->wanted_id = wanted_id;

@@ -1,21 +1,12 @@
 /* net.c - opens and closes the network of a node, and sets its identity. See net.h. */
 #include "net/net.h"
 
+#include "base/memory.h"
 #include "net/certificate.h"
 #include "net/private.h"
 #include "net/resolve.h"
 
 #include <signal.h>
-#include <stdlib.h>
-
-void *net_alloc(size_t size)
-{
-    void *memory = calloc(1, size);
-
-    if (!memory)
-        abort();
-    return memory;
-}
 
 void net_handle_opened(struct net *net)
 {
@@ -38,7 +29,7 @@ void net_handle_closed(struct net *net)
 int net_open(struct net **ret_net, uv_loop_t *loop, const struct net_config *config,
              const struct net_callbacks *callbacks, struct err *err)
 {
-    struct net *net = net_alloc(sizeof *net);
+    struct net *net = memory_new(sizeof *net);
 
     net->loop = loop;
     net->callbacks = *callbacks;

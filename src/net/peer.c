@@ -5,12 +5,12 @@
  * gives up later than a lease ends. So a second connection is dialled as soon as the first one stalls. It replaces the
  * first only when it is up: a network that is merely slow loses nothing by the attempt.
  */
+#include "base/memory.h"
 #include "net/address.h"
 #include "net/private.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stdlib.h>
 #include <sys/ioctl.h>
 
 #define RETRY_MIN_MS 100
@@ -141,7 +141,7 @@ void net_peer_set(struct net *net, uint64_t raft_id, const char *address)
     if (net->closing || (peer && strcmp(peer->address, address) == 0))
         return;
     if (!peer) {
-        peer = net_alloc(sizeof *peer);
+        peer = memory_new(sizeof *peer);
         peer->net = net;
         peer->raft_id = raft_id;
         peer->next = net->peers;

@@ -36,9 +36,6 @@ struct net {
 void net_handle_opened(struct net *net);
 void net_handle_closed(struct net *net);
 
-/* Returns zeroed memory. Aborts the process if there is none, because nothing here can continue without it. */
-void *net_alloc(size_t size);
-
 /*
  * Opens a connection to a member (wanted_id 0: to any member at this address). When the acceptor has agreed, up is
  * called, and ops then receive frames or bytes. ops->down reports a failure. Never returns NULL.

@@ -1,7 +1,6 @@
 /* request.c - one request and its reply on each connection, for both sides. See net.h. */
+#include "base/memory.h"
 #include "net/private.h"
-
-#include <stdlib.h>
 
 #define REQUEST_ARRIVES_MS 10000 /* from the welcome to the end of the request */
 #define REPLY_LEAVES_MS 10000
@@ -65,9 +64,9 @@ void net_request(struct net *net, const char *address, const uint8_t *bytes, siz
                  void (*done)(void *ctx, int status, const uint8_t *bytes, size_t length, const struct err *err),
                  void *ctx)
 {
-    struct call *call = net_alloc(sizeof *call);
+    struct call *call = memory_new(sizeof *call);
 
-    call->bytes = net_alloc(length + 1);
+    call->bytes = memory_new(length + 1);
     memcpy(call->bytes, bytes, length);
     call->length = length;
     call->done = done;
@@ -90,7 +89,7 @@ static void request_came(struct conn *conn, const uint8_t *bytes, size_t length)
         conn_close(conn, ERR_REFUSED, "a second request came on one connection");
         return;
     }
-    struct net_reply *reply = net_alloc(sizeof *reply);
+    struct net_reply *reply = memory_new(sizeof *reply);
     reply->conn = conn;
     conn->owner = reply;
     conn_deadline(conn, 0);

@@ -1,10 +1,10 @@
 /* resolve.c - a limited number of name lookups, whose results are remembered. See resolve.h. */
 #include "net/resolve.h"
 
+#include "base/memory.h"
 #include "net/private.h"
 
 #include <netdb.h>
-#include <stdlib.h>
 
 #define REMEMBERED_MAX 32
 
@@ -34,7 +34,7 @@ struct resolver {
 
 struct resolver *resolver_new(uv_loop_t *loop)
 {
-    struct resolver *resolver = net_alloc(sizeof *resolver);
+    struct resolver *resolver = memory_new(sizeof *resolver);
 
     resolver->loop = loop;
     return resolver;
@@ -156,7 +156,7 @@ struct lookup *lookup_start(struct resolver *resolver, const struct address *add
 
     if (resolver->under_way >= LOOKUPS_MAX)
         return NULL;
-    struct lookup *lookup = net_alloc(sizeof *lookup);
+    struct lookup *lookup = memory_new(sizeof *lookup);
     lookup->request.data = lookup;
     lookup->resolver = resolver;
     lookup->address = *address;

@@ -5,10 +5,10 @@
  * Each direction has back-pressure: while one side accepts no more bytes, the other side is not read. So little data
  * collects here. TLS and its key stay on our side of the pair.
  */
+#include "base/memory.h"
 #include "net/private.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -152,7 +152,7 @@ static const struct conn_ops ops = { .bytes = stream_receive_bytes, .drained = s
 
 static struct stream *stream_new(void)
 {
-    struct stream *stream = net_alloc(sizeof *stream);
+    struct stream *stream = memory_new(sizeof *stream);
 
     buf_init(&stream->stash, 2 * CONN_CHUNK_BYTES);
     return stream;

@@ -1,9 +1,9 @@
 /* watch.c - file descriptors on the loop. See watch.h. */
 #include "net/watch.h"
 
+#include "base/memory.h"
 #include "net/private.h"
 
-#include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -27,7 +27,7 @@ static void watch_polled(uv_poll_t *poll, int status, int events)
 
 struct watch *watch_new(struct net *net, int fd, watch_ready_fn *ready, void *owner)
 {
-    struct watch *watch = net_alloc(sizeof *watch);
+    struct watch *watch = memory_new(sizeof *watch);
 
     if (uv_poll_init(net->loop, &watch->poll, fd)) {
         (void)close(fd);

@@ -1,11 +1,11 @@
 /* adapter.c - opens and closes the adapter, and hands each call to its part. See pg.h. */
 #include "pg/adapter.h"
 
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/memory.h"
 #include "pg/actions/in_worker.h"
 #include "pg/actions/own_slots.h"
 #include "pg/actions/procedures.h"
@@ -159,8 +159,7 @@ int pg_open(struct pg **ret, uv_loop_t *loop, const struct pg_config *config, co
     int failed = pg_check_config(config, err);
     if (failed)
         return failed;
-    struct pg *pg = calloc(1, sizeof *pg);
-    assert(pg);
+    struct pg *pg = memory_new(sizeof *pg);
     pg->config = *config;
     data_directory_follow_links(pg->config.data_directory);
     pg->callbacks = *callbacks;

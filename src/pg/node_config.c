@@ -106,16 +106,14 @@ static void node_config_put_path(const char *text, const char *name, const char 
 
     for (const char *at = text; *at || !put;) {
         size_t length = strcspn(at, "\n");
-        AUTO(buf) line;
-        buf_init(&line, INI_BYTES_MAX);
+        AUTO(buf) line = { .max = INI_BYTES_MAX };
         buf_put(&line, at, length);
         buf_put_u8(&line, 0);
         ret->failed = ret->failed || line.failed;
         bool named =
             !*at || line.failed || settings_text_remove((const char *)line.bytes, node_config_is_named, name, ret);
         if (named && !put) {
-            buf_put(ret, name, strlen(name));
-            buf_put(ret, " = ", strlen(" = "));
+            buf_print(ret, "%s = ", name);
             settings_text_put_quoted(ret, value);
         }
         buf_put(ret, "\n", (named && !put) || (length == 0 && *at));

@@ -15,9 +15,9 @@
  */
 #include "pg/pgbouncer.h"
 
-#include <stdlib.h>
 #include <sys/socket.h>
 
+#include "base/memory.h"
 #include "base/text.h"
 #include "pg/connections/conn.h"
 #include "pg/connections/conninfo.h"
@@ -468,9 +468,8 @@ static int pgbouncer_read_address(struct pgbouncer *bouncer, const char *conninf
 int pgbouncer_new(struct pgbouncer **ret, uv_loop_t *loop, const char *conninfo, const char *passfile,
                   pgbouncer_ended *ended, void *context, struct err *err)
 {
-    struct pgbouncer *bouncer = calloc(1, sizeof *bouncer);
+    struct pgbouncer *bouncer = memory_new(sizeof *bouncer);
 
-    assert(bouncer);
     bouncer->pool = (struct pool){ .loop = loop, .empty = pgbouncer_free };
     bouncer->ended = ended;
     bouncer->context = context;

@@ -1,8 +1,7 @@
 /* pgbouncer_databases.c - see pgbouncer_databases.h. */
 #include "pg/pgbouncer_databases.h"
 
-#include <stdlib.h>
-
+#include "base/memory.h"
 #include "base/text.h"
 
 #define STUCK_S 2
@@ -99,8 +98,7 @@ static bool database_led_to(const struct pgbouncer_database *database, const cha
 void pgbouncer_databases_read(struct pgbouncer_databases *databases, const PGresult *rows, bool resume)
 {
     pgbouncer_databases_release(databases);
-    databases->at = calloc((size_t)PQntuples(rows) + 1, sizeof *databases->at);
-    assert(databases->at);
+    databases->at = memory_new(((size_t)PQntuples(rows) + 1) * sizeof *databases->at);
     for (int row = 0; row < PQntuples(rows); row++) {
         struct pgbouncer_database *database = &databases->at[databases->count++];
         (void)text_copy(database->name, sizeof database->name, value_of(rows, row, "name"));

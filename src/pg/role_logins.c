@@ -8,11 +8,11 @@
 
 #include <limits.h>
 #include <pwd.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/host_cluster.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/passfile.h"
@@ -323,9 +323,8 @@ static void role_logins_free(struct pool *pool)
 struct role_logins *role_logins_new(uv_loop_t *loop, const struct settings *settings, const struct passwords *passwords,
                                     role_wake_fn *wake, void *ctx)
 {
-    struct role_logins *logins = calloc(1, sizeof *logins);
+    struct role_logins *logins = memory_new(sizeof *logins);
 
-    assert(logins);
     logins->pool = (struct pool){ .loop = loop, .passwords = passwords, .empty = role_logins_free };
     logins->settings = settings;
     role_find_path(settings, logins->path);

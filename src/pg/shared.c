@@ -70,10 +70,9 @@ static struct path parameter_trial_path(const struct pg *pg)
 /* The present configuration, and the new values behind it. */
 static int parameter_trial_write(const struct pg *pg, const char *path, struct err *err)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
-    buf_put(&text, "include ", strlen("include "));
+    buf_add(&text, "include ");
     settings_text_put_quoted(&text, start_file_path(&pg->config).text);
     buf_put(&text, "\n", 1);
     shared_file_render(&pg->upkeep.trial, &text);

@@ -16,7 +16,6 @@
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
-#include "pg/files/data_directory.h"
 #include "pg/survey_ends.h"
 
 #define EVERY_US INT64_C(15000000)
@@ -306,10 +305,9 @@ static int survey_have_rights(struct action *action, const struct conn_answer *a
 static int survey_ask_for_rights(struct action *action, struct err *err)
 {
     struct survey *survey = &((struct pg *)action->ctx)->survey;
-    AUTO(buf) sql;
+    AUTO(buf) sql = { .max = RIGHTS_SQL_MAX };
 
     (void)err;
-    buf_init(&sql, RIGHTS_SQL_MAX);
     survey->question = rights_is_superuser(conn_pq(action->conn)) ? 0 : 1;
     if (survey->question == 0)
         return 0;

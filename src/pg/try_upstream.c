@@ -52,12 +52,10 @@ static int try_upstream_run(struct action *action, struct err *err)
     };
     char program[PROGRAM_PATH_SIZE];
     char password[CONNINFO_ENV_SIZE] = "";
-    AUTO(buf) upstream;
-    AUTO(buf) target;
+    AUTO(buf) upstream = { .max = SETTINGS_CONNINFO_MAX };
+    AUTO(buf) target = { .max = SETTINGS_CONNINFO_MAX };
 
     (void)err;
-    buf_init(&upstream, SETTINGS_CONNINFO_MAX);
-    buf_init(&target, SETTINGS_CONNINFO_MAX);
     conninfo_take_own_files(other, pg->config.conninfo);
     int failed = conninfo_change(other, pairs, ARRAY_LEN(pairs), &upstream, NULL);
     buf_put_u8(&upstream, 0);

@@ -62,10 +62,7 @@ static json_t *change_json_lines(const char *lines, char mark)
 
 static void change_json_time(json_t *part, const char *name, int64_t wall_us)
 {
-    char text[TEXT_SIZE];
-
-    clock_wall_text(wall_us, text, sizeof text);
-    json_put_text(part, name, wall_us != 0 ? text : NULL);
+    json_put_text(part, name, wall_us != 0 ? clock_wall_text(wall_us).text : NULL);
 }
 
 json_t *change_json(const struct overview *overview)

@@ -17,11 +17,7 @@ static void copies_describe(const struct copy_row *row, char *text, size_t size)
 {
     const struct copy_progress *progress = row->progress;
     const char *source = row->source ? row->source : "its source";
-    char done[32];
-    char total[32];
 
-    bytes_text((int64_t)progress->done_bytes, done, sizeof done);
-    bytes_text((int64_t)progress->total_bytes, total, sizeof total);
     if (!progress->step[0])
         (void)text_print(text, size, "%s", row->waiting);
     else if (progress->wait == COPY_WAITS_CHECKPOINT)
@@ -33,8 +29,9 @@ static void copies_describe(const struct copy_row *row, char *text, size_t size)
     else
         (void)text_print(text, size, "%s", progress->step);
     if (progress->total_bytes > 0)
-        (void)text_print(text + strlen(text), size - strlen(text), ", %.0f%% (%s of %s)",
-                         100.0 * (double)progress->done_bytes / (double)progress->total_bytes, done, total);
+        text_add(text, size, "", ", %.0f%% (%s of %s)",
+                 100.0 * (double)progress->done_bytes / (double)progress->total_bytes,
+                 bytes_text((int64_t)progress->done_bytes).text, bytes_text((int64_t)progress->total_bytes).text);
 }
 
 static void copies_add(json_t *list, const struct copy_row *row)

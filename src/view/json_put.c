@@ -1,6 +1,7 @@
 /* json_put.c - see json_put.h. */
 #include "view/json_put.h"
 
+#include "base/text.h"
 #include "view/overview.h"
 
 void json_put(json_t *object, const char *name, json_t *value)
@@ -10,7 +11,7 @@ void json_put(json_t *object, const char *name, json_t *value)
 
 json_t *json_make_text(const char *text)
 {
-    char plain[NOTE_SIZE];
+    char plain[2048];
     json_t *value = json_string(text);
 
     if (value)
@@ -39,8 +40,6 @@ void json_put_flag(json_t *object, const char *name, bool flag)
 
 void json_put_lsn(json_t *object, const char *name, struct lsn lsn)
 {
-    char text[32];
-
-    (void)snprintf(text, sizeof text, "%" PRIX64 "/%" PRIX64, lsn.at >> 32, lsn.at & UINT32_MAX);
-    json_put_text(object, name, lsn.at ? text : NULL);
+    json_put_text(object, name,
+                  lsn.at ? label_of("%" PRIX64 "/%" PRIX64, lsn.at >> 32, lsn.at & UINT32_MAX).text : NULL);
 }

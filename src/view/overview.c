@@ -67,16 +67,15 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
     }
     uint32_t needed = answering < cluster_majority(cluster) ? cluster_majority(cluster) - answering : 1;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
-        size_t used = strlen(names);
         if (!overview_is_missing(facts, &cluster->members[i]))
             continue;
         named++;
-        (void)snprintf(names + used, sizeof names - used, "%s%s",
-                       named == 1        ? ""
-                       : named < missing ? ", "
-                       : needed == 1     ? " or "
-                                         : " and ",
-                       cluster->members[i].name);
+        text_add(names, sizeof names, "", "%s%s",
+                 named == 1        ? ""
+                 : named < missing ? ", "
+                 : needed == 1     ? " or "
+                                   : " and ",
+                 cluster->members[i].name);
     }
     if (needed == 1 || needed == missing)
         (void)text_print(ret_text, NOTE_SIZE,
@@ -348,11 +347,10 @@ static void overview_add_problems(struct overview *overview, const struct leader
 static void overview_add_notes(struct overview *overview)
 {
     const struct record *failure = jobs_find_failure(overview->cluster, overview->facts->wall_us);
-    char when[MOMENT_TEXT_SIZE];
     char named[NOTE_SIZE];
 
     if (failure)
-        notes_add(&overview->notes, "%s: %s", moment_text(failure->wall_us, when), failure->text);
+        notes_add(&overview->notes, "%s: %s", moment_text(failure->wall_us).text, failure->text);
     silences_add_notes(overview->facts, &overview->notes);
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct overview_member *row = &overview->members[i];

@@ -9,8 +9,6 @@
 
 static void change_name(const struct change_wish *wish, char text[TEXT_SIZE])
 {
-    char when[MOMENT_TEXT_SIZE];
-
     if (wish->kind == CHANGE_UPGRADE)
         (void)text_print(text, TEXT_SIZE, "%s to PostgreSQL %" PRIu32,
                          wish->dry_run ? "the dry run of an upgrade" : "the upgrade", wish->major);
@@ -18,8 +16,8 @@ static void change_name(const struct change_wish *wish, char text[TEXT_SIZE])
         (void)text_copy(text, TEXT_SIZE, "the restore drill");
     else
         (void)text_print(text, TEXT_SIZE, "%s to %s", wish->dry_run ? "the dry run of a restore" : "the restore",
-                         wish->target_kind == TARGET_LSN    ? lsn_to_text(wish->target_lsn, when)
-                         : wish->target_kind == TARGET_TIME ? moment_text(wish->target_us, when)
+                         wish->target_kind == TARGET_LSN    ? lsn_to_text(wish->target_lsn).text
+                         : wish->target_kind == TARGET_TIME ? moment_text(wish->target_us).text
                          : wish->target_kind == TARGET_NAME ? wish->target_name
                                                             : "the end of the WAL");
 }

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/shell.h"
-#include "core/assess/sync_set.h"
 #include "core/log/generation.h"
 #include "view/repmgr_rows.h"
 
@@ -153,7 +152,6 @@ static void member_problems(const struct status_facts *facts, const struct membe
 {
     const struct cluster *cluster = status_cluster(facts);
     bool primary = member->node_id == cluster->primary.node_id;
-    char age[48];
     char named[NOTE_SIZE];
 
     if (member_keeps_commits(member))
@@ -163,7 +161,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
         return;
     }
     if (!status_fresh(facts, member)) {
-        notes_add(list, "no sign of its daemon for %s", status_duration(age_us, age, sizeof age));
+        notes_add(list, "no sign of its daemon for %s", status_duration(age_us).text);
         return;
     }
     /* The problem of a hindrance says more. */
@@ -247,7 +245,7 @@ static void member_add_postgres(const struct overview *overview, struct overview
         if (row->last->pg_state == PG_STANDBY || row->last->pg_state == PG_STARTING)
             row->replayed = row->last->replayed;
     }
-    member_slot(member, row->slot);
+    (void)text_copy(row->slot, NAME_SIZE, member_slot(member).text);
     row->replay_paused = member->raft_id == manager_snapshot(overview->facts->manager).node->raft_id &&
                          manager_snapshot(overview->facts->manager).node->pg.replay_paused;
 }

@@ -19,11 +19,9 @@ static void outlook_waiting_text(const struct status_facts *facts, const struct 
     const struct manager *manager = facts->manager;
     int64_t over_us =
         lease_voter_over_at(manager_snapshot(manager).voter, manager_snapshot(manager).cluster) - facts->now_us;
-    char left[48];
 
     if (plan->why == WHY_WRITER_LIVE && over_us > 0)
-        (void)text_print(ret_text, NOTE_SIZE, "%s (%s left)", why_text(plan->why),
-                         status_duration(over_us, left, sizeof left));
+        (void)text_print(ret_text, NOTE_SIZE, "%s (%s left)", why_text(plan->why), status_duration(over_us).text);
     else if (plan->waiting[0])
         (void)text_print(ret_text, NOTE_SIZE, "%s (%s)", why_text(plan->why), plan->waiting);
     else
@@ -38,12 +36,11 @@ static void say_member(struct notes *list, const struct status_facts *facts, con
     const struct report *report = status_fresh(facts, member);
     uint32_t index = (uint32_t)(member - cluster->members);
     int64_t age_us = 0;
-    char text[48];
 
     if (!report) {
         if (status_report(facts, member, &age_us))
             notes_add(list, "%s has not answered for %s: check its host and its raftmgrd", member->name,
-                      status_duration(age_us, text, sizeof text));
+                      status_duration(age_us).text);
         else
             notes_add(list, "%s has not answered yet: check its host and its raftmgrd", member->name);
         return;

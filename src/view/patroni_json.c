@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "view/json_put.h"
 #include "view/last_failover.h"
@@ -77,11 +78,9 @@ static bool patroni_is_leader(const struct overview *overview, const struct over
 /* Python's text of a moment: "2026-01-31 12:34:56.789+00:00". */
 static json_t *patroni_make_moment(int64_t wall_us, char divider)
 {
-    char text[48];
     char full[56];
 
-    clock_wall_text(wall_us, text, sizeof text);
-    (void)snprintf(full, sizeof full, "%s:00", text);
+    (void)snprintf(full, sizeof full, "%s:00", clock_wall_text(wall_us).text);
     if (full[10] == ' ')
         full[10] = divider;
     return json_string(full);
@@ -109,12 +108,11 @@ static json_t *patroni_make_tags(const struct cluster *cluster, const struct mem
 
 bool patroni_has_tag(const struct cluster *cluster, const struct member *member, const char *name, const char *value)
 {
-    json_t *tags = patroni_make_tags(cluster, member);
+    json_auto_t *tags = patroni_make_tags(cluster, member);
     const json_t *tag = json_object_get(tags, name);
     const char *text = json_is_true(tag) ? "true" : json_string_value(tag);
     bool has = text && strcmp(text, value) == 0;
 
-    json_decref(tags);
     return has;
 }
 
@@ -198,11 +196,10 @@ static void patroni_put_server(json_t *part, const struct overview *overview, co
 static json_t *patroni_make_program(const struct overview *overview)
 {
     json_t *part = json_object();
-    char scope[32];
 
-    (void)snprintf(scope, sizeof scope, "%016" PRIx64, overview->cluster->cluster_id);
+    const struct label scope = label_of("%016" PRIx64, overview->cluster->cluster_id);
     json_put_text(part, "version", RAFTMGR_VERSION);
-    json_put_text(part, "scope", scope);
+    json_put_text(part, "scope", scope.text);
     json_put_text(part, "name", overview->facts->settings->node_name);
     return part;
 }
@@ -211,7 +208,6 @@ json_t *patroni_json_node(const struct status_facts *facts)
 {
     struct overview overview;
     json_t *node = json_object();
-    char identifier[32];
 
     overview_make(facts, &overview);
     for (uint32_t i = 0; i < overview.member_count; i++)
@@ -224,8 +220,7 @@ json_t *patroni_json_node(const struct status_facts *facts)
         json_put_flag(node, "cluster_unlocked", true);
     if (manager_snapshot(facts->manager).node->hello)
         json_put_number(node, "dcs_last_seen", (facts->wall_us - status_cut_off_us(facts)) / 1000000);
-    (void)snprintf(identifier, sizeof identifier, "%" PRIu64, overview.cluster->system_identifier);
-    json_put_text(node, "database_system_identifier", identifier);
+    json_put_text(node, "database_system_identifier", label_of("%" PRIu64, overview.cluster->system_identifier).text);
     json_put(node, "patroni", patroni_make_program(&overview));
     return node;
 }
@@ -297,7 +292,6 @@ json_t *patroni_json_cluster(const struct status_facts *facts)
     json_t *cluster = json_object();
     json_t *members = json_array();
     struct lsn primary = { 0 };
-    char scope[32];
 
     overview_make(facts, &overview);
     for (uint32_t i = 0; i < overview.member_count; i++)
@@ -309,8 +303,7 @@ json_t *patroni_json_cluster(const struct status_facts *facts)
     json_put(cluster, "members", members);
     if (overview.cluster->pause != PAUSE_OFF)
         json_put_flag(cluster, "pause", true);
-    (void)snprintf(scope, sizeof scope, "%016" PRIx64, overview.cluster->cluster_id);
-    json_put_text(cluster, "scope", scope);
+    json_put_text(cluster, "scope", label_of("%016" PRIx64, overview.cluster->cluster_id).text);
     return cluster;
 }
 

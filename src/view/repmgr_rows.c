@@ -23,9 +23,7 @@ bool repmgr_rows_active(const struct manager *manager, const struct member *memb
 /* Appends to a list like "a,b". */
 static void repmgr_rows_append_item(char *list, size_t size, const char *item)
 {
-    size_t used = strlen(list);
-
-    (void)snprintf(list + used, size - used, "%s%s", used ? "," : "", item);
+    text_add(list, size, ",", "%s", item);
 }
 
 /* Writes the conninfo with other hosts and ports. name: application_name, or NULL. "": it is too long. */
@@ -124,7 +122,7 @@ static void make_row(const struct manager *manager, const struct member *member,
     (void)text_copy(row->repluser, sizeof row->repluser,
                     member->replication_user[0] ? member->replication_user : facts.user);
     if (!witness)
-        member_slot(member, row->slot_name);
+        (void)text_copy(row->slot_name, NAME_SIZE, member_slot(member).text);
 }
 
 /* The time of a record. Records of one command have the same, and clients sort events by it: each gets a microsecond

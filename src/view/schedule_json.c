@@ -15,7 +15,7 @@ json_t *schedule_json(const struct cluster *cluster, const struct job *jobs, uin
         json_put_number(part, "node_id", job->node_id);
         json_put_text(part, "location", job->location[0] ? job->location : NULL);
         json_put_text(part, "text", job_text(cluster, job, text));
-        clock_wall_text(job->at_us, text, sizeof text);
+        (void)text_copy(text, sizeof text, clock_wall_text(job->at_us).text);
         json_put_text(part, "at", text);
         json_put_number(part, "in_ms", job->at_us > wall_us ? (job->at_us - wall_us) / 1000 : 0);
         json_put_flag(part, "running", job->runner != 0);

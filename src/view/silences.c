@@ -39,8 +39,6 @@ static void silences_add_note(struct notes *notes, const char *what, uint32_t si
                               int64_t limit_us)
 {
     uint32_t value_s = silences_find_value_s(name, silent_ms);
-    char silent[48];
-    char limit[48];
     char advice[96] = "";
 
     if (silent_ms * INT64_C(1000) * 100 < limit_us * NEAR_PERCENT)
@@ -51,8 +49,7 @@ static void silences_add_note(struct notes *notes, const char *what, uint32_t si
         (void)text_print(advice, sizeof advice, ". For more patience, run: rmctl config set %s %" PRIu32 "s",
                          shell_word(name).text, value_s);
     notes_add(notes, "%s for %s, and came back by itself. After %s (%s) a failover ends all sessions%s", what,
-              status_duration(silent_ms * INT64_C(1000), silent, sizeof silent), name,
-              status_duration(limit_us, limit, sizeof limit), advice);
+              status_duration(silent_ms * INT64_C(1000)).text, name, status_duration(limit_us).text, advice);
 }
 
 void silences_add_notes(const struct status_facts *facts, struct notes *notes)
@@ -79,7 +76,6 @@ void silences_explain(const struct cluster *cluster, const struct silent_primary
     const struct member *member = cluster_member(cluster, replaced->node_id);
     uint32_t value_s = 0;
     const char *name = silences_find_remedy(replaced, &value_s);
-    char silent[48];
     char remedy[96];
 
     if (value_s != 0)
@@ -88,7 +84,7 @@ void silences_explain(const struct cluster *cluster, const struct silent_primary
         (void)text_print(remedy, sizeof remedy, "No value of %s", name);
     (void)text_print(ret_text, NOTE_SIZE, "%s %s was only silent, for %s. %s would have waited for it%s.",
                      replaced->stalled ? "raftmgrd on" : "The host of", member ? member->name : "the old primary",
-                     status_duration(replaced->silent_ms * INT64_C(1000), silent, sizeof silent), remedy,
+                     status_duration(replaced->silent_ms * INT64_C(1000)).text, remedy,
                      value_s != 0 && !replaced->stalled && !replaced->graced
                          ? ", with the fence module or as long a lease_ttl"
                          : "");

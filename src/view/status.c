@@ -1,17 +1,15 @@
 /* status.c - see status.h. */
 #include "view/status.h"
 
-const char *status_duration(int64_t us, char *text, size_t size)
+struct label status_duration(int64_t us)
 {
     int64_t s = us / 1000000;
 
     if (s < 60)
-        (void)snprintf(text, size, "%" PRId64 ".%" PRId64 " s", s, us % 1000000 / 100000);
-    else if (s < 3600)
-        (void)snprintf(text, size, "%" PRId64 " min %" PRId64 " s", s / 60, s % 60);
-    else
-        (void)snprintf(text, size, "%" PRId64 " h %" PRId64 " min", s / 3600, s % 3600 / 60);
-    return text;
+        return label_of("%" PRId64 ".%" PRId64 " s", s, us % 1000000 / 100000);
+    if (s < 3600)
+        return label_of("%" PRId64 " min %" PRId64 " s", s / 60, s % 60);
+    return label_of("%" PRId64 " h %" PRId64 " min", s / 3600, s % 3600 / 60);
 }
 
 const struct cluster *status_cluster(const struct status_facts *facts)

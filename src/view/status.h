@@ -7,6 +7,7 @@
 #ifndef RAFTMGR_VIEW_STATUS_H
 #define RAFTMGR_VIEW_STATUS_H
 
+#include "base/text.h"
 #include "core/operate/verdict.h"
 #include "member/sight.h"
 
@@ -40,7 +41,7 @@ struct status_facts {
 };
 
 /* "4.2 s", "12 min 33 s" */
-const char *status_duration(int64_t us, char *text, size_t size);
+struct label status_duration(int64_t us);
 /* The agreed state, or what this node's Raft log says: manager_known_cluster(). */
 const struct cluster *status_cluster(const struct status_facts *facts);
 /* The same facts for the rules of core/operate. */

@@ -16,10 +16,7 @@
 
 static void put_moment(json_t *object, const char *name, int64_t wall_us)
 {
-    char text[48];
-
-    clock_wall_text(wall_us, text, sizeof text);
-    json_put_text(object, name, text);
+    json_put_text(object, name, clock_wall_text(wall_us).text);
 }
 
 static void put_notes(json_t *object, const char *name, const struct notes *notes)

@@ -6,7 +6,6 @@
  */
 #include "worker/backlog.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 
 #include "base/file.h"

@@ -7,7 +7,6 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/text.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/server_signal.h"

@@ -58,10 +58,7 @@ static void flat_release(struct flat *flat)
 
 static void flat_put(struct flat *flat, const char *name, const char *value)
 {
-    buf_put(&flat->text, name, strlen(name));
-    buf_put(&flat->text, " = ", strlen(" = "));
-    settings_text_put_quoted(&flat->text, value);
-    buf_put_u8(&flat->text, '\n');
+    settings_text_put_setting(&flat->text, name, value);
 }
 
 static void flat_take(void *ctx, const char *file, const char *name, const char *value)
@@ -262,8 +259,8 @@ int candidate_write_config(const struct work *work, const struct places *places,
 
     int failed = flat_make(work, places, &flat, err);
     if (flat.text.length > 0 && memmem(flat.text.bytes, flat.text.length, tail, strcspn(tail, " ")))
-        buf_put(&flat.text, tail, strlen(tail));
-    buf_put(&flat.text, lines, strlen(lines));
+        buf_add(&flat.text, tail);
+    buf_add(&flat.text, lines);
     if (!failed)
         failed = flat_write(places, "postgresql.conf", &flat, err);
     if (!failed)

@@ -1,12 +1,10 @@
 /* candidate_prove.c - what is asked of the running candidate. See candidate.h. */
-#include <fcntl.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/text.h"
 #include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
@@ -29,9 +27,8 @@ static int prove_conninfo(const struct work *work, const char *user, const char 
     const struct conninfo_pair pairs[] = {
         { "host", sockets.text }, { "port", CANDIDATE_PORT }, { "user", user }, { "dbname", dbname }
     };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = CONNINFO_SIZE };
 
-    buf_init(&text, CONNINFO_SIZE);
     int failed = conninfo_change("", pairs, ARRAY_LEN(pairs), &text, err);
     buf_put_u8(&text, 0);
     if (failed || text.failed)
@@ -87,9 +84,8 @@ static void prove_note_rules(void *ctx, const char *file, const char *name, cons
 int candidate_check_rules(const struct work *work, const struct places *places, PGconn *connection, struct err *err)
 {
     struct layout *layout;
-    AUTO(buf) rules;
+    AUTO(buf) rules = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&rules, SETTINGS_BYTES_MAX);
     int failed = layout_read(work, &layout, err);
     if (failed)
         return failed;
@@ -197,14 +193,13 @@ static int prove_ask(struct work *work, const struct places *places, struct wal_
  */
 static int prove_keep_from_archive(const struct places *places, struct wal_point end, struct err *err)
 {
-    char name[WAL_NAME_SIZE];
     uint64_t segment_bytes;
 
     int failed = wal_segment_bytes(places->data.text, &segment_bytes, err);
     if (failed)
         return failed;
-    wal_file_name(end.timeline, (struct lsn){ end.lsn.at - 1 }, segment_bytes, name);
-    const struct path note = path_of("%s/pg_wal/archive_status/%s.done", places->data.text, name);
+    const struct path note = path_of("%s/pg_wal/archive_status/%s.done", places->data.text,
+                                     wal_file_name(end.timeline, (struct lsn){ end.lsn.at - 1 }, segment_bytes).text);
     return file_exists(note.text) ? 0 : data_directory_write(places->data.text, note.text, "", 0, err);
 }
 

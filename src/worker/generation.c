@@ -91,7 +91,7 @@ static int switch_redirect_config(const struct layout *layout, struct err *err)
         strstr((const char *)text.bytes, data->aside.text))
         return 0;
     text.length = strlen((const char *)text.bytes);
-    buf_put(&text, "\ndata_directory = ", strlen("\ndata_directory = "));
+    buf_add(&text, "\ndata_directory = ");
     settings_text_put_quoted(&text, data->aside.text);
     buf_put_u8(&text, '\n');
     return file_replace(path.text, text.bytes, text.length, 0644, err);
@@ -188,9 +188,8 @@ static int switch_forget(const struct work *work, const struct layout *layout, s
 
 static void switch_translate(const struct layout *layout, const char *value, char *ret)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = PATH_SIZE };
 
-    buf_init(&text, PATH_SIZE);
     layout_translate(layout, value, strlen(value) + 1, &text);
     (void)text_copy(ret, PATH_SIZE, text.failed ? value : (const char *)text.bytes);
 }

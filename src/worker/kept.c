@@ -49,7 +49,7 @@ static void kept_put(struct buf *text, uint64_t generation, const char *path)
     const struct path line = text_of("%" PRIu64 " %s\n", generation, path);
 
     if (path[0])
-        buf_put(text, line.text, strlen(line.text));
+        buf_add(text, line.text);
 }
 
 static int kept_write(const struct work *work, struct buf *text, struct err *err)
@@ -79,9 +79,8 @@ int kept_add(const struct work *work, const struct layout *layout, struct err *e
 {
     const struct place *end = layout->places + layout->count;
     AUTO(kept) kept = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = KEPT_BYTES_MAX };
 
-    buf_init(&text, KEPT_BYTES_MAX);
     int failed = kept_open(work, &kept, err);
     while (kept_next(&kept)) {
         const struct place *place = layout->places;
@@ -158,9 +157,8 @@ int kept_archive(const struct work *work, struct err *err)
 int kept_finish(const struct work *work, struct err *err)
 {
     AUTO(kept) kept = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = KEPT_BYTES_MAX };
 
-    buf_init(&text, KEPT_BYTES_MAX);
     int failed = kept_archive(work, err);
     if (!failed)
         failed = kept_open(work, &kept, err);

@@ -73,9 +73,8 @@ int layout_read(const struct work *work, struct layout **ret, struct err *err)
 int layout_write(const struct work *work, const struct layout *layout, struct err *err)
 {
     char line[6 * PATH_TEXT_SIZE];
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = LAYOUT_BYTES_MAX };
 
-    buf_init(&text, LAYOUT_BYTES_MAX);
     for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
         buf_put(&text, line,
                 text_print(line, sizeof line, "%s %" PRIx64 "\n", numbers[i].name,

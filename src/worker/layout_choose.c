@@ -3,13 +3,11 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/text.h"
 #include "base/writable.h"
 #include "pg/connections/programs.h"
 #include "pg/connections/server_signal.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_place.h"
-#include "pg/files/settings_file.h"
 #include "pg/files/volumes.h"
 #include "worker/kept.h"
 

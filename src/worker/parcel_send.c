@@ -61,10 +61,10 @@ int parcel_offer(struct work *work, uint64_t id, const char *directory, const ch
 
     if (directory[0] != '/' || strchr(directory, '\n'))
         return err_set(err, ERR_CONFIG, "'%s' is no absolute path in one line", directory);
-    buf_put(&text, directory, strlen(directory));
+    buf_add(&text, directory);
     for (; left_out && *left_out; left_out++) {
         buf_put(&text, "\n/", 2);
-        buf_put(&text, *left_out, strlen(*left_out));
+        buf_add(&text, *left_out);
     }
     buf_put(&text, "\n", 2);
     if (text.failed)

@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/text.h"
 #include "base/tree.h"
 #include "pg/clone/clone_files.h"
 #include "pg/files/cluster_file.h"
@@ -87,9 +86,8 @@ static void config_adapt_line(const struct copy *copy, const char *from, char *l
     const char *up = config_begins(line, "include") && place_moves(copy->place) ? strstr(line, "'../") : NULL;
     const char *rest = up ? up + 1 : line;
     char real[PATH_MAX];
-    AUTO(buf) ignored;
+    AUTO(buf) ignored = { .max = 1 };
 
-    buf_init(&ignored, 1);
     if (settings_text_remove(line, config_is_left_out, copy, &ignored) > 0)
         buf_put_u8(ret, '#');
     config_rename_cluster(copy, line);
@@ -97,7 +95,7 @@ static void config_adapt_line(const struct copy *copy, const char *from, char *l
     /* A file outside of the directory stays where it is. */
     if (up && strcmp(path_parent(from).text, copy->place->present.text) == 0 &&
         realpath(path_of("%s/..", copy->place->present.text).text, real)) {
-        buf_put(ret, real, strlen(real));
+        buf_add(ret, real);
         rest += strlen("..");
     }
     layout_translate(copy->layout, rest, strlen(rest), ret);
@@ -130,9 +128,8 @@ static int config_copy_link(const struct copy *copy, const char *from, const cha
 {
     const struct path target = file_read_link(from);
     char real[PATH_MAX];
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = PATH_MAX };
 
-    buf_init(&text, PATH_MAX);
     const char *leads = config_begins(target.text, "../") && realpath(from, real) ? real : target.text;
     layout_translate(copy->layout, leads, strlen(leads) + 1, &text);
     if (strcmp(from, to) == 0 || text.failed || strcmp(file_read_link(to).text, (const char *)text.bytes) == 0)
@@ -148,9 +145,8 @@ static int config_copy_file(const struct copy *copy, const char *from, const cha
     struct stat there;
     bool adapted = false;
     AUTO(buf) text = { 0 };
-    AUTO(buf) old;
+    AUTO(buf) old = { .max = TREE_SMALL_BYTES_MAX };
 
-    buf_init(&old, TREE_SMALL_BYTES_MAX);
     bool plain = stat(from, &found) == 0 && S_ISREG(found.st_mode) && own_files_can_copy(from) &&
                  found.st_size < TREE_SMALL_BYTES_MAX && access(from, R_OK) == 0;
     int failed = plain ? config_read(copy, from, &text, &adapted) : 0;
@@ -372,9 +368,8 @@ static void config_check_line(void *ctx, const char *file, const char *name, con
     const struct place *data = &copy->layout->places[PLACE_DATA];
     char folder[PATH_MAX];
     char root[PATH_MAX];
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     layout_translate(copy->layout, value, strlen(value) + 1, &text);
     bool dropped = places_is_dropped(name, copy->layout->major);
     if (copy->failed || text.failed || config_is_raftmgrs(path_name(file)) ||

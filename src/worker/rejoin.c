@@ -1,8 +1,6 @@
 /* rejoin.c - what these tasks tell the daemon. See rejoin.h. */
 #include "worker/rejoin.h"
 
-#include <stdarg.h>
-
 #include "base/text.h"
 #include "pg/clone/clone.h"
 
@@ -13,13 +11,10 @@
 void rejoin_say(const struct rejoin_task *task, const char *format, ...)
 {
     char line[ERR_TEXT_MAX];
-    va_list args;
 
     if (!task->daemon)
         return;
-    va_start(args, format);
-    (void)text_vprint(line, sizeof line, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(line, sizeof line, format);
     (void)fprintf(task->daemon, "%.*s\n", (int)strcspn(line, "\n"), line);
     (void)fflush(task->daemon);
 }

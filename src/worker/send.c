@@ -35,7 +35,7 @@ static int send_tail(const struct work *work, struct err *err)
 
     if (answer < 0) {
         buf_release(&pages);
-        buf_put(&pages, err->text, strlen(err->text));
+        buf_add(&pages, err->text);
     }
     buf_put_u8(&header, (uint8_t)(answer < 0 ? TAIL_FAILED : answer));
     buf_put_u32(&header, (uint32_t)pages.length);

@@ -6,16 +6,11 @@
 #include "pg/files/named_paths.h"
 #include "pg/files/settings_text.h"
 
-#include <stdarg.h>
-
 void work_progress(const char *format, ...)
 {
     char text[TEXT_SIZE];
-    va_list args;
 
-    va_start(args, format);
-    (void)text_vprint(text, sizeof text, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
     (void)printf("progress=%.*s\n", (int)strcspn(text, "\n"), text);
     (void)fflush(stdout);
 }
@@ -23,11 +18,8 @@ void work_progress(const char *format, ...)
 void work_note(struct work *work, const char *format, ...)
 {
     char text[2 * TEXT_SIZE];
-    va_list args;
 
-    va_start(args, format);
-    (void)text_vprint(text, sizeof text, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
     (void)text_append(work->result.notes, sizeof work->result.notes, text);
     (void)text_append(work->result.notes, sizeof work->result.notes, "\n");
 }
@@ -35,11 +27,8 @@ void work_note(struct work *work, const char *format, ...)
 void work_refuse(struct work *work, const char *format, ...)
 {
     char text[2 * TEXT_SIZE];
-    va_list args;
 
-    va_start(args, format);
-    (void)text_vprint(text, sizeof text, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
     const struct path line = text_of("%.*s\n", (int)strcspn(text, "\n"), text);
     if (work->result.refusals[0] && !work->order.all_compare) /* such a daemon shows only the first one */
         work_note(work, "Also: %s", text);

@@ -49,9 +49,11 @@ void folder_tidy(struct folder *folder)
 void file_name(const struct file *file, char ret_name[WAL_NAME_SIZE])
 {
     if (file->at == 0)
-        wal_file_name_history((struct timeline){ file->timeline }, ret_name);
+        (void)text_copy(ret_name, WAL_NAME_SIZE, wal_file_name_history((struct timeline){ file->timeline }).text);
     else
-        wal_file_name((struct timeline){ file->timeline }, (struct lsn){ file->at }, SEGMENT_BYTES, ret_name);
+        (void)text_copy(
+            ret_name, WAL_NAME_SIZE,
+            wal_file_name((struct timeline){ file->timeline }, (struct lsn){ file->at }, SEGMENT_BYTES).text);
 }
 
 struct file file_of_segment(const struct world *world, struct wal wal, uint64_t at)

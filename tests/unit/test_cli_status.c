@@ -212,15 +212,15 @@ static void numbers(void)
     char text[64];
 
     for (size_t i = 0; i < ARRAY_LEN(durations); i++) {
-        duration_text(durations[i].ms, text, sizeof text);
+        (void)text_copy(text, sizeof text, duration_text(durations[i].ms).text);
         CU_ASSERT_STRING_EQUAL(text, durations[i].text);
     }
     for (size_t i = 0; i < ARRAY_LEN(sizes); i++) {
-        bytes_text(sizes[i].bytes, text, sizeof text);
+        (void)text_copy(text, sizeof text, bytes_text(sizes[i].bytes).text);
         CU_ASSERT_STRING_EQUAL(text, sizes[i].text);
     }
     for (size_t i = 0; i < ARRAY_LEN(pretty); i++) {
-        size_pretty(pretty[i].bytes, text, sizeof text);
+        (void)text_copy(text, sizeof text, size_pretty(pretty[i].bytes).text);
         CU_ASSERT_STRING_EQUAL(text, pretty[i].text);
     }
 }

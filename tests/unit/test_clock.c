@@ -41,12 +41,8 @@ static void wall_clock_counts_from_1970(void)
 
 static void moments_are_shown_in_utc(void)
 {
-    char text[32];
-
-    clock_wall_text(0, text, sizeof text);
-    CU_ASSERT_STRING_EQUAL(text, "1970-01-01 00:00:00.000+00");
-    clock_wall_text(INT64_C(951782400123456), text, sizeof text);
-    CU_ASSERT_STRING_EQUAL(text, "2000-02-29 00:00:00.123+00");
+    CU_ASSERT_STRING_EQUAL(clock_wall_text(0).text, "1970-01-01 00:00:00.000+00");
+    CU_ASSERT_STRING_EQUAL(clock_wall_text(INT64_C(951782400123456)).text, "2000-02-29 00:00:00.123+00");
 }
 
 static void events_are_shown_in_local_time(void)

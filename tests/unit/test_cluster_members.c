@@ -205,7 +205,7 @@ static const char *slot_of(const struct cluster *cluster, int32_t node_id)
 {
     static char slot[NAME_SIZE];
 
-    member_slot(cluster_member(cluster, node_id), slot);
+    (void)text_copy(slot, NAME_SIZE, member_slot(cluster_member(cluster, node_id)).text);
     return slot;
 }
 

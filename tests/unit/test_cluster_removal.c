@@ -155,7 +155,6 @@ static void a_member_that_is_elected_stays(void)
 static void a_node_that_returns_has_another_slot(void)
 {
     struct cluster cluster;
-    char slot[NAME_SIZE];
 
     agreed_four(&cluster, 0);
     ACCEPTED(&cluster, ask_removal(&cluster, B));
@@ -164,8 +163,7 @@ static void a_node_that_returns_has_another_slot(void)
     CU_ASSERT(cluster.removed_count == 1 && cluster.removed[0].node_id == B && cluster.removed[0].slot_no == 0);
     agreed_grow(&cluster, B);
     CU_ASSERT_EQUAL(cluster_member(&cluster, B)->raft_id, 5);
-    member_slot(cluster_member(&cluster, B), slot);
-    CU_ASSERT_STRING_EQUAL(slot, "repmgr_slot_2_5");
+    CU_ASSERT_STRING_EQUAL(member_slot(cluster_member(&cluster, B)).text, "repmgr_slot_2_5");
     agreed_grow(&cluster, D);
     CU_ASSERT_NOT_EQUAL(cluster_member(&cluster, D)->slot_no, 0);
 }

@@ -121,7 +121,7 @@ static void put_members(void)
     for (const struct member *member = cluster.members; member < cluster.members + cluster.member_count; member++) {
         char slot[NAME_SIZE] = "-";
         if (member->kind == NODE_DATA)
-            member_slot(member, slot);
+            (void)text_copy(slot, NAME_SIZE, member_slot(member).text);
         put("member %d %s %s at %s priority %d registered %d voter %d %s slot %s start %" PRIu64 "\n", member->node_id,
             member->name, member->kind == NODE_DATA ? "data" : "witness", member->location, member->priority,
             member->registered, member->voter, member->address, slot, member->start_no);
@@ -171,10 +171,8 @@ static void put_events(void)
 {
     for (uint64_t i = cluster.record_count; i > 0 && cluster.record_count - i < RECORDS_MAX; i--) {
         const struct record *record = &cluster.records[(i - 1) % RECORDS_MAX];
-        char moment[32];
-        clock_wall_text(record->wall_us, moment, sizeof moment);
-        put("event %.19s %d %s%s%s\n", moment, record->node_id, record_name(record->kind), record->text[0] ? " " : "",
-            record->text);
+        put("event %.19s %d %s%s%s\n", clock_wall_text(record->wall_us).text, record->node_id,
+            record_name(record->kind), record->text[0] ? " " : "", record->text);
     }
 }
 

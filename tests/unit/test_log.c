@@ -87,12 +87,10 @@ static void long_line_is_cut_and_ends(void)
 
 static void quoted_values_stay_in_their_line(void)
 {
-    char text[64];
-
-    CU_ASSERT_STRING_EQUAL(log_quoted(text, sizeof text, "a b"), "\"a b\"");
-    CU_ASSERT_STRING_EQUAL(log_quoted(text, sizeof text, "a\nb\tc"), "\"a b c\"");
-    CU_ASSERT_STRING_EQUAL(log_quoted(text, sizeof text, "say \"no\" \\"), "\"say \\\"no\\\" \\\\\"");
-    CU_ASSERT_STRING_EQUAL(log_quoted(text, sizeof text, ""), "\"\"");
+    CU_ASSERT_STRING_EQUAL(log_quoted("a b").text, "\"a b\"");
+    CU_ASSERT_STRING_EQUAL(log_quoted("a\nb\tc").text, "\"a b c\"");
+    CU_ASSERT_STRING_EQUAL(log_quoted("say \"no\" \\").text, "\"say \\\"no\\\" \\\\\"");
+    CU_ASSERT_STRING_EQUAL(log_quoted("").text, "\"\"");
 }
 
 /* Every size and a value that must be escaped throughout: the quote is closed inside the storage. */
@@ -102,7 +100,7 @@ static void quoted_values_are_cut_inside(void)
 
     for (size_t size = 3; size <= sizeof text; size++) {
         memset(text, '#', sizeof text);
-        log_quoted(text, size, "\"\"\"\"\"\"\"\"\"\"\"\"\"\"\"\"");
+        (void)text_copy(text, size, log_quoted("\"\"\"\"\"\"\"\"\"\"\"\"\"\"\"\"").text);
         CU_ASSERT_TRUE_FATAL(strnlen(text, size) < size);
         CU_ASSERT_EQUAL(text[strlen(text) - 1], '"');
         CU_ASSERT_EQUAL(strlen(text) % 2, 0);

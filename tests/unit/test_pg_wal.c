@@ -206,13 +206,12 @@ static void removes_files_that_have_changed(void)
 
 static void names_segments(void)
 {
-    char name[WAL_NAME_SIZE];
     struct lsn at;
 
-    wal_file_name((struct timeline){ 18 }, (struct lsn){ 0x1FF000028 }, 16 * SEGMENT, name);
-    CU_ASSERT_STRING_EQUAL(name, "0000001200000001000000FF");
-    CU_ASSERT(wal_file_is_segment(name) && wal_file_timeline(name).no == 18);
-    CU_ASSERT(wal_file_position(name, 16 * SEGMENT, &at) && at.at == 0x1FF000000);
+    const struct wal_name name = wal_file_name((struct timeline){ 18 }, (struct lsn){ 0x1FF000028 }, 16 * SEGMENT);
+    CU_ASSERT_STRING_EQUAL(name.text, "0000001200000001000000FF");
+    CU_ASSERT(wal_file_is_segment(name.text) && wal_file_timeline(name.text).no == 18);
+    CU_ASSERT(wal_file_position(name.text, 16 * SEGMENT, &at) && at.at == 0x1FF000000);
     CU_ASSERT_FALSE(wal_file_is_segment("0000001200000001000000FF.partial") || wal_file_is_segment("00000012.history"));
 }
 

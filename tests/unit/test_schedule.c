@@ -140,9 +140,10 @@ static void times_as_people_write_them(void)
     CU_ASSERT_EQUAL(setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1), 0);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct err err = { 0 };
-        char text[MOMENT_TEXT_SIZE];
         int64_t at_us = 0;
-        const char *got = moment_read(rows[i][0], AT_US, &at_us, &err) == 0 ? moment_text(at_us, text) : err.text;
+        bool is_read = moment_read(rows[i][0], AT_US, &at_us, &err) == 0;
+        const struct label text = moment_text(at_us);
+        const char *got = is_read ? text.text : err.text;
         CU_ASSERT_STRING_EQUAL(strstr(got, rows[i][1]) ? rows[i][1] : got, rows[i][1]);
     }
     CU_ASSERT_EQUAL(unsetenv("TZ"), 0);

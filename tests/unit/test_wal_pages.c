@@ -63,14 +63,13 @@ static void begin_wal(const char *name)
 static void receive(uint64_t till)
 {
     static uint8_t file[SEGMENT];
-    char name[WAL_NAME_SIZE];
     char path[NAME_SIZE];
 
     for (uint64_t at = START; at < till; at += SEGMENT) {
         memset(file, 0xEE, sizeof file);
         memcpy(file, wal + (at - START), till - at < SEGMENT ? till - at : SEGMENT);
-        wal_file_name(segments.timeline, (struct lsn){ at }, SEGMENT, name);
-        (void)snprintf(path, sizeof path, "data/pg_wal/%s", name);
+        (void)snprintf(path, sizeof path, "data/pg_wal/%s",
+                       wal_file_name(segments.timeline, (struct lsn){ at }, SEGMENT).text);
         host_put_bytes(path, file, SEGMENT, 0600);
     }
 }

@@ -21,12 +21,11 @@ static char data[PATH_SIZE];
 /* A recycled segment still has the address of its former number. */
 static void make_segment(struct timeline timeline, uint64_t number, uint64_t written_as)
 {
-    char name[WAL_NAME_SIZE];
     char path[2 * PATH_SIZE];
     uint64_t address = written_as * SEGMENT;
 
-    wal_file_name(timeline, (struct lsn){ number * SEGMENT }, SEGMENT, name);
-    (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data, name);
+    (void)snprintf(path, sizeof path, "%s/pg_wal/%s", data,
+                   wal_file_name(timeline, (struct lsn){ number * SEGMENT }, SEGMENT).text);
     CU_ASSERT_EQUAL_FATAL(file_make_parents(path, 0700, NULL), 0);
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     CU_ASSERT(ftruncate(fd, SEGMENT) == 0 && pwrite(fd, &address, sizeof address, PAGE_ADDRESS) == sizeof address);

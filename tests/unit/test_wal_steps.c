@@ -50,7 +50,7 @@ static const char *name_of(uint64_t segment)
 {
     static char name[WAL_NAME_SIZE];
 
-    wal_file_name_segment(pg, (struct lsn){ segment * MB }, name);
+    (void)text_copy(name, WAL_NAME_SIZE, wal_file_name_segment(pg, (struct lsn){ segment * MB }).text);
     return name;
 }
 

@@ -298,8 +298,6 @@ static void clone_checks_distance(const struct clone_call *call)
 
 int clone_call_check_source(struct clone_call *call, struct err *err)
 {
-    char pretty[32];
-
     say(SAY_INFO, "connecting to source node");
     say(SAY_DETAIL, "connection string is: %s", call->options.source_conninfo);
     int failed = clone_read_source(&call->options, &call->facts, &call->places, err);
@@ -309,8 +307,7 @@ int clone_call_check_source(struct clone_call *call, struct err *err)
                        "file of this one (passfile, or ~/.pgpass)");
     if (failed)
         return failed;
-    size_pretty(call->facts.size_bytes, pretty, sizeof pretty);
-    say(SAY_DETAIL, "current installation size is %s", pretty);
+    say(SAY_DETAIL, "current installation size is %s", size_pretty(call->facts.size_bytes).text);
     clone_checks_choose_programs(call);
     failed = clone_checks_major(call, err);
     if (!failed)

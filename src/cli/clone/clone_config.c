@@ -5,7 +5,6 @@
  * A host that raftmgr has used before keeps its own, as with the daemon's clones. A new host gets the source's, also
  * where a package has put its defaults. Files that are replaced are kept under another name.
  */
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/file.h"

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/text.h"
 #include "cli/clone/clone_call.h"
 #include "cli/say.h"
 #include "pg/connections/programs.h"
@@ -17,11 +18,10 @@
 /* Appends an option and its value, quoted for a shell if needed. */
 static void clone_copy_put_word(char *text, size_t size, const char *option, const char *word)
 {
-    size_t used = strlen(text);
     bool bare = *word && !word[strcspn(word, " \t\n\"'\\$`&;|<>()*?[]{}#~!")];
 
     if (*word)
-        (void)snprintf(text + used, size - used, bare ? "%s%s %s" : "%s%s '%s'", option[0] ? " " : "", option, word);
+        text_add(text, size, "", bare ? "%s%s %s" : "%s%s '%s'", option[0] ? " " : "", option, word);
 }
 
 static void clone_copy_put_mapping(char *text, size_t size, const char *mapping)

@@ -46,9 +46,8 @@ static int clone_options_make_source(struct clone_call *call, struct err *err)
     struct conninfo_facts given;
     struct conninfo_pair pairs[4];
     size_t count = 0;
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = CONNINFO_SIZE };
 
-    buf_init(&text, CONNINFO_SIZE);
     int failed = conninfo_read(call->cli->settings.conninfo, &own, err);
     if (failed)
         return err_wrap(err, "conninfo of '%s'", call->cli->config_path);

@@ -37,9 +37,6 @@ bool clone_progress_take(struct clone_progress *progress, const char *line, int6
     uint64_t copied_kb;
     uint64_t total_kb;
     char bar[BAR_WIDTH + 8];
-    char copied[32];
-    char total[32];
-    char speed[32];
     char left[48] = "";
 
     if (!clone_read_progress(line, &copied_kb, &total_kb))
@@ -49,13 +46,12 @@ bool clone_progress_take(struct clone_progress *progress, const char *line, int6
         return false;
     uint64_t spent_ms = (uint64_t)(now_us - progress->begun_us) / 1000 + 1;
     clone_progress_draw_bar(progress, done, bar);
-    bytes_text((int64_t)copied_kb * 1024, copied, sizeof copied);
-    bytes_text((int64_t)total_kb * 1024, total, sizeof total);
-    bytes_text((int64_t)(copied_kb * 1024 * 1000 / spent_ms), speed, sizeof speed);
     if (copied_kb > 0 && done < 100)
-        duration_text((int64_t)((total_kb - copied_kb) * spent_ms / copied_kb), left, sizeof left);
-    (void)text_print(text, CLONE_PROGRESS_SIZE, "%s%u%%, %s of %s, %s/s%s%s", bar, done, copied, total, speed,
-                     left[0] ? ", left: " : "", left);
+        (void)text_copy(left, sizeof left,
+                        duration_text((int64_t)((total_kb - copied_kb) * spent_ms / copied_kb)).text);
+    (void)text_print(text, CLONE_PROGRESS_SIZE, "%s%u%%, %s of %s, %s/s%s%s", bar, done,
+                     bytes_text((int64_t)copied_kb * 1024).text, bytes_text((int64_t)total_kb * 1024).text,
+                     bytes_text((int64_t)(copied_kb * 1024 * 1000 / spent_ms)).text, left[0] ? ", left: " : "", left);
     progress->shown_us = now_us;
     progress->shown_done = done;
     return true;

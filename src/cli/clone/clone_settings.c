@@ -45,7 +45,7 @@ static int clone_settings_set(void *context, const struct ini_entry *entry, stru
     const char *node = cli->settings.node_name;
     bool upstream = strcmp(entry->name, "upstream_node_id") == 0;
     char hint[HINT_SIZE] = "";
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     if (upstream && cli->options.upstream_id != 0)
         return 0;
@@ -58,7 +58,6 @@ static int clone_settings_set(void *context, const struct ini_entry *entry, stru
         return 0;
     }
     say(SAY_INFO, "%s = %s is set, as given to 'rmctl standby clone'", entry->name, entry->value);
-    json_decref(result);
     task->cascaded = task->cascaded || upstream;
     return 0;
 }

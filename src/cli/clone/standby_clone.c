@@ -5,8 +5,6 @@
  * has been admitted, raftmgrd sets the upstream and starts the server. An existing data directory is moved aside, never
  * deleted. If the clone fails, the replication slot that was made for it is dropped.
  */
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <unistd.h>

@@ -58,12 +58,11 @@ int run_debug_status(struct cli *cli, struct err *err)
 {
     json_error_t problem;
     AUTO(status) status = { 0 };
-    json_t *json = json_load_file(cli->options.arguments[0], 0, &problem);
+    json_auto_t *json = json_load_file(cli->options.arguments[0], 0, &problem);
 
     if (!json)
         return err_set(err, ERR_USAGE, "'%s' is not a status object: %s", cli->options.arguments[0], problem.text);
     status_read(json, &status);
-    json_decref(json);
     status_text(&status, cli->options.verbose, &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
     return status_exit(&status);
 }

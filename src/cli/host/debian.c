@@ -1,8 +1,6 @@
 /* debian.c - finds Debian's PostgreSQL servers, and changes whether Debian starts them at a boot. See debian.h. */
 #include "cli/host/debian.h"
 
-#include <stdlib.h>
-
 #include "base/file.h"
 #include "cli/host/system.h"
 

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/file.h"
 #include "base/ip.h"
 #include "base/text.h"
 #include "cli/control.h"
@@ -200,13 +199,12 @@ static void neighbours_add_common(void)
 {
     struct common_settings common = { 0 };
     struct err unknown;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     (void)neighbours_ask("config_show", &result, &unknown);
     for (enum common_setting which = 0; which < COMMON_COUNT; which++)
         (void)common_set(&common, which, result_text(json_object_get(result, "all_nodes"), common_name(which)),
                          &unknown);
-    json_decref(result);
     other.node_kind = NODE_DATA; /* a witness passes addresses and poolers over */
     common_apply(&common, &other);
 }

@@ -51,15 +51,14 @@ void system_act_as_root(void)
 int system_find_owner(const char *directory, struct system_user *ret, struct err *err)
 {
     struct stat found;
-    char number[16];
 
     if (stat(directory, &found) < 0)
         return err_set_errno(err, errno, "could not look at '%s'", directory);
     if (found.st_uid == 0)
         return err_set(err, ERR_REFUSED, "'%s' belongs to root", directory);
-    (void)snprintf(number, sizeof number, "%u", (unsigned)found.st_uid);
+    const struct label number = label_of("%u", (unsigned)found.st_uid);
     const struct passwd *entry = getpwuid(found.st_uid);
-    int failed = system_take_user(entry, number, ret, err);
+    int failed = system_take_user(entry, number.text, ret, err);
     if (!failed)
         (void)setenv("HOME", entry->pw_dir, 1);
     return failed;

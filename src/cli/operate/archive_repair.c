@@ -165,12 +165,11 @@ static int run_script(const char *text, const char *place, const char *value, co
 
 static int ask_cluster(struct cli *cli, json_int_t repaired, json_int_t *ret_skipped, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed =
         control_command(cli, "archive_repair", json_pack("{s:I}", "repaired", repaired), CONTROL_WAIT_MS, &result, err);
 
     *ret_skipped = json_integer_value(json_object_get(result, "skipped"));
-    json_decref(result);
     return failed;
 }
 
@@ -194,7 +193,7 @@ static int follow_advice(struct cli *cli, const char *place, struct err *err)
     const struct options *options = &cli->options;
     const char *value = options->resume ? options->resume : options->take_out;
     char advice[TEXT_SIZE];
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     json_int_t skipped = 0;
 
     if (!place || (options->resume && options->take_out) || !is_advice(value, options->resume))
@@ -211,7 +210,6 @@ static int follow_advice(struct cli *cli, const char *place, struct err *err)
     if (!failed || options->force)
         failed = run_script(options->resume ? resume_script : take_out_script, place, value,
                             result_text(result, "history"), skipped, !options->dry_run, err);
-    json_decref(result);
     if (!failed && !options->dry_run)
         say(SAY_NOTICE, "%s",
             options->resume ? "start the program if it does not run, and take a base backup"
@@ -222,7 +220,7 @@ static int follow_advice(struct cli *cli, const char *place, struct err *err)
 /* The file itself if this node has it. Else the rows that the primary reports, unless it has dropped some. */
 static int fill_histories(struct cli *cli, const char *place, bool asks, json_int_t skipped, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     struct system_user owner;
     AUTO(buf) file = { 0 };
 
@@ -243,7 +241,6 @@ static int fill_histories(struct cli *cli, const char *place, bool asks, json_in
     const char *history = result_true(result, "whole") ? result_text(result, "history") : "";
     int failed = run_script(script, place, text_of("%" PRId64, timeline).text,
                             has_file ? (const char *)file.bytes : history, skipped, !cli->options.dry_run, err);
-    json_decref(result);
     return failed;
 }
 

@@ -17,7 +17,6 @@
 #include "cli/operate/change_watch.h"
 #include "cli/operate/restore_time.h"
 #include "cli/say.h"
-#include "cli/tree.h"
 #include "core/losses.h"
 
 #define STEPS (TAKES(TO) | TAKES(LOOK) | TAKES(COMMIT) | TAKES(CANCEL) | TAKES(FINISH) | TAKES(DRILL))
@@ -185,7 +184,7 @@ static int change_order(struct cli *cli, enum change_kind kind, int64_t *ret_num
                        : options->commit             ? "commit"
                        : options->cancel             ? "cancel"
                                                      : "finish";
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     json_t *arguments =
         json_pack("{s:s, s:s, s:s, s:b, s:s*}", "step", step, "without", or_empty(options->without), "bindir",
                   or_empty(options->new_bindir), "dry_run", options->dry_run, "confirm", options->code);
@@ -212,7 +211,6 @@ static int change_order(struct cli *cli, enum change_kind kind, int64_t *ret_num
         say(SAY_HINT, "to confirm, run: rmctl restore --commit%s%s%s --confirm=%s",
             options->accept_incomplete ? " --accept-incomplete" : "", options->without ? " --without=" : "",
             options->without ? shell_word(options->without).text : "", shell_word(result_text(result, "confirm")).text);
-    json_decref(result);
     return 0;
 }
 

@@ -65,7 +65,6 @@ static void watch_show_note(const char *note)
 static void watch_show_notes(struct watch *watch, const struct status_change *change)
 {
     const struct options *options = &watch->cli->options;
-    char time[48];
 
     if (options->cancel || options->finish || (change->notes.count == 0 && !change->has_pause_ms))
         return;
@@ -74,9 +73,8 @@ static void watch_show_notes(struct watch *watch, const struct status_change *ch
     for (size_t i = watch->note_count; i < change->notes.count; i++)
         watch_show_note(change->notes.at[i]);
     watch->note_count = change->notes.count;
-    duration_text(change->pause_ms, time, sizeof time);
     if (change->has_pause_ms && !watch->noted && !options->commit)
-        say(SAY_NOTICE, "the rehearsal expects writes to pause for about %s", time);
+        say(SAY_NOTICE, "the rehearsal expects writes to pause for about %s", duration_text(change->pause_ms).text);
     watch->noted = true;
 }
 

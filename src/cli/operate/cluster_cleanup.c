@@ -4,7 +4,6 @@
  * The rows are deleted over a connection to the primary, from any node. Then the daemon records the event. Root acts as
  * the owner of the data directory, whose ~/.pgpass has the password.
  */
-#include "base/text.h"
 #include "cli/control.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
@@ -33,7 +32,7 @@ static int find_primary(struct cli *cli, struct monitoring_rows *rows, struct er
 /* The rows are gone: a failure is only a warning. */
 static void record_event(struct cli *cli, const struct monitoring_rows *rows)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     struct err err = { 0 };
     json_t *arguments = json_pack("{s:i, s:i}", "node_id", (int)rows->standby_id, "keep_days", (int)rows->keep_days);
 
@@ -41,7 +40,6 @@ static void record_event(struct cli *cli, const struct monitoring_rows *rows)
         say(SAY_WARNING, "monitoring records deleted, but the event could not be recorded: %s", err.text);
     else
         say(SAY_NOTICE, "%s", result_text(result, "details"));
-    json_decref(result);
 }
 
 int run_cluster_cleanup(struct cli *cli, struct err *err)

@@ -58,7 +58,7 @@ int run_config_show(struct cli *cli, struct err *err)
 static int set_untrusted(struct cli *cli, struct err *err)
 {
     const char *const *values = cli->options.arguments;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int untrusted = settings_read_flag(values[2]);
 
     if (untrusted < 0)
@@ -72,7 +72,6 @@ static int set_untrusted(struct cli *cli, struct err *err)
     say(SAY_NOTICE, "untrusted of node \"%s\" is %s (was %s)", result_text(result, "node_name"),
         result_text(result, "value"), result_text(result, "old"));
     bool spoiled = untrusted && result_true(result, "secret_spoiled");
-    json_decref(result);
     if (!spoiled)
         return 0;
     say(SAY_WARNING, "it keeps what it has read. Change the passwords in shared parameters and rules, and run \"rmctl "
@@ -85,7 +84,7 @@ static int set_untrusted(struct cli *cli, struct err *err)
 int run_member_set(struct cli *cli, struct err *err)
 {
     const char *const *values = cli->options.arguments;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     if (strcmp(values[1], "untrusted") == 0)
         return set_untrusted(cli, err);
@@ -97,7 +96,6 @@ int run_member_set(struct cli *cli, struct err *err)
         return failed;
     say(SAY_NOTICE, "%s of node \"%s\" is %s (was %s)", result_text(result, "name"), result_text(result, "node_name"),
         result_text(result, "value"), result_text(result, "old"));
-    json_decref(result);
     return 0;
 }
 
@@ -105,7 +103,7 @@ int run_member_set(struct cli *cli, struct err *err)
 static int set_parameter(struct cli *cli, const char *value, struct err *err)
 {
     char nodes[MEMBERS_MAX * (NAME_SIZE + 2)] = "";
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     json_t *arguments =
         json_pack("{s:s, s:s, s:b}", "name", cli->options.arguments[0], "value", value ? value : "", "reset", !value);
 
@@ -128,7 +126,6 @@ static int set_parameter(struct cli *cli, const char *value, struct err *err)
     else
         say(SAY_NOTICE, "%s is what postgresql.conf says on each node", result_text(result, "name"));
     say(SAY_HINT, "if it needs a restart, \"rmctl status\" says so: then run \"rmctl restart --all\"");
-    json_decref(result);
     return 0;
 }
 
@@ -151,7 +148,7 @@ int config_check_value(struct cli *cli, const char *name, const char *value, str
 static int set_setting(struct cli *cli, const char *value, struct err *err)
 {
     const char *name = cli->options.arguments[0];
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     json_t *arguments = json_pack("{s:s, s:s}", "name", name, "value", value);
 
     if (!arguments)
@@ -167,7 +164,6 @@ static int set_setting(struct cli *cli, const char *value, struct err *err)
         result_number(result, "nodes_with_own_value", 0) > 0 ? "other " : "", old[0] ? old : unset);
     if (now[0] && common_find(name) != COMMON_COUNT)
         say(SAY_HINT, "\"rmctl status\" names a node that cannot use it");
-    json_decref(result);
     return 0;
 }
 

@@ -1,9 +1,7 @@
 /* config_file.c - rmctl config export and config import. The daemon makes the text, and judges it. */
 #include <errno.h>
-#include <unistd.h>
 
 #include "base/ini_tidy.h"
-#include "base/text.h"
 #include "base/utf8.h"
 #include "cli/control.h"
 #include "cli/operate/config.h"
@@ -14,12 +12,11 @@
 
 int run_config_export(struct cli *cli, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = control_command(cli, "config_export", NULL, CONTROL_WAIT_MS, &result, err);
 
     if (!failed && !cli->options.json && (fputs(result_text(result, "text"), stdout) < 0 || fflush(stdout) != 0))
         failed = err_set_errno(err, errno, "could not write the settings");
-    json_decref(result);
     return failed;
 }
 
@@ -122,7 +119,7 @@ int run_config_import(struct cli *cli, struct err *err)
     const char *path = strcmp(cli->options.arguments[0], "-") != 0 ? cli->options.arguments[0] : NULL;
     AUTO(buf) plain = { .max = MANIFEST_BYTES_MAX };
     char name[TEXT_SIZE / 2];
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     (void)snprintf(name, sizeof name, "%s",
                    !path                        ? STANDARD_INPUT
@@ -138,6 +135,5 @@ int run_config_import(struct cli *cli, struct err *err)
     failed = control_command(cli, "config_import", arguments, CONTROL_WAIT_MS, &result, err);
     if (!failed)
         import_tell(cli, result);
-    json_decref(result);
     return failed;
 }

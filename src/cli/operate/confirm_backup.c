@@ -6,7 +6,7 @@ int run_confirm_backup(struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
     json_t *arguments = json_pack("{s:s, s:b}", "position", options->arguments[0], "dry_run", options->dry_run);
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the argument is not valid text (UTF-8)");
@@ -20,6 +20,5 @@ int run_confirm_backup(struct cli *cli, struct err *err)
         say(SAY_INFO, "would give up the WAL before %s that the archive lacks or refuses", position);
     else
         say(SAY_NOTICE, "the warning has ended; a backup from before %s may not reach the present", position);
-    json_decref(result);
     return 0;
 }

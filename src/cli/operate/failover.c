@@ -33,7 +33,7 @@ static void failover_print_code(const struct cli *cli, const json_t *result)
 
 static int run_override(struct cli *cli, const char *name, const char *done, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = failover_request(cli, name, cli->options.code, &result, err);
 
     if (failed)
@@ -44,13 +44,12 @@ static int run_override(struct cli *cli, const char *name, const char *done, str
     } else {
         failover_print_code(cli, result);
     }
-    json_decref(result);
     return 0;
 }
 
 int run_failover_status(struct cli *cli, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = failover_request(cli, "failover_status", NULL, &result, err);
 
     if (failed)
@@ -61,7 +60,6 @@ int run_failover_status(struct cli *cli, struct err *err)
         say(SAY_HINT,
             "start raftmgrd on the missing nodes; if they are lost for good, run \"rmctl failover accept-loss\" "
             "or \"rmctl failover write-off NODE\"");
-    json_decref(result);
     return 0;
 }
 
@@ -118,7 +116,7 @@ int run_start_alone(struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
     bool asks = !options->code && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = failover_ask_servers(cli, false, OTHER_SERVER_WRITES, err);
 
     if (!failed && options->code && !options->code[0])
@@ -142,6 +140,5 @@ int run_start_alone(struct cli *cli, struct err *err)
             err_set(err, ERR_REFUSED, "nothing was changed. To confirm, run: rmctl failover start-alone --confirm=%s",
                     shell_word(code).text);
     }
-    json_decref(result);
     return failed;
 }

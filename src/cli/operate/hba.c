@@ -4,7 +4,7 @@
 
 static int hba_set(struct cli *cli, bool remove, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     json_t *arguments = json_pack("{s:s, s:b}", "rule", cli->options.arguments[0], "remove", remove);
 
     if (!arguments)
@@ -18,7 +18,6 @@ static int hba_set(struct cli *cli, bool remove, struct err *err)
         say(SAY_NOTICE, "the cluster's rule is removed, but an equal line stays");
     else
         say(SAY_NOTICE, "the rule is %s pg_hba.conf on all nodes", remove ? "removed from" : "in");
-    json_decref(result);
     return 0;
 }
 
@@ -34,7 +33,7 @@ int run_hba_remove(struct cli *cli, struct err *err)
 
 int run_hba_list(struct cli *cli, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = control_command(cli, "hba_list", NULL, CONTROL_WAIT_MS, &result, err);
 
     if (failed)
@@ -43,6 +42,5 @@ int run_hba_list(struct cli *cli, struct err *err)
     for (size_t i = 0; !cli->options.json && i < json_array_size(rules); i++)
         if (json_is_string(json_array_get(rules, i)))
             (void)puts(json_string_value(json_array_get(rules, i)));
-    json_decref(result);
     return 0;
 }

@@ -2,7 +2,6 @@
 #include "cli/operate/interrupted.h"
 
 #include <signal.h>
-#include <stdarg.h>
 #include <unistd.h>
 
 #include "base/host_cluster.h"
@@ -31,15 +30,12 @@ void interrupted_say(const char *format, ...)
     static unsigned next;
     struct sigaction action = { .sa_handler = interrupted_by, .sa_flags = (int)SA_RESETHAND };
     char *text = texts[next++ % TEXTS];
-    va_list args;
 
     text[0] = '\0';
     if (format) {
         char what[sizeof texts[0] / 2];
         struct advice advice;
-        va_start(args, format);
-        (void)text_vprint(what, sizeof what, format, args);
-        va_end(args);
+        TEXT_PRINT_ARGUMENTS(what, sizeof what, format);
         host_cluster_advise_in(what, sizeof what);
         advice_take(what, &advice);
         (void)text_print(text, sizeof texts[0], "WARNING: %s\n%s%s", what, advice.lines[0] ? ADVICE_INDENT : "",

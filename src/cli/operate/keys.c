@@ -55,7 +55,7 @@ static void keys_show_invitations(const json_t *invitations)
 
 int run_member_keys(struct cli *cli, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = control_command(cli, "member_keys", NULL, CONTROL_WAIT_MS, &result, err);
 
     if (!failed && !cli->options.json) {
@@ -66,17 +66,15 @@ int run_member_keys(struct cli *cli, struct err *err)
             say(SAY_WARNING,
                 "a member that is known by \"secret\" or \"certificate\" can be posed as by each holder of one");
     }
-    json_decref(result);
     return failed;
 }
 
 int run_member_new_key(struct cli *cli, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = control_command(cli, "member_new_key", NULL, CONTROL_WAIT_MS, &result, err);
 
     if (!failed)
         say(SAY_NOTICE, "this node has the new key %s, and the former one is revoked", result_text(result, "key"));
-    json_decref(result);
     return failed;
 }

@@ -7,11 +7,9 @@
 
 #include "base/clock.h"
 #include "base/shell.h"
-#include "base/text.h"
 #include "cli/await.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
-#include "pg/clone/clone_places.h"
 #include "pg/clone/old_data.h"
 #include "pg/files/data_directory.h"
 
@@ -76,7 +74,7 @@ static int order_give(struct cli *cli, const char *request, json_t *arguments, s
                       struct err *err)
 {
     const struct options *options = &cli->options;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
@@ -86,7 +84,6 @@ static int order_give(struct cli *cli, const char *request, json_t *arguments, s
     watch->number = result_number(result, "order", 0);
     watch->node_id = result_number(json_object_get(result, "node"), "node_id", 0);
     (void)text_copy(watch->name, sizeof watch->name, result_text(json_object_get(result, "node"), "node_name"));
-    json_decref(result);
     if (watch->number == 0 || options->cancel || (options->no_wait && !options->dry_run))
         return 0;
     watch->answered_us = clock_boot_us();

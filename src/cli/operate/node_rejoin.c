@@ -4,6 +4,7 @@
  * raftmgrd connects, rewinds or clones the node by itself. The commands start it if needed, show what it does, and end
  * with repmgr's exit statuses. They change nothing else, so they may be ended and run again at any time.
  */
+#include "base/text.h"
 #include "cli/await.h"
 #include "cli/say.h"
 
@@ -88,18 +89,15 @@ static int rejoin_check_node(struct cli *cli, struct err *err)
 static int follow_set_upstream(struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
-    json_t *result = NULL;
-    char value[16];
+    json_auto_t *result = NULL;
 
     if (options->upstream_id == 0)
         return 0;
-    (void)snprintf(value, sizeof value, "%d", (int)options->upstream_id);
-    json_t *arguments =
-        json_pack("{s:s, s:s, s:s}", "node_name", cli->settings.node_name, "name", "upstream_node_id", "value", value);
+    json_t *arguments = json_pack("{s:s, s:s, s:s}", "node_name", cli->settings.node_name, "name", "upstream_node_id",
+                                  "value", label_of("%d", (int)options->upstream_id).text);
     if (options->dry_run)
         (void)json_object_set_new(arguments, "dry_run", json_true());
     int failed = control_command(cli, "member_set", arguments, CONTROL_WAIT_MS, &result, err);
-    json_decref(result);
     return failed;
 }
 

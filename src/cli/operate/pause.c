@@ -7,13 +7,12 @@
 static int show_pause(struct cli *cli, const char *verb, struct err *err)
 {
     AUTO(status) status = { 0 };
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = status_command(cli, &status, err);
 
     if (!failed && revision_of_status(&status) >= revision_of_argument(verb, "dry_run"))
         failed = control_ask(cli->settings.control_socket, verb, json_pack("{s:b}", "dry_run", 1), CONTROL_WAIT_MS,
                              &result, cli->hint, err);
-    json_decref(result);
     if (failed)
         return failed;
     EACH (member, status.members)
@@ -23,7 +22,7 @@ static int show_pause(struct cli *cli, const char *verb, struct err *err)
 
 static int set_pause(struct cli *cli, bool paused, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     if (cli->options.dry_run)
         return show_pause(cli, paused ? "pause" : "unpause", err);
@@ -37,7 +36,6 @@ static int set_pause(struct cli *cli, bool paused, struct err *err)
         say(SAY_NOTICE,
             paused ? "failover is paused: if the primary fails, no standby replaces it until you run \"rmctl unpause\""
                    : "failover is no longer paused");
-    json_decref(result);
     return 0;
 }
 

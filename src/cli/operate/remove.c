@@ -35,13 +35,12 @@ static void remove_say_done(const struct cli *cli, const json_t *result)
 
 int run_member_remove(struct cli *cli, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = remove_send_request(cli, cli->options.arguments[0], 0, "", &result, err);
 
     if (failed)
         return failed;
     remove_say_done(cli, result);
-    json_decref(result);
     return 0;
 }
 
@@ -49,7 +48,7 @@ int run_member_remove(struct cli *cli, struct err *err)
 static int run_unregister(struct cli *cli, const char *kind, const char *done, struct err *err)
 {
     const struct options *options = &cli->options;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     char node[NAME_SIZE] = "";
 
     if (options->node_id > 0) /* messages use this text */
@@ -62,7 +61,6 @@ static int run_unregister(struct cli *cli, const char *kind, const char *done, s
     remove_say_done(cli, result);
     if (!options->dry_run)
         say(SAY_INFO, "%s unregistration complete", done);
-    json_decref(result);
     return 0;
 }
 

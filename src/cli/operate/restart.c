@@ -29,8 +29,7 @@ static int restart_check_result(struct cli *cli, json_t *result, struct err *err
 /* node_name "": this node. */
 static int restart_node(struct cli *cli, const char *node_name, struct err *err)
 {
-    json_t *result = NULL;
-    char outage[48];
+    json_auto_t *result = NULL;
     json_t *arguments = json_pack("{s:s, s:b, s:i}", "node_name", node_name, "dry_run", cli->options.dry_run,
                                   "timeout_ms", cli->options.timeout_s * 1000);
 
@@ -41,13 +40,12 @@ static int restart_node(struct cli *cli, const char *node_name, struct err *err)
     if (failed)
         return failed;
     const char *name = result_text(json_object_get(result, "node"), "node_name");
-    duration_text(result_number(result, "outage_ms", 0), outage, sizeof outage);
     if (cli->options.dry_run)
         say(SAY_INFO, "PostgreSQL on node \"%s\" can be restarted; it is a %s", name, result_text(result, "role"));
     else
-        say(SAY_NOTICE, "PostgreSQL on node \"%s\" was restarted, and was away for %s", name, outage);
+        say(SAY_NOTICE, "PostgreSQL on node \"%s\" was restarted, and was away for %s", name,
+            duration_text(result_number(result, "outage_ms", 0)).text);
     failed = restart_check_result(cli, result, err);
-    json_decref(result);
     return failed;
 }
 

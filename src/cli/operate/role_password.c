@@ -67,7 +67,7 @@ int run_role_password(struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
     char password[TEXT_BYTES] = "";
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     int failed = options->arguments[0] ? password_read(options->arguments[0], password, err) : 0;
     json_t *arguments =
@@ -81,6 +81,5 @@ int run_role_password(struct cli *cli, struct err *err)
     failed = control_command(cli, "role_password", arguments, CONTROL_WAIT_MS, &result, err);
     if (!failed)
         password_tell(result);
-    json_decref(result);
     return failed;
 }

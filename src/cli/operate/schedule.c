@@ -25,7 +25,7 @@ static int schedule_read_time(const struct options *options, char *ret_text, str
     } else {
         return err_set(err, ERR_USAGE, "--at: '%.64s' is no time: write +90s, +30min, +2h or +1d", options->at);
     }
-    moment_text(at_us, ret_text);
+    (void)text_copy(ret_text, MOMENT_TEXT_SIZE, moment_text(at_us).text);
     if (at_us <= now_us && !options->cancel)
         return err_set(err, ERR_USAGE, "--at: the time %s has passed", ret_text);
     if (at_us - now_us > AHEAD_MAX_US)
@@ -56,17 +56,15 @@ static int schedule_try_now(struct cli *cli, int (*now)(struct cli *, struct err
 static void schedule_print(const struct options *options, const char *work, json_t *result)
 {
     AUTO(schedule_reply) reply = { 0 };
-    char left[48];
 
     schedule_reply_read(result, &reply);
     EACH (job, reply.jobs) {
-        duration_text(job->in_ms, left, sizeof left);
         if (options->cancel)
             say(SAY_NOTICE, "the %s at %.19s UTC %s called off", job->text, job->at,
                 options->dry_run ? "would be" : "is");
         else
             say(SAY_NOTICE, "the %s %s scheduled for %.19s UTC, in %s", job->text, options->dry_run ? "would be" : "is",
-                job->at, left);
+                job->at, duration_text(job->in_ms).text);
     }
     if (reply.jobs.count == 0)
         say(SAY_NOTICE, "no such %s is scheduled", work);
@@ -79,7 +77,7 @@ int schedule_command(struct cli *cli, const char *work, const char *node_name, i
 {
     const struct options *options = &cli->options;
     char at[MOMENT_TEXT_SIZE] = "";
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = options->at ? schedule_read_time(options, at, err) : 0;
 
     if (!failed && !options->cancel)
@@ -96,6 +94,5 @@ int schedule_command(struct cli *cli, const char *work, const char *node_name, i
         control_command(cli, options->cancel ? "unschedule" : "schedule", arguments, CONTROL_WAIT_MS, &result, err);
     if (!failed)
         schedule_print(options, work, result);
-    json_decref(result);
     return failed;
 }

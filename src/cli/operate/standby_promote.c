@@ -70,7 +70,7 @@ static int promote_tell_code(const struct cli *cli, const char *code, struct err
 
 int run_standby_promote(struct cli *cli, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = promote_request(cli, &result, err);
 
     if (failed == -(int)ERR_REFUSED)
@@ -84,7 +84,6 @@ int run_standby_promote(struct cli *cli, struct err *err)
         failed = promote_tell_code(cli, result_text(result, "confirm"), err);
     else
         say(SAY_INFO, "this node would become a candidate in the failover that waits");
-    json_decref(result);
     return failed;
 }
 
@@ -92,7 +91,7 @@ int run_member_take_back(struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
     int limit_s = options->code && !(options->given & TAKES(TIMEOUT)) ? TAKE_BACK_S : options->timeout_s;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     json_t *arguments = json_pack("{s:s*, s:b, s:i}", "confirm", options->code, "dry_run", options->dry_run,
                                   "timeout_ms", limit_s * 1000);
 
@@ -112,6 +111,5 @@ int run_member_take_back(struct cli *cli, struct err *err)
     else
         failed = err_set(err, ERR_REFUSED, "nothing was changed. To confirm, run: rmctl member take-back --confirm=%s",
                          shell_word(code).text);
-    json_decref(result);
     return failed;
 }

@@ -8,7 +8,6 @@
 static void print_done(json_t *result)
 {
     AUTO(switchover_reply) done = { 0 };
-    char outage[48];
 
     switchover_reply_read(result, &done);
     say(SAY_NOTICE, "node \"%s\" (ID: %" PRId64 ") is primary now: token %" PRId64 ", timeline %" PRId64,
@@ -16,8 +15,7 @@ static void print_done(json_t *result)
     if (done.from.has_node_name)
         say(SAY_DETAIL, "node \"%s\" (ID: %" PRId64 ") is its standby", done.from.node_name, done.from.node_id);
     if (done.has_outage_ms) {
-        duration_text(done.outage_ms, outage, sizeof outage);
-        say(SAY_DETAIL, "there was no primary for %s", outage);
+        say(SAY_DETAIL, "there was no primary for %s", duration_text(done.outage_ms).text);
     }
     say(SAY_NOTICE, "STANDBY SWITCHOVER has completed successfully");
 }
@@ -26,7 +24,7 @@ static void print_done(json_t *result)
 static int switchover_request(struct cli *cli, bool ends_pause, struct err *err)
 {
     const struct options *options = &cli->options;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     json_t *arguments = json_pack("{s:s, s:s, s:b, s:b, s:i}", "to", options->to ? options->to : "", "to_location",
                                   options->to_location ? options->to_location : "", "dry_run", options->dry_run,
                                   "ends_pause", ends_pause, "timeout_ms", options->timeout_s * 1000);
@@ -43,7 +41,6 @@ static int switchover_request(struct cli *cli, bool ends_pause, struct err *err)
         say(SAY_INFO, "prerequisites for executing STANDBY SWITCHOVER are met");
     else
         print_done(result);
-    json_decref(result);
     return 0;
 }
 
@@ -89,10 +86,9 @@ static bool switchover_is_armed(const struct status *status, void *ctx)
 static int switchover_set_pause(const struct cli *cli, const char *command, struct err *err)
 {
     char hint[HINT_SIZE];
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = control_ask(cli->settings.control_socket, command, NULL, CONTROL_WAIT_MS, &result, hint, err);
 
-    json_decref(result);
     return failed;
 }
 

@@ -31,7 +31,6 @@
 #include "pg/detached_server.h"
 #include "pg/files/cluster_file.h"
 #include "pg/files/copy_config.h"
-#include "pg/files/data_directory.h"
 #include "pg/files/detached.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
@@ -74,10 +73,9 @@ static int detach_check_cluster(struct cli *cli, struct status *ret_status, stru
 static int detach_write_note(const struct settings *settings, const struct status *status, const char *path,
                              struct err *err)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
     int failed = 0;
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     if (settings->node_kind != NODE_WITNESS && !status->paused)
         failed = detached_make_upstream(settings, status_member_by_id(status, status->primary.node_id)->conninfo,
                                         status_member_by_id(status, settings->node_id)->slot, &text, err);
@@ -89,14 +87,13 @@ static int detach_write_note(const struct settings *settings, const struct statu
 static void detach_tell_members(struct cli *cli)
 {
     struct err err = { 0 };
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     if (control_ask(cli->settings.control_socket, "detach", NULL, CONTROL_WAIT_MS, &result, cli->hint, &err) < 0) {
         say(SAY_WARNING, "the other nodes do not learn that the primary is detached: %s", err.text);
         say(SAY_HINT, "do not use 'rmctl unpause' there");
         cli->hint[0] = '\0';
     }
-    json_decref(result);
 }
 
 /* raftmgrd runs, and removes the note when the pause ends. If that has happened just before the note was written, the

@@ -8,7 +8,7 @@
 void first_restart(struct cli *cli)
 {
     int wait_ms = cli->options.timeout_s * 1000;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     struct err err = { 0 };
 
     if (!cli->settings.fence_module)
@@ -23,5 +23,4 @@ void first_restart(struct cli *cli)
     else
         say(SAY_NOTICE, "PostgreSQL had no clients, and was restarted to load the fence module");
     cli->hint[0] = '\0';
-    json_decref(result);
 }

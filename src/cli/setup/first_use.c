@@ -6,7 +6,6 @@
  */
 #include "cli/setup/first_use.h"
 
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/file.h"

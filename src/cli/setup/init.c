@@ -23,6 +23,7 @@
 #include "cli/setup/invitation.h"
 #include "pg/actions/prepare.h"
 #include "pg/files/fence_module.h"
+#include "pg/files/settings_text.h"
 
 #define LOCK_FILE "/run/raftmgr.init.lock"
 #define PASSFILE_START "*:*:*:" PREPARE_ROLE ":"
@@ -391,21 +392,8 @@ static int init_change_server(const struct init *init, struct err *err)
 
 static void init_put(struct buf *text, const char *name, const char *value)
 {
-    char quoted[2 * CONNINFO_SIZE];
-    size_t used = 0;
-
-    for (const char *at = value; *at && used + 3 < sizeof quoted; at++) {
-        if (*at == '\'' || *at == '\\')
-            quoted[used++] = *at;
-        quoted[used++] = *at;
-    }
-    quoted[used] = '\0';
-    if (!*value)
-        return;
-    buf_put(text, name, strlen(name));
-    buf_put(text, " = '", 4);
-    buf_put(text, quoted, used);
-    buf_put(text, "'\n", 2);
+    if (*value)
+        settings_text_put_setting(text, name, value);
 }
 
 static int init_find_module(const struct init *init, struct err *err)
@@ -421,16 +409,15 @@ static void init_make_config(const struct init *init, struct buf *text)
     const struct invitation *invitation = &init->invitation;
     char conninfo[CONNINFO_SIZE];
     char address[ADDRESS_SIZE + 8];
-    char number[32];
     char port[32] = "";
 
     if (init->port != PORT_DEFAULT)
         (void)snprintf(port, sizeof port, " port=%d", init->port);
     (void)snprintf(conninfo, sizeof conninfo, "host=%s%s user=%s dbname=%s connect_timeout=2", init->address, port,
                    invitation->user, invitation->dbname);
-    (void)snprintf(number, sizeof number, "%" PRId32, init->node_id);
-    buf_put(text, heading, strlen(heading));
-    init_put(text, "node_id", number);
+    const struct label number = label_of("%" PRId32, init->node_id);
+    buf_add(text, heading);
+    init_put(text, "node_id", number.text);
     init_put(text, "node_name", init->node_name);
     if (init->cli->options.witness) {
         init_put(text, "node_kind", "witness");
@@ -575,9 +562,8 @@ static int init_change(const struct init *init, const struct buf *config, struct
 int run_init(struct cli *cli, struct err *err)
 {
     static struct init init; /* too large for the stack */
-    AUTO(buf) config;
+    AUTO(buf) config = { .max = CONFIG_BYTES_MAX };
 
-    buf_init(&config, CONFIG_BYTES_MAX);
     init.cli = cli;
     int failed = init_look(&init, &config, err);
     say_be_brief(true);

@@ -185,15 +185,14 @@ bool invitation_find_password(const char *passfile, const char *start, char *ret
 int invitation_print(const struct invitation *invitation, const char *expires, struct err *err)
 {
     char check[CHECK_SIZE];
-    json_t *object = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s*, s:s}", "join", invitation->join, "host",
-                               invitation->host, "port", invitation->port, "user", invitation->user, "dbname",
-                               invitation->dbname, "secret", invitation->secret, "passfile", invitation->passfile,
-                               "expires", expires, "check", invitation_check(invitation, check));
+    json_auto_t *object = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s*, s:s}", "join", invitation->join, "host",
+                                    invitation->host, "port", invitation->port, "user", invitation->user, "dbname",
+                                    invitation->dbname, "secret", invitation->secret, "passfile", invitation->passfile,
+                                    "expires", expires, "check", invitation_check(invitation, check));
 
     if (!object)
         return err_set(err, ERR_CONFIG, "a file has text that is not valid (UTF-8)");
     int failed = json_dumpf(object, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
-    json_decref(object);
     printf("\n");
     return failed ? err_set(err, ERR_SYSTEM, "could not print the invitation") : 0;
 }

@@ -54,7 +54,7 @@ static int invite_for_a_while(struct cli *cli, struct invitation *invitation, st
     const struct options *options = &cli->options;
     const char *expires = options->expires ? options->expires : EXPIRES_DEFAULT;
     uint64_t expires_ms = 0;
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     if (!settings_read_duration(expires, &expires_ms) || expires_ms < 1000 || expires_ms / 1000 > EXPIRES_MAX_S)
         return err_set(err, ERR_USAGE, "--expires needs a time from 1s to 365d with its unit (s, min, h, d), not '%s'",
@@ -84,7 +84,6 @@ static int invite_for_a_while(struct cli *cli, struct invitation *invitation, st
         else
             say(SAY_HINT, GIVE_TEXT);
     }
-    json_decref(result);
     return failed;
 }
 
@@ -107,14 +106,13 @@ int run_member_invite(struct cli *cli, struct err *err)
 int run_member_withdraw(struct cli *cli, struct err *err)
 {
     const char *id = cli->options.arguments[0];
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     if (!id == !cli->options.all)
         return err_set(err, ERR_USAGE, "name one invitation of \"rmctl member keys\", or use --all");
     int failed = control_command(cli, "member_withdraw", json_pack("{s:s*, s:b}", "id", id, "all", cli->options.all),
                                  CONTROL_WAIT_MS, &result, err);
     int64_t count = result_number(result, "withdrawn", 0);
-    json_decref(result);
     if (!failed && count == 0)
         say(SAY_NOTICE, "%s", id ? "this invitation has ended already" : "no invitation is open");
     else if (!failed)

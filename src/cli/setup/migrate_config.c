@@ -48,19 +48,6 @@ void migrate_free(struct migration *migration)
     free(migration);
 }
 
-static void migrate_put(struct buf *text, const char *string)
-{
-    buf_put(text, string, strlen(string));
-}
-
-static void migrate_put_setting(struct buf *text, const char *name, const char *value)
-{
-    migrate_put(text, name);
-    migrate_put(text, " = ");
-    settings_text_put_quoted(text, value);
-    migrate_put(text, "\n");
-}
-
 /* A setting that may stand in the file several times: one line for each value. */
 static void migrate_put_lines(struct buf *text, const char *name, const char *lines)
 {
@@ -69,7 +56,7 @@ static void migrate_put_lines(struct buf *text, const char *name, const char *li
     while (*lines) {
         size_t length = strcspn(lines, "\n");
         (void)snprintf(value, sizeof value, "%.*s", (int)length, lines);
-        migrate_put_setting(text, name, value);
+        settings_text_put_setting(text, name, value);
         lines += length + (lines[length] == '\n');
     }
 }
@@ -89,10 +76,8 @@ static int migrate_accept(void *context, const struct ini_entry *entry, struct e
     migration->has_module = migration->has_module || !strcmp(entry->name, "fence_module");
     if (settings_repmgr_meaning(entry->name, entry->value, &why) == REPMGR_LOST) {
         say(SAY_WARNING, "repmgr's parameter \"%s\" has no effect in raftmgr: %s", entry->name, why);
-        migrate_put(&migration->lost, "\n# No effect in raftmgr: ");
-        migrate_put(&migration->lost, why);
-        migrate_put(&migration->lost, ".\n# ");
-        migrate_put_setting(&migration->lost, entry->name, entry->value);
+        buf_print(&migration->lost, "\n# No effect in raftmgr: %s.\n# ", why);
+        settings_text_put_setting(&migration->lost, entry->name, entry->value);
     }
     if (entry->value[0] && migrate_difference(entry->name))
         say(SAY_WARNING, "%s: %s", entry->name, migrate_difference(entry->name));
@@ -196,7 +181,7 @@ static void migrate_put_common(const struct migration *migration, struct buf *te
         if (lines)
             migrate_put_lines(text, row->name, lines);
         else
-            migrate_put_setting(text, row->name, value);
+            settings_text_put_setting(text, row->name, value);
     }
 }
 
@@ -213,7 +198,7 @@ static void migrate_put_join(const struct migration *migration, struct buf *text
         (void)text_append(list, sizeof list, list[0] ? "," : "");
         (void)text_append(list, sizeof list, address);
     }
-    migrate_put_setting(text, "join", list);
+    settings_text_put_setting(text, "join", list);
 }
 
 static bool migrate_is_automatic(const struct migration *migration)
@@ -256,19 +241,17 @@ static void migrate_put_text(const struct migration *migration, const char *host
     bool witness = migration->self.role == REPMGR_ROLE_WITNESS;
     char address[ADDRESS_SIZE + 8];
 
-    migrate_put(text, OLD_PATH_BEFORE);
-    migrate_put(text, migration->source);
-    migrate_put(text, OLD_PATH_AFTER);
+    buf_print(text, "%s%s%s", OLD_PATH_BEFORE, migration->source, OLD_PATH_AFTER);
     migrate_put_common(migration, text);
     if (witness)
-        migrate_put_setting(text, "node_kind", "witness");
+        settings_text_put_setting(text, "node_kind", "witness");
     else
-        migrate_put_setting(text, "failover", migrate_is_automatic(migration) ? "automatic" : "manual");
+        settings_text_put_setting(text, "failover", migrate_is_automatic(migration) ? "automatic" : "manual");
     host_address_for_peers(host, migration->cli->options.peer_port, address, sizeof address);
-    migrate_put_setting(text, "peer_listen",
-                        migration->cli->options.peer_port ? path_of("*%s", strrchr(address, ':')).text : "*");
-    migrate_put_setting(text, "peer_advertise", address);
-    migrate_put_setting(text, "secret_file", migration->secret);
+    settings_text_put_setting(text, "peer_listen",
+                              migration->cli->options.peer_port ? path_of("*%s", strrchr(address, ':')).text : "*");
+    settings_text_put_setting(text, "peer_advertise", address);
+    settings_text_put_setting(text, "secret_file", migration->secret);
     if (migration->self.role != REPMGR_ROLE_PRIMARY)
         migrate_put_join(migration, text);
     buf_put(text, migration->lost.bytes, migration->lost.length);
@@ -292,9 +275,8 @@ static int migrate_check_text(const struct buf *text, const char *path, struct s
 int migrate_write_config(struct migration *migration, struct err *err)
 {
     struct conninfo_facts facts;
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = CONFIG_BYTES_MAX };
 
-    buf_init(&text, CONFIG_BYTES_MAX);
     if (migration->self.role == REPMGR_ROLE_STANDBY) /* repmgr.conf need not have the delay that is in effect */
         migration->settings.recovery_min_apply_delay = migration->self.apply_delay_ms;
     int failed = conninfo_read(migration->settings.conninfo, &facts, err);

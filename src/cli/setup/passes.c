@@ -44,12 +44,10 @@ bool passes_is_outdated(const struct cli *cli, const char *secret)
     const struct pass pass = sign_derive_pass(secret, NULL);
     struct err err = { 0 };
     char hint[HINT_SIZE] = "";
-    char id[KEY_ID_SIZE];
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     (void)control_ask(cli->settings.control_socket, "member_keys", json_pack("{s:i}", "timeout_ms", ASK_MS), 2 * ASK_MS,
                       &result, hint, &err);
-    bool outdated = result_has(result, "secret") && strcmp(result_text(result, "secret"), key_id(&pass.key, id)) != 0;
-    json_decref(result);
+    bool outdated = result_has(result, "secret") && strcmp(result_text(result, "secret"), key_id(&pass.key).text) != 0;
     return outdated;
 }

@@ -22,7 +22,7 @@ static void redeem_stop(void *ctx)
 
 static int redeem_read_answer(struct invitation *invitation, const uint8_t *bytes, size_t length, struct err *err)
 {
-    json_t *answer = json_loadb((const char *)bytes, length, 0, NULL);
+    json_auto_t *answer = json_loadb((const char *)bytes, length, 0, NULL);
     const char *error = json_string_value(json_object_get(answer, "error"));
     const char *passfile = json_string_value(json_object_get(answer, "passfile"));
     int failed = 0;
@@ -30,7 +30,6 @@ static int redeem_read_answer(struct invitation *invitation, const uint8_t *byte
     if (error || !passfile || !text_copy(invitation->passfile, sizeof invitation->passfile, passfile))
         failed = err_set(err, ERR_REFUSED, "%s", error ? error : "its answer cannot be read");
     invitation->replaces = json_is_true(json_object_get(answer, "replaces"));
-    json_decref(answer);
     return failed;
 }
 
@@ -56,10 +55,9 @@ int invitation_redeem(struct invitation *invitation, int32_t node_id, const char
 
     if (!invitation_ends(invitation->secret))
         return 0;
-    json_t *question = json_pack("{s:s, s:b, s:i, s:s}", "request", "redeem", "password", wants_password, "node_id",
-                                 (int)node_id, "name", node_name);
+    json_auto_t *question = json_pack("{s:s, s:b, s:i, s:s}", "request", "redeem", "password", wants_password,
+                                      "node_id", (int)node_id, "name", node_name);
     size_t length = json_dumpb(question, request, sizeof request, JSON_COMPACT);
-    json_decref(question);
     if (length == 0 || length > sizeof request)
         return err_set(err, ERR_USAGE, "the name of the node is not valid (UTF-8)");
     if (!has_loop && uv_loop_init(&loop) < 0)

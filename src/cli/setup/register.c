@@ -142,7 +142,7 @@ void register_take_server(const struct settings *settings)
 
 int register_primary(struct cli *cli, bool may_restart, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = register_load_settings(cli, REPMGR_ROLE_PRIMARY, err);
 
     if (failed)
@@ -160,7 +160,6 @@ int register_primary(struct cli *cli, bool may_restart, struct err *err)
         say(SAY_NOTICE, "the tables of the installed \"repmgr\" extension are used");
     say(SAY_NOTICE, "primary node record (ID: %" PRId64 ") %s", result_number(result, "node_id", cli->settings.node_id),
         updated ? "updated" : "registered");
-    json_decref(result);
     register_take_server(&cli->settings);
     if (may_restart && !updated)
         first_restart(cli);
@@ -174,7 +173,7 @@ int run_primary_register(struct cli *cli, struct err *err)
 
 int run_standby_register(struct cli *cli, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = register_load_settings(cli, REPMGR_ROLE_STANDBY, err);
 
     if (failed)
@@ -194,14 +193,13 @@ int run_standby_register(struct cli *cli, struct err *err)
         (int)cli->settings.node_id);
     if (!result_true(result, "updated"))
         say(SAY_HINT, "the connection string of \"rmctl dsn\" now names this node too: give it to your clients");
-    json_decref(result);
     register_take_server(&cli->settings);
     return 0;
 }
 
 int run_witness_register(struct cli *cli, struct err *err)
 {
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = register_load_settings(cli, REPMGR_ROLE_WITNESS, err);
 
     if (failed)
@@ -214,6 +212,5 @@ int run_witness_register(struct cli *cli, struct err *err)
     say(SAY_INFO, "witness registration complete");
     say(SAY_NOTICE, "witness node \"%s\" (ID: %d) successfully registered", cli->settings.node_name,
         (int)cli->settings.node_id);
-    json_decref(result);
     return 0;
 }

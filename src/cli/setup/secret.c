@@ -39,14 +39,13 @@ int run_secret_create(struct cli *cli, struct err *err)
 static int secret_tell_cluster(struct cli *cli, const char *secret, bool dry_run, struct err *err)
 {
     json_t *arguments = passes_arguments(secret);
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
 
     (void)json_object_set_new(arguments, "dry_run", json_boolean(dry_run));
     int failed = control_command(cli, "secret_rotate", arguments, CONTROL_WAIT_MS, &result, err);
     int64_t count = result_number(result, "withdrawn", 0);
     if (count > 0)
         say(SAY_NOTICE, "%" PRId64 " open invitation%s withdrawn", count, count == 1 ? " is" : "s are");
-    json_decref(result);
     return failed;
 }
 

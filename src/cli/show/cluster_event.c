@@ -105,15 +105,14 @@ static bool event_merge_has(const struct event_merge *merge, const struct event_
 static void event_merge_row(void *ctx, const struct event_table_row *row)
 {
     struct event_merge *merge = ctx;
-    char at[48];
 
     if (event_merge_has(merge, row))
         return;
     event_merge_kept(merge, row->at_us - SCHEMA_SAME_US);
-    clock_wall_text(row->at_us, at, sizeof at);
-    json_t *event = json_pack("{s:i, s:s, s:s, s:b, s:s, s:I, s:s}", "node_id", (int)row->node_id, "node_name",
-                              row->node_name, "event", row->event, "successful", row->successful, "timestamp", at,
-                              "at_us", (json_int_t)row->at_us, "details", row->details);
+    json_t *event =
+        json_pack("{s:i, s:s, s:s, s:b, s:s, s:I, s:s}", "node_id", (int)row->node_id, "node_name", row->node_name,
+                  "event", row->event, "successful", row->successful, "timestamp", clock_wall_text(row->at_us).text,
+                  "at_us", (json_int_t)row->at_us, "details", row->details);
     event_merge_append(merge, event);
     json_decref(event);
 }

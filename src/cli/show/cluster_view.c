@@ -3,9 +3,6 @@
 
 #include "base/text.h"
 
-#include <stdarg.h>
-
-#include "cli/control.h"
 #include "cli/say.h"
 #include "cli/table.h"
 
@@ -13,13 +10,9 @@ static void cluster_view_add_issue(struct cluster_view *view, const char *format
 
 static void cluster_view_add_issue(struct cluster_view *view, const char *format, ...)
 {
-    va_list args;
-
     if (view->issue_count == ISSUES_MAX)
         return;
-    va_start(args, format);
-    (void)text_vprint(view->issues[view->issue_count++], ISSUE_SIZE, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(view->issues[view->issue_count++], ISSUE_SIZE, format);
 }
 
 static bool node_runs(const struct status_member *node)

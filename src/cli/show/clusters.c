@@ -1,5 +1,4 @@
 /* clusters.c - rmctl clusters: one row for each cluster of this host. */
-#include <stdlib.h>
 
 #include "base/host_cluster.h"
 #include "base/text.h"
@@ -80,7 +79,7 @@ static void clusters_put_row(const json_t *row, struct table *table)
     if (result_has(row, "major"))
         (void)text_print(major, sizeof major, "%" PRId64, result_number(row, "major", 0));
     if (result_has(row, "lag_bytes"))
-        bytes_text(result_number(row, "lag_bytes", 0), lag, sizeof lag);
+        (void)text_copy(lag, sizeof lag, bytes_text(result_number(row, "lag_bytes", 0)).text);
     table_put(table, "%s", result_text(row, "name"));
     table_put(table, "%s", result_has(row, "error") ? "no answer" : result_text(row, "role"));
     table_put(table, "%s", result_text(row, "primary"));
@@ -115,7 +114,7 @@ int run_clusters(struct cli *cli, struct err *err)
 {
     char name[HOST_CLUSTER_SIZE] = "";
     json_t *rows = json_array();
-    json_t *result = json_pack("{s:o}", "clusters", rows);
+    json_auto_t *result = json_pack("{s:o}", "clusters", rows);
     int worst = 0;
 
     if (!result)
@@ -136,6 +135,5 @@ int run_clusters(struct cli *cli, struct err *err)
     } else if (worst >= 0) {
         clusters_print(rows, cli->options.verbose);
     }
-    json_decref(result);
     return worst;
 }

@@ -94,9 +94,6 @@ static bool dsn_has_one_port(const struct dsn *dsn)
 
 static int dsn_put_conninfo(const struct dsn *dsn, bool keepalives, struct buf *ret, struct err *err)
 {
-    char connect[24];
-    char idle[24];
-    char silence[24];
     char hosts[MEMBERS_MAX * ADDRESS_SIZE] = "";
     char ports[MEMBERS_MAX * sizeof dsn->servers[0].port] = "";
 
@@ -107,29 +104,24 @@ static int dsn_put_conninfo(const struct dsn *dsn, bool keepalives, struct buf *
         if (i == 0 || !dsn_has_one_port(dsn))
             (void)snprintf(ports + used, sizeof ports - used, "%s%s", i ? "," : "", dsn->servers[i].port);
     }
-    (void)snprintf(connect, sizeof connect, "%" PRId64, dsn->connect_s);
-    (void)snprintf(idle, sizeof idle, "%" PRId64, dsn_idle_s(dsn));
-    (void)snprintf(silence, sizeof silence, "%" PRId64, dsn->silence_ms);
+    const struct label connect = label_of("%" PRId64, dsn->connect_s);
+    const struct label idle = label_of("%" PRId64, dsn_idle_s(dsn));
+    const struct label silence = label_of("%" PRId64, dsn->silence_ms);
     const struct conninfo_pair pairs[] = {
         { "host", hosts },
         { "port", ports },
         { "user", dsn->options->username },
         { "dbname", dsn->options->dbname },
         { "target_session_attrs", dsn_target(dsn) },
-        { "connect_timeout", connect },
-        { "keepalives_idle", idle },
+        { "connect_timeout", connect.text },
+        { "keepalives_idle", idle.text },
         { "keepalives_interval", "1" },
-        { "tcp_user_timeout", silence },
+        { "tcp_user_timeout", silence.text },
     };
     return conninfo_change("", pairs, ARRAY_LEN(pairs) - (keepalives ? 0 : KEEPALIVE_PAIRS), ret, err);
 }
 
 /* -- URIs --------------------------------------------------------------------------------------------------------- */
-
-static void dsn_put(struct buf *ret, const char *text)
-{
-    buf_put(ret, text, strlen(text));
-}
 
 static void dsn_put_encoded(struct buf *ret, const char *text)
 {
@@ -138,17 +130,15 @@ static void dsn_put_encoded(struct buf *ret, const char *text)
 
     for (; *text; text++) {
         (void)snprintf(code, sizeof code, strchr(plain, *text) ? "%c" : "%%%02X", (unsigned char)*text);
-        dsn_put(ret, code);
+        buf_add(ret, code);
     }
 }
 
 static void dsn_put_number(struct buf *ret, const char *before, int64_t number)
 {
-    char text[24];
-
-    (void)snprintf(text, sizeof text, "%" PRId64, number);
-    dsn_put(ret, before);
-    dsn_put(ret, text);
+    const struct label text = label_of("%" PRId64, number);
+    buf_add(ret, before);
+    buf_add(ret, text.text);
 }
 
 /* "db1:5432,[fd00::2]:5432" */
@@ -157,33 +147,33 @@ static void dsn_put_servers(const struct dsn *dsn, struct buf *ret)
     for (size_t i = 0; i < dsn->count; i++) {
         const struct conninfo_facts *server = &dsn->servers[i];
         bool ipv6 = strchr(server->host, ':') != NULL;
-        dsn_put(ret, i ? "," : "");
-        dsn_put(ret, ipv6 ? "[" : "");
-        dsn_put(ret, server->host);
-        dsn_put(ret, ipv6 ? "]:" : ":");
-        dsn_put(ret, server->port);
+        buf_add(ret, i ? "," : "");
+        buf_add(ret, ipv6 ? "[" : "");
+        buf_add(ret, server->host);
+        buf_add(ret, ipv6 ? "]:" : ":");
+        buf_add(ret, server->port);
     }
 }
 
 static void dsn_put_database(const struct dsn *dsn, struct buf *ret)
 {
-    dsn_put(ret, "/");
+    buf_add(ret, "/");
     dsn_put_encoded(ret, dsn->options->dbname ? dsn->options->dbname : "");
-    dsn_put(ret, "?");
+    buf_add(ret, "?");
 }
 
 /* Every driver that knows several hosts takes this. */
 static void dsn_put_uri(const struct dsn *dsn, struct buf *ret)
 {
-    dsn_put(ret, "postgresql://");
+    buf_add(ret, "postgresql://");
     if (dsn->options->username) {
         dsn_put_encoded(ret, dsn->options->username);
-        dsn_put(ret, "@");
+        buf_add(ret, "@");
     }
     dsn_put_servers(dsn, ret);
     dsn_put_database(dsn, ret);
-    dsn_put(ret, "target_session_attrs=");
-    dsn_put(ret, dsn_target(dsn));
+    buf_add(ret, "target_session_attrs=");
+    buf_add(ret, dsn_target(dsn));
 }
 
 /* Go's parser of URLs takes one address in brackets, and no list. */
@@ -211,18 +201,18 @@ static void dsn_put_libpq_uri(const struct dsn *dsn, struct buf *ret)
 /* The driver remembers for hostRecheckSeconds which host was a standby. After a failover that is wrong. */
 static void dsn_put_jdbc(const struct dsn *dsn, struct buf *ret)
 {
-    dsn_put(ret, "jdbc:postgresql://");
+    buf_add(ret, "jdbc:postgresql://");
     dsn_put_servers(dsn, ret);
     dsn_put_database(dsn, ret);
     if (dsn->options->username) {
-        dsn_put(ret, "user=");
+        buf_add(ret, "user=");
         dsn_put_encoded(ret, dsn->options->username);
-        dsn_put(ret, "&");
+        buf_add(ret, "&");
     }
-    dsn_put(ret, dsn->options->read_only ? "targetServerType=preferSecondary&loadBalanceHosts=true"
+    buf_add(ret, dsn->options->read_only ? "targetServerType=preferSecondary&loadBalanceHosts=true"
                                          : "targetServerType=primary");
     dsn_put_number(ret, "&connectTimeout=", dsn->connect_s);
-    dsn_put(ret, "&hostRecheckSeconds=1");
+    buf_add(ret, "&hostRecheckSeconds=1");
     dsn_put_number(ret, "&tcpKeepAlive=true&sslResponseTimeout=", dsn->connect_s * 1000);
 }
 
@@ -233,26 +223,26 @@ static void dsn_put_quoted(struct buf *ret, const char *before, const char *text
     if (!text)
         return;
     const char *quote = strpbrk(text, ";='\" ") ? "\"" : "";
-    dsn_put(ret, before);
-    dsn_put(ret, quote);
+    buf_add(ret, before);
+    buf_add(ret, quote);
     for (; *text; text++) {
         buf_put(ret, text, 1);
-        dsn_put(ret, *text == '"' ? "\"" : "");
+        buf_add(ret, *text == '"' ? "\"" : "");
     }
-    dsn_put(ret, quote);
+    buf_add(ret, quote);
 }
 
 /* It refuses Target Session Attributes with a single host. */
 static void dsn_put_npgsql(const struct dsn *dsn, struct buf *ret)
 {
-    dsn_put(ret, "Host=");
+    buf_add(ret, "Host=");
     dsn_put_servers(dsn, ret);
     dsn_put_quoted(ret, ";Username=", dsn->options->username);
     dsn_put_quoted(ret, ";Database=", dsn->options->dbname);
     if (dsn->count > 1) {
-        dsn_put(ret, ";Target Session Attributes=");
-        dsn_put(ret, dsn_target(dsn));
-        dsn_put(ret, ";Host Recheck Seconds=1");
+        buf_add(ret, ";Target Session Attributes=");
+        buf_add(ret, dsn_target(dsn));
+        buf_add(ret, ";Host Recheck Seconds=1");
     }
     dsn_put_number(ret, ";Timeout=", dsn->connect_s);
     dsn_put_number(ret, ";Tcp Keepalive=true;Tcp Keepalive Interval=1;Tcp Keepalive Time=", dsn_idle_s(dsn));
@@ -321,11 +311,10 @@ int dsn_make(const struct status *status, const struct options *options, struct 
 
 int run_dsn(struct cli *cli, struct err *err)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = DSN_BYTES_MAX };
     AUTO(status) status = { 0 };
     struct dsn_driver driver = { 0 };
 
-    buf_init(&text, DSN_BYTES_MAX);
     int failed = dsn_find_driver(&cli->options, &driver, err);
     if (!failed)
         failed = status_command(cli, &status, err);

@@ -2,13 +2,11 @@
 #include "cli/show/node_checks.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
 #include "base/path.h"
 #include "base/text.h"
-#include "cli/control.h"
 
 const char *check_status_name(enum check_status status)
 {
@@ -31,12 +29,8 @@ static void check_say(struct check *check, enum check_status status, const char 
 
 static void check_say(struct check *check, enum check_status status, const char *format, ...)
 {
-    va_list args;
-
     check->status = status;
-    va_start(args, format);
-    (void)text_vprint(check->text, sizeof check->text, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(check->text, sizeof check->text, format);
 }
 
 static void check_keep(struct check *check, const char *name, json_t *value)
@@ -173,12 +167,10 @@ static void check_downstream(const struct node_view *view, struct check *check)
     size_t count = 0;
 
     EACH (member, view->status->members) {
-        size_t used = strlen(names);
         count += node_view_is_below(view, member);
         if (!node_view_is_below(view, member) || *member->attached)
             continue;
-        (void)text_print(names + used, sizeof names - used, "%s%s (ID: %" PRId64 ")", used ? ", " : "",
-                         member->node_name, member->node_id);
+        text_add(names, sizeof names, ", ", "%s (ID: %" PRId64 ")", member->node_name, member->node_id);
         (void)json_array_append_new(missing, json_integer(member->node_id));
     }
     size_t gone = json_array_size(missing);

@@ -1,10 +1,8 @@
 /* node_status.c - rmctl node status. */
 #include <errno.h>
 #include <signal.h>
-#include <stdarg.h>
 
 #include "base/text.h"
-#include "cli/control.h"
 #include "cli/printable.h"
 #include "cli/say.h"
 #include "cli/show/csv.h"
@@ -52,11 +50,8 @@ static void put_row(bool csv, const char *key, const char *format, ...) PRINTF_L
 static void put_row(bool csv, const char *key, const char *format, ...)
 {
     char value[CONNINFO_SIZE + TEXT_SIZE];
-    va_list args;
 
-    va_start(args, format);
-    (void)text_vprint(value, sizeof value, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(value, sizeof value, format);
     printable_make(value, "");
     if (csv)
         csv_row(key, value, stdout);
@@ -74,7 +69,7 @@ static void put_server(const struct node_view *view, bool csv, bool verbose)
     else
         put_row(csv, "PostgreSQL version", "unknown");
     if (view->server && view->server->has_size_bytes)
-        size_pretty((uint64_t)view->server->size_bytes, size, sizeof size);
+        (void)text_copy(size, sizeof size, size_pretty((uint64_t)view->server->size_bytes).text);
     put_row(csv, "Total data size", "%s", size);
     put_row(csv, "Conninfo", "%s", view->self->conninfo);
     if (verbose)
@@ -107,7 +102,7 @@ static void put_replication(const struct node_view *view, bool csv)
 {
     size_t slots = view->server->slots.count;
     size_t inactive = node_view_inactive_slots(view);
-    json_t *missing = node_view_missing_slots(view);
+    json_auto_t *missing = node_view_missing_slots(view);
     char more[32] = "";
 
     if (inactive)
@@ -116,7 +111,6 @@ static void put_replication(const struct node_view *view, bool csv)
             view->server->walsenders_max);
     put_row(csv, "Replication slots", "%zu physical (of maximal %" PRId64 "; %zu missing)%s", slots,
             view->server->slots_max, json_array_size(missing), more);
-    json_decref(missing);
 }
 
 static void put_upstream(const struct node_view *view, bool csv)
@@ -146,7 +140,7 @@ static void put_upstream(const struct node_view *view, bool csv)
 /* The numbers at the end of the CSV, with the names of the slots. */
 static void put_numbers(const struct node_view *view)
 {
-    json_t *missing = node_view_missing_slots(view);
+    json_auto_t *missing = node_view_missing_slots(view);
     size_t active = 0;
 
     for (size_t i = 0; i < view->server->slots.count; i++)
@@ -163,7 +157,6 @@ static void put_numbers(const struct node_view *view)
     for (size_t i = 0; i < json_array_size(missing); i++)
         printf(",\"%s\"", json_string_value(json_array_get(missing, i)));
     putchar('\n');
-    json_decref(missing);
 }
 
 static void put_text(const struct node_view *view, bool csv, bool verbose)

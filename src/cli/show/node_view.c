@@ -42,14 +42,13 @@ int node_view_ask(struct cli *cli, bool size, struct node_reply *ret_answer, str
                   struct err *err)
 {
     char path[PATH_SIZE];
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = cli_load_settings(cli, err);
 
     if (!failed)
         failed = control_ask(control_socket_path(&cli->settings, path), "node_status",
                              json_pack("{s:b}", "size", (int)size), CONTROL_WAIT_MS, &result, cli->hint, err);
     node_reply_read(result, ret_answer);
-    json_decref(result);
     return failed ? failed : node_view_make(ret_answer, &cli->settings, ret_view, err);
 }
 

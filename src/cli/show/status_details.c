@@ -11,36 +11,31 @@ static void print_primary(const struct status *status, FILE *out)
 {
     const struct status_primary *primary = &status->primary;
     const char *phase = primary->phase;
-    char age[48];
 
     if (!status->primary.given) {
         fprintf(out, LABEL "none\n", "Primary:");
         return;
     }
-    duration_text(primary->since_ms, age, sizeof age);
     fprintf(out, LABEL "%s, %s since %.*s UTC (%s)\n", "Primary:", primary->node_name, *phase ? phase : "-",
-            MOMENT_SECONDS, primary->since, age);
+            MOMENT_SECONDS, primary->since, duration_text(primary->since_ms).text);
     fprintf(out, LABEL "%" PRId64 ", timeline %" PRId64 "\n", "Token:", primary->token, primary->timeline);
 }
 
 static void print_lease(const struct status *status, FILE *out)
 {
     const struct status_lease *lease = &status->lease;
-    char name[NODE_TEXT_SIZE];
-    char left[48];
     int granted = 0;
 
     if (!status->lease.given)
         return;
     for (size_t i = 0; i < lease->grants.count; i++)
         granted += lease->grants.at[i].granted;
-    duration_text(lease->left_ms, left, sizeof left);
-    fprintf(out, LABEL "%s's, %s", "Lease:", status_node_name(status, lease->node_id, name),
+    fprintf(out, LABEL "%s's, %s", "Lease:", status_node_name(status, lease->node_id).text,
             lease->valid ? "valid" : "NOT VALID");
     if (lease->endless)
         fprintf(out, ", without end while paused");
     else if (lease->valid)
-        fprintf(out, ", %s left", left);
+        fprintf(out, ", %s left", duration_text(lease->left_ms).text);
     if (lease->grants.count)
         fprintf(out, ", granted by %d of %zu", granted, lease->grants.count);
     fputc('\n', out);
@@ -51,11 +46,10 @@ static void print_raft(const struct status *status, FILE *out)
     const struct status_raft *raft = &status->raft;
     const struct status_cluster *cluster = &status->cluster;
     int64_t leader = raft->leader;
-    char name[NODE_TEXT_SIZE];
 
     if (status->raft.given)
         fprintf(out, LABEL "%s, term %" PRId64 ", %" PRId64 " entries, %" PRId64 " applied here\n",
-                "Raft leader:", leader ? status_node_name(status, leader, name) : "NONE KNOWN", raft->term,
+                "Raft leader:", leader ? status_node_name(status, leader).text : "NONE KNOWN", raft->term,
                 raft->commit_index, raft->applied_index);
     if (status->cluster.given)
         fprintf(out, LABEL "%s\n", "Cluster:", cluster->id);
@@ -69,14 +63,12 @@ static void print_here(const struct status *status, FILE *out)
 {
     const struct status_node *node = &status->node;
     const struct status_guard *guard = &status->guard;
-    char left[48];
 
     fprintf(out, LABEL "%s (ID: %" PRId64 "), %s, version %s\n", "This node:", node->node_name, node->node_id,
             node->kind, node->daemon_version);
     if (guard->has_kill_in_ms) {
-        duration_text(guard->kill_in_ms, left, sizeof left);
         fprintf(out, LABEL "pid %" PRId64 ", stops PostgreSQL if no renewal comes for %s\n", "Guard:", guard->pid,
-                left);
+                duration_text(guard->kill_in_ms).text);
     }
     if (guard->has_problem)
         fprintf(out, LABEL "%s\n", "Guard:", guard->problem);
@@ -91,9 +83,9 @@ static void put_position(const struct status *status, const struct status_member
     const struct status_raft *raft = &status->raft;
 
     if (member->has_lease_left_ms)
-        duration_text(member->lease_left_ms, lease, sizeof lease);
+        (void)text_copy(lease, sizeof lease, duration_text(member->lease_left_ms).text);
     if (member->has_age_ms)
-        duration_text(member->age_ms, age, sizeof age);
+        (void)text_copy(age, sizeof age, duration_text(member->age_ms).text);
     if (id == status->node.node_id)
         (void)text_copy(age, sizeof age, "here");
     table_put(table, "%" PRId64, id);
@@ -127,14 +119,13 @@ static void print_positions(const struct status *status, FILE *out)
 static void print_history(const struct status *status, const struct page *page)
 {
     char first[NODE_TEXT_SIZE];
-    char name[NODE_TEXT_SIZE];
 
     EACH (one, status->history) {
         if (one == status->history.at)
             fprintf(page->out, "\nLast events:\n");
         (void)snprintf(first, sizeof first, "  %.*s  ", MOMENT_SECONDS, one->at);
         page_put(page, PAGE_PLAIN, first, "%s: %s, token %" PRId64 "%s%s", one->event,
-                 status_node_name(status, one->node_id, name), one->token, one->has_text ? ": " : "", one->text);
+                 status_node_name(status, one->node_id).text, one->token, one->has_text ? ": " : "", one->text);
     }
 }
 

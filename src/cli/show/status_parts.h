@@ -2,13 +2,14 @@
 #ifndef RAFTMGR_CLI_STATUS_PARTS_H
 #define RAFTMGR_CLI_STATUS_PARTS_H
 
+#include "base/text.h"
 #include "cli/replies.h"
 #include "cli/show/page.h"
 
 #define NODE_TEXT_SIZE 128
 
-/* The name of a node; its number where the name is not known. Size NODE_TEXT_SIZE. */
-const char *status_node_name(const struct status *status, int64_t node_id, char *text);
+/* The name of a node; its number where the name is not known. */
+struct label status_node_name(const struct status *status, int64_t node_id);
 /* Prints the additional parts of `rmctl status -v`. */
 void status_details(const struct status *status, const struct page *page);
 

@@ -12,32 +12,23 @@
 #include "core/hindrance.h"
 #include "core/units.h"
 
-const char *status_node_name(const struct status *status, int64_t node_id, char *text)
+struct label status_node_name(const struct status *status, int64_t node_id)
 {
     const char *name = status_member_by_id(status, node_id)->node_name;
 
-    if (*name)
-        (void)snprintf(text, NODE_TEXT_SIZE, "%s", name);
-    else
-        (void)snprintf(text, NODE_TEXT_SIZE, "node %" PRId64, node_id);
-    return text;
+    return *name ? label_of("%s", name) : label_of("node %" PRId64, node_id);
 }
 
 /* This node does not know whether the cluster accepts writes: says why, and what it knew last. */
 static void print_unknown(const struct status *status, const struct page *page)
 {
-    char name[NODE_TEXT_SIZE];
-    char leader[NODE_TEXT_SIZE];
-    char age[48];
-    char left[48];
     int64_t primary = status->primary.node_id;
     const struct status_member *member = status_member_by_id(status, primary);
     bool cut_off = status->has_cut_off_ms;
     bool started = !status->node.hello_applied;
 
-    status_node_name(status, primary, name);
-    duration_text(status->cut_off_ms, age, sizeof age);
-    duration_text(member->lease_left_ms, left, sizeof left);
+    const struct label name = status_node_name(status, primary);
+    const struct label age = duration_text(status->cut_off_ms);
     if (cut_off && status->raft.blocked)
         page_put(page, PAGE_BAD, "",
                  "The cluster accepts no writes: a majority of the members answers, but cannot elect a Raft leader.");
@@ -45,12 +36,12 @@ static void print_unknown(const struct status *status, const struct page *page)
         page_put(page, PAGE_BAD, "",
                  "This node is a member of the cluster. Since it started, it has found no majority of the members for "
                  "%s. Other nodes may know more.",
-                 age);
+                 age.text);
     else if (started)
         page_put(page, PAGE_WARNING, "", "This node is a member of the cluster, and has just started.");
     else if (cut_off)
         page_put(page, PAGE_BAD, "", "This node has been cut off from the cluster for %s. Other nodes may know more.",
-                 age);
+                 age.text);
     else if (primary == status->node.node_id)
         page_put(page, PAGE_BAD, "",
                  "This node accepts no writes, and does not reach the other one. That one may have been promoted.");
@@ -58,29 +49,28 @@ static void print_unknown(const struct status *status, const struct page *page)
         page_put(page, PAGE_BAD, "",
                  "The primary's raftmgrd does not answer. Its PostgreSQL may go on, because failover was paused: start "
                  "raftmgrd on %s.",
-                 name);
+                 name.text);
     else if (!status->paused && member->daemon_ended && member->has_lease_left_ms)
         page_put(page, PAGE_WARNING, "",
                  "The primary's raftmgrd is stopped. Its PostgreSQL may go on, but a failover follows in %s: start "
                  "raftmgrd on %s.",
-                 left, name);
+                 duration_text(member->lease_left_ms).text, name.text);
     else if (!status->paused)
         page_put(page, PAGE_WARNING, "",
                  "This node does not reach the primary, %s. No failover has begun, so it may accept writes: run "
                  "\"rmctl status\" on %s, the Raft leader.",
-                 name, status_node_name(status, status->raft.leader, leader));
+                 name.text, status_node_name(status, status->raft.leader).text);
     else
         page_put(page, PAGE_WARNING, "",
                  "The primary's raftmgrd does not answer. Its PostgreSQL may go on, because failover is paused: start "
                  "raftmgrd on %s.",
-                 name);
+                 name.text);
     if (primary && (cut_off || started))
-        page_put(page, PAGE_PLAIN, "Last known primary: ", "%s", name);
+        page_put(page, PAGE_PLAIN, "Last known primary: ", "%s", name.text);
 }
 
 static void print_verdict(const struct status *status, const struct page *page)
 {
-    char name[NODE_TEXT_SIZE];
     const struct status_primary *primary = &status->primary;
     const struct status_operation *operation = &status->operation;
 
@@ -91,11 +81,11 @@ static void print_verdict(const struct status *status, const struct page *page)
     else if (!status->has_writable)
         print_unknown(status, page);
     else if (status->writable && status->hindrance[0])
-        page_put(page, PAGE_BAD, "", "Clients still commit on %s%s.", status_node_name(status, primary->node_id, name),
+        page_put(page, PAGE_BAD, "", "Clients still commit on %s%s.", status_node_name(status, primary->node_id).text,
                  hindrance_verdict(status->hindrance, true));
     else if (status->writable)
         page_put(page, PAGE_GOOD, "", "The cluster accepts writes on %s.",
-                 status_node_name(status, primary->node_id, name));
+                 status_node_name(status, primary->node_id).text);
     else if (operation->needs_operator)
         page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: the %s waits for an operator.",
                  operation->part_of[0] ? operation->part_of : operation->kind);
@@ -139,25 +129,20 @@ static void print_operation(const struct status *status, const struct page *page
     const char *label = operation->needs_operator ? "Waiting: " : "In progress: ";
     int64_t from = operation->from;
     int64_t to = operation->node_id;
-    char from_name[NODE_TEXT_SIZE];
-    char to_name[NODE_TEXT_SIZE];
-    char age[48];
-    char name[48];
     char left[64] = "";
 
     if (!status->operation.given)
         return;
-    duration_text(operation->since_ms, age, sizeof age);
+    const struct label age = duration_text(operation->since_ms);
     if (operation->has_deadline_ms) {
-        duration_text(operation->deadline_ms, name, sizeof name);
-        (void)snprintf(left, sizeof left, "%s left, ", name);
+        (void)snprintf(left, sizeof left, "%s left, ", duration_text(operation->deadline_ms).text);
     }
     if (operation->part_of[0])
-        page_put(page, PAGE_WARNING, label, "%s (running for %s)", status->change.text, age);
+        page_put(page, PAGE_WARNING, label, "%s (running for %s)", status->change.text, age.text);
     else
         page_put(page, PAGE_WARNING, label, "%s%s%s%s%s (%s, %srunning for %s)", operation->kind, from ? " from " : "",
-                 from ? status_node_name(status, from, from_name) : "", to ? " to " : "",
-                 to ? status_node_name(status, to, to_name) : "", operation->phase, left, age);
+                 from ? status_node_name(status, from).text : "", to ? " to " : "",
+                 to ? status_node_name(status, to).text : "", operation->phase, left, age.text);
     if (operation->has_waiting_for)
         page_put(page, PAGE_PLAIN, "  Now: ", "%s", operation->waiting_for);
     print_list(&operation->why, "  - ", page);
@@ -165,27 +150,22 @@ static void print_operation(const struct status *status, const struct page *page
 
 static void print_schedule(const struct status *status, const struct page *page)
 {
-    char left[48];
-
     EACH (job, status->schedule) {
-        duration_text(job->in_ms, left, sizeof left);
         page_put(page, PAGE_PLAIN, "Scheduled: ", "%s at %.19s UTC (%s%s)", job->text, job->at,
                  job->running ? "running"
                  : job->in_ms ? "in "
                               : "due",
-                 job->in_ms && !job->running ? left : "");
+                 job->in_ms && !job->running ? duration_text(job->in_ms).text : "");
     }
 }
 
 static void print_copies(const struct status *status, const struct page *page)
 {
-    char age[48];
-
     EACH (copy, status->copies) {
-        duration_text(copy->since_ms, age, sizeof age);
         page_put(page, PAGE_PLAIN, "In progress: ", "%s %s %s%s%s: %s%s%s", copy->kind,
                  strcmp(copy->kind, "base backup") == 0 ? "to" : "of", copy->to, copy->has_source ? " from " : "",
-                 copy->source, copy->text, copy->has_since_ms ? "; running for " : "", copy->has_since_ms ? age : "");
+                 copy->source, copy->text, copy->has_since_ms ? "; running for " : "",
+                 copy->has_since_ms ? duration_text(copy->since_ms).text : "");
     }
 }
 
@@ -220,18 +200,12 @@ static void print_outlook(const struct status *status, const struct page *page)
 /* "0 B, 0 ms"; empty for the primary and for a witness. */
 static void lag_text(const struct status_member *member, char *text, size_t size)
 {
-    char bytes[32];
-    char age[48];
-
     text[0] = '\0';
     if (member->has_lag_bytes) {
-        bytes_text(member->lag_bytes, bytes, sizeof bytes);
-        (void)snprintf(text, size, "%s", bytes);
+        (void)snprintf(text, size, "%s", bytes_text(member->lag_bytes).text);
     }
     if (member->has_lag_ms) {
-        size_t used = strlen(text);
-        duration_text(member->lag_ms, age, sizeof age);
-        (void)snprintf(text + used, size - used, "%s%s", used ? ", " : "", age);
+        text_add(text, size, ", ", "%s", duration_text(member->lag_ms).text);
     }
 }
 
@@ -274,7 +248,7 @@ static void print_members(const struct status *status, const struct page *page)
 /* An estimate has no more digits than it can keep. */
 static void estimate_text(int64_t ms, char *text, size_t size)
 {
-    duration_text(ms - ms % (ms < 10000 ? 100 : 1000), text, size);
+    (void)text_copy(text, size, duration_text(ms - ms % (ms < 10000 ? 100 : 1000)).text);
 }
 
 static void print_failover_time(const struct status_survivable *outlook, const struct page *page)
@@ -290,7 +264,7 @@ static void print_failover_time(const struct status_survivable *outlook, const s
     estimate_text(outlook->host_failover_ms, figure, sizeof figure);
     if (outlook->has_host_failover_ms)
         (void)snprintf(host, sizeof host, ", %s if its host is lost", figure);
-    bytes_text(outlook->failover_replay_bytes, figure, sizeof figure);
+    (void)text_copy(figure, sizeof figure, bytes_text(outlook->failover_replay_bytes).text);
     if (outlook->failover_replay_bytes > 0)
         (void)snprintf(replay, sizeof replay, "; the next primary has %s of WAL to replay", figure);
     page_put(page, PAGE_PLAIN, "Failover time: ", "about %s if PostgreSQL fails%s%s", crash, host, replay);
@@ -298,19 +272,15 @@ static void print_failover_time(const struct status_survivable *outlook, const s
 
 static void print_silence(const struct status_silence *silence, const struct page *page)
 {
-    char longest[48];
-    char limit[48];
     char stall[160] = "";
 
     if (silence->longest_ms == 0)
         return;
-    duration_text(silence->longest_stall_ms, longest, sizeof longest);
-    duration_text(silence->stall_limit_ms, limit, sizeof limit);
     if (silence->longest_stall_ms > 0)
-        (void)text_print(stall, sizeof stall, "; of raftmgrd alone %s (stall_timeout: %s)", longest, limit);
-    duration_text(silence->longest_ms, longest, sizeof longest);
-    duration_text(silence->limit_ms, limit, sizeof limit);
-    page_put(page, PAGE_PLAIN, "Longest silence: ", "%s (failure_timeout: %s)%s", longest, limit, stall);
+        (void)text_print(stall, sizeof stall, "; of raftmgrd alone %s (stall_timeout: %s)",
+                         duration_text(silence->longest_stall_ms).text, duration_text(silence->stall_limit_ms).text);
+    page_put(page, PAGE_PLAIN, "Longest silence: ", "%s (failure_timeout: %s)%s",
+             duration_text(silence->longest_ms).text, duration_text(silence->limit_ms).text, stall);
 }
 
 static void print_candidates(const struct status *status, const struct page *page)
@@ -318,15 +288,12 @@ static void print_candidates(const struct status *status, const struct page *pag
     size_t count = status->candidates.count;
     int64_t working = status->writable ? status->primary.node_id : 0;
     char names[1024] = "";
-    char name[NODE_TEXT_SIZE];
 
     for (size_t rank = 1; rank <= count; rank++)
         for (size_t i = 0; i < count; i++) {
             const struct status_candidate *one = &status->candidates.at[i];
-            size_t used = strlen(names);
             if (one->rank == (int64_t)rank)
-                (void)snprintf(names + used, sizeof names - used, "%s%s", used ? ", then " : "",
-                               status_node_name(status, one->node_id, name));
+                text_add(names, sizeof names, ", then ", "%s", status_node_name(status, one->node_id).text);
         }
     if (count)
         page_put(page, PAGE_PLAIN, "Next primary: ", "%s", names[0] ? names : "no node");
@@ -334,7 +301,7 @@ static void print_candidates(const struct status *status, const struct page *pag
         const struct status_candidate *one = &status->candidates.at[i];
         int64_t id = one->node_id;
         if (!one->rank && id != working)
-            page_put(page, PAGE_PLAIN, "  not ", "%s: %s", status_node_name(status, id, name), one->why);
+            page_put(page, PAGE_PLAIN, "  not ", "%s: %s", status_node_name(status, id).text, one->why);
     }
     print_failover_time(&status->survivable, page);
 }
@@ -342,12 +309,9 @@ static void print_candidates(const struct status *status, const struct page *pag
 /* The names for a list of node ids: "node1, node2". */
 static void names_of(const struct status *status, const struct reply_numbers *ids, char *text, size_t size)
 {
-    char name[NODE_TEXT_SIZE];
-
     text[0] = '\0';
     for (size_t i = 0; i < ids->count; i++) {
-        size_t used = strlen(text);
-        (void)snprintf(text + used, size - used, "%s%s", i ? ", " : "", status_node_name(status, ids->at[i], name));
+        text_add(text, size, "", "%s%s", i ? ", " : "", status_node_name(status, ids->at[i]).text);
     }
 }
 
@@ -401,24 +365,21 @@ static void print_module(const struct status *status, const struct page *page)
 
 static void print_drill(const struct status *status, const struct page *page)
 {
-    char took[48];
-
-    duration_text(status->drill.duration_ms, took, sizeof took);
     if (status->drill.has_proved)
-        page_put(page, PAGE_PLAIN, "Restore last proved: ", "%.19s UTC, by a drill of %s", status->drill.proved, took);
+        page_put(page, PAGE_PLAIN, "Restore last proved: ", "%.19s UTC, by a drill of %s", status->drill.proved,
+                 duration_text(status->drill.duration_ms).text);
 }
 
 /* Only while the members differ, or the format is not the newest. --verbose always shows the versions. */
 static void print_upgrade(const struct status *status, const struct page *page)
 {
     char versions[2048] = "";
-    size_t used = 0;
     bool mixed = false;
 
     EACH (member, status->members) {
         mixed |= member->has_daemon_version && strcmp(member->daemon_version, status->node.daemon_version) != 0;
-        used += text_print(versions + used, sizeof versions - used, "%s%s %s", used ? ", " : "", member->node_name,
-                           member->has_daemon_version ? member->daemon_version : "(not known)");
+        text_add(versions, sizeof versions, ", ", "%s %s", member->node_name,
+                 member->has_daemon_version ? member->daemon_version : "(not known)");
     }
     if (mixed || status->format.has_waiting_for)
         page_put(page, PAGE_PLAIN, "Versions: ", "%s", versions);

@@ -4,13 +4,13 @@
  */
 #include "cli/show/why.h"
 
+#include "base/path.h"
 #include "cli/control.h"
 #include "cli/show/status_parts.h"
 
 static void print_changes(const struct why_reply *answer, const struct status *status, const struct page *page)
 {
     int64_t primary = status->primary.node_id;
-    char name[NODE_TEXT_SIZE];
     char first[64];
 
     if (!primary)
@@ -19,8 +19,7 @@ static void print_changes(const struct why_reply *answer, const struct status *s
         page_put(page, PAGE_WARNING, "", "A %s %s. How it came about:", status->operation.kind,
                  status->operation.needs_operator ? "waits for an operator" : "is in progress");
     else
-        page_put(page, PAGE_PLAIN, "",
-                 "%s is the primary. How it came about:", status_node_name(status, primary, name));
+        page_put(page, PAGE_PLAIN, "", "%s is the primary. How it came about:", status_node_name(status, primary).text);
     EACH (change, answer->changes) {
         (void)snprintf(first, sizeof first, "  %.19s  ", change->at);
         page_put(page, PAGE_PLAIN, first, "%s", change->text);
@@ -45,22 +44,20 @@ static void print_candidates(const struct status *status, const struct page *pag
 {
     int64_t primary = status->primary.node_id;
     int64_t next = 0;
-    char name[NODE_TEXT_SIZE];
-    char first[NODE_TEXT_SIZE + 8];
 
     for (size_t i = 0; i < status->candidates.count; i++)
         if (status->candidates.at[i].rank == 1)
             next = status->candidates.at[i].node_id;
     if (next)
-        page_put(page, PAGE_PLAIN, "", "The next primary would be %s.", status_node_name(status, next, name));
+        page_put(page, PAGE_PLAIN, "", "The next primary would be %s.", status_node_name(status, next).text);
     else
         page_put(page, PAGE_WARNING, "", "No other node could become primary.");
     EACH (candidate, status->candidates) {
         int64_t node_id = candidate->node_id;
         if (node_id == next || (node_id == primary && !status->operation.given))
             continue;
-        (void)snprintf(first, sizeof first, "  Not %s: ", status_node_name(status, node_id, name));
-        page_put(page, PAGE_PLAIN, first, "%s", why_not_elected(candidate, status));
+        page_put(page, PAGE_PLAIN, text_of("  Not %s: ", status_node_name(status, node_id).text).text, "%s",
+                 why_not_elected(candidate, status));
     }
 }
 
@@ -107,11 +104,10 @@ void why_text_print(const struct why_reply *answer, const struct page *page)
 int run_why(struct cli *cli, struct err *err)
 {
     AUTO(why_reply) answer = { 0 };
-    json_t *result = NULL;
+    json_auto_t *result = NULL;
     int failed = control_command(cli, "why", NULL, CONTROL_WAIT_MS, &result, err);
 
     why_reply_read(result, &answer);
-    json_decref(result);
     if (!failed && !cli->options.json)
         why_text_print(&answer, &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
     return failed;

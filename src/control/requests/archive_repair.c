@@ -30,12 +30,11 @@ static void archive_repair_propose(struct request *request, const struct cluster
 static json_t *archive_repair_history(const struct report *primary)
 {
     char history[HISTORY_MAX * 48] = "";
-    size_t used = 0;
 
     for (uint32_t i = 0; primary && i < primary->history.count; i++) {
         const struct history_row *row = &primary->history.rows[i];
-        used += text_print(history + used, sizeof history - used, "%" PRIu32 "\t%" PRIX64 "/%" PRIX64 "\trepaired\n",
-                           row->timeline.no, row->end.at >> 32, row->end.at & UINT32_MAX);
+        text_add(history, sizeof history, "", "%" PRIu32 "\t%" PRIX64 "/%" PRIX64 "\trepaired\n", row->timeline.no,
+                 row->end.at >> 32, row->end.at & UINT32_MAX);
     }
     return json_string(history);
 }

@@ -6,7 +6,6 @@
  */
 #include "base/moment.h"
 #include "base/shell.h"
-#include "base/text.h"
 #include "control/confirm.h"
 #include "control/request.h"
 #include "core/log/generation.h"
@@ -154,8 +153,7 @@ static bool change_read_wish(struct request *request, const struct status_facts 
     }
     const struct member *named = task->node_name[0] ? request_find_node(request, task->node_name) : NULL;
     if (task->node_name[0] && !named) {
-        request_refuse(request, ERR_NOT_FOUND, "\"rmctl status\" lists the nodes", "there is no node '%s'",
-                       task->node_name);
+        request_refuse_node(request, task->node_name);
         return false;
     }
     const struct member *maker = cluster_member(cluster, cluster->change.maker);
@@ -187,8 +185,6 @@ static void change_tell_loss(struct request *request, const struct status_facts 
     const struct cluster *cluster = change_cluster(request);
     const struct change *change = &cluster->change;
     int64_t kept_us = change->last_commit_us != 0 ? change->last_commit_us : change->wish.target_us;
-    char when[MOMENT_TEXT_SIZE];
-    char span[48];
 
     for (const char *line = change->notes; *line; line += strspn(line, "\n")) {
         int length = (int)strcspn(line, "\n");
@@ -201,8 +197,7 @@ static void change_tell_loss(struct request *request, const struct status_facts 
         request_tell(
             request, "WARNING",
             "all commits after %s are given up: those of the last %s, and all that come until the primary stops",
-            moment_text(kept_us, when),
-            status_duration(facts->wall_us > kept_us ? facts->wall_us - kept_us : 0, span, sizeof span));
+            moment_text(kept_us).text, status_duration(facts->wall_us > kept_us ? facts->wall_us - kept_us : 0).text);
     else
         request_tell(request, "WARNING",
                      "all commits after the target are given up, and all that come until the primary stops");
@@ -288,7 +283,6 @@ static bool change_make_command(struct request *request, enum change_kind kind)
     struct change_request *task = request->task;
     struct command_change *wanted = &task->command.change;
     const struct member *member = NULL;
-    struct status_facts facts;
 
     task->command.kind = COMMAND_CHANGE;
     wanted->wish.kind = kind;
@@ -299,7 +293,7 @@ static bool change_make_command(struct request *request, enum change_kind kind)
         request_refuse(request, ERR_USAGE, NULL, "step must be open, commit, cancel or finish");
         return false;
     }
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     if (!change_is_of_kind(request, wanted) || !change_read_without(request, wanted) ||
         (wanted->step == CHANGE_OPEN && !change_read_wish(request, &facts, wanted)))
         return false;

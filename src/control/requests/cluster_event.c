@@ -34,13 +34,11 @@ static bool cluster_event_matches(const struct cluster_event *wanted, const stru
 
 static json_t *cluster_event_json(const struct request *request, const struct record *record)
 {
-    char at[48];
     json_t *event = request_node_json(request, record->node_id);
 
-    clock_wall_text(record->wall_us, at, sizeof at);
     (void)json_object_set_new(event, "event", json_string(record_name(record->kind)));
     (void)json_object_set_new(event, "successful", json_boolean(record->successful));
-    (void)json_object_set_new(event, "timestamp", json_string(at));
+    (void)json_object_set_new(event, "timestamp", json_string(clock_wall_text(record->wall_us).text));
     (void)json_object_set_new(event, "at_us", json_integer(record->wall_us));
     (void)json_object_set_new(event, "details", json_string(record->text));
     return event;

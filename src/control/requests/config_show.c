@@ -6,6 +6,7 @@
 #include "core/member_settings.h"
 #include "core/shared_rules.h"
 #include "core/skipped.h"
+#include "view/json_put.h"
 
 /*
  * The settings contain no secrets, only the names of the files with secrets. `member`: this node; NULL before it has
@@ -39,7 +40,7 @@ static json_t *config_show_shared(const struct shared_parameters *shared)
     for (const char *at = shared->text; (at = shared_next(at, &row)) != NULL;)
         if (strcmp(row.name, FORMAT_MAX_PARAMETER) != 0 && strcmp(row.name, SKIPPED_REPAIRED_PARAMETER) != 0 &&
             !shared_is_rule(row.name))
-            (void)json_object_set_new(object, row.name, request_text_json(row.value));
+            (void)json_object_set_new(object, row.name, json_make_text(row.value));
     return object;
 }
 
@@ -77,7 +78,7 @@ static json_t *config_show_common(const struct common_settings *common)
 
     for (enum common_setting which = 0; which < COMMON_COUNT; which++)
         if (common_get(common, which)[0])
-            (void)json_object_set_new(object, common_name(which), request_text_json(common_get(common, which)));
+            (void)json_object_set_new(object, common_name(which), json_make_text(common_get(common, which)));
     return object;
 }
 

@@ -39,7 +39,6 @@ static bool confirm_backup_is_primary(struct request *request)
 static void confirm_backup_step(struct request *request)
 {
     const struct confirm_backup *task = request->task;
-    char sound_text[LSN_TEXT_SIZE];
     struct err err = { 0 };
     struct lsn begin;
 
@@ -52,16 +51,16 @@ static void confirm_backup_step(struct request *request)
         return;
     const struct pg_status *pg = &manager_snapshot(request->control->manager).node->pg;
     struct lsn sound = archive_is_damaged(pg) ? archive_is_sound_from(&pg->wal.archive.mark) : (struct lsn){ 0 };
-    lsn_to_text(sound, sound_text);
+    const struct label sound_text = lsn_to_text(sound);
     if (begin.at < sound.at) {
         request_refuse(request, ERR_REFUSED, "take a new base backup, and look at \"rmctl status\" again",
-                       "a restore needs a base backup that begins at %s or later", sound_text);
+                       "a restore needs a base backup that begins at %s or later", sound_text.text);
     } else if (sound.at != 0 && !task->dry_run && manager_confirm_backup(request->control->manager, begin, &err) < 0) {
         request_fail(request, &err, NULL);
     } else {
         request->control->wake(request->control->ctx);
         request_answer(request, json_pack("{s:b, s:s?}", "changed", sound.at != 0 && !task->dry_run, "sound_from",
-                                          sound.at != 0 ? sound_text : NULL));
+                                          sound.at != 0 ? sound_text.text : NULL));
     }
 }
 

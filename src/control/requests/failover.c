@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "core/operate/situation.h"
+#include "core/units.h"
 
 #define LOSS_SIZE (2 * TEXT_SIZE)
 
@@ -44,12 +45,6 @@ struct inquiry {
     const struct member *target; /* the override's node; NULL: it has none */
 };
 
-static const char *lsn_text(struct lsn lsn, char text[32])
-{
-    (void)snprintf(text, 32, "%" PRIX64 "/%" PRIX64, lsn.at >> 32, lsn.at & UINT32_MAX);
-    return text;
-}
-
 /* -- missing nodes and possible loss ------------------------------------------------------------------------------ */
 
 /* Describes in one sentence the data that is lost if the missing members never come back. */
@@ -59,27 +54,24 @@ static void inquiry_loss_text(const struct inquiry *inquiry, char *text, size_t 
     const struct cluster *cluster = situation->cluster;
     const char *name = situation->from ? situation->from->name : "the old primary";
     struct lsn known = situation_last_known(situation);
-    char from[32];
-    char to[32];
-    char ago[48];
     char last[64] = "";
     int64_t age_us = 0;
 
     if (situation->from && status_report(&inquiry->facts, situation->from, &age_us))
-        (void)snprintf(last, sizeof last, ", %s ago", status_duration(age_us, ago, sizeof ago));
-    lsn_text(situation->lsn, from);
+        (void)snprintf(last, sizeof last, ", %s ago", status_duration(age_us).text);
+    const struct label from = lsn_to_text(situation->lsn);
     if (situation->timeline.no != cluster->primary.timeline.no)
         (void)snprintf(text, size,
                        "everything that %s wrote on timeline %" PRIu32 ", and on timeline %" PRIu32 " after %s", name,
-                       cluster->primary.timeline.no, situation->timeline.no, from);
+                       cluster->primary.timeline.no, situation->timeline.no, from.text);
     else if (lsn_cmp(known, situation->lsn) > 0)
         (void)snprintf(text, size,
                        "%" PRIu64
                        " bytes of WAL that are known of, %s to %s, and what %s wrote after its last report%s",
-                       known.at - situation->lsn.at, from, lsn_text(known, to), name, last);
+                       known.at - situation->lsn.at, from.text, lsn_to_text(known).text, name, last);
     else
         (void)snprintf(text, size, "what %s wrote after %s, which no other member knows of; its last report came%s",
-                       name, from, last[0] ? last + 1 : " before this daemon started");
+                       name, from.text, last[0] ? last + 1 : " before this daemon started");
 }
 
 static void inquiry_tell_missing(const struct inquiry *inquiry, const struct member *member)
@@ -89,13 +81,11 @@ static void inquiry_tell_missing(const struct inquiry *inquiry, const struct mem
     const char *role = member == situation->from ? "the old primary" : "may hold acknowledged commits";
     int64_t age_us = 0;
     const struct report *report = status_report(&inquiry->facts, member, &age_us);
-    char ago[48];
-    char end[32];
     char last[TEXT_SIZE] = "its WAL position is unknown";
 
     if (report && report->end.at != 0)
         (void)snprintf(last, sizeof last, "its WAL reached %s of timeline %" PRIu32 " when last seen",
-                       lsn_text(report->end, end), report->timeline.no);
+                       lsn_to_text(report->end).text, report->timeline.no);
     if (status_fresh(&inquiry->facts, member))
         request_tell(inquiry->request, "WARNING", "missing: node \"%s\" (ID: %d), %s: its daemon answers, and %s; %s",
                      member->name, member->node_id, role,
@@ -103,7 +93,7 @@ static void inquiry_tell_missing(const struct inquiry *inquiry, const struct mem
     else
         request_tell(inquiry->request, "WARNING", "missing: node \"%s\" (ID: %d), %s: no report for %s; %s",
                      member->name, member->node_id, role,
-                     report ? status_duration(age_us, ago, sizeof ago) : "as long as this daemon runs", last);
+                     report ? status_duration(age_us).text : "as long as this daemon runs", last);
 }
 
 static void inquiry_tell(const struct inquiry *inquiry)
@@ -112,12 +102,10 @@ static void inquiry_tell(const struct inquiry *inquiry)
     const struct cluster *cluster = situation->cluster;
     const struct leader_plan *plan = &inquiry->plan;
     int64_t open_us = inquiry->facts.wall_us - cluster->operation.since_us;
-    char open[48];
-    char end[32];
     char loss[LOSS_SIZE];
 
     request_tell(inquiry->request, "INFO", "the failover with token %" PRIu64 " began %s ago: %s%s%s%s",
-                 cluster->token.no, status_duration(open_us > 0 ? open_us : 0, open, sizeof open), why_text(plan->why),
+                 cluster->token.no, status_duration(open_us > 0 ? open_us : 0).text, why_text(plan->why),
                  plan->waiting[0] ? " (" : "", plan->waiting, plan->waiting[0] ? ")" : "");
     for (uint32_t i = 0; i < cluster->member_count; i++)
         if (situation_misses(situation, &cluster->members[i]))
@@ -128,7 +116,7 @@ static void inquiry_tell(const struct inquiry *inquiry)
     }
     request_tell(inquiry->request, "INFO",
                  "node \"%s\" (ID: %d) has the most WAL of the members that report: %s of timeline %" PRIu32,
-                 situation->best->name, situation->best->node_id, lsn_text(situation->lsn, end),
+                 situation->best->name, situation->best->node_id, lsn_to_text(situation->lsn).text,
                  situation->timeline.no);
     if (!plan->ranking.covered) {
         inquiry_loss_text(inquiry, loss, sizeof loss);
@@ -157,8 +145,7 @@ static bool inquiry_read(struct request *request, enum command_kind kind, struct
     if (failover->node_name[0]) {
         inquiry->target = request_find_node(request, failover->node_name);
         if (!inquiry->target) {
-            request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the nodes", "there is no node '%s'",
-                           failover->node_name);
+            request_refuse_node(request, failover->node_name);
             return false;
         }
     }
@@ -239,7 +226,6 @@ static bool override_make_command(const struct inquiry *inquiry, enum command_ki
     const struct situation *situation = &inquiry->situation;
     const struct member *target = inquiry->target;
     enum override_obstacle obstacle = situation_override(situation, kind, target, command);
-    char end[32];
     char loss[LOSS_SIZE];
 
     if (obstacle != OVERRIDE_POSSIBLE) {
@@ -258,7 +244,7 @@ static bool override_make_command(const struct inquiry *inquiry, enum command_ki
                      target->name);
     inquiry_loss_text(inquiry, loss, sizeof loss);
     (void)text_print(command->override.loss, sizeof command->override.loss, "kept to %s by %s; lost: %s",
-                     lsn_text(situation->lsn, end), situation->best->name, loss);
+                     lsn_to_text(situation->lsn).text, situation->best->name, loss);
     return true;
 }
 
@@ -272,7 +258,7 @@ static void failover_answer_situation(const struct inquiry *inquiry, const char 
     char loss[LOSS_SIZE] = "";
 
     if (situation->best) {
-        lsn_text(situation->lsn, end);
+        (void)text_copy(end, sizeof end, lsn_to_text(situation->lsn).text);
         if (!inquiry->plan.ranking.covered)
             inquiry_loss_text(inquiry, loss, sizeof loss);
     }

@@ -4,6 +4,7 @@
 #include "base/shell.h"
 #include "core/operate/pending.h"
 #include "core/shared_rules.h"
+#include "view/json_put.h"
 
 struct hba_set {
     char rule[SHARED_VALUE_SIZE];
@@ -130,7 +131,7 @@ static void hba_await_nodes(struct request *request, const struct cluster *clust
         request_tell(request, "WARNING", "node \"%s\" has not loaded the change yet: \"rmctl status\" shows its state",
                      behind[i]->name);
     int equal = set->remove ? hba_tell_equal_lines(request, set->row.value, false) : 0;
-    request_answer(request, json_pack("{s:o, s:b, s:i, s:i}", "rule", request_text_json(set->row.value), "changed",
+    request_answer(request, json_pack("{s:o, s:b, s:i, s:i}", "rule", json_make_text(set->row.value), "changed",
                                       set->changes, "nodes_behind", (int)count, "nodes_with_equal_line", equal));
 }
 
@@ -175,7 +176,7 @@ static void hba_list_step(struct request *request)
         return;
     json_t *rules = json_array();
     for (const char *at = shared_next_rule(shared->text, &row); at; at = shared_next_rule(at, &row)) {
-        (void)json_array_append_new(rules, request_text_json(row.value));
+        (void)json_array_append_new(rules, json_make_text(row.value));
         (void)hba_tell_equal_lines(request, row.value, true);
     }
     hba_tell_earlier_rules(request);

@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 #include "base/shell.h"
-#include "base/text.h"
 #include "core/join_right.h"
 
 #define TIME_SIZE 48
@@ -76,14 +75,12 @@ static json_t *keys_describe(const struct permit *permit)
     static const char *const states[] = {
         [RIGHT_GRANTED] = "open", [RIGHT_USED] = "used", [RIGHT_EXPIRED] = "expired", [RIGHT_WITHDRAWN] = "withdrawn"
     };
-    char id[KEY_ID_SIZE];
-    char until[TIME_SIZE];
 
-    clock_wall_text(permit->until_us, until, sizeof until);
-    return json_pack("{s:s, s:s, s:s?, s:b, s:b, s:b, s:b, s:i}", "id", key_id(&permit->pass.key, id), "state",
-                     states[join_right_of_permit(permit, clock_wall_us())], "expires", permit->until_us ? until : NULL,
-                     "once", permit->once, "witness", permit->witness, "untrusted", permit->untrusted, "left_behind",
-                     permit->left_behind, "node_id", (int)permit->node_id);
+    return json_pack("{s:s, s:s, s:s?, s:b, s:b, s:b, s:b, s:i}", "id", key_id(&permit->pass.key).text, "state",
+                     states[join_right_of_permit(permit, clock_wall_us())], "expires",
+                     permit->until_us ? clock_wall_text(permit->until_us).text : NULL, "once", permit->once, "witness",
+                     permit->witness, "untrusted", permit->untrusted, "left_behind", permit->left_behind, "node_id",
+                     (int)permit->node_id);
 }
 
 static void member_keys_step(struct request *request)
@@ -91,7 +88,6 @@ static void member_keys_step(struct request *request)
     const struct cluster *cluster = keys_cluster(request);
     const struct key *secret = &cluster->admissions.secret.key;
     bool certificates = request->control->settings->tls_cert_file[0];
-    char id[KEY_ID_SIZE];
 
     if (!request_knows_cluster(request))
         return;
@@ -109,7 +105,7 @@ static void member_keys_step(struct request *request)
                                     json_pack("{s:I, s:i, s:s, s:s, s:s?, s:b, s:b}", "raft_id",
                                               (json_int_t)member->raft_id, "node_id", (int)member->node_id, "node_name",
                                               member->name, "proof", proof, "key",
-                                              keyed ? key_id(&member->keys.key, id) : NULL, "has_secret",
+                                              keyed ? key_id(&member->keys.key).text : NULL, "has_secret",
                                               !certificates && (!keyed || holds), "untrusted", member->keys.untrusted));
     }
     for (uint32_t i = 0; i < cluster->admissions.permit_count; i++) {
@@ -119,7 +115,7 @@ static void member_keys_step(struct request *request)
     }
     request_answer(request, json_pack("{s:b, s:s?, s:o, s:o}", "in_force",
                                       certificates ? cluster_names_in_force(cluster) : cluster_keys_in_force(cluster),
-                                      "secret", key_is_set(secret) ? key_id(secret, id) : NULL, "members", members,
+                                      "secret", key_is_set(secret) ? key_id(secret).text : NULL, "members", members,
                                       "invitations", invitations));
 }
 
@@ -169,11 +165,10 @@ static bool keys_withdraw(struct request *request, bool left_behind_too)
 {
     struct keys_task *task = request->task;
     const struct admissions *admissions = &keys_cluster(request)->admissions;
-    char id[KEY_ID_SIZE];
 
     for (const struct permit *permit = admissions->permits; permit < admissions->permits + admissions->permit_count;
          permit++) {
-        bool meant = task->all || strcmp(task->id, key_id(&permit->pass.key, id)) == 0;
+        bool meant = task->all || strcmp(task->id, key_id(&permit->pass.key).text) == 0;
         bool counts =
             permit->left_behind ? left_behind_too && permit->state != PERMIT_WITHDRAWN : permit->state == PERMIT_OPEN;
         task->found = task->found || meant;
@@ -213,7 +208,6 @@ static void member_new_key_step(struct request *request)
     const struct member *self =
         cluster_member_by_raft(keys_cluster(request), manager_snapshot(control->manager).node->raft_id);
     struct err err = { 0 };
-    char id[KEY_ID_SIZE];
 
     if (!keys_are_used(request) || !self)
         return;
@@ -223,7 +217,7 @@ static void member_new_key_step(struct request *request)
     }
     task->begun = true;
     if (key_is(&self->keys.key, &task->new_key))
-        request_answer(request, json_pack("{s:s}", "key", key_id(&task->new_key, id)));
+        request_answer(request, json_pack("{s:s}", "key", key_id(&task->new_key).text));
     else
         request_wait(request, "the new key to be committed; raftmgrd goes on with that by itself");
 }
@@ -233,7 +227,6 @@ static void secret_rotate_step(struct request *request)
     struct keys_task *task = request->task;
     const struct admissions *admissions = &keys_cluster(request)->admissions;
     const struct key *secret = &admissions->secret.key;
-    char id[KEY_ID_SIZE];
 
     if (!keys_are_used(request) || !keys_read_pass(request, &task->wanted.permit.pass))
         return;
@@ -255,8 +248,9 @@ static void secret_rotate_step(struct request *request)
             request_tell(request, "WARNING",
                          "node %d was left behind, and its former key still admits it. To end that, run: rmctl member "
                          "withdraw %s",
-                         admissions->permits[i].node_id, shell_word(key_id(&admissions->permits[i].pass.key, id)).text);
-    request_answer(request, json_pack("{s:s, s:i}", "secret", key_id(secret, id), "withdrawn", (int)task->count));
+                         admissions->permits[i].node_id,
+                         shell_word(key_id(&admissions->permits[i].pass.key).text).text);
+    request_answer(request, json_pack("{s:s, s:i}", "secret", key_id(secret).text, "withdrawn", (int)task->count));
 }
 
 static const struct argument invite_arguments[] = {

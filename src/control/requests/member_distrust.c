@@ -21,8 +21,7 @@ static bool distrust_begin(struct request *request)
     const struct member *member = request_find_node(request, task->node_name);
 
     if (!member) {
-        request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the nodes", "there is no node '%s'",
-                       task->node_name);
+        request_refuse_node(request, task->node_name);
     } else if (!task->untrusted && member->keys.untrusted) {
         request_refuse(request, ERR_REFUSED, "remove it, and let it join by \"rmctl member invite --witness\"",
                        "node \"%s\" stays untrusted, because its log lacks the secrets", member->name);

@@ -54,9 +54,8 @@ static const struct member *member_register_self(const struct request *request)
 static void member_register_await_admission(struct request *request)
 {
     struct member_register *task = request->task;
-    struct status_facts facts;
 
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     request_wait(request, "a member to admit this node: %s", request->control->settings->join);
     if (strcmp(facts.join_problem, task->problem) != 0) {
         (void)text_copy(task->problem, sizeof task->problem, facts.join_problem);
@@ -204,9 +203,7 @@ static bool member_register_set_upstream(struct request *request, const struct m
 /* If the disk is full, the state of the cluster is known here all the same: the others have written it. */
 static bool member_register_is_written(struct request *request)
 {
-    struct status_facts facts;
-
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     request_wait(request, "the Raft log to be written on this node");
     return !facts.unwritten;
 }
@@ -261,7 +258,6 @@ static bool member_register_anew(struct request *request)
     const struct manager_snapshot seen = manager_snapshot(control->manager);
     const struct member *self = member_register_self(request);
     bool old_copy = self && self->start_no > seen.node->start_no;
-    struct status_facts facts;
     struct err err = { 0 };
 
     if (!task->force || task->dry_run || task->asked || task->step > MEMBER_REGISTER_BEGIN || !control->join_anew ||
@@ -272,7 +268,7 @@ static bool member_register_anew(struct request *request)
         request_fail(request, &err, NULL);
         return true;
     }
-    control->facts(control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     request_wait(request, "a Raft leader, or a member that admits this node anew%s%s",
                  facts.join_problem[0] ? ": " : "", facts.join_problem);
     (void)text_copy(request->helps, sizeof request->helps,

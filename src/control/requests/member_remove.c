@@ -39,7 +39,6 @@ static void member_remove_tell_ways_back(struct request *request)
     const struct member_remove *task = request->task;
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct admissions *admissions = &cluster->admissions;
-    char id[KEY_ID_SIZE];
 
     for (const struct permit *permit = admissions->permits; permit < admissions->permits + admissions->permit_count;
          permit++)
@@ -47,7 +46,7 @@ static void member_remove_tell_ways_back(struct request *request)
             !cluster_permit_is_held(cluster, permit, task->node_id))
             request_tell(request, "WARNING",
                          "an open invitation would admit node \"%s\" again. To end it, run: rmctl member withdraw %s",
-                         task->name, shell_word(key_id(&permit->pass.key, id)).text);
+                         task->name, shell_word(key_id(&permit->pass.key).text).text);
     if (key_is_set(&task->secret) && key_is(&task->secret, &admissions->secret.key))
         request_tell(
             request, "WARNING",
@@ -121,8 +120,7 @@ static void member_remove_begin(struct request *request)
     const struct member *member = member_remove_find(request);
 
     if (!member) {
-        request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the nodes", "there is no node '%s'",
-                       task->node_name[0] ? task->node_name : request->control->settings->node_name);
+        request_refuse_node(request, task->node_name[0] ? task->node_name : request->control->settings->node_name);
         return;
     }
     task->node_id = member->node_id;

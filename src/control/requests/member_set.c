@@ -67,8 +67,7 @@ static bool member_set_begin(struct request *request)
     struct err err = { 0 };
 
     if (!member) {
-        request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the nodes", "there is no node '%s'",
-                       set->node_name);
+        request_refuse_node(request, set->node_name);
         return false;
     }
     if (strcmp(set->name, "address") == 0)

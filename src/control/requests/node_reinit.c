@@ -4,7 +4,6 @@
  * The request ends when the order is in the log. The status shows what becomes of it.
  */
 #include "base/shell.h"
-#include "base/text.h"
 #include "control/request.h"
 #include "core/operate/reinit.h"
 
@@ -90,7 +89,6 @@ static bool reinit_make_command(struct request *request, const struct member *me
                             .permits = (task->discard ? REINIT_DISCARD : 0) | (task->all ? REINIT_DIVERGED : 0) |
                                        (task->set_aside_foreign ? REINIT_FOREIGN : 0) |
                                        (task->forget_mounts ? REINIT_UNMOUNTED : 0) };
-    struct status_facts facts;
 
     if (task->cancel && !reinit_is_open(&member->reinit)) {
         request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" is not being cloned anew", member->name);
@@ -104,7 +102,7 @@ static bool reinit_make_command(struct request *request, const struct member *me
             (struct command){ .kind = COMMAND_REINIT, .reinit = { member->node_id, member->raft_id, order } };
         return true;
     }
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     const struct sight sight = status_sight(&facts);
     enum reinit_obstacle obstacle = reinit_prepare(&sight, member, order, task->force, &task->command);
     if (obstacle != REINIT_MAY_BEGIN)
@@ -134,8 +132,7 @@ static void reinit_step(struct request *request, enum reinit_task kind)
     const struct member *member = task->command.kind ? cluster_member(cluster, task->command.reinit.node_id)
                                                      : request_find_node(request, task->node_name);
     if (!member) {
-        request_refuse(request, ERR_NOT_FOUND, "\"rmctl status\" lists the nodes", "there is no node '%s'",
-                       task->node_name);
+        request_refuse_node(request, task->node_name);
         return;
     }
     if (cluster->format < command_since(COMMAND_REINIT)) {

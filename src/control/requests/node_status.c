@@ -3,6 +3,7 @@
 
 #include "core/archive.h"
 #include "core/server_details.h"
+#include "view/json_put.h"
 #include "view/status_json.h"
 
 struct node_status {
@@ -29,13 +30,13 @@ static json_t *node_status_slots(const struct server_details *details)
 static json_t *node_status_server(const struct server_details *details, bool archive_gap, bool everyone)
 {
     if (details->problem[0])
-        return json_pack("{s:o}", "problem", request_text_json(details->problem));
+        return json_pack("{s:o}", "problem", json_make_text(details->problem));
     return json_pack(
         "{s:n, s:o, s:s, s:o, s:i, s:b, s:i, s:i, s:i, s:o, s:o, s:o}", "problem", "data_directory",
-        request_text_json(details->data_directory), "archive_mode", details->archive_mode, "archive_command",
-        everyone ? json_null() : request_text_json(details->archive_command), "archive_ready",
-        (int)details->archive_ready, "archive_gap", (int)archive_gap, "walsenders", (int)details->walsenders,
-        "walsenders_max", (int)details->walsenders_max, "slots_max", (int)details->slots_max, "replay_age_ms",
+        json_make_text(details->data_directory), "archive_mode", details->archive_mode, "archive_command",
+        everyone ? json_null() : json_make_text(details->archive_command), "archive_ready", (int)details->archive_ready,
+        "archive_gap", (int)archive_gap, "walsenders", (int)details->walsenders, "walsenders_max",
+        (int)details->walsenders_max, "slots_max", (int)details->slots_max, "replay_age_ms",
         details->replay_age_ms < 0 ? json_null() : json_integer(details->replay_age_ms), "size_bytes",
         details->size_bytes < 0 ? json_null() : json_integer(details->size_bytes), "slots", node_status_slots(details));
 }
@@ -47,14 +48,13 @@ static void node_status_step(struct request *request)
     bool running = control->pg_status->state == PG_PRIMARY || control->pg_status->state == PG_STANDBY;
     const struct server_details *details =
         running ? control->server_details(control->ctx, wanted->size, request->now_us) : NULL;
-    struct status_facts facts;
 
     if (running && !details && !request_is_late(request)) {
         request_wait(request, "the answer of PostgreSQL");
         return;
     }
     bool damaged = archive_is_damaged(&manager_snapshot(control->manager).node->pg);
-    control->facts(control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     request_answer(request, json_pack("{s:o, s:o}", "status", status_json(&facts), "server",
                                       details ? node_status_server(details, damaged, request->everyone) : json_null()));
 }

@@ -33,12 +33,11 @@ static bool pause_is_known_to_primary(const struct request *request)
 {
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
-    struct status_facts facts;
     int64_t age_us;
 
     if (!primary)
         return true;
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     const struct report *report = status_report(&facts, primary, &age_us);
     return report && report->applied >= cluster->version;
 }

@@ -59,8 +59,7 @@ static bool restart_find_node(struct request *request)
                                                                          manager_snapshot(manager).node->node_id);
 
     if (!member) {
-        request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the nodes", "there is no node '%s'",
-                       restart->node_name);
+        request_refuse_node(request, restart->node_name);
         return false;
     }
     if (member->kind == NODE_WITNESS) {

@@ -6,7 +6,6 @@
 #include "control/request.h"
 
 #include "base/rand.h"
-#include "base/text.h"
 #include "base/utf8.h"
 
 #define REPLAY_US 5000000 /* how long the answer waits for a standby to replay the change */

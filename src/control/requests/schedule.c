@@ -56,8 +56,7 @@ static bool scheduling_read(struct request *request)
              (switches ? task->all : task->to_location[0] != '\0'))
         request_refuse(request, ERR_USAGE, NULL, "these arguments do not go together");
     else if (task->node_name[0] && !member)
-        request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the nodes", "there is no node '%s'",
-                       task->node_name);
+        request_refuse_node(request, task->node_name);
     else if (task->at[0] && moment_read(task->at, clock_wall_us(), &task->job.at_us, &err) < 0)
         request_fail(request, &err, NULL);
     return request->open;
@@ -81,7 +80,7 @@ static void schedule_step(struct request *request)
                                .schedule = {
                                    .step = SCHEDULE_ADD, .job = task->job, .version = cluster->schedule.version } };
     const struct job *added = schedule_find_equal(&cluster->schedule, &task->job);
-    moment_text(task->job.at_us, command.schedule.text);
+    (void)text_copy(command.schedule.text, MOMENT_TEXT_SIZE, moment_text(task->job.at_us).text);
     request_wait(request, "the schedule to be committed");
     if (added)
         scheduling_answer(request, added, 1);

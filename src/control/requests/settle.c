@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "core/operate/pending.h"
+#include "view/json_put.h"
 #include "view/overview.h"
 
 #define AFTERMATH_US 2000000 /* for a problem that reports may still have. It may also have come to stay */
@@ -31,11 +32,10 @@ static const struct argument settle_arguments[] = {
 
 static void settle_look(const struct request *request, struct settle *ret)
 {
-    struct status_facts facts;
     struct overview overview;
     struct leader_plan plan;
 
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     status_plan(&facts, &plan);
     pending_list(status_cluster(&facts), &plan, ret->pending);
     overview_make(&facts, &overview);
@@ -50,7 +50,7 @@ json_t *settle_describe(const struct request *request)
     struct settle now;
 
     settle_look(request, &now);
-    return json_pack("{s:o, s:b, s:b, s:i}", "pending", request_text_json(now.pending), "keeps",
+    return json_pack("{s:o, s:b, s:b, s:i}", "pending", json_make_text(now.pending), "keeps",
                      request->kind->keeps_safety, "survivable", now.survivable, "problems", now.problems);
 }
 

@@ -6,11 +6,11 @@
  * goes on alone (R18). Then only the operator can know that the missing servers do not write any more. So the request
  * lists them and the possible loss, and needs a confirmation code.
  */
+#include "base/path.h"
 #include "base/shell.h"
 #include "control/confirm.h"
 #include "control/request.h"
 
-#include "base/text.h"
 #include "core/operate/survivor.h"
 
 struct standby_promote {
@@ -59,7 +59,6 @@ static void promote_by_majority(struct request *request, const struct status_fac
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
     const struct sight sight = status_sight(facts);
-    char hint[TEXT_SIZE];
 
     if (!request_knows_cluster(request))
         return;
@@ -76,9 +75,9 @@ static void promote_by_majority(struct request *request, const struct status_fac
         request_refuse(request, ERR_REFUSED, "run \"rmctl unpause\": then the failover begins",
                        "failover is paused, and the primary does not answer");
     } else if (sight_shows_writes(&sight)) {
-        (void)snprintf(hint, sizeof hint, "run \"rmctl switchover --to=%s\"",
-                       shell_word(request->control->settings->node_name).text);
-        request_refuse(request, ERR_REFUSED, hint, "node \"%s\" is the primary and accepts writes",
+        const struct path hint =
+            text_of("run \"rmctl switchover --to=%s\"", shell_word(request->control->settings->node_name).text);
+        request_refuse(request, ERR_REFUSED, hint.text, "node \"%s\" is the primary and accepts writes",
                        primary ? primary->name : "");
     } else {
         request_wait(request, "the failover to begin");
@@ -162,12 +161,10 @@ static void promote_tell_missing(struct request *request, const struct status_fa
     const struct cluster *cluster = status_cluster(facts);
     int64_t age_us = 0;
     const struct report *report = status_report(facts, member, &age_us);
-    char ago[48];
 
     request_tell(request, "WARNING", "missing: node \"%s\" (ID: %d)%s: no sign of its daemon %s%s", member->name,
                  member->node_id, member->node_id == cluster->primary.node_id ? ", the last known primary" : "",
-                 report ? "for " : "since the local daemon started",
-                 report ? status_duration(age_us, ago, sizeof ago) : "");
+                 report ? "for " : "since the local daemon started", report ? status_duration(age_us).text : "");
 }
 
 /* The restore and the settings whose promise the promotion breaks. */
@@ -281,13 +278,11 @@ static void promote_alone(struct request *request, const struct status_facts *fa
 
 static void standby_promote_step(struct request *request)
 {
-    struct status_facts facts;
-
     if (!request_is_of_member(request)) {
         (void)request_knows_cluster(request); /* refuses */
         return;
     }
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     const struct sight sight = status_sight(&facts);
     if (survivor_is_cut_off(&sight))
         promote_alone(request, &facts);

@@ -4,9 +4,7 @@
 
 static void status_step(struct request *request)
 {
-    struct status_facts facts;
-
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     request_answer(request, status_json(&facts));
 }
 

@@ -153,12 +153,11 @@ static const struct member *switchover_find_next(struct request *request)
     const struct switchover *switchover = request->task;
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const char *location = switchover->to_location[0] ? switchover->to_location : NULL;
-    struct status_facts facts;
     struct overview overview;
 
     if (location && !switchover_check_location(request, location))
         return NULL;
-    request->control->facts(request->control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     overview_make(&facts, &overview);
     const struct member *next = cluster_member(cluster, overview_next_primary(&overview, location));
     if (location && !next) {
@@ -178,8 +177,7 @@ static const struct member *switchover_find_target(struct request *request)
         return switchover_find_next(request);
     const struct member *target = request_find_node(request, switchover->to);
     if (!target)
-        request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the nodes", "there is no node '%s'",
-                       switchover->to);
+        request_refuse_node(request, switchover->to);
     return target;
 }
 

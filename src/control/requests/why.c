@@ -114,7 +114,7 @@ static json_t *why_location_losses(const struct request *request, const struct c
             continue;
         told |= there;
         json_t *loss = why_loss(request, cluster, members, there);
-        (void)json_object_set_new(loss, "location", request_text_json(cluster->members[i].location));
+        (void)json_object_set_new(loss, "location", json_make_text(cluster->members[i].location));
         (void)json_array_append_new(list, loss);
     }
     return list;
@@ -124,12 +124,11 @@ static void why_step(struct request *request)
 {
     const struct control *control = request->control;
     const struct cluster *cluster = manager_snapshot(control->manager).cluster;
-    struct status_facts facts;
     struct leader_plan plan;
 
     if (!request_knows_cluster(request))
         return;
-    control->facts(control->ctx, request->now_us, &facts);
+    const struct status_facts facts = request_facts(request);
     status_plan(&facts, &plan);
     request_answer(request, json_pack("{s:o, s:o, s:o, s:o}", "status", status_json(&facts), "changes",
                                       why_changes(cluster), "losses", why_losses(request, cluster, &plan.members),

@@ -6,8 +6,6 @@
 #include "core/assess/sync_set.h"
 #include "core/log/coverage.h"
 
-#include <stdarg.h>
-
 #define COMMITS_WAIT "commits wait, because durability is strict"
 #define SAME_WAL_BYTES (1024u * 1024u) /* reports of standbys that receive at the same pace differ by less */
 #define PROMOTION_MS 200               /* from the election to the first commit, if there is nothing to replay */
@@ -23,11 +21,8 @@ static void outlook_say(struct outlook *outlook, const char *format, ...) PRINTF
 static void outlook_say(struct outlook *outlook, const char *format, ...)
 {
     size_t used = strlen(outlook->why);
-    va_list args;
 
-    va_start(args, format);
-    (void)text_vprint(outlook->why + used, OUTLOOK_WHY_SIZE - used, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(outlook->why + used, OUTLOOK_WHY_SIZE - used, format);
 }
 
 /* `lost` is a set of members here: bits by index in cluster->members. */

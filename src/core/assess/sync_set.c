@@ -412,7 +412,7 @@ void sync_set_conf(const struct cluster *cluster, int32_t self_node_id, struct p
         bool wanted = primary ? named : named || member->node_id == cluster->primary.node_id;
         if (wanted && member->node_id != self_node_id) {
             (void)text_copy(conf->sync_names[conf->sync_name_count++], NAME_SIZE, member->name);
-            member_slot(member, conf->sync_slots[conf->sync_slot_count++]);
+            (void)text_copy(conf->sync_slots[conf->sync_slot_count++], NAME_SIZE, member_slot(member).text);
         }
     }
     /* There are fewer standbys than members. So commits wait for ever with any k of MEMBERS_MAX or more. */

@@ -6,6 +6,7 @@
 #ifndef RAFTMGR_CORE_LOG_CLUSTER_H
 #define RAFTMGR_CORE_LOG_CLUSTER_H
 
+#include "base/text.h"
 #include "core/common_settings.h"
 #include "core/log/format.h"
 #include "core/log/left.h"
@@ -122,7 +123,7 @@ void member_take_profile(struct member *member, const struct node_profile *profi
 
 /* The name of the replication slot for this member's server, of size NAME_SIZE. It is "repmgr_slot_<node id>", as in
  * repmgr. After the node has joined again, "_<raft id>" follows, so that its old server cannot use the new slot. */
-void member_slot(const struct member *member, char *ret_slot);
+struct label member_slot(const struct member *member);
 void slot_name(int32_t node_id, uint64_t slot_no, char *ret_slot);
 
 /* A FENCE is applied, and no node has been elected under it yet. */

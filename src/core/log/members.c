@@ -85,9 +85,12 @@ void slot_name(int32_t node_id, uint64_t slot_no, char *ret_slot)
         (void)snprintf(ret_slot, NAME_SIZE, "repmgr_slot_%" PRId32 "_%" PRIu64, node_id, slot_no);
 }
 
-void member_slot(const struct member *member, char *ret_slot)
+struct label member_slot(const struct member *member)
 {
-    slot_name(member->node_id, member->slot_no, ret_slot);
+    struct label slot;
+
+    slot_name(member->node_id, member->slot_no, slot.text);
+    return slot;
 }
 
 bool cluster_fenced(const struct cluster *cluster)

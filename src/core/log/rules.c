@@ -3,8 +3,6 @@
 
 #include "base/text.h"
 
-#include <stdarg.h>
-
 struct member *rules_member(struct cluster *cluster, int32_t node_id)
 {
     for (uint32_t i = 0; i < cluster->member_count; i++)
@@ -15,12 +13,8 @@ struct member *rules_member(struct cluster *cluster, int32_t node_id)
 
 enum apply_result rules_refuse(char *reason, const char *format, ...)
 {
-    va_list args;
-
     if (reason) {
-        va_start(args, format);
-        (void)text_vprint(reason, TEXT_SIZE, format, args);
-        va_end(args);
+        TEXT_PRINT_ARGUMENTS(reason, TEXT_SIZE, format);
     }
     return APPLY_REFUSED;
 }
@@ -29,14 +23,11 @@ void rules_record(struct cluster *cluster, const struct command *command, int32_
                   const char *format, ...)
 {
     struct record *record = &cluster->records[cluster->record_count % RECORDS_MAX];
-    va_list args;
 
     *record =
         (struct record){ .wall_us = command->wall_us, .node_id = node_id, .token = cluster->token, .successful = true };
     record->kind = kind;
-    va_start(args, format);
-    (void)text_vprint(record->text, sizeof record->text, format, args);
-    va_end(args);
+    TEXT_PRINT_ARGUMENTS(record->text, sizeof record->text, format);
     cluster->record_count++;
 }
 

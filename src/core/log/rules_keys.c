@@ -11,10 +11,8 @@ void fields_key(struct walk *walk, struct command *command)
 
 static void permit_end(struct cluster *cluster, const struct command *command, struct permit *permit)
 {
-    char id[KEY_ID_SIZE];
-
     permit->state = PERMIT_WITHDRAWN;
-    rules_record(cluster, command, 0, RECORD_INVITATION, "invitation %s withdrawn", key_id(&permit->pass.key, id));
+    rules_record(cluster, command, 0, RECORD_INVITATION, "invitation %s withdrawn", key_id(&permit->pass.key).text);
 }
 
 void rules_end_invitations(struct cluster *cluster, const struct command *command)
@@ -68,7 +66,6 @@ enum apply_result rules_key(struct cluster *cluster, const struct command *comma
     struct member *member = rules_member(cluster, cluster_member_by_raft(cluster, command->raft_id)->node_id);
     bool same_key = key_is(&member->keys.key, &wanted->key);
     bool renewed = !same_key && key_is_set(&member->keys.key);
-    char id[KEY_ID_SIZE];
 
     if (same_key && key_is(&member->keys.secret, &wanted->secret.key) && member->keys.named == wanted->named)
         return APPLY_NOTHING;
@@ -79,7 +76,7 @@ enum apply_result rules_key(struct cluster *cluster, const struct command *comma
     take_secret(cluster, command, member);
     if (renewed)
         rules_record(cluster, command, member->node_id, RECORD_KEY, "node \"%s\" (ID: %d) has the new key %s",
-                     member->name, member->node_id, key_id(&wanted->key, id));
+                     member->name, member->node_id, key_id(&wanted->key).text);
     else if (!same_key && cluster->member_count > 1 && cluster_keys_in_force(cluster))
         rules_record(cluster, command, 0, RECORD_KEY, "%s",
                      "each member has its own key: the secret only admits new nodes from now on");
@@ -130,7 +127,6 @@ static enum apply_result permit_invite(struct cluster *cluster, const struct com
 {
     const struct permit *wanted = &command->permit.permit;
     uint32_t open = 0;
-    char id[KEY_ID_SIZE];
 
     if (cluster_permit(cluster, &wanted->pass.key))
         return APPLY_NOTHING;
@@ -150,7 +146,7 @@ static enum apply_result permit_invite(struct cluster *cluster, const struct com
     if (cluster->format >= 3)
         given.holders[given.holder_count++] = cluster_member_by_raft(cluster, command->raft_id)->node_id;
     permit_append(&cluster->admissions, &given, command->wall_us);
-    rules_record(cluster, command, 0, RECORD_INVITATION, "invitation %s given out", key_id(&wanted->pass.key, id));
+    rules_record(cluster, command, 0, RECORD_INVITATION, "invitation %s given out", key_id(&wanted->pass.key).text);
     return APPLY_OK;
 }
 

@@ -65,7 +65,6 @@ static void order_fill(const struct node_turn *turn, struct work_key key, struct
     const struct generation *generation = &cluster->generation;
     bool open = is_of_change(cluster, key) || key.task == WORK_DISCARD;
     struct shared_parameter parameter;
-    char slot[NAME_SIZE];
 
     *order = (struct work_order){
         .task = key.task,
@@ -98,9 +97,8 @@ static void order_fill(const struct node_turn *turn, struct work_key key, struct
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (cluster->members[i].kind != NODE_DATA || &cluster->members[i] == turn->self)
             continue;
-        member_slot(&cluster->members[i], slot);
         (void)text_append(order->slots, sizeof order->slots, order->slots[0] ? "," : "");
-        (void)text_append(order->slots, sizeof order->slots, slot);
+        (void)text_append(order->slots, sizeof order->slots, member_slot(&cluster->members[i]).text);
     }
 }
 

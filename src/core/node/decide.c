@@ -80,7 +80,7 @@ void node_conf_from(const struct node_turn *turn, const struct member *from, str
     (void)text_copy(conf->upstream_conninfo, sizeof conf->upstream_conninfo, from->conninfo);
     (void)text_copy(conf->name, sizeof conf->name, turn->self->name);
     conf->source = mix_text(mix_text(14695981039346656037u, conf->upstream_conninfo), conf->name);
-    member_slot(turn->self, conf->slot);
+    (void)text_copy(conf->slot, NAME_SIZE, member_slot(turn->self).text);
     conf->no_archive = node_shuns_archive(turn);
     conf->source += conf->no_archive;
 }

@@ -362,7 +362,7 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
     action->decoders_us = kind == ACT_STOP ? decoders_patience_us(&turn->cluster->change) : 0;
     action->clients_wait = target || turn->cluster->change.wish.kind == CHANGE_RESTORE;
     if (target)
-        member_slot(target, action->slots[action->slot_count++]);
+        (void)text_copy(action->slots[action->slot_count++], NAME_SIZE, member_slot(target).text);
     node_because(turn, WHY_SWITCHOVER_STOP, kind == ACT_STOP ? NULL : "writes a checkpoint before the shutdown");
 }
 

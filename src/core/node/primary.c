@@ -41,12 +41,11 @@ static bool on_position(const struct node_turn *turn)
 static void elected_because_promote(struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
-    char size[32];
     char text[64] = "";
 
     if (pg->replayed.at != 0 && pg->end.at > pg->replayed.at + REPLAY_TOLD_BYTES) {
-        bytes_text((int64_t)(pg->end.at - pg->replayed.at), size, sizeof size);
-        (void)snprintf(text, sizeof text, "it still has to replay %s of WAL", size);
+        (void)snprintf(text, sizeof text, "it still has to replay %s of WAL",
+                       bytes_text((int64_t)(pg->end.at - pg->replayed.at)).text);
     }
     node_because(turn, WHY_ELECTED_PROMOTE, text);
 }

@@ -31,11 +31,8 @@ bool slots_are_known(const struct pg_status *pg)
 
 const struct member *slots_find_member(const struct cluster *cluster, const char *name)
 {
-    char slot[NAME_SIZE];
-
     for (uint32_t i = 0; i < cluster->member_count; i++) {
-        member_slot(&cluster->members[i], slot);
-        if (cluster->members[i].kind == NODE_DATA && strcmp(slot, name) == 0)
+        if (cluster->members[i].kind == NODE_DATA && strcmp(member_slot(&cluster->members[i]).text, name) == 0)
             return &cluster->members[i];
     }
     return NULL;
@@ -286,12 +283,11 @@ static int64_t slots_count_vacant(const struct cluster *cluster, const struct no
 {
     const struct wal_status *wal = &view->pg.wal;
     int64_t vacant = wal->more_slots ? 0 : (int64_t)wal->slots_max - wal->slot_count;
-    char name[NAME_SIZE];
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
-        member_slot(member, name);
-        vacant -= member->kind == NODE_DATA && member->node_id != view->node_id && !slots_find(wal, name);
+        vacant -=
+            member->kind == NODE_DATA && member->node_id != view->node_id && !slots_find(wal, member_slot(member).text);
     }
     return vacant;
 }
@@ -430,7 +426,7 @@ bool node_keep_slots(struct node_turn *turn, enum why why)
     for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
         const struct member *member = &turn->cluster->members[i];
         if (member->kind == NODE_DATA && member->node_id != view->node_id)
-            member_slot(member, action->slots[action->slot_count++]);
+            (void)text_copy(action->slots[action->slot_count++], NAME_SIZE, member_slot(member).text);
     }
     (void)slots_plan(turn->cluster, view, turn->now_us, &action->slot_plan);
     if (action->slot_plan.fetch_from.at != 0)

@@ -123,7 +123,7 @@ static void wal_care_count_queued(const struct pg_status *pg, const char *name, 
     struct lsn at = { 0 };
 
     if (wal_file_position(name, pg->wal.room.segment_bytes, &at))
-        wal_file_name_segment(pg, at, own);
+        (void)text_copy(own, sizeof own, wal_file_name_segment(pg, at).text);
     if (wal_file_is_history(name))
         tally->history = timeline.no > tally->history.no ? timeline : tally->history;
     else if (strcmp(own, name) != 0)

@@ -182,8 +182,8 @@ static bool wal_report_much_wal(const struct cluster *cluster, const struct node
         limit = (uint64_t)wal->keep_bytes;
     if ((held <= much && held <= limit / 2) || !wal_report_advise(cluster, view, slot, advice, sizeof advice))
         return false;
-    bytes_text((int64_t)held, sizes[0], SIZE_TEXT);
-    bytes_text((int64_t)(limit < INT64_MAX ? limit : 0), sizes[1], SIZE_TEXT);
+    (void)text_copy(sizes[0], SIZE_TEXT, bytes_text((int64_t)held).text);
+    (void)text_copy(sizes[1], SIZE_TEXT, bytes_text((int64_t)(limit < INT64_MAX ? limit : 0)).text);
     problems_add(problems, PROBLEM_OTHER, "the slot %s holds %s of WAL%s%s: %s", slot->name, sizes[0],
                  limit < INT64_MAX ? ", and the limit is " : "", limit < INT64_MAX ? sizes[1] : "", advice);
     return true;
@@ -227,11 +227,14 @@ static void wal_report_stranded(const struct pg_status *pg, const struct slot_st
             from = lsn_max(from, history->rows[i].end);
     while (row + 1 < history->count && history->rows[row].end.at < from.at)
         row++;
-    wal_file_name(history->rows[row].timeline, from, pg->wal.room.segment_bytes, names[0]);
+    (void)text_copy(names[0], sizeof names[0],
+                    wal_file_name(history->rows[row].timeline, from, pg->wal.room.segment_bytes).text);
     while (row < history->count && history->rows[row].end.at <= from.at)
         row++;
-    wal_file_name(row < history->count ? history->rows[row].timeline : pg->timeline, from, pg->wal.room.segment_bytes,
-                  names[1]);
+    (void)text_copy(names[1], sizeof names[1],
+                    wal_file_name(row < history->count ? history->rows[row].timeline : pg->timeline, from,
+                                  pg->wal.room.segment_bytes)
+                        .text);
     problems_add(problems, PROBLEM_OTHER,
                  "no program has used the slot %s since the promotion. If pg_receivewal or Barman fails, run "
                  "\"rmctl archive repair DIRECTORY --resume %s:%s\", and take a base backup",
@@ -285,16 +288,15 @@ static void wal_report_archiver(const struct pg_status *pg, struct problems *pro
 
 static void wal_report_damage(const struct archive_mark *mark, struct problems *problems)
 {
-    char texts[3][LSN_TEXT_SIZE];
     char backup[TEXT_SIZE];
 
     (void)text_print(backup, sizeof backup, "a new base backup, then run \"rmctl archive confirm-backup %s\" there",
-                     shell_word(lsn_to_text(archive_is_sound_from(mark), texts[0])).text);
+                     shell_word(lsn_to_text(archive_is_sound_from(mark)).text).text);
     if (mark->gap_to.at != 0)
         problems_add(problems, PROBLEM_OTHER,
                      "the archive has a gap: WAL between %s and %s was lost with an earlier primary, and a restore "
                      "ends there. Take %s",
-                     lsn_to_text(mark->gap_from, texts[1]), lsn_to_text(mark->gap_to, texts[2]), backup);
+                     lsn_to_text(mark->gap_from).text, lsn_to_text(mark->gap_to).text, backup);
     if (mark->doubted[0] && mark->doubter.no == mark->timeline.no)
         problems_add(problems, PROBLEM_OTHER,
                      "the archive refuses %s, so a restore may end there. Run \"rmctl archive repair DIRECTORY "

@@ -21,7 +21,6 @@ void event_log(enum event event, const char *format, ...)
 {
     char text[2048];
     char sentence[SENTENCE_SIZE];
-    char quoted[2 * SENTENCE_SIZE];
     va_list args;
 
     va_start(args, format);
@@ -29,7 +28,7 @@ void event_log(enum event event, const char *format, ...)
     va_end(args);
     if (sentence_make(event, text, names.manager ? manager_known_cluster(names.manager) : NULL,
                       names.self ? names.self : "this node", sentence))
-        log_line(event_level(event), event_name(event), "%s msg=%s", text, log_quoted(quoted, sizeof quoted, sentence));
+        log_line(event_level(event), event_name(event), "%s msg=%s", text, log_quoted(sentence).text);
     else
         log_line(event_level(event), event_name(event), "%s", text);
 }

@@ -8,7 +8,6 @@
 void refusals_note(struct refusals *refusals, uint64_t raft_id, const char *reason, int64_t now_us)
 {
     struct refusal *free_row = NULL;
-    char quoted[2 * TEXT_SIZE];
 
     for (struct refusal *row = refusals->told; row < refusals->told + REFUSALS_MAX; row++) {
         if (row->told_at_us == 0 || now_us - row->told_at_us >= REMEMBER_US)
@@ -20,5 +19,5 @@ void refusals_note(struct refusals *refusals, uint64_t raft_id, const char *reas
         return;
     *free_row = (struct refusal){ .told_at_us = now_us, .raft_id = raft_id };
     (void)text_copy(free_row->reason, sizeof free_row->reason, reason);
-    event_log(EVENT_PEER_REFUSED, "raft_id=%" PRIu64 " reason=%s", raft_id, log_quoted(quoted, sizeof quoted, reason));
+    event_log(EVENT_PEER_REFUSED, "raft_id=%" PRIu64 " reason=%s", raft_id, log_quoted(reason).text);
 }

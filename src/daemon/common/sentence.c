@@ -138,8 +138,7 @@ static void sentence_add_value(const char *key, size_t length, const char *pairs
                          : is_node                       ? "node "
                          : mark == '!' && words == value ? "the action: "
                                                          : "";
-    size_t used = strlen(text);
-    (void)text_print(text + used, SENTENCE_SIZE - used, "%s%s", before, member ? member->name : words);
+    text_add(text, SENTENCE_SIZE, "", "%s%s", before, member ? member->name : words);
 }
 
 bool sentence_make(enum event event, const char *pairs, const struct cluster *cluster, const char *self,
@@ -159,9 +158,8 @@ bool sentence_make(enum event event, const char *pairs, const struct cluster *cl
                          event_meaning(event));
     while (pattern && *pattern) {
         size_t length = strcspn(pattern + (*pattern == '{'), "{}");
-        size_t used = strlen(ret_text);
         if (*pattern != '{')
-            (void)text_print(ret_text + used, SENTENCE_SIZE - used, "%.*s", (int)length, pattern);
+            text_add(ret_text, SENTENCE_SIZE, "", "%.*s", (int)length, pattern);
         else if (pattern[1] == '@')
             (void)text_append(ret_text, SENTENCE_SIZE, self);
         else

@@ -8,9 +8,8 @@
  */
 #include "daemon/hooks/hook.h"
 
-#include <stdlib.h>
-
 #include "base/clock.h"
+#include "base/memory.h"
 #include "daemon/common/event_log.h"
 #include "daemon/hooks/shell_run.h"
 
@@ -31,9 +30,7 @@ struct hook {
 
 static void hook_log_failure(const struct hook *hook, const char *problem)
 {
-    char quoted[TEXT_SIZE];
-
-    event_log(EVENT_HOOK_FAILED, "event=%s error=%s", hook->event, log_quoted(quoted, sizeof quoted, problem));
+    event_log(EVENT_HOOK_FAILED, "event=%s error=%s", hook->event, log_quoted(problem).text);
 }
 
 static void hook_command_ended(void *context, const char *problem)
@@ -66,9 +63,8 @@ static void hook_run_command(struct hook *hook, const struct record *record)
 struct hook *hook_new(uv_loop_t *loop, const struct settings *settings, const struct cluster *cluster,
                       struct crank *crank)
 {
-    struct hook *hook = calloc(1, sizeof *hook);
+    struct hook *hook = memory_new(sizeof *hook);
 
-    assert(hook);
     hook->run = shell_run_new(loop, NULL, "", hook_command_ended, hook);
     hook->settings = settings;
     hook->cluster = cluster;

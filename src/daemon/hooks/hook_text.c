@@ -2,6 +2,7 @@
 #include "daemon/hooks/hook.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "core/shell_quotes.h"
 
 struct text {
@@ -40,10 +41,7 @@ static void put_reference(struct text *text, enum shell_quotes quotes, const cha
 
 static void put_number(struct text *text, int64_t number)
 {
-    char digits[32];
-
-    (void)snprintf(digits, sizeof digits, "%" PRId64, number);
-    put_text(text, digits);
+    put_text(text, label_of("%" PRId64, number).text);
 }
 
 /* The second node of this event: the upstream node or the former primary; 0: none. */
@@ -56,7 +54,6 @@ static int32_t other_node(const struct cluster *cluster, const struct record *re
 static bool put_placeholder(struct text *text, char what, enum shell_quotes quotes, const struct cluster *cluster,
                             const struct record *record)
 {
-    char moment[48];
     int32_t other = other_node(cluster, record);
 
     switch (what) {
@@ -73,8 +70,7 @@ static bool put_placeholder(struct text *text, char what, enum shell_quotes quot
         put_byte(text, record->successful ? '1' : '0');
         break;
     case 't':
-        clock_wall_text(record->wall_us, moment, sizeof moment);
-        put_text(text, moment);
+        put_text(text, clock_wall_text(record->wall_us).text);
         break;
     case 'p':
         if (other != 0)

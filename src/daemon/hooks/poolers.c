@@ -1,9 +1,8 @@
 /* poolers.c - carries out what core/pooler.h decides for each PgBouncer. See poolers.h. */
 #include "daemon/hooks/poolers.h"
 
-#include <stdlib.h>
-
 #include "base/clock.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "core/pooler.h"
 #include "daemon/common/event_log.h"
@@ -37,10 +36,8 @@ struct poolers {
 
 static void poolers_set_problem(struct poolers_entry *entry, const char *name, const char *problem)
 {
-    char quoted[2 * TEXT_SIZE];
-
     if (problem[0] && strcmp(problem, entry->problem) != 0)
-        event_log(EVENT_POOLER_FAILED, "pooler=%s error=%s", name, log_quoted(quoted, sizeof quoted, problem));
+        event_log(EVENT_POOLER_FAILED, "pooler=%s error=%s", name, log_quoted(problem).text);
     (void)text_copy(entry->problem, sizeof entry->problem, problem);
 }
 
@@ -223,9 +220,8 @@ bool poolers_turn(struct poolers *poolers, uint64_t pause_for, int64_t now_us)
 struct poolers *poolers_new(uv_loop_t *loop, const struct settings *settings, struct manager *manager,
                             struct crank *crank)
 {
-    struct poolers *poolers = calloc(1, sizeof *poolers);
+    struct poolers *poolers = memory_new(sizeof *poolers);
 
-    assert(poolers);
     poolers->loop = loop;
     poolers->settings = settings;
     poolers->manager = manager;

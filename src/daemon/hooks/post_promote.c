@@ -13,8 +13,8 @@
  */
 #include "daemon/hooks/post_promote.h"
 
-#include <stdlib.h>
-
+#include "base/memory.h"
+#include "base/path.h"
 #include "base/state_file.h"
 #include "daemon/common/event_log.h"
 #include "daemon/hooks/hook.h"
@@ -53,10 +53,9 @@ static void post_promote_write(uv_work_t *work)
 static void post_promote_written(uv_work_t *work, int status)
 {
     struct post_promote_note *note = work->data;
-    char quoted[2 * ERR_TEXT_MAX];
 
     if (status == 0 && note->err.code != ERR_OK)
-        event_log(EVENT_HOOK_FAILED, "event=post_promote error=%s", log_quoted(quoted, sizeof quoted, note->err.text));
+        event_log(EVENT_HOOK_FAILED, "event=post_promote error=%s", log_quoted(note->err.text).text);
     free(note);
 }
 
@@ -117,7 +116,6 @@ static void post_promote_ended(void *context, const char *problem)
 {
     struct post_promote *hook = context;
     uint64_t token = hook->running;
-    char told[TEXT_SIZE];
 
     hook->running = 0;
     crank_wake(hook->crank);
@@ -132,11 +130,11 @@ static void post_promote_ended(void *context, const char *problem)
     }
     hook->done = token;
     event_log(EVENT_HOOK_FAILED, "event=post_promote error=\"%s\"", problem);
-    (void)snprintf(told, sizeof told,
-                   "post_promote failed (%s), so clients may not reach the new primary: correct it, then reload "
-                   "raftmgrd (SIGHUP), which runs it again",
-                   problem);
-    manager_problem(hook->manager, SOURCE_POST_PROMOTE, told);
+    const struct path told =
+        text_of("post_promote failed (%s), so clients may not reach the new primary: correct it, then reload "
+                "raftmgrd (SIGHUP), which runs it again",
+                problem);
+    manager_problem(hook->manager, SOURCE_POST_PROMOTE, told.text);
 }
 
 /* -- the parts of the daemon -------------------------------------------------------------------------------------- */
@@ -144,9 +142,8 @@ static void post_promote_ended(void *context, const char *problem)
 struct post_promote *post_promote_new(uv_loop_t *loop, const struct settings *settings, struct manager *manager,
                                       struct crank *crank)
 {
-    struct post_promote *hook = calloc(1, sizeof *hook);
+    struct post_promote *hook = memory_new(sizeof *hook);
 
-    assert(hook);
     hook->run = shell_run_new(loop, settings->runtime_directory, "post_promote", post_promote_ended, hook);
     hook->loop = loop;
     hook->settings = settings;

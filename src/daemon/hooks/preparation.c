@@ -1,26 +1,91 @@
-/* preparation.c - see preparation.h. */
+/*
+ * preparation.c - see preparation.h. The command pre_demote runs on the old primary, once for each switchover.
+ *
+ * The server accepts writes meanwhile, and the lease is renewed. Only a switchover waits for the command, and only for
+ * a limited time. A failover does not run it.
+ */
 #include "daemon/hooks/preparation.h"
 
-#include <stdlib.h>
+#include "base/memory.h"
+#include "base/text.h"
+#include "daemon/common/event_log.h"
+#include "daemon/hooks/shell_variables.h"
+
+#define PRE_DEMOTE_LIMIT_MS 15000
 
 struct preparation {
     const struct settings *settings;
     struct manager *manager;
     struct crank *crank;
-    struct pre_demote *pre_demote;
+    struct shell_run *run;
+    uint64_t begun_for; /* operation.at of the switchover for which the command has begun */
+    char refusal[TEXT_SIZE];
     struct poolers *poolers;
 };
+
+static void pre_demote_ended(void *context, const char *problem)
+{
+    struct preparation *hook = context;
+
+    crank_wake(hook->crank);
+    if (!problem) {
+        event_log(EVENT_HOOK_DONE, "event=pre_demote token=%" PRIu64,
+                  manager_snapshot(hook->manager).cluster->token.no);
+        return;
+    }
+    event_log(EVENT_HOOK_FAILED, "event=pre_demote error=\"%s\"", problem);
+    if (hook->settings->pre_demote_failure == PRE_DEMOTE_REFUSE)
+        (void)text_print(hook->refusal, sizeof hook->refusal, "the command pre_demote %s", problem);
+}
+
+static void pre_demote_start(struct preparation *hook)
+{
+    const struct cluster *cluster = manager_snapshot(hook->manager).cluster;
+    uint32_t quarter_ms = cluster->operation.timeout_ms / 4;
+    struct shell_variables variables = { 0 };
+
+    shell_variables_add(&variables, "RAFTMGR_EVENT=pre_demote");
+    shell_variables_add(&variables, "RAFTMGR_NODE_ID=%" PRId32, cluster->operation.from);
+    shell_variables_add_member(&variables, "", cluster_member(cluster, cluster->operation.from));
+    shell_variables_add_member(&variables, "NEW_", cluster_member(cluster, cluster->operation.to));
+    shell_run_start(hook->run, hook->settings->pre_demote,
+                    quarter_ms < PRE_DEMOTE_LIMIT_MS ? quarter_ms : PRE_DEMOTE_LIMIT_MS, variables.passed,
+                    variables.count);
+}
+
+/* True when the command has ended, or there is none. *ret_refusal: why the server must not stop; NULL: it may. */
+static bool pre_demote_is_over(struct preparation *hook, const char **ret_refusal)
+{
+    uint64_t switchover_at = manager_snapshot(hook->manager).cluster->operation.at;
+
+    *ret_refusal = NULL;
+    /* The command for an earlier switchover, which has become a failover, may still run. */
+    if (shell_run_is_busy(hook->run)) {
+        if (hook->begun_for != switchover_at)
+            shell_run_kill(hook->run);
+        return false;
+    }
+    if (hook->begun_for != switchover_at) {
+        hook->begun_for = switchover_at;
+        hook->refusal[0] = '\0';
+        if (hook->settings->pre_demote[0]) {
+            pre_demote_start(hook);
+            return false;
+        }
+    }
+    *ret_refusal = hook->refusal[0] ? hook->refusal : NULL;
+    return true;
+}
 
 struct preparation *preparation_new(uv_loop_t *loop, const struct settings *settings, struct manager *manager,
                                     struct crank *crank)
 {
-    struct preparation *preparation = calloc(1, sizeof *preparation);
+    struct preparation *preparation = memory_new(sizeof *preparation);
 
-    assert(preparation);
     preparation->settings = settings;
     preparation->manager = manager;
     preparation->crank = crank;
-    preparation->pre_demote = pre_demote_new(loop, settings, manager, crank);
+    preparation->run = shell_run_new(loop, settings->runtime_directory, "pre_demote", pre_demote_ended, preparation);
     preparation->poolers = poolers_new(loop, settings, manager, crank);
     return preparation;
 }
@@ -42,7 +107,7 @@ void preparation_turn(struct preparation *preparation, int64_t now_us)
 
     manager_await_preparations(manager, preparation->settings->pgbouncer[0] || preparation->settings->pre_demote[0]);
     if (manager_snapshot(manager).prepare_stop) {
-        asked = pre_demote_is_over(preparation->pre_demote, &refusal);
+        asked = pre_demote_is_over(preparation, &refusal);
         pause_for = asked && !refusal ? manager_snapshot(manager).cluster->operation.at : 0;
     }
     bool paused = poolers_turn(preparation->poolers, pause_for, now_us);
@@ -56,7 +121,7 @@ void preparation_close(struct preparation *preparation)
 {
     if (!preparation)
         return;
-    pre_demote_close(preparation->pre_demote);
+    shell_run_close(preparation->run);
     poolers_close(preparation->poolers);
     free(preparation);
 }

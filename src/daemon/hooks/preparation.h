@@ -7,7 +7,6 @@
 #define RAFTMGR_DAEMON_PREPARATION_H
 
 #include "daemon/hooks/poolers.h"
-#include "daemon/hooks/pre_demote.h"
 
 struct preparation;
 

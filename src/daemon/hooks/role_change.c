@@ -6,8 +6,8 @@
  */
 #include "daemon/hooks/role_change.h"
 
-#include <stdlib.h>
-
+#include "base/memory.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "daemon/common/event_log.h"
 #include "daemon/hooks/shell_variables.h"
@@ -60,7 +60,6 @@ static void role_change_start(struct role_change *hook)
 static void role_change_ended(void *context, const char *problem)
 {
     struct role_change *hook = context;
-    char told[TEXT_SIZE];
 
     crank_wake(hook->crank);
     if (!problem) {
@@ -68,10 +67,9 @@ static void role_change_ended(void *context, const char *problem)
         return;
     }
     event_log(EVENT_HOOK_FAILED, "event=on_role_change error=\"%s\"", problem);
-    (void)text_print(told, sizeof told,
-                     "on_role_change failed (%s): correct it, then reload raftmgrd (SIGHUP), which runs it again",
-                     problem);
-    manager_problem(hook->manager, SOURCE_ROLE_CHANGE, told);
+    const struct path told =
+        text_of("on_role_change failed (%s): correct it, then reload raftmgrd (SIGHUP), which runs it again", problem);
+    manager_problem(hook->manager, SOURCE_ROLE_CHANGE, told.text);
 }
 
 void role_change_turn(struct role_change *hook, int64_t now_us)
@@ -101,9 +99,8 @@ void role_change_repeat(struct role_change *hook)
 struct role_change *role_change_new(uv_loop_t *loop, const struct settings *settings, struct manager *manager,
                                     struct crank *crank)
 {
-    struct role_change *hook = calloc(1, sizeof *hook);
+    struct role_change *hook = memory_new(sizeof *hook);
 
-    assert(hook);
     hook->run = shell_run_new(loop, settings->runtime_directory, "on_role_change", role_change_ended, hook);
     hook->settings = settings;
     hook->manager = manager;

@@ -2,14 +2,16 @@
 #include "daemon/hooks/shell_run.h"
 
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/memory.h"
+#include "base/path.h"
 #include "base/rand.h"
 #include "base/state_file.h"
 #include "core/types.h"
+#include "pg/connections/environment.h"
 #include "pg/connections/stale_programs.h"
 
 #define KILL_PATIENCE_MS 200 /* SIGKILL does not end a process that waits for a dead disk or mount */
@@ -44,12 +46,10 @@ static void shell_run_set_mark(struct shell_run *run, uint64_t number)
 static void shell_run_note(struct shell_run *run)
 {
     uint64_t number = rand_identity() % NUMBER_LIMIT;
-    char text[NUMBER_BYTES_MAX];
 
     shell_run_set_mark(run, number);
-    (void)snprintf(text, sizeof text, "%" PRIu64 "\n", number);
     if (run->path[0])
-        (void)state_file_write(run->path, text, NULL, NULL);
+        (void)state_file_write(run->path, text_of("%" PRIu64 "\n", number).text, NULL, NULL);
 }
 
 /* The command has ended. What it has left in the background was left on purpose. */
@@ -139,52 +139,24 @@ static void shell_run_limit_reached(uv_timer_t *timer)
     shell_run_kill(run);
 }
 
-static bool shell_run_replaces(const char *const *variables, size_t count, const char *entry)
-{
-    size_t length = strcspn(entry, "=") + 1;
-
-    for (size_t i = 0; i < count; i++)
-        if (strncmp(entry, variables[i], length) == 0)
-            return true;
-    return false;
-}
-
-/* This daemon's environment with the variables. The caller frees the array, but not the texts. */
-static char **shell_run_environment(const char *const *variables, size_t count)
-{
-    size_t size = 0;
-
-    while (environ[size])
-        size++;
-    char **all = calloc(count + size + 1, sizeof *all);
-    if (!all)
-        abort();
-    for (size_t i = 0; i < count; i++)
-        all[i] = (char *)(uintptr_t)variables[i]; /* libuv only reads it */
-    size_t kept = count;
-    for (size_t i = 0; i < size; i++)
-        if (!shell_run_replaces(variables, count, environ[i]))
-            all[kept++] = environ[i];
-    return all;
-}
-
 void shell_run_start(struct shell_run *run, const char *command, uint32_t limit_ms, const char *const *variables,
                      size_t count)
 {
-    const char *passed[SHELL_VARIABLES_MAX + 1];
+    AUTO(environment) environment = { 0 };
+
     assert(!run->running && count <= SHELL_VARIABLES_MAX);
-    for (size_t i = 0; i < count; i++)
-        passed[i] = variables[i];
     shell_run_note(run);
-    passed[count] = run->mark;
-    char **environment = shell_run_environment(passed, count + 1);
+    environment_of_program(&environment, NULL);
+    for (size_t i = 0; i < count; i++)
+        environment_put(&environment, variables[i]);
+    environment_put(&environment, run->mark);
     char *arguments[] = { "/bin/sh", "-c", (char *)(uintptr_t)command, NULL };
     uv_stdio_container_t streams[] = { { .flags = UV_IGNORE }, { .flags = UV_IGNORE }, { .flags = UV_IGNORE } };
     uv_process_options_t options = {
         .exit_cb = shell_run_exited,
         .file = arguments[0],
         .args = arguments,
-        .env = environment,
+        .env = environment.pairs,
         .flags = UV_PROCESS_DETACHED, /* in its own process group */
         .stdio_count = ARRAY_LEN(streams),
         .stdio = streams,
@@ -197,7 +169,6 @@ void shell_run_start(struct shell_run *run, const char *command, uint32_t limit_
     run->running = true;
     run->handles++;
     int status = uv_spawn(run->loop, &run->process, &options);
-    free(environment);
     run->process.data = run;
     if (status < 0) {
         (void)snprintf(run->problem, sizeof run->problem, "could not run it: %s", uv_strerror(status));
@@ -210,9 +181,8 @@ void shell_run_start(struct shell_run *run, const char *command, uint32_t limit_
 struct shell_run *shell_run_new(uv_loop_t *loop, const char *directory, const char *name, shell_run_ended *ended,
                                 void *context)
 {
-    struct shell_run *run = calloc(1, sizeof *run);
+    struct shell_run *run = memory_new(sizeof *run);
 
-    assert(run);
     run->loop = loop;
     if (directory)
         (void)snprintf(run->path, sizeof run->path, "%s/running-%s", directory, name);

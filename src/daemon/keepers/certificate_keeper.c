@@ -26,7 +26,6 @@ static void certificate_keeper_load(struct certificate_keeper *keeper, struct ne
 {
     struct err err = { 0 };
     char text[TEXT_SIZE] = "";
-    char quoted[2 * TEXT_SIZE];
     struct problems near = { 0 };
 
     certificate_keeper_read_ends(keeper);
@@ -46,7 +45,7 @@ static void certificate_keeper_load(struct certificate_keeper *keeper, struct ne
     else if (near.count > 0)
         (void)text_copy(text, sizeof text, near.list[0].text);
     if (text[0] && strcmp(text, keeper->problem) != 0)
-        event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(quoted, sizeof quoted, text));
+        event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(text).text);
     (void)text_copy(keeper->problem, sizeof keeper->problem, text);
 }
 

@@ -70,11 +70,9 @@ static int guard_keeper_attach(struct guard_keeper *keeper, struct err *err);
 static void guard_keeper_replace(struct guard_keeper *keeper)
 {
     struct err err = { 0 };
-    char text[ERR_TEXT_MAX * 2];
 
     if (guard_keeper_attach(keeper, &err) < 0)
-        event_log(EVENT_GUARD_DOWN, "node=%d error=%s", keeper->settings->node_id,
-                  log_quoted(text, sizeof text, err.text));
+        event_log(EVENT_GUARD_DOWN, "node=%d error=%s", keeper->settings->node_id, log_quoted(err.text).text);
     /* Counted from the end of this attempt, which may have blocked the loop for as long as the pause. */
     keeper->retry_at_us = clock_boot_us() + RETRY_US;
     crank_wake(keeper->crank);
@@ -214,9 +212,8 @@ void guard_keeper_order(struct guard_keeper *keeper, enum guard_wish wish, int64
     bool passed = wish == WISH_PRIMARY && kill_at_us <= clock_boot_us();
     if (failed || (before.mode != guard_keeper_mode(wish) && wish == WISH_PRIMARY && !passed &&
                    !guard_keeper_wait_armed(keeper))) {
-        char text[ERR_TEXT_MAX * 2];
         event_log(EVENT_GUARD_DOWN, "node=%d error=%s", keeper->settings->node_id,
-                  log_quoted(text, sizeof text, failed ? err.text : "the guard does not react"));
+                  log_quoted(failed ? err.text : "the guard does not react").text);
         keeper->taken = failed == -ERR_STALE;
         manager_guard(keeper->manager, false, wish, kill_at_us, clock_boot_us());
         crank_wake(keeper->crank);
@@ -235,12 +232,11 @@ static int guard_keeper_exchange(struct guard_keeper *keeper, const char *binary
 static void guard_keeper_relieve(struct guard_keeper *keeper)
 {
     char binary[PATH_SIZE];
-    char text[ERR_TEXT_MAX * 2];
     struct err err = { 0 };
 
     bool failed = guard_keeper_find_binary(binary, &err) < 0 || guard_keeper_exchange(keeper, binary, &err) < 0;
     event_log(EVENT_GUARD_DOWN, "node=%d error=%s", keeper->settings->node_id,
-              log_quoted(text, sizeof text, failed ? err.text : "the guard did not react, and was replaced"));
+              log_quoted(failed ? err.text : "the guard did not react, and was replaced").text);
     keeper->relieve_at_us = failed ? clock_boot_us() + RENEW_AGAIN_US : 0;
 }
 
@@ -248,7 +244,6 @@ static void guard_keeper_relieve(struct guard_keeper *keeper)
 static int64_t guard_keeper_renew(struct guard_keeper *keeper, int64_t now_us)
 {
     char binary[PATH_SIZE];
-    char text[ERR_TEXT_MAX * 2];
     struct err err = { 0 };
 
     if (now_us < keeper->renew_at_us)
@@ -259,7 +254,7 @@ static int64_t guard_keeper_renew(struct guard_keeper *keeper, int64_t now_us)
         return INT64_MAX;
     int failed = guard_keeper_exchange(keeper, binary, &err);
     event_log(EVENT_GUARD_RENEWED, "node=%d error=%s", keeper->settings->node_id,
-              log_quoted(text, sizeof text, failed ? err.text : ""));
+              log_quoted(failed ? err.text : "").text);
     if (failed)
         keeper->renew_at_us = clock_boot_us() + RENEW_AGAIN_US;
     return now_us;

@@ -38,13 +38,12 @@ static void http_keeper_open(struct http_keeper *keeper, int64_t now_us)
         .listen = control->settings->http_listen, .ctx = control->ctx, .wake = control->wake, .facts = control->facts
     };
     struct err err = { 0 };
-    char quoted[2 * ERR_TEXT_MAX];
 
     keeper->tried_at_us = now_us;
     if (http_server_open(&keeper->server, keeper->loop, &config, &err) < 0)
         (void)err_wrap(&err, "load balancers cannot ask this node over HTTP");
     if (err.text[0] && strcmp(err.text, keeper->problem) != 0)
-        event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(quoted, sizeof quoted, err.text));
+        event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(err.text).text);
     (void)text_copy(keeper->problem, sizeof keeper->problem, err.text);
 }
 

@@ -120,14 +120,13 @@ static void password_tell(struct password_keeper *keeper, struct buf *text)
 
 bool password_keeper_answer(struct password_keeper *keeper, struct net_reply *reply, struct cursor request)
 {
-    json_t *question = json_loadb((const char *)request.bytes, request.length, 0, NULL);
+    json_auto_t *question = json_loadb((const char *)request.bytes, request.length, 0, NULL);
     const char *what = json_string_value(json_object_get(question, "request"));
     bool meant = what && strcmp(what, REQUEST) == 0;
     const struct member *asker = cluster_member_by_raft(
         password_cluster(keeper), (uint64_t)json_integer_value(json_object_get(question, "raft_id")));
     AUTO(buf) text = { .max = PASSWORD_STORE_BYTES_MAX };
 
-    json_decref(question);
     if (!meant)
         return false;
     if (keeper->round != 0 && asker && asker->kind == NODE_DATA && !asker->being_removed &&

@@ -67,7 +67,7 @@ static bool password_store_take(const json_t *value, char *to, size_t size)
 
 bool password_store_read(const uint8_t *bytes, size_t length, struct password_store *ret)
 {
-    json_t *object = json_loadb((const char *)bytes, length, 0, NULL);
+    json_auto_t *object = json_loadb((const char *)bytes, length, 0, NULL);
 
     *ret = (struct password_store){ .offered = (uint64_t)json_integer_value(json_object_get(object, "offered")),
                                     .current = (uint64_t)json_integer_value(json_object_get(object, "current")) };
@@ -78,7 +78,6 @@ bool password_store_read(const uint8_t *bytes, size_t length, struct password_st
     for (size_t i = 0; i < PASSWORDS_MAX && valid; i++)
         valid = password_store_take(json_array_get(json_object_get(object, "passwords"), i), ret->passwords.list[i],
                                     PASSWORD_SIZE);
-    json_decref(object);
     return valid;
 }
 

@@ -83,7 +83,6 @@ void publisher_turn(struct publisher *publisher, int64_t now_us)
 
 void publisher_done(struct publisher *publisher, int code, const char *text)
 {
-    char quoted[TEXT_SIZE * 2];
     bool news = text[0] && strcmp(publisher->problem, text) != 0;
 
     publisher->busy = false;
@@ -91,7 +90,7 @@ void publisher_done(struct publisher *publisher, int code, const char *text)
     publisher_count(publisher, code == -ERR_DB_QUERY);
     if (news)
         event_log(EVENT_SCHEMA_FAILED, "node=%d error=%s", manager_snapshot(publisher->manager).node->node_id,
-                  log_quoted(quoted, sizeof quoted, text));
+                  log_quoted(text).text);
     if (code != 0) {
         publisher_write_again(publisher);
         publisher->next_at_us = clock_boot_us() + RETRY_US;

@@ -156,7 +156,6 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     const struct shared_parameters *shared = &cluster->shared;
     uint64_t version = shared->version > cluster->policy_version ? shared->version : cluster->policy_version;
     struct err err = { 0 };
-    char quoted[TEXT_SIZE * 2];
     bool changed = false;
 
     sharer_read_rules(sharer, now_us);
@@ -183,7 +182,7 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
         (void)pg_survey(sharer->pg, sharer->trials, true);
     if (changed || strcmp(sharer->problem, err.text) != 0)
         event_log(EVENT_PG_PARAMETERS, "node=%d error=%s", manager_snapshot(sharer->manager).node->node_id,
-                  log_quoted(quoted, sizeof quoted, err.text));
+                  log_quoted(err.text).text);
     (void)text_copy(sharer->problem, sizeof sharer->problem, err.text);
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/path.h"
 #include "base/state_file.h"
+#include "base/text.h"
 #include "core/settings.h"
 #include "daemon/common/event_log.h"
 
@@ -44,18 +45,15 @@ void addresses_open(struct addresses *addresses)
 static void addresses_save(const struct addresses *addresses)
 {
     char text[FILE_BYTES_MAX] = "";
-    char quoted[ERR_TEXT_MAX * 2];
-    size_t used = 0;
     struct err err = { 0 };
 
     for (uint32_t i = 0; i < addresses->count; i++) {
         const struct known_address *known = &addresses->known[i];
-        used += (size_t)snprintf(text + used, sizeof text - used, "%" PRIx64 " %" PRIx64 " %" PRIx32 " %s%s%s\n",
-                                 known->raft_id, known->start_no, known->epoch, known->address,
-                                 known->number[0] ? " " : "", known->number);
+        text_add(text, sizeof text, "", "%" PRIx64 " %" PRIx64 " %" PRIx32 " %s%s%s\n", known->raft_id, known->start_no,
+                 known->epoch, known->address, known->number[0] ? " " : "", known->number);
     }
     if (state_file_write(addresses_path(addresses).text, text, NULL, &err) < 0)
-        event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(quoted, sizeof quoted, err.text));
+        event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(err.text).text);
 }
 
 /* The place of this member in the list; the length of the list if the member is not known. */

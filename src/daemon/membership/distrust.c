@@ -112,6 +112,6 @@ bool distrust_write_mark(const struct identity *identity, const struct trail_mar
                      mark->epoch, mark->count, mark->stamp);
     if (state_file_write(distrust_mark_path(identity).text, text, NULL, &err) == 0)
         return true;
-    event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(text, sizeof text, err.text));
+    event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(err.text).text);
     return false;
 }

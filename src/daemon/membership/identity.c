@@ -7,6 +7,7 @@
 #include "daemon/membership/identity.h"
 
 #include "base/file.h"
+#include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
 #include "base/tree.h"
@@ -59,7 +60,6 @@ static int identity_lost(const struct identity *identity, const char *path, cons
 static int count_start(struct identity *identity, struct err *err)
 {
     AUTO(buf) text = { 0 };
-    char line[32];
     uint64_t start_no = 0;
 
     const struct path path = path_of("%s/start", identity->settings->state_directory);
@@ -73,8 +73,7 @@ static int count_start(struct identity *identity, struct err *err)
     else if (!state_file_number(&text, "start", &start_no))
         return identity_lost(identity, path.text, "damaged", err);
     identity->start_no = start_no + 1;
-    (void)snprintf(line, sizeof line, "start %" PRIx64 "\n", identity->start_no);
-    failed = state_file_write(path.text, line, NULL, err);
+    failed = state_file_write(path.text, label_of("start %" PRIx64 "\n", identity->start_no).text, NULL, err);
     return failed ? err_wrap(err, "could not write the number of this start") : 0;
 }
 
@@ -207,14 +206,13 @@ int identity_forget_log(const struct identity *identity, struct err *err)
 bool identity_try_save(struct identity *identity, const struct identity *next, int64_t now_us)
 {
     struct err err = { 0 };
-    char text[ERR_TEXT_MAX * 2];
 
     if (identity->failed_at_us != 0 && now_us - identity->failed_at_us < SAVE_AGAIN_US)
         return false;
     bool saved = identity_save(identity, next, &err) == 0;
     identity->failed_at_us = saved ? 0 : now_us;
     if (!saved)
-        event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(text, sizeof text, err.text));
+        event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(err.text).text);
     return saved;
 }
 
@@ -268,8 +266,6 @@ static bool is_of_other_node(const struct identity *identity, const char *path)
 
 int identity_save_directory(const struct identity *identity, struct directory_id directory, struct err *err)
 {
-    char text[IDENTITY_BYTES_MAX];
-
     const struct path path = path_of("%s/raftmgr.id", identity->settings->data_directory);
     if (directory.no == 0) {
         const char *data = identity->settings->data_directory; /* a link whose target may be missing during a clone */
@@ -278,9 +274,9 @@ int identity_save_directory(const struct identity *identity, struct directory_id
     }
     if (is_of_other_node(identity, path.text))
         (void)file_drop(path.text, NULL);
-    (void)snprintf(text, sizeof text, "cluster %" PRIx64 "\nnode %" PRIx64 "\ndirectory %" PRIx64 "\n",
-                   identity->cluster_id, (uint64_t)identity->settings->node_id, directory.no);
-    int failed = state_file_write(path.text, text, NULL, err);
+    const struct path text = text_of("cluster %" PRIx64 "\nnode %" PRIx64 "\ndirectory %" PRIx64 "\n",
+                                     identity->cluster_id, (uint64_t)identity->settings->node_id, directory.no);
+    int failed = state_file_write(path.text, text.text, NULL, err);
     data_directory_adapt_modes(identity->settings->data_directory);
     return failed;
 }

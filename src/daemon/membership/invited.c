@@ -26,16 +26,12 @@ static bool invited_is_in_touch(const struct manager *manager)
 void invited_explain_end(const struct settings *settings, const struct permit *permit, int64_t wall_us, bool repeated,
                          char ret_text[TEXT_SIZE])
 {
-    char end[TIME_SIZE];
-    char now[TIME_SIZE];
-
-    clock_wall_text(permit->until_us, end, sizeof end);
-    clock_wall_text(repeated ? wall_us + MINUTE_US : wall_us, now, sizeof now);
     (void)text_print(ret_text, TEXT_SIZE,
                      "%s: its end is %.19s UTC, and node '%s' has %s%.*s. If that clock is right, get a new one by "
                      "\"rmctl member invite --expires 1h\"",
-                     join_right_reason(RIGHT_EXPIRED), end, settings->node_name, repeated ? "almost " : "",
-                     repeated ? 16 : 19, now);
+                     join_right_reason(RIGHT_EXPIRED), clock_wall_text(permit->until_us).text, settings->node_name,
+                     repeated ? "almost " : "", repeated ? 16 : 19,
+                     clock_wall_text(repeated ? wall_us + MINUTE_US : wall_us).text);
 }
 
 void invited_explain_holder(const struct member *holder, const char *name, bool runs, char ret_text[TEXT_SIZE])
@@ -85,7 +81,6 @@ bool invited_answer(const struct settings *settings, const struct manager *manag
     const struct key *pass = &net_reply_proof(reply)->pass;
     const struct permit *permit = cluster_permit(manager_snapshot(manager).cluster, pass);
     char passwords[PASSFILE_SIZE] = "";
-    char id[KEY_ID_SIZE];
     struct err err = { 0 };
 
     int failed = meant ? invited_check(settings, manager, pass, question, &err) : 0;
@@ -97,14 +92,13 @@ bool invited_answer(const struct settings *settings, const struct manager *manag
     if (failed)
         refusals_note(refusals, 0, err.text, clock_boot_us());
     else
-        event_log(EVENT_JOIN_INVITED, "invitation=%s password=%s", key_id(pass, id), passwords[0] ? "yes" : "no");
-    json_t *answer = failed
-                         ? json_pack("{s:s}", "error", err.text)
-                         : json_pack("{s:s, s:b}", "passfile", passwords, "replaces", permit && permit->node_id != 0);
+        event_log(EVENT_JOIN_INVITED, "invitation=%s password=%s", key_id(pass).text, passwords[0] ? "yes" : "no");
+    json_auto_t *answer =
+        failed ? json_pack("{s:s}", "error", err.text)
+               : json_pack("{s:s, s:b}", "passfile", passwords, "replaces", permit && permit->node_id != 0);
     char *text = json_dumps(answer, JSON_COMPACT);
     net_reply_send(reply, (const uint8_t *)(text ? text : "{}"), text ? strlen(text) : 2);
     explicit_bzero(passwords, sizeof passwords);
-    json_decref(answer);
     free(text);
     return true;
 }

@@ -14,12 +14,10 @@
 
 void join_refuse(struct join *join, const char *text)
 {
-    char quoted[sizeof join->problem * 2];
-
     if (strcmp(join->problem, text) == 0)
         return;
     (void)text_copy(join->problem, sizeof join->problem, text);
-    event_log(EVENT_JOIN_REFUSED, "reason=%s", log_quoted(quoted, sizeof quoted, text));
+    event_log(EVENT_JOIN_REFUSED, "reason=%s", log_quoted(text).text);
     crank_wake(join->crank);
 }
 

@@ -11,10 +11,7 @@
 /* Numbers of 64 bits do not fit into JSON's numbers everywhere, so they are hexadecimal texts. */
 static json_t *hex_json(uint64_t number)
 {
-    char text[24];
-
-    (void)snprintf(text, sizeof text, "%" PRIx64, number);
-    return json_string(text);
+    return json_string(label_of("%" PRIx64, number).text);
 }
 
 static uint64_t hex_of(const json_t *object, const char *key)
@@ -36,12 +33,9 @@ static json_t *return_json(const struct join_return *back)
 {
     const struct returning *seen = &back->seen;
     char history[HISTORY_MAX * NAME_SIZE] = "";
-    char end[LSN_TEXT_SIZE];
-    size_t used = 0;
 
     for (const struct history_row *row = seen->history.rows; row < seen->history.rows + seen->history.count; row++)
-        used += text_print(history + used, sizeof history - used, "%" PRIu32 " %s\n", row->timeline.no,
-                           lsn_to_text(row->end, end));
+        text_add(history, sizeof history, "", "%" PRIu32 " %s\n", row->timeline.no, lsn_to_text(row->end).text);
     return json_pack("{s:s, s:o, s:o, s:b, s:o}", "history", history, "timeline", hex_json(seen->wal.timeline.no),
                      "end", hex_json(seen->wal.end.at), "unsure", seen->wal.unsure, "take_back",
                      hex_json(back->take_back));

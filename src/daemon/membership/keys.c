@@ -65,14 +65,13 @@ void keys_begin(struct keys *keys, const struct cluster *logged)
 static void keys_save_ring(struct keys *keys, int64_t now_us)
 {
     struct err err = { 0 };
-    char quoted[2 * ERR_TEXT_MAX];
 
     /* Until it succeeds, a restart makes this member one that was away. */
     keys->unsaved = key_files_write_ring(keys->identity->settings, &keys->ring, &err) < 0;
     if (!keys->unsaved)
         return;
     keys->save_at_us = now_us + SAVE_AGAIN_US;
-    event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(quoted, sizeof quoted, err.text));
+    event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(err.text).text);
 }
 
 static void keys_propose(struct keys *keys, const struct member *self, int64_t now_us)

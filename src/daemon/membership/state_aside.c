@@ -5,7 +5,6 @@
 
 #include "base/file.h"
 #include "core/control_protocol.h"
-#include "core/types.h"
 
 #define WISH_BYTES_MAX 16
 

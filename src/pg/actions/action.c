@@ -8,10 +8,9 @@
 
 #include <signal.h>
 #include <stdarg.h>
-#include <stdlib.h>
 
 #include "base/clock.h"
-#include "base/file.h"
+#include "base/memory.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
@@ -203,8 +202,7 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     action->crashed = false;
     action->settings_written = 0;
     if (procedure->state_size > 0) {
-        action->state = calloc(1, procedure->state_size);
-        assert(action->state);
+        action->state = memory_new(procedure->state_size);
     }
     (void)uv_timer_start(&action->deadline, action_out_of_time, (uint64_t)(action->what.timeout_us / 1000), 0);
     (void)action_later(action, 0, action_start);
@@ -264,7 +262,7 @@ int action_connect(struct action *action, answer_fn fn)
     return action_connect_as(action, false, fn);
 }
 
-static int action_connected_once(struct action *action, const struct conn_answer *answer, struct err *err)
+int action_needs_connection(struct action *action, const struct conn_answer *answer, struct err *err)
 {
     (void)action;
     return answer->problem[0] ? err_set(err, ERR_DB_CONN, "%s", answer->problem) : 0;
@@ -273,7 +271,7 @@ static int action_connected_once(struct action *action, const struct conn_answer
 int action_connect_once(struct action *action, struct err *err)
 {
     (void)err;
-    return action_connect(action, action_connected_once);
+    return action_connect(action, action_needs_connection);
 }
 
 int action_connect_walsender(struct action *action, answer_fn fn)

@@ -109,7 +109,9 @@ void action_drop(struct action *action);
 int action_later(struct action *action, unsigned ms, step_fn fn);
 /* Opens a new connection for the action, and drops its former one. */
 int action_connect(struct action *action, answer_fn fn);
-/* The same as a step: the action ends if the connection fails. */
+/* An fn for that: the action ends if the connection fails. */
+int action_needs_connection(struct action *action, const struct conn_answer *answer, struct err *err);
+/* The two as a step. */
 int action_connect_once(struct action *action, struct err *err);
 /* As action_connect(), to a walsender: it takes commands of the replication protocol as well as SQL. */
 int action_connect_walsender(struct action *action, answer_fn fn);

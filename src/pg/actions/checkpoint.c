@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/path.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/hurry.h"
 #include "pg/actions/procedures.h"
@@ -142,16 +143,14 @@ static int checkpoint_have_lag(struct action *action, const struct conn_answer *
  * standby is added. */
 static int checkpoint_await_replay(struct action *action, struct err *err)
 {
-    char sql[512 + NAME_SIZE];
-
     (void)err;
-    (void)snprintf(sql, sizeof sql,
-                   "SELECT min(lag) FILTER (WHERE target) + coalesce(min(lag) FILTER (WHERE NOT target AND sync), 0)"
-                   " FROM (SELECT pg_current_wal_flush_lsn() - replay_lsn AS lag, slot_name = '%s' AS target,"
-                   " sync_priority > 0 AS sync FROM pg_stat_get_wal_senders()"
-                   " JOIN pg_get_replication_slots() ON active_pid = pid) AS standbys",
-                   action->what.slots[0]);
-    return action_query(action, sql, checkpoint_have_lag);
+    const struct path sql =
+        text_of("SELECT min(lag) FILTER (WHERE target) + coalesce(min(lag) FILTER (WHERE NOT target AND sync), 0)"
+                " FROM (SELECT pg_current_wal_flush_lsn() - replay_lsn AS lag, slot_name = '%s' AS target,"
+                " sync_priority > 0 AS sync FROM pg_stat_get_wal_senders()"
+                " JOIN pg_get_replication_slots() ON active_pid = pid) AS standbys",
+                action->what.slots[0]);
+    return action_query(action, sql.text, checkpoint_have_lag);
 }
 
 /* The server is busy, and there is time for the same again. */

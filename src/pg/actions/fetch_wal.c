@@ -7,6 +7,7 @@
 #include "pg/actions/fetch_wal.h"
 
 #include "base/file.h"
+#include "base/text.h"
 #include "base/tree.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
@@ -24,7 +25,7 @@ static bool fetch_wal_is_missing(const struct action *action, struct lsn at, cha
 {
     const struct pg_status *status = &action->probe->status;
 
-    wal_file_name_segment(status, at, ret_name);
+    (void)text_copy(ret_name, WAL_NAME_SIZE, wal_file_name_segment(status, at).text);
     return at.at + status->wal.room.segment_bytes <= status->replayed.at &&
            wal_folder_size(action->config->data_directory, ret_name) < 0;
 }
@@ -73,7 +74,7 @@ static int fetch_wal_prepare(const struct action *action, struct lsn first, stru
 
     (void)tree_remove(folder.text, 0, NULL);
     int failed = data_directory_make(action->config->data_directory, folder.text, err);
-    wal_file_name_segment(&action->probe->status, first, name);
+    (void)text_copy(name, sizeof name, wal_file_name_segment(&action->probe->status, first).text);
     (void)text_append(name, sizeof name, ".partial");
     return failed ? failed
                   : data_directory_write(action->config->data_directory, fetch_wal_path(action, name).text, "", 0, err);
@@ -85,12 +86,9 @@ static int fetch_wal_run(struct action *action, struct lsn last, struct err *err
     char program[PROGRAM_PATH_SIZE];
     const struct path path = fetch_wal_path(action, "");
     char password[CONNINFO_ENV_SIZE] = "";
-    char end[32];
-    AUTO(buf) upstream;
-    AUTO(buf) target;
+    AUTO(buf) upstream = { .max = SETTINGS_CONNINFO_MAX };
+    AUTO(buf) target = { .max = SETTINGS_CONNINFO_MAX };
 
-    buf_init(&upstream, SETTINGS_CONNINFO_MAX);
-    buf_init(&target, SETTINGS_CONNINFO_MAX);
     int failed = conninfo_for_upstream(action->what.conf.upstream_conninfo, "raftmgr", config->replication_user,
                                        config->passfile, 0, &upstream, err);
     buf_put_u8(&upstream, 0);
@@ -99,7 +97,7 @@ static int fetch_wal_run(struct action *action, struct lsn last, struct err *err
                                       password, err);
     if (failed)
         return failed;
-    (void)snprintf(end, sizeof end, LSN_FORMAT, LSN_PARTS(last));
+    const struct label end = label_of(LSN_FORMAT, LSN_PARTS(last));
     const char *argv[] = {
         action_program(action, "pg_receivewal", program),
         "--directory",
@@ -107,7 +105,7 @@ static int fetch_wal_run(struct action *action, struct lsn last, struct err *err
         "--dbname",
         (const char *)target.bytes,
         "--endpos",
-        end,
+        end.text,
         "--no-loop",
         "--no-password",
         NULL,

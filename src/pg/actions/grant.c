@@ -24,9 +24,8 @@ static int grant_run(PGconn *connection, const char *sql, struct err *err)
 
 static int grant_read(PGconn *connection, const char *role, struct rights *ret, struct err *err)
 {
-    AUTO(buf) sql;
+    AUTO(buf) sql = { .max = RIGHTS_SQL_MAX };
 
-    buf_init(&sql, RIGHTS_SQL_MAX);
     rights_query("$1", &sql);
     AUTO_ROWS rows = client_query(connection, (const char *)sql.bytes, 1, &role, "PostgreSQL refused a query", err);
     if (!rows)
@@ -44,8 +43,7 @@ int grant_in_session(PGconn *connection, const char *role, const char *first, st
     if (!failed)
         failed = grant_read(connection, role, ret_given, err);
     for (enum right right = 0; right < RIGHT_COUNT && !failed; right++) {
-        AUTO(buf) sql;
-        buf_init(&sql, RIGHTS_SQL_MAX);
+        AUTO(buf) sql = { .max = RIGHTS_SQL_MAX };
         rights_statement(ret_given, right, &sql);
         failed = ret_given->lacks[right] ? grant_run(connection, (const char *)sql.bytes, err) : 0;
     }

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "base/path.h"
 #include "pg/connections/postmaster.h"
 
 #define MANY_PROCESSES 40
@@ -74,15 +75,14 @@ static int idle_answered(struct action *action, const struct conn_answer *answer
 /* Each round asks anew, so that a session that has woken up is spared. */
 static int idle_ask(struct action *action, struct err *err)
 {
-    char sql[sizeof IDLE_SQL + 16];
     int64_t left_ms = idle_left_us(action) / 1000;
 
     (void)err;
     if (left_ms <= 0)
         return action_later(action, 0, idle_give_up);
-    (void)snprintf(sql, sizeof sql, IDLE_SQL, IDLE_SESSIONS_AT_ONCE);
+    const struct path sql = text_of(IDLE_SQL, IDLE_SESSIONS_AT_ONCE);
     (void)action_later(action, (unsigned)left_ms, idle_give_up);
-    return action_query(action, sql, idle_answered);
+    return action_query(action, sql.text, idle_answered);
 }
 
 static int idle_connected(struct action *action, const struct conn_answer *answer, struct err *err)

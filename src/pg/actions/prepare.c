@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "pg/actions/grant.h"
 #include "pg/actions/prepare.h"
 #include "pg/connections/client.h"
@@ -46,11 +47,10 @@ static int prepare_run(PGconn *connection, const char *sql, unsigned *ret_number
 
 static int prepare_check_setting(PGconn *connection, size_t i, bool *ret_wrong, struct err *err)
 {
-    char sql[256];
     unsigned count = 0;
 
-    (void)snprintf(sql, sizeof sql, "SELECT count(*) WHERE %s", prepare_settings[i].wrong);
-    int failed = prepare_run(connection, sql, &count, err);
+    int failed =
+        prepare_run(connection, text_of("SELECT count(*) WHERE %s", prepare_settings[i].wrong).text, &count, err);
     *ret_wrong = count > 0;
     return failed;
 }
@@ -235,8 +235,7 @@ int prepare_hba(const char *path, const char *dbname, const char *role, struct e
     for (const char *at = (const char *)old.bytes; (at = strstr(at, rule)) != NULL; at++)
         if (at == (const char *)old.bytes || at[-1] == '\n') /* not in a comment */
             return 0;
-    buf_put(&text, comment, strlen(comment));
-    buf_put(&text, rule, strlen(rule));
+    buf_print(&text, "%s%s", comment, rule);
     buf_put(&text, old.bytes, strlen((const char *)old.bytes));
     if (text.failed)
         return err_set(err, ERR_MEMORY, "out of memory");

@@ -52,7 +52,6 @@ static int promote_write_bridge(struct action *action, struct err *err)
 static int promote_ask_next(struct action *action, const struct child_end *end, struct err *err)
 {
     struct promote *promote = action->state;
-    char name[WAL_NAME_SIZE];
     uint64_t segment_bytes;
 
     if ((end && !end->problem[0]) || wal_segment_bytes(action->config->data_directory, &segment_bytes, NULL) < 0)
@@ -60,8 +59,8 @@ static int promote_ask_next(struct action *action, const struct child_end *end, 
     promote->asked.no = (end ? promote->asked.no : probe_timeline(action->probe).no) + 1;
     if (promote->asked.no == action->what.timeline.no || (end && end->timed_out))
         return promote_write_bridge(action, err);
-    wal_file_name(promote->asked, promote->replayed, segment_bytes, name);
-    return promote_ask_archive(action, name, promote_ask_next, err);
+    return promote_ask_archive(action, wal_file_name(promote->asked, promote->replayed, segment_bytes).text,
+                               promote_ask_next, err);
 }
 
 static int promote_ask_replay(struct action *action, struct err *err);

@@ -13,7 +13,6 @@
 
 #include "base/path.h"
 #include "guard/process.h"
-#include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/read_end.h"
 #include "pg/connections/conninfo.h"
@@ -99,11 +98,9 @@ static int receive_run(struct action *action, struct err *err)
     struct receive *receive = action->state;
     char program[PROGRAM_PATH_SIZE];
     char password[CONNINFO_ENV_SIZE] = "";
-    AUTO(buf) upstream;
-    AUTO(buf) target;
+    AUTO(buf) upstream = { .max = SETTINGS_CONNINFO_MAX };
+    AUTO(buf) target = { .max = SETTINGS_CONNINFO_MAX };
 
-    buf_init(&upstream, SETTINGS_CONNINFO_MAX);
-    buf_init(&target, SETTINGS_CONNINFO_MAX);
     int failed = conninfo_for_upstream(conf->upstream_conninfo, conf->name, config->replication_user, config->passfile,
                                        0, &upstream, err);
     buf_put_u8(&upstream, 0);

@@ -10,9 +10,10 @@
 #include <signal.h>
 
 #include "base/file.h"
+#include "base/path.h"
+#include "base/text.h"
 #include "pg/connections/rights.h"
 #include "pg/files/data_directory.h"
-#include "pg/files/settings_file.h"
 
 #define SQL_SIZE 1024
 #define OBJECT_IN_USE "55006"
@@ -167,8 +168,8 @@ static int slot_orders_write_limit(struct action *action, const struct conn_answ
     if (answer->problem[0] && strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) != 0)
         return slot_orders_answered(action, answer, err);
     if (answer->rows && PQntuples(answer->rows) == 0)
-        (void)snprintf(text + strlen(text), sizeof text - strlen(text), "max_slot_wal_keep_size = '%" PRIu64 "MB'\n",
-                       action->what.slot_plan.keep_bytes >> 20);
+        text_add(text, sizeof text, "", "max_slot_wal_keep_size = '%" PRIu64 "MB'\n",
+                 action->what.slot_plan.keep_bytes >> 20);
     const struct path path = path_of("%s/" LIMIT_FILE, action->config->data_directory);
     if (file_read_text(path.text, sizeof text, &old, NULL) == 0 && strcmp((const char *)old.bytes, text) == 0)
         return 0;
@@ -196,16 +197,10 @@ bool slot_orders_place_any(const struct action *action)
     return false;
 }
 
-static int slot_orders_connected(struct action *action, const struct conn_answer *answer, struct err *err)
-{
-    (void)action;
-    return answer->problem[0] ? err_set(err, ERR_DB_CONN, "%s", answer->problem) : 0;
-}
-
 int slot_orders_connect(struct action *action, struct err *err)
 {
     (void)err;
-    return action_connect_walsender(action, slot_orders_connected);
+    return action_connect_walsender(action, action_needs_connection);
 }
 
 static int slot_orders_placed(struct action *action, const struct conn_answer *answer, struct err *err)
@@ -241,14 +236,13 @@ static int slot_orders_made(struct action *action, const struct conn_answer *ans
 int slot_orders_place(struct action *action, struct err *err)
 {
     const struct slot_order *order = slot_orders_next(action, true);
-    char sql[SQL_SIZE];
 
     (void)err;
     if (!order)
         return 0;
-    (void)snprintf(sql, sizeof sql, DROP_SQL " AND wal_status = 'lost'; " MAKE_SQL, order->name, order->name, "true",
-                   order->name);
-    return action_query(action, sql, slot_orders_made);
+    const struct path sql =
+        text_of(DROP_SQL " AND wal_status = 'lost'; " MAKE_SQL, order->name, order->name, "true", order->name);
+    return action_query(action, sql.text, slot_orders_made);
 }
 
 /* --- the end --- */

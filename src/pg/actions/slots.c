@@ -19,7 +19,7 @@
  * Nothing here uses PL/pgSQL: between an update of its package and its restart, a server may be unable to load it.
  */
 #include "base/buf.h"
-#include "pg/actions/common_steps.h"
+#include "base/path.h"
 #include "pg/actions/fetch_wal.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/slot_orders.h"
@@ -87,11 +87,6 @@
     "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE pg_is_in_recovery()"                   \
     " AND failover AND NOT synced AND NOT active"
 
-static void slots_put(struct buf *sql, const char *text)
-{
-    buf_put(sql, text, strlen(text));
-}
-
 /* 'a','b' or, for an empty list, '' which is not the name of any slot. */
 static void slots_put_names(struct action *action, struct buf *sql, char (*names)[NAME_SIZE], uint32_t count)
 {
@@ -99,21 +94,20 @@ static void slots_put_names(struct action *action, struct buf *sql, char (*names
         char *quoted = PQescapeLiteral(conn_pq(action->conn), names[i], strlen(names[i]));
         assert(quoted);
         if (i > 0)
-            slots_put(sql, ",");
-        slots_put(sql, quoted);
+            buf_add(sql, ",");
+        buf_add(sql, quoted);
         PQfreemem(quoted);
     }
     if (count == 0)
-        slots_put(sql, "''");
+        buf_add(sql, "''");
 }
 
 /* Runs a query with the names in place of each NAMES. */
 static int slots_query(struct action *action, const char *text, char (*names)[NAME_SIZE], uint32_t count,
                        answer_fn answered)
 {
-    AUTO(buf) sql;
+    AUTO(buf) sql = { .max = SQL_MAX };
 
-    buf_init(&sql, SQL_MAX);
     for (; *text; text++) {
         if (*text == NAMES[0])
             slots_put_names(action, &sql, names, count);
@@ -246,14 +240,12 @@ static bool slots_has_foreign_walsender(const struct action *action)
 static int slots_end_foreign_walsender(struct action *action, struct err *err)
 {
     const struct connection_id *foreign = &action->what.foreign_walsender;
-    char sql[256];
 
     (void)err;
-    (void)snprintf(sql, sizeof sql,
-                   "SELECT pid FROM pg_stat_replication WHERE pid = %" PRId32
-                   " AND (extract(epoch FROM backend_start) * 1000000)::bigint = %" PRId64,
-                   foreign->pid, foreign->started_us);
-    return action_query(action, sql, slots_end_found);
+    const struct path sql = text_of("SELECT pid FROM pg_stat_replication WHERE pid = %" PRId32
+                                    " AND (extract(epoch FROM backend_start) * 1000000)::bigint = %" PRId64,
+                                    foreign->pid, foreign->started_us);
+    return action_query(action, sql.text, slots_end_found);
 }
 
 static const struct step slots_steps[] = {

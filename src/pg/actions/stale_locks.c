@@ -10,7 +10,6 @@
 
 #include "base/file.h"
 #include "pg/connections/postmaster.h"
-#include "pg/files/data_directory.h"
 
 #define SOCKET_NAME "/.s.PGSQL."
 #define LOCK_ENDING ".lock"

@@ -20,11 +20,9 @@ static int clone_command_add_connection(struct clone_command *command, const str
                                         struct err *err)
 {
     char name[2 * NAME_SIZE];
-    AUTO(buf) nameless;
-    AUTO(buf) conninfo;
+    AUTO(buf) nameless = { .max = SETTINGS_CONNINFO_MAX };
+    AUTO(buf) conninfo = { .max = SETTINGS_CONNINFO_MAX };
 
-    buf_init(&nameless, SETTINGS_CONNINFO_MAX);
-    buf_init(&conninfo, SETTINGS_CONNINFO_MAX);
     (void)snprintf(name, sizeof name, CLONE_NAME_PREFIX "%s", options->node_name);
     int failed = conninfo_for_program(options->source_conninfo, options->replication_user, options->passfile, &nameless,
                                       command->environment, err);
@@ -153,9 +151,8 @@ static int clone_command_make_own(struct clone_command *ret, const struct clone_
 {
     struct words template = { .count = 0 };
     char password[CONNINFO_ENV_SIZE];
-    AUTO(buf) source;
+    AUTO(buf) source = { .max = SETTINGS_CONNINFO_MAX };
 
-    buf_init(&source, SETTINGS_CONNINFO_MAX);
     int failed = words_split(&template, options->how.command, err);
     for (size_t i = 0; i < template.count && !failed; i++)
         failed = clone_command_add_word(&ret->words, template.items[i], copy, err);

@@ -1,16 +1,13 @@
 /* clone_files.c - reads the configuration files of the source, and writes them here. See clone_files.h. */
 #include "pg/clone/clone_files.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/text.h"
 #include "pg/clone/clone_connection.h"
 #include "pg/connections/rights_functions.h"
-#include "pg/files/data_directory.h"
 #include "pg/files/hba.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
@@ -102,9 +99,8 @@ static int clone_files_find_main(PGconn *connection, const char *config_file, ch
 {
     const char *name = strrchr(config_file, '/');
     bool missing;
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     (void)text_copy(ret_main, PATH_SIZE, config_file);
     if (!name || strcmp(name + 1, START_FILE) != 0)
         return 0;
@@ -295,9 +291,8 @@ static int clone_files_find_rules(PGconn *connection, const char *setting, char 
 {
     const char *name = strrchr(setting, '/');
     bool missing;
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     (void)text_copy(ret_path, PATH_SIZE, setting);
     if (!name || strcmp(name + 1, HBA_FILE) != 0)
         return 0;
@@ -347,9 +342,8 @@ static int clone_files_write_one(const char *path, const struct buf *text, const
                                  void (*kept)(const char *path), struct err *err)
 {
     struct stat found = { .st_mode = 0640 };
-    AUTO(buf) present;
+    AUTO(buf) present = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&present, SETTINGS_BYTES_MAX);
     if (stat(path, &found) == 0) {
         int failed = file_read(path, &present, err);
         if (failed)
@@ -372,8 +366,7 @@ int clone_files_write(const struct clone_files *files, const struct host_setting
 
     for (unsigned i = 0; i < files->count && !failed; i++) {
         const struct clone_file *file = &files->files[i];
-        AUTO(buf) text;
-        buf_init(&text, SETTINGS_BYTES_MAX);
+        AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
         const struct path path = path_of("%s/%s", files->target, file->name);
         failed = file_make_parents(path.text, 0755, err);
         if (failed || path.text[strlen(path.text) - 1] == '/')

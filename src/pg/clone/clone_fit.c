@@ -6,7 +6,6 @@
  */
 #include <stdlib.h>
 
-#include "base/file.h"
 #include "base/program.h"
 #include "core/history.h"
 #include "pg/clone/clone_connection.h"

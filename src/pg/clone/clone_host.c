@@ -98,9 +98,8 @@ static int clone_host_change(const char *path, const struct host_settings *own,
                              struct err *err)
 {
     AUTO(buf) old = { 0 };
-    AUTO(buf) new;
+    AUTO(buf) new = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&new, SETTINGS_BYTES_MAX);
     int failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
     if (failed)
         return failed == -ERR_NOT_FOUND ? 0 : failed;

@@ -349,16 +349,15 @@ int clone_places_begin(const struct clone_places *places, const struct pg_config
 {
     const struct path path = clone_places_note_path(config);
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = NOTE_BYTES_MAX };
 
-    buf_init(&text, NOTE_BYTES_MAX);
     /* A restore that goes on finds its own files in the directories that it has noted. */
     bool goes_on = unfinished_has_place(config) && state_file_read(path.text, &old, NULL) == 0;
     for (unsigned i = 0; i < places->outside_count; i++) {
         bool noted = goes_on && clone_places_is_noted((const char *)old.bytes, places->outside[i].path);
         if (!noted && data_place_has_entries(places->outside[i].path, false, NULL) != 0)
             continue; /* these files are not the copy's, and must never be removed */
-        buf_put(&text, places->outside[i].path, strlen(places->outside[i].path));
+        buf_add(&text, places->outside[i].path);
         buf_put(&text, "\n", 1);
     }
     buf_put_u8(&text, 0);

@@ -10,11 +10,6 @@ static uint32_t clone_source_get_number(const PGresult *rows, int column)
     return (uint32_t)strtoul(PQgetvalue(rows, 0, column), NULL, 10);
 }
 
-static bool clone_source_get_bool(const PGresult *rows, int column)
-{
-    return PQgetvalue(rows, 0, column)[0] == 't';
-}
-
 static int clone_source_read_server(PGconn *connection, const struct clone_options *options, struct clone_facts *facts,
                                     struct err *err)
 {
@@ -32,7 +27,7 @@ static int clone_source_read_server(PGconn *connection, const struct clone_optio
 
     if (!rows)
         return -ERR_DB_QUERY;
-    facts->in_recovery = clone_source_get_bool(rows, 0);
+    facts->in_recovery = value_is_true(rows, 0, 0);
     facts->size_bytes = strtoull(PQgetvalue(rows, 0, 1), NULL, 10);
     (void)text_copy(facts->wal_level, sizeof facts->wal_level, PQgetvalue(rows, 0, 2));
     facts->data_checksums = strcmp(PQgetvalue(rows, 0, 3), "on") == 0;
@@ -45,8 +40,8 @@ static int clone_source_read_server(PGconn *connection, const struct clone_optio
     facts->free_replication_slots = slots < facts->max_replication_slots ? facts->max_replication_slots - slots : 0;
     (void)text_copy(facts->database, sizeof facts->database, PQgetvalue(rows, 0, 9));
     (void)text_copy(facts->user, sizeof facts->user, PQgetvalue(rows, 0, 10));
-    facts->has_nodes = clone_source_get_bool(rows, 11);
-    facts->has_slot = clone_source_get_bool(rows, 12);
+    facts->has_nodes = value_is_true(rows, 0, 11);
+    facts->has_slot = value_is_true(rows, 0, 12);
     facts->system_identifier = strtoull(PQgetvalue(rows, 0, 13), NULL, 10);
     facts->version_number = (uint32_t)PQserverVersion(connection);
     return 0;
@@ -67,7 +62,7 @@ static int clone_source_read_nodes(PGconn *connection, const char *slot, struct 
     facts->primary_id = (int32_t)clone_source_get_number(rows, 0);
     (void)text_copy(facts->primary_name, sizeof facts->primary_name, PQgetvalue(rows, 0, 1));
     (void)text_copy(facts->primary_conninfo, sizeof facts->primary_conninfo, PQgetvalue(rows, 0, 2));
-    facts->has_node = clone_source_get_bool(rows, 3);
+    facts->has_node = value_is_true(rows, 0, 3);
     return 0;
 }
 
@@ -132,7 +127,7 @@ int clone_name_is_taken(const struct clone_options *options, const char *node_na
     if (!there)
         return -(int)err->code;
     *ret = false;
-    if (!clone_source_get_bool(there, 0))
+    if (!value_is_true(there, 0, 0))
         return 0;
     (void)snprintf(id, sizeof id, "%" PRId32, node_id);
     AUTO_ROWS rows =

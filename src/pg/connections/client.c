@@ -5,7 +5,6 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
-#include "base/text.h"
 
 #define STATEMENT_BYTES_MAX 65536
 
@@ -57,25 +56,17 @@ static bool client_is_walsender(PGconn *connection)
     return found;
 }
 
-static void client_put(struct buf *text, const char *part)
-{
-    buf_put(text, part, strlen(part));
-}
-
 /* A walsender knows no parameters in the protocol, so they go to a prepared statement as literals. */
 static PGresult *client_execute_as_text(PGconn *connection, const char *sql, int count, const char *const *values)
 {
     AUTO(buf) text = { .max = STATEMENT_BYTES_MAX };
 
-    client_put(&text, "DEALLOCATE ALL; PREPARE raftmgr AS ");
-    client_put(&text, sql);
-    client_put(&text, "; EXECUTE raftmgr(");
+    buf_print(&text, "DEALLOCATE ALL; PREPARE raftmgr AS %s; EXECUTE raftmgr(", sql);
     for (int i = 0; i < count; i++) {
         char *literal = values[i] ? PQescapeLiteral(connection, values[i], strlen(values[i])) : NULL;
         if (values[i] && !literal)
             return NULL;
-        client_put(&text, literal ? literal : "NULL");
-        client_put(&text, i + 1 < count ? ", " : ")");
+        buf_print(&text, "%s%s", literal ? literal : "NULL", i + 1 < count ? ", " : ")");
         PQfreemem(literal);
     }
     buf_put_u8(&text, 0);

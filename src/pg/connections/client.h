@@ -29,4 +29,9 @@ PGresult *client_query(PGconn *connection, const char *sql, int count, const cha
 /* Runs statements without parameters, and gives the rows of the last one. NULL: an error, no row, or the time is up. */
 PGresult *client_ask_within(PGconn *connection, const char *sql, int limit_ms, const char *what, struct err *err);
 
+static inline bool value_is_true(const PGresult *rows, int row, int column)
+{
+    return PQgetvalue(rows, row, column)[0] == 't';
+}
+
 #endif

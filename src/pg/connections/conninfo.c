@@ -78,7 +78,7 @@ static void conninfo_put_pair(struct buf *ret, const char *key, const char *valu
         return;
     if (ret->length > 0)
         buf_put(ret, " ", 1);
-    buf_put(ret, key, strlen(key));
+    buf_add(ret, key);
     buf_put(ret, "=", 1);
     bool plain = !conninfo_needs_quotes(value);
     if (!plain)
@@ -116,9 +116,8 @@ int conninfo_to_server(const char *conninfo, const char *server, char *ret_text,
 {
     struct conninfo_facts own;
     struct conninfo_facts other;
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = CONNINFO_SIZE };
 
-    buf_init(&text, CONNINFO_SIZE);
     int failed = conninfo_read(conninfo, &own, err);
     if (!failed)
         failed = conninfo_read(server, &other, err);

@@ -2,11 +2,11 @@
 #include "pg/connections/family.h"
 
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/memory.h"
 #include "base/proc.h"
 #include "guard/process.h"
 
@@ -57,8 +57,7 @@ void family_read(struct family *family, pid_t postmaster)
         buf_put(&family->all, &seen, sizeof seen);
         count += seen.pid == postmaster || seen.parent == postmaster;
     }
-    family->list = calloc(count + 1, sizeof *family->list);
-    assert(family->list);
+    family->list = memory_new((count + 1) * sizeof *family->list);
     for (size_t i = 0; family_take(family, i, &seen); i++)
         if (seen.pid == postmaster || seen.parent == postmaster)
             family_add(family, &seen, seen.pid != postmaster);

@@ -118,7 +118,7 @@ static void passfile_prepend(struct buf *text, const char *mark, const char *con
 {
     struct buf longer = { .max = text->max };
 
-    buf_put(&longer, mark, strlen(mark));
+    buf_add(&longer, mark);
     for (size_t field = 0; field < FIELDS; field++) {
         passfile_put_field(&longer, fields[field]);
         buf_put_u8(&longer, field == FIELD_PASSWORD ? '\n' : ':');

@@ -157,9 +157,8 @@ static void postmaster_meet_child(struct child_search *search, pid_t pid)
  * at each process, but it skips a child if another one ends meanwhile. So it has to be the same twice. */
 static bool postmaster_list_children(pid_t parent, struct buf *ret_list)
 {
-    AUTO(buf) again;
+    AUTO(buf) again = { .max = CHILDREN_BYTES_MAX };
 
-    buf_init(&again, CHILDREN_BYTES_MAX);
     const struct path path = path_of("/proc/%d/task/%d/children", (int)parent, (int)parent);
     if (file_read(path.text, ret_list, NULL) < 0 || file_read(path.text, &again, NULL) < 0 ||
         again.length != ret_list->length ||

@@ -114,25 +114,17 @@ static const struct right_row {
 
 enum { COLUMN_ROLE, COLUMN_DATABASE, COLUMN_FLOODS, COLUMN_AUDITED, COLUMN_INHERITS, COLUMN_RIGHTS };
 
-static void rights_put(struct buf *sql, const char *text)
-{
-    buf_put(sql, text, strlen(text));
-}
-
 void rights_query(const char *role, struct buf *ret_sql)
 {
-    rights_put(ret_sql,
-               "SELECT quote_ident(me.rolname), quote_ident(current_database())"
-               ", current_setting('log_statement') = 'all' OR current_setting('log_duration')::bool"
-               " OR current_setting('log_min_duration_statement') = '0', coalesce(current_setting('pgaudit.log', true) "
-               "~* '(^|[, ])(all|read)(?!.*-(all|read))', false), NOT " BEFORE("160000"));
+    buf_add(ret_sql,
+            "SELECT quote_ident(me.rolname), quote_ident(current_database())"
+            ", current_setting('log_statement') = 'all' OR current_setting('log_duration')::bool"
+            " OR current_setting('log_min_duration_statement') = '0', coalesce(current_setting('pgaudit.log', true) "
+            "~* '(^|[, ])(all|read)(?!.*-(all|read))', false), NOT " BEFORE("160000"));
     for (size_t i = 0; i < RIGHT_COUNT; i++) {
-        rights_put(ret_sql, ", NOT me.rolsuper AND (");
-        rights_put(ret_sql, right_rows[i].lacks);
-        rights_put(ret_sql, ")");
+        buf_print(ret_sql, ", NOT me.rolsuper AND (%s)", right_rows[i].lacks);
     }
-    rights_put(ret_sql, " FROM pg_roles AS me WHERE me.rolname = ");
-    rights_put(ret_sql, role);
+    buf_print(ret_sql, " FROM pg_roles AS me WHERE me.rolname = %s", role);
     buf_put_u8(ret_sql, 0);
     assert(!ret_sql->failed);
 }
@@ -157,10 +149,10 @@ static void rights_fill_in(const struct rights *rights, const char *text, struct
     while (*text) {
         bool role = strncmp(text, ROLE, strlen(ROLE)) == 0;
         if (role || strncmp(text, DATABASE, strlen(DATABASE)) == 0) {
-            rights_put(ret, role ? rights->role : rights->database);
+            buf_add(ret, role ? rights->role : rights->database);
             text += strlen(role ? ROLE : DATABASE);
         } else if (strncmp(text, INHERITED, strlen(INHERITED)) == 0) {
-            rights_put(ret, rights->grant_inherits ? " WITH INHERIT TRUE" : "");
+            buf_add(ret, rights->grant_inherits ? " WITH INHERIT TRUE" : "");
             text += strlen(INHERITED);
         } else {
             buf_put(ret, text++, 1);
@@ -178,9 +170,8 @@ void rights_statement(const struct rights *rights, enum right right, struct buf 
 void rights_summary(const struct rights *rights, enum right right, char ret[TEXT_SIZE])
 {
     const struct right_row *row = &right_rows[right];
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = RIGHTS_SQL_MAX };
 
-    buf_init(&text, RIGHTS_SQL_MAX);
     rights_fill_in(rights, row->summary ? row->summary : row->statement, &text);
     (void)text_print(ret, TEXT_SIZE, "%s", (const char *)text.bytes);
 }
@@ -189,9 +180,8 @@ void rights_summary(const struct rights *rights, enum right right, char ret[TEXT
 static void rights_tell_one(const struct rights *rights, enum right right, char ret[TEXT_SIZE])
 {
     const struct right_row *row = &right_rows[right];
-    AUTO(buf) sql;
+    AUTO(buf) sql = { .max = RIGHTS_SQL_MAX };
 
-    buf_init(&sql, RIGHTS_SQL_MAX);
     rights_statement(rights, right, &sql);
     if (snprintf(ret, TEXT_SIZE, "role %s %s. As a superuser, in database %s: %s", rights->role, row->without,
                  rights->database, (const char *)sql.bytes) >= TEXT_SIZE)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
 
@@ -38,10 +39,8 @@ static enum listening server_address_ask_kernel(const char *number, uint16_t por
     const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV };
     const int on = 1;
     struct addrinfo *found = NULL;
-    char service[8];
 
-    (void)snprintf(service, sizeof service, "%u", port);
-    if (getaddrinfo(number, service, &hints, &found) != 0)
+    if (getaddrinfo(number, label_of("%u", port).text, &hints, &found) != 0)
         return LISTENING_UNKNOWN;
     int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     enum listening listening = fd < 0 && errno == EAFNOSUPPORT ? LISTENING_NO_ADDRESS : LISTENING_UNKNOWN;

@@ -32,9 +32,8 @@ int stale_programs_mark(const char *state_directory, char *ret_mark, struct err 
 static bool stale_programs_is_marked(pid_t pid, const char *mark)
 {
     size_t size = strlen(mark) + 1;
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = ENVIRONMENT_BYTES_MAX };
 
-    buf_init(&text, ENVIRONMENT_BYTES_MAX);
     if (file_read(path_of("/proc/%d/environ", (int)pid).text, &text, NULL) < 0 || text.length == 0)
         return false;
     for (const uint8_t *at = text.bytes, *end = at + text.length; at < end;) {

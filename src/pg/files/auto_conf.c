@@ -3,7 +3,6 @@
 
 #include "base/file.h"
 #include "base/path.h"
-#include "base/text.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
@@ -29,9 +28,8 @@ bool auto_conf_edit_text(const char *text, bool shared, struct auto_conf_edit *e
     const char *begin = strstr(text, PIN_BEGIN);
     const char *end = begin ? strstr(begin, PIN_END) : NULL;
     bool pinned = edit->pin == PIN_PUT || (edit->pin == PIN_KEEP && begin);
-    AUTO(buf) rest;
+    AUTO(buf) rest = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&rest, SETTINGS_BYTES_MAX);
     buf_put(&rest, text, end ? (size_t)(begin - text) : 0);
     const char *behind = end ? end + strlen(PIN_END) : text;
     buf_put(&rest, behind, strlen(behind) + 1);
@@ -48,9 +46,8 @@ static int auto_conf_edit_once(const char *data_directory, struct auto_conf_edit
     const struct path path = path_of("%s/postgresql.auto.conf", data_directory);
     bool shared = file_exists(path_of("%s/" SHARED_FILE, data_directory).text);
     AUTO(buf) old = { 0 };
-    AUTO(buf) new;
+    AUTO(buf) new = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&new, SETTINGS_BYTES_MAX);
     int failed = file_exists(path.text) ? file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err) : 0;
     if (failed || !auto_conf_edit_text(old.bytes ? (const char *)old.bytes : "", shared, edit, &new))
         return failed;

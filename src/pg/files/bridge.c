@@ -32,10 +32,9 @@ int bridge_write(struct bridge *bridge, const char *data_directory, struct timel
                  struct lsn end, struct err *err)
 {
     char row[64];
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = HISTORY_BYTES_MAX };
 
     assert(own.no + 1 < reserved.no);
-    buf_init(&text, HISTORY_BYTES_MAX);
     struct path path = history_path(data_directory, own);
     int failed = own.no == 1 ? 0 : file_read(path.text, &text, err);
     for (uint32_t no = own.no + 1; no < reserved.no && !failed; no++) {
@@ -89,12 +88,12 @@ static struct path bridge_find_segment(const char *data_directory, const struct 
                                        struct timeline timeline, uint32_t row, uint64_t segment_bytes)
 {
     struct lsn end = history->rows[row].end;
-    char name[WAL_NAME_SIZE];
 
     while (row < history->count && history->rows[row].end.at / segment_bytes == end.at / segment_bytes)
         row++;
-    wal_file_name(row < history->count ? history->rows[row].timeline : timeline, end, segment_bytes, name);
-    return path_of("%s/pg_wal/%s", data_directory, name);
+    return path_of(
+        "%s/pg_wal/%s", data_directory,
+        wal_file_name(row < history->count ? history->rows[row].timeline : timeline, end, segment_bytes).text);
 }
 
 /* The timelines after this row end where it ends. history_parse() leaves some out if they are many. */
@@ -103,7 +102,6 @@ static int bridge_copy_after(const char *data_directory, const struct history *h
 {
     struct lsn end = history->rows[row].end;
     struct timeline last = history->rows[row + 1].timeline;
-    char name[WAL_NAME_SIZE];
     const struct path source = bridge_find_segment(data_directory, history, timeline, row, segment_bytes);
     int failed = 0;
 
@@ -111,9 +109,9 @@ static int bridge_copy_after(const char *data_directory, const struct history *h
         return 0;
     struct timeline at = { history->rows[row].timeline.no + 1 };
     for (at = history_may_bridge(history->rows[row].timeline, last) ? at : last; at.no <= last.no && !failed; at.no++) {
-        wal_file_name(at, end, segment_bytes, name);
         if (!wal_exists(data_directory, at, end, segment_bytes))
-            failed = bridge_copy(data_directory, source.text, name, end.at % segment_bytes, segment_bytes, err);
+            failed = bridge_copy(data_directory, source.text, wal_file_name(at, end, segment_bytes).text,
+                                 end.at % segment_bytes, segment_bytes, err);
     }
     return failed;
 }

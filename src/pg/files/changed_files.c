@@ -19,7 +19,7 @@ static int changed_files_add(void *ctx, const struct tree_entry *entry, struct e
         return 0;
     const struct path line = text_of("%lld.%09ld0,%lld %s\n", (long long)file->st_ctim.tv_sec, file->st_ctim.tv_nsec,
                                      (long long)file->st_size, entry->path);
-    buf_put(ctx, line.text, strlen(line.text));
+    buf_add(ctx, line.text);
     return 0;
 }
 

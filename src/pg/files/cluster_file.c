@@ -11,28 +11,19 @@
 #define HEAD "# Copied by raftmgrd, for a cluster that is founded on this data later. Do not edit.\n"
 #define MEMBER "member"
 
-static void cluster_file_put(struct buf *text, const char *name, const char *value)
-{
-    buf_put(text, name, strlen(name));
-    buf_put(text, " = ", strlen(" = "));
-    settings_text_put_quoted(text, value);
-    buf_put_u8(text, '\n');
-}
-
 int cluster_file_write(const char *data_directory, const struct inheritance *left, struct err *err)
 {
     struct shared_parameter row;
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
-    buf_put(&text, HEAD, strlen(HEAD));
+    buf_add(&text, HEAD);
     for (const char *at = shared_next(left->settings.text, &row); at; at = shared_next(at, &row))
-        cluster_file_put(&text, row.name, row.value);
+        settings_text_put_setting(&text, row.name, row.value);
     manifest_write_common(&left->common, &text);
     for (const char *at = left->members; *at; at += strcspn(at, "\n") + 1) {
         (void)text_print(row.value, sizeof row.value, "%.*s", (int)strcspn(at, "\n"), at);
-        cluster_file_put(&text, MEMBER, row.value);
+        settings_text_put_setting(&text, MEMBER, row.value);
     }
     buf_put_u8(&text, 0);
     if (text.failed)

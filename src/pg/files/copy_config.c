@@ -1,14 +1,10 @@
 /* copy_config.c - see copy_config.h. */
 #include "pg/files/copy_config.h"
 
-#include <errno.h>
 #include <fcntl.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/text.h"
-#include "pg/connections/programs.h"
 #include "pg/files/control.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
@@ -47,7 +43,7 @@ static struct path copy_config_path(const char *data_directory, const char *name
 
 static void copy_config_put_line(struct buf *text, const char *line)
 {
-    buf_put(text, line, strlen(line));
+    buf_add(text, line);
     buf_put_u8(text, '\n');
 }
 
@@ -100,9 +96,8 @@ static int copy_config_suspend(const char *data_directory, char *ret_names, stru
 {
     const struct path path = copy_config_path(data_directory, "postgresql.auto.conf");
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     if (!file_exists(path.text))
         return 0;
     int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err);
@@ -114,7 +109,7 @@ static int copy_config_suspend(const char *data_directory, char *ret_names, stru
         size_t length = strcspn(at, "\n");
         const char *name = ret_names ? copy_config_find_reaching(at, length) : NULL;
         if (name) {
-            buf_put(&text, SUSPENDED, strlen(SUSPENDED));
+            buf_add(&text, SUSPENDED);
             (void)text_append(ret_names, TEXT_SIZE, ret_names[0] ? ", " : "");
             (void)text_append(ret_names, TEXT_SIZE, name);
         }
@@ -146,10 +141,9 @@ int copy_config_write(const char *data_directory, struct copy_config *ret, struc
 {
     const struct path path = copy_config_path(data_directory, "postgresql.conf");
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
     *ret = (struct copy_config){ 0 };
-    buf_init(&text, SETTINGS_BYTES_MAX);
     if (file_exists(path.text)) {
         if (file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL) < 0)
             return 0;
@@ -157,7 +151,7 @@ int copy_config_write(const char *data_directory, struct copy_config *ret, struc
         if (!settings_file_is_stand_in((const char *)old.bytes))
             return 0;
     }
-    buf_put(&text, HEAD, strlen(HEAD));
+    buf_add(&text, HEAD);
     for (size_t i = 0; i < ARRAY_LEN(alone); i++)
         if (alone[i].line)
             copy_config_put_line(&text, alone[i].line);
@@ -208,9 +202,8 @@ int copy_config_forget_target(const struct pg_config *config, struct err *err)
     bool changed = false;
     bool found = false;
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     const struct path path = settings_file_main_path(config);
     int failed = settings_file_edit_auto_conf(config, copy_config_is_of_target, NULL, &changed, err);
     if (!failed)

@@ -9,7 +9,6 @@
 #include "base/state_file.h"
 #include "base/text.h"
 #include "pg/files/archive_notes.h"
-#include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
 
 #define SEGMENT_REST "????????????????"

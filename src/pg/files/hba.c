@@ -2,7 +2,6 @@
 #include "pg/files/hba.h"
 
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "base/clock.h"
@@ -19,11 +18,6 @@
 #define LIST_FILES_MAX 100 /* for one list */
 #define PATH_MAX_OURS (2 * PATH_SIZE + 64)
 #define FROM HBA_COPY_FROM
-
-static void hba_put(struct buf *text, const char *string)
-{
-    buf_put(text, string, strlen(string));
-}
 
 /* Whom a list is searched for. */
 struct hba_search {
@@ -50,11 +44,9 @@ static bool hba_list_matches(struct hba_span list, struct hba_search *search);
 /* hba_read() has made the path absolute, and does the same for the names in this file. */
 static bool hba_file_matches(const char *path, struct hba_search *search)
 {
-    AUTO(buf) text;
-    AUTO(buf) line;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
+    AUTO(buf) line = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
-    buf_init(&line, SETTINGS_BYTES_MAX);
     if (++search->files > LIST_FILES_MAX || hba_read(path, &text, NULL) < 0)
         return false;
     buf_put_u8(&text, 0);
@@ -94,12 +86,12 @@ static void hba_put_rule(struct buf *ret, struct hba_span kind, struct hba_span 
                          struct hba_span rest)
 {
     buf_put(ret, kind.at, (size_t)(kind.end - kind.at));
-    hba_put(ret, " ");
+    buf_add(ret, " ");
     buf_put(ret, databases.at, (size_t)(databases.end - databases.at));
-    hba_put(ret, " ");
+    buf_add(ret, " ");
     buf_put(ret, users.at, (size_t)(users.end - users.at));
     buf_put(ret, rest.at, (size_t)(rest.end - rest.at));
-    hba_put(ret, "\n");
+    buf_add(ret, "\n");
 }
 
 /* Appends a rule, reduced to the agent. True when a rule for the user is left of it. */
@@ -132,10 +124,9 @@ bool hba_narrow(const char *rules, const char *user, const char *groups, bool co
 {
     const struct hba_search agent = { .keyword = "all", .user = user, .groups = groups, .continues = continues };
     bool any = false;
-    AUTO(buf) line;
+    AUTO(buf) line = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&line, SETTINGS_BYTES_MAX);
-    hba_put(ret, "# At this moment only raftmgrd itself and standbys may connect.\n");
+    buf_add(ret, "# At this moment only raftmgrd itself and standbys may connect.\n");
     while (hba_next_line(&rules, continues, &line))
         any = hba_narrow_line(hba_span_of((const char *)line.bytes), agent, ret) || any;
     return any;
@@ -227,9 +218,7 @@ static int hba_read_operators(struct hba *hba, struct buf *ret, struct err *err)
     if (!hba_find_operators_file(hba))
         return err_set(err, ERR_NOT_FOUND, "'%s/" HBA_FILE "' does not say which file it was made from",
                        hba->config->data_directory);
-    hba_put(ret, FROM);
-    hba_put(ret, hba->operators_file);
-    hba_put(ret, "\n");
+    buf_print(ret, "%s%s\n", FROM, hba->operators_file);
     int failed = hba_read(hba->operators_file, ret, err);
     if (!failed && hba->refusal[0] &&
         hba->refused == hba_digest(HBA_DIGEST_BEGIN, (const char *)ret->bytes, ret->length))
@@ -240,9 +229,8 @@ static int hba_read_operators(struct hba *hba, struct buf *ret, struct err *err)
 /* Builds the content that raftmgr's file should have now. accepted: of the copy, whatever the operator's file is. */
 static int hba_render(struct hba *hba, bool agent_only, bool accepted, struct buf *ret, struct err *err)
 {
-    AUTO(buf) rules;
+    AUTO(buf) rules = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&rules, SETTINGS_BYTES_MAX);
     const struct path copy = hba_accepted_path(hba->config);
     int failed = accepted ? 0 : hba_read_operators(hba, &rules, err);
     if (accepted || (failed && file_exists(copy.text))) {
@@ -328,9 +316,8 @@ static bool hba_renew_copy(struct hba *hba, pid_t postmaster, bool agent_only)
 {
     int64_t since_us = hba->current_at_us;
     struct stat file;
-    AUTO(buf) wanted;
+    AUTO(buf) wanted = { .max = 2 * SETTINGS_BYTES_MAX };
 
-    buf_init(&wanted, 2 * SETTINGS_BYTES_MAX);
     hba->current_at_us = clock_wall_us();
     if (!hba_is_in_use(postmaster) || hba_render(hba, agent_only, false, &wanted, NULL) < 0 ||
         !hba_replace_if_changed(hba, hba_path(hba->config).text, &wanted))
@@ -350,9 +337,8 @@ void hba_renew(struct hba *hba, pid_t postmaster, bool agent_only)
 
 int hba_offer(struct hba *hba, pid_t postmaster, struct err *err)
 {
-    AUTO(buf) rules;
+    AUTO(buf) rules = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&rules, SETTINGS_BYTES_MAX);
     if (!hba_is_in_use(postmaster))
         return 0;
     int failed = hba_read_operators(hba, &rules, err);

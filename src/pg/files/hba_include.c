@@ -7,9 +7,6 @@
  * reason.
  */
 #include <ctype.h>
-#include <dirent.h>
-#include <errno.h>
-#include <stdlib.h>
 
 #include "base/file.h"
 #include "pg/files/hba.h"
@@ -61,41 +58,25 @@ static void hba_include_put_rule(const char *from, const char *line, const char 
         buf_put(ret, "\n", 1);
 }
 
-static int hba_include_is_rules(const struct dirent *entry)
-{
-    size_t length = strlen(entry->d_name);
-    return entry->d_name[0] != '.' && length > 5 && strcmp(entry->d_name + length - 5, ".conf") == 0;
-}
+struct hba_including {
+    unsigned depth;
+    struct buf *ret;
+};
 
-static int hba_include_compare(const struct dirent **left, const struct dirent **right)
+static int hba_include_listed(void *context, const char *path, struct err *err)
 {
-    return strcmp((*left)->d_name, (*right)->d_name);
-}
+    const struct hba_including *including = context;
 
-static int hba_include_directory(const char *path, unsigned depth, struct buf *ret, struct err *err)
-{
-    struct dirent **entries;
-    int failed = 0;
-    int count = scandir(path, &entries, hba_include_is_rules, hba_include_compare);
-
-    if (count < 0)
-        return err_set_errno(err, errno, "could not open directory '%s'", path);
-    for (int i = 0; i < count; i++) {
-        const struct path file = path_of("%s/%s", path, entries[i]->d_name);
-        if (!failed && !file_is_directory(file.text))
-            failed = hba_include_file(file.text, depth, ret, err);
-        free(entries[i]);
-    }
-    free(entries);
-    return failed;
+    return file_is_directory(path) ? 0 : hba_include_file(path, including->depth, including->ret, err);
 }
 
 static int hba_include_follow(const char *from, const char *directive, const char *name, unsigned depth,
                               struct buf *ret, struct err *err)
 {
     const struct path path = path_beside(from, name);
+
     if (strcmp(directive, "include_dir") == 0)
-        return hba_include_directory(path.text, depth + 1, ret, err);
+        return folder_each_conf(path.text, hba_include_listed, &(struct hba_including){ depth + 1, ret }, err);
     if (strcmp(directive, "include_if_exists") == 0 && !file_exists(path.text))
         return 0;
     return hba_include_file(path.text, depth + 1, ret, err);
@@ -119,11 +100,9 @@ static int hba_include_check_lists(const char *from, struct hba_span line, struc
 static int hba_include_file(const char *path, unsigned depth, struct buf *ret, struct err *err)
 {
     struct hba_name name;
-    AUTO(buf) text;
-    AUTO(buf) line;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
+    AUTO(buf) line = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
-    buf_init(&line, SETTINGS_BYTES_MAX);
     if (depth > HBA_DEPTH_MAX)
         return err_set(err, ERR_CONFIG, "file '%s' is included too deep", path);
     int failed = file_read(path, &text, err);

@@ -118,9 +118,8 @@ int hba_each_file(const char *text, settings_text_fn *visit, void *ctx, struct e
 {
     struct hba_name name;
     int failed = 0;
-    AUTO(buf) joined;
+    AUTO(buf) joined = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&joined, SETTINGS_BYTES_MAX);
     while (!failed && hba_next_line(&text, true, &joined)) {
         struct hba_span line = hba_span_of((const char *)joined.bytes);
         const char *directive = hba_directive_of(line, &name);

@@ -66,9 +66,8 @@ static unsigned hba_rules_access(const struct hba_owner *owner, const char *text
 {
     struct rule rule;
     unsigned access = 0;
-    AUTO(buf) line;
+    AUTO(buf) line = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&line, SETTINGS_BYTES_MAX);
     while (hba_next_line(&text, owner->continues, &line)) {
         if (!hba_rules_parse((const char *)line.bytes, &rule) || rule.rejects || !rule.remote)
             continue;
@@ -135,8 +134,7 @@ static void hba_rules_put(const struct hba_owner *owner, const struct shared_par
             continue;
         if (ret->length > 0 && ret->bytes[ret->length - 1] != '\n')
             buf_put_u8(ret, '\n');
-        buf_put(ret, row.value, strlen(row.value));
-        buf_put(ret, mark, strlen(mark));
+        buf_print(ret, "%s%s", row.value, mark);
         buf_put_u8(ret, '\n');
     }
 }
@@ -166,7 +164,7 @@ void hba_rules_render(const struct hba_owner *owner, const char *text, const str
         bool earlier = !own && hba_rules_is_marked(text, length, &row) && row.value[0];
         bool replaced = own || (earlier && shared_find_rule(shared, &row));
         if (!replaced && earlier && owner->inherited && !hba_rules_has_comment(whole, text, length))
-            buf_put(ret, "# ", strlen("# "));
+            buf_add(ret, "# ");
         if (!replaced)
             buf_put(ret, text, length);
         text += length;
@@ -229,9 +227,8 @@ enum hba_entry hba_rules_find_entry(const struct hba_owner *owner, const char *t
     enum hba_entry entry = HBA_NOBODY;
     bool barred = false;
     struct rule rule;
-    AUTO(buf) line;
+    AUTO(buf) line = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&line, SETTINGS_BYTES_MAX);
     while (hba_next_line(&text, owner->continues, &line)) {
         if (!hba_rules_parse((const char *)line.bytes, &rule) || hba_rules_is_internal(owner, &rule))
             continue;
@@ -258,9 +255,8 @@ void hba_rules_list(const struct hba_owner *owner, const char *text, enum hba_li
     struct shared_parameter row;
     struct rule rule;
     char mark[MARK_SIZE];
-    AUTO(buf) line;
+    AUTO(buf) line = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&line, SETTINGS_BYTES_MAX);
     hba_rules_mark(owner, mark);
     while (rules->count < LOGIN_RULES_MAX && hba_next_line(&text, owner->continues, &line)) {
         const char *words = (const char *)line.bytes;

@@ -23,9 +23,8 @@ static struct path history_status_path(const char *data_directory, struct timeli
 
 int history_read(const char *data_directory, struct timeline timeline, struct history *ret, struct err *err)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = HISTORY_BYTES_MAX };
 
-    buf_init(&text, HISTORY_BYTES_MAX);
     if (timeline.no == 1) {
         *ret = (struct history){ 0 };
         return 0;
@@ -182,9 +181,8 @@ struct timeline history_promoted(const char *data_directory, struct timeline kno
 
 static bool history_is_placeholder(const char *path)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = HISTORY_BYTES_MAX };
 
-    buf_init(&text, HISTORY_BYTES_MAX);
     size_t length = strlen(HISTORY_RESERVED);
     return file_read(path, &text, NULL) == 0 && text.length >= length &&
            memcmp(text.bytes + text.length - length, HISTORY_RESERVED, length) == 0;

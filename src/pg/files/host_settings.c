@@ -17,11 +17,6 @@ void host_settings_add(struct host_settings *settings, const char *name, const c
     settings->count++;
 }
 
-static void host_settings_put(struct buf *ret, const char *text)
-{
-    buf_put(ret, text, strlen(text));
-}
-
 bool host_settings_in_block(const char *text, const char *name)
 {
     char line[NAME_SIZE];
@@ -41,19 +36,16 @@ void host_settings_write(const struct host_settings *settings, const char *text,
         buf_put(ret, text, (size_t)(old - text));
         text = end + strlen(END);
     }
-    host_settings_put(ret, text);
+    buf_add(ret, text);
     if (settings->count == 0)
         return;
     if (ret->length > 0 && ret->bytes[ret->length - 1] != '\n')
-        host_settings_put(ret, "\n");
-    host_settings_put(ret, BEGIN);
+        buf_add(ret, "\n");
+    buf_add(ret, BEGIN);
     for (unsigned i = 0; i < settings->count; i++) {
-        host_settings_put(ret, settings->items[i].name);
-        host_settings_put(ret, " = ");
-        settings_text_put_quoted(ret, settings->items[i].value);
-        host_settings_put(ret, "\n");
+        settings_text_put_setting(ret, settings->items[i].name, settings->items[i].value);
     }
-    host_settings_put(ret, END);
+    buf_add(ret, END);
 }
 
 static bool host_settings_has(const void *ctx, const char *name)

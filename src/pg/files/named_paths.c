@@ -1,7 +1,6 @@
 /* named_paths.c - walks the configuration files. See named_paths.h. */
 #include "pg/files/named_paths.h"
 
-#include <glob.h>
 #include <sys/stat.h>
 
 #include "base/file.h"
@@ -51,20 +50,26 @@ static const struct {
 
 static void named_paths_read(const struct reading *from, const char *path, bool rules);
 
+static int named_paths_include_file(void *context, const char *path, struct err *err)
+{
+    const struct reading *reading = context;
+
+    (void)err;
+    reading->walk->visit(reading->walk->context, "include", path);
+    named_paths_read(reading, path, reading->rules);
+    return 0;
+}
+
 static void named_paths_include(const struct reading *reading, const char *how, const char *value)
 {
-    glob_t found = { 0 };
-
     const struct path path = path_beside(reading->path, value);
+    struct reading listing = *reading;
+
     reading->walk->visit(reading->walk->context, how, path.text);
-    if (!text_is_same(how, "include_dir")) {
+    if (text_is_same(how, "include_dir"))
+        (void)folder_each_conf(path.text, named_paths_include_file, &listing, NULL);
+    else
         named_paths_read(reading, path.text, reading->rules);
-        return;
-    }
-    if (glob(path_of("%s/*.conf", path.text).text, GLOB_NOESCAPE, NULL, &found) == 0)
-        for (size_t i = 0; i < found.gl_pathc; i++)
-            named_paths_include(reading, "include", found.gl_pathv[i]);
-    globfree(&found);
 }
 
 /* The server runs a command in the data directory. Each word that is the path of a file counts. */

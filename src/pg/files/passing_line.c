@@ -14,9 +14,8 @@ int passing_line_put(const struct pg_config *config, const struct passing_line *
 {
     char begin[TEXT_SIZE];
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     const struct path path = path_of("%s/postgresql.auto.conf", config->data_directory);
     int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err);
     if (failed && failed != -ERR_NOT_FOUND)

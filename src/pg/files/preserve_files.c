@@ -14,7 +14,6 @@
 #include "pg/connections/programs.h"
 #include "pg/files/own_files.h"
 #include "pg/files/settings_file.h"
-#include "pg/files/settings_text.h"
 #include "pg/files/unfinished.h"
 
 #define LIST_BYTES_MAX (2 * OWN_FILES_MAX * (OWN_NAME_SIZE + 8))
@@ -75,8 +74,7 @@ static void preserve_files_locate(const struct pg_config *config, struct token t
 
 static void preserve_files_put_line(struct buf *list, const char *how, const char *name)
 {
-    buf_put(list, how, strlen(how));
-    buf_put(list, name, strlen(name));
+    buf_print(list, "%s%s", how, name);
     buf_put(list, "\n", 1);
 }
 
@@ -118,9 +116,8 @@ int preserve_files_save(const struct pg_config *config, struct token token, stru
     struct token marked;
     char what[UNFINISHED_WHAT_SIZE];
     const struct path kept = preserve_files_kept(config, token, "");
-    AUTO(buf) list;
+    AUTO(buf) list = { .max = LIST_BYTES_MAX };
 
-    buf_init(&list, LIST_BYTES_MAX);
     const struct path path = settings_file_path(config);
     if (unfinished_read(config, what, &marked) ||
         (programs_major(config->data_directory) == 0 && !file_exists(path.text)))

@@ -77,16 +77,14 @@ bool received_position(const char *data_directory, uint64_t segment_bytes, struc
 int received_begin(const char *data_directory, struct timeline timeline, struct lsn end, uint64_t segment_bytes,
                    struct err *err)
 {
-    char segment[WAL_NAME_SIZE];
-
     const struct path path = received_path(data_directory, "");
     int failed = data_directory_make(data_directory, path.text, err);
     if (failed)
         return failed;
     (void)tree_remove(path.text, TREE_INSIDE | TREE_ALL, NULL);
-    wal_file_name(timeline, end, segment_bytes, segment);
-    const struct path own = path_of("%s/pg_wal/%s", data_directory, segment);
-    const struct path unfinished = path_of("%s/%s" UNFINISHED, path.text, segment);
+    const struct wal_name segment = wal_file_name(timeline, end, segment_bytes);
+    const struct path own = path_of("%s/pg_wal/%s", data_directory, segment.text);
+    const struct path unfinished = path_of("%s/%s" UNFINISHED, path.text, segment.text);
     failed = file_link(own.text, unfinished.text, FILE_IF_THERE, err);
     return failed || file_exists(unfinished.text) ? failed : data_directory_touch(data_directory, unfinished.text, err);
 }

@@ -7,7 +7,7 @@
 #include "base/file.h"
 #include "base/path.h"
 #include "base/state_file.h"
-#include "pg/files/data_directory.h"
+#include "base/text.h"
 #include "pg/files/unfinished.h"
 
 #define LABEL_BYTES_MAX 4096
@@ -48,11 +48,9 @@ bool rewound_read(const struct pg_config *config, struct rewound_note *ret)
 
 int rewound_write(const struct pg_config *config, const struct rewound_note *note, struct err *err)
 {
-    char text[96];
-
-    (void)snprintf(text, sizeof text, "fork %" PRIx64 "\nminimum %" PRIx64 "\nwhole %d\n", note->fork.at,
-                   note->minimum.at, note->whole);
-    return state_file_write(rewound_note_path(config).text, text, NULL, err);
+    const struct label text =
+        label_of("fork %" PRIx64 "\nminimum %" PRIx64 "\nwhole %d\n", note->fork.at, note->minimum.at, note->whole);
+    return state_file_write(rewound_note_path(config).text, text.text, NULL, err);
 }
 
 bool rewound_is_interrupted(const struct pg_config *config)
@@ -116,17 +114,17 @@ typedef int (*segment_fn)(const char *path, off_t at, off_t size, struct err *er
 /* Segments are compared by their position: by the name behind the timeline. */
 static int rewound_each_from(const char *data_directory, struct lsn from, segment_fn visit, struct err *err)
 {
-    char first[WAL_NAME_SIZE];
     uint64_t segment_bytes = 1;
     AUTO(folder) wal = { 0 };
 
     int failed = wal_segment_bytes(data_directory, &segment_bytes, err);
     if (failed)
         return failed;
-    wal_file_name((struct timeline){ 0 }, from, segment_bytes, first);
     failed = folder_open(&wal, path_of("%s/pg_wal", data_directory).text, err);
     while (!failed && folder_next(&wal)) {
-        int order = wal_file_is_segment(wal.name) ? strcmp(wal.name + 8, first + 8) : -1;
+        int order = wal_file_is_segment(wal.name)
+                        ? strcmp(wal.name + 8, wal_file_name((struct timeline){ 0 }, from, segment_bytes).text + 8)
+                        : -1;
         if (order >= 0)
             failed =
                 visit(wal.path.text, order == 0 ? (off_t)(from.at % segment_bytes) : -1, (off_t)segment_bytes, err);

@@ -159,16 +159,15 @@ bool settings_file_keep_commit(const struct pg_config *config, bool *ret_overrul
     const char *wanted = settings_file_choose_commit(config, ret_overruled);
     const struct path line = path_of(COMMIT " = '%s'\n", wanted);
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     const struct path path = settings_file_path(config);
     if (file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL) < 0)
         return false;
     if (strstr((const char *)old.bytes, line.text))
         return true;
     (void)settings_text_remove((const char *)old.bytes, settings_file_is_commit, NULL, &text);
-    buf_put(&text, line.text, strlen(line.text));
+    buf_add(&text, line.text);
     *ret_changed = settings_file_replace(path.text, &text, NULL) == 0;
     return *ret_changed;
 }
@@ -180,14 +179,13 @@ static struct path settings_file_stand_in_path(const struct pg_config *config)
 
 int settings_file_add_stand_in(const struct pg_config *config, struct err *err)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     const struct path path = settings_file_stand_in_path(config);
     if (!settings_file_config_is_apart(config) || file_exists(path.text))
         return 0;
     const struct path main_conf = settings_file_main_path(config);
-    buf_put(&text, STAND_IN_NOTE "include ", strlen(STAND_IN_NOTE "include "));
+    buf_add(&text, STAND_IN_NOTE "include ");
     settings_text_put_quoted(&text, main_conf.text);
     buf_put(&text, "\n", 1);
     if (text.failed)

@@ -33,28 +33,22 @@ static const struct {
 #undef CONF
 };
 
-static void settings_text_put(struct buf *text, const char *string)
-{
-    buf_put(text, string, strlen(string));
-}
-
 void settings_text_put_quoted(struct buf *text, const char *value)
 {
-    settings_text_put(text, "'");
+    buf_add(text, "'");
     for (; *value; value++) {
         if (*value == '\'' || *value == '\\')
             buf_put(text, value, 1);
         buf_put(text, *value == '\n' ? " " : value, 1);
     }
-    settings_text_put(text, "'");
+    buf_add(text, "'");
 }
 
-static void settings_text_put_setting(struct buf *text, const char *name, const char *value)
+void settings_text_put_setting(struct buf *text, const char *name, const char *value)
 {
-    settings_text_put(text, name);
-    settings_text_put(text, " = ");
+    buf_print(text, "%s = ", name);
     settings_text_put_quoted(text, value);
-    settings_text_put(text, "\n");
+    buf_add(text, "\n");
 }
 
 /* Leaves the value of postgresql.conf in force where raftmgr.conf has none. */
@@ -97,10 +91,9 @@ static void settings_text_put_note(struct buf *text, const struct pg_conf *conf,
                         " written=%" PRIu64 " source=%" PRIx64 " cascaded=%d copy_slots=%d",
                    conf->upstream, conf->requirement_version, conf->token.no, conf->agent_only, written, conf->source,
                    conf->cascaded, conf->copy_slots);
-    settings_text_put(text, line);
+    buf_add(text, line);
     (void)snprintf(line, sizeof line, " cloned_for=%" PRIu64 "\n", conf->cloned_for);
-    settings_text_put(text, conf->cloned_for != 0 ? line : "\n");
-    settings_text_put(text, STATE_FILE_VERSION_LINE);
+    buf_print(text, "%s%s", conf->cloned_for != 0 ? line : "\n", STATE_FILE_VERSION_LINE);
 }
 
 /*
@@ -141,19 +134,17 @@ static void settings_text_put_slots(struct buf *text, const struct pg_conf *conf
 void settings_text_write(const struct pg_conf *conf, const struct settings_extra *extra, struct buf *text)
 {
     char value[SETTINGS_VALUE_MAX];
-    char written[32];
 
-    settings_text_put(text,
-                      "# Written by raftmgrd, which replaces this file whenever the cluster changes: do not edit.\n");
+    buf_add(text, "# Written by raftmgrd, which replaces this file whenever the cluster changes: do not edit.\n");
     settings_text_put_note(text, conf, extra->written);
     if (extra->latch) {
-        settings_text_put(
-            text, "# This file is gone after a boot; only raftmgrd writes it. Without it the server does not start.\n");
-        settings_text_put(text, "include ");
+        buf_add(text,
+                "# This file is gone after a boot; only raftmgrd writes it. Without it the server does not start.\n");
+        buf_add(text, "include ");
         settings_text_put_quoted(text, extra->latch);
-        settings_text_put(text, "\n");
+        buf_add(text, "\n");
     }
-    settings_text_put(text, "include_if_exists '" LIMIT_FILE "'\n");
+    buf_add(text, "include_if_exists '" LIMIT_FILE "'\n");
     for (size_t i = 0; i < ARRAY_LEN(owned); i++) {
         if (owned[i].value)
             settings_text_put_setting(text, owned[i].name, owned[i].value);
@@ -182,8 +173,7 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
     settings_text_put_setting(text, "synchronous_standby_names", value);
     (void)snprintf(value, sizeof value, "%" PRIu32 "ms", conf->apply_delay_ms);
     settings_text_put_setting(text, "recovery_min_apply_delay", value);
-    (void)snprintf(written, sizeof written, "%" PRIu64, extra->written);
-    settings_text_put_setting(text, "raftmgr.written", written);
+    settings_text_put_setting(text, "raftmgr.written", label_of("%" PRIu64, extra->written).text);
 }
 
 /* A line's setting name in lower case and where its value begins; false for blank lines and comments. */
@@ -395,7 +385,7 @@ unsigned settings_text_remove(const char *text, bool (*matches)(const void *ctx,
             continue;
         }
         buf_put(ret, at, length);
-        settings_text_put(ret, "\n");
+        buf_add(ret, "\n");
     }
     return left_out;
 }
@@ -419,19 +409,17 @@ static void settings_text_put_include(struct buf *text, const char *how, const c
     char path[PATH_SIZE * 2];
 
     (void)snprintf(path, sizeof path, "%s%s", directory, file);
-    settings_text_put(text, how);
+    buf_add(text, how);
     settings_text_put_quoted(text, path);
-    settings_text_put(text, "\n");
+    buf_add(text, "\n");
 }
 
 bool settings_text_include(const char *text, const char *directory, bool shared, struct buf *ret)
 {
     bool last = true; /* no setting follows the includes that were found */
-    AUTO(buf) found;
-    AUTO(buf) wanted;
+    AUTO(buf) found = { .max = SETTINGS_BYTES_MAX };
+    AUTO(buf) wanted = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&found, SETTINGS_BYTES_MAX);
-    buf_init(&wanted, SETTINGS_BYTES_MAX);
     if (shared) /* a copy of postgresql.conf on another host may come before the file */
         settings_text_put_include(&wanted, "include_if_exists ", directory, SHARED_FILE);
     settings_text_put_include(&wanted, "include ", directory, SETTINGS_FILE);
@@ -443,7 +431,7 @@ bool settings_text_include(const char *text, const char *directory, bool shared,
         if (!ours && found.length > 0 && settings_text_parse_line(at, length, name, &value))
             last = false;
         buf_put(ours ? &found : ret, at, length);
-        settings_text_put(ours ? &found : ret, "\n");
+        buf_add(ours ? &found : ret, "\n");
     }
     buf_put(ret, wanted.bytes, wanted.length);
     return !last || found.length != wanted.length || memcmp(found.bytes, wanted.bytes, wanted.length) != 0;

@@ -70,5 +70,7 @@ bool settings_text_include(const char *text, const char *directory, bool shared,
 
 /* Puts a value into single quotes as postgresql.conf wants it. */
 void settings_text_put_quoted(struct buf *text, const char *value);
+/* A whole line: name = 'value'. */
+void settings_text_put_setting(struct buf *text, const char *name, const char *value);
 
 #endif

@@ -67,11 +67,11 @@ void shared_file_render(const struct shared_parameters *shared, struct buf *text
     static const char head[] = "# Parameters of all nodes, set by \"rmctl config set --postgresql\". Do not edit.\n";
     struct shared_parameter row;
 
-    buf_put(text, head, strlen(head));
+    buf_add(text, head);
     for (const char *at = shared->text; (at = shared_next(at, &row)) != NULL;) {
         if (shared_file_refusal(row.name, row.value))
             continue;
-        buf_put(text, row.name, strlen(row.name));
+        buf_add(text, row.name);
         buf_put(text, " = ", 3);
         settings_text_put_quoted(text, row.value);
         buf_put(text, "\n", 1);
@@ -82,10 +82,9 @@ int shared_file_write(const struct pg_config *config, const struct shared_parame
                       bool *ret_changed, struct err *err)
 {
     AUTO(buf) old = { 0 };
-    AUTO(buf) new;
+    AUTO(buf) new = { .max = SETTINGS_BYTES_MAX };
 
     *ret_changed = false;
-    buf_init(&new, SETTINGS_BYTES_MAX);
     const struct path path = path_of("%s/" SHARED_FILE, config->data_directory);
     bool present = file_exists(path.text);
     if (!present && !shared->text[0])
@@ -111,9 +110,8 @@ int shared_file_write(const struct pg_config *config, const struct shared_parame
 
 int shared_file_put(const struct pg_config *config, const struct shared_parameters *shared, struct err *err)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     const struct path path = path_of("%s/" SHARED_FILE, config->data_directory);
     if (!file_exists(path.text) && !shared->text[0])
         return 0;

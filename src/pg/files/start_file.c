@@ -14,11 +14,6 @@
 #define ALTER_SYSTEM_ASIDE "%s/raftmgr.auto.conf"
 #define INCLUDES_ACCEPTED "include 'raftmgr.accepted-"
 
-static void start_file_put(struct buf *text, const char *string)
-{
-    buf_put(text, string, strlen(string));
-}
-
 struct path start_file_path(const struct pg_config *config)
 {
     return path_of("%s/" START_FILE, config->data_directory);
@@ -60,18 +55,14 @@ static void start_file_put_default(const struct pg_config *config, const char *s
     settings_text_find((const char *)main_conf.bytes, "data_directory", named, sizeof named);
     if ((!named[0] && file_exists(path_of("%s/%s", config->data_directory, name).text)) || !file_exists(path.text))
         return;
-    start_file_put(text, setting);
-    start_file_put(text, " = ");
-    settings_text_put_quoted(text, path.text);
-    start_file_put(text, "\n");
+    settings_text_put_setting(text, setting, path.text);
 }
 
 int start_file_write(const struct pg_config *config, bool accepted, struct err *err)
 {
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     const struct path main_conf = settings_file_main_path(config);
     const struct path copy = start_file_accepted_path(config);
     const struct path path = start_file_path(config);
@@ -79,19 +70,19 @@ int start_file_write(const struct pg_config *config, bool accepted, struct err *
         return err_set(err, ERR_NOT_FOUND, "there is no copy of an earlier configuration");
     if (!accepted)
         start_file_bring_back_alter_system(config); /* a daemon may have died during a start with the copy */
-    start_file_put(&text, "# Written by raftmgrd, which starts PostgreSQL with this file. " NAMES_MAIN);
-    start_file_put(&text, main_conf.text);
-    start_file_put(&text, accepted ? ",\n# which has an error. Until you correct it, the last configuration that "
-                                     "PostgreSQL accepted is in effect.\n"
-                                   : ".\n");
+    buf_add(&text, "# Written by raftmgrd, which starts PostgreSQL with this file. " NAMES_MAIN);
+    buf_print(&text, "%s%s", main_conf.text,
+              accepted ? ",\n# which has an error. Until you correct it, the last configuration that "
+                         "PostgreSQL accepted is in effect.\n"
+                       : ".\n");
     start_file_put_default(config, "hba_file", "pg_hba.conf", &text);
     start_file_put_default(config, "ident_file", "pg_ident.conf", &text);
-    start_file_put(&text, "include ");
+    buf_add(&text, "include ");
     settings_text_put_quoted(&text, accepted ? strrchr(copy.text, '/') + 1 : main_conf.text);
     /* The copy has the shared parameters too, with values that have worked. */
     if (!accepted && file_exists(path_of("%s/" SHARED_FILE, config->data_directory).text))
-        start_file_put(&text, "\ninclude_if_exists '" SHARED_FILE "'");
-    start_file_put(&text, "\ninclude '" SETTINGS_FILE "'\n");
+        buf_add(&text, "\ninclude_if_exists '" SHARED_FILE "'");
+    buf_add(&text, "\ninclude '" SETTINGS_FILE "'\n");
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", main_conf.text);
     if (file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL) == 0 && old.length == text.length + 1 &&
@@ -173,12 +164,10 @@ void start_file_read_parameters(const struct pg_config *config, struct parameter
 int start_file_save_accepted(const struct pg_config *config, const char *lines, struct err *err)
 {
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     const struct path path = start_file_accepted_path(config);
-    start_file_put(&text, "# The last configuration that PostgreSQL accepted, copied by raftmgrd: do not edit.\n");
-    start_file_put(&text, lines);
+    buf_print(&text, "# The last configuration that PostgreSQL accepted, copied by raftmgrd: do not edit.\n%s", lines);
     buf_put(&text, "\n", sizeof "\n");
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "the configuration of PostgreSQL is too large to be copied");

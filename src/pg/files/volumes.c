@@ -11,7 +11,6 @@
 #include "base/file.h"
 #include "base/state_file.h"
 #include "base/text.h"
-#include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
 
 #define NOTE_BYTES_MAX 32768
@@ -45,8 +44,7 @@ static void volumes_put_mount(struct buf *note, const char *directory)
         *strrchr(real, '/') = '\0';
     if (!real[0])
         return;
-    buf_put(note, MOUNT, strlen(MOUNT));
-    buf_put(note, real, strlen(real));
+    buf_print(note, "%s%s", MOUNT, real);
     buf_put(note, "\n", 1);
 }
 
@@ -57,7 +55,7 @@ static void volumes_put_outer(struct buf *note, const char *link)
 
     if (lstat(link, &found) < 0 || !S_ISLNK(found.st_mode) || !volumes_outer_line(link, line))
         return;
-    buf_put(note, line, strlen(line));
+    buf_add(note, line);
     volumes_put_mount(note, link);
 }
 
@@ -65,9 +63,8 @@ int volumes_note(const struct pg_config *config, struct err *err)
 {
     glob_t spaces = { 0 };
     AUTO(buf) old = { 0 };
-    AUTO(buf) note;
+    AUTO(buf) note = { .max = NOTE_BYTES_MAX };
 
-    buf_init(&note, NOTE_BYTES_MAX);
     volumes_put_mount(&note, config->data_directory);
     volumes_put_outer(&note, path_of("%s/pg_wal", config->data_directory).text);
     if (glob(path_of("%s/pg_tblspc/*", config->data_directory).text, GLOB_NOESCAPE, NULL, &spaces) == 0)
@@ -94,7 +91,7 @@ static void volumes_put_link(const struct pg_config *config, const char *link, c
     if (readlink(link, target, sizeof target - 1) < 0 || (target[0] != '/' && !realpath(link, target)))
         return;
     if (strncmp(target, config->data_directory, length) != 0 || target[length] != '/')
-        (void)text_print(text + strlen(text), SETTING_TEXT_SIZE - strlen(text), "%s %s\n", oid, target);
+        text_add(text, SETTING_TEXT_SIZE, "", "%s %s\n", oid, target);
 }
 
 int volumes_note_links(const struct pg_config *config, struct err *err)

@@ -23,10 +23,7 @@ int wal_segment_bytes(const char *data_directory, uint64_t *ret, struct err *err
 
 struct path wal_path(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes)
 {
-    char name[WAL_NAME_SIZE];
-
-    wal_file_name(timeline, at, segment_bytes, name);
-    return path_of("%s/pg_wal/%s", data_directory, name);
+    return path_of("%s/pg_wal/%s", data_directory, wal_file_name(timeline, at, segment_bytes).text);
 }
 
 bool wal_exists(const char *data_directory, struct timeline timeline, struct lsn at, uint64_t segment_bytes)

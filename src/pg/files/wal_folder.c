@@ -2,11 +2,9 @@
 #include "pg/files/wal_folder.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/path.h"
@@ -53,7 +51,6 @@ static void wal_folder_count(void *ctx, const char *name, enum archive_note note
     struct census *census = ctx;
     struct wal_room *room = census->room;
     struct lsn end = wal_segment_of(room, census->pg->end);
-    char own[WAL_NAME_SIZE];
     struct lsn at = { 0 };
 
     (void)note;
@@ -64,8 +61,7 @@ static void wal_folder_count(void *ctx, const char *name, enum archive_note note
     if (at.at >= end.at)
         return;
     uint64_t age = (end.at - at.at) / room->segment_bytes - 1;
-    wal_file_name_segment(census->pg, at, own);
-    if (age < CENSUS_MAX && strcmp(own, name) == 0)
+    if (age < CENSUS_MAX && strcmp(wal_file_name_segment(census->pg, at).text, name) == 0)
         census->there[age / CHAR_BIT] |= (uint8_t)(1U << age % CHAR_BIT);
 }
 

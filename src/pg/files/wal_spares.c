@@ -5,11 +5,11 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/memory.h"
 #include "pg/files/wal.h"
 
 #define HELD_MAX 8192    /* the promotion removes the rest */
@@ -50,18 +50,16 @@ static bool spares_have_room(const char *data_directory, uint64_t segment_bytes)
 /* PostgreSQL recycles segments to numbers without a gap. */
 static void spares_take(struct spares *spares)
 {
-    char name[WAL_NAME_SIZE];
     uint64_t bytes;
 
     if (wal_segment_bytes(spares->data_directory, &bytes, NULL) < 0 || !spares_have_room(spares->data_directory, bytes))
         return;
     struct lsn at = { spares->end.at + bytes };
-    wal_file_name(spares->timeline, at, bytes, name);
-    if (wal_is_written(spares->data_directory, name, bytes))
+    if (wal_is_written(spares->data_directory, wal_file_name(spares->timeline, at, bytes).text, bytes))
         return;
     for (at.at += WAL_SPARES_KEPT * bytes; spares->count < HELD_MAX; at.at += bytes) {
-        wal_file_name(spares->timeline, at, bytes, name);
-        spares->held[spares->count] = spares_unlink_held(path_of("%s/pg_wal/%s", spares->data_directory, name).text);
+        spares->held[spares->count] = spares_unlink_held(
+            path_of("%s/pg_wal/%s", spares->data_directory, wal_file_name(spares->timeline, at, bytes).text).text);
         if (!spares->held[spares->count])
             return;
         spares->count++;
@@ -102,9 +100,8 @@ static bool spares_give_to_thread(struct spares *spares)
 
 size_t wal_spares_drop(const char *data_directory, struct timeline timeline, struct lsn end)
 {
-    struct spares *spares = calloc(1, sizeof *spares);
+    struct spares *spares = memory_new(sizeof *spares);
 
-    assert(spares);
     spares->data_directory = data_directory;
     spares->timeline = timeline;
     spares->end = end;

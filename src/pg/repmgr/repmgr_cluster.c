@@ -11,7 +11,7 @@
 /* Connects as this node's repmgr does, but to the host and port of the node. Without a host: to the local server. */
 static PGconn *repmgr_connect(const struct repmgr_cluster *cluster, const struct repmgr_node *node, struct err *err)
 {
-    AUTO(buf) conninfo;
+    AUTO(buf) conninfo = { .max = 4 * CONNINFO_SIZE };
     const struct conninfo_pair pairs[] = {
         { "host", node->host },
         { "hostaddr", NULL },
@@ -23,7 +23,6 @@ static PGconn *repmgr_connect(const struct repmgr_cluster *cluster, const struct
     size_t first = node->host[0] ? 0 : 3; /* for the local server, conninfo's host and port stay */
     size_t count = ARRAY_LEN(pairs) - first - !cluster->passfile[0]; /* and likewise its passfile */
 
-    buf_init(&conninfo, 4 * CONNINFO_SIZE);
     if (conninfo_change(cluster->conninfo, pairs + first, count, &conninfo, err) < 0)
         return NULL;
     buf_put_u8(&conninfo, 0);

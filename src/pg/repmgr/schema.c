@@ -56,9 +56,8 @@ static void schema_trimmed(void *ctx, const struct conn_answer *answer)
 static void schema_progress_stored(void *ctx, const struct conn_answer *answer)
 {
     struct pg *pg = ctx;
-    AUTO(buf) sql;
+    AUTO(buf) sql = { .max = SCHEMA_SQL_MAX };
 
-    buf_init(&sql, SCHEMA_SQL_MAX);
     if (answer->problem[0] || pg->schema.schema->progress_days == 0) {
         schema_trimmed(pg, answer);
         return;
@@ -70,9 +69,8 @@ static void schema_progress_stored(void *ctx, const struct conn_answer *answer)
 static void schema_stored(void *ctx, const struct conn_answer *answer)
 {
     struct pg *pg = ctx;
-    AUTO(buf) sql;
+    AUTO(buf) sql = { .max = SCHEMA_SQL_MAX };
 
-    buf_init(&sql, SCHEMA_SQL_MAX);
     if (answer->problem[0]) {
         schema_fail(pg, ERR_DB_QUERY, answer->problem);
     } else if (pg->schema.schema->progress_count == 0) {
@@ -85,9 +83,8 @@ static void schema_stored(void *ctx, const struct conn_answer *answer)
 
 static void schema_store(struct pg *pg)
 {
-    AUTO(buf) sql;
+    AUTO(buf) sql = { .max = SCHEMA_SQL_MAX };
 
-    buf_init(&sql, SCHEMA_SQL_MAX);
     schema_sql(conn_pq(pg->schema.conn), pg->schema.schema, &sql);
     if (sql.failed)
         schema_fail(pg, ERR_TOO_BIG, "the committed state is too large for one query");
@@ -110,9 +107,8 @@ static void schema_made(void *ctx, const struct conn_answer *answer)
 static void schema_make_missing(void *ctx, const struct conn_answer *answer)
 {
     struct pg *pg = ctx;
-    AUTO(buf) sql;
+    AUTO(buf) sql = { .max = SCHEMA_SQL_MAX };
 
-    buf_init(&sql, SCHEMA_SQL_MAX);
     if (!answer->problem[0])
         schema_objects_sql(answer->rows, &sql);
     if (sql.length > 1)
@@ -123,9 +119,8 @@ static void schema_make_missing(void *ctx, const struct conn_answer *answer)
 
 static void schema_make(struct pg *pg)
 {
-    AUTO(buf) sql;
+    AUTO(buf) sql = { .max = SCHEMA_SQL_MAX };
 
-    buf_init(&sql, SCHEMA_SQL_MAX);
     schema_objects_question(&sql);
     conn_query(pg->schema.conn, (const char *)sql.bytes, QUERY_MS, schema_make_missing, pg);
 }

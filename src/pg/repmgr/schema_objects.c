@@ -137,8 +137,7 @@ void schema_objects_question(struct buf *ret)
 {
     for (size_t i = 0; i < ARRAY_LEN(objects); i++) {
         const char *before = i == 0 ? "SELECT " : ", ";
-        buf_put(ret, before, strlen(before));
-        buf_put(ret, objects[i].missing, strlen(objects[i].missing));
+        buf_print(ret, "%s%s", before, objects[i].missing);
     }
     buf_put_u8(ret, 0);
 }
@@ -147,6 +146,6 @@ void schema_objects_sql(const PGresult *answer, struct buf *ret)
 {
     for (size_t i = 0; i < ARRAY_LEN(objects); i++)
         if (PQgetvalue(answer, 0, (int)i)[0] == 't')
-            buf_put(ret, objects[i].make, strlen(objects[i].make));
+            buf_add(ret, objects[i].make);
     buf_put_u8(ret, 0);
 }

@@ -1,7 +1,6 @@
 /* disk_wait.c - see disk_wait.h. The fields of /proc are described in proc(5). */
 #include "pg/status/disk_wait.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 
 #include "base/proc.h"

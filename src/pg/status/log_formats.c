@@ -12,9 +12,9 @@ static void log_formats_put_line(struct buf *ret, const char *severity, const ch
 {
     if (!severity || !message || !message[0])
         return;
-    buf_put(ret, severity, strlen(severity));
+    buf_add(ret, severity);
     buf_put(ret, ":  ", 3);
-    buf_put(ret, message, strlen(message));
+    buf_add(ret, message);
     buf_put(ret, "\n", 1);
 }
 

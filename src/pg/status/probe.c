@@ -7,7 +7,6 @@
  */
 #include "pg/status/probe.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -19,7 +18,6 @@
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
 #include "pg/connections/server_address.h"
-#include "pg/files/settings_file.h"
 #include "pg/status/health.h"
 #include "pg/status/login.h"
 #include "pg/status/slow_login.h"

@@ -9,7 +9,6 @@
 #include "pg/status/server_log.h"
 #include "pg/connections/programs.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 
 #include "base/file.h"
@@ -90,9 +89,8 @@ static const struct log_format *server_log_collector_path(const struct probe *pr
 static void server_log_read(const struct probe *probe, off_t from, struct server_log *log)
 {
     struct path path = server_log_path(probe);
-    AUTO(buf) lines;
+    AUTO(buf) lines = { .max = 2 * TAIL_BYTES };
 
-    buf_init(&lines, 2 * TAIL_BYTES);
     log_words_load(&log->words, probe->bindir, probe->status.programs_major);
     (void)file_read_end(path.text, probe->log_from, log->tail, sizeof log->tail);
     server_log_find_reason(log);

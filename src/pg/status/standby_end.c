@@ -17,16 +17,14 @@ static bool standby_end_reaches(const struct probe *probe, const struct status_a
 {
     const char *directory = probe->config->data_directory;
     struct history history;
-    char name[WAL_NAME_SIZE];
 
     if (history_read(directory, timeline, &history, NULL) < 0)
         return false;
     struct lsn from = { answer->replayed.at - 1 };
     if (history.count > 0)
         from = lsn_max(from, history.rows[history.count - 1].end);
-    wal_file_name(timeline, from, answer->segment_bytes, name);
     return wal_exists(directory, timeline, from, answer->segment_bytes) &&
-           wal_is_written(directory, name, answer->segment_bytes);
+           wal_is_written(directory, wal_file_name(timeline, from, answer->segment_bytes).text, answer->segment_bytes);
 }
 
 static void standby_end_try(struct probe *probe, const struct status_answer *answer, struct timeline timeline)

@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 
 #include "base/clock.h"
-#include "base/file.h"
 #include "base/text.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/fence_module.h"

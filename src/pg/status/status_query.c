@@ -194,9 +194,8 @@ static int32_t status_query_slot_node(const char **at, char slot[NAME_SIZE], uin
         return -1;
     if (slot[length] && (sscanf(slot + length, "_%" SCNu64 "%n", ret_no, &length) != 1 || *ret_no == 0))
         return -1;
-    char whole[NAME_SIZE];
-    member_slot(&(struct member){ .node_id = node_id, .slot_no = *ret_no }, whole);
-    return strcmp(slot, whole) == 0 ? node_id : -1;
+    return strcmp(slot, member_slot(&(struct member){ .node_id = node_id, .slot_no = *ret_no }).text) == 0 ? node_id
+                                                                                                           : -1;
 }
 
 uint32_t status_query_parse_walsenders(const char *text, struct walsender_status *ret, uint32_t max)

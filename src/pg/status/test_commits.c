@@ -16,7 +16,7 @@ void test_commits_ask(struct test_commits *commits, int64_t now_us, char ret_sql
         commits->count = 0;
     commits->asked_at_us = now_us;
     for (uint32_t i = 0; i < commits->count; i++)
-        (void)text_print(own + strlen(own), sizeof own - strlen(own), "%s%" PRIu64, i > 0 ? "," : "", commits->own[i]);
+        text_add(own, sizeof own, "", "%s%" PRIu64, i > 0 ? "," : "", commits->own[i]);
     (void)text_print(ret_sql, TEST_COMMIT_SQL_SIZE,
                      "SELECT pg_logical_emit_message(true, 'raftmgr', ''), x, (SELECT max(id) FROM generate_series("
                      "greatest(%" PRIu64 ", x - " IDS_LOOKED_AT "), x - 1) id WHERE id <> ALL ('{%s}')"

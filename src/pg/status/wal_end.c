@@ -130,13 +130,11 @@ static void wal_end_print(struct lsn at, char *text, size_t size)
 /* The present run would find no WAL: its first segment is missing, or PostgreSQL has only prepared it. */
 static bool wal_end_is_at_start(const struct wal_end *run, uint64_t segment_bytes)
 {
-    char name[WAL_NAME_SIZE];
-
     if (segment_bytes == 0 || run->till.at == run->from.at)
         return true;
-    wal_file_name(run->timeline, run->from, segment_bytes, name);
     return run->from.at % segment_bytes == 0 &&
-           !wal_is_written(run->probe->config->data_directory, name, segment_bytes);
+           !wal_is_written(run->probe->config->data_directory,
+                           wal_file_name(run->timeline, run->from, segment_bytes).text, segment_bytes);
 }
 
 /*
@@ -149,8 +147,6 @@ static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, s
     uint64_t segment_bytes = wal_end_segment_bytes(probe);
     char program[PROGRAM_PATH_SIZE];
     char start[32];
-    char first[WAL_NAME_SIZE];
-    char last[WAL_NAME_SIZE];
 
     if (data_directory_check_wal(probe->config->data_directory, NULL) < 0)
         return; /* WAL that cannot be seen has no known end */
@@ -161,13 +157,19 @@ static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, s
         wal_end_found(run, from);
         return;
     }
-    wal_file_name(timeline, from, segment_bytes, first);
-    wal_file_name(timeline, (struct lsn){ run->till.at - 1 }, segment_bytes, last);
+    const struct wal_name first = wal_file_name(timeline, from, segment_bytes);
+    const struct wal_name last = wal_file_name(timeline, (struct lsn){ run->till.at - 1 }, segment_bytes);
     const struct path wal = path_of("%s/pg_wal", probe->config->data_directory);
     wal_end_print(from, start, sizeof start);
-    const char *argv[] = {
-        programs_path(probe->bindir, "pg_waldump", program), "-q", "-p", wal.text, "-s", start, first, last, NULL
-    };
+    const char *argv[] = { programs_path(probe->bindir, "pg_waldump", program),
+                           "-q",
+                           "-p",
+                           wal.text,
+                           "-s",
+                           start,
+                           first.text,
+                           last.text,
+                           NULL };
     struct child_spec spec = { .argv = argv, .env = { "LC_ALL=C" }, .timeout_ms = 60000 };
     run->waldump = child_run(probe->pool, &spec, wal_end_waldump_ended, run);
 }

@@ -174,9 +174,8 @@ static void hba_share_find_suspect(struct probe *probe, const char *file, long n
 
 static bool hba_share_list(struct hba_share *share, const char *path, enum hba_listed which)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     if (hba_read(path, &text, NULL) < 0)
         return false;
     buf_put_u8(&text, 0);
@@ -252,9 +251,8 @@ static void hba_share_judge(struct probe *probe)
     struct hba_share *share = &probe->upkeep->hba_share;
     bool refused = probe->status.login == LOGIN_NO_RULE;
     struct stat file;
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&text, SETTINGS_BYTES_MAX);
     if (stat(probe->hba.operators_file, &file) < 0 || hba_read(probe->hba.operators_file, &text, NULL) < 0)
         return;
     buf_put_u8(&text, 0);

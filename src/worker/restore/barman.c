@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "base/text.h"
 #include "pg/clone/clone.h"
 #include "worker/restore/parts.h"
 

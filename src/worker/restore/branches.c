@@ -12,15 +12,14 @@
 static int branches_fetch(const struct restore *restore, struct timeline timeline, struct buf *ret, struct err *err)
 {
     const struct path path = path_of("%s/asked.history", restore->work->home.text);
-    char name[WAL_NAME_SIZE];
     struct history checked;
     struct answer answer;
 
-    wal_file_name_history(timeline, name);
-    int failed = supply_file(restore, name, path.text, &answer) ? file_read(path.text, ret, err) : -ERR_NOT_FOUND;
+    const struct wal_name name = wal_file_name_history(timeline);
+    int failed = supply_file(restore, name.text, path.text, &answer) ? file_read(path.text, ret, err) : -ERR_NOT_FOUND;
     (void)file_remove(path.text, NULL);
     if (failed && answer.kind == ANSWER_FAILED)
-        return err_set(err, ERR_NOT_FOUND, "the archive does not give %s. It says: %s", name, answer.said);
+        return err_set(err, ERR_NOT_FOUND, "the archive does not give %s. It says: %s", name.text, answer.said);
     if (failed)
         return err_set(err, ERR_NOT_FOUND,
                        "the archive has no history of timeline %" PRIu32 ": name another by --timeline", timeline.no);
@@ -73,12 +72,12 @@ struct timeline branches_timeline_at(const struct descent *descent, struct lsn e
     return descent->timeline;
 }
 
-void branches_name_segment(const struct restore *restore, struct lsn at, char *ret_name)
+struct wal_name branches_name_segment(const struct restore *restore, struct lsn at)
 {
     uint64_t bytes = restore->copy.segment_bytes;
     const struct lsn end = { at.at - at.at % bytes + bytes };
 
-    wal_file_name(branches_timeline_at(&restore->descent, end), at, bytes, ret_name);
+    return wal_file_name(branches_timeline_at(&restore->descent, end), at, bytes);
 }
 
 struct timeline branches_newest(const struct restore *restore, struct timeline from, struct timeline *ret_real)
@@ -132,15 +131,14 @@ static bool branches_goes_on(const struct restore *restore, struct wal_point fro
 {
     const struct change_wish *wish = &restore->work->order.wish;
     uint64_t bytes = restore->copy.segment_bytes;
-    char name[WAL_NAME_SIZE];
 
     if (wish->target_kind == TARGET_LSN && wish->target_lsn.at <= from.lsn.at)
         return false;
-    wal_file_name(from.timeline, from.lsn, bytes, name);
-    if (supply_ask(restore, name, from.lsn).record_bytes != 0)
+    if (supply_ask(restore, wal_file_name(from.timeline, from.lsn, bytes).text, from.lsn).record_bytes != 0)
         return true;
-    wal_file_name(from.timeline, (struct lsn){ from.lsn.at + bytes }, bytes, name);
-    return supply_ask(restore, name, (struct lsn){ 0 }).kind == ANSWER_WHOLE;
+    return supply_ask(restore, wal_file_name(from.timeline, (struct lsn){ from.lsn.at + bytes }, bytes).text,
+                      (struct lsn){ 0 })
+               .kind == ANSWER_WHOLE;
 }
 
 int branches_check_single(const struct restore *restore, struct err *err)

@@ -110,22 +110,19 @@ static void chores_fill_timelines(struct work *work)
     const char *data = work->config.data_directory;
     struct timeline at = work->order.made.base.timeline;
     struct timeline own = history_promoted(data, at);
-    char own_name[WAL_NAME_SIZE];
-    char name[WAL_NAME_SIZE];
 
     restore = (struct restore){ .work = work, .places.data = path_of("%s", data), .copy.stage = COPY_CUT };
     supply_learn(&restore, &work->config);
     if (work->config.clone.barman_host[0])
         source_barman.name_archive(&restore);
-    wal_file_name_history(own, own_name);
     for (at.no++; at.no < own.no; at.no++) {
-        wal_file_name_history(at, name);
-        if (supply_is_archived(&restore, name, 0))
+        const struct wal_name name = wal_file_name_history(at);
+        if (supply_is_archived(&restore, name.text, 0))
             continue;
-        if (!supply_is_archived(&restore, own_name, ARCHIVER_US))
+        if (!supply_is_archived(&restore, wal_file_name_history(own).text, ARCHIVER_US))
             return;
-        if (!supply_is_archived(&restore, name, 0))
-            (void)data_directory_write(data, path_of("%s/pg_wal/archive_status/%s.ready", data, name).text, "", 0,
+        if (!supply_is_archived(&restore, name.text, 0))
+            (void)data_directory_write(data, path_of("%s/pg_wal/archive_status/%s.ready", data, name.text).text, "", 0,
                                        NULL);
     }
 }

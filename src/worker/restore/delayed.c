@@ -68,7 +68,7 @@ static int delayed_list(struct restore *restore, struct err *err)
     backup.begun_us = backup.ended_us;
     backup.system_identifier = control.system_identifier;
     backup.bytes = strtoull(session_ask(session, SIZE_SQL, text), NULL, 10);
-    clock_wall_text(backup.ended_us, text, sizeof text);
+    (void)text_copy(text, sizeof text, clock_wall_text(backup.ended_us).text);
     if ((wish->target_kind == TARGET_TIME && wish->target_us < backup.ended_us) ||
         (wish->target_kind == TARGET_LSN && wish->target_lsn.at < backup.end.at))
         return err_set(err, ERR_REFUSED,

@@ -293,20 +293,20 @@ static const struct past_branch *fetch_first_branch(const struct restore *restor
 static int fetch_refuse(const struct search *search, struct err *err)
 {
     const struct restore *restore = search->restore;
-    char time[NAME_SIZE];
 
     if (search->why.code != ERR_OK)
         return err_set(err, ERR_REFUSED, "%s", search->why.text);
     if (restore->work->order.wish.from_delayed)
         return err_set(err, ERR_REFUSED,
                        "the delayed standby has passed the target: restore from a backup, without --from");
-    clock_wall_text(restore->backups[restore->backup_count - 1].ended_us, time, sizeof time);
     return err_set(
         err, ERR_REFUSED,
         "no backup is from before the target and on its timeline%s%s: name a later target, or another backup "
         "by --backup",
         restore->backups[restore->backup_count - 1].ended_us ? ", and the oldest is of " : "",
-        restore->backups[restore->backup_count - 1].ended_us ? time : "");
+        restore->backups[restore->backup_count - 1].ended_us
+            ? clock_wall_text(restore->backups[restore->backup_count - 1].ended_us).text
+            : "");
 }
 
 static int fetch_search(struct restore *restore, const struct copy *earlier, struct err *err)

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "base/text.h"
 #include "pg/files/formats.h"
 #include "worker/restore/recovery.h"
 

@@ -18,15 +18,14 @@ static int make_end_segment(const struct restore *restore, const char *wal, uint
 {
     const struct copy *copy = &restore->copy;
     uint64_t length = copy->base.lsn.at % segment_bytes;
-    char read[WAL_NAME_SIZE];
-    char name[WAL_NAME_SIZE];
 
     if (length == 0)
         return 0;
-    wal_file_name(copy->base_file, copy->base.lsn, segment_bytes, read);
-    wal_file_name(copy->base.timeline, copy->base.lsn, segment_bytes, name);
-    const struct path path = path_of("%s/%s", wal, name);
-    int failed = file_rename(path_of("%s/%s", wal, read).text, path.text, FILE_IF_THERE, err);
+    const struct path path =
+        path_of("%s/%s", wal, wal_file_name(copy->base.timeline, copy->base.lsn, segment_bytes).text);
+    int failed =
+        file_rename(path_of("%s/%s", wal, wal_file_name(copy->base_file, copy->base.lsn, segment_bytes).text).text,
+                    path.text, FILE_IF_THERE, err);
     return failed ? failed : file_fill(path.text, length, segment_bytes, FILE_SYNC, err);
 }
 

@@ -64,16 +64,15 @@ static void notes_check_archive(const struct restore *restore)
 {
     const struct copy *copy = &restore->copy;
     struct lsn end = { copy->base.lsn.at - copy->base.lsn.at % copy->segment_bytes };
-    char name[WAL_NAME_SIZE];
 
     if (end.at <= copy->backup.begin.lsn.at)
         return;
-    branches_name_segment(restore, (struct lsn){ end.at - 1 }, name);
-    if (!supply_is_archived(restore, name, ARCHIVER_US))
+    const struct wal_name name = branches_name_segment(restore, (struct lsn){ end.at - 1 });
+    if (!supply_is_archived(restore, name.text, ARCHIVER_US))
         work_note(restore->work,
                   "No archive that this node can read has segment %s, which the copy has used. Take a "
                   "new base backup after --commit.",
-                  name);
+                  name.text);
 }
 
 /* It goes before all others, where the cluster looks for it. */
@@ -98,9 +97,8 @@ void notes_write(struct restore *restore)
         notes_put_shortfall(restore);
     work_note(work, "The copy comes from %s%s, and stands at " LSN_FORMAT " on timeline %" PRIu32 ".", copy->source,
               copy->backup.name, LSN_PARTS(copy->base.lsn), copy->base.timeline.no);
-    clock_wall_text(work->result.last_commit_us, text, sizeof text);
     if (work->result.last_commit_us)
-        work_note(work, "Its last commit is of %s.", text);
+        work_note(work, "Its last commit is of %s.", clock_wall_text(work->result.last_commit_us).text);
     if (!copy->verified)
         work_note(work, "The backup has no manifest, so its files are not verified.");
     if (!session || work->order.wish.drill)

@@ -3,7 +3,6 @@
  * which has to bring the same.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,7 +11,6 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "base/tree.h"
-#include "pg/connections/programs.h"
 #include "pg/files/control.h"
 #include "worker/restore/parts.h"
 
@@ -304,7 +302,7 @@ static int command_unpack(struct restore *restore, struct err *err)
     const char *option;
 
     if (wish->target_kind == TARGET_TIME)
-        clock_wall_text(wish->target_us, time, sizeof time);
+        (void)text_copy(time, sizeof time, clock_wall_text(wish->target_us).text);
     (void)setenv("RAFTMGR_TARGET_TIME", time, 1);
     (void)setenv("RAFTMGR_BACKUP", wish->backup, 1);
     (void)setenv("RAFTMGR_TABLESPACES", spaces.text, 1);

@@ -68,20 +68,19 @@ static bool reach_is_streamed(const struct restore *restore)
 bool reach_awaits(const struct restore *restore, struct patience *patience)
 {
     int64_t now_us = clock_boot_us();
-    char name[WAL_NAME_SIZE];
     char last[TEXT_SIZE];
 
     if (patience->since_us != 0 && now_us < patience->asked_us + SECOND_US)
         return true;
     patience->asked_us = now_us;
     AUTO_CONNECTION primary = reach_primary(restore->work);
-    branches_name_segment(restore, (struct lsn){ restore->present.at - 1 }, name);
-    bool gets_on =
-        strcmp(session_ask(primary, ARCHIVED_SQL, last), patience->archived) != 0 && last[0] && strcmp(last, name) <= 0;
+    const struct wal_name name = branches_name_segment(restore, (struct lsn){ restore->present.at - 1 });
+    bool gets_on = strcmp(session_ask(primary, ARCHIVED_SQL, last), patience->archived) != 0 && last[0] &&
+                   strcmp(last, name.text) <= 0;
     if (patience->since_us == 0 || gets_on)
         patience->since_us = now_us;
     (void)text_copy(patience->archived, sizeof patience->archived, last);
-    if (patience->hole_us == 0 && supply_ask(restore, name, (struct lsn){ 0 }).kind == ANSWER_WHOLE)
+    if (patience->hole_us == 0 && supply_ask(restore, name.text, (struct lsn){ 0 }).kind == ANSWER_WHOLE)
         patience->hole_us = now_us;
     if (patience->hole_us != 0)
         return ++patience->hole_looks <= HOLE_LOOKS || now_us - patience->hole_us < HOLE_US;
@@ -122,10 +121,7 @@ static struct lsn reach_find_needed(const struct restore *restore)
 
 static struct answer reach_ask(const struct restore *restore, struct lsn at)
 {
-    char name[WAL_NAME_SIZE];
-
-    branches_name_segment(restore, at, name);
-    return supply_ask(restore, name, at);
+    return supply_ask(restore, branches_name_segment(restore, at).text, at);
 }
 
 /* The replay stands within a whole segment only if its next record goes on in one that is missing. */
@@ -168,15 +164,13 @@ static void reach_take_name(void *ctx, const char *entry)
 {
     struct listed *listed = ctx;
     char name[WAL_NAME_SIZE];
-    char own[WAL_NAME_SIZE];
     struct lsn at;
 
     (void)text_copy(name, sizeof name, entry);
     if (!wal_file_is_segment(name) || !wal_file_position(name, listed->restore->copy.segment_bytes, &at) ||
         strstr(entry, ".backup") || strstr(entry, ".partial"))
         return;
-    branches_name_segment(listed->restore, at, own);
-    if (strcmp(name, own) == 0)
+    if (strcmp(name, branches_name_segment(listed->restore, at).text) == 0)
         listed->highest = lsn_max(listed->highest, at);
     else if (wal_file_timeline(name).no > listed->restore->copy.timeline_seen.no && strcmp(name, listed->unknown) > 0)
         (void)text_copy(listed->unknown, sizeof listed->unknown, name);
@@ -187,18 +181,17 @@ static void reach_check_timelines(const struct restore *restore, const struct li
 {
     const struct timeline next = { restore->copy.timeline_seen.no + 1 };
     const struct lsn none = { 0 };
-    char history[WAL_NAME_SIZE];
-    char name[WAL_NAME_SIZE];
 
-    wal_file_name_history(next, history);
-    wal_file_name(next, ending->segment, restore->copy.segment_bytes, name);
-    const struct answer answer = supply_ask(restore, history, none);
-    if (answer.kind == ANSWER_ABSENT && supply_ask(restore, name, none).kind != ANSWER_WHOLE &&
+    const struct wal_name history = wal_file_name_history(next);
+    const struct answer answer = supply_ask(restore, history.text, none);
+    if (answer.kind == ANSWER_ABSENT &&
+        supply_ask(restore, wal_file_name(next, ending->segment, restore->copy.segment_bytes).text, none).kind !=
+            ANSWER_WHOLE &&
         (!listed->unknown[0] || supply_ask(restore, listed->unknown, none).kind != ANSWER_WHOLE))
         return;
     ending->answer.kind = ANSWER_FAILED;
     (void)text_print(ending->answer.said, sizeof ending->answer.said, "a later timeline may follow, but for %s: %s",
-                     history, answer.said);
+                     history.text, answer.said);
 }
 
 static void reach_look_beyond(const struct restore *restore, struct ending *ending)
@@ -232,17 +225,14 @@ static void reach_look_beyond(const struct restore *restore, struct ending *endi
 
 static void reach_tell_shortfall(struct restore *restore, const struct ending *ending, struct lsn replayed)
 {
-    char name[WAL_NAME_SIZE];
-    char amount[NAME_SIZE];
     char head[TEXT_SIZE] = "the end of the WAL cannot be known";
 
-    bytes_text((int64_t)(ending->needed.at - replayed.at), amount, sizeof amount);
     if (ending->needed.at > ending->at.at)
-        (void)text_print(head, sizeof head, "the copy lacks at least %s of WAL, up to " LSN_FORMAT, amount,
-                         LSN_PARTS(ending->needed));
-    branches_name_segment(restore, ending->segment, name);
+        (void)text_print(head, sizeof head, "the copy lacks at least %s of WAL, up to " LSN_FORMAT,
+                         bytes_text((int64_t)(ending->needed.at - replayed.at)).text, LSN_PARTS(ending->needed));
     (void)text_print(restore->shortfall, sizeof restore->shortfall,
-                     "%s: it breaks off at segment %s. The archive says: %s", head, name, ending->answer.said);
+                     "%s: it breaks off at segment %s. The archive says: %s", head,
+                     branches_name_segment(restore, ending->segment).text, ending->answer.said);
 }
 
 /* The WAL has no hole, and no target. */
@@ -257,7 +247,7 @@ static int reach_refuse_target(const struct restore *restore, struct lsn replaye
             "the WAL after %.60s has no restore point \"%s\": check the name, or name an earlier backup by --backup",
             restore->copy.backup.name, wish->target_name);
     if (restore->work->result.last_commit_us != 0)
-        clock_wall_text(restore->work->result.last_commit_us, time, sizeof time);
+        (void)text_copy(time, sizeof time, clock_wall_text(restore->work->result.last_commit_us).text);
     return err_set(err, ERR_NOT_FOUND,
                    "the WAL ends before the target, at " LSN_FORMAT
                    " (last commit: %s): name an earlier target, or latest",

@@ -14,7 +14,7 @@ bool branches_contain(const struct descent *descent, struct wal_point point);
 /* Of the record that ends there. */
 struct timeline branches_timeline_at(const struct descent *descent, struct lsn end);
 /* The file that has the byte at `at` and the rest of its segment, on the copy's way. Size WAL_NAME_SIZE. */
-void branches_name_segment(const struct restore *restore, struct lsn at, char *ret_name);
+struct wal_name branches_name_segment(const struct restore *restore, struct lsn at);
 /* The newest timeline that follows `from` in the archive without a gap. ret_real: the newest that has had a primary. */
 struct timeline branches_newest(const struct restore *restore, struct timeline from, struct timeline *ret_real);
 /* The candidate's restore_command reads `descent` from the scratch folder. */

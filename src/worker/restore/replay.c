@@ -10,7 +10,6 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/text.h"
 #include "pg/files/control.h"
 #include "pg/files/parameters.h"
 #include "worker/restore/recovery.h"
@@ -34,14 +33,6 @@ struct standing {
     struct parameters parameters;
 };
 
-static void replay_put(struct buf *lines, const char *name, const char *value)
-{
-    buf_put(lines, name, strlen(name));
-    buf_put(lines, " = ", 3);
-    settings_text_put_quoted(lines, value);
-    buf_put_u8(lines, '\n');
-}
-
 /* The end of the archive has no name for PostgreSQL, and never comes while the primary writes. */
 static struct lsn replay_goal(const struct restore *restore)
 {
@@ -62,17 +53,19 @@ static void replay_put_target(const struct restore *restore, struct lsn goal, st
     struct tm time;
 
     if (kind == TARGET_NAME)
-        replay_put(lines, "recovery_target_name", wish->target_name);
+        settings_text_put_setting(lines, "recovery_target_name", wish->target_name);
     if (kind == TARGET_TIME) {
         (void)strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", gmtime_r(&seconds, &time));
-        replay_put(lines, "recovery_target_time", text_of("%s.%06d+00", text, (int)(wish->target_us % SECOND_US)).text);
+        settings_text_put_setting(lines, "recovery_target_time",
+                                  text_of("%s.%06d+00", text, (int)(wish->target_us % SECOND_US)).text);
     }
     if (kind == TARGET_LSN)
-        replay_put(lines, "recovery_target_lsn", path_of(LSN_FORMAT, LSN_PARTS(goal)).text);
-    replay_put(lines, "recovery_target_inclusive", kind == TARGET_TIME ? "on" : "off");
-    replay_put(lines, "recovery_target_action", "pause");
-    replay_put(lines, "recovery_target_timeline",
-               restore->copy.follows.no ? text_of("%" PRIu32, restore->copy.follows.no).text : "current");
+        settings_text_put_setting(lines, "recovery_target_lsn", path_of(LSN_FORMAT, LSN_PARTS(goal)).text);
+    settings_text_put_setting(lines, "recovery_target_inclusive", kind == TARGET_TIME ? "on" : "off");
+    settings_text_put_setting(lines, "recovery_target_action", "pause");
+    settings_text_put_setting(lines, "recovery_target_timeline",
+                              restore->copy.follows.no ? text_of("%" PRIu32, restore->copy.follows.no).text
+                                                       : "current");
 }
 
 /* goal: a position in place of the wish's target, or 0. */
@@ -91,8 +84,8 @@ static int replay_start(struct restore *restore, struct lsn goal, struct err *er
                                              "fetch", "kind=1", change.text, NULL },
                            NULL);
     source_join_words(&words, "--wal %f \"%p\"", command, sizeof command);
-    replay_put(&lines, "restore_command", command);
-    replay_put(&lines, "wal_retrieve_retry_interval", "300ms");
+    settings_text_put_setting(&lines, "restore_command", command);
+    settings_text_put_setting(&lines, "wal_retrieve_retry_interval", "300ms");
     replay_put_target(restore, goal, &lines);
     buf_put_u8(&lines, 0);
     (void)file_drop(copy_scratch(restore, "refusal").text, NULL);
@@ -116,7 +109,7 @@ static int replay_look(PGconn *session, struct standing *ret, struct err *err)
 
 static const char *replay_time(int64_t commit_us, char text[NAME_SIZE])
 {
-    clock_wall_text(commit_us, text, NAME_SIZE);
+    (void)text_copy(text, NAME_SIZE, clock_wall_text(commit_us).text);
     return commit_us ? text : "none";
 }
 

@@ -11,7 +11,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 
@@ -278,7 +277,6 @@ void screen_begin(const struct restore *restore)
 static bool screen_looks_ahead(struct restore *restore, const struct segment *from)
 {
     const struct path path = copy_scratch(restore, "ahead");
-    char name[WAL_NAME_SIZE];
     bool is_later = false;
 
     if (screen_read_end(restore).at == from->harm.at)
@@ -288,9 +286,10 @@ static bool screen_looks_ahead(struct restore *restore, const struct segment *fr
         return false;
     for (uint64_t i = 1; i <= AHEAD_SEGMENTS_MAX && !is_later; i++) {
         AUTO(segment) next = { 0 };
-        branches_name_segment(restore, (struct lsn){ from->begin.at + i * from->size }, name);
-        if (!supply_file(restore, name, path.text, NULL) || screen_open(&next, name, path.text, false, NULL) < 0 ||
-            !next.bytes || screen_records(restore, &next, true, NULL) < 0 || next.has_commit)
+        const struct wal_name name = branches_name_segment(restore, (struct lsn){ from->begin.at + i * from->size });
+        if (!supply_file(restore, name.text, path.text, NULL) ||
+            screen_open(&next, name.text, path.text, false, NULL) < 0 || !next.bytes ||
+            screen_records(restore, &next, true, NULL) < 0 || next.has_commit)
             break;
         is_later = next.has_later;
     }

@@ -46,20 +46,19 @@ PGconn *session_of_superuser(const struct work *work, const char *database, stru
     const struct passwd *self = getpwuid(geteuid());
     struct conninfo_facts own = { 0 };
     struct postmaster_file server = { 0 };
-    char port[16];
 
     if (!postmaster_read(work->config.data_directory, &server)) {
         (void)err_set(err, ERR_DB_CONN, "the server of this node does not run");
         return NULL;
     }
     (void)conninfo_read(work->config.conninfo, &own, NULL);
-    (void)text_print(port, sizeof port, "%u", server.port);
+    const struct label port = label_of("%u", server.port);
     const char *const users[] = { self ? self->pw_name : "postgres", "postgres", own.user };
     const char *const databases[] = { database ? database : "postgres", database ? database : "template1" };
     for (size_t i = 0; i < ARRAY_LEN(users) * ARRAY_LEN(databases); i++) {
         const struct conninfo_pair pairs[] = { { "host",
                                                  server.socket_directory[0] ? server.socket_directory : own.host },
-                                               { "port", port },
+                                               { "port", port.text },
                                                { "user", users[i / ARRAY_LEN(databases)] } };
         AUTO(buf) conninfo = { .max = (size_t)2 * CONNINFO_SIZE };
         if (conninfo_change("", pairs, ARRAY_LEN(pairs), &conninfo, err) < 0)

@@ -9,7 +9,6 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "pg/files/named_paths.h"
-#include "pg/files/settings_file.h"
 #include "worker/restore/recovery.h"
 
 #define ASK_EVERY_US 200000

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "base/text.h"
 #include "worker/restore/parts.h"
 
 #define OUTPUT_BYTES_MAX (64U << 20)

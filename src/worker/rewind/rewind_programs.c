@@ -21,7 +21,7 @@ static bool rewind_hear(void *ctx, const char *line)
     if (rejoin_hear(rewind->task, line) || rewind->said.length + strlen(line) + 2 > SAID_BYTES_MAX)
         return true;
     rewind->said.length--;
-    buf_put(&rewind->said, line, strlen(line));
+    buf_add(&rewind->said, line);
     buf_put(&rewind->said, "\n", 2);
     assert(!rewind->said.failed);
     return true;

@@ -16,13 +16,12 @@ struct path save_diverged_wal_path(const struct rewind *rewind)
  */
 static bool save_diverged_wal_wants(const struct rewind *rewind, const char *name, uint64_t segment_bytes)
 {
-    char first[WAL_NAME_SIZE];
     size_t length = strlen(name);
 
-    wal_file_name((struct timeline){ 0 }, rewind->fork_at, segment_bytes, first);
     bool is_history = length > 8 && strcmp(name + length - 8, ".history") == 0;
-    return (is_history || (wal_file_is_segment(name) && wal_file_timeline(name).no >= rewind->shared_timeline.no &&
-                           strcmp(name + 8, first + 8) >= 0)) &&
+    return (is_history ||
+            (wal_file_is_segment(name) && wal_file_timeline(name).no >= rewind->shared_timeline.no &&
+             strcmp(name + 8, wal_file_name((struct timeline){ 0 }, rewind->fork_at, segment_bytes).text + 8) >= 0)) &&
            wal_is_written(rewind->config->data_directory, name, segment_bytes);
 }
 

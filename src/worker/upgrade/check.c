@@ -13,7 +13,6 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/text.h"
 #include "pg/files/fence_module.h"
 #include "worker/candidate.h"
 

@@ -10,7 +10,6 @@
 
 #include "base/file.h"
 #include "base/state_file.h"
-#include "base/text.h"
 #include "pg/files/generation_file.h"
 
 #define INDEX_COPIES 3 /* the new index, its sort, and its WAL */
@@ -78,7 +77,7 @@ static bool chores_has_noted(const struct chores *chores, const char *line)
 static int chores_note(struct chores *chores, const char *line, struct err *err)
 {
     chores->note.length -= chores->note.length > 0;
-    buf_put(&chores->note, line, strlen(line));
+    buf_add(&chores->note, line);
     buf_put(&chores->note, "\n", sizeof "\n");
     if (chores->note.failed)
         return err_set(err, ERR_TOO_BIG, "there are too many indexes to rebuild");

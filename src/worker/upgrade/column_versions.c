@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/text.h"
 #include "base/tree.h"
 #include "worker/upgrade/parts.h"
 

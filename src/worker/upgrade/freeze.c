@@ -108,7 +108,7 @@ static int freeze_list_relation(struct freeze *freeze, const struct folder *fold
     if (!old)
         return err_set(err, ERR_CORRUPT, "'%s' is a link to no file of the old data", folder->path.text);
     const struct path line = text_of("%s %s\n", old->path, path);
-    buf_put(&freeze->list, line.text, strlen(line.text));
+    buf_add(&freeze->list, line.text);
     return 0;
 }
 
@@ -167,7 +167,8 @@ static int freeze_with(struct freeze *freeze, const struct made *made, struct er
     int failed = wal_segment_bytes(places->data.text, &segment_bytes, err);
     if (failed)
         return failed;
-    wal_file_name(made->base.timeline, (struct lsn){ made->base.lsn.at - 1 }, segment_bytes, freeze->last_segment);
+    (void)text_copy(freeze->last_segment, WAL_NAME_SIZE,
+                    wal_file_name(made->base.timeline, (struct lsn){ made->base.lsn.at - 1 }, segment_bytes).text);
     freeze->last_segment_bytes = (made->base.lsn.at - 1) % segment_bytes + 1;
     failed = tree_remove(places->parcel.text, 0, err);
     if (!failed)

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/text.h"
 
 #define PAGES_KNOWN_MAJOR 15
 #define MEMINFO_BYTES 8192

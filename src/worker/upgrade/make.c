@@ -1,8 +1,6 @@
 /* make.c - the task MAKE: upgrades the stopped primary's directory, and makes the parcel for the standbys. */
 #include "worker/upgrade/parts.h"
 
-#include <unistd.h>
-
 #include "base/file.h"
 #include "base/rand.h"
 #include "core/history.h"

@@ -1,8 +1,6 @@
 /* needs.c - has the new version on this host what the data needs? Extensions, libraries, and files for text search. */
 #include "worker/upgrade/parts.h"
 
-#include "base/text.h"
-
 static const char libraries_sql[] =
     "SELECT DISTINCT probin FROM pg_proc WHERE prolang = 13 AND oid >= 16384"
     " UNION SELECT plugin FROM pg_replication_slots WHERE database = current_database() AND active"

@@ -15,7 +15,6 @@
 
 #include "base/file.h"
 #include "base/state_file.h"
-#include "base/text.h"
 #include "base/tree.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/data_directory.h"

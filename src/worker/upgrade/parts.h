@@ -156,9 +156,4 @@ static inline const char *first_value(const PGresult *rows, int column)
     return PQgetvalue(rows, 0, column);
 }
 
-static inline bool value_is_true(const PGresult *rows, int row, int column)
-{
-    return PQgetvalue(rows, row, column)[0] == 't';
-}
-
 #endif

@@ -8,11 +8,9 @@
 
 #include <fcntl.h>
 #include <glob.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/text.h"
 #include "base/tree.h"
 #include "worker/candidate.h"
 
@@ -93,7 +91,7 @@ static int pg_upgrade_explain(const struct work *work, struct buf *output, struc
     const char *text = file_read_text(file.text, DETAILS_BYTES_MAX, &details, NULL) == 0 ? (char *)details.bytes : "";
     text += strlen(text) > DETAILS_KEPT_BYTES ? strlen(text) - DETAILS_KEPT_BYTES : 0;
     pg_upgrade_find_cause((const char *)output->bytes, text, cause);
-    buf_put(output, text, strlen(text));
+    buf_add(output, text);
     (void)file_replace(report.text, output->bytes, output->length, 0600, NULL);
     for (size_t length = strlen(cause); length > 0 && strchr(" .", cause[length - 1]); length--)
         cause[length - 1] = '\0';

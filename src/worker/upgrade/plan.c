@@ -1,10 +1,7 @@
 /* plan.c - how the candidate has to be made: learned from the running server, kept in a file, and done by initdb. */
 #include "worker/upgrade/parts.h"
 
-#include <stdlib.h>
-
 #include "base/state_file.h"
-#include "base/text.h"
 #include "pg/connections/programs.h"
 #include "pg/files/signal_files.h"
 
@@ -58,7 +55,7 @@ static void plan_put(struct buf *lines, const char *name, const char *value)
 {
     const struct path line = text_of("%s %s\n", name, value);
 
-    buf_put(lines, line.text, strlen(line.text));
+    buf_add(lines, line.text);
 }
 
 int plan_save(const struct upgrade *upgrade, struct err *err)

@@ -10,7 +10,6 @@
 #include <fcntl.h>
 
 #include "base/file.h"
-#include "base/text.h"
 #include "pg/connections/environment.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/start_file.h"

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "base/text.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
 #include "pg/files/generation_file.h"

@@ -7,12 +7,9 @@
  */
 #include "worker/upgrade/parts.h"
 
-#include <stdlib.h>
-
 #include "base/file.h"
 #include "base/text.h"
 #include "base/tree.h"
-#include "pg/files/data_directory.h"
 #include "pg/files/drained.h"
 #include "pg/files/slot_file.h"
 
