@@ -460,12 +460,13 @@ sim-asan: ## search many seeds with the sanitizers (N=200)
 clang: ## a strict build with clang, of its own
 	+$(MAKE) $(PARALLEL) BUILD=$(BUILD)/clang CC=$(CLANG) all unit-bin
 
-cover: ## how much of each file unit tests and some seeds reach
-	+$(MAKE) $(PARALLEL) BUILD=$(BUILD)/cover OPT="-O0 -g" HARDEN= CFLAGS=--coverage LDFLAGS=--coverage unit-bin sim-bin
+cover: ## how much of each file unit tests, stories and some seeds reach; core and the layer for files have floors
+	+$(MAKE) $(PARALLEL) BUILD=$(BUILD)/cover OPT="-O0 -g1 -Wno-format-truncation" HARDEN= CFLAGS=--coverage LDFLAGS=--coverage all unit-bin sim-bin
 	find $(BUILD)/cover -name '*.gcda' -delete
 	$(BUILD)/cover/bin/$(notdir $(UNIT_BIN))
 	$(BUILD)/cover/bin/raftmgr-sim --many 20 --seconds $(SECONDS_EACH)
-	@tools/cover.sh $(BUILD)/cover
+	BUILD=$(BUILD)/cover tests/stories/run
+	@tools/cover.sh $(BUILD)/cover tests/lint/cover-floors.txt $(if $(RAISE),raise)
 
 # --- installing and packing ------------------------------------------------------------------------------------------
 
