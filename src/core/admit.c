@@ -21,10 +21,12 @@ struct admit_answer admit_peer(const struct cluster *cluster, const struct raft_
     if (call->caller.cluster_id != call->self.cluster_id)
         return (struct admit_answer){ .verdict = ADMIT_OTHER_CLUSTER };
     /* BEGIN_ANEW removes the members of other epochs together, once it is applied. */
-    if (epoch_prevails(call->self.epoch, call->caller.epoch))
-        return (struct admit_answer){ .verdict = ADMIT_EPOCH_BEHIND,
-                                      .expelled = cluster->epoch == call->self.epoch,
-                                      .stays = left_stays(&cluster->left, raft_id) };
+    if (epoch_prevails(call->self.epoch, call->caller.epoch)) {
+        /* One that stays is the last good copy if the promotion fails. Until that has ended, it can still go on alone. */
+        bool stays = left_stays(&cluster->left, raft_id);
+        bool expelled = cluster->epoch == call->self.epoch && (!stays || cluster->operation.kind == OPERATION_NONE);
+        return (struct admit_answer){ .verdict = ADMIT_EPOCH_BEHIND, .expelled = expelled, .stays = stays };
+    }
     if (call->caller.epoch != call->self.epoch)
         return (struct admit_answer){ .verdict = ADMIT_EPOCH_AHEAD };
     if (cluster->cluster_id == 0 || cluster_member_by_raft(cluster, raft_id))

@@ -29,6 +29,23 @@ static bool safeguards_guards(const struct manifest *manifest, const struct clus
            !safeguards_archive_is_off(manifest, cluster);
 }
 
+/* Without their locations, all standbys would count as near, and none would be waited for at another site. */
+static void safeguards_keep_locations(struct manifest *manifest, const struct cluster *cluster,
+                                      void (*tell)(void *ctx, const char *name), void *ctx)
+{
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
+        const struct manifest_member *known = manifest_find_member(manifest, member->name);
+        if (!(member->set_by_operator & MEMBER_SET_LOCATION) || (known && known->values.which & MEMBER_SET_LOCATION) ||
+            (!known && manifest->member_count == MANIFEST_MEMBERS_MAX))
+            continue;
+        struct manifest_member *named = &manifest->members[known ? known - manifest->members : manifest->member_count++];
+        named->values.which |= MEMBER_SET_LOCATION;
+        (void)text_copy(named->values.location, sizeof named->values.location, member->location);
+        (void)text_copy(named->name, sizeof named->name, member->name);
+        tell(ctx, label_of("the location of %s", member->name).text);
+    }
+}
+
 void safeguards_keep(struct manifest *manifest, const struct cluster *cluster,
                      void (*tell)(void *ctx, const char *name), void *ctx)
 {
@@ -52,6 +69,8 @@ void safeguards_keep(struct manifest *manifest, const struct cluster *cluster,
             settings_policy_get(now, settings[i].name, text, sizeof text) == 0 &&
             settings_policy_set(&manifest->policy, settings[i].name, text, NULL) == 0)
             tell(ctx, settings[i].name);
+    if (manifest->policy.synchronous_locations == SYNCHRONOUS_OTHER)
+        safeguards_keep_locations(manifest, cluster, tell, ctx);
     for (const char *at = cluster->shared.text; (at = shared_next(at, &row)) != NULL;) {
         if (!safeguards_guards(manifest, cluster, row.name) || shared_find(&manifest->shared, row.name, &named))
             continue;

@@ -2,6 +2,7 @@
 #include "agreed_epoch.h"
 #include "agreed_members.h"
 #include "agreed_steps.h"
+#include "core/admit.h"
 #include "core/returning.h"
 
 #define FORK 5000
@@ -127,8 +128,35 @@ static void nobody_joins_without_a_comparison(void)
     CU_ASSERT_EQUAL(ask(C, FORK), RETURNING_NEWS);
 }
 
+/* If the promotion fails, it must still be a member somewhere, so that an operator can promote it instead. */
+static void a_member_stays_in_its_epoch_until_there_is_a_primary(void)
+{
+    promote(FORMAT_NEWEST);
+    struct admit_call call = { .self = { .cluster_id = cluster.cluster_id, .epoch = cluster.epoch },
+                               .caller = { .cluster_id = cluster.cluster_id, .raft_id = cluster_member(&before, C)->raft_id } };
+    CU_ASSERT_TRUE(admit_peer(&cluster, &(struct raft_status){ 0 }, false, &call).expelled);
+    cluster.operation.kind = OPERATION_FAILOVER;
+    CU_ASSERT_FALSE(admit_peer(&cluster, &(struct raft_status){ 0 }, false, &call).expelled);
+    call.caller.raft_id = cluster_member(&before, A)->raft_id;
+    CU_ASSERT_TRUE(admit_peer(&cluster, &(struct raft_status){ 0 }, false, &call).expelled);
+}
+
+static void a_host_that_is_gone_again_is_forgotten(void)
+{
+    promote(FORMAT_NEWEST);
+    CU_ASSERT_EQUAL(ask(A, FORK + 8), RETURNING_NEWS);
+    ACCEPTED(&cluster, take_back());
+    struct command command = agreed_by(&cluster, B, COMMAND_REMOVE);
+    command.remove.node_id = A;
+    ACCEPTED(&cluster, command);
+    CU_ASSERT_PTR_NULL(left_find(&cluster.left, A));
+    CU_ASSERT_EQUAL(ask(A, FORK + 8), RETURNING_NEWS); /* its permission has gone too */
+}
+
 static const struct unit_test tests[] = {
     { "a member that has answered joins with its settings", a_member_that_has_answered_joins_with_its_settings },
+    { "a member stays in its epoch until there is a primary", a_member_stays_in_its_epoch_until_there_is_a_primary },
+    { "a host that is gone again is forgotten", a_host_that_is_gone_again_is_forgotten },
     { "own WAL needs an operator", own_wal_needs_an_operator },
     { "a code covers only what was shown", a_code_covers_only_what_was_shown },
     { "nobody joins without a comparison", nobody_joins_without_a_comparison },

@@ -114,11 +114,27 @@ static const struct member *member_remove_find(struct request *request)
                : cluster_member_by_raft(manager_snapshot(manager).cluster, manager_snapshot(manager).node->raft_id);
 }
 
+/* A node that a forced promotion has left behind is no member, but status may name it. */
+static bool member_remove_finds_left(struct request *request)
+{
+    struct member_remove *task = request->task;
+    const struct left_nodes *left = &manager_snapshot(request->control->manager).cluster->left;
+
+    for (const struct left_node *row = left->nodes; row < left->nodes + left->count && !task->begun; row++) {
+        task->begun = text_is_same(row->name, task->node_name) || strcmp(label_of("%d", row->node_id).text, task->node_name) == 0;
+        task->node_id = row->node_id;
+        (void)text_copy(task->name, sizeof task->name, row->name);
+    }
+    return task->begun;
+}
+
 static void member_remove_begin(struct request *request)
 {
     struct member_remove *task = request->task;
     const struct member *member = member_remove_find(request);
 
+    if (!member && member_remove_finds_left(request))
+        return;
     if (!member) {
         request_refuse_node(request, task->node_name[0] ? task->node_name : request->control->settings->node_name);
         return;
@@ -195,6 +211,12 @@ static void member_remove_step(struct request *request)
         member_remove_begin(request);
     if (!request->open)
         return;
+    if (task->raft_id == 0 && !task->dry_run && left_find(&manager_snapshot(manager).cluster->left, task->node_id)) {
+        struct command command = member_remove_command(task);
+        request_wait(request, "the members to forget node \"%s\"", task->name);
+        (void)request_propose(request, &command);
+        return;
+    }
     /* An untrusted witness may join again to get away. */
     const struct member *present = cluster_member(manager_snapshot(manager).cluster, task->node_id);
     if (present && present->keys.untrusted && !task->seen)

@@ -9,7 +9,9 @@
 
 #include "base/text.h"
 #include "core/returning.h"
+#include "view/notes.h"
 
+#define JOIN_PATIENCE_US INT64_C(120000000)
 #define TAKE_BACK_AGAIN "run the command again without --confirm, and read what it says now"
 
 struct member_take_back {
@@ -55,12 +57,17 @@ static void take_back_await(struct request *request, const struct left_nodes *le
 {
     const struct member_take_back *task = request->task;
     const struct left_node *waiting = NULL;
+    char named[NOTE_SIZE];
 
     for (const struct left_node *row = left->nodes; row < left->nodes + left->count; row++) {
         const struct report *report = request_report(request, row->node_id);
         waiting = row->state == LEFT_RETURNED ? row : waiting;
         if (row->state != LEFT_TAKEN || row->taken_at != task->version)
             continue;
+        if (report && strstr(report->waiting, RUN_REINIT))
+            request_refuse(request, ERR_REJOIN, NULL, "node \"%s\" is a member again, but cannot follow: %s", row->name, notes_name_node(report->waiting, row->name, named));
+        else if (!report && request->now_us - request->begun_us > JOIN_PATIENCE_US)
+            request_refuse(request, ERR_TIMEOUT, "start its raftmgrd, or remove the node if it is gone for good", "node \"%s\" has not joined", row->name);
         request_wait(request, "node \"%s\" to come back: %s", row->name,
                      report ? report->waiting : "it has not joined");
         (void)text_copy(request->helps, sizeof request->helps, "that goes on by itself, and status shows the progress");

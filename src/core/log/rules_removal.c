@@ -105,6 +105,11 @@ enum apply_result rules_remove(struct cluster *cluster, const struct command *co
     const struct command_remove *remove = &command->remove;
     struct member *member = rules_member(cluster, remove->node_id);
 
+    /* A host that has returned after a forced promotion may be gone for good by now. */
+    if (!member && remove->raft_id == 0 && left_find(&cluster->left, remove->node_id)) {
+        rules_forget_left(cluster, remove->node_id);
+        return APPLY_OK;
+    }
     if (!member || member->raft_id != remove->raft_id)
         return rules_refuse(reason, "node %d is not a member, or was admitted anew", remove->node_id);
     if (!remove->finish && cluster->operation.kind != OPERATION_NONE)

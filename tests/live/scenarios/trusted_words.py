@@ -115,13 +115,13 @@ def init_keeps_options(stage, _note):
         return as_owner(f"{bindir}/psql", "-XAt", "-h", "/run", "-p", "5500", "-U", user, "postgres", "-c", query).stdout.strip()
     host.run([f"{bindir}/initdb", "--no-sync", "--wal-segsize=1", "-A", "trust", "-D", "shop"])
     as_owner(f"{bindir}/pg_ctl", "start", "-D", "shop", "-l", "shop.log", "-o",
-             """-p 5500 -k /run -c 'search_path=App, "My,Own",public' -c work_mem=2MB --work-mem=9MB -cown.word=a=b"""
+             """-c port=1 -p 5500 -k /run -c 'search_path=App, "My,Own",public' -c work_mem=2MB --work-mem=9MB -cown.user=a=b"""
              " -c client_min_messages=log -c temp_tablespaces=")
     ask("postgres", "CREATE ROLE app LOGIN; ALTER ROLE postgres SET work_mem = '1MB'")
     has(machine.init("shop", "--pgdata", host.path("shop")), "the empty temp_tablespaces")
     as_owner(f"{bindir}/pg_ctl", "stop", "-D", "shop")
     as_owner(f"{bindir}/pg_ctl", "start", "-D", "shop", "-l", "shop.log")
-    names = "{search_path,work_mem,own.word,client_min_messages}"
+    names = "{search_path,work_mem,own.user,client_min_messages}"
     values = ask("app", f"SELECT current_setting(name) FROM unnest('{names}'::text[]) AS name")
     if values.splitlines() != ['app, "My,Own", public', "9MB", "a=b", "log"]:
         raise Failure(f"without its command line, the server has {values}")
