@@ -121,16 +121,22 @@ int64_t file_size(const char *path)
     return stat(path, &found) == 0 ? found.st_size : -1;
 }
 
-bool file_is_mount_point(const char *path)
+bool file_begins_device(const char *path)
 {
-    struct statx marks;
     struct stat found;
     struct stat above;
 
-    if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, 0, &marks) == 0 && marks.stx_attributes & MOUNT_ROOT)
-        return true;
     return lstat(path, &found) == 0 && S_ISDIR(found.st_mode) && stat(path_parent(path).text, &above) == 0 &&
            found.st_dev != above.st_dev;
+}
+
+bool file_is_mount_point(const char *path)
+{
+    struct statx marks;
+
+    return statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, 0, &marks) == 0 && marks.stx_attributes_mask & MOUNT_ROOT
+               ? (marks.stx_attributes & MOUNT_ROOT) != 0
+               : file_begins_device(path); /* before Linux 5.8 */
 }
 
 uint64_t file_room(const char *path, uint64_t unknown)
@@ -176,17 +182,22 @@ static int file_settle(const char *path, unsigned how, bool changed, struct err 
 
 /* --- writing --- */
 
-int file_open(const char *path, unsigned how, struct err *err)
+static int file_open_for(const char *path, int access, unsigned how, struct err *err)
 {
     unsigned mode = how & FILE_MODE;
     bool makes = how & FILE_NEW || (mode && !file_exists(path));
     int flags = (how & FILE_NEW ? O_CREAT | O_EXCL : 0) | (mode ? O_CREAT : 0) | (how & FILE_APPEND ? O_APPEND : 0);
-    int fd = open(path, O_WRONLY | O_CLOEXEC | flags, mode);
+    int fd = open(path, access | O_CLOEXEC | flags, mode);
 
     if (fd >= 0 && (!makes || fchmod(fd, mode) == 0))
         return fd;
     file_close(&fd);
     return err_set_errno(err, errno, "could not %s file '%s'", makes ? "create" : "open", path);
+}
+
+int file_open(const char *path, unsigned how, struct err *err)
+{
+    return file_open_for(path, O_WRONLY, how, err);
 }
 
 /* Syncs and closes a file. A file system on a network may report a failed write only here. */
@@ -236,14 +247,16 @@ int file_write_at(const char *path, uint64_t at, const void *bytes, size_t lengt
     return file_finish(fd, written, path, 0, err);
 }
 
+/* Where a file system cannot reserve room, the C library writes the zeroes, and reads the file for that. */
 int file_fill(const char *path, uint64_t keep, uint64_t size, unsigned how, struct err *err)
 {
-    int fd = file_open(path, how, err);
+    int fd = file_open_for(path, O_RDWR, how, err);
 
     assert(size > 0);
     if (fd < 0)
         return fd;
-    return file_finish(fd, file_cut(fd, keep) && (errno = posix_fallocate(fd, 0, (off_t)size)) == 0, path, how, err);
+    bool filled = file_cut(fd, keep) && (how & FILE_SPARSE ? ftruncate(fd, (off_t)size) == 0 : (errno = posix_fallocate(fd, 0, (off_t)size)) == 0);
+    return file_finish(fd, filled, path, how, err);
 }
 
 /* Removes what a failed verb has made, and keeps its reason. */

@@ -35,6 +35,7 @@ enum file_how {
     FILE_TIMES = 1 << 22,   /* a copy gets the times of its source */
     FILE_LINK = 1 << 23,    /* a second name will do for a copy, where the file system can give one */
     FILE_SYSTEM = 1 << 24,  /* the whole file system */
+    FILE_SPARSE = 1 << 25, /* zeroes that take no room, so a full disk allows them */
 };
 
 /* AUTO_FD fd = open(...): it is closed on every way out of the scope, and errno stays. */
@@ -65,8 +66,10 @@ bool file_is_directory(const char *path);
 int64_t file_size(const char *path); /* -1: there is no such file */
 /* The two paths have the same text, or lead to the same file. */
 bool file_is_same(const char *left, const char *right);
-/* Also a second mount of the same file system. */
+/* Also a second mount of the same file system, but no subvolume: that can be renamed and removed. */
 bool file_is_mount_point(const char *path);
+/* It is on another device than its parent, as a subvolume is too. */
+bool file_begins_device(const char *path);
 /* The bytes that this user may still write on the file system of `path`, or else `unknown`. */
 uint64_t file_room(const char *path, uint64_t unknown);
 
@@ -84,7 +87,7 @@ int file_open(const char *path, unsigned how, struct err *err);
 int file_write(const char *path, const void *bytes, size_t length, unsigned how, struct err *err);
 /* Changes some bytes of a file, durably. */
 int file_write_at(const char *path, uint64_t at, const void *bytes, size_t length, struct err *err);
-/* Keeps the first bytes, or FILE_WHOLE, and gives the file zeroes with room on the disk up to `size`. As file_write().
+/* Keeps the first bytes, or FILE_WHOLE, and gives the file zeroes with room on the disk up to `size`. FILE_SPARSE; as file_write().
  */
 int file_fill(const char *path, uint64_t keep, uint64_t size, unsigned how, struct err *err);
 

@@ -94,7 +94,7 @@ static struct path choose_find_mount(const char *path)
     while (at.text[1] && !realpath(at.text, real))
         at = path_parent(at.text);
     at = path_of("%s", at.text[1] ? real : "/");
-    while (at.text[1] && !file_is_mount_point(at.text))
+    while (at.text[1] && !file_is_mount_point(at.text) && !file_begins_device(at.text))
         at = path_parent(at.text);
     return at;
 }
@@ -319,7 +319,7 @@ int layout_find_tablespace(const struct work *work, struct layout *layout, uint3
 static int choose_refuse_mounts(const char *directory, struct err *err)
 {
     for (AUTO(folder) folder = folder_of(directory); folder_next(&folder);)
-        if (folder.type == DT_DIR && strcmp(folder.name, "pg_wal") != 0 && clone_paths_is_mount_point(folder.path.text))
+        if (folder.type == DT_DIR && strcmp(folder.name, "pg_wal") != 0 && file_is_mount_point(folder.path.text))
             return err_set(
                 err, ERR_REFUSED,
                 "'%s' is a mount point in the data directory: mount it elsewhere, and put a link in its place",
@@ -347,7 +347,7 @@ int layout_choose(struct work *work, unsigned major, struct layout *ret, struct 
         memset(config, 0, sizeof *config);
     if (path_is_within(wal->present.text, data->present.text))
         memset(wal, 0, sizeof *wal);
-    if (!wal->named.text[0] && clone_paths_is_mount_point(path_of("%s/pg_wal", data->present.text).text))
+    if (!wal->named.text[0] && file_is_mount_point(path_of("%s/pg_wal", data->present.text).text))
         wal->named = wal->present = path_of("%s/pg_wal", data->present.text);
     int failed = choose_programs(work, ret, err);
     for (struct place *place = data; place <= wal && !failed; place++) {

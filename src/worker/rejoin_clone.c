@@ -11,6 +11,7 @@
 #include "pg/clone/clone_connection.h"
 #include "pg/clone/clone_files.h"
 #include "pg/clone/clone_job.h"
+#include "pg/connections/conninfo.h"
 #include "pg/files/aside.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/preserve_files.h"
@@ -66,6 +67,7 @@ static int clone_prepare(struct clone *clone, struct err *err)
     if (what->no_backup)
         clone_forget_restore(&clone->config.clone);
     (void)text_copy(options->source_conninfo, sizeof options->source_conninfo, what->source_conninfo);
+    conninfo_take_own(options->source_conninfo, "", "passfile"); /* that is a file of the source's host */
     clone_options_take(options, &clone->config);
     if (!what->from_standby) /* the slot on a standby is moved by its raftmgrd, which needs it to be unused */
         (void)text_copy(options->slot, sizeof options->slot, what->conf.slot);

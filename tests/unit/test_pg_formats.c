@@ -39,6 +39,8 @@ static void each_version_is_read(void)
         CU_ASSERT(control.system_identifier == 7300000000000000001 && control.timeline.no == 5 && control.is_whole);
         CU_ASSERT(control.minimum.at == 0x48A8BC8 && control.required.values[0] == 150);
     }
+    make_control(bytes, 1700, 136, 296); /* a build with more fields */
+    CU_ASSERT(control_parse(bytes, sizeof bytes, &control, NULL) == 0 && !control.is_whole);
     make_control(bytes, 2000, 152, 320);
     CU_ASSERT_EQUAL_FATAL(control_parse(bytes, sizeof bytes, &control, NULL), 0);
     CU_ASSERT(control.timeline.no == 5 && !control.is_whole && control.minimum.at == 0);

@@ -152,7 +152,7 @@ void conninfo_value(const char *conninfo, const char *key, char *ret, size_t siz
 }
 
 /* A path of the other node stays only if this node names none, and has a file there too. */
-static void conninfo_take_own(char *other, const char *own, const char *key)
+void conninfo_take_own(char *other, const char *own, const char *key)
 {
     char ours[CONNINFO_SIZE];
     char theirs[CONNINFO_SIZE];

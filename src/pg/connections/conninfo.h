@@ -50,6 +50,8 @@ extern const char *const conninfo_file_keys[];
 void conninfo_value(const char *conninfo, const char *key, char *ret, size_t size);
 /* Puts the files that this node's conninfo names into another node's. Size CONNINFO_SIZE. */
 void conninfo_take_own_files(char *other, const char *own);
+/* The same for one key. */
+void conninfo_take_own(char *other, const char *own, const char *key);
 
 /* primary_conninfo towards an upstream: its conninfo with this node's name as application_name, the replication user
  * and passfile of this node, and timeouts that show a dead peer within seconds. dbname is left out, except for servers

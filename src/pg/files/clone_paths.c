@@ -5,22 +5,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 #define COPY "raftmgr.copy"
 #define UNFINISHED "raftmgr.unfinished"
-
-/* A bind mount has the device number of its parent, so the kernel is asked for the root of a mount. */
-bool clone_paths_is_mount_point(const char *directory)
-{
-    struct statx found;
-
-    return statx(AT_FDCWD, directory, 0, STATX_TYPE, &found) == 0 &&
-           (found.stx_attributes & found.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT);
-}
 
 bool clone_paths_is_fixed(const char *directory)
 {
     return access(directory, F_OK) == 0 &&
-           (clone_paths_is_mount_point(directory) || access(path_parent(directory).text, W_OK | X_OK) < 0);
+           (file_is_mount_point(path_of("%s/.", directory).text) || access(path_parent(directory).text, W_OK | X_OK) < 0);
 }
 
 struct path clone_paths_copy(const char *data_directory)

@@ -16,8 +16,6 @@
 #define CLONE_OLD_PREFIX "pgsql_tmp."
 #define CLONE_OLD_UPGRADED "upgraded-" /* after that prefix: what an upgrade has left. No server can run on it */
 
-/* Other than file_is_mount_point(), it is false for a subvolume, which can be renamed. */
-bool clone_paths_is_mount_point(const char *directory);
 /* True for an existing directory that cannot be renamed. */
 bool clone_paths_is_fixed(const char *directory);
 

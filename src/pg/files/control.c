@@ -13,7 +13,6 @@
 #define CONTROL_VERSION_MIN 1300
 #define TORN_READS_MAX 10
 #define TORN_WAIT_US 1000
-#define UNKNOWN "the control file is of a version of PostgreSQL that this raftmgr does not know"
 
 static const struct control_layout {
     uint32_t version;
@@ -29,20 +28,20 @@ struct path control_path(const char *data_directory)
     return path_of("%s/global/pg_control", data_directory);
 }
 
-static const struct control_layout *control_find_layout(const void *bytes)
+/* NULL: the version is not known, or this build of PostgreSQL has more fields, or the file is damaged. */
+static const struct control_layout *control_find_layout(const uint8_t *bytes)
 {
-    for (size_t i = 0; i < ARRAY_LEN(control_layouts); i++)
-        if (control_layouts[i].version == u32_at(bytes, offsetof(struct control_head, version)))
-            return &control_layouts[i];
+    for (const struct control_layout *row = control_layouts; row < control_layouts + ARRAY_LEN(control_layouts); row++)
+        if (row->version == u32_at(bytes, offsetof(struct control_head, version)) &&
+            crc_of(bytes, row->checksum) == u32_at(bytes, row->checksum))
+            return row;
     return NULL;
 }
 
-/* The checksum is the last field, and covers all before it. So that of a later version can be found too. */
-static bool control_is_sound(const uint8_t *bytes, const struct control_layout *layout)
+/* The checksum is the last field, and covers all before it. */
+static bool control_has_checksum(const uint8_t *bytes)
 {
-    size_t last = layout ? layout->checksum : CONTROL_BYTES_USED_MAX - sizeof(uint32_t);
-
-    for (size_t at = layout ? last : control_layouts[0].checksum; at <= last; at += sizeof(uint32_t))
+    for (size_t at = control_layouts[0].checksum; at < CONTROL_BYTES_USED_MAX; at += sizeof(uint32_t))
         if (crc_of(bytes, at) == u32_at(bytes, at))
             return true;
     return false;
@@ -77,7 +76,7 @@ int control_parse(const void *bytes, size_t length, struct control *ret, struct 
     const struct control_layout *layout = control_find_layout(bytes);
     if (head.version < CONTROL_VERSION_MIN)
         return err_set(err, ERR_CORRUPT, "the control file has the unknown version %" PRIu32, head.version);
-    if (!control_is_sound(bytes, layout))
+    if (!layout && !control_has_checksum(bytes))
         return err_set(err, ERR_CORRUPT, "the control file is damaged: its checksum is wrong");
     if (head.state > CONTROL_IN_PRODUCTION)
         return err_set(err, ERR_CORRUPT, "the control file shows the unknown state %" PRIu32, head.state);
@@ -120,7 +119,7 @@ int control_read_whole(const char *data_directory, struct control *ret, struct e
 {
     int failed = control_read(data_directory, ret, err);
 
-    return failed || ret->is_whole ? failed : err_set(err, ERR_CORRUPT, UNKNOWN);
+    return failed || ret->is_whole ? failed : err_set(err, ERR_CORRUPT, CONTROL_UNKNOWN);
 }
 
 int control_note_recovered(const char *data_directory, struct lsn end, struct err *err)
@@ -134,7 +133,7 @@ int control_note_recovered(const char *data_directory, struct lsn end, struct er
     if (!failed)
         failed = control_parse(file.bytes, file.length, &control, err);
     if (failed || !control.is_whole)
-        return failed ? failed : err_set(err, ERR_CORRUPT, UNKNOWN);
+        return failed ? failed : err_set(err, ERR_CORRUPT, CONTROL_UNKNOWN);
     const struct control_layout *layout = control_find_layout(file.bytes);
     uint8_t *rest = file.bytes + layout->recovery;
     memcpy(file.bytes + offsetof(struct control_head, state), &state, sizeof state);

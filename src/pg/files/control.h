@@ -5,6 +5,8 @@
 #include "base/path.h"
 #include "pg/files/parameters.h"
 
+#define CONTROL_UNKNOWN "the control file is of a version of PostgreSQL that this raftmgr does not know"
+
 /* DBState of pg_control; the numbers are PostgreSQL's since 9.x. */
 enum control_state {
     CONTROL_STARTUP,

@@ -105,7 +105,7 @@ bool rewound_lacks_wal(const struct pg_config *config, const struct control *con
 /* Everything from the position to the end of its segment becomes zeroes: for PostgreSQL, WAL ends there. */
 static int rewound_cut_segment(const char *path, off_t at, off_t size, struct err *err)
 {
-    return file_fill(path, (uint64_t)at, (uint64_t)size, FILE_SYNC, err);
+    return file_fill(path, (uint64_t)at, (uint64_t)size, FILE_SYNC | FILE_SPARSE, err);
 }
 
 /* What happens to the segment file with the position, at its offset `at`, or to a later one (`at` is negative). */

@@ -40,7 +40,7 @@ static void volumes_put_mount(struct buf *note, const char *directory)
 
     if (!realpath(directory, real))
         return;
-    while (real[0] && !file_is_mount_point(real))
+    while (real[0] && !file_is_mount_point(real) && !file_begins_device(real))
         *strrchr(real, '/') = '\0';
     if (!real[0])
         return;
@@ -153,7 +153,7 @@ static bool volumes_is_missing_above(const char *mount, const char *real)
     size_t length = strlen(mount);
 
     return length > 1 && strncmp(real, mount, length) == 0 && (real[length] == '/' || real[length] == '\0') &&
-           !file_is_mount_point(mount);
+           !file_is_mount_point(mount) && !file_begins_device(mount);
 }
 
 static int volumes_refuse(const char *mount, const char *other_way, struct err *err)

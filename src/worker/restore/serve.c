@@ -75,7 +75,7 @@ static int supply_end_at_fork(const struct restore *restore, const char *name, c
         (void)file_drop(path_of("%s/pg_wal/%s", restore->places.data.text, name).text, NULL);
         return -ERR_NOT_FOUND;
     }
-    return file_fill(to, fork.at - begin.at, bytes, 0, err);
+    return file_fill(to, fork.at - begin.at, bytes, FILE_SPARSE, err);
 }
 
 static int supply_serve(struct restore *restore, const char *name, const char *to, struct err *err)
