@@ -255,7 +255,8 @@ int file_fill(const char *path, uint64_t keep, uint64_t size, unsigned how, stru
     assert(size > 0);
     if (fd < 0)
         return fd;
-    bool filled = file_cut(fd, keep) && (how & FILE_SPARSE ? ftruncate(fd, (off_t)size) == 0 : (errno = posix_fallocate(fd, 0, (off_t)size)) == 0);
+    bool filled = file_cut(fd, keep) && (how & FILE_SPARSE ? ftruncate(fd, (off_t)size) == 0
+                                                           : (errno = posix_fallocate(fd, 0, (off_t)size)) == 0);
     return file_finish(fd, filled, path, how, err);
 }
 

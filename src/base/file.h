@@ -35,7 +35,7 @@ enum file_how {
     FILE_TIMES = 1 << 22,   /* a copy gets the times of its source */
     FILE_LINK = 1 << 23,    /* a second name will do for a copy, where the file system can give one */
     FILE_SYSTEM = 1 << 24,  /* the whole file system */
-    FILE_SPARSE = 1 << 25, /* zeroes that take no room, so a full disk allows them */
+    FILE_SPARSE = 1 << 25,  /* zeroes that take no room, so a full disk allows them */
 };
 
 /* AUTO_FD fd = open(...): it is closed on every way out of the scope, and errno stays. */
@@ -87,7 +87,8 @@ int file_open(const char *path, unsigned how, struct err *err);
 int file_write(const char *path, const void *bytes, size_t length, unsigned how, struct err *err);
 /* Changes some bytes of a file, durably. */
 int file_write_at(const char *path, uint64_t at, const void *bytes, size_t length, struct err *err);
-/* Keeps the first bytes, or FILE_WHOLE, and gives the file zeroes with room on the disk up to `size`. FILE_SPARSE; as file_write().
+/* Keeps the first bytes, or FILE_WHOLE, and gives the file zeroes with room on the disk up to `size`. FILE_SPARSE; as
+ * file_write().
  */
 int file_fill(const char *path, uint64_t keep, uint64_t size, unsigned how, struct err *err);
 

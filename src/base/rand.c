@@ -1,27 +1,7 @@
-/* rand.c - seeded random numbers (splitmix64, public domain constants by S. Vigna) and identities. See rand.h. */
+/* rand.c - unpredictable identities. See rand.h. */
 #include "base/rand.h"
 
 #include <sys/random.h>
-
-void rand_seed(struct rand *rand, uint64_t seed)
-{
-    rand->state = seed;
-}
-
-uint64_t rand_next(struct rand *rand)
-{
-    uint64_t mix = (rand->state += 0x9e3779b97f4a7c15u);
-
-    mix = (mix ^ (mix >> 30)) * 0xbf58476d1ce4e5b9u;
-    mix = (mix ^ (mix >> 27)) * 0x94d049bb133111ebu;
-    return mix ^ (mix >> 31);
-}
-
-uint64_t rand_below(struct rand *rand, uint64_t limit)
-{
-    assert(limit > 0);
-    return rand_next(rand) % limit;
-}
 
 uint64_t rand_identity(void)
 {
@@ -33,10 +13,4 @@ uint64_t rand_identity(void)
         (void)got;
     }
     return identity;
-}
-
-int64_t rand_between(struct rand *rand, int64_t from, int64_t to)
-{
-    assert(from <= to);
-    return from + (int64_t)rand_below(rand, (uint64_t)(to - from) + 1);
 }

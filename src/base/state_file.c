@@ -75,10 +75,9 @@ static void keep_unknown(struct buf *text, const char *old, const char *lines, c
 int state_file_write(const char *path, const char *lines, const char *dropped, struct err *err)
 {
     AUTO(buf) old = { 0 };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = FILE_BYTES_MAX - 1 };
     struct err reason = { 0 };
 
-    buf_init(&text, FILE_BYTES_MAX - 1);
     /* A file that cannot be read is replaced: that repairs it. */
     int unread = state_file_read(path, &old, &reason);
     if (unread == -ERR_STALE)

@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/host_cluster.h"
+#include "base/json_text.h"
 #include "cli/revision.h"
 #include "cli/say.h"
 
@@ -369,9 +370,7 @@ int status_ask(const struct cli *cli, struct status *ret_status, char *ret_hint,
 
 const char *result_text(const json_t *object, const char *name)
 {
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text ? text : "";
+    return json_text(json_object_get(object, name));
 }
 
 int64_t result_number(const json_t *object, const char *name, int64_t fallback)

@@ -1,6 +1,7 @@
 /* replies.c - the functions that read and release each part of replies.def. See replies.h. */
 #include "cli/replies.h"
 
+#include "base/json_text.h"
 #include "base/memory.h"
 #include "core/units.h"
 
@@ -13,26 +14,16 @@ static void *reply_make_list(const json_t *list, size_t item_size, size_t *ret_c
     return items;
 }
 
-static const char *reply_text(const json_t *value)
-{
-    const char *text = json_string_value(value);
-
-    return text ? text : "";
-}
-
 static struct lsn reply_lsn(const json_t *value)
 {
-    struct lsn at = { 0 };
-
-    (void)lsn_from_text(reply_text(value), &at);
-    return at;
+    return lsn_behind(json_text(value), "");
 }
 
 static void reply_texts_read(const json_t *list, struct reply_texts *ret)
 {
     ret->at = reply_make_list(list, sizeof *ret->at, &ret->count);
     for (size_t i = 0; i <= ret->count; i++)
-        ret->at[i] = reply_text(json_array_get(list, i));
+        ret->at[i] = json_text(json_array_get(list, i));
 }
 
 static void reply_numbers_read(const json_t *list, struct reply_numbers *ret)
@@ -49,12 +40,12 @@ static void reply_numbers_read(const json_t *list, struct reply_numbers *ret)
     {                                                                                                                  \
         ret->json = json_incref(json);                                                                                 \
         ret->given = json_is_object(json);
-#define TEXT(key) ret->key = reply_text(VALUE(key));
+#define TEXT(key) ret->key = json_text(VALUE(key));
 #define NUMBER(key) ret->key = json_integer_value(VALUE(key));
 #define FLAG(key) ret->key = json_is_true(VALUE(key));
 #define LSN(key) ret->key##_value = reply_lsn(VALUE(key));
 #define HAS(key) ret->has_##key = VALUE(key) && !json_is_null(VALUE(key));
-#define IS(name, key, word) ret->name = strcmp(reply_text(VALUE(key)), word) == 0;
+#define IS(name, key, word) ret->name = strcmp(json_text(VALUE(key)), word) == 0;
 #define TEXTS(key) reply_texts_read(VALUE(key), &ret->key);
 #define NUMBERS(key) reply_numbers_read(VALUE(key), &ret->key);
 #define OBJECT(key, type) type##_read(VALUE(key), &ret->key);

@@ -22,7 +22,8 @@ struct admit_answer admit_peer(const struct cluster *cluster, const struct raft_
         return (struct admit_answer){ .verdict = ADMIT_OTHER_CLUSTER };
     /* BEGIN_ANEW removes the members of other epochs together, once it is applied. */
     if (epoch_prevails(call->self.epoch, call->caller.epoch)) {
-        /* One that stays is the last good copy if the promotion fails. Until that has ended, it can still go on alone. */
+        /* One that stays is the last good copy if the promotion fails. Until that has ended, it can still go on alone.
+         */
         bool stays = left_stays(&cluster->left, raft_id);
         bool expelled = cluster->epoch == call->self.epoch && (!stays || cluster->operation.kind == OPERATION_NONE);
         return (struct admit_answer){ .verdict = ADMIT_EPOCH_BEHIND, .expelled = expelled, .stays = stays };

@@ -38,7 +38,8 @@ static void safeguards_keep_locations(struct manifest *manifest, const struct cl
         if (!(member->set_by_operator & MEMBER_SET_LOCATION) || (known && known->values.which & MEMBER_SET_LOCATION) ||
             (!known && manifest->member_count == MANIFEST_MEMBERS_MAX))
             continue;
-        struct manifest_member *named = &manifest->members[known ? known - manifest->members : manifest->member_count++];
+        struct manifest_member *named =
+            &manifest->members[known ? known - manifest->members : manifest->member_count++];
         named->values.which |= MEMBER_SET_LOCATION;
         (void)text_copy(named->values.location, sizeof named->values.location, member->location);
         (void)text_copy(named->name, sizeof named->name, member->name);

@@ -60,3 +60,12 @@ bool lsn_from_text(const char *text, struct lsn *ret_at)
     ret_at->at = (uint64_t)strtoul(text, NULL, 16) << 32 | strtoul(text + high + 1, NULL, 16);
     return true;
 }
+
+struct lsn lsn_behind(const char *text, const char *phrase)
+{
+    const char *at = text ? strstr(text, phrase) : NULL;
+    char *low;
+    uint64_t high = strtoull(at ? at + strlen(phrase) : "", &low, 16);
+
+    return (struct lsn){ *low == '/' ? high << 32 | strtoull(low + 1, NULL, 16) : 0 };
+}

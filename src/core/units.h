@@ -17,5 +17,7 @@ struct label size_pretty(uint64_t bytes);
 struct label lsn_to_text(struct lsn at);
 /* False: the text is anything else. */
 bool lsn_from_text(const char *text, struct lsn *ret_at);
+/* The position behind the first `phrase` in a text, which may be empty. 0: there is none, or the text is NULL. */
+struct lsn lsn_behind(const char *text, const char *phrase);
 
 #endif

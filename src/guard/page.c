@@ -27,9 +27,8 @@ _Static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "atomics in shared memory must need 
 
 static int boot_id_read(char *ret_text, struct err *err)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = GUARD_BOOT_ID_SIZE - 1 };
 
-    buf_init(&text, GUARD_BOOT_ID_SIZE - 1);
     int failed = file_read(BOOT_ID_PATH, &text, err);
     if (failed)
         return failed;

@@ -290,7 +290,8 @@ static void overview_add_returned(struct overview *overview)
     }
     if (names[0])
         notes_add(&overview->problems,
-                  "hosts have returned since the forced promotion, and wait (%s). 'rmctl member remove' forgets one that is gone for good. To see what they would give up, and "
+                  "hosts have returned since the forced promotion, and wait (%s). 'rmctl member remove' forgets one "
+                  "that is gone for good. To see what they would give up, and "
                   "take them back, run: rmctl member take-back",
                   names);
 }

@@ -33,9 +33,8 @@ static void repmgr_rows_redirect(const char *conninfo, const char *hosts, const 
     const struct conninfo_pair pairs[] = {
         { "host", hosts }, { "hostaddr", NULL }, { "port", ports }, { "application_name", name }
     };
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = CONNINFO_SIZE - 1 };
 
-    buf_init(&text, CONNINFO_SIZE - 1);
     if (conninfo_change(conninfo, pairs, ARRAY_LEN(pairs), &text, NULL) < 0 || text.failed)
         return;
     memcpy(ret_text, text.bytes, text.length);

@@ -4,9 +4,9 @@
 #ifndef RAFTMGR_TESTS_SIM_ANEW_H
 #define RAFTMGR_TESTS_SIM_ANEW_H
 
-#include "base/rand.h"
 #include "core/log/command.h"
 #include "server.h"
+#include "unit/seeded.h"
 
 enum anew_step {
     ANEW_NONE,  /* the cluster has its majority, as far as the operator knows */

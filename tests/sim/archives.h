@@ -9,9 +9,9 @@
 #ifndef RAFTMGR_SIM_ARCHIVES_H
 #define RAFTMGR_SIM_ARCHIVES_H
 
-#include "base/rand.h"
 #include "disk.h"
 #include "profile.h"
+#include "unit/seeded.h"
 
 #define ARCHIVES_TICK_US 100000
 

@@ -4,8 +4,8 @@
 #ifndef RAFTMGR_TESTS_SIM_CHANGES_H
 #define RAFTMGR_TESTS_SIM_CHANGES_H
 
-#include "base/rand.h"
 #include "core/log/command.h"
+#include "unit/seeded.h"
 #include "worker.h"
 
 #define IMAGES_MAX 128

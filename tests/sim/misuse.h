@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_TESTS_SIM_MISUSE_H
 #define RAFTMGR_TESTS_SIM_MISUSE_H
 
-#include "base/rand.h"
+#include "unit/seeded.h"
 
 struct misuse {
     struct rand rand;

@@ -3,10 +3,10 @@
 #ifndef RAFTMGR_TESTS_SIM_PLANNED_H
 #define RAFTMGR_TESTS_SIM_PLANNED_H
 
-#include "base/rand.h"
 #include "core/operate/rolling.h"
 #include "core/operate/shutdown.h"
 #include "profile.h"
+#include "unit/seeded.h"
 
 struct host;
 struct world;

@@ -11,7 +11,7 @@
 #ifndef RAFTMGR_TESTS_SIM_TORN_H
 #define RAFTMGR_TESTS_SIM_TORN_H
 
-#include "base/rand.h"
+#include "unit/seeded.h"
 #include "wal.h"
 
 #define TORN_BITS 24 /* of the length of a part */

@@ -2,11 +2,11 @@
 #ifndef RAFTMGR_TESTS_SIM_VERSIONS_H
 #define RAFTMGR_TESTS_SIM_VERSIONS_H
 
-#include "base/rand.h"
 #include "core/log/command.h"
 #include "core/releases.h"
 #include "core/report.h"
 #include "profile.h"
+#include "unit/seeded.h"
 
 #define VERSIONS_STARTS 1024
 

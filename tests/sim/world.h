@@ -11,7 +11,6 @@
 #include "agenda.h"
 #include "anew.h"
 #include "archives.h"
-#include "base/rand.h"
 #include "changes.h"
 #include "check.h"
 #include "fault.h"
@@ -28,6 +27,7 @@
 #include "server.h"
 #include "stream.h"
 #include "takeover.h"
+#include "unit/seeded.h"
 #include "untrusted.h"
 #include "versions.h"
 

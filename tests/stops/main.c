@@ -15,9 +15,9 @@
 #include <unistd.h>
 
 #include "base/program.h"
-#include "base/rand.h"
 #include "base/tree.h"
 #include "cases.h"
+#include "unit/seeded.h"
 
 #define NOBODY 65534
 #define LIST_BYTES_MAX (1U << 20)

@@ -4,9 +4,9 @@
 
 #include "agreed_members.h"
 #include "agreed_settings.h"
-#include "base/rand.h"
 #include "core/log/coverage.h"
 #include "core/manifest.h"
+#include "seeded.h"
 
 /* The primary is not its own synchronous standby. */
 static inline struct requirement any_requirement(struct rand *chance, const struct cluster *cluster)

@@ -2,9 +2,9 @@
 #ifndef RAFTMGR_TEST_FILL_VALUES_H
 #define RAFTMGR_TEST_FILL_VALUES_H
 
-#include "base/rand.h"
 #include "core/hindrance.h"
 #include "core/log/command.h"
+#include "seeded.h"
 #include "unit.h"
 
 static struct rand chance;

@@ -2,7 +2,7 @@
 #include "unit.h"
 
 #include "base/buf.h"
-#include "base/rand.h"
+#include "seeded.h"
 
 static void written_is_read_back(void)
 {

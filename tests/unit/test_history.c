@@ -4,8 +4,8 @@
  * PostgreSQL compares bare positions (R6). An error in this arithmetic would attach a diverged standby, which then
  * acknowledges commits that it lacks, or clone a good standby for nothing.
  */
-#include "base/rand.h"
 #include "core/history.h"
+#include "seeded.h"
 #include "unit.h"
 
 static int parse(const char *text, uint32_t timeline, struct history *history)

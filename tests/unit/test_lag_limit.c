@@ -7,9 +7,9 @@
  * not.
  */
 #include "agreed_steps.h"
-#include "base/rand.h"
 #include "core/assess/lag_limit.h"
 #include "core/lease.h"
+#include "seeded.h"
 
 #define SECOND 1000000LL
 

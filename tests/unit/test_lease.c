@@ -6,8 +6,8 @@
  * and reported that their grants are over, the holder no longer believes in its lease.
  */
 #include "agreed_steps.h"
-#include "base/rand.h"
 #include "core/lease.h"
+#include "seeded.h"
 
 #define SECOND 1000000LL
 

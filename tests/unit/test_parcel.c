@@ -2,9 +2,9 @@
 #include "unit.h"
 
 #include "base/file.h"
-#include "base/rand.h"
 #include "base/relay_socket.h"
 #include "base/tree.h"
+#include "seeded.h"
 #include "worker/parcel.h"
 #include "worker/parcel_stream.h"
 

@@ -2,6 +2,7 @@
 #include "unit.h"
 
 #include "base/rand.h"
+#include "seeded.h"
 
 /* The first numbers of splitmix64 from seed 1234567, as published with the algorithm: a kept seed must go on to replay.
  */

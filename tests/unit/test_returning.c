@@ -133,7 +133,8 @@ static void a_member_stays_in_its_epoch_until_there_is_a_primary(void)
 {
     promote(FORMAT_NEWEST);
     struct admit_call call = { .self = { .cluster_id = cluster.cluster_id, .epoch = cluster.epoch },
-                               .caller = { .cluster_id = cluster.cluster_id, .raft_id = cluster_member(&before, C)->raft_id } };
+                               .caller = { .cluster_id = cluster.cluster_id,
+                                           .raft_id = cluster_member(&before, C)->raft_id } };
     CU_ASSERT_TRUE(admit_peer(&cluster, &(struct raft_status){ 0 }, false, &call).expelled);
     cluster.operation.kind = OPERATION_FAILOVER;
     CU_ASSERT_FALSE(admit_peer(&cluster, &(struct raft_status){ 0 }, false, &call).expelled);

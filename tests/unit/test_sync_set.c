@@ -7,8 +7,8 @@
  * step the log must cover the acknowledged commits.
  */
 #include "agreed_steps.h"
-#include "base/rand.h"
 #include "core/assess/sync_set.h"
+#include "seeded.h"
 
 #define LOST_US 2000000
 #define MB (1024u * 1024u)

@@ -1,9 +1,9 @@
 /* test_wal_pages.c - wherever received WAL ends, its last whole record is found, and a torn one behind it. */
 #include "host_files.h"
 
-#include "base/rand.h"
 #include "pg/files/wal.h"
 #include "pg/files/wal_pages.h"
+#include "seeded.h"
 
 #define SEGMENT ((uint64_t)HOST_SEGMENT_BYTES)
 #define PAGE ((uint64_t)PAGE_BYTES)

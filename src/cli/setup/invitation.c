@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/json_text.h"
 #include "base/key.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -15,19 +16,12 @@
 #define CHECK_SIZE 9
 
 /* The text has to fit, because a part of a secret is worse than none. */
-static bool invitation_take(const json_t *object, const char *name, char *ret, size_t size)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text && text_copy(ret, size, text);
-}
-
 /* The names become parts of a connection string and of pg_hba.conf. */
 static bool invitation_take_name(const json_t *object, const char *name, char *ret)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
 
-    return invitation_take(object, name, ret, NAME_SIZE) && *ret && !ret[strspn(ret, plain)];
+    return json_copy_text(object, name, ret, NAME_SIZE) && *ret && !ret[strspn(ret, plain)];
 }
 
 bool invitation_ends(const char *secret)
@@ -79,16 +73,16 @@ int invitation_read(const char *line, struct invitation *ret, struct err *err)
     char check[CHECK_SIZE];
     json_t *object = json_loads(line, JSON_DISABLE_EOF_CHECK, NULL);
     const char *given = json_string_value(json_object_get(object, "check")); /* the first releases print none */
-    bool whole = invitation_take(object, "join", ret->join, sizeof ret->join) &&
+    bool whole = json_copy_text(object, "join", ret->join, sizeof ret->join) &&
                  invitation_take_name(object, "user", ret->user) &&
                  invitation_take_name(object, "dbname", ret->dbname) &&
-                 invitation_take(object, "secret", ret->secret, sizeof ret->secret) &&
-                 invitation_take(object, "passfile", ret->passfile, sizeof ret->passfile) &&
+                 json_copy_text(object, "secret", ret->secret, sizeof ret->secret) &&
+                 json_copy_text(object, "passfile", ret->passfile, sizeof ret->passfile) &&
                  strlen(ret->secret) >= SECRET_TEXT_MIN;
 
-    if (!invitation_take(object, "host", ret->host, sizeof ret->host))
+    if (!json_copy_text(object, "host", ret->host, sizeof ret->host))
         ret->host[0] = '\0';
-    if (!invitation_take(object, "port", ret->port, sizeof ret->port))
+    if (!json_copy_text(object, "port", ret->port, sizeof ret->port))
         ret->port[0] = '\0';
     bool changed = whole && (given ? strcmp(given, invitation_check(ret, check)) != 0 : invitation_ends(ret->secret));
     json_decref(object);

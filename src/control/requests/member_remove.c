@@ -121,7 +121,8 @@ static bool member_remove_finds_left(struct request *request)
     const struct left_nodes *left = &manager_snapshot(request->control->manager).cluster->left;
 
     for (const struct left_node *row = left->nodes; row < left->nodes + left->count && !task->begun; row++) {
-        task->begun = text_is_same(row->name, task->node_name) || strcmp(label_of("%d", row->node_id).text, task->node_name) == 0;
+        task->begun =
+            text_is_same(row->name, task->node_name) || strcmp(label_of("%d", row->node_id).text, task->node_name) == 0;
         task->node_id = row->node_id;
         (void)text_copy(task->name, sizeof task->name, row->name);
     }

@@ -65,9 +65,11 @@ static void take_back_await(struct request *request, const struct left_nodes *le
         if (row->state != LEFT_TAKEN || row->taken_at != task->version)
             continue;
         if (report && strstr(report->waiting, RUN_REINIT))
-            request_refuse(request, ERR_REJOIN, NULL, "node \"%s\" is a member again, but cannot follow: %s", row->name, notes_name_node(report->waiting, row->name, named));
+            request_refuse(request, ERR_REJOIN, NULL, "node \"%s\" is a member again, but cannot follow: %s", row->name,
+                           notes_name_node(report->waiting, row->name, named));
         else if (!report && request->now_us - request->begun_us > JOIN_PATIENCE_US)
-            request_refuse(request, ERR_TIMEOUT, "start its raftmgrd, or remove the node if it is gone for good", "node \"%s\" has not joined", row->name);
+            request_refuse(request, ERR_TIMEOUT, "start its raftmgrd, or remove the node if it is gone for good",
+                           "node \"%s\" has not joined", row->name);
         request_wait(request, "node \"%s\" to come back: %s", row->name,
                      report ? report->waiting : "it has not joined");
         (void)text_copy(request->helps, sizeof request->helps, "that goes on by itself, and status shows the progress");

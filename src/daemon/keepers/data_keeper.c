@@ -109,7 +109,8 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
     data_keeper_tell(keeper, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);
     data_keeper_tell(keeper, SOURCE_NO_BACKUP, "a base backup of it would fail", files.no_backup);
     data_keeper_tell(keeper, SOURCE_CONTROL, "a failover, a rewind or a restore may fail",
-                     control_read(config.data_directory, &control, NULL) == 0 && !control.is_whole ? CONTROL_UNKNOWN : "");
+                     control_read(config.data_directory, &control, NULL) == 0 && !control.is_whole ? CONTROL_UNKNOWN
+                                                                                                   : "");
     data_keeper_tell_timeline(keeper, &config);
     data_keeper_tell_history(keeper, &config);
     data_keeper_tell(keeper, SOURCE_ENVIRONMENT, "PostgreSQL would start without some variables", environment.text);

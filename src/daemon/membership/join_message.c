@@ -1,6 +1,7 @@
 /* join_message.c - writes and reads the request for admission and its answer. See join_message.h. */
 #include "daemon/membership/join_message.h"
 
+#include "base/json_text.h"
 #include "base/text.h"
 #include "core/history.h"
 #include "core/units.h"
@@ -68,13 +69,6 @@ char *join_message_ask(const struct member *self, uint64_t system_identifier, ui
         "system", hex_json(system_identifier), "force", force, "format_max", (int)FORMAT_NEWEST));
 }
 
-static bool take_text(const json_t *from, const char *key, char *to, size_t size)
-{
-    const char *text = json_string_value(json_object_get(from, key));
-
-    return text && text_copy(to, size, text);
-}
-
 static bool take_number(const json_t *from, const char *key, int32_t *ret_number)
 {
     json_int_t number = json_integer_value(json_object_get(from, key));
@@ -104,12 +98,12 @@ static bool read_join(const json_t *question, struct command *command)
         return false;
     profile->replication.apply_delay_ms = (uint32_t)apply_delay_ms;
     return take_number(question, "node_id", &join->node_id) && take_number(question, "priority", &profile->priority) &&
-           take_text(question, "name", join->name, sizeof join->name) &&
-           take_text(question, "address", profile->address, sizeof profile->address) &&
-           take_text(question, "conninfo", profile->conninfo, sizeof profile->conninfo) &&
-           take_text(question, "location", profile->location, sizeof profile->location) &&
-           take_text(question, "replication_user", profile->replication_user, sizeof profile->replication_user) &&
-           take_text(question, "config_file", profile->config_file, sizeof profile->config_file);
+           json_copy_text(question, "name", join->name, sizeof join->name) &&
+           json_copy_text(question, "address", profile->address, sizeof profile->address) &&
+           json_copy_text(question, "conninfo", profile->conninfo, sizeof profile->conninfo) &&
+           json_copy_text(question, "location", profile->location, sizeof profile->location) &&
+           json_copy_text(question, "replication_user", profile->replication_user, sizeof profile->replication_user) &&
+           json_copy_text(question, "config_file", profile->config_file, sizeof profile->config_file);
 }
 
 bool join_message_read(const uint8_t *bytes, size_t length, struct command *ret_command, uint64_t *ret_asker,

@@ -341,6 +341,38 @@ int action_run(struct action *action, const char *const *argv, const char *env, 
     return action_run_child(action, &spec, fn);
 }
 
+int action_receive_wal(struct action *action, const char *name, const char *folder, const char *const *options,
+                       program_fn fn, struct err *err)
+{
+    const struct pg_config *config = action->config;
+    char program[PROGRAM_PATH_SIZE];
+    char password[CONNINFO_ENV_SIZE] = "";
+    AUTO(buf) upstream = { .max = SETTINGS_CONNINFO_MAX };
+    AUTO(buf) target = { .max = SETTINGS_CONNINFO_MAX };
+
+    int failed = conninfo_for_upstream(action->what.conf.upstream_conninfo, name, config->replication_user,
+                                       config->passfile, 0, &upstream, err);
+    buf_put_u8(&upstream, 0);
+    if (!failed)
+        failed = conninfo_for_program((const char *)upstream.bytes, config->replication_user, config->passfile, &target,
+                                      password, err);
+    if (failed)
+        return failed;
+    const char *argv[] = { action_program(action, "pg_receivewal", program),
+                           "--directory",
+                           folder,
+                           "--dbname",
+                           (const char *)target.bytes,
+                           "--no-loop",
+                           "--no-password",
+                           options[0],
+                           options[1],
+                           options[2],
+                           options[3],
+                           NULL };
+    return action_run(action, argv, password[0] ? password : NULL, fn);
+}
+
 /* PostgreSQL reads the setting itself, so included files and ALTER SYSTEM count too. */
 int action_read_setting(struct action *action, const char *name, program_fn fn)
 {

@@ -121,6 +121,10 @@ int action_query_within(struct action *action, const char *sql, int64_t limit_us
 int action_query_patiently(struct action *action, const char *sql, answer_fn fn);
 /* Runs a program with LC_ALL=C until the action's deadline. env: one more "NAME=value", or NULL. */
 int action_run(struct action *action, const char *const *argv, const char *env, program_fn fn);
+/* Runs pg_receivewal once against the action's upstream, under the application name `name`. Unused options are NULL. */
+#define RECEIVEWAL_OPTIONS 4
+int action_receive_wal(struct action *action, const char *name, const char *folder, const char *const *options,
+                       program_fn fn, struct err *err);
 /* Runs any child. Its line() gets the action. */
 int action_run_child(struct action *action, const struct child_spec *spec, program_fn fn);
 /* Reads a setting of the data directory with PostgreSQL's own program, whether a server runs or not. fn gets the value

@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "base/tree.h"
+#include "core/units.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
@@ -80,39 +81,6 @@ static int fetch_wal_prepare(const struct action *action, struct lsn first, stru
                   : data_directory_write(action->config->data_directory, fetch_wal_path(action, name).text, "", 0, err);
 }
 
-static int fetch_wal_run(struct action *action, struct lsn last, struct err *err)
-{
-    const struct pg_config *config = action->config;
-    char program[PROGRAM_PATH_SIZE];
-    const struct path path = fetch_wal_path(action, "");
-    char password[CONNINFO_ENV_SIZE] = "";
-    AUTO(buf) upstream = { .max = SETTINGS_CONNINFO_MAX };
-    AUTO(buf) target = { .max = SETTINGS_CONNINFO_MAX };
-
-    int failed = conninfo_for_upstream(action->what.conf.upstream_conninfo, "raftmgr", config->replication_user,
-                                       config->passfile, 0, &upstream, err);
-    buf_put_u8(&upstream, 0);
-    if (!failed)
-        failed = conninfo_for_program((const char *)upstream.bytes, config->replication_user, config->passfile, &target,
-                                      password, err);
-    if (failed)
-        return failed;
-    const struct label end = label_of(LSN_FORMAT, LSN_PARTS(last));
-    const char *argv[] = {
-        action_program(action, "pg_receivewal", program),
-        "--directory",
-        path.text,
-        "--dbname",
-        (const char *)target.bytes,
-        "--endpos",
-        end.text,
-        "--no-loop",
-        "--no-password",
-        NULL,
-    };
-    return action_run(action, argv, password[0] ? password : NULL, fetch_wal_ended);
-}
-
 int fetch_wal(struct action *action, struct err *err)
 {
     struct lsn first = fetch_wal_find_first(action);
@@ -122,5 +90,8 @@ int fetch_wal(struct action *action, struct err *err)
     while (end.at < first.at + FETCH_BYTES && fetch_wal_is_missing(action, end, name))
         end.at += action->probe->status.wal.room.segment_bytes;
     int failed = fetch_wal_prepare(action, first, err);
-    return failed ? failed : fetch_wal_run(action, (struct lsn){ end.at - 1 }, err);
+    const struct path folder = fetch_wal_path(action, "");
+    const struct label last = lsn_to_text((struct lsn){ end.at - 1 });
+    const char *const options[RECEIVEWAL_OPTIONS] = { "--endpos", last.text };
+    return failed ? failed : action_receive_wal(action, "raftmgr", folder.text, options, fetch_wal_ended, err);
 }

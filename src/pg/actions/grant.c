@@ -65,9 +65,8 @@ void grant_tell(const struct rights *rights, grant_told_fn *told)
 static PGconn *grant_connect(const struct grant_server *server, const struct conninfo_pair *pairs, size_t count,
                              struct err *err)
 {
-    AUTO(buf) conninfo;
+    AUTO(buf) conninfo = { .max = (size_t)4 * CONNINFO_SIZE };
 
-    buf_init(&conninfo, (size_t)4 * CONNINFO_SIZE);
     if (conninfo_change(server->conninfo, pairs, count, &conninfo, err) < 0)
         return NULL;
     buf_put_u8(&conninfo, 0);

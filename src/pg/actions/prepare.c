@@ -183,7 +183,8 @@ static const char prepare_options_sql[] =
     "  AND setting <> regexp_replace(current_setting('config_file'), '[^/]*$', 'pg_' || replace(name, '_file', "
     "'.conf'))"
     "  AND name NOT IN (SELECT f.name FROM pg_file_settings f))"
-    " SELECT DISTINCT ON (name) name, 'ALTER SYSTEM SET ' || CASE WHEN name ~ '[.]' THEN quote_ident(name) ELSE name END || ' = ' || CASE"
+    " SELECT DISTINCT ON (name) name, 'ALTER SYSTEM SET ' || CASE WHEN name ~ '[.]' THEN quote_ident(name) ELSE name "
+    "END || ' = ' || CASE"
     "  WHEN name !~ '(_libraries|_directories|_tablespaces|^search_path)$' THEN quote_literal(value)"
     "  ELSE (SELECT string_agg(quote_literal(CASE WHEN item[1] IS NOT NULL THEN replace(item[1], '\"\"', '\"')"
     "   WHEN name ~ '(_tablespaces|_path)$' THEN lower(trim(item[2])) ELSE trim(item[2]) END), ', ')"
@@ -225,9 +226,8 @@ int prepare_hba(const char *path, const char *dbname, const char *role, struct e
     char target[PATH_MAX];
     struct stat found;
     AUTO(buf) old;
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX + sizeof comment + sizeof rule };
 
-    buf_init(&text, SETTINGS_BYTES_MAX + sizeof comment + sizeof rule);
     int failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
     if (failed)
         return failed;

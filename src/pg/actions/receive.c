@@ -96,35 +96,12 @@ static int receive_run(struct action *action, struct err *err)
     const struct pg_config *config = action->config;
     const struct pg_conf *conf = &action->what.conf;
     struct receive *receive = action->state;
-    char program[PROGRAM_PATH_SIZE];
-    char password[CONNINFO_ENV_SIZE] = "";
-    AUTO(buf) upstream = { .max = SETTINGS_CONNINFO_MAX };
-    AUTO(buf) target = { .max = SETTINGS_CONNINFO_MAX };
-
-    int failed = conninfo_for_upstream(conf->upstream_conninfo, conf->name, config->replication_user, config->passfile,
-                                       0, &upstream, err);
-    buf_put_u8(&upstream, 0);
-    if (!failed)
-        failed = conninfo_for_program((const char *)upstream.bytes, config->replication_user, config->passfile, &target,
-                                      password, err);
-    if (failed)
-        return failed;
     const struct path path = received_path(config->data_directory, "");
-    const char *argv[] = {
-        action_program(action, "pg_receivewal", program),
-        "--directory",
-        path.text,
-        "--dbname",
-        (const char *)target.bytes,
-        "--slot",
-        conf->slot,
-        "--no-loop",
-        "--no-password",
-        "--synchronous",
-        "--status-interval=1",
-        NULL,
-    };
-    (void)action_run(action, argv, password[0] ? password : NULL, receive_ended);
+    const char *const options[RECEIVEWAL_OPTIONS] = { "--slot", conf->slot, "--synchronous", "--status-interval=1" };
+
+    int failed = action_receive_wal(action, conf->name, path.text, options, receive_ended, err);
+    if (failed < 0)
+        return failed;
     receive->data_directory = config->data_directory;
     (void)process_look(child_pid(action->child), &receive->program);
     return action_later(action, RECEIVE_MS, receive_time_over);

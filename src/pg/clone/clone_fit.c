@@ -22,7 +22,8 @@ static int clone_fit_run(const char *const *argv, const char *environment_file, 
     AUTO(environment) environment = { 0 };
 
     environment_of_program(&environment, environment_file);
-    if (program_run(&(struct program){ .argv = argv, .env = (const char *const *)environment.pairs, .merged = true }, err) == 0)
+    if (program_run(&(struct program){ .argv = argv, .env = (const char *const *)environment.pairs, .merged = true },
+                    err) == 0)
         return 0;
     err->code = ERR_BACKUP;
     return -ERR_BACKUP;

@@ -12,8 +12,8 @@
 
 bool clone_paths_is_fixed(const char *directory)
 {
-    return access(directory, F_OK) == 0 &&
-           (file_is_mount_point(path_of("%s/.", directory).text) || access(path_parent(directory).text, W_OK | X_OK) < 0);
+    return access(directory, F_OK) == 0 && (file_is_mount_point(path_of("%s/.", directory).text) ||
+                                            access(path_parent(directory).text, W_OK | X_OK) < 0);
 }
 
 struct path clone_paths_copy(const char *data_directory)

@@ -249,9 +249,8 @@ static int hba_render(struct hba *hba, bool agent_only, bool accepted, struct bu
 
 static int hba_write(struct hba *hba, bool agent_only, bool accepted, struct err *err)
 {
-    AUTO(buf) text;
+    AUTO(buf) text = { .max = 2 * SETTINGS_BYTES_MAX }; /* a rule may become two */
 
-    buf_init(&text, 2 * SETTINGS_BYTES_MAX); /* a rule may become two */
     const struct path ours = hba_path(hba->config);
     int failed = hba_render(hba, agent_only, accepted, &text, err);
     return failed ? failed : data_directory_write(hba->config->data_directory, ours.text, text.bytes, text.length, err);
@@ -277,9 +276,8 @@ int hba_prepare(struct hba *hba, const char *operators_file, struct hba_args *re
 /* True when it has written the file. */
 static bool hba_replace_if_changed(const struct hba *hba, const char *path, const struct buf *text)
 {
-    AUTO(buf) now;
+    AUTO(buf) now = { .max = text->max };
 
-    buf_init(&now, text->max);
     if (file_read(path, &now, NULL) == 0 && now.length == text->length &&
         memcmp(now.bytes, text->bytes, now.length) == 0)
         return false;

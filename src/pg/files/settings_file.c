@@ -221,11 +221,9 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
                                     .archive_cleanup_command = config->archive_cleanup_command,
                                     .major = programs_major(config->data_directory) };
     bool overruled;
-    AUTO(buf) conninfo = { 0 };
-    AUTO(buf) text = { 0 };
+    AUTO(buf) conninfo = { .max = SETTINGS_CONNINFO_MAX };
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
-    buf_init(&conninfo, SETTINGS_CONNINFO_MAX);
-    buf_init(&text, SETTINGS_BYTES_MAX);
     if (conf->upstream && foreign_timeline_noted(config, conf->token).no != 0)
         extra.restore_command = "false";
     if (conf->upstream) {

@@ -27,11 +27,13 @@
            "CREATE OR REPLACE FUNCTION " signature " RETURNS " returns " LANGUAGE " language " AS $body$" body         \
            "$body$")
 
-/* PostgreSQL updates and deletes no row of a published table that has neither a key nor a replica identity. If a dump holds the table, the next connection tries again. */
+/* PostgreSQL updates and deletes no row of a published table that has neither a key nor a replica identity. If a dump
+ * holds the table, the next connection tries again. */
 #define IDENTITY(table)                                                                                                \
     OBJECT("EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('repmgr." table "') AND relreplident = 'd'"           \
            " AND pg_has_role(relowner, 'usage') AND EXISTS (SELECT FROM pg_publication))",                             \
-           "DO $$ BEGIN SET LOCAL lock_timeout = '200ms'; ALTER TABLE repmgr." table " REPLICA IDENTITY FULL; EXCEPTION WHEN lock_not_available THEN NULL; END $$")
+           "DO $$ BEGIN SET LOCAL lock_timeout = '200ms'; ALTER TABLE repmgr." table                                   \
+           " REPLICA IDENTITY FULL; EXCEPTION WHEN lock_not_available THEN NULL; END $$")
 
 /* A connection by the conninfo of a witness leads to another node's server. Its application_name has the process id of
  * the witness' daemon. */

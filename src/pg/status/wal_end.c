@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/path.h"
+#include "core/units.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/wal_pages.h"
@@ -28,14 +29,7 @@ bool wal_end_parse(const char *errors, struct lsn *ret_record)
      * "error in WAL record at A: invalid record length at B: wanted 24, got 0": the last good record begins at A. B is
      * no end of WAL: it may lie behind the header of a page that is not written yet.
      */
-    static const char in_record[] = "error in WAL record at ";
-    const char *at = strstr(errors, in_record);
-    uint32_t high;
-    uint32_t low;
-
-    ret_record->at = 0;
-    if (at && sscanf(at + strlen(in_record), "%" SCNx32 "/%" SCNx32, &high, &low) == 2)
-        ret_record->at = (uint64_t)high << 32 | low;
+    *ret_record = lsn_behind(errors, "error in WAL record at ");
     return ret_record->at != 0 || strstr(errors, "could not find a valid record after ") != NULL;
 }
 

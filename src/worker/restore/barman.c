@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/json_text.h"
+#include "core/units.h"
 #include "pg/clone/clone.h"
 #include "worker/restore/parts.h"
 
@@ -36,9 +38,7 @@ static json_t *barman_ask(const struct restore *restore, const char *command, co
 
 static const char *barman_text(const json_t *object, const char *key)
 {
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text ? text : "";
+    return json_text(json_object_get(object, key));
 }
 
 /* A backup that still waits for its last WAL may get that from this node. */
@@ -68,7 +68,7 @@ static int barman_describe(struct restore *restore, struct backup *backup, struc
 
     backup->major = (unsigned)(json_integer_value(json_object_get(shown, "postgresql_version")) / 10000);
     backup->begin = (struct wal_point){ { (uint32_t)json_integer_value(json_object_get(base, "timeline")) },
-                                        source_read_lsn(barman_text(base, "begin_lsn")) };
+                                        lsn_behind(barman_text(base, "begin_lsn"), "") };
     return shown ? 0 : -(int)err->code;
 }
 

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/state_file.h"
+#include "core/units.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
@@ -63,7 +64,7 @@ static int delayed_list(struct restore *restore, struct err *err)
         return -(int)(err->code = ERR_REFUSED);
     if (PQntuples(rows) == 0)
         return err_set(err, ERR_REFUSED, "this node is no standby: restore from a backup, without --from");
-    backup.end = source_read_lsn(PQgetvalue(rows, 0, 0));
+    backup.end = lsn_behind(PQgetvalue(rows, 0, 0), "");
     backup.ended_us = strtoll(PQgetvalue(rows, 0, 1), NULL, 10);
     backup.begun_us = backup.ended_us;
     backup.system_identifier = control.system_identifier;

@@ -117,7 +117,6 @@ int source_check_full(const struct places *places, struct err *err);
 int source_link_tablespace(struct restore *restore, uint32_t oid, const char *hint, struct path *ret, struct err *err);
 /* Copies what is in a directory, and watches the room and tells the progress as source_run() does. */
 int source_copy(const struct restore *restore, const char *from, const char *to, struct err *err);
-struct lsn source_read_lsn(const char *text);
 
 /* plain.c: adds what the control file of an unpacked backup says. */
 int plain_read_control(const char *directory, struct backup *backup, struct err *err);

@@ -7,7 +7,9 @@
 #include <jansson.h>
 #include <stdlib.h>
 
+#include "base/json_text.h"
 #include "base/text.h"
+#include "core/units.h"
 #include "worker/restore/parts.h"
 
 #define INFO_BYTES_MAX (64U << 20)
@@ -187,25 +189,20 @@ static json_t *pgbackrest_get(const json_t *object, const char *first, const cha
     return json_object_get(json_object_get(object, first), second);
 }
 
-static const char *pgbackrest_text(const json_t *value)
-{
-    return json_is_string(value) ? json_string_value(value) : "";
-}
-
 static void pgbackrest_add(struct restore *restore, const json_t *stanza, const json_t *item)
 {
     const char *wanted = restore->work->order.wish.backup;
     struct backup backup = {
-        .begin = { wal_file_timeline(pgbackrest_text(pgbackrest_get(item, "archive", "start"))),
-                   source_read_lsn(pgbackrest_text(pgbackrest_get(item, "lsn", "start"))) },
-        .end = source_read_lsn(pgbackrest_text(pgbackrest_get(item, "lsn", "stop"))),
+        .begin = { wal_file_timeline(json_text(pgbackrest_get(item, "archive", "start"))),
+                   lsn_behind(json_text(pgbackrest_get(item, "lsn", "start")), "") },
+        .end = lsn_behind(json_text(pgbackrest_get(item, "lsn", "stop")), ""),
         .ended_us = json_integer_value(pgbackrest_get(item, "timestamp", "stop")) * SECOND_US,
         .bytes = (uint64_t)json_integer_value(pgbackrest_get(item, "info", "size")),
         .has_bad_pages = json_is_true(json_object_get(item, "error")),
     };
     const json_t *systems = json_object_get(stanza, "db");
 
-    (void)text_copy(backup.name, sizeof backup.name, pgbackrest_text(json_object_get(item, "label")));
+    (void)text_copy(backup.name, sizeof backup.name, json_text(json_object_get(item, "label")));
     for (size_t i = 0; i < json_array_size(systems); i++) {
         const json_t *system = json_array_get(systems, i);
         if (!json_equal(json_object_get(system, "id"), pgbackrest_get(item, "database", "id")) ||
@@ -213,7 +210,7 @@ static void pgbackrest_add(struct restore *restore, const json_t *stanza, const 
                 json_integer_value(pgbackrest_get(item, "database", "repo-key")))
             continue;
         backup.system_identifier = (uint64_t)json_integer_value(json_object_get(system, "system-id"));
-        backup.major = (unsigned)strtoul(pgbackrest_text(json_object_get(system, "version")), NULL, 10);
+        backup.major = (unsigned)strtoul(json_text(json_object_get(system, "version")), NULL, 10);
     }
     if (!wanted[0] || strcmp(wanted, backup.name) == 0)
         source_add(restore, &backup);
@@ -255,15 +252,15 @@ static int pgbackrest_list(struct restore *restore, struct err *err)
         pgbackrest_add(restore, stanza, json_array_get(items, i));
     if (json_array_size(items) == 0)
         return err_set(err, ERR_REFUSED, "pgBackRest has no backup in stanza '%s' (%.100s): name one by --backup PATH",
-                       pgbackrest_text(json_object_get(stanza, "name")),
-                       pgbackrest_text(pgbackrest_get(stanza, "status", "message")));
+                       json_text(json_object_get(stanza, "name")),
+                       json_text(pgbackrest_get(stanza, "status", "message")));
     const json_t *archives = json_object_get(stanza, "archive");
     (void)text_copy(restore->newest_wal, sizeof restore->newest_wal,
-                    pgbackrest_text(json_object_get(json_array_get(archives, json_array_size(archives) - 1), "max")));
+                    json_text(json_object_get(json_array_get(archives, json_array_size(archives) - 1), "max")));
     if (strstr(program, "--stanza"))
         return 0;
     struct words option = { .count = 0 };
-    int failed = words_add(&option, text_of("--stanza=%s", pgbackrest_text(json_object_get(stanza, "name"))).text, err);
+    int failed = words_add(&option, text_of("--stanza=%s", json_text(json_object_get(stanza, "name"))).text, err);
     (void)text_append(program, CONNINFO_SIZE, " ");
     source_join_words(&option, "", program + strlen(program), CONNINFO_SIZE - strlen(program));
     return failed;
@@ -282,7 +279,7 @@ static int pgbackrest_map_tablespaces(struct restore *restore, const char *set, 
         uint32_t oid = (uint32_t)json_integer_value(json_object_get(space, "oid"));
         struct path place;
         failed = places_tablespace(restore->work, &restore->places, oid,
-                                   pgbackrest_text(json_object_get(space, "destination")), &place, err);
+                                   json_text(json_object_get(space, "destination")), &place, err);
         if (!failed)
             failed = words_add(words, text_of("--tablespace-map=%" PRIu32 "=%s", oid, place.text).text, err);
     }

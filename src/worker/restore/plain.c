@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "base/tree.h"
+#include "core/units.h"
 #include "pg/files/control.h"
 #include "worker/restore/parts.h"
 
@@ -78,8 +79,8 @@ static int plain_take_label(const char *label, struct backup *backup, struct err
         return err_set(err, ERR_REFUSED, "backup '%.100s' is incremental: name the result of pg_combinebackup",
                        backup->name);
     if (begin && timeline)
-        backup->begin = (struct wal_point){ { (uint32_t)strtoul(strchr(timeline, ':') + 1, NULL, 10) },
-                                            source_read_lsn(strchr(begin, ':') + 1) };
+        backup->begin =
+            (struct wal_point){ { (uint32_t)strtoul(strchr(timeline, ':') + 1, NULL, 10) }, lsn_behind(begin, ":") };
     return 0;
 }
 

@@ -47,7 +47,7 @@ struct lsn reach_mark_present(const struct work *work, bool needs_archive)
 {
     AUTO_CONNECTION primary = reach_primary(work);
     char text[TEXT_SIZE];
-    struct lsn mark = source_read_lsn(session_ask(primary, MARK_SQL, text));
+    struct lsn mark = lsn_behind(session_ask(primary, MARK_SQL, text), "");
 
     if (mark.at == 0 || session_ask(primary, SWITCH_SQL, text)[0])
         return mark;

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "core/units.h"
 #include "pg/files/control.h"
 #include "pg/files/parameters.h"
 #include "worker/restore/recovery.h"
@@ -99,7 +100,7 @@ static int replay_look(PGconn *session, struct standing *ret, struct err *err)
 
     if (!rows)
         return -ERR_DB_QUERY;
-    ret->replayed = source_read_lsn(PQgetvalue(rows, 0, 0));
+    ret->replayed = lsn_behind(PQgetvalue(rows, 0, 0), "");
     ret->commit_us = strtoll(PQgetvalue(rows, 0, 1), NULL, 10);
     ret->paused = PQgetvalue(rows, 0, 2)[0] == 't';
     ret->starved = PQgetvalue(rows, 0, 3)[0] == 't';

@@ -169,14 +169,6 @@ void source_join_words(const struct words *words, const char *rest, char *ret, s
         ret[0] = '\0';
 }
 
-struct lsn source_read_lsn(const char *text)
-{
-    char *low;
-    uint64_t high = strtoull(text ? text : "", &low, 16);
-
-    return (struct lsn){ *low == '/' ? high << 32 | strtoull(low + 1, NULL, 16) : 0 };
-}
-
 /* -- places -- */
 
 /* No source says how large each tablespace is. So all file systems of the node's data count together. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "core/units.h"
 #include "worker/restore/parts.h"
 
 #define OUTPUT_BYTES_MAX (64U << 20)
@@ -31,7 +32,7 @@ static struct manifest verify_read(const char *path, struct lsn begin)
         const char *begins = strstr(line, begin_key);
         manifest.bytes += bytes ? strtoull(bytes + strlen(size_key), NULL, 10) : 0;
         manifest.is_whole = manifest.is_whole || begins;
-        manifest.is_of_it = manifest.is_of_it || (begins && source_read_lsn(begins + strlen(begin_key)).at == begin.at);
+        manifest.is_of_it = manifest.is_of_it || (begins && lsn_behind(begins, begin_key).at == begin.at);
     }
     free(line);
     if (file)

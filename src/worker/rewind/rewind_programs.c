@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "core/history.h"
+#include "core/units.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
 #include "pg/files/rewound.h"
@@ -186,18 +187,6 @@ static uint32_t rewind_number_behind(const char *text, const char *name)
     return at ? (uint32_t)strtoul(at + strlen(name), NULL, 10) : 0;
 }
 
-/* The position behind a phrase that pg_rewind prints; 0: it did not print it. */
-static struct lsn rewind_position_behind(const char *text, const char *phrase)
-{
-    const char *at = strstr(text, phrase);
-    uint32_t high;
-    uint32_t low;
-
-    if (!at || sscanf(at + strlen(phrase), "%" SCNx32 "/%" SCNx32, &high, &low) != 2)
-        return (struct lsn){ 0 };
-    return (struct lsn){ (uint64_t)high << 32 | low };
-}
-
 /* A dry run that ends at a link has named the fork. Links are moved aside only once the directory is marked. The last
  * two texts are those of PostgreSQL 13. */
 static bool rewind_met_link(const char *errors)
@@ -247,7 +236,7 @@ int rewind_find_fork(struct rewind *rewind, struct err *err)
         return rewind_whole(rewind, err);
     if (failed && !rewind_met_link(said))
         return rewind_describe_failure(rewind, err);
-    rewind->fork_at = rewind_position_behind(said, "servers diverged at WAL location ");
+    rewind->fork_at = lsn_behind(said, "servers diverged at WAL location ");
     rewind->shared_timeline.no = rewind_number_behind(said, " on timeline ");
     if (history_leaves_before(&rewind->what->source_history, rewind->shared_timeline, rewind->fork_at) ||
         history_leaves_before(&rewind->task->order.history, rewind->shared_timeline, rewind->fork_at))
@@ -256,7 +245,7 @@ int rewind_find_fork(struct rewind *rewind, struct err *err)
             "a restore to a point in time has parted the servers earlier than pg_rewind can see: " RUN_REINIT);
     if (strstr(said, "no rewind required"))
         return rewind_not_required(rewind, err);
-    rewind->checkpoint_at = rewind_position_behind(said, "rewinding from last common checkpoint at ");
+    rewind->checkpoint_at = lsn_behind(said, "rewinding from last common checkpoint at ");
     const char *line = strstr(said, "rewinding from last common checkpoint");
     rewind->checkpoint_timeline.no = line ? rewind_number_behind(line, " on timeline ") : 0;
     rewind->copied_bytes = (uint64_t)rewind_number_behind(said, "need to copy") << 20;
