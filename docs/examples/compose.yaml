@@ -1,4 +1,4 @@
-# Two PostgreSQL nodes and a witness, for Docker Compose or Podman. docs/install.md describes the variables.
+# Two PostgreSQL nodes and a witness, for Docker Compose or Podman. docs/reference/container.md describes the variables.
 #
 #     docker build -f packaging/Containerfile -t raftmgr .
 #     docker compose -f docs/examples/compose.yaml up -d

@@ -1,4 +1,4 @@
-"""The recipes of docs/backups.md, taken from the page itself."""
+"""The recipes of docs/backups.md and docs/emergencies.md, taken from the pages themselves."""
 
 import os
 import re
@@ -14,13 +14,13 @@ def read(*path):
         return file.read()
 
 
-def blocks(heading):
+def blocks(heading, page="backups.md"):
     """The examples of a section: for each its lines, without prompts and comments."""
-    section = read("docs", "backups.md").partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    section = read("docs", page).partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
     found = [[re.sub(r"^(db\d# |\$ )|  +#.*$", "", line[4:]) for line in block.splitlines()]
              for block in re.findall(r"(?:^    .*\n)+", section + "\n", re.M)]
     if not found:
-        raise Failure(f"docs/backups.md has no example under '{heading}'")
+        raise Failure(f"docs/{page} has no example under '{heading}'")
     return found
 
 
@@ -29,6 +29,6 @@ def with_places(text, places):
     return re.sub("|".join(map(re.escape, places)), lambda found: places[found.group()], text) if places else text
 
 
-def rmctl_words(heading, places=None):
+def rmctl_words(heading, places=None, page="backups.md"):
     """The arguments of the last command of a section."""
-    return [with_places(word, places) for word in shlex.split(blocks(heading)[-1][-1])[1:]]
+    return [with_places(word, places) for word in shlex.split(blocks(heading, page)[-1][-1])[1:]]

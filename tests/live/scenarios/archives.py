@@ -77,7 +77,7 @@ class Archive:
         named = re.search(r'"rmctl archive confirm-backup (\w+/\w+)"', primary.status_text())
         if not named:
             raise Failure(f"status names no command: {primary.status_text()}")
-        primary.rmctl(*manual.rmctl_words("The WAL archive", {"0/1A000000": named.group(1)}))
+        primary.rmctl(*manual.rmctl_words("The WAL archive needs a repair", {"0/1A000000": named.group(1)}, "emergencies.md"))
 
     def check_restore(self, primary):
         self.await_all(primary)

@@ -26,7 +26,7 @@ def surface(stage, note):
     if not releases:
         raise Failure(f"{LISTS} has no list")
     found = survey(stage, TREE, set().union(*releases.values()))
-    renamed = lists.renamed(tables.read(TREE, "docs/reference/02c6a0d.md"), found)
+    renamed = lists.renamed(tables.read(TREE, "docs/reference/earlier-releases.md"), found)
     report = ""
     for release, listed in sorted(releases.items()):
         gone = lists.gone(listed, found) - (renamed if release == lists.RENAMED_IN else set())
