@@ -116,7 +116,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
-.PHONY: layers circles observers one-way purity hardening hdr-check man-check references texts format format-check limits examples schemas monitoring commands advice unit unit-bin sim sim-bin \
+.PHONY: layers circles observers one-way purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring commands advice unit unit-bin sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
 
@@ -246,16 +246,23 @@ man-check: ## mandoc finds nothing wrong with the manual pages
 	@mandoc -T lint -W warning $(MAN_PAGES)
 	@echo "man-check: $(words $(MAN_PAGES)) pages"
 
+rmctl-page: $(BUILD)/bin/rmctl ## rmctl(1) has each command and option of `rmctl --help`
+	@tests/lint/rmctl_page.py $<
+
 references: ## what comments and documents refer to exists: rules (R9), functions, tests, links, also in the installed manual
 	@awk -f tests/lint/references.awk $(C_FILES) $(HEADERS) $(sort $(wildcard src/*/*.def tests/live/scenarios/*.py)) \
 		$(DOCUMENTS)
 	@rm -rf $(BUILD)/lint/doc && tools/install-docs.sh $(BUILD)/lint/doc
 	@awk -v links_only=1 -f tests/lint/references.awk $$(find $(BUILD)/lint/doc -name '*.md')
 
-texts: ## tables of texts, documents and manual pages are plain English
+MANUAL := README.md $(filter-out docs/ARCHITECTURE.md,$(wildcard docs/*.md))
+MANUAL_WORDS_MAX := 16000
+texts: ## tables of texts, documents and manual pages are plain English, and the manual is short
 	@awk -f tests/lint/texts.awk tests/lint/texts.txt $(sort $(wildcard src/*/*.def src/*/*/*.def)) README.md CHANGELOG.md \
 		$(sort $(wildcard docs/*.md docs/internals/*.md docs/reference/*.md)) $(MAN_PAGES)
 	@tests/lint/figures.py
+	@words=$$(cat $(MANUAL) | LC_ALL=C.UTF-8 wc -w); echo "texts: the manual has $$words words, of at most $(MANUAL_WORDS_MAX)"; \
+		[ "$$words" -le $(MANUAL_WORDS_MAX) ]
 
 examples: schemas monitoring commands ## JSON in tests/golden fits its schemas; docs/examples is valid, and its scripts run
 
@@ -398,7 +405,7 @@ test test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
 LINT_GOALS = purity circles observers one-way hardening hdr-check format-check limits man-check references texts schemas monitoring \
-	commands advice formats $(LINTERS)
+	commands advice rmctl-page formats $(LINTERS)
 # $(call idle_steps,SEEDS) have no time limits, and use the processors while the later steps wait (tools/tally.sh).
 idle_steps = $(foreach goal,$(LINT_GOALS) stories jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)") \
 	"sim&=$(MAKE) sim-many N=$(1)"
