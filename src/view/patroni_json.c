@@ -80,7 +80,7 @@ static json_t *patroni_make_moment(int64_t wall_us, char divider)
 {
     char full[56];
 
-    (void)snprintf(full, sizeof full, "%s:00", clock_wall_text(wall_us).text);
+    (void)text_print(full, sizeof full, "%s:00", clock_wall_text(wall_us).text);
     if (full[10] == ' ')
         full[10] = divider;
     return json_string(full);

@@ -130,13 +130,15 @@ static inline struct command any_fitting_command(struct rand *chance, const stru
 /* One byte of it is changed, so that something in it is wrong or old. */
 static inline void any_byte_changed(struct rand *chance, struct command *command)
 {
+    static uint8_t kept[COMMAND_BYTES_MAX]; /* the command borrows from it */
     AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
 
     command_encode(command, &bytes);
-    uint8_t *byte = &bytes.bytes[2 + rand_below(chance, bytes.length - 2)]; /* behind version and kind */
+    memcpy(kept, bytes.bytes, bytes.length);
+    uint8_t *byte = &kept[2 + rand_below(chance, bytes.length - 2)]; /* behind version and kind */
     const uint64_t others[] = { *byte + 1u, *byte - 1u, rand_next(chance) };
     *byte = (uint8_t)others[rand_below(chance, ARRAY_LEN(others))];
-    (void)command_decode(bytes.bytes, bytes.length, command, NULL); /* unchanged if the bytes are no command */
+    (void)command_decode(kept, bytes.length, command, NULL); /* unchanged if the bytes are no command */
 }
 
 /* One in four is not quite right. */

@@ -93,17 +93,18 @@ static void quoted_values_stay_in_their_line(void)
     CU_ASSERT_STRING_EQUAL(log_quoted("").text, "\"\"");
 }
 
-/* Every size and a value that must be escaped throughout: the quote is closed inside the storage. */
+/* A value that must be escaped throughout, at an even and an odd place: the quote is closed inside the storage. */
 static void quoted_values_are_cut_inside(void)
 {
-    char text[16];
+    char value[sizeof(struct log_value)] = "x";
 
-    for (size_t size = 3; size <= sizeof text; size++) {
-        memset(text, '#', sizeof text);
-        (void)text_copy(text, size, log_quoted("\"\"\"\"\"\"\"\"\"\"\"\"\"\"\"\"").text);
-        CU_ASSERT_TRUE_FATAL(strnlen(text, size) < size);
-        CU_ASSERT_EQUAL(text[strlen(text) - 1], '"');
-        CU_ASSERT_EQUAL(strlen(text) % 2, 0);
+    memset(value + 1, '"', sizeof value - 2);
+    for (size_t plain = 0; plain <= 1; plain++) {
+        const struct log_value quoted = log_quoted(value + 1 - plain);
+        size_t length = strnlen(quoted.text, sizeof quoted.text);
+        CU_ASSERT_TRUE_FATAL(length < sizeof quoted.text && length > sizeof quoted.text - 4);
+        CU_ASSERT_STRING_EQUAL(quoted.text + length - 3, "\\\"\"");
+        CU_ASSERT_EQUAL(length % 2, plain);
     }
 }
 

@@ -58,7 +58,7 @@ static void inquiry_loss_text(const struct inquiry *inquiry, char *text, size_t 
     int64_t age_us = 0;
 
     if (situation->from && status_report(&inquiry->facts, situation->from, &age_us))
-        (void)snprintf(last, sizeof last, ", %s ago", status_duration(age_us).text);
+        (void)text_print(last, sizeof last, ", %s ago", status_duration(age_us).text);
     const struct label from = lsn_to_text(situation->lsn);
     if (situation->timeline.no != cluster->primary.timeline.no)
         (void)snprintf(text, size,

@@ -6,6 +6,7 @@
  */
 #include "core/node/node.h"
 
+#include "base/text.h"
 #include "core/log/generation.h"
 #include "core/units.h"
 
@@ -44,8 +45,8 @@ static void elected_because_promote(struct node_turn *turn)
     char text[64] = "";
 
     if (pg->replayed.at != 0 && pg->end.at > pg->replayed.at + REPLAY_TOLD_BYTES) {
-        (void)snprintf(text, sizeof text, "it still has to replay %s of WAL",
-                       bytes_text((int64_t)(pg->end.at - pg->replayed.at)).text);
+        (void)text_print(text, sizeof text, "it still has to replay %s of WAL",
+                         bytes_text((int64_t)(pg->end.at - pg->replayed.at)).text);
     }
     node_because(turn, WHY_ELECTED_PROMOTE, text);
 }
