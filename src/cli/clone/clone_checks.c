@@ -46,9 +46,9 @@ int clone_call_check_directory(struct clone_call *call, struct err *err)
     case CLONE_DIRECTORY_EMPTY:
         return 0;
     case CLONE_DIRECTORY_RUNNING:
-        (void)snprintf(cli->hint, sizeof cli->hint,
-                       "run \"rmctl node reinit %s\"; or stop raftmgrd and that server first",
-                       shell_word(call->config.node_name).text);
+        (void)text_print(cli->hint, sizeof cli->hint,
+                         "run \"rmctl node reinit %s\"; or stop raftmgrd and that server first",
+                         shell_word(call->config.node_name).text);
         return err_set(err, ERR_REFUSED, "a PostgreSQL server runs in directory \"%s\"", directory);
     case CLONE_DIRECTORY_OTHER:
         if (unfinished_read(&call->config, what, &token)) /* its data was being set aside */

@@ -11,6 +11,7 @@
 
 #include "base/file.h"
 #include "base/shell.h"
+#include "base/text.h"
 #include "cli/await.h"
 #include "cli/clone/clone_call.h"
 #include "cli/host/system.h"
@@ -58,9 +59,9 @@ static int standby_clone_keep_daemon_away(const struct clone_call *call, struct 
     int failed = await_lock(call->cli, 0, err);
 
     if (failed == -(int)ERR_REFUSED)
-        (void)snprintf(call->cli->hint, sizeof call->cli->hint,
-                       "run \"rmctl node reinit %s\"; or stop raftmgrd, clone, and start it again",
-                       shell_word(call->config.node_name).text);
+        (void)text_print(call->cli->hint, sizeof call->cli->hint,
+                         "run \"rmctl node reinit %s\"; or stop raftmgrd, clone, and start it again",
+                         shell_word(call->config.node_name).text);
     return failed;
 }
 

@@ -167,8 +167,8 @@ static int restart_next(struct cli *cli, const struct interval *interval, struct
     cli->options.to = NULL;
     int failed = run_switchover(cli, err);
     if (failed)
-        (void)snprintf(cli->hint, sizeof cli->hint, "\"rmctl restart %s\" restarts the primary without a switchover",
-                       shell_word(node_name).text);
+        (void)text_print(cli->hint, sizeof cli->hint, "\"rmctl restart %s\" restarts the primary without a switchover",
+                         shell_word(node_name).text);
     return failed;
 }
 

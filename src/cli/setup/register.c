@@ -30,8 +30,8 @@ static int register_load_settings(struct cli *cli, enum repmgr_role role, struct
         return failed;
     if (cli->settings.node_kind == (uint32_t)kind)
         return 0;
-    (void)snprintf(cli->hint, sizeof cli->hint, "use \"rmctl %s register\", or set node_kind",
-                   shell_word(instead).text);
+    (void)text_print(cli->hint, sizeof cli->hint, "use \"rmctl %s register\", or set node_kind",
+                     shell_word(instead).text);
     return err_set(err, ERR_CONFIG, "configuration file '%s' is that of a %s node", cli->config_path,
                    cli->settings.node_kind == NODE_WITNESS ? "witness" : "data");
 }

@@ -135,7 +135,7 @@ static void print_operation(const struct status *status, const struct page *page
         return;
     const struct label age = duration_text(operation->since_ms);
     if (operation->has_deadline_ms) {
-        (void)snprintf(left, sizeof left, "%s left, ", duration_text(operation->deadline_ms).text);
+        (void)text_print(left, sizeof left, "%s left, ", duration_text(operation->deadline_ms).text);
     }
     if (operation->part_of[0])
         page_put(page, PAGE_WARNING, label, "%s (running for %s)", status->change.text, age.text);
@@ -202,7 +202,7 @@ static void lag_text(const struct status_member *member, char *text, size_t size
 {
     text[0] = '\0';
     if (member->has_lag_bytes) {
-        (void)snprintf(text, size, "%s", bytes_text(member->lag_bytes).text);
+        (void)text_print(text, size, "%s", bytes_text(member->lag_bytes).text);
     }
     if (member->has_lag_ms) {
         text_add(text, size, ", ", "%s", duration_text(member->lag_ms).text);
