@@ -60,5 +60,5 @@ def wait_done(cluster):
     """Until no node has anything left to do for the last change."""
     def done():
         change = change_of(cluster)
-        return all(node["state"] == "done" for node in change["nodes"]) and not change["chores_due"]
+        return change and all(node["state"] == "done" for node in change["nodes"]) and not change["chores_due"]
     wait_for("all nodes to have done their part", done, GATE_S, 0.2)

@@ -92,7 +92,7 @@ static int change_look(struct cli *cli, enum change_kind kind, struct err *err)
 static int upgrade_add_wish(const struct options *options, json_t *arguments, struct err *err)
 {
     char *end = NULL;
-    long major = strtol(options->to, &end, 10);
+    long major = strtol(or_empty(options->to), &end, 10);
     uint64_t pause_ms = 0;
     char accepted[TEXT_SIZE] = "";
     uint32_t bits;

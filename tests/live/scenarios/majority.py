@@ -52,7 +52,7 @@ def majority_lost(trial):
     cluster = trial.cluster
     survivor, other = trial.standbys
     refused = survivor.rmctl("standby", "promote", check=False)
-    if refused.returncode == 0 or "propose-switchover" not in refused.stderr:
+    if refused.returncode == 0 or "rmctl switchover" not in refused.stderr:
         raise Failure(f"with a majority it was to name the switchover: {refused}")
     trial.fault(now_us())
     for node in cluster.nodes:

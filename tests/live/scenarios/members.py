@@ -52,7 +52,7 @@ def member_removed(trial):
     """a standby is removed while it streams, stops its PostgreSQL, and joins again when it is told to"""
     node = trial.standbys[0]
     refused = trial.primary.rmctl("member", "remove", trial.primary.name, check=False)
-    if refused.returncode == 0 or "propose-switchover" not in refused.stderr:
+    if refused.returncode == 0 or "rmctl switchover" not in refused.stderr:
         raise Failure(f"the primary was to be refused: {refused}")
     trial.fault(now_us())
     trial.primary.rmctl("member", "remove", node.name, timeout_s=REMOVE_S)
