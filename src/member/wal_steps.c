@@ -336,18 +336,29 @@ static void step_count(void *ctx, const char *name, enum archive_note note)
     wal_care_count(work->pg, name, note, &work->tally);
 }
 
+static void step_offer_history(struct work *work, const char *name)
+{
+    if (work_note(work, name, NOTE_QUEUED, NOTE_READY))
+        work->care->hurry_until_us = work->now_us + HURRY_US;
+}
+
 static void step_release_queued(struct work *work)
 {
     const struct care_tally *tally = &work->tally;
+    struct wal_care *care = work->care;
     char name[WAL_NAME_SIZE];
     unsigned before = work->changes;
     struct lsn at = tally->segment;
 
     (void)text_copy(name, sizeof name, wal_file_name_history(tally->history).text);
-    if (tally->history.no != 0 && !tally->history_ready && work_note(work, name, NOTE_QUEUED, NOTE_READY))
-        work->care->hurry_until_us = work->now_us + HURRY_US;
-    if (tally->history.no != 0 && work->now_us < work->care->hurry_until_us)
-        work->care->next_at_us = work->now_us + HURRY_EVERY_US;
+    if (wal_care_releases_history(tally, work->now_us < care->hurry_until_us)) {
+        if (!tally->history_aside)
+            step_offer_history(work, name);
+        else if (!care->compared[0])
+            (void)text_copy(care->compared, sizeof care->compared, name);
+    }
+    if (tally->history.no != 0 && work->now_us < care->hurry_until_us)
+        care->next_at_us = work->now_us + HURRY_EVERY_US;
     if (tally->other[0] && tally->owed_ready < CARE_READY_MAX)
         (void)work_note(work, tally->other, NOTE_QUEUED, NOTE_READY);
     for (uint32_t i = tally->owed_ready; at.at != 0 && i < CARE_READY_MAX; i++, at.at += work->segment_bytes) {
@@ -477,13 +488,10 @@ static void step_hear(struct work *work)
         work_wake(work);
 }
 
-static void step_compare(struct work *work)
+static void step_judge_refused(struct work *work, enum archive_proof proof)
 {
     struct wal_care *care = work->care;
-    enum archive_proof proof = work->ports->compare(work->ports->ctx, care->compared);
 
-    if (proof == PROOF_AWAITED)
-        return;
     enum archive_note note = archive_judge_proof(care->compared, proof, work->now_us - care->aside_since_us);
     if (note == NOTE_DONE && (work_note(work, care->compared, NOTE_ASIDE, NOTE_DONE) ||
                               work_note(work, care->compared, NOTE_DOUBTED, NOTE_DONE)))
@@ -495,6 +503,23 @@ static void step_compare(struct work *work)
                       care->compared);
     }
     care->settles = care->settles && note != NOTE_ASIDE;
+}
+
+static void step_compare(struct work *work)
+{
+    struct wal_care *care = work->care;
+    enum archive_proof proof = work->ports->compare(work->ports->ctx, care->compared);
+
+    if (proof == PROOF_AWAITED)
+        return;
+    if (!work_look(work, care->compared).notes[NOTE_QUEUED]) {
+        step_judge_refused(work, proof);
+    } else if (proof == PROOF_EQUAL) {
+        (void)work_note(work, care->compared, NOTE_QUEUED, NOTE_ASIDE);
+    } else {
+        step_offer_history(work, care->compared);
+        work_wake(work);
+    }
     care->compared[0] = '\0';
     care->next_at_us = work->now_us + HURRY_EVERY_US;
 }

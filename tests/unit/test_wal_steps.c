@@ -206,6 +206,108 @@ static void a_doubted_history_file_costs_no_spare_copy(void)
     CU_ASSERT_EQUAL(pg->wal.archive.mark.histories.no, 3); /* so the next primary offers it again */
 }
 
+/* An archive with `test ! -f`, and an archiver that takes one ready file at each turn: history files first. */
+#define PLACEHOLDERS 60
+#define UNARCHIVED 5 /* the lowest ones */
+static struct {
+    struct archiver_counts counts;
+    bool is_readable;
+    unsigned taken; /* history files */
+    char next[NAME_SIZE];
+} careful;
+
+static enum archiver_answer careful_counts(void *ctx, struct archiver_counts *ret_counts)
+{
+    (void)ctx;
+    *ret_counts = careful.counts;
+    return ARCHIVER_ANSWERED;
+}
+
+static bool careful_has(const char *name)
+{
+    return wal_file_is_history(name) && wal_file_timeline(name).no > 1 + UNARCHIVED;
+}
+
+static enum archive_proof careful_compare(void *ctx, const char *name)
+{
+    (void)ctx;
+    return careful.is_readable && careful_has(name) ? PROOF_EQUAL : PROOF_NONE;
+}
+
+static void careful_pick(void *ctx, const char *name, enum archive_note note)
+{
+    (void)ctx;
+    if (note == NOTE_READY && (!careful.next[0] || wal_file_is_history(name)))
+        (void)text_copy(careful.next, sizeof careful.next, name);
+}
+
+static void careful_turn(void)
+{
+    careful.next[0] = '\0';
+    (void)manager.ports.wal.each(&adapter, LIST_NOTES, careful_pick, NULL);
+    if (careful_has(careful.next)) {
+        careful.counts.failures++;
+        (void)text_copy(careful.counts.last_failed, NAME_SIZE, careful.next);
+    } else if (careful.next[0]) {
+        careful.counts.archived++;
+        careful.taken += wal_file_is_history(careful.next);
+        (void)text_copy(careful.counts.last_archived, NAME_SIZE, careful.next);
+        CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, careful.next, NOTE_READY, NOTE_DONE, NULL), 0);
+    }
+}
+
+/* The predecessor has died while it archived the placeholders. Each 5 s, the server ends a segment. Returns the longest
+ * time for which one has waited. */
+static int64_t archive_placeholders(const char *folder, bool is_readable, uint64_t segments)
+{
+    const struct timeline own = { PLACEHOLDERS + 2 };
+    int64_t longest_us = 0;
+
+    begin_care(folder, (struct archive_mark){ .timeline = own, .histories = { 1 }, .wal = { 32 * MB } });
+    memset(&careful, 0, sizeof careful);
+    careful.is_readable = is_readable;
+    manager.ports.wal.ask_archiver = careful_counts;
+    manager.ports.wal.compare = careful_compare;
+    pg->timeline = own;
+    pg->wal.archive.own = true;
+    for (struct timeline at = { 2 }; at.no < own.no; at.no++) {
+        put(wal_file_name_history(at).text, 16);
+        CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, wal_file_name_history(at).text, NOTE_NONE, NOTE_QUEUED, NULL),
+                        0);
+    }
+    for (uint64_t segment = 32; segment < 32 + segments; segment++) {
+        int64_t ended_us = now_us;
+        put_segment(segment, NOTE_READY);
+        for (unsigned step = 0; step < 100; step++) {
+            now_us += SECOND / 20;
+            pg->at_us = now_us;
+            for (unsigned again = 0; again < 2; again++)
+                (void)manager_care_for_wal(&manager, now_us);
+            if (step % 5 == 0)
+                careful_turn();
+            if (look(name_of(segment)).notes[NOTE_READY] && now_us - ended_us > longest_us)
+                longest_us = now_us - ended_us;
+        }
+    }
+    return longest_us;
+}
+
+static void placeholders_that_the_archive_has_are_not_offered(void)
+{
+    (void)archive_placeholders("steps-placeholders", true, 12);
+    CU_ASSERT_EQUAL(pg->wal.archive.mark.histories.no, pg->timeline.no);
+    CU_ASSERT_EQUAL(careful.taken, UNARCHIVED);
+    CU_ASSERT(careful.counts.failures < PLACEHOLDERS / 2);
+    CU_ASSERT_FALSE(pg->wal.archive.mark.doubted[0]);
+}
+
+static void refused_placeholders_do_not_hold_up_the_wal(void)
+{
+    CU_ASSERT(archive_placeholders("steps-unreadable", false, 6) < 3 * SECOND);
+    CU_ASSERT(careful.counts.failures > PLACEHOLDERS / 2);
+    CU_ASSERT_EQUAL(pg->wal.archive.mark.histories.no, 1);
+}
+
 static void barman_gets_time_for_a_file_that_it_has(void)
 {
     const char *name = "000000010000000000000005";
@@ -223,6 +325,8 @@ static const struct unit_test tests[] = {
     { "a full disk loses no WAL that the archive needs", a_full_disk_loses_no_wal_that_the_archive_needs },
     { "only the right word ends a doubt", only_the_right_word_ends_a_doubt },
     { "a doubted history file costs no spare copy", a_doubted_history_file_costs_no_spare_copy },
+    { "placeholders that the archive has are not offered", placeholders_that_the_archive_has_are_not_offered },
+    { "refused placeholders do not hold up the WAL", refused_placeholders_do_not_hold_up_the_wal },
     { "Barman gets time for a file that it has", barman_gets_time_for_a_file_that_it_has },
 };
 

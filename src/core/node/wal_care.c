@@ -116,6 +116,14 @@ bool wal_care_may_remove(const struct pg_status *pg, const struct care_plan *pla
     return archive->own && archive->mark.timeline.no == pg->timeline.no && file->notes[NOTE_DONE];
 }
 
+/* The archiver takes history files before all others, so refused ones must leave it time for the server's own WAL. */
+bool wal_care_releases_history(const struct care_tally *tally, bool hurries)
+{
+    bool starves = tally->history_aside && hurries && tally->look.waiting > tally->look.owed;
+
+    return tally->history.no != 0 && !tally->history_ready && !starves;
+}
+
 static void wal_care_count_queued(const struct pg_status *pg, const char *name, struct care_tally *tally)
 {
     struct timeline timeline = wal_file_timeline(name);
@@ -144,6 +152,7 @@ void wal_care_count(const struct pg_status *pg, const char *name, enum archive_n
         return;
     }
     tally->history_ready = tally->history_ready || (history && note == NOTE_READY);
+    tally->history_aside = tally->history_aside || (history && note == NOTE_ASIDE);
     tally->owed_ready += owed && note == NOTE_READY;
     if (note == NOTE_QUEUED)
         wal_care_count_queued(pg, name, tally);

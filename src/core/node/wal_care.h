@@ -8,6 +8,9 @@
  * pgBackRest drops WAL when too many files are ready (archive-push-queue-max). History files go one by one, the highest
  * first. Otherwise a placeholder would be the newest timeline in the archive for a while, and a server that starts
  * then ends with "not a child of this server's history".
+ *
+ * Each file that the archive refuses holds the archiver up, and a forced promotion leaves over a hundred history files.
+ * So once one of them is refused, each further one is compared first, and is put aside at once if the archive has it.
  */
 #ifndef RAFTMGR_CORE_NODE_WAL_CARE_H
 #define RAFTMGR_CORE_NODE_WAL_CARE_H
@@ -67,7 +70,8 @@ struct care_tally {
     struct archiver_look look;
     uint32_t owed_ready;     /* files of earlier timelines that are ready */
     bool history_ready;      /* a history file is so, */
-    bool history_pending;    /* or pending in any way, or doubted */
+    bool history_aside;      /* or was put aside, */
+    bool history_pending;    /* or is pending in any way, or doubted */
     struct timeline history; /* the highest one that is queued; 0: none */
     struct lsn segment;      /* the lowest one that is queued; 0: none */
     char other[NAME_SIZE];   /* a queued file that is neither, or is not of the server's history */
@@ -84,6 +88,8 @@ int64_t wal_care_due_us(const struct node_view *view, const struct wal_care *car
 
 /* MAKE_ROOM may remove this segment. */
 bool wal_care_may_remove(const struct pg_status *pg, const struct care_plan *plan, const struct wal_file *file);
+/* The next history file may leave the queue. `hurries`: the one before it has left a moment ago. */
+bool wal_care_releases_history(const struct care_tally *tally, bool hurries);
 /* Counts a note that is not void. */
 void wal_care_count(const struct pg_status *pg, const char *name, enum archive_note note, struct care_tally *tally);
 
