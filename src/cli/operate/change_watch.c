@@ -166,6 +166,8 @@ static enum ending watch_judge(struct watch *watch, const struct status *status)
     /* A restore may have been tried, because the cluster has no data. */
     if (works || (status->operation.given && (change->is_committed || watch->kind == CHANGE_UPGRADE)))
         return GOES_ON;
+    if (status->operation.given && strcmp(status->operation.kind, "failover") == 0)
+        return ENDED;
     if (watch->settled_us == 0)
         watch->settled_us = watch->answered_us;
     bool had_pause =

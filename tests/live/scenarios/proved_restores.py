@@ -148,6 +148,10 @@ def restore_falls_short(stage, note):
             overwrite(segments[2], 60, b"\xff" * 8)
             falls_short("damaged")
 
+    def canceled():
+        restore(first, *to_latest)
+        first.rmctl("restore", "--cancel", timeout_s=25)  # it waits for no primary
+
     def accepted():
         with Harm(cluster, *later):
             run(["rm", *later])
@@ -157,7 +161,7 @@ def restore_falls_short(stage, note):
         restore(first, *re.search(r"rmctl restore (--commit .*--confirm=\w+)", said).group(1).split())
         cluster.wait_settled(RESTORE_S)
         check_marks(cluster, "m0 m1")
-    each_case(first, note, unreadable, hole_before_a_time, cut_off, slow, damaged, accepted)
+    each_case(first, note, unreadable, hole_before_a_time, cut_off, slow, damaged, canceled, accepted)
 
 
 @scenario(durability=(), bare=BARE)
