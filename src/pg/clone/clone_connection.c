@@ -1,6 +1,7 @@
 /* clone_connection.c - see clone_connection.h. */
 #include "pg/clone/clone_connection.h"
 
+#include "base/text.h"
 #include "pg/connections/refusal.h"
 
 PGconn *clone_connect(const struct clone_options *options, enum clone_login login, struct err *err)
@@ -15,6 +16,7 @@ PGconn *clone_connect(const struct clone_options *options, enum clone_login logi
     const char *values[12] = {
         primary ? options->primary_conninfo : options->source_conninfo, "raftmgr", "10", "10", "5", "30000"
     };
+    char session[CONNINFO_SIZE + 128];
     size_t used = 6;
 
     if (user[0]) {
@@ -31,8 +33,10 @@ PGconn *clone_connect(const struct clone_options *options, enum clone_login logi
         keys[used] = "dbname"; /* programs and WAL receivers look up this name in the password file */
         values[used++] = "replication";
     } else {
+        conninfo_value(values[0], "options", session, CONNINFO_SIZE);
+        text_add(session, sizeof session, " ", "-c search_path= " CONNINFO_READ_COMMITTED);
         keys[used] = "options";
-        values[used++] = "-c search_path= " CONNINFO_READ_COMMITTED;
+        values[used++] = session;
     }
     struct err refusal = { 0 };
     PGconn *connection = client_connect(keys, values, primary ? "the primary" : "the source", &refusal);
