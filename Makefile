@@ -116,7 +116,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
-.PHONY: layers circles observers one-way purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring commands advice unit unit-bin sim sim-bin \
+.PHONY: layers circles observers one-way purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring commands agreements advice unit unit-bin sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan asan sim-asan clang cover
 
@@ -274,6 +274,9 @@ schemas:
 monitoring commands:
 	@tests/lint/$@.py
 
+agreements: ## limits.md, the rpm and the nightly workflow agree with the source
+	@tests/lint/agreements.py
+
 advice: $(BUILD)/bin/rmctl ## each command that raftmgr advises can be pasted into a shell
 	@tests/lint/advice.py
 
@@ -310,7 +313,7 @@ $(UNIT_DIR)/libraftmgr.a: $(UNIT_DIR)/objects.list $(UNIT_OBJECTS)
 $(UNIT_BIN): $(UNIT_DIR)/main.o $(REPORTS) $(patsubst %,$(BUILD)/test/unit/test_%.o,$(UNIT_NAMES)) $(UNIT_DIR)/libraftmgr.a
 	@mkdir -p $(@D)
 	$(call says,LD)
-	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ -lcunit $(LIBS_ALL)
+	$(Q)$(CC) $(LDFLAGS_ALL) -Wl,--wrap=raft_version_number -o $@ $^ -lcunit $(LIBS_ALL)
 
 # --- simulator -------------------------------------------------------------------------------------------------------
 
@@ -405,7 +408,7 @@ test test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
 LINT_GOALS = purity circles observers one-way hardening hdr-check format-check limits man-check references texts schemas monitoring \
-	commands advice rmctl-page formats $(LINTERS)
+	commands advice rmctl-page agreements formats $(LINTERS)
 # $(call idle_steps,SEEDS) have no time limits, and use the processors while the later steps wait (tools/tally.sh).
 idle_steps = $(foreach goal,$(LINT_GOALS) stories jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)") \
 	"sim&=$(MAKE) sim-many N=$(1)"

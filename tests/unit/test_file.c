@@ -221,6 +221,7 @@ static unsigned mode_of(const char *name)
 
 static void writes_in_place(void)
 {
+    struct stat filled = { 0 };
     char end[4];
     struct err err;
 
@@ -235,6 +236,10 @@ static void writes_in_place(void)
     CU_ASSERT(file_write_at(at("w").text, 1, "X", 1, &err) == 0 && has("w", "aXcdef", 6));
     CU_ASSERT(file_fill(at("w").text, 2, 5, FILE_SYNC, &err) == 0 && has("w", "aX\0\0\0", 5));
     CU_ASSERT(file_size(at("w").text) == 5 && file_size("/nowhere") == -1);
+    CU_ASSERT(file_fill(at("w").text, 2, 1 << 20, FILE_SPARSE, &err) == 0 && stat(at("w").text, &filled) == 0);
+    CU_ASSERT(filled.st_size == 1 << 20 && filled.st_blocks * 512 < filled.st_size / 2);
+    CU_ASSERT(file_fill(at("w").text, 2, 1 << 20, 0, &err) == 0 && stat(at("w").text, &filled) == 0);
+    CU_ASSERT(filled.st_blocks * 512 >= filled.st_size);
     CU_ASSERT(file_write_at("/nowhere", 0, "x", 1, &err) < 0 && file_fill("/nowhere", 0, 1, 0, &err) < 0);
     CU_ASSERT(file_room(at("w").text, 0) > 0 && file_room("/nowhere", 7) == 7);
 }

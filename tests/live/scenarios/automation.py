@@ -78,6 +78,11 @@ def import_keeps_safeguards(stage, _note):
     if any(line in exported for line in guarded[:-1]):
         raise Failure(f"a file that turns them down leaves {exported}")
 
+    node.rmctl("member", "set", node.name, "location", "north")
+    said = import_lines(node, ["synchronous_locations = 'other'"]).stderr
+    if f"the location of {node.name} stays" not in said or node.status()["members"][0]["location"] != "north":
+        raise Failure(f"a file that needs the locations, and lacks them, says {said}")
+
     write_file(node.host.path("repmgr.conf"), "node_id=1\nnode_name=a\nconninfo='host=a database=b'\ndata_directory='/a'\n")
     said = node.rmctl("config", "check", node.host.path("repmgr.conf"), check=False).stdout
     if "repmgr.conf:3: conninfo" not in said:

@@ -1,6 +1,7 @@
 """What raftmgr advises can be pasted, and it tells of what it cannot keep, or leaves behind."""
 
 import os
+import re
 import shlex
 
 from cluster import Cluster, pg_bindir, server_major
@@ -125,6 +126,35 @@ def init_keeps_options(stage, _note):
     values = ask("app", f"SELECT current_setting(name) FROM unnest('{names}'::text[]) AS name")
     if values.splitlines() != ['app, "My,Own", public', "9MB", "a=b", "log"]:
         raise Failure(f"without its command line, the server has {values}")
+
+
+@scenario(durability=(), root=True, bare="it follows a first user")
+def first_steps_are_brief(stage, _note):
+    """init, and a clone at a terminal, print a few lines; -v has the rest"""
+    def lines_of(text):
+        return re.findall(r"^(?:INFO|NOTICE|DETAIL|HINT)\b", text, re.MULTILINE)
+
+    cluster = Cluster(stage.new_place(), stage.build, 2, 0, stage.debug)
+    first, second = cluster.data_nodes
+    machine = Machine(second)
+    second.host.run([f"{pg_bindir()}/initdb", "--no-sync", "--wal-segsize=1", "-A", "trust", "-D", "shop"])
+    run(second.host.wrap([*machine.as_owner, f"{pg_bindir()}/pg_ctl", "start", "-D", second.host.path("shop"), "-l",
+                          second.host.path("shop.log"), "-o", "-p 5500 -k /run"], as_root=True), env=second.host.environment())
+    said = {"init": machine.init("shop", "--pgdata", second.host.path("shop"))}
+
+    first.configure()
+    cluster.initdb(first)
+    cluster.begin(first)
+    second.configure(join=[first])
+    clone = [cluster.program("rmctl"), "-h", first.host.address, "-p", str(first.pg_port), "-U", "repmgr", "-d", "repmgr",
+             "-f", second.conf, "standby", "clone", "--fast-checkpoint"]
+    said["a clone"] = second.host.run(["script", "-qec", shlex.join(clone), "/dev/null"], timeout_s=2 * WAIT_S).stdout
+    for what, text in said.items():
+        if not 0 < len(lines_of(text)) <= 5:
+            raise Failure(f"{what} prints {len(lines_of(text))} lines: {text}")
+    told = second.host.run(["script", "-qec", shlex.join([*clone, "--force", "-v"]), "/dev/null"], timeout_s=2 * WAIT_S).stdout
+    if len(lines_of(told)) <= 5:
+        raise Failure(f"with -v, a clone prints only {told}")
 
 
 @scenario(durability=None, root=True, bare="the application of the installation would wait for the lease too")
