@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "pg/connections/environment.h"
 #include "pg/files/archive_notes.h"
 #include "pg/files/archive_reader.h"
@@ -58,17 +59,18 @@ static int backlog_compare(const void *left, const void *right)
     return strcmp(((const struct waiting *)left)->name, ((const struct waiting *)right)->name);
 }
 
-static int backlog_run(const struct backlog *backlog, const char *const *argv, struct err *err)
+static int backlog_run(const struct backlog *backlog, const char *const *argv, int *ret_status, struct err *err)
 {
     const struct program run = { .argv = argv,
                                  .env = (const char *const *)backlog->environment.pairs,
-                                 .directory = backlog->config.data_directory };
+                                 .directory = backlog->config.data_directory,
+                                 .ret_status = ret_status };
 
     return work_run(backlog->work, &run, err);
 }
 
-/* Only an equal copy proves that the archive has the file. */
-static bool backlog_is_archived(const struct backlog *backlog, const char *name)
+/* Only an equal copy proves that the archive has the file. ret_status: that of the script. */
+static bool backlog_is_archived(const struct backlog *backlog, const char *name, int *ret_status)
 {
     static const char script[] = ARCHIVE_PROOF_SCRIPT;
     static struct archive_file file;
@@ -82,7 +84,7 @@ static bool backlog_is_archived(const struct backlog *backlog, const char *name)
         count++;
     for (size_t i = 0; i < file.path_count; i++)
         argv[count++] = file.paths[i];
-    return backlog_run(backlog, argv, NULL) == 0;
+    return backlog_run(backlog, argv, ret_status, NULL) == 0;
 }
 
 /* An archive may refuse a file that it has: the archiver was ended before it could note that. */
@@ -93,14 +95,20 @@ static int backlog_hand_over(const struct backlog *backlog, const char *name, st
     const struct path path = path_of("%s%spg_wal/%s", in_place ? "" : backlog->directory, in_place ? "" : "/", name);
     char command[ARCHIVE_COMMAND_SIZE];
     const char *const argv[] = { LIMITED, command, NULL };
+    int proof = 0;
 
-    if (!backlog->was_primary && backlog_is_archived(backlog, name))
+    if (!backlog->was_primary && backlog_is_archived(backlog, name, NULL))
         return 0;
     int failed = backlog->library || !text[0] || !archive_reader_fill(text, strlen(text), name, path.text, command)
                      ? err_set(err, ERR_CONFIG, "there is no archive_command")
-                     : backlog_run(backlog, argv, err);
-    if (!failed || backlog_is_archived(backlog, name))
+                     : backlog_run(backlog, argv, NULL, err);
+    if (!failed || backlog_is_archived(backlog, name, &proof))
         return 0;
+    if (proof == ARCHIVE_DIFFERS)
+        return err_set(err, ERR_COMMAND,
+                       "the archive lacks %s of the old data, and has a wrong copy. Run \"rmctl archive repair "
+                       "DIRECTORY --take-out %s\"",
+                       name, shell_word(name).text);
     const struct err cause = *err;
     const char *words = strstr(cause.text, "failed: ");
     return err_set(err, ERR_COMMAND, "the archive lacks %s of the old data: %.80s. Repair that%s%s%s", name,

@@ -56,9 +56,10 @@ def wait_phase(cluster, *phases):
                     GATE_S, 0.1)
 
 
-def wait_done(cluster):
+def wait_done(cluster, meanwhile=lambda: None):
     """Until no node has anything left to do for the last change."""
     def done():
+        meanwhile()
         change = change_of(cluster)
         return change and all(node["state"] == "done" for node in change["nodes"]) and not change["chores_due"]
     wait_for("all nodes to have done their part", done, GATE_S, 0.2)

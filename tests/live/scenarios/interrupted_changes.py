@@ -1,12 +1,14 @@
 """A host and rmctl are killed in each phase of an upgrade and of a restore. It ends in the old data or in the new."""
 
+import os
+import re
 import signal
 
 import gates
 import majors
 import restoring
 from acks import Load, lost_rows, overlap_us
-from shell import Failure, now_us
+from shell import Failure, now_us, write_file
 from trial import scenario
 from wal import PATIENT
 
@@ -129,6 +131,14 @@ def upgrade_killed_to_the_end(stage, note):
     majors.check_amcheck(cluster)
 
 
+def take_out_half_files(cluster, node):
+    """A host that dies in `cp` leaves half a file in the archive. The operator does what status says."""
+    if named := re.search(r"has a wrong copy.*?--take-out (\w+)", node.status_text(), re.DOTALL):
+        path = os.path.join(cluster.archive, named[1])
+        if os.path.exists(path) and os.path.getsize(path) < 1 << 20:
+            node.rmctl("archive", "repair", cluster.archive, "--take-out", named[1])
+
+
 def restore_with_hit(cluster, serial, task, of_maker):
     """One restore, which the operator commits until it is through. Returns the marks that it has to leave."""
     maker = cluster.primary()
@@ -148,13 +158,16 @@ def restore_with_hit(cluster, serial, task, of_maker):
         asked.rmctl(*opening, timeout_s=restoring.RESTORE_S)
     if steps > 1:
         restoring.commit(cluster, asked)
+    if (task, of_maker) == ("switch", False):  # as such a host may leave it
+        write_file(os.path.join(cluster.archive, maker.value("SELECT pg_walfile_name(pg_switch_wal() + 1048576)")), "half",
+                   0o600, cluster.place.owner)
     watcher = start_rmctl(asked, *(opening, ["restore", "--commit", "--confirm", steps == 1 and restoring.commit_code(asked)],
                                    ["restore", "--finish"])[steps])
     what = hit(worker, task, maker if of_maker else other, watcher)
     while gates.wait_phase(cluster, "held", "committed")["phase"] == "held":
         cluster.wait_settled(restoring.RESTORE_S)
         asked.rmctl("restore", "--commit", "--confirm", restoring.commit_code(asked), check=False, timeout_s=restoring.RESTORE_S)
-    gates.wait_done(cluster)
+    gates.wait_done(cluster, lambda: take_out_half_files(cluster, asked))
     cluster.wait_settled(restoring.RESTORE_S)
     restoring.check_load(cluster, load, kept_us, given_up_us, now_us())
     return what
