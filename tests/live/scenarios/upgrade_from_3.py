@@ -37,6 +37,7 @@ def upgrade_3_mixed(stage, note):
     """0.3.0 beside today's programs: failovers and switchovers in both directions, under either witness; joins; a step back"""
     cluster = found(stage, FORMAT_3)
     new, witness = cluster.others(cluster.primary())
+    old_settings = agreed_facts(new)["settings"]
     for node in (new, witness):
         replace_and_settle(cluster, node, TODAY)
         there_and_back(cluster, cluster.fail_over)
@@ -46,6 +47,7 @@ def upgrade_3_mixed(stage, note):
 
     cluster.fill_log()  # the old program has to read a snapshot that today's has written
     facts = agreed_facts(cluster.leader())
+    facts["settings"] = {name: facts["settings"][name] for name in old_settings}  # 0.3.0 cannot show a newer one
     replace_and_settle(cluster, new, FORMAT_3)
     wait_format(cluster, 3)
     check_kept(facts, new)
