@@ -90,6 +90,7 @@ struct pg_result {
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */
     char held_by[HOLDERS_TEXT_SIZE]; /* CHECKPOINT, STOP, PROMOTE: what has held it up, and what became of that */
     struct tail_result tail;         /* PROMOTE */
+    char removed[NAME_SIZE];         /* CONFIGURE: a setting of raftmgr that was in postgresql.auto.conf; "": none */
 };
 
 /* An errand for an operator. It leaves the server alone, so its failure is no problem of the node. */

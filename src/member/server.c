@@ -29,15 +29,20 @@ static void note_config_error(struct manager *manager, const struct pg_status *s
                       log_quoted(seen->config_error).text);
 }
 
+static void tell_override(struct manager *manager, const char *name)
+{
+    if (!name[0] || manager->overridden[0])
+        return;
+    (void)text_copy(manager->overridden, sizeof manager->overridden, name);
+    manager_event(manager, EVENT_PG_OVERRIDDEN, "node=%d setting=%s", manager->node.node_id, name);
+}
+
 /* The time of an override begins with the last query that did not show it. */
 static void note_override(struct manager *manager, const struct pg_status *seen)
 {
     int32_t node_id = manager->node.node_id;
 
-    if (seen->overridden[0] && !manager->overridden[0]) {
-        (void)text_copy(manager->overridden, sizeof manager->overridden, seen->overridden);
-        manager_event(manager, EVENT_PG_OVERRIDDEN, "node=%d setting=%s", node_id, seen->overridden);
-    }
+    tell_override(manager, seen->overridden);
     if (seen->overridden[0] || !seen->conf_loaded)
         return;
     if (manager->overridden[0])
@@ -106,6 +111,7 @@ void manager_acted(struct manager *manager, const struct pg_result *result, int6
 
     if (result->id != manager->action_id || node->acted_at_us != 0)
         return;
+    tell_override(manager, result->removed); /* perhaps before any query could show it */
     note_held_stop(manager, result, now_us);
     note_tail(manager, &result->tail);
     manager_change_identity(manager, node_observe_result(node, &manager->cluster, result, now_us));

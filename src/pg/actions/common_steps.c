@@ -33,7 +33,8 @@ int step_write_settings(struct action *action, struct err *err)
 int step_keep_auto_conf(struct action *action, struct err *err)
 {
     (void)probe_find_postmaster(action->probe);
-    return settings_file_keep_auto_conf(action->config, force_keeper_pin(action->probe), err);
+    return settings_file_keep_auto_conf(action->config, force_keeper_pin(action->probe),
+                                        action->what.kind == ACT_CONFIGURE ? action->result.removed : NULL, err);
 }
 
 int step_load_settings(struct action *action, struct err *err)

@@ -305,16 +305,19 @@ int settings_file_edit_auto_conf(const struct pg_config *config, bool (*matches)
     return failed;
 }
 
-int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, struct err *err)
+int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, char *ret_first, struct err *err)
 {
     struct auto_conf_edit edit = { .pin = pin, .matches = settings_text_owns_any };
 
     (void)end_command_limit(config, "", NULL);
     (void)passing_line_put(config, &passing_no_summaries, NULL, NULL);
-    return auto_conf_edit(config->data_directory, &edit, err);
+    int failed = auto_conf_edit(config->data_directory, &edit, err);
+    if (ret_first)
+        (void)text_copy(ret_first, NAME_SIZE, edit.removed);
+    return failed;
 }
 
 int settings_file_strip_auto_conf(const struct pg_config *config, struct err *err)
 {
-    return settings_file_keep_auto_conf(config, PIN_REMOVE, err);
+    return settings_file_keep_auto_conf(config, PIN_REMOVE, NULL, err);
 }

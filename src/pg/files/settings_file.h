@@ -36,8 +36,8 @@ void settings_file_read_conninfo(const struct pg_config *config, char *conninfo)
 /* Writes the latch file if config->start_latch is on. */
 int settings_file_write_latch(const struct pg_config *config, struct err *err);
 
-/* Removes raftmgr's settings from postgresql.auto.conf. */
-int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, struct err *err);
+/* Removes raftmgr's settings from postgresql.auto.conf. ret_first: NAME_SIZE bytes for the first of them, or NULL. */
+int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, char *ret_first, struct err *err);
 /* It also removes the pin. Only while no server runs. */
 int settings_file_strip_auto_conf(const struct pg_config *config, struct err *err);
 

@@ -150,6 +150,14 @@ def upstream_overridden(trial):
     wait_for("the setting to come back", lambda: standby.value("SHOW primary_conninfo") == wanted, NAMED_S, 0.05)
     trial.note(f"restored {(now_us() - trial.fault_us) // 1000} ms after ALTER SYSTEM began")
     trial.cluster.wait_settled()
+
+    # Without a reload, no query shows it. The next change of the settings removes it, and must say so too.
+    wait_for("its end to be told", lambda: log_lines(standby, "setting=primary_conninfo ms="), NAMED_S, 0.05)
+    standby.sql("ALTER SYSTEM SET primary_slot_name = 'other'")
+    trial.cluster.config_set("durability", "async")
+    wait_for("the second event", lambda: log_lines(standby, "setting=primary_slot_name"), NAMED_S, 0.05)
+    trial.cluster.config_set("durability", "quorum")
+    trial.cluster.wait_settled()
     trial.no_failover()
 
 
