@@ -58,7 +58,8 @@ class Archive(NoArchive):
 
     def base_backup(self, primary, directory, *options):
         self.host.run([os.path.join(self.cluster.pg, "pg_basebackup"), "-D", directory, "-c", "fast", "--no-sync", *options,
-                       "-d", f"{primary.conninfo} password={self.cluster.password} connect_timeout=30"])
+                       "-d", f"{primary.conninfo} password={self.cluster.password} connect_timeout=30"
+                       " options=-cwal_sender_timeout=60s"])  # a drawn one may be too short for a busy machine
 
     def shelve(self, primary):
         self.backups.append(os.path.join(self.shelf, str(now_us())))

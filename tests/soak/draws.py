@@ -179,6 +179,8 @@ def fit_change(case, plain):
     plain(*UNUSED_BY[change])
     if change == "none":
         return
+    if case["major"] == "13":                               # it has no pg_amcheck
+        plain("change.amcheck")
     if case["segment_mb"] == "16":                          # it fills dozens of them
         plain("segment_mb")
     if change == "upgrade":                                 # it reads no backup, and only the newest WAL
