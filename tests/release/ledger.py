@@ -36,6 +36,7 @@ class Ledger:
         self.path = os.path.join(directory, "results")
         self.results = {}
         self.failed_on = set()  # (name, commit)
+        self.failing_since = {}  # the commit of the first failure, by the name of a test that has not passed since
         os.makedirs(directory, exist_ok=True)
         with open(self.path, "a+", encoding="utf-8", errors="replace") as file:
             file.seek(0)
@@ -46,7 +47,10 @@ class Ledger:
                     continue  # a run was killed in the middle of this line
 
     def _take(self, result):
+        if result.verdict == PASSED:
+            self.failing_since.pop(result.name, None)
         if result.verdict == FAILED:
+            self.failing_since.setdefault(result.name, result.commit)
             self.failed_on.add((result.name, result.commit))
         elif (result.name, result.commit) in self.failed_on:
             result = result._replace(note="it has also failed on this commit")

@@ -209,6 +209,12 @@ def parse(tests):
     return options, list(chosen.values())[int(share[1]) - 1::int(share[2])]
 
 
+def as_they_failed(tests, list_tests, ledger):
+    """Seeds follow from the commit. A test that has failed keeps its seeds until it passes."""
+    earlier = {commit: {test.name: test for test in list_tests(commit)} for commit in set(ledger.failing_since.values())}
+    return [earlier.get(ledger.failing_since.get(test.name), {}).get(test.name, test) for test in tests]
+
+
 def main(list_tests, directory):
     """list_tests(commit) gives all tests. Results and logs are kept in the directory. Returns the exit status."""
     commit = present_commit()
@@ -220,7 +226,7 @@ def main(list_tests, directory):
         result = ledger.get(test.name)
         return result.verdict if options.any_commit or result.commit == commit else NOT_RUN
     if not options.table:
-        due = [test for test in tests if options.again or verdict(test) != PASSED]
+        due = [test for test in as_they_failed(tests, list_tests, ledger) if options.again or verdict(test) != PASSED]
         print(f"{len(due)} of {len(tests)} tests are to run on {commit}", flush=True)
         run.all(sorted(due, key=lambda test: verdict(test) != NOT_RUN), options.jobs)
         print()
