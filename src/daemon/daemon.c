@@ -112,7 +112,7 @@ static void execute_again(struct daemon *daemon)
     if (daemon->consensus && daemon->work_keeper.switched)
         consensus_status(daemon->consensus, &status);
     daemon->has_led = status.role == CONSENSUS_LEADER;
-    daemon->again = true;
+    daemon->again = daemon->planned = true;
     daemon_close(daemon);
 }
 

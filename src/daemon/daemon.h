@@ -75,6 +75,7 @@ struct daemon {
     unsigned restart_count; /* failed starts in a row before this one (restart.h) */
     int64_t begun_us;       /* time of this start */
     bool again;             /* the daemon executes itself again at its end (restart.h) */
+    bool planned;           /* it does so although nothing has failed */
     bool joins_anew;        /* it starts again after this turn, for `register --force` */
     struct control control;
     struct control_socket *control_socket;

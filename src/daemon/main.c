@@ -185,7 +185,8 @@ static void main_execute_again(const struct daemon *daemon, char *const *argv)
     if (daemon->work_keeper.switched)
         event_log(EVENT_DAEMON_SWITCHED, "node=%d", daemon->settings.node_id);
     else
-        event_log(EVENT_DAEMON_RESTART, "node=%d in_ms=%u time=%u", daemon->settings.node_id, pause_ms, count + 1);
+        event_log(EVENT_DAEMON_RESTART, "node=%d in_ms=%u time=%u planned=%s", daemon->settings.node_id, pause_ms,
+                  count + 1, daemon->planned ? "yes" : "no");
     if (daemon->has_led)
         restart_note_lead();
     log_flush();

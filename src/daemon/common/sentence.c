@@ -18,6 +18,7 @@ static const struct {
 } rows[] = {
     { EVENT_DAEMON_START, "", "raftmgrd {version} has started on {@}" },
     { EVENT_DAEMON_STOP, "", "raftmgrd on {@} ends; a primary runs until its lease ends" },
+    { EVENT_DAEMON_RESTART, "planned=yes", "the membership of {@} has changed, so its raftmgrd starts again" },
     { EVENT_HOST_STOP, "", "{@} shuts down: a primary hands its role over, and PostgreSQL stops" },
     { EVENT_RAFT_ROLE, "leader=0", "{@} knows no Raft leader" },
     { EVENT_RAFT_ROLE, "", "{#leader} is the Raft leader" },

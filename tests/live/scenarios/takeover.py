@@ -46,6 +46,8 @@ def take_over(trial, south):
     members = {member["node_name"]: member for member in promoted.status()["members"]}
     if sorted(members) != sorted(node.name for node in south) or members[south[1].name]["priority"] != 7:
         raise Failure(f"the south is not the cluster, with its settings: {promoted.status_text()}")
+    if any(node.host.count_in("the Raft log cannot be written", "daemon.log") for node in south):
+        raise Failure("a daemon that starts again by plan blames its Raft log")
     promoted.sql("CREATE TABLE in_the_south AS SELECT 1")
     wait_for("the standby to follow", lambda: beside.value("SELECT count(*) FROM in_the_south") == "1", 30)
     if beside.postmaster() != servers[beside]:
