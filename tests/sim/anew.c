@@ -190,7 +190,9 @@ static void anew_switch_missing_off(struct host *host, const struct sight *sight
             continue;
         /* Where the operator has just run the command, the daemon is gone, though its last report may be recent. */
         bool missing = other->alone || !member || !sight_recent(sight, member);
-        if (other != host && other->joined && !other->held && missing) {
+        bool kept_off = other->held && other != host->world->changes.held; /* that fault would switch it on again */
+        if (other != host && other->joined && !kept_off && missing) {
+            host->world->changes.held = other->held ? NULL : host->world->changes.held;
             world_trace(other, "operator: is switched off");
             anew_hold_host(other);
         }

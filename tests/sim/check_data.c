@@ -321,6 +321,12 @@ static bool may_stay_away(const struct host *host)
     return awaits_its_delay(host) || (!host->world->profile.attended && rejoin_is_stranded(host));
 }
 
+/* A host that returns after a forced promotion registers when it streams. */
+static bool awaits_repair_to_register(const struct host *host)
+{
+    return host->data && left_find(&host->world->check.reference.left, host->node_id) && may_stay_away(host);
+}
+
 static void check_count_absent(struct world *world)
 {
     const struct host *primary = world_host(world, world->check.reference.primary.node_id);
@@ -364,6 +370,8 @@ bool check_votes(const struct world *world)
     uint32_t hosts = world->profile.hosts;
     uint32_t willing = hosts;
 
+    for (uint32_t i = 0; i < hosts; i++)
+        willing -= awaits_repair_to_register(&world->hosts[i]);
     for (uint32_t i = 0; i < reference->member_count && willing > VOTERS_MIN; i++)
         willing -= reference->members[i].replication.vote == VOTE_LEARNER;
     uint32_t wanted =
@@ -394,7 +402,7 @@ bool check_at_rest(struct world *world, char *ret_why, size_t size)
         return check_set_missing(ret_why, size, "the cluster is not founded", 0);
     for (uint32_t i = 0; i < world->profile.hosts; i++) {
         const struct member *member = cluster_member(reference, (int32_t)i + 1);
-        if (!member || !member->registered)
+        if (!member || !(member->registered || awaits_repair_to_register(&world->hosts[i])))
             return check_set_missing(ret_why, size, "not registered", i);
         if (!world->hosts[i].daemon_up || !world->hosts[i].manager.node.hello)
             return check_set_missing(ret_why, size, "its daemon has not said hello", i);

@@ -32,9 +32,9 @@ static void jobs_run(struct host *host, struct job_run *run, const struct job *j
     struct world *world = host->world;
 
     if (job->id == world->planned.last_job)
-        check_fail(world, "JOB", "a scheduled job runs twice");
+        check_fail(world, "G5", "a scheduled job runs twice");
     if (jobs_wall_us(host) - job->at_us > JOB_LATE_US)
-        check_fail(world, "JOB", "a scheduled job runs too late");
+        check_fail(world, "G5", "a scheduled job runs too late");
     world->planned.last_job = run->started = job->id;
     run->since_us = world->now_us;
     run->refused = !planned_switchover(host, job->node_id, job->timeout_s * INT64_C(1000));

@@ -54,9 +54,9 @@ void reinit_check_clone(struct host *host)
     if (action->order == 0 || !member || server->incomplete || !server->present)
         return;
     if (server->conf_present && server->conf.cloned_for == action->order && !action->discard)
-        check_fail(host->world, "REINIT", "n%u is cloned twice for one order", host->index + 1);
+        check_fail(host->world, "G7", "n%u is cloned twice for one order", host->index + 1);
     if (member->reinit.at == action->order && member->reinit.step == REINIT_CHECKED &&
         cluster->policy.durability != DURABILITY_STRICT && !(member->reinit.permits & REINIT_COMMITS_WAIT) &&
-        cluster_requires(cluster, member))
-        check_fail(host->world, "REINIT", "n%u gives up data that a failover may need", host->index + 1);
+        cluster_requires(cluster, member) && server->system != SYSTEM_OTHER)
+        check_fail(host->world, "G7", "n%u gives up data that a failover may need", host->index + 1);
 }
