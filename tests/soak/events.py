@@ -113,6 +113,8 @@ def site_lost(play, primary, step):
         for node in lost:
             node.host.kill()
     servers = [node.postmaster() for node in beside]
+    wait_for("the lost hosts to be missed", lambda: all(  # the last report of a host counts for failure_timeout
+        f'missing: node "{node.name}"' in heir.rmctl("standby", "promote", check=False).stderr for node in lost), REGISTER_S, 0.2)
     go_on_alone(heir)
     if servers != [node.postmaster() for node in beside]:
         raise Failure("the forced promotion has stopped the standby beside it")
