@@ -60,7 +60,7 @@ def replay_takes_long(trial):
 def find_startup(node):
     """The startup process of a server that accepts no connections yet."""
     for pid in node.postgres_pids():
-        with open(f"/proc/{pid}/cmdline", encoding="utf-8") as file:
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/cmdline", encoding="utf-8") as file:
             if ": startup" in file.read():
                 return pid
     return None
