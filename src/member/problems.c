@@ -128,7 +128,7 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
 
     if (pg->config_error[0] && pg->config_kept)
         problems_add(problems, PROBLEM_SETTINGS_KEPT,
-                     "PostgreSQL keeps its earlier configuration until you correct an error: %s", pg->config_error);
+                     "PostgreSQL keeps its earlier configuration because of an error: %s", pg->config_error);
     else if (pg->config_error[0])
         problems_add(problems, PROBLEM_SETTINGS,
                      "PostgreSQL loads no settings, not even raftmgr's, until you correct an error: %s",

@@ -20,7 +20,6 @@
 #define CHECK_EVERY_MS 2000
 #define PROGRAM_EVERY_US 5000000 /* starting a program costs more than a query */
 #define PROGRAM_MS 10000
-#define QUOTE_SIZE 124 /* of PostgreSQL's error: the remedy behind it has to fit into a problem */
 #define TLS_SETTINGS "ssl_cert_file ssl_key_file ssl_ca_file ssl_crl_file ssl"
 #define INSUFFICIENT_PRIVILEGE "42501"
 
@@ -140,7 +139,6 @@ static void config_check_note(struct probe *probe, const char *error, bool kept)
 /* Names the first of these settings (blank separated) that `rmctl config set --postgresql` has set. */
 static void config_check_note_with_remedy(struct probe *probe, const char *error, const char *settings)
 {
-    char quote[QUOTE_SIZE];
     char name[NAME_SIZE] = "";
     char value[PATH_SIZE] = "";
     char text[TEXT_SIZE];
@@ -152,8 +150,7 @@ static void config_check_note_with_remedy(struct probe *probe, const char *error
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at, " "), at);
         settings_text_find((const char *)shared.bytes, name, value, sizeof value);
     }
-    (void)text_print(quote, sizeof quote, "%s", error);
-    (void)text_print(text, sizeof text, "%s; to undo it, run: rmctl config reset %s", quote, shell_word(name).text);
+    (void)text_print(text, sizeof text, "%s; to undo it, run: rmctl config reset %s", error, shell_word(name).text);
     config_check_note(probe, value[0] ? text : error, true);
 }
 
