@@ -190,15 +190,18 @@ static bool watch_primary(struct leader_turn *turn)
            leader_watch_signs(turn, report);
 }
 
-/* The primary misses a standby of S, which may only have shared this leader's absence. */
+/* The primary misses a standby of S, which may only have shared this leader's absence. Or the primary has just started,
+ * and a lower k would show commits that no standby has (R22). */
 static bool standby_is_excused(const struct leader_turn *turn)
 {
     const struct assessment *members = &turn->plan->members;
 
     for (const struct assessed *row = members->members; row < members->members + members->count; row++) {
         bool may_stream = row->report ? row->report->pg_state == PG_STANDBY : leader_was_away(turn);
-        if (requirement_names(cluster_requirement(turn->cluster), row->member->directory) && row->detached_us > 0 &&
-            may_stream && turn->now_us < turn->view->silence.streams_due_us)
+        bool was_away = row->detached_us > 0 && turn->now_us < turn->view->silence.streams_due_us;
+        bool reconnects = row->report && turn->now_us < turn->view->reconnect_until_us;
+        if (requirement_names(cluster_requirement(turn->cluster), row->member->directory) && may_stream &&
+            (was_away || reconnects))
             return true;
     }
     return false;

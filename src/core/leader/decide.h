@@ -104,6 +104,7 @@ struct leader_view {
     struct token trouble_token;
     int64_t serves_since_us;      /* since when the primary runs, answers and has no trouble; 0: it does not */
     int64_t requirement_since_us; /* when the synchronous set last changed, or its primary was promoted */
+    int64_t reconnect_until_us;   /* the primary has started in place, and its standbys have until then to connect */
     int64_t shorter_since_us;     /* since when the primary renews by the shorter lease; 0: it does not */
     uint64_t places[MEMBERS_MAX]; /* raft ids of the members in the next four arrays: a removal moves members */
     int64_t detached_since_us[MEMBERS_MAX]; /* since when the primary does not see this member stream; 0: it does */

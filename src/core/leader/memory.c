@@ -239,6 +239,11 @@ static void observe_walsenders(struct leader_view *view, const struct cluster *c
 {
     bool known = primary && primary->pg_state == PG_PRIMARY && token_is(primary->token, cluster->token);
 
+    if (primary && (primary->pg_state == PG_STOPPED || primary->pg_state == PG_STARTING) &&
+        cluster->operation.kind == OPERATION_NONE)
+        view->reconnect_until_us = now_us + assess_current_us(cluster);
+    else if (cluster->operation.kind != OPERATION_NONE)
+        view->reconnect_until_us = 0;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (!known || observed_streaming(view, cluster, primary, i))
             view->detached_since_us[i] = 0;
