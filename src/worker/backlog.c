@@ -61,11 +61,11 @@ static int backlog_compare(const void *left, const void *right)
 
 static int backlog_run(const struct backlog *backlog, const char *const *argv, int *ret_status, struct err *err)
 {
-    const struct program run = { .argv = argv,
-                                 .env = (const char *const *)backlog->environment.pairs,
-                                 .directory = backlog->config.data_directory,
-                                 .ret_status = ret_status };
+    struct program run = { .argv = argv,
+                           .env = (const char *const *)backlog->environment.pairs,
+                           .directory = backlog->config.data_directory };
 
+    run.ret_status = ret_status;
     return work_run(backlog->work, &run, err);
 }
 
