@@ -9,22 +9,29 @@
  *   READ    a commit that readers saw on a primary, and that the next primary lacks
  *   G4      with durability=async, a failover that loses more than maximum_lag_on_failover, counted from the position
  *           that the primary reported last; a node that returns gives up WAL of which no operator was told
- *   G5      a switchover that loses a commit, or does not end within its deadline; a job that runs twice or late
- * (jobs.c) G7      PostgreSQL started on an unfinished directory; an ordered clone runs twice, or gives up needed data
- * (reinit.c) G8      a restore from a backup and its archive lacks an acknowledged commit, though the operator does
- * what status says; a node removes a segment that the archive lacks (restore.c) ROOM    a disk stays full of WAL that
- * nobody needs (restore.c) GEN     a server runs on files that another generation, or the worker, has changed or still
- * has (check_change.c) SEAL    an upgrade lacks an acknowledged commit; a standby builds away from the seal COPIES  a
- * change is committed while a node that nobody left out has no durable candidate BACK    after a restore, a primary has
- * WAL beyond the target; no node has the old data before FINISH LIVE    after healing: no primary, a standby that does
- * not stream, an open operation or change, no acknowledgement CALM    a healthy cluster replaces its primary ROLL
- * `rmctl restart --all` in a healthy cluster stalls, or takes two servers away at once (planned.c) ADVICE  status names
- * a command that is not known, is refused or changes nothing (advice.h) CLAIM   "one more failure: survivable" was not
- * true (claim.c) STALE   a server with the fence module answered without a lease, or after its successor had opened
- * (module.c); a reader on an open connection missed a commit that a successor had acknowledged (reader.c) TRUST   an
- * untrusted witness learns a secret, or its command takes effect; an honest one is accused (untrusted.c) STATE   two
- * nodes differ after the same entry FORMAT  a newer format is written before every member can read it (versions.c) RAFT
- * the simulator's own small Raft is wrong CIRCLE  time stands still
+ *   G5      a switchover that loses a commit, or does not end within its deadline;
+ *           a scheduled one runs twice or late (jobs.c)
+ *   G7      PostgreSQL started on an unfinished directory;
+ *           an ordered clone runs twice, or gives up data that a failover may need (reinit.c)
+ *   G8      a restore from a backup and its archive lacks an acknowledged commit, though the operator does what status
+ *           says; a node removes a segment that the archive lacks (restore.c)
+ *   ROOM    a disk stays full of WAL that nobody needs (restore.c)
+ *   GEN     a server runs on files that another generation, or the worker, has changed or still has (check_change.c)
+ *   SEAL    an upgrade lacks an acknowledged commit; a standby builds away from the seal
+ *   COPIES  a change is committed while a node that nobody left out has no durable candidate
+ *   BACK    after a restore, a primary has WAL beyond the target; no node has the old data before FINISH
+ *   LIVE    after healing: no primary, a standby that does not stream, an open operation or change, no acknowledgement
+ *   CALM    a healthy cluster replaces its primary
+ *   ROLL    `rmctl restart --all` in a healthy cluster stalls, or takes two servers away at once (planned.c)
+ *   ADVICE  status names a command that is not known, is refused or changes nothing (advice.h)
+ *   CLAIM   "one more failure: survivable" was not true (claim.c)
+ *   STALE   a server with the fence module answered without a lease, or after its successor had opened (module.c);
+ *           a reader on an open connection missed a commit that a successor had acknowledged (reader.c)
+ *   TRUST   an untrusted witness learns a secret, or its command takes effect; an honest one is accused (untrusted.c)
+ *   STATE   two nodes differ after the same entry
+ *   FORMAT  a newer format is written before every member can read it (versions.c)
+ *   RAFT    the simulator's own small Raft is wrong
+ *   CIRCLE  time stands still
  */
 #ifndef RAFTMGR_SIM_CHECK_H
 #define RAFTMGR_SIM_CHECK_H
