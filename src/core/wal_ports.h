@@ -20,6 +20,7 @@ enum wal_deed {
     DEED_SPARE,     /* the file is copied to the state directory, if that has ample room */
     DEED_PUT_BACK,  /* and from there to pg_wal */
     DEED_DROP_SPARE,
+    DEED_RECALL, /* this history file is made anew, and each later one that is missing below the server's own */
 };
 
 typedef void (*wal_visit_fn)(void *ctx, const char *name, enum archive_note note);

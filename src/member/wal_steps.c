@@ -177,10 +177,16 @@ static void step_restore_passed(struct work *work)
     }
 }
 
+/* A copy by pg_basebackup has only the history of its own timeline. A restore stops at the first one that is missing.
+ */
 static bool step_claim_histories(struct work *work, const struct archive_debt *debt)
 {
     for (struct timeline at = { debt->histories.no + 1 }; at.no < debt->mark.timeline.no; at.no++) {
-        const struct wal_file file = work_look(work, wal_file_name_history(at).text);
+        const struct wal_name name = wal_file_name_history(at);
+        if (at.no > 1 && work_look(work, name.text).size < 0 &&
+            work->ports->file(work->ports->ctx, name.text, DEED_RECALL, &work->err) < 0)
+            return false;
+        const struct wal_file file = work_look(work, name.text);
         if (archive_owes_history(debt, &file) && !work_owe(work, &file, NOTE_QUEUED))
             return false;
     }

@@ -5,6 +5,7 @@
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/archive_notes.h"
+#include "pg/files/wal.h"
 #include "pg/files/wal_folder.h"
 
 #define CONNECT_MS 2000
@@ -62,6 +63,8 @@ static int wal_ports_file(void *ctx, const char *name, enum wal_deed deed, struc
         return wal_ports_spare(pg, path.text, spares.text, name, err);
     if (deed == DEED_DROP_SPARE)
         return file_remove(spare.text, err);
+    if (deed == DEED_RECALL)
+        return history_recall(pg->config.data_directory, wal_file_timeline(name), pg->probe.status.timeline, err);
     pg->probe.wal_watch.looked_at_us = 0;
     if (deed == DEED_REMOVE)
         return file_drop(path.text, err);

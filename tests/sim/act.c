@@ -336,6 +336,10 @@ static void take_source(struct host *host, const struct host *source)
     server->was_primary = false;
     server->signal = true;
     memcpy(server->histories, source->server.histories, sizeof server->histories);
+    if (host->act.action.kind != ACT_REWIND) { /* pg_basebackup fetches only the history of its own timeline */
+        memset(server->histories, 0, sizeof server->histories);
+        histories_add(server, wal_timeline(host->world, server->wal));
+    }
     server->slot_count = 0;
 }
 

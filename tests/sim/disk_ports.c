@@ -59,6 +59,18 @@ static int port_sync(void *ctx, struct err *err)
     return 0;
 }
 
+static void recall_histories(struct host *host, uint32_t first)
+{
+    struct disk *disk = disk_of(host);
+
+    for (uint32_t timeline = first; timeline < wal_timeline(host->world, host->server.wal); timeline++) {
+        struct file *file = folder_enter(&disk->pg_wal, timeline, 0);
+        file->notes[NOTE_DONE] = file->notes[NOTE_DONE] && file->there;
+        file->there = true;
+        histories_add(&host->server, timeline);
+    }
+}
+
 static int port_file(void *ctx, const char *name, enum wal_deed deed, struct err *err)
 {
     struct host *host = ctx;
@@ -66,6 +78,10 @@ static int port_file(void *ctx, const char *name, enum wal_deed deed, struct err
     bool of_spares = deed == DEED_PUT_BACK || deed == DEED_DROP_SPARE;
     struct file *file = folder_find_name(of_spares ? &disk->spares : &disk->pg_wal, name);
 
+    if (deed == DEED_RECALL) {
+        recall_histories(host, wal_file_timeline(name).no);
+        return 0;
+    }
     if (!file || !file->there || deed == DEED_UNPARTIAL ||
         (deed == DEED_REMOVE && host->world->plant == PLANT_NO_ROOM_MADE))
         return err_set(err, ERR_NOT_FOUND, "no such file");

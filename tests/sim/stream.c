@@ -149,7 +149,8 @@ static bool fetch_histories(struct host *host, const struct server *upstream, ui
     for (uint32_t timeline = from + 1; timeline <= to; timeline++) {
         if (histories_has(server, timeline))
             continue;
-        if (!histories_has(upstream, timeline) || world_permille(host->world, 20))
+        server->wal_gone = !histories_has(upstream, timeline); /* the adapter reads both errors alike */
+        if (server->wal_gone || world_permille(host->world, 20))
             return false;
         histories_add(server, timeline);
     }

@@ -7,6 +7,7 @@
 #include "member/parts.h"
 #include "node_views.h"
 #include "pg/adapter.h"
+#include "pg/files/wal.h"
 
 #define MB (UINT64_C(1) << 20)
 
@@ -68,6 +69,15 @@ static void put_segment(uint64_t segment, enum archive_note note)
     CU_ASSERT(note == NOTE_NONE || manager.ports.wal.note(&adapter, name_of(segment), NOTE_NONE, note, NULL) == 0);
 }
 
+#define HISTORY_3 "1\t0/1500064\tno recovery target specified\n"
+#define HISTORY_4 HISTORY_3 "\n3\t0/1500384\tno recovery target specified\n"
+#define HISTORY_5 HISTORY_4 "\n4\t0/2000064\tno recovery target specified\n"
+
+static struct path history_file(uint32_t timeline)
+{
+    return history_path(adapter.config.data_directory, (struct timeline){ timeline });
+}
+
 /* A is the primary, on timeline 5 since segment 32. Timeline 3 lay within segment 21. */
 static void begin_care(const char *folder, struct archive_mark mark)
 {
@@ -75,6 +85,8 @@ static void begin_care(const char *folder, struct archive_mark mark)
     (void)unit_path(adapter.config.data_directory, PATH_SIZE, folder);
     (void)text_copy(adapter.config.state_directory, PATH_SIZE, adapter.config.data_directory);
     put("archive_status/none", 0);
+    CU_ASSERT_EQUAL(file_replace(history_file(5).text, HISTORY_5, strlen(HISTORY_5), 0600, NULL), 0);
+    adapter.probe.status.timeline.no = 5;
     active(&manager.cluster);
     manager.cluster.pause = PAUSE_ON;
     manager.ports = (struct ports){ .event = drop_event, .wal = pg_wal_ports(&adapter) };
@@ -132,7 +144,7 @@ static void a_new_primary_offers_its_debt_at_once(void)
 {
     for (int regular = 0; regular <= 1; regular++) {
         begin_care(regular ? "steps-due" : "steps-early",
-                   (struct archive_mark){ .timeline = { 4 }, .wal = { 31 * MB } });
+                   (struct archive_mark){ .timeline = { 4 }, .histories = { 4 }, .wal = { 31 * MB } });
         put_segment(30, NOTE_DONE);
         put_segment(31, NOTE_DONE);
         manager.wal_care.next_at_us = regular ? now_us : now_us + SECOND;
@@ -191,6 +203,29 @@ static void only_the_right_word_ends_a_doubt(void)
     CU_ASSERT_EQUAL(manager_confirm_backup(&manager, (struct lsn){ 26 * MB }, NULL), 0);
     turn();
     CU_ASSERT(!archive_is_damaged(pg) && !pg->wal.archive.has_spare && look(name_of(25)).notes[NOTE_DONE]);
+}
+
+static bool owes_history(uint32_t timeline, const char *wanted)
+{
+    const struct wal_file file = look(wal_file_name_history((struct timeline){ timeline }).text);
+    AUTO(buf) text = { 0 };
+
+    return file_read_text(history_file(timeline).text, 1000, &text, NULL) == 0 &&
+           strcmp((const char *)text.bytes, wanted) == 0 && wal_file_is_pending(&file) && !file.notes[NOTE_DONE];
+}
+
+static void a_clone_owes_the_histories_that_it_lacks(void)
+{
+    begin_care("steps-clone", (struct archive_mark){ .timeline = { 4 }, .histories = { 1 }, .wal = { 32 * MB } });
+    turn();
+    CU_ASSERT(owes_history(2, "1\t0/28\treserved\n"));
+    CU_ASSERT(owes_history(3, HISTORY_3));
+    CU_ASSERT(owes_history(4, HISTORY_4));
+
+    begin_care("steps-paid", (struct archive_mark){ .timeline = { 4 }, .histories = { 3 }, .wal = { 32 * MB } });
+    turn();
+    CU_ASSERT(owes_history(4, HISTORY_4));
+    CU_ASSERT(!file_exists(history_file(2).text) && !file_exists(history_file(3).text));
 }
 
 static void a_doubted_history_file_costs_no_spare_copy(void)
@@ -324,6 +359,7 @@ static const struct unit_test tests[] = {
     { "a new primary offers its debt at once", a_new_primary_offers_its_debt_at_once },
     { "a full disk loses no WAL that the archive needs", a_full_disk_loses_no_wal_that_the_archive_needs },
     { "only the right word ends a doubt", only_the_right_word_ends_a_doubt },
+    { "a clone owes the histories that it lacks", a_clone_owes_the_histories_that_it_lacks },
     { "a doubted history file costs no spare copy", a_doubted_history_file_costs_no_spare_copy },
     { "placeholders that the archive has are not offered", placeholders_that_the_archive_has_are_not_offered },
     { "refused placeholders do not hold up the WAL", refused_placeholders_do_not_hold_up_the_wal },

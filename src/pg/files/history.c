@@ -91,15 +91,11 @@ bool history_exists(const char *data_directory, struct timeline timeline)
  * Writes one file, and gives it the other numbers as further names. After thousands of failed elections, a file for
  * each number would take longer to sync than a lease lasts.
  */
-int history_reserve(const char *data_directory, struct timeline own, struct timeline reserved, struct err *err)
+static int history_hold_places(const char *data_directory, uint32_t from, uint32_t below, struct err *err)
 {
     struct path first = { "" };
 
-    if (own.no == 0 || reserved.no <= own.no || reserved.no - own.no > RESERVED_SPAN_MAX)
-        return err_set(err, ERR_REFUSED, "timeline %" PRIu32 " cannot follow timeline %" PRIu32, reserved.no, own.no);
-    if (history_exists(data_directory, reserved))
-        return err_set(err, ERR_REFUSED, "timeline %" PRIu32 " exists already", reserved.no);
-    for (uint32_t no = own.no + 1; no < reserved.no; no++) {
+    for (uint32_t no = from; no < below; no++) {
         if (history_exists(data_directory, (struct timeline){ no }))
             continue;
         /* An earlier file with this name may have left it. */
@@ -113,6 +109,36 @@ int history_reserve(const char *data_directory, struct timeline own, struct time
         first = path;
     }
     return first.text[0] ? file_sync_parent(first.text, err) : 0;
+}
+
+int history_reserve(const char *data_directory, struct timeline own, struct timeline reserved, struct err *err)
+{
+    if (own.no == 0 || reserved.no <= own.no || reserved.no - own.no > RESERVED_SPAN_MAX)
+        return err_set(err, ERR_REFUSED, "timeline %" PRIu32 " cannot follow timeline %" PRIu32, reserved.no, own.no);
+    if (history_exists(data_directory, reserved))
+        return err_set(err, ERR_REFUSED, "timeline %" PRIu32 " exists already", reserved.no);
+    return history_hold_places(data_directory, own.no + 1, reserved.no, err);
+}
+
+/* The ancestors come first: after a crash, a placeholder must not be found in the place of one. */
+int history_recall(const char *data_directory, struct timeline first, struct timeline own, struct err *err)
+{
+    AUTO(buf) text = { .max = HISTORY_BYTES_MAX };
+    struct history_row row;
+
+    assert(first.no > 1);
+    int failed = file_read(history_path(data_directory, own).text, &text, err);
+    const char *begin = (const char *)text.bytes;
+    const char *next = begin;
+    for (size_t length = 0; !failed && history_next_row(&next, begin + text.length, &row);
+         length = (size_t)(next - begin)) {
+        if (row.timeline.no < first.no || history_exists(data_directory, row.timeline))
+            continue;
+        (void)file_drop(history_status_path(data_directory, row.timeline, "done").text, NULL);
+        failed =
+            data_directory_write(data_directory, history_path(data_directory, row.timeline).text, begin, length, err);
+    }
+    return failed ? failed : history_hold_places(data_directory, first.no, own.no, err);
 }
 
 int history_move_ends(const char *data_directory, struct timeline timeline, struct lsn at, struct err *err)

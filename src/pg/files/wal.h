@@ -44,6 +44,10 @@ struct timeline history_timeline_at(const struct history *history, struct timeli
  * no history. The server then promotes to `reserved` (R9). ERR_REFUSED when that number cannot be next. */
 int history_reserve(const char *data_directory, struct timeline own, struct timeline reserved, struct err *err);
 
+/* Makes the missing histories from `first` to below `own`, durably. Those of own's ancestors are beginnings of its
+ * history, byte for byte. The other numbers get placeholders. */
+int history_recall(const char *data_directory, struct timeline first, struct timeline own, struct err *err);
+
 /* In the history file of this timeline, each row that ends at `at` ends one byte later from now on. */
 int history_move_ends(const char *data_directory, struct timeline timeline, struct lsn at, struct err *err);
 

@@ -1,5 +1,6 @@
 """All WAL of the primary's history reaches the archive, whatever happens to the primary."""
 
+import filecmp
 import glob
 import os
 import re
@@ -280,6 +281,33 @@ def archive_after_clone(stage, note):
     lose(cluster, first)
     archive.set("down", False)
     archive.check_restore(second)
+
+
+@scenario(durability=(), bare=BARE)
+def history_after_clone(stage, note):
+    """the archive is down over two switchovers, and then a clone takes over: it archives the history that it never got"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    first, second = cluster.data_nodes
+    second.settings["rejoin"] = "clone"
+    cluster.conf += "wal_keep_size = 64MB\n"  # a server sends no segment that is older than one which it has removed
+    archive.found()
+    archive.set("down")
+    switch_to(cluster, second)
+    switch_to(cluster, first)
+    second.host.kill()
+    shutil.rmtree(second.data)
+    second.boot()
+    cluster.wait_settled(90)
+    note(f"the clone has {glob.glob('*.history', root_dir=os.path.join(second.data, 'pg_wal'))}")
+    write_segments(first, 1)
+    oldest = os.path.join(second.data, "pg_wal", pending(first)[0][:24])
+    wait_for("the clone to have the old WAL", lambda: os.path.exists(oldest), ARCHIVE_S, 0.2)
+    lose(cluster, first)
+    archive.set("down", False)
+    archive.check_restore(second)
+    if not filecmp.cmp(*(os.path.join(at, "00000002.history") for at in (archive.folder, f"{first.data}/pg_wal")), False):
+        raise Failure("the archive's history of timeline 2 is not the one that PostgreSQL wrote")
 
 
 @scenario(durability=(), bare=BARE)
