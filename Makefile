@@ -79,6 +79,7 @@ MEMBER := $(call objects,member)
 SHELL_PARTS := $(call objects,control) $(call objects,view) $(call objects,http)
 DAEMON_MAIN := $(BUILD)/obj/daemon/main.o $(BUILD)/obj/daemon/disk_wraps.o
 DAEMON_WRAPS = $(shell sed -n 's/^WRAP[A-Z_]*.\([a-z0-9_]*\),.*/-Wl,--wrap=\1/p' src/daemon/disk_wraps.c)
+UNIT_WRAPS := -Wl,--wrap=raft_version_number
 DAEMON := $(filter-out $(DAEMON_MAIN),$(call objects,daemon))
 GUARD_MAIN := $(BUILD)/obj/guard/main.o
 GUARD := $(filter-out $(GUARD_MAIN),$(call objects,guard))
@@ -313,7 +314,7 @@ $(UNIT_DIR)/libraftmgr.a: $(UNIT_DIR)/objects.list $(UNIT_OBJECTS)
 $(UNIT_BIN): $(UNIT_DIR)/main.o $(REPORTS) $(patsubst %,$(BUILD)/test/unit/test_%.o,$(UNIT_NAMES)) $(UNIT_DIR)/libraftmgr.a
 	@mkdir -p $(@D)
 	$(call says,LD)
-	$(Q)$(CC) $(LDFLAGS_ALL) -Wl,--wrap=raft_version_number -o $@ $^ -lcunit $(LIBS_ALL)
+	$(Q)$(CC) $(LDFLAGS_ALL) $(UNIT_WRAPS) -o $@ $^ -lcunit $(LIBS_ALL)
 
 # --- simulator -------------------------------------------------------------------------------------------------------
 

@@ -36,14 +36,14 @@ $(RELEASES_DIR)/e1b0a56/built: $(RELEASES_DIR)/e1b0a56/Makefile
 .PRECIOUS: $(RELEASES_DIR)/%/Makefile $(RELEASES_DIR)/%/build/recorder.o
 
 # The recorder for this tree, which has the newest format.
-RECORDED_SUITES := cluster_settings cluster_keys cluster_change manifest reinit schedule untrusted
+RECORDED_SUITES := cluster_settings cluster_keys cluster_change manifest node_confirmed reinit returning schedule untrusted
 LINK_RECORDED = $(CC) $(LDFLAGS_ALL) -Wl,--wrap=cluster_apply $(BUILD)/test/upgrade/recorder.o
 
 .PHONY: recorders
 recorders: $(BUILD)/test/upgrade/recorder.o sim-bin
 	+@$(MAKE) unit-bin T=recorded UNIT_NAMES="$(RECORDED_SUITES)"
 	$(Q)$(LINK_RECORDED) -o $(BUILD)/bin/recorded-sim $(SIM_OBJECTS) $(LIB_PQ)
-	$(Q)$(LINK_RECORDED) -o $(BUILD)/bin/recorded-unit $(REPORTS) $(RECORDED_SUITES:%=$(BUILD)/test/unit/test_%.o) \
+	$(Q)$(LINK_RECORDED) $(UNIT_WRAPS) -o $(BUILD)/bin/recorded-unit $(REPORTS) $(RECORDED_SUITES:%=$(BUILD)/test/unit/test_%.o) \
 		$(addprefix $(BUILD)/test/unit-recorded/,main.o libraftmgr.a) -lcunit $(LIBS_ALL)
 
 releases: $(patsubst %,$(RELEASES_DIR)/%/built,$(RELEASES))

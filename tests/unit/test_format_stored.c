@@ -142,6 +142,7 @@ static void put_members(void)
 static void put_trust_and_change(void)
 {
     const struct change *change = &cluster.change;
+    const struct drills *drills = &cluster.drills;
 
     for (uint32_t i = 0; i < cluster.member_count; i++)
         if (cluster.members[i].keys.untrusted)
@@ -150,6 +151,9 @@ static void put_trust_and_change(void)
         put("change %" PRIu64 " %s held %d maker %d generation %" PRIu32 "\n", change->at,
             change->wish.kind == CHANGE_RESTORE ? "restore" : "upgrade", change->phase == PHASE_HELD, change->maker,
             cluster.generation.no);
+    if (drills->ended_us != 0)
+        put("drill on %d passed %d in %" PRId64 " ms to " LSN_FORMAT "\n", drills->node_id, !drills->failure[0],
+            drills->took_us / 1000, LSN_PARTS(drills->reached));
 }
 
 /* The settings that the release had. */
@@ -294,11 +298,21 @@ static void format_2_opens(void)
     open_both(2);
 }
 
+static void open_with_witness(uint32_t format)
+{
+    open_both(format);
+    open_stored(format, "witness-log");
+    open_stored(format, "witness-snapshot");
+}
+
 static void format_3_opens(void)
 {
-    open_both(3);
-    open_stored(3, "witness-log");
-    open_stored(3, "witness-snapshot");
+    open_with_witness(3);
+}
+
+static void format_4_opens(void)
+{
+    open_with_witness(4);
 }
 
 static enum apply_result apply_today(enum command_kind kind, uint32_t format)
@@ -355,6 +369,7 @@ static const struct unit_test tests[] = {
     { "the files of format 1 lead to the state that its daemon showed", format_1_opens },
     { "the files of format 2 lead to the state that its daemon showed", format_2_opens },
     { "the files of format 3 lead to the state that its daemons showed", format_3_opens },
+    { "the files of format 4 lead to the state that its daemons showed", format_4_opens },
     { "a log of format 0 takes no newer command before FORMAT, and all after it", only_format_ends_format_0 },
 };
 
