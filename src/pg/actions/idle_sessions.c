@@ -11,7 +11,6 @@
 #define LIMIT_MS 1000
 #define LIMIT_SHARE 5 /* the shutdown keeps most of its time */
 #define CHECK_EVERY_MS 2
-#define PATIENCE_CHECKS 50 /* a session that needs longer is left to the shutdown */
 
 /* An advisory lock may keep other clients from writing, so its session stays as long as they do. */
 #define IDLE_SQL                                                                                                       \
@@ -51,7 +50,7 @@ static int idle_await_ends(struct action *action, struct err *err)
         idle->count--;
     if (idle->count == 0)
         return idle_ask(action, err);
-    if (++action->tries > PATIENCE_CHECKS || idle_left_us(action) <= 0)
+    if (idle_left_us(action) <= 0)
         return idle_give_up(action, err);
     return action_later(action, CHECK_EVERY_MS, idle_await_ends);
 }
@@ -67,7 +66,6 @@ static int idle_answered(struct action *action, const struct conn_answer *answer
         postmaster_end_child(action->probe->postmaster.pid, pid);
         idle->ending[idle->count++] = pid;
     }
-    action->tries = 0;
     return idle->count == 0 ? action_later(action, 0, idle_give_up)
                             : action_later(action, CHECK_EVERY_MS, idle_await_ends);
 }

@@ -362,7 +362,7 @@ def invited_hosts(stage, note):
     line = invite(first, "--expires", "1h")
     expect(init_joining(standby, invite(first, "--witness")).stderr, "the invitation is for a witness")
     for node, words in ((standby, ()), (witness, ("--witness",))):
-        expect(init_joining(node, line, *words).stderr, "wrote the invitation", "this host is ready")
+        expect(init_joining(node, line, "-v", *words).stderr, "wrote the invitation", "this host is ready")
         written = {name: read(node, f"root/etc/raftmgr/{name}") for name in os.listdir(node.host.path("root/etc/raftmgr"))}
         if written.get("pgpass") != (read(first, "passfile") if node.is_data else None):
             raise Failure(f"{node.name} has the password file {written.get('pgpass')}")
