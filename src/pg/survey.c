@@ -323,6 +323,17 @@ static const struct step survey_steps[] = {
 };
 static const struct procedure survey_procedure = { survey_steps, ARRAY_LEN(survey_steps), 0, NULL };
 
+/* Status names a file of the server that expires, and a reload may have brought its successor in. */
+static bool survey_is_overtaken(const struct pg *pg)
+{
+    const struct ends *ends = &pg->survey.traits.ends;
+    bool named = false;
+
+    for (enum end_kind kind = END_SERVER_CERTIFICATE; kind < END_CLIENT_CERTIFICATE; kind++)
+        named = named || end_is_near(&ends->list[kind], ends->now_s);
+    return named && !pg->survey.traits.outdated && pg->survey.loaded_us != pg->probe.answer.loaded_us;
+}
+
 const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
 {
     struct survey *survey = &pg->survey;
@@ -346,7 +357,9 @@ const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
         status->answering && !status->from_files && (status->state == PG_PRIMARY || status->state == PG_STANDBY);
     if (!runs)
         survey->traits.round = round;
-    else if (!task->running && (now_us >= survey->next_at_us || survey->traits.round != round)) {
+    else if (!task->running &&
+             (now_us >= survey->next_at_us || survey->traits.round != round || survey_is_overtaken(pg))) {
+        survey->loaded_us = pg->probe.answer.loaded_us;
         survey->found = (struct traits){ .round = round };
         (void)pg_begin_aside(pg, ASIDE_SURVEY, &survey_procedure, SURVEY_US, survey_ended);
     }

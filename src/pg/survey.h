@@ -10,6 +10,7 @@ struct survey {
     enum pg_state state;  /* of the server that they are about, */
     int64_t started_us;   /* and its start */
     int64_t next_at_us;
+    int64_t loaded_us;    /* the server's last reload before the last survey began */
     int64_t listed_at_us; /* when the last search for unlogged tables began */
 
     /* Of the survey that is under way. */

@@ -66,7 +66,7 @@ static void survey_ends_take_tls(const struct pg_config *config, const struct en
         const struct end *loaded = &before->list[END_SERVER_CERTIFICATE + i];
         struct end *end = &list[END_SERVER_CERTIFICATE + i];
         if (loaded->ends_s != 0 && loaded->ends_s < end->ends_s && stat(server[i], &file) == 0 &&
-            file.st_ctime >= survey_ends_number(rows, 0, 1 + FILES)) {
+            file.st_ctime * INT64_C(1000000) + file.st_ctim.tv_nsec / 1000 >= survey_ends_number(rows, 0, 1 + FILES)) {
             *end = *loaded;
             end->renewed = true;
         }

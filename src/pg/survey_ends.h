@@ -10,7 +10,7 @@
 /* The first column of each row says what it is. */
 #define ENDS_TLS_SQL                                                                                                   \
     "SELECT 'tls', current_setting('ssl_cert_file'), current_setting('ssl_ca_file'), current_setting('ssl_crl_file')"  \
-    ", ceil(extract(epoch FROM pg_conf_load_time())) WHERE current_setting('ssl')::boolean"
+    ", (extract(epoch FROM pg_conf_load_time()) * 1e6)::bigint WHERE current_setting('ssl')::boolean"
 #define ENDS_ROLES_SQL                                                                                                 \
     "SELECT 'role', rolname, quote_ident(rolname), greatest(1, floor(extract(epoch FROM rolvaliduntil)))"              \
     ", rolname = session_user FROM pg_roles WHERE rolvaliduntil < 'infinity'"                                          \

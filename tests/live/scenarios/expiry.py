@@ -97,8 +97,8 @@ def ends_are_named(stage, _note):
     first.sql("SET synchronous_commit = local; ALTER ROLE repmgr VALID UNTIL 'infinity'")
     named(cluster, second, "the file is new", deadline_s=NAMED_S)
     second.rmctl("node", "service", "--action=reload")
-    not_named(cluster, second, "server.crt")
-    not_named(cluster, first, "role repmgr")
+    not_named(cluster, second, "server.crt", deadline_s=8)  # the next regular survey would come after 15 s
+    not_named(cluster, first, "role repmgr", deadline_s=NAMED_S)
 
 
 def remove_package(node):

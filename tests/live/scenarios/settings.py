@@ -43,8 +43,8 @@ def named(cluster, node, *texts, deadline_s=NAMED_S):
                     lambda: all(text in problems(cluster, node) for text in texts), deadline_s, 0.1)
 
 
-def not_named(cluster, node, text):
-    wait_for(f"{node.name} to be without '{text}'", lambda: text not in problems(cluster, node), NAMED_S * 2, 0.1)
+def not_named(cluster, node, text, deadline_s=NAMED_S * 2):
+    wait_for(f"{node.name} to be without '{text}'", lambda: text not in problems(cluster, node), deadline_s, 0.1)
 
 
 @scenario()
