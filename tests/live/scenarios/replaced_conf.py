@@ -360,6 +360,7 @@ def pin_over_releases(stage, _note):
     cluster.found()
     primary = cluster.primary()
     share(cluster, "work_mem", "5MB")
+    primary.rmctl("config", "set", "format_max", "3")  # keeps the way back open
     for node in cluster.nodes:
         cluster.replace(node, TODAY)
     cluster.wait_settled()

@@ -116,7 +116,7 @@ def two_clusters(stage, _note):
     expect(witness.init("third", "--join", "--witness", "--peer-port=7655", "--node-id=9", "--node-name=w9", input=line,
                         status=1), 'cluster "shop" of this host has port 7655')
     expect(witness.rmctl("--cluster", "default", "config", "set", "http_listen", "8010", status=1), 'cluster "shop"')
-    expect(witness.rmctl("--cluster", "shop", "pause"), '"rmctl --cluster shop unpause"')
+    expect(witness.rmctl("--cluster", "shop", "pause"), "rmctl --cluster shop unpause")
     witness.rmctl("--cluster", "shop", "config", "set", "pgbouncer", "host=127.0.0.1 port=6432")
     expect(witness.rmctl("--cluster", "default", "config", "import", "-", input="pgbouncer = 'port=6432 host=127.0.0.1'\n" + END,
                          status=1), 'cluster "shop"')
