@@ -214,5 +214,5 @@ enum twin history_twin(struct lineage server, struct lineage target, struct lsn 
     for (uint32_t i = 1; i < row_count(target); i++)
         if (row_at(target, i).timeline.no == own.timeline.no)
             return lsn_cmp(row_at(target, i - 1).end, own.end) == 0 ? TWIN_POSITION : TWIN_NUMBER;
-    return TWIN_NO;
+    return server.timeline.no == target.timeline.no ? TWIN_NUMBER : TWIN_NO;
 }

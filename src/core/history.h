@@ -71,7 +71,7 @@ enum twin {
     TWIN_POSITION, /* they begin at the same one, so only their records differ */
 };
 
-/* Has the target the timeline that follows the position `at` in the server's history? */
+/* Has the target the timeline that follows the position `at` in the server's history, or are both on one number? */
 enum twin history_twin(struct lineage server, struct lineage target, struct lsn at);
 
 /* Where the server's WAL and the target's WAL diverge. */

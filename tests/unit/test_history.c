@@ -314,6 +314,17 @@ static void cut_histories_are_aligned(void)
     CU_ASSERT(fork.at.at == 370 && fork.diverged);
 }
 
+/* Two nodes were promoted by force, apart. pg_rewind looks no further than at their present numbers. */
+static void different_ways_to_one_number_are_twins(void)
+{
+    const struct history own = { .count = 2, .rows = { { { 1 }, { 500 }, 0 }, { { 129 }, { 700 }, 0 } } };
+    const struct history other = { .count = 2, .rows = { { { 1 }, { 400 }, 0 }, { { 130 }, { 600 }, 0 } } };
+    const struct lineage server = { &own, { 131 }, { 800 } };
+
+    CU_ASSERT_EQUAL(history_twin(server, (struct lineage){ &other, { 131 }, { 900 } }, own.rows[0].end), TWIN_NUMBER);
+    CU_ASSERT_EQUAL(history_twin(server, (struct lineage){ &other, { 132 }, { 900 } }, own.rows[0].end), TWIN_NO);
+}
+
 static const struct unit_test tests[] = {
     { "reads what PostgreSQL writes", reads_what_postgres_writes },
     { "refuses a text that is no history", refuses_a_text_that_is_no_history },
@@ -327,5 +338,6 @@ static const struct unit_test tests[] = {
     { "an unlimited end is beyond all others", an_unlimited_end_is_beyond_all },
     { "unknown timelines are on no history", unknown_timelines_are_on_no_history },
     { "cut histories are aligned", cut_histories_are_aligned },
+    { "different ways to one number are twins", different_ways_to_one_number_are_twins },
 };
 const struct unit_suite suite_history = UNIT_SUITE("history", tests);
