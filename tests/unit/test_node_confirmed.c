@@ -40,9 +40,8 @@ static void begin(int32_t node_id, uint32_t k)
 }
 
 /* The winner's timeline begins at FORK. */
-static void elect(int32_t winner)
+static void promote(int32_t winner)
 {
-    apply(agreed_elect(&cluster, winner, (struct requirement){ 0 }));
     struct command promoted = agreed_promoted(&cluster);
     promoted.promoted.begin.at = FORK;
     apply(promoted);
@@ -53,6 +52,12 @@ static void elect(int32_t winner)
                                .history = { 1, { { cluster.primary.from_timeline, { FORK }, 0 } } },
                                .end = { FORK + 100 },
                                .checkpointed = true };
+}
+
+static void elect(int32_t winner)
+{
+    apply(agreed_elect(&cluster, winner, (struct requirement){ 0 }));
+    promote(winner);
 }
 
 static void fail_over(int32_t winner)
@@ -105,6 +110,30 @@ static void what_k_standbys_had_is_kept(void)
         }
 }
 
+static struct timeline elect_from(int32_t winner, struct timeline timeline)
+{
+    apply(agreed_fence(&cluster));
+    struct command command = agreed_elect(&cluster, winner, (struct requirement){ 0 });
+    command.elect.timeline = timeline;
+    apply(command);
+    return cluster.primary.timeline;
+}
+
+/* B is promoted unseen. Then the old primary wins, sends C the rest of its WAL, and dies. B wins again. */
+static void what_a_lost_rival_has_sent_is_not_kept(void)
+{
+    for (int rival = 0; rival <= 1; rival++) {
+        begin(C, 1);
+        const struct timeline old = cluster.primary.timeline, unseen = elect_from(B, old);
+        if (rival)
+            (void)elect_from(A, old);
+        (void)elect_from(B, unseen);
+        promote(B);
+        primary.history = (struct history){ 2, { { old, { FORK }, 0 }, { unseen, { FORK }, 0 } } };
+        CU_ASSERT_EQUAL(keeps(), !rival);
+    }
+}
+
 static void an_accepted_loss_is_none(void)
 {
     begin(C, 1);
@@ -135,6 +164,7 @@ static void the_finding_outlasts_its_evidence(void)
 static const struct unit_test tests[] = {
     { "only a standby that the election needed keeps all", only_a_standby_that_the_election_needed_keeps_all },
     { "what k standbys had is kept", what_k_standbys_had_is_kept },
+    { "what a lost rival has sent is not kept", what_a_lost_rival_has_sent_is_not_kept },
     { "an accepted loss is none", an_accepted_loss_is_none },
     { "the finding outlasts its evidence", the_finding_outlasts_its_evidence },
 };

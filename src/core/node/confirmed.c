@@ -20,6 +20,20 @@ static void confirmed_forget(struct confirmed *memory)
     *memory = (struct confirmed){ .missed = memory->missed };
 }
 
+/*
+ * A winner in between has lacked this winner's timeline. A standby may have got WAL of an earlier timeline from it,
+ * which nobody had to keep: a later timeline ranks higher.
+ */
+static bool confirmed_follows_rival(const struct cluster *cluster)
+{
+    const uint32_t from = cluster->primary.from_timeline.no;
+
+    for (uint32_t i = 0; i < cluster->known_timeline_count; i++)
+        if (cluster->known_timelines[i].timeline.no > from && cluster->known_timelines[i].parent.no < from)
+            return true;
+    return false;
+}
+
 /* The old primary has all that any standby has, so a winner with its WAL has it too. */
 static void confirmed_observe_election(struct confirmed *memory, const struct cluster *cluster)
 {
@@ -29,6 +43,9 @@ static void confirmed_observe_election(struct confirmed *memory, const struct cl
         memory->since.no = 0;
     else if (memory->since.no == 0)
         memory->since = memory->leaves;
+    if (memory->since.no != 0 && memory->since.no < cluster->primary.from_timeline.no &&
+        confirmed_follows_rival(cluster))
+        memory->since = cluster->primary.from_timeline;
 }
 
 void confirmed_observe_state(struct node_view *view, const struct cluster *cluster, enum command_kind kind)
