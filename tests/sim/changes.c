@@ -226,7 +226,8 @@ void changes_note_mount(struct world *world)
         return;
     struct wal base = change_image(world, world->changes.made)->content.wal;
     for (const struct host *host = world->hosts; host < world->hosts + world->profile.data; host++)
-        if (check_is_current(world, host_wal(host)) && wal_holds(world, host_wal(host), base))
+        if (host->epoch == world->check.epoch && check_is_current(world, host_wal(host)) &&
+            wal_holds(world, host_wal(host), base))
             return;
     changes_give_data_up(world);
 }

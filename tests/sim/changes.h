@@ -42,7 +42,7 @@ struct content change_point(const struct world *world, const struct change_wish 
 const struct image *change_image(const struct world *world, uint64_t made);
 /* Somebody deletes the data of all nodes. Their hosts boot. */
 void changes_delete_data(struct world *world);
-/* A file system is mounted again. If it covers the last copy of a restore, the operator has to repeat that. */
+/* A file system is mounted again. If it covers the members' last copy of a restore, the operator has to repeat that. */
 void changes_note_mount(struct world *world);
 /* The host is about to join again. Its operator first clones it if its data cannot be the cluster's. */
 void changes_prepare_join(struct host *host);

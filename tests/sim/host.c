@@ -429,6 +429,10 @@ struct wal host_wal(const struct host *host)
     const struct worker *worker = &host->worker;
     uint64_t made = host->world->changes.made;
 
+    /* A restore has put its data where the file system is missing. */
+    if (host->aside.present && made != 0 && worker->made == made && host->server.system != SYSTEM_OTHER &&
+        host->server.wal.branch >= 0 && !wal_holds(host->world, host->aside.wal, host->server.wal))
+        return host->server.wal;
     if (!member || !part_is_behind(&member->part) || (worker->made == made && !worker->switching))
         return host_wal_on_disk(host);
     return worker->candidate.made == made && member->part.data == DATA_TO_SWITCH ? worker->candidate.content.wal
