@@ -17,6 +17,7 @@ struct poolers_entry {
     struct pgbouncer *bouncer; /* NULL: its connection string is wrong */
     struct pooler memory;
     int64_t begun_us; /* of the task that runs */
+    int32_t primary;  /* when that began: meanwhile the role may name none */
     char problem[TEXT_SIZE];
     const char *blocked; /* why none of its clients gets through; NULL: some may */
 };
@@ -43,13 +44,12 @@ static void poolers_set_problem(struct poolers_entry *entry, const char *name, c
 
 static void poolers_log_success(const struct poolers_entry *entry, enum pooler_task task, bool resumed, int64_t now_us)
 {
-    const struct poolers *poolers = entry->owner;
     const char *name = pgbouncer_name(entry->bouncer);
 
     if (task == POOLER_PAUSE)
         event_log(EVENT_POOLER_PAUSED, "pooler=%s ms=%" PRId64, name, (now_us - entry->begun_us) / 1000);
     else if (task == POOLER_LEAD || resumed)
-        event_log(EVENT_POOLER_MOVED, "pooler=%s node=%" PRId32 " token=%" PRIu64, name, poolers->role.primary,
+        event_log(EVENT_POOLER_MOVED, "pooler=%s node=%" PRId32 " token=%" PRIu64, name, entry->primary,
                   entry->memory.led_under.no);
 }
 
@@ -157,6 +157,7 @@ static void poolers_begin_task(struct poolers_entry *entry, enum pooler_task tas
         return;
     pooler_observe_begin(&entry->memory, &poolers->role, task, now_us);
     entry->begun_us = now_us;
+    entry->primary = poolers->role.primary;
     if (task == POOLER_CONNECT)
         pgbouncer_connect(entry->bouncer);
     else if (task == POOLER_CHECK)

@@ -4,6 +4,7 @@ import copy
 import os
 import signal
 import sys
+import time
 
 from cluster import pg_bindir
 from scenarios.settings import named
@@ -15,6 +16,7 @@ PORT = 6432
 SWITCHOVERS = 20
 SWITCHOVER_S = 90
 LED_S = 10
+LOOK_S = 2
 PAUSE_MAX_US = 1_000_000
 CONFIG = """[pgbouncer]
 listen_addr = *
@@ -132,8 +134,13 @@ def switch_over(to):
 
 
 def is_busy():
-    """Other programs take so much of this machine that a test of times means nothing."""
-    return os.getloadavg()[0] > 2 * os.cpu_count()
+    """Other programs take so much of this machine that a test of times means nothing. Ask before the test's own load."""
+    def idle_s():
+        with open("/proc/uptime", encoding="ascii") as file:
+            return float(file.read().split()[1])
+    before_s = idle_s()
+    time.sleep(LOOK_S)
+    return idle_s() - before_s < LOOK_S * os.cpu_count() / 4
 
 
 def longest_wait(trial, disturb):
@@ -157,9 +164,14 @@ def pooled_switchovers(trial):
     def switch_all():
         for number in range(SWITCHOVERS):
             switch_over((trial.standbys[0], trial.primary)[number % 2])
+    busy = is_busy()
     waited_us = longest_wait(trial, switch_all)
+    for node in trial.cluster.data_nodes:
+        if node.host.count_in("leads its clients to", "daemon.log") != \
+                node.host.count_in(f"leads its clients to {node.name} now", "daemon.log"):
+            raise Failure(f"the log of {node.name} says that it has led the pooler to another node")
     if waited_us >= PAUSE_MAX_US:
-        if not is_busy():
+        if not busy:
             raise Failure(f"a client of the pooler waited {ms(waited_us)}")
         trial.note("left out: the limit on a client's wait, because the machine is busy")
 
