@@ -427,16 +427,16 @@ TEST_STEPS = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(FE
 	"build&=$(MAKE) $(PARALLEL) all helpers sim-bin" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
 	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure&=$(RUN_SUITES) $(PURE_SUITES)" \
 	"unit=$(RUN_SUITES) $(filter-out $(PURE_SUITES),$(UNIT_NAMES))" "runners=tests/release/self-test" wait \
-	"draws=tests/soak/self-test" $(call idle_steps,200) "stops&=$(MAKE) stops-seeded" "plants&=$(MAKE) sim-self-test"
+	"draws=tests/soak/self-test" $(call idle_steps,200) "stops&=$(MAKE) stops-seeded"
 # `make test` has 20 minutes on two cores. It runs the first of these short live tests with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited
 
-test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 200 seeds, planted bugs, the short live tests
+test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 200 seeds, the short live tests
 	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "live-upgrade=tests/live/run major-15-to-17" \
 		"live=tests/live/run --quick $(addprefix --without=,$(NOT_IN_TEST))"
 
-test-all: deps-all ## the same with all live tests
-	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "live=tests/live/run --jobs $(CLUSTERS)"
+test-all: deps-all ## the same with the simulator's planted bugs and all live tests
+	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "plants&=$(MAKE) sim-self-test" "live=tests/live/run --jobs $(CLUSTERS)"
 
 test-fresh: ## the README's commands, each in a new Debian (root); T="demo test deb install" picks some, SUITE=trixie a release
 	@tools/fresh.sh $(T)
@@ -446,8 +446,9 @@ check: ## before a commit: lint, a build with clang, unit tests, stories, 200 se
 
 # Without optimization: it compiles in half the time, and no faulty access is optimized away.
 SANITIZED := $(BUILD)/sanitized
-# Without optimisation, gcc does not know how long the texts can be.
-SANITIZED_OPTIONS := BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g1 -Wno-format-truncation"
+# Without optimisation, gcc does not know how long the texts can be. With its checks as calls, it compiles a third faster.
+CHECKS_AS_CALLS := $(if $(findstring clang,$(CC)),,--param=asan-instrumentation-with-call-threshold=0)
+SANITIZED_OPTIONS := BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g1 -Wno-format-truncation $(CHECKS_AS_CALLS)"
 sanitized:
 	+@$(MAKE) $(PARALLEL) $(SANITIZED_OPTIONS) all helpers unit-bin
 
