@@ -96,6 +96,18 @@ static void the_receiver_ends_when_the_server_waits_for_wal(void)
     CU_ASSERT_TRUE(plan.cancel);
 }
 
+static void a_new_synchronous_set_waits_for_the_receiver(void)
+{
+    look_delayed();
+    begin(&cluster, &view, ACT_RECEIVE, NOW);
+    view.acting_conf = view.pg.conf;
+    view.pg.conf.requirement_version--;
+    (void)decide();
+    CU_ASSERT(!plan.cancel && plan.why == WHY_STANDBY_RECEIVE);
+    view.acting = ACT_NONE;
+    CU_ASSERT_EQUAL(decide(), ACT_CONFIGURE);
+}
+
 /* G3.3: the server says how far its own receiver came. It may have confirmed more, by the program. */
 static void a_fence_reads_added_wal_from_disk(void)
 {
@@ -211,6 +223,7 @@ static const struct unit_test tests[] = {
     { "a delayed server gets a receiver", a_delayed_server_gets_a_receiver },
     { "a short delay needs no receiver", a_short_delay_needs_no_receiver },
     { "the receiver ends when the server waits for WAL", the_receiver_ends_when_the_server_waits_for_wal },
+    { "a new synchronous set waits for the receiver", a_new_synchronous_set_waits_for_the_receiver },
     { "the server can be restarted meanwhile", the_server_can_be_restarted_meanwhile },
     { "a fence reads added WAL from disk", a_fence_reads_added_wal_from_disk },
     { "added WAL is read before it is compared", added_wal_is_read_before_it_is_compared },

@@ -74,11 +74,12 @@ void node_keep_standby(struct node_turn *turn)
     struct pg_conf conf;
 
     node_conf_stream(turn, &conf);
-    bool level = pg->conf.requirement_version == conf.requirement_version && pg->conf.sync_count == conf.sync_count &&
-                 pg->conf.sync_name_count == conf.sync_name_count && strcmp(pg->conf.slot, conf.slot) == 0 &&
-                 pg->conf.source == conf.source && pg->conf.apply_delay_ms == conf.apply_delay_ms &&
-                 pg->conf.copy_slots == conf.copy_slots;
     bool receives = view->acting == ACT_RECEIVE && standby_needs_receiver(turn);
+    /* A standby needs S only when it is elected. A gap in receiving may change S again, so S waits for the next gap. */
+    bool same_set = pg->conf.requirement_version == conf.requirement_version &&
+                    pg->conf.sync_count == conf.sync_count && pg->conf.sync_name_count == conf.sync_name_count;
+    bool level = (same_set || receives) && strcmp(pg->conf.slot, conf.slot) == 0 && pg->conf.source == conf.source &&
+                 pg->conf.apply_delay_ms == conf.apply_delay_ms && pg->conf.copy_slots == conf.copy_slots;
     if (standby_read_closed(turn))
         return;
     if (!level || !pg->conf_loaded) {
