@@ -520,10 +520,8 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 	@tools/tarball.sh $(VERSION)
 
 test-hosts: current-deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
-	HOSTS="$(HOSTS)" tests/packages/run $(BUILD)/raftmgr_$(VERSION)_*.deb
-	HOSTS="$(HOSTS)" tests/packages/quick-start $(BUILD)/raftmgr_$(VERSION)_*.deb
-	HOSTS="$(HOSTS)" tests/packages/sites $(BUILD)/raftmgr_$(VERSION)_*.deb
-	HOSTS="$(HOSTS)" tests/packages/clusters $(BUILD)/raftmgr_$(VERSION)_*.deb
+	for script in $(or $(T),run quick-start sites clusters); do \
+		HOSTS="$(HOSTS)" tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
 
 test-hosts-major: current-deb ## a major upgrade and a restore on such hosts, whose apt has both versions (FROM=13 TO=15)
 	HOSTS="$(HOSTS)" tests/packages/major $(BUILD)/raftmgr_$(VERSION)_*.deb $(FROM) $(TO)
