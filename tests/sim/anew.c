@@ -349,6 +349,8 @@ void anew_moment(struct world *world)
         anew->lost_at_us = 0;
         anew_lose_majority(world);
     }
+    if (group_pair_torn(world))
+        anew->torn_us = world->now_us;
     switch (anew->step) {
     case ANEW_NONE:
         anew_watch(world);
@@ -373,8 +375,10 @@ bool anew_is_waived(const struct host *host)
     const struct world *world = host->world;
     /* Before BEGIN_ANEW is committed, the server of the promoted node still belongs to its older cluster. */
     bool older = host->epoch != world->check.epoch || host->epoch != world->check.reference.epoch;
+    /* Members that have had no leader since their start do not know of their new beginning, and expel no other. */
+    int64_t since_us = world->anew.torn_us > world->heal_us ? world->anew.torn_us : world->heal_us;
 
-    return (world->anew.errs || world->misuse.acts) && older && world->now_us < world->heal_us + MEETS_US;
+    return (world->anew.errs || world->misuse.acts) && older && world->now_us < since_us + MEETS_US;
 }
 
 void anew_committed(struct world *world)

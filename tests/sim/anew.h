@@ -19,6 +19,7 @@ struct anew {
     enum anew_step step;
     int64_t lost_at_us; /* when the seed loses the majority; 0: it does not */
     int64_t since_us;   /* when the present step began, or when the operator first saw that nothing goes on */
+    int64_t torn_us;    /* when a pair of voters was last seen to wait for ever */
     bool errs;          /* the missing hosts are only cut off, and go on as a cluster of their own */
     bool off;           /* the operator does not help any more */
 };

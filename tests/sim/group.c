@@ -1,6 +1,7 @@
 /* group.c - a small Raft: terms, votes, elections, and its reports to the manager. See group.h; the log is in log.c. */
 #include "group.h"
 
+#include "core/epoch.h"
 #include "log.h"
 #include "world.h"
 
@@ -360,10 +361,11 @@ bool group_pair_torn(const struct world *world)
     bool torn = false;
 
     for (uint32_t i = 0; i < world->profile.hosts; i++) {
-        if (world->hosts[i].raft.exists && world->hosts[i].raft.state == RAFT_LEADER)
+        const struct host *host = &world->hosts[i];
+        if (host->raft.exists && host->raft.state == RAFT_LEADER && !epoch_prevails(world->check.epoch, host->epoch))
             return false;
         for (uint32_t j = 0; j < world->profile.hosts; j++)
-            torn = torn || pair_waits(&world->hosts[i], &world->hosts[j]);
+            torn = torn || pair_waits(host, &world->hosts[j]);
     }
     return torn;
 }
