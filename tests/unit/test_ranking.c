@@ -544,6 +544,9 @@ static void an_old_standby_does_not_rank_by_what_it_has_asked_for(void)
         const struct fence_report *fence = &assessment_member(&members, C)->fence;
         CU_ASSERT_EQUAL(fence->timeline.no, replayed == 1000 ? AGREED_TIMELINE - 1 : AGREED_TIMELINE);
         CU_ASSERT_EQUAL(fence->end.at, replayed == 1000 ? 1000 : 9000);
+        bench.cluster.members[index_of(&bench, C)].replication.apply_delay_ms = 60000; /* it may have confirmed all */
+        assess(&bench.cluster, bench.peers, &members);
+        CU_ASSERT(fence->timeline.no == AGREED_TIMELINE && fence->end.at == 9000);
     }
 }
 
