@@ -427,7 +427,9 @@ static bool service_needs_restart(const struct node_turn *turn, int64_t patience
     for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
         const struct report *other = turn->view->reports[i];
         bool runs = other && other->pg_state == PG_STANDBY;
-        bool soon = other && other->service.unsure && (runs || (other->acting && lasts_us < RESTART_EVERY_US));
+        /* After a rewind it needs this server's WAL to start. */
+        bool starts = other && other->acting && !other->pg_needs_wal && lasts_us < RESTART_EVERY_US;
+        bool soon = other && other->service.unsure && (runs || starts);
         if (soon || (runs && other->service.hindered & HINDERED(SESSION)))
             return false;
     }
