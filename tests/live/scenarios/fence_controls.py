@@ -1,5 +1,6 @@
 """Controls: without the fence module, the tests of fence_module.py fail, each at its own gap."""
 
+import re
 import signal
 
 from scenarios.fence_module import (BARE, INSERT, Session, found_with_stuck_standby, interrupt_and_repeat, offer_confirmation,
@@ -14,7 +15,7 @@ def must_fail(words, test, *arguments):
     try:
         test(*arguments)
     except Failure as failure:
-        if words not in str(failure):
+        if not re.search(words, str(failure)):
             raise
         return str(failure)
     raise Failure(f"without the module, the test does not fail with {words!r}")
@@ -22,8 +23,8 @@ def must_fail(words, test, *arguments):
 
 @scenario(root=True, bare="the replaced primary would answer the application too", unfenced=CONTROL)
 def stale_read_control(trial):
-    """without the module, a replaced primary that thaws before its guard answers with old rows"""
-    trial.note(must_fail("the replaced primary has answered: 'old", stale_read, trial))
+    """without the module, a replaced primary that thaws before its guard answers with old rows, and commits"""
+    trial.note(must_fail("the replaced primary has answered: '(old|UPDATE 1)", stale_read, trial))  # whichever is first
 
 
 @scenario(durability=None, bare=BARE, unfenced=CONTROL)
