@@ -170,8 +170,12 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     if (!runs || anew || seen->state != PG_PRIMARY)
         view->sync = (struct sync_progress){ 0 };
     node_observe_walsenders(view, cluster, seen, now_us);
-    if (promoted_unseen(view, cluster, seen))
+    bool unseen = promoted_unseen(view, cluster, seen);
+    if (unseen)
         observe_unpermitted(view);
+    /* Its WAL differs for a new reason, so a rewind may help. But a backup's settings may promote each copy. */
+    if ((unseen || (view->pg.state == PG_STANDBY && seen->state == PG_PRIMARY)) && !view->from_backup)
+        view->rewound_under.no = view->unchanged_under.no = 0;
     if (!runs || anew || seen->state == PG_PRIMARY)
         view->pg_stays_standby = false;
     if (seen->state == PG_STANDBY && (anew || !view->pg_started_standby))
