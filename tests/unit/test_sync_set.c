@@ -172,6 +172,11 @@ static void another_location_confirms(void)
     CU_ASSERT(wants_requirement(&bench, REQUIREMENT(2, C, D)));
     bench.cluster.policy.synchronous_count = 3; /* more than there are at other locations */
     CU_ASSERT(wants_requirement(&bench, REQUIREMENT(3, B, C, D)));
+    bench.cluster.policy.synchronous_count = 2; /* the clone of the only one elsewhere need not wait */
+    place_members(&bench, 1u << (C - A));
+    report_of(&bench, D)->pg_state = PG_STANDBY;
+    bench.cluster.members[index_of(&bench, C)].reinit.step = REINIT_CHECKED;
+    CU_ASSERT(wants_requirement(&bench, REQUIREMENT(2, B, D)));
 }
 
 /* All locations of B, C and D, any of them stopped, each k: the set names a standby near the primary only in need. */

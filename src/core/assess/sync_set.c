@@ -182,13 +182,19 @@ static void sync_set_choose(const struct cluster *cluster, const struct assessme
                             struct requirement *requirement)
 {
     bool strict = cluster->policy.durability == DURABILITY_STRICT;
-    enum sync_rank last = strict ? SYNC_LEAVING : SYNC_UNFIT;
-    uint32_t enough = strict ? requirement->k : 1;
+    enum sync_rank last = strict ? SYNC_EXCLUDED : SYNC_UNFIT;
+    struct requirement elsewhere = { 0 };
     uint32_t confirming = 0;
 
-    for (int near = 0; near <= 1 && requirement->count < enough; near++)
+    for (enum sync_rank rank = SYNC_PREFERRED; rank <= (strict ? SYNC_LEAVING : last); rank++)
+        (void)sync_set_add(cluster, assessment, false, rank, &elsewhere);
+    int sides = elsewhere.count < (strict ? requirement->k : 1) ? 2 : 1;
+    for (int near = 0; near < sides; near++)
         for (enum sync_rank rank = SYNC_PREFERRED; rank <= last && confirming < requirement->k; rank++)
             confirming += sync_set_add(cluster, assessment, near, rank, requirement);
+    /* A clone waits until S does not name its node. So these come last, wherever they are. */
+    for (int near = 0; strict && near < sides && confirming < requirement->k; near++)
+        confirming += sync_set_add(cluster, assessment, near, SYNC_LEAVING, requirement);
 }
 
 bool sync_set_wanted(const struct cluster *cluster, const struct assessment *assessment,
