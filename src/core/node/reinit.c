@@ -122,8 +122,10 @@ static void order_run_errand(struct node_turn *turn, const struct order_memory *
 static bool order_is_required(const struct node_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
-    /* Strict has begun after the order. No commit rests on this node yet, and all of them wait for its clone. */
-    bool awaited = cluster->requirements[0].k == 0 && !turn->view->pg.receiver_streaming;
+    const struct requirement *older = &cluster->requirements[0];
+    /* Since the order, strict has begun or k has grown. No commit rests on this node alone, and all wait for it. */
+    bool added = older->k < cluster_requirement(cluster)->k && !requirement_names(older, turn->self->directory);
+    bool awaited = (older->k == 0 || added) && !turn->view->pg.receiver_streaming;
     bool accepted = cluster->policy.durability == DURABILITY_STRICT &&
                     (turn->self->reinit.permits & REINIT_COMMITS_WAIT || awaited) &&
                     requirement_names(cluster_requirement(cluster), turn->self->directory);
