@@ -101,6 +101,10 @@ static void the_short_lease_has_bounds(void)
     cluster.policy.failure_timeout_ms = 200;
     (void)turn(NOW);
     CU_ASSERT_EQUAL(plan.lease_us, 4 * MS * cluster.policy.guard_kill_time_ms);
+    view.pg.module.grace_ms = 4 * cluster.policy.guard_kill_time_ms - 1; /* one missed renewal would stop the server */
+    (void)turn(NOW);
+    CU_ASSERT_EQUAL(plan.lease_us, 0);
+    serve(MODULE_ON);
     cluster.policy.failure_timeout_ms = cluster.policy.lease_ttl_ms + 1;
     (void)turn(NOW);
     CU_ASSERT_EQUAL(plan.lease_us, 0);

@@ -38,7 +38,7 @@ bool node_module_is_closed(const struct node_turn *turn)
 
 /*
  * A short lease only hastens a failover, and a single voter has none. A primary that has missed a renewal asks for the
- * usual length, which far or slow voters can still grant.
+ * usual length, which far or slow voters can still grant. The grace must leave time for that.
  */
 void node_module_shorten_lease(struct node_turn *turn)
 {
@@ -46,7 +46,7 @@ void node_module_shorten_lease(struct node_turn *turn)
     uint32_t least_ms = KILL_TIMES * policy->guard_kill_time_ms;
     uint32_t short_ms = policy->failure_timeout_ms > least_ms ? policy->failure_timeout_ms : least_ms;
 
-    if (node_module_grace_us(turn->view) > 0 && node_lease_valid(turn) && !node_module_is_closed(turn) &&
+    if (node_module_grace_us(turn->view) >= short_ms * MS && node_lease_valid(turn) && !node_module_is_closed(turn) &&
         cluster_voters(turn->cluster) > 1 && short_ms < policy->lease_ttl_ms)
         turn->plan->lease_us = short_ms * MS;
 }
