@@ -133,7 +133,9 @@ static bool stops_for_restore(struct leader_turn *turn)
     if (cluster->policy.durability == DURABILITY_STRICT &&
         cluster->change.part_count <= cluster_requirement(cluster)->k &&
         cluster->change.part_count <= cluster->policy.synchronous_count)
-        return give_up(turn, NULL, "too few standbys take part for durability = strict: cancel it, and begin again");
+        return give_up(turn, NULL,
+                       "too few standbys take part for durability = strict: run \"rmctl restore --cancel\", and "
+                       "begin again");
     if (cluster_fenced(cluster) || (cluster->operation.kind == OPERATION_NONE && cluster->pause == PAUSE_OFF))
         return advance(turn, ADVANCE_STOP);
     return cluster->pause == PAUSE_ON && give_up(turn, NULL, "failover is paused: run \"rmctl unpause\"");
