@@ -193,8 +193,8 @@ static int guard_take_over(struct guard *guard, int pidfd, pid_t pid, const stru
     bool copied = false;
 
     int failed = map_page_of(pid, &found, &copied, err);
-    if (failed) {
-        bool gone = process_ended(found.pidfd);
+    if (failed) { /* a process that ends loses its descriptors before it counts as ended */
+        bool gone = process_wait(found.pidfd, (attempt->end_us - clock_boot_us()) / 1000);
         (void)close(found.pidfd);
         return gone ? err_set(err, ERR_NOT_FOUND, "the guard has ended") : failed;
     }

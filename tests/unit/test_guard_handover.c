@@ -4,8 +4,10 @@
  */
 #include "guard/guard.h"
 
+#include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
+#include <poll.h>
 #include <sys/file.h>
 
 #include "fake_postgres.h"
@@ -251,7 +253,36 @@ static void the_next_daemon_replaces_a_frozen_guard(void)
     CU_ASSERT(!failed && state_of(&host).pid != first && fake_end_guard(&host.guard));
 }
 
+/* A guard that ends closes its page before it gives up the lock, and before its process counts as ended. */
+static void an_ending_guard_is_waited_for(void)
+{
+    struct host host;
+    struct process ending = { 0 };
+    char path[FAKE_PATH_SIZE + 16];
+
+    prepare_host(&host, "guard-ending");
+    (void)snprintf(path, sizeof path, "%s/guard.lock", host.fake.runtime);
+    int lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    CU_ASSERT_EQUAL_FATAL(flock(lock_fd, LOCK_EX), 0);
+    pid_t pid = fork();
+    CU_ASSERT_FATAL(pid >= 0);
+    if (pid == 0) {
+        (void)fcntl(lock_fd, F_DUPFD, GUARD_FD_END);
+        (void)close(GUARD_FD_PAGE);
+        (void)raise(SIGSTOP);
+        _exit(poll(NULL, 0, GUARD_START_MS / 10));
+    }
+    FAKE_AWAIT(process_look(pid, &ending) && ending.state == 'T');
+    CU_ASSERT(dprintf(lock_fd, "%d %" PRIu64 "\n", (int)pid, ending.started) > 0);
+    (void)close(lock_fd);
+    CU_ASSERT_EQUAL(kill(pid, SIGCONT), 0);
+    CU_ASSERT_EQUAL_FATAL(attach(&host, host.installed, NULL), 0);
+    CU_ASSERT_EQUAL(fake_await_end(pid), 0);
+    CU_ASSERT_TRUE(fake_end_guard(&host.guard));
+}
+
 static const struct unit_test tests[] = {
+    { "the next daemon waits for a guard that has closed its page and ends", an_ending_guard_is_waited_for },
     { "the next daemon replaces a guard that is frozen", the_next_daemon_replaces_a_frozen_guard },
     { "a new program takes page, lock and deadline over", a_new_program_takes_page_lock_and_deadline },
     { "a program that fails leaves the old guard armed", a_program_that_fails_leaves_the_old_guard },
