@@ -138,7 +138,7 @@ set -- remove
 %{_mandir}/man[158]/*
 
 %changelog
-* Tue Dec 29 2026 The raftmgr developers - 0.4.0-1
+* Wed Dec 30 2026 The raftmgr developers - 0.4.0-1
 - CHANGELOG.md lists the changes.
 
 * Mon Dec 28 2026 The raftmgr developers - 0.3.0-1
