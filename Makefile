@@ -46,10 +46,11 @@ LIB_JSON = $(call once,LIB_JSON,$(shell pkg-config --libs jansson))
 LIB_HTTP = $(if $(filter no,$(HTTP)),,$(call once,LIB_HTTP,$(shell pkg-config --libs libmicrohttpd)))
 
 # A system's libraft where it is new enough (Debian 13), or else the one that `make deps` builds.
+# Both are linked statically: raftmgrd reads private fields, and the shared library does not tell its version.
 RAFT_DIR := build/deps/libraft
 RAFT_SYSTEM = $(call once,RAFT_SYSTEM,$(shell pkg-config --exists 'raft >= 0.22.1' 'raft < 0.23' 2>/dev/null && echo yes))
 RAFT_CFLAGS = $(if $(RAFT_SYSTEM),,-isystem $(RAFT_DIR)/include)
-LIB_RAFT = $(if $(RAFT_SYSTEM),-lraft,$(RAFT_DIR)/lib/libraft.a)
+LIB_RAFT = $(if $(RAFT_SYSTEM),-l:libraft.a,$(RAFT_DIR)/lib/libraft.a)
 
 SAFETY := $(if $(SANITIZE),-fsanitize=$(SANITIZE) -fno-omit-frame-pointer -fno-sanitize-recover=all,$(HARDEN))
 CFLAGS_ALL = $(CSTD) $(WARN) $(OPT) $(SAFETY) -fPIE -DRAFTMGR_VERSION='"$(VERSION)"' \
@@ -79,7 +80,6 @@ MEMBER := $(call objects,member)
 SHELL_PARTS := $(call objects,control) $(call objects,view) $(call objects,http)
 DAEMON_MAIN := $(BUILD)/obj/daemon/main.o $(BUILD)/obj/daemon/disk_wraps.o
 DAEMON_WRAPS = $(shell sed -n 's/^WRAP[A-Z_]*.\([a-z0-9_]*\),.*/-Wl,--wrap=\1/p' src/daemon/disk_wraps.c)
-UNIT_WRAPS := -Wl,--wrap=raft_version_number
 DAEMON := $(filter-out $(DAEMON_MAIN),$(call objects,daemon))
 GUARD_MAIN := $(BUILD)/obj/guard/main.o
 GUARD := $(filter-out $(GUARD_MAIN),$(call objects,guard))
@@ -314,7 +314,7 @@ $(UNIT_DIR)/libraftmgr.a: $(UNIT_DIR)/objects.list $(UNIT_OBJECTS)
 $(UNIT_BIN): $(UNIT_DIR)/main.o $(REPORTS) $(patsubst %,$(BUILD)/test/unit/test_%.o,$(UNIT_NAMES)) $(UNIT_DIR)/libraftmgr.a
 	@mkdir -p $(@D)
 	$(call says,LD)
-	$(Q)$(CC) $(LDFLAGS_ALL) $(UNIT_WRAPS) -o $@ $^ -lcunit $(LIBS_ALL)
+	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ -lcunit $(LIBS_ALL)
 
 # --- simulator -------------------------------------------------------------------------------------------------------
 

@@ -405,11 +405,6 @@ static int check_config(const struct consensus_config *config, struct err *err)
                        "a raft heartbeat of %u ms is not between %d and a third of the election "
                        "timeout (%u)",
                        heartbeat_ms, HEARTBEAT_MS_MIN, election_ms / 3);
-    /* Private fields of libraft are read, and its shared library has the same name in each release. */
-    if (raft_version_number() / 100 != RAFT_VERSION_NUMBER / 100)
-        return err_set(err, ERR_CONFIG, "raftmgrd was built for libraft %d.%d, but has got %d.%d: build it anew",
-                       RAFT_VERSION_MAJOR, RAFT_VERSION_MINOR, raft_version_number() / 10000,
-                       raft_version_number() / 100 % 100);
     if (strlen(config->directory) > DIRECTORY_BYTES_MAX || strlen(config->address) >= CONSENSUS_ADDRESS_MAX)
         return err_set(err, ERR_CONFIG, "the raft directory or address is too long");
     return 0;

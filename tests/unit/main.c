@@ -28,18 +28,6 @@ static const char *running = "no test";
 static const char *skipped_because;
 static unsigned skipped;
 
-int unit_raft_later_by;
-
-/* NOLINTBEGIN: the names are the linker's. */
-int __real_raft_version_number(void);
-int __wrap_raft_version_number(void);
-
-int __wrap_raft_version_number(void)
-{
-    return __real_raft_version_number() + unit_raft_later_by;
-}
-/* NOLINTEND */
-
 void unit_skip(const char *why)
 {
     skipped_because = why;

@@ -368,24 +368,7 @@ static void unapplied_entries_are_shown(void)
     end_all();
 }
 
-static void another_libraft_is_refused(void)
-{
-    struct err err = { 0 };
-
-    loop_start();
-    memset(members, 0, sizeof members);
-    open_member(&members[0], 1);
-    close_consensus(&members[0]);
-    unit_raft_later_by = 100;
-    CU_ASSERT(open_consensus(&members[0], &err) < 0 && strstr(err.text, "build it anew"));
-    unit_raft_later_by = 1; /* a patch changes no field */
-    CU_ASSERT_EQUAL(open_consensus(&members[0], &err), 0);
-    unit_raft_later_by = 0;
-    end_all();
-}
-
 static const struct unit_test tests[] = {
-    { "a libraft of another release is refused", another_libraft_is_refused },
     { "entries are shown until they are applied or replaced", unapplied_entries_are_shown },
     { "a change of the members that comes among other entries ends", a_change_among_other_entries_ends },
     { "a lone voter leads, commits, refuses what it must, and remembers", alone_it_leads_and_remembers },

@@ -34,9 +34,6 @@ struct unit_suite {
 /* Counts the running test as skipped, unless it fails. A test calls it when it cannot do all its checks here. */
 void unit_skip(const char *why);
 
-/* Is added to the number of the version that libraft names. */
-extern int unit_raft_later_by;
-
 #ifdef __clang_analyzer__ /* which cannot see that a fatal assertion ends the test */
 #define CU_assertImplementation(value, line, text, file, function, fatal)                                              \
     ((fatal) ? ((value) ? (void)0 : __builtin_abort()) : (void)(value))
