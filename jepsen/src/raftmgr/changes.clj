@@ -10,6 +10,11 @@
 (defn- rmctl! [& arguments]
   (info (hosts/shell! (str "timeout 600 rmctl " (c/escape arguments) " 2>&1") "")))
 
+(defn- refusal
+  "What rmctl says to a command that is meant to fail."
+  [arguments]
+  (:out (c/ssh* {:cmd (str "timeout 600 rmctl " (c/escape arguments) " 2>&1")})))
+
 (defn- on-servers [test f]
   (c/on-nodes test (plan/data-hosts (:members test)) (fn [_ _] (f))))
 
@@ -31,16 +36,22 @@
                        (throw (ex-info "the archive lacks WAL" {:out (str "not archived: " left)})))))
 
 (defn restore!
-  "All nodes lose their data first. Otherwise rmctl restore would take from a node's pg_wal what the archive lacks."
+  "All nodes lose their data first. Otherwise rmctl restore would take from a node's pg_wal what the archive lacks.
+  With :incomplete, rmctl must call the copy incomplete, and is told to take it all the same."
   [test]
   (on test (db/await-primary test) (await-archive!))
   (on-servers test #(node! :halt))
   (on-servers test #(node! :lose-data))
   (on-servers test #(c/exec :systemctl :start :raftmgrd))
   (on test (rand-nth (plan/data-hosts (:members test)))
-    (let [order [:restore :--to :latest :--backup (str (:archive test) "/backups")]]
+    (let [order  [:restore :--to :latest :--backup (str (:archive test) "/backups")]
+          commit (cond-> [:restore :--commit] (:incomplete test) (conj :--accept-incomplete))]
       (db/patiently 60 #(apply rmctl! (conj order :--dry-run)))
-      (apply rmctl! order))
-    (rmctl! :restore :--commit (manual/confirmation (:out (c/ssh* {:cmd "timeout 60 rmctl restore --commit 2>&1"}))))
+      (if (:incomplete test)
+        (let [said (refusal order)]
+          (when-not (re-find #"has an incomplete copy" said)
+            (throw (ex-info "rmctl does not call the copy incomplete" {:out said}))))
+        (apply rmctl! order))
+      (apply rmctl! (conj commit (manual/confirmation (refusal commit)))))
     (db/await-whole! 120)
     {:host c/*host*}))

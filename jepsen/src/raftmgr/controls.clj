@@ -28,7 +28,8 @@
             :options  {:workload :repeat, :fence false, :faults [:partition]}}
    :archive {:expected "the restore lacks what archive_command has thrown away"
              :found?   #(and (pos? (get-in % [:restore :lost-count] 0)) (true? (get-in % [:workload :durable :valid?])))
-             :options  {:workload :ledger, :faults [], :time-limit 15, :restore true, :archive-command "/bin/true"}}})
+             :options  {:workload :ledger, :faults [], :time-limit 15, :restore true
+                        :archive-command "/bin/true", :incomplete true}}})
 
 (defn options [control]
   (merge {:aim :primary, :at-once 1, :restore false} (:options (all control))))
