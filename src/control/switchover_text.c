@@ -81,9 +81,12 @@ static void say_condition(const struct cluster *cluster, const struct condition 
         break;
     case CONDITION_RECEIVED:
     case CONDITION_REPLAYED:
-        (void)text_print(line, LINE_SIZE, "it is %" PRIu64 " bytes behind in %s (at most %u)", condition->figure,
-                         receives ? "receiving" : "replaying",
-                         receives ? CONDITION_RECEIVE_BYTES_MAX : CONDITION_REPLAY_BYTES_MAX);
+        if (!condition->met && condition->figure == 0) /* the primary has not named the end of its WAL */
+            (void)text_print(line, LINE_SIZE, "its lag in %s is not known", receives ? "receiving" : "replaying");
+        else
+            (void)text_print(line, LINE_SIZE, "it is %" PRIu64 " bytes behind in %s (at most %u)", condition->figure,
+                             receives ? "receiving" : "replaying",
+                             receives ? CONDITION_RECEIVE_BYTES_MAX : CONDITION_REPLAY_BYTES_MAX);
         break;
     case CONDITION_DIRECTORY:
         (void)text_copy(line, LINE_SIZE, verdict_text(VERDICT_DIRECTORY));
