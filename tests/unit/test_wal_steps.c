@@ -37,6 +37,12 @@ static enum archiver_answer ask_nobody(void *ctx, struct archiver_counts *ret_co
     return ARCHIVER_SILENT;
 }
 
+/* The adapter is not open, so it has no connection or timer to end. */
+static void end_nothing(void *ctx)
+{
+    (void)ctx;
+}
+
 static void put(const char *name, uint64_t bytes)
 {
     char path[2 * PATH_SIZE];
@@ -92,6 +98,7 @@ static void begin_care(const char *folder, struct archive_mark mark)
     manager.ports = (struct ports){ .event = drop_event, .wal = pg_wal_ports(&adapter) };
     manager.ports.wal.wake_archiver = wake_nobody;
     manager.ports.wal.ask_archiver = ask_nobody;
+    manager.ports.wal.rest = end_nothing;
     manager.node.node_id = A;
     manager.node.hello = true;
     *pg = (struct pg_status){ .state = PG_PRIMARY, .was_primary = true, .conf_present = true, .timeline = { 5 } };
