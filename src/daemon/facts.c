@@ -28,16 +28,15 @@ void daemon_facts(const struct daemon *daemon, int64_t now_us, struct status_fac
         ret_facts->term = raft.term;
         ret_facts->commit_index = raft.commit_index;
         ret_facts->applied_index = raft.applied_index;
-        (void)text_copy(ret_facts->raft_text, sizeof ret_facts->raft_text, raft.problem);
+        (void)text_copy(ret_facts->raft_problem, sizeof ret_facts->raft_problem, raft.problem);
     }
-    if (!ret_facts->raft_text[0] && daemon->net && net_distrust(daemon->net)[0])
-        (void)text_print(ret_facts->raft_text, sizeof ret_facts->raft_text, "the other members to accept this node: %s",
-                         net_distrust(daemon->net));
-    if (!ret_facts->raft_text[0] && daemon->net && net_is_refused(daemon->net))
-        (void)text_copy(ret_facts->raft_text, sizeof ret_facts->raft_text,
+    if (!ret_facts->raft_problem[0] && daemon->net && net_distrust(daemon->net)[0])
+        (void)text_print(ret_facts->raft_problem, sizeof ret_facts->raft_problem,
+                         "the other members to accept this node: %s", net_distrust(daemon->net));
+    if (!ret_facts->raft_problem[0] && daemon->net && net_is_refused(daemon->net))
+        (void)text_copy(ret_facts->raft_problem, sizeof ret_facts->raft_problem,
                         "connections to the other members: they fail, most likely because this node has another "
                         "secret or certificate than they have. Compare the files, then restart raftmgrd");
-    ret_facts->raft_problem = ret_facts->raft_text;
     if (ret_facts->guard_attached && guard_state(&daemon->guard_keeper.guard, &guard)) {
         ret_facts->guard_pid = guard.pid;
         ret_facts->guard_armed = guard_armed(&daemon->guard_keeper.guard);

@@ -30,14 +30,13 @@ struct status_facts {
     bool down;                     /* consensus has stopped: raft_problem says why */
     bool unwritten;                /* this node has applied entries of the Raft log that are not on its disk yet */
     uint64_t term, commit_index, applied_index;
-    const char *raft_problem; /* borrowed; "" where there is none */
+    char raft_problem[512]; /* "" where there is none */
     const char *join_problem;
     const struct ends *member_ends; /* of the certificates between the members; may be NULL */
     bool guard_attached, guard_armed;
     int32_t guard_pid;
     int64_t now_us;
     int64_t wall_us;
-    char raft_text[512];
 };
 
 /* "4.2 s", "12 min 33 s" */

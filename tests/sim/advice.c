@@ -67,7 +67,6 @@ static const struct overview *advice_ask_status(struct host *host)
     const struct status_facts facts = { .settings = &settings,
                                         .manager = &host->manager,
                                         .member = !host->removed,
-                                        .raft_problem = "",
                                         .join_problem = "",
                                         .now_us = clock_of(host) };
     overview_make(&facts, &overview);

@@ -69,7 +69,6 @@ static inline void served_facts(void *ctx, int64_t now_us, struct status_facts *
                                         .manager = &served.manager,
                                         .member = served.member,
                                         .unwritten = served.unwritten,
-                                        .raft_problem = "",
                                         .join_problem = "",
                                         .now_us = now_us,
                                         .wall_us = clock_wall_us() };

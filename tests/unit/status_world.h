@@ -119,7 +119,6 @@ static inline void world_make(struct world *world)
         .term = 7,
         .commit_index = 1041,
         .applied_index = 1041,
-        .raft_problem = "",
         .join_problem = "",
         .now_us = WORLD_NOW_US,
         .wall_us = WORLD_WALL_US,

@@ -420,7 +420,7 @@ static void tells_where_a_node_stands(void)
     json_decref(status);
 
     world.facts.down = true;
-    world.facts.raft_problem = "the log is damaged";
+    (void)text_copy(world.facts.raft_problem, sizeof world.facts.raft_problem, "the log is damaged");
     status = status_json(&world.facts);
     CU_ASSERT_STRING_EQUAL(text(status, "state"), "damaged");
     CU_ASSERT_STRING_EQUAL(text(status, "waiting_for"), "the log is damaged");
